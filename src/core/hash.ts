@@ -41,7 +41,7 @@ export function digest(bytes: Uint8Array, length = bytes.length): string {
 /** A digest of all data added so far. Equal runs have equal digests at every point. */
 export class RollingHash {
   #high = 0x6a09e667;
-  #low = 0xbb67ae85;
+  #low = 0xbb67ae85 | 0;
 
   word(word: number): void {
     // Two multiplications a word: every event of a simulation passes here.

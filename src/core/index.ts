@@ -14,6 +14,7 @@ export {
   invariant,
   LightconeError,
 } from './errors.ts';
+export { Fifo } from './fifo.ts';
 export { digest, hash32, RollingHash } from './hash.ts';
 export type { Module, Modules } from './module.ts';
 export { nearest } from './nearest.ts';
@@ -32,7 +33,7 @@ export type {
   RestoreIndication,
   StateMachine,
 } from './state-machine.ts';
-export { StateNode } from './state-node.ts';
+export { dictionary, StateNode } from './state-node.ts';
 export type {
   ClockInput,
   Effects,

@@ -186,7 +186,7 @@ test('a record that is durable before an older one is told after it', () => {
 });
 
 test('an alarm that is early, late or repeated fires each timer once, at its time or later', () => {
-  const alarms: { readonly atUs: number; readonly ring: () => void }[] = [];
+  const alarms = new Map<number, (timer: number) => void>();
   const fired: string[] = [];
   let now = 0;
   const { host } = quick(
@@ -200,11 +200,11 @@ test('an alarm that is early, late or repeated fires each timer once, at its tim
         if (input.timer === 1) out.timer(2, Number.POSITIVE_INFINITY);
       }
     },
-    { clock: { now: () => now, alarm: (atUs, ring) => void alarms.push({ atUs, ring }) } },
+    { clock: { now: () => now, alarm: (timer, _atUs, ring) => void alarms.set(timer, ring) } },
   );
   const ring = (atUs: number): void => {
     now = atUs;
-    alarms.at(-1)?.ring();
+    for (const [timer, each] of alarms) each(timer);
   };
   ring(20);
   expect(fired).toEqual([]);
@@ -223,8 +223,8 @@ test('a node whose clock was set back learns it when its alarm rings, though no 
   const heard: string[] = [];
   const clock = {
     now: () => 0,
-    alarm: (_atUs: number, each: () => void) => {
-      ring = each;
+    alarm: (timer: number, _atUs: number, each: (timer: number) => void) => {
+      ring = () => each(timer);
     },
     wasSet: () => set,
   };
@@ -256,4 +256,24 @@ test('what a driver does not have is named', () => {
   expect(asks((_, out) => out.load(1, null))).toThrow('node 1 asks for data to load, and its host has none');
   expect(asks((_, out) => out.sign(1, null, 'signature'))).toThrow(/asks for keys/);
   expect(asks((_, out) => out.request('log', { id: 1, session: 0, op: null, mode: 'write' }))).toThrow(/a module at port log/);
+});
+
+test.each([-1, 0.5, 65_536, 'election'])('timer %s is refused', (timer) => {
+  expect(() => quick((_, out) => out.timer(timer as number, 5))).toThrow(`node 1 sets timer ${timer}: number the timers from 0`);
+});
+
+test('all messages that waited for one sync leave before the node hears of it', () => {
+  const done: ((more?: boolean) => void)[] = [];
+  const { log } = quick(
+    ({ kind }, out) => {
+      for (const token of kind === 'start' ? [1, 2] : []) {
+        out.persist(token, 'record');
+        out.send(2, `after ${token}`, token);
+      }
+    },
+    { journal: { records: () => [], write: (_record, _checkpoint, each) => void done.push(each) } },
+  );
+  done[0]?.(true);
+  done[1]?.();
+  expect(log.slice(2)).toEqual(['after 1 to 2', 'after 2 to 2', 'persisted(', ')', 'persisted(', ')']);
 });

@@ -5,6 +5,7 @@
  */
 import type { BeliefKind } from './beliefs.ts';
 import { InvariantViolation } from './errors.ts';
+import { Fifo } from './fifo.ts';
 import { Random } from './random.ts';
 import type { Effects, Input, Node, NodeId, Proof, Reply, Request, Token } from './step.ts';
 import type { Value } from './value.ts';
@@ -12,8 +13,8 @@ import type { Value } from './value.ts';
 export interface HostClock {
   /** The local time of the node, integer microseconds. */
   now(): number;
-  /** Calls `ring` once the local time is `atUs`. Replaces the alarm before. Infinity: no alarm. An early call does no harm. */
-  alarm(atUs: number, ring: () => void): void;
+  /** Calls `ring` once the local time is `atUs`. Replaces the alarm of this timer; Infinity ends it. An early call does no harm. */
+  alarm(timer: number, atUs: number, ring: (timer: number) => void): void;
   /** Whether the clock was set since the last call. A clock without this function is never set. */
   wasSet?(): boolean;
 }
@@ -21,8 +22,11 @@ export interface HostClock {
 export interface HostJournal<R> {
   /** The records that survived, oldest first. The newest checkpoint replaces all records before it. */
   records(): readonly R[];
-  /** Adds a record. Calls `done` once the record would survive a crash. */
-  write(record: R, checkpoint: boolean, done: () => void): void;
+  /**
+   * Adds a record. Calls `done` once the record would survive a crash. `more`: the same sync covered further records, whose
+   * calls follow at once. The node then hears of them all after the last call.
+   */
+  write(record: R, checkpoint: boolean, done: (more?: boolean) => void): void;
 }
 
 export interface HostKeys {
@@ -51,6 +55,36 @@ export interface HostDriver<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
   readonly seed?: number;
   /** Replaces the random choices. */
   choose?(n: number): number;
+  /** Called before each input, and `stepped` after it. A `clock` input belongs to the input that it precedes. */
+  stepping?(input: Input<M, R>): void;
+  stepped?(node: N): void;
+}
+
+const NEVER = Number.POSITIVE_INFINITY;
+const MOST_TIMERS = 65_536;
+
+/**
+ * All inputs have one shape, with the fields of every kind. A node then reads `kind` and `now` of one hidden class, not of
+ * ten. That saves a tenth of a simulation's time.
+ */
+class AnyInput {
+  kind: Input<unknown, unknown>['kind'];
+  now = 0;
+  from: NodeId = 0;
+  timer = 0;
+  token: Token = 0;
+  port = '';
+  message: unknown = null;
+  request: unknown = null;
+  reply: unknown = null;
+  records: unknown = null;
+  value: unknown = null;
+  signature: unknown = null;
+  valid: unknown = false;
+
+  constructor(kind: AnyInput['kind']) {
+    this.kind = kind;
+  }
 }
 
 export class NodeHost<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
@@ -58,6 +92,7 @@ export class NodeHost<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
   readonly #driver: HostDriver<M, R, I, N>;
   #life: Life<M, R, I, N> | null = null;
   #lives = 0;
+  readonly #reused = { message: new AnyInput('message'), request: new AnyInput('request'), reply: new AnyInput('reply') };
 
   constructor(id: NodeId, driver: HostDriver<M, R, I, N>) {
     this.id = id;
@@ -84,31 +119,51 @@ export class NodeHost<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
   }
 
   message(from: NodeId, message: M): void {
-    this.#life?.give({ kind: 'message', now: 0, from, message });
+    const life = this.#life;
+    if (life === null) return;
+    const input = life.input(this.#reused.message);
+    input.from = from;
+    input.message = message;
+    life.give(input);
   }
 
   /** `from`: the client, or 0 for the process that the host runs in. */
   request(from: NodeId, request: Request): void {
-    this.#life?.give({ kind: 'request', now: 0, from, request });
+    const life = this.#life;
+    if (life === null) return;
+    const input = life.input(this.#reused.request);
+    input.from = from;
+    input.request = request;
+    life.give(input);
   }
 
   reply(from: NodeId, reply: Reply): void {
-    this.#life?.give({ kind: 'reply', now: 0, from, port: '', reply });
+    const life = this.#life;
+    if (life === null) return;
+    const input = life.input(this.#reused.reply);
+    input.from = from;
+    input.reply = reply;
+    life.give(input);
   }
 
   /** Tells the node now if its clock was set, and not only before its next input. */
   checkClock(): void {
-    this.#life?.give({ kind: 'clock', now: 0 });
+    this.#life?.give(new AnyInput('clock'));
+  }
+
+  /** Sets all alarms anew, for a clock whose time or rate has changed. */
+  rearm(): void {
+    this.#life?.rearm();
   }
 
   /** The local times of the armed timers. */
   get timers(): ReadonlyMap<number, number> {
-    return this.#life?.timers ?? new Map();
+    return new Map([...(this.#life?.dueUs ?? []).entries()].filter(([, atUs]) => atUs !== NEVER));
   }
 
-  /** Fires this timer if it is due. Only a driver that chooses the order of timers needs this: an alarm fires all that are due. */
+  /** Fires this timer if it is due, and sets its alarm again if it is not. For a driver that does not keep `ring`. */
   fire(timer: number): void {
-    this.#life?.give({ kind: 'timer', now: 0, timer });
+    this.#life?.fire(timer);
   }
 }
 
@@ -117,57 +172,75 @@ interface Written {
   durable: boolean;
 }
 
+interface Held<M> {
+  readonly to: NodeId;
+  readonly message: M;
+  readonly after: Token;
+}
+
 /** A node from its start to its crash. Answers that come later find a life that has ended. */
 class Life<M, R, I, N extends Node<M, R, I>> implements Effects<M, R, I> {
   readonly node: N;
-  readonly timers = new Map<number, number>();
+  /** The local time of each timer. */
+  readonly dueUs: number[] = [];
   live = true;
   readonly #id: NodeId;
+  readonly #number: number;
   readonly #driver: HostDriver<M, R, I, N>;
-  readonly #random: Random;
+  readonly #clock: HostClock;
+  #random: Random | null = null;
   #stepping = false;
-  readonly #inputs: Input<M, R>[] = [];
+  readonly #timerInput = new AnyInput('timer');
+  readonly #persistedInput = new AnyInput('persisted');
+  /** Inputs that wait for the end of a step or of a sync. */
+  readonly #inputs = new Fifo<AnyInput>();
   /** Records that are not durable, or follow one that is not. Oldest first. */
-  readonly #written: Written[] = [];
+  readonly #written = new Fifo<Written>();
+  #durable: Token = 0;
   /** Messages that wait for a record. */
-  #held: { readonly to: NodeId; readonly message: M; readonly after: Token }[] = [];
-  /** The local time at which the clock calls. */
-  #alarmUs = Number.POSITIVE_INFINITY;
-  /** Whether the alarm may have to be set. */
-  #timersSet = false;
+  readonly #held = new Fifo<Held<M>>();
+  /** The local time at which the clock calls for each timer. */
+  readonly #alarmUs: number[] = [];
 
-  constructor(id: NodeId, driver: HostDriver<M, R, I, N>, life: number) {
+  constructor(id: NodeId, driver: HostDriver<M, R, I, N>, number: number) {
     this.#id = id;
+    this.#number = number;
     this.#driver = driver;
-    this.#random = new Random(driver.seed ?? 0, 'choose', id, life);
+    this.#clock = driver.clock;
     this.node = driver.create();
   }
 
   begin(): void {
     // Only changes of the clock while the node runs matter to it.
-    this.#driver.clock.wasSet?.();
-    this.give({ kind: 'start', now: 0, records: this.#driver.journal?.records() ?? [] });
+    this.#clock.wasSet?.();
+    const input = new AnyInput('start');
+    input.records = this.#driver.journal?.records() ?? [];
+    this.give(input);
   }
 
   end(): void {
-    if (this.live) this.#driver.clock.alarm(Number.POSITIVE_INFINITY, () => undefined);
+    for (let timer = 0; timer < this.dueUs.length; timer++) this.timer(timer, NEVER);
     this.live = false;
   }
 
+  /** The most frequent inputs are filled anew for each step, unless they have to wait. */
+  input(reused: AnyInput): AnyInput {
+    return this.#stepping ? new AnyInput(reused.kind) : reused;
+  }
+
   /** Steps the node with `input`, or keeps it until the current step ends. */
-  give(input: Input<M, R>): void {
-    if (!this.live) return;
-    if (this.#stepping) {
-      this.#inputs.push(input);
-      return;
-    }
+  give(input: AnyInput): void {
+    if (this.#stepping) this.#inputs.push(input);
+    else this.#run(input);
+  }
+
+  /** Steps the node with `first`, and then with all inputs that wait. */
+  #run(first: AnyInput | undefined): void {
     this.#stepping = true;
     try {
-      this.#step(input);
-      this.#setAlarm();
-      while (this.#inputs.length > 0) this.#next();
+      for (let input = first; input !== undefined && this.live; input = this.#inputs.shift()) this.#step(input);
     } catch (error) {
-      // Nobody knows the state of a node that failed within a step.
+      // The state of a node that failed within a step is unknown.
       this.end();
       throw error;
     } finally {
@@ -175,64 +248,77 @@ class Life<M, R, I, N extends Node<M, R, I>> implements Effects<M, R, I> {
     }
   }
 
-  /** The inputs that came within a step. */
-  #next(): void {
-    for (let at = 0; at < this.#inputs.length; at++) this.#step(this.#inputs[at] as Input<M, R>);
-    this.#inputs.length = 0;
-    this.#setAlarm();
+  #step(input: AnyInput): void {
+    input.now = this.#clock.now();
+    if (input.kind === 'timer' && !this.#expires(input.timer, input.now)) return;
+    const wasSet = input.kind !== 'start' && this.#clock.wasSet?.() === true;
+    if (input.kind === 'clock' && !wasSet) return;
+    this.#driver.stepping?.(input as Input<M, R>);
+    if (!wasSet || this.#tellClock(input)) this.node.step(input as Input<M, R>, this);
+    this.#driver.stepped?.(this.node);
   }
 
-  #step(input: Input<M, R>): void {
-    if (!this.live) return;
-    const { clock } = this.#driver;
-    let now = clock.now();
-    if (input.kind !== 'start' && clock.wasSet?.() === true) {
-      // Read again: it may have been set between the two calls.
-      now = clock.now();
-      this.#forgetAlarm();
-      this.node.step({ kind: 'clock', now }, this);
-      if (!this.live) return;
-    }
-    if (input.kind === 'clock') return;
-    if (input.kind === 'timer') {
-      if ((this.timers.get(input.timer) ?? Number.POSITIVE_INFINITY) > now) return;
-      this.timers.delete(input.timer);
-    }
-    (input as { now: number }).now = now;
-    this.node.step(input, this);
+  /** Returns whether `next` is still to be given: a node that hears of its clock may set the timer that was due anew. */
+  #tellClock(next: AnyInput): boolean {
+    const dueUs = next.now;
+    // Read again: the clock may have been set just after it was read.
+    next.now = this.#clock.now();
+    this.rearm();
+    if (next.kind === 'clock') return true;
+    if (next.kind === 'timer') this.dueUs[next.timer] = dueUs;
+    const input = new AnyInput('clock');
+    input.now = next.now;
+    this.node.step(input as Input<M, R>, this);
+    return this.live && (next.kind !== 'timer' || this.#expires(next.timer, next.now));
   }
 
-  // Timers. The clock has one alarm. It may be early, because most timers are set anew before they are due.
+  // Timers. An alarm stays where it is when its timer is set to a later time: most timers are set many times before they fire.
 
   timer(timer: number, atUs: number): void {
-    this.#timersSet = true;
-    if (atUs === Number.POSITIVE_INFINITY) this.timers.delete(timer);
-    else this.timers.set(timer, atUs);
-  }
-
-  #setAlarm(): void {
-    if (!this.#timersSet || !this.live) return;
-    this.#timersSet = false;
-    let earliest = Number.POSITIVE_INFINITY;
-    for (const atUs of this.timers.values()) if (atUs < earliest) earliest = atUs;
-    if (earliest === this.#alarmUs || (earliest > this.#alarmUs && earliest !== Number.POSITIVE_INFINITY)) return;
-    this.#alarmUs = earliest;
-    this.#driver.clock.alarm(earliest, () => this.#ring());
-  }
-
-  #forgetAlarm(): void {
-    this.#alarmUs = Number.POSITIVE_INFINITY;
-    this.#timersSet = true;
-  }
-
-  #ring(): void {
     if (!this.live) return;
-    this.#forgetAlarm();
-    const now = this.#driver.clock.now();
-    const due = [...this.timers].filter(([, atUs]) => atUs <= now).sort((a, b) => a[1] - b[1] || a[0] - b[0]);
-    for (const [timer] of due) this.give({ kind: 'timer', now: 0, timer });
-    // Early: the timer was set to a later time, or the clock to an earlier one.
-    if (due.length === 0) this.give({ kind: 'clock', now: 0 });
+    if (this.dueUs[timer] === undefined) this.#addTimers(timer);
+    this.dueUs[timer] = atUs;
+    const alarmUs = this.#alarmUs[timer] as number;
+    if (atUs < alarmUs || (atUs === NEVER && alarmUs !== NEVER)) this.#setAlarm(timer);
+  }
+
+  #addTimers(last: number): void {
+    if (!Number.isInteger(last) || last < 0 || last >= MOST_TIMERS)
+      throw new InvariantViolation('host-contract', `node ${this.#id} sets timer ${last}: number the timers from 0 to ${MOST_TIMERS - 1}`);
+    while (this.dueUs.length <= last) {
+      this.dueUs.push(NEVER);
+      this.#alarmUs.push(NEVER);
+    }
+  }
+
+  #setAlarm(timer: number): void {
+    const atUs = this.dueUs[timer] as number;
+    this.#alarmUs[timer] = atUs;
+    this.#clock.alarm(timer, atUs, this.#ring);
+  }
+
+  rearm(): void {
+    for (let timer = 0; timer < this.dueUs.length; timer++) if (this.dueUs[timer] !== NEVER) this.#setAlarm(timer);
+  }
+
+  /** An alarm is also early if the clock was set back. */
+  readonly #ring = (timer: number): void => {
+    this.give(new AnyInput('clock'));
+    this.fire(timer);
+  };
+
+  fire(timer: number): void {
+    const input = this.input(this.#timerInput);
+    input.timer = timer;
+    this.give(input);
+  }
+
+  /** The alarm of this timer has rung. Returns whether the timer is due, and disarms it if so. */
+  #expires(timer: number, now: number): boolean {
+    const dueUs = this.dueUs[timer] ?? NEVER;
+    if (dueUs <= now) this.dueUs[timer] = NEVER;
+    if (dueUs !== NEVER) this.#setAlarm(timer);
+    return dueUs <= now;
   }
 
   // The journal, and the messages that wait for it.
@@ -249,80 +335,66 @@ class Life<M, R, I, N extends Node<M, R, I>> implements Effects<M, R, I> {
     if (!this.live) return;
     const written: Written = { token, durable: false };
     this.#written.push(written);
-    const done = (): void => {
-      written.durable = true;
-      this.#persisted();
-    };
-    if (this.#driver.journal === undefined) done();
-    else this.#driver.journal.write(record, checkpoint, done);
+    const { journal } = this.#driver;
+    if (journal === undefined) this.#persisted(written, false);
+    else journal.write(record, checkpoint, (more) => this.#persisted(written, more === true));
   }
 
   /** Tells the node of all records that are durable together with everything before them. */
-  #persisted(): void {
-    while (this.live && this.#written[0]?.durable === true) {
-      const { token } = this.#written.shift() as Written;
+  #persisted(written: Written, more: boolean): void {
+    written.durable = true;
+    while (this.live && this.#written.first?.durable === true) {
+      const input = this.#inputs.length > 0 ? new AnyInput('persisted') : this.input(this.#persistedInput);
+      input.token = (this.#written.shift() as Written).token;
+      this.#durable = input.token;
+      this.#inputs.push(input);
       if (this.#held.length > 0) this.#release();
-      this.give({ kind: 'persisted', now: 0, token });
     }
+    if (!more && !this.#stepping) this.#run(this.#inputs.shift());
   }
 
   #release(): void {
-    const free = this.#held.filter(({ after }) => !this.#waits(after));
-    this.#held = this.#held.filter(({ after }) => this.#waits(after));
-    for (const { to, message } of free) if (this.live) this.#driver.send(to, message);
-  }
-
-  /** Whether the record with this token, or one before it, is not durable. */
-  #waits(after: Token): boolean {
-    const oldest = this.#written[0];
-    return oldest !== undefined && oldest.token <= after;
+    for (let left = this.#held.length; left > 0; left--) {
+      const held = this.#held.shift();
+      if (held !== undefined) this.send(held.to, held.message, held.after);
+    }
   }
 
   send(to: NodeId, message: M, after: Token): void {
-    if (this.#waits(after)) this.#held.push({ to, message, after });
+    if (after > this.#durable) this.#held.push({ to, message, after });
     else if (this.live) this.#driver.send(to, message);
   }
 
   // Slow work. Only the first answer counts.
 
-  #once(give: (answer: never) => Input<M, R>): (answer: unknown) => void {
+  #once(kind: AnyInput['kind'], token: Token, field: 'value' | 'signature' | 'valid'): (answer: unknown) => void {
     let answered = false;
     return (answer) => {
       if (answered) return;
       answered = true;
-      this.give(give(answer as never));
+      const input = new AnyInput(kind);
+      input.token = token;
+      input[field] = answer;
+      this.give(input);
     };
   }
 
   load(token: Token, query: Value): void {
     if (!this.live) return;
     if (this.#driver.load === undefined) this.#lacks('data to load');
-    this.#driver.load(
-      query,
-      this.#once((value: unknown) => ({ kind: 'loaded', now: 0, token, value })),
-    );
+    this.#driver.load(query, this.#once('loaded', token, 'value'));
   }
 
   sign(token: Token, content: Value, proof: Proof): void {
     if (!this.live) return;
     if (this.#driver.keys === undefined) this.#lacks('keys');
-    this.#driver.keys.sign(
-      content,
-      proof,
-      this.#once((signature: Value) => ({ kind: 'signed', now: 0, token, signature })),
-    );
+    this.#driver.keys.sign(content, proof, this.#once('signed', token, 'signature'));
   }
 
   verify(token: Token, signer: NodeId, content: Value, signature: Value, proof: Proof): void {
     if (!this.live) return;
     if (this.#driver.keys === undefined) this.#lacks('keys');
-    this.#driver.keys.verify(
-      signer,
-      content,
-      signature,
-      proof,
-      this.#once((valid: boolean) => ({ kind: 'verified', now: 0, token, valid })),
-    );
+    this.#driver.keys.verify(signer, content, signature, proof, this.#once('verified', token, 'valid'));
   }
 
   // What the node tells others.
@@ -347,7 +419,9 @@ class Life<M, R, I, N extends Node<M, R, I>> implements Effects<M, R, I> {
   }
 
   choose(n: number): number {
-    return this.#driver.choose?.(n) ?? this.#random.below(n);
+    if (this.#driver.choose !== undefined) return this.#driver.choose(n);
+    this.#random ??= new Random(this.#driver.seed ?? 0, 'choose', this.#id, this.#number);
+    return this.#random.below(n);
   }
 
   #lacks(what: string): never {

@@ -39,6 +39,10 @@ export abstract class StateNode<S extends object, M, R = never, I = never> imple
   }
 }
 
+/** An object for keys that clients choose. It inherits nothing, so `constructor` and `__proto__` are keys like any other. */
+export const dictionary = <T>(entries: { readonly [key: string]: T } = {}): { [key: string]: T } =>
+  Object.assign(Object.create(null) as { [key: string]: T }, entries);
+
 const isPlain = (value: object): boolean => {
   const prototype = Object.getPrototypeOf(value) as object | null;
   return prototype === Object.prototype || prototype === null;
@@ -47,8 +51,10 @@ const isPlain = (value: object): boolean => {
 function copied<T>(value: T, owner: string): T {
   if (value === null || value instanceof Uint8Array || ['string', 'number', 'boolean'].includes(typeof value)) return value;
   if (Array.isArray(value)) return value.map((item) => copied(item as unknown, owner)) as T;
-  if (typeof value === 'object' && isPlain(value))
-    return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, copied(inner as unknown, owner)])) as T;
+  if (typeof value === 'object' && isPlain(value)) {
+    const copy = Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, copied(inner as unknown, owner)]));
+    return Object.setPrototypeOf(copy, Object.getPrototypeOf(value) as object | null) as T;
+  }
   const what = typeof value === 'object' ? `a ${value.constructor.name}` : typeof value;
   throw new LightconeError('LC_USAGE', `the state of ${owner} contains ${what}: use objects, lists, texts, numbers, booleans and null`, {});
 }

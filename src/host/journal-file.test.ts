@@ -14,7 +14,7 @@ const never = (error: LightconeError): never => {
 };
 const open = (path: string): JournalFile => new JournalFile(path, never);
 const write = (journal: HostJournal<string>, record: string, checkpoint = false): Promise<void> =>
-  new Promise((done) => journal.write(record, checkpoint, done));
+  new Promise((done) => journal.write(record, checkpoint, () => done()));
 
 /** What the journals a and b have in the file. */
 function recordsIn(path: string): readonly (readonly string[])[] {

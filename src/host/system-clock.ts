@@ -11,7 +11,7 @@ const LONGEST_MS = 2 ** 31 - 1;
 
 export class SystemClock implements HostClock {
   readonly #nowMs: () => number;
-  #timeout: NodeJS.Timeout | undefined;
+  readonly #timeouts: NodeJS.Timeout[] = [];
   /** By how much the clock is ahead of the one that nobody can set. */
   #aheadMs: number;
 
@@ -25,11 +25,11 @@ export class SystemClock implements HostClock {
     return Math.floor(this.#nowMs() * 1000);
   }
 
-  alarm(atUs: number, ring: () => void): void {
-    clearTimeout(this.#timeout);
+  alarm(timer: number, atUs: number, ring: (timer: number) => void): void {
+    clearTimeout(this.#timeouts[timer]);
     if (atUs === Number.POSITIVE_INFINITY) return;
     const waitMs = Math.ceil((atUs - this.now()) / 1000);
-    this.#timeout = setTimeout(ring, Math.min(LONGEST_MS, Math.max(0, waitMs)));
+    this.#timeouts[timer] = setTimeout(ring, Math.min(LONGEST_MS, Math.max(0, waitMs)), timer);
   }
 
   wasSet(): boolean {

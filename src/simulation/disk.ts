@@ -1,8 +1,8 @@
 /**
- * A node's journal. Records become durable in groups: a sync covers all records written before it began. Messages that
- * wait for a record leave when it is durable. A crash keeps a prefix of the other records.
+ * A node's journal. Records become durable in groups: a sync covers all records written before it began. A crash keeps a
+ * prefix of the other records.
  */
-import type { NodeId, Random, Token } from '../core/index.ts';
+import { Fifo, type Random } from '../core/index.ts';
 
 export interface DiskPlan {
   readonly syncMinUs: number;
@@ -12,19 +12,17 @@ export interface DiskPlan {
 /** What a crash does to the records that are not yet durable. */
 export type CrashMode = 'drop' | 'keep' | 'prefix' | 'torn';
 
+interface Unsynced {
+  readonly record: unknown;
+  readonly checkpoint: boolean;
+  readonly done: (more: boolean) => void;
+}
+
 export class Disk {
   /** The durable records since the newest durable checkpoint, which comes first. */
   journal: unknown[] = [];
-  /** Written, not durable: parallel queues. */
-  readonly records: unknown[] = [];
-  readonly tokens: Token[] = [];
-  readonly checkpoints: boolean[] = [];
-  /** Sends that wait for a token: parallel queues. */
-  readonly waitingFor: Token[] = [];
-  readonly waitingTo: NodeId[] = [];
-  readonly waitingMessages: unknown[] = [];
-  /** The newest durable token since the node started. */
-  durable = 0;
+  /** Written, not durable. */
+  records = new Fifo<Unsynced>();
   /** The number of unsynced records that the current sync covers. 0: no sync is under way. */
   syncing = 0;
   full = false;
@@ -41,10 +39,8 @@ export class Disk {
     this.#random = random;
   }
 
-  write(token: Token, record: unknown, checkpoint: boolean): void {
-    this.records.push(record);
-    this.tokens.push(token);
-    this.checkpoints.push(checkpoint);
+  write(record: unknown, checkpoint: boolean, done: Unsynced['done']): void {
+    this.records.push({ record, checkpoint, done });
   }
 
   /** Begins a sync of all written records. Returns its latency, or -1 if there is nothing to do or the disk is full. */
@@ -56,32 +52,11 @@ export class Disk {
     return syncMinUs === syncMaxUs ? syncMinUs : this.#random.between(syncMinUs, syncMaxUs);
   }
 
-  /** The current sync has ended, and its records are durable. Their tokens are added to `done`. */
-  endSync(done: Token[]): void {
-    const count = this.syncing;
+  /** The current sync has ended. Its records are durable, unless the disk is full. */
+  endSync(): void {
+    const count = this.full ? 0 : this.syncing;
     this.syncing = 0;
-    for (let i = 0; i < count; i++) done.push(this.tokens[i] as Token);
-    this.#settle(count);
-    this.#forget(count);
-  }
-
-  /** Sends the messages whose records are durable now. */
-  release(send: (to: NodeId, message: unknown) => void): void {
-    const { waitingFor, waitingTo, waitingMessages, durable } = this;
-    const total = waitingFor.length;
-    let left = 0;
-    for (let i = 0; i < total; i++) {
-      if ((waitingFor[i] as Token) <= durable) send(waitingTo[i] as NodeId, waitingMessages[i]);
-      else {
-        waitingFor[left] = waitingFor[i] as Token;
-        waitingTo[left] = waitingTo[i] as NodeId;
-        waitingMessages[left++] = waitingMessages[i];
-      }
-    }
-    if (left === total) return;
-    shrinkTo(waitingFor, left);
-    shrinkTo(waitingTo, left);
-    shrinkTo(waitingMessages, left);
+    for (let i = 1; i <= count; i++) this.#keepOldest().done(i < count);
   }
 
   /** The process crashes. Returns the number of unsynced records that were lost. */
@@ -91,13 +66,8 @@ export class Disk {
     if (mode === 'keep') kept = waiting;
     else if (mode === 'prefix') kept = this.#random.below(waiting + 1);
     else if (mode === 'torn' && waiting > 0) kept = this.#random.below(waiting);
-    // Nothing is sent any more, whatever turns out to be durable.
-    shrinkTo(this.waitingFor, 0);
-    shrinkTo(this.waitingTo, 0);
-    shrinkTo(this.waitingMessages, 0);
-    this.#settle(kept);
-    this.#forget(waiting);
-    this.durable = 0;
+    for (let i = 0; i < kept; i++) this.#keepOldest();
+    this.records = new Fifo();
     this.syncing = 0;
     return waiting - kept;
   }
@@ -106,30 +76,11 @@ export class Disk {
     this.journal = [];
   }
 
-  #settle(count: number): void {
-    for (let i = 0; i < count; i++) {
-      if (this.checkpoints[i] === true) this.journal = [];
-      this.journal.push(this.records[i]);
-      this.durable = this.tokens[i] as Token;
-      this.#durable(this.records[i]);
-    }
+  #keepOldest(): Unsynced {
+    const oldest = this.records.shift() as Unsynced;
+    if (oldest.checkpoint) this.journal = [];
+    this.journal.push(oldest.record);
+    this.#durable(oldest.record);
+    return oldest;
   }
-
-  #forget(count: number): void {
-    drop(this.records, count);
-    drop(this.tokens, count);
-    drop(this.checkpoints, count);
-  }
-}
-
-/** Shortens a list without releasing its memory, which `length = 0` would do. */
-export function shrinkTo(list: unknown[], length: number): void {
-  while (list.length > length) list.pop();
-}
-
-/** Take the first `count` items out. */
-function drop<T>(list: T[], count: number): void {
-  const left = list.length - count;
-  for (let i = 0; i < left; i++) list[i] = list[i + count] as T;
-  shrinkTo(list, left);
 }

@@ -39,24 +39,26 @@ describe('a disk', () => {
 
   test('a sync covers what was written before it began, and no more (group commit)', () => {
     const { disk } = make(1);
-    disk.write(1, 'a', false);
-    disk.write(2, 'b', false);
+    const done: string[] = [];
+    const write = (record: string) => disk.write(record, false, (more) => done.push(`${record}${more ? ' and' : ''}`));
+    write('a');
+    write('b');
     expect(disk.beginSync()).toBe(5);
-    disk.write(3, 'c', false);
+    write('c');
     expect(disk.beginSync()).toBe(-1);
-    const done: number[] = [];
-    disk.endSync(done);
-    expect([done, disk.journal, disk.durable]).toEqual([[1, 2], ['a', 'b'], 2]);
+    disk.endSync();
+    expect(done).toEqual(['a and', 'b']);
+    expect(disk.journal).toEqual(['a', 'b']);
   });
 
   test('a crash keeps a prefix; a torn write never keeps all; what was durable stays', () => {
     for (let seed = 1; seed <= 200; seed++) {
       for (const mode of ['drop', 'keep', 'prefix', 'torn'] as const) {
         const { disk, durable } = make(seed);
-        disk.write(1, 0, false);
+        disk.write(0, false, () => undefined);
         disk.beginSync();
-        disk.endSync([]);
-        for (let i = 1; i <= 4; i++) disk.write(i + 1, i, false);
+        disk.endSync();
+        for (let i = 1; i <= 4; i++) disk.write(i, false, () => undefined);
         const lost = disk.crash(mode);
         expect(disk.journal, `seed ${seed}`).toEqual([0, 1, 2, 3, 4].slice(0, 5 - lost));
         expect(durable).toEqual(disk.journal);
@@ -69,20 +71,20 @@ describe('a disk', () => {
 
   test('a checkpoint replaces the journal once it is durable, and not before', () => {
     const { disk } = make(1);
-    disk.write(1, 'old', false);
+    disk.write('old', false, () => undefined);
     disk.beginSync();
-    disk.endSync([]);
-    disk.write(2, 'snapshot', true);
+    disk.endSync();
+    disk.write('snapshot', true, () => undefined);
     disk.beginSync();
     expect(disk.journal).toEqual(['old']);
-    disk.endSync([]);
+    disk.endSync();
     expect(disk.journal).toEqual(['snapshot']);
   });
 
   test('a full disk makes nothing durable', () => {
     const { disk } = make(1);
     disk.full = true;
-    disk.write(1, 'a', false);
+    disk.write('a', false, () => undefined);
     expect(disk.beginSync()).toBe(-1);
     disk.full = false;
     expect(disk.beginSync()).toBe(5);
