@@ -5,7 +5,7 @@
  * master is fixed, so the chain cannot change while it is down. After a change each server sends the next one all that it
  * has, where the paper sends only what is missing.
  */
-import { type Effects, type Input, type NodeId, type Request, StateNode, type Value } from '../../core/index.ts';
+import { dictionary, type Effects, type Input, type NodeId, type Request, StateNode, type Value } from '../../core/index.ts';
 import type { ChainMessage, ChainRecord, Line, Write } from './message.ts';
 
 export interface ChainConfig {
@@ -40,7 +40,7 @@ export class Chain extends StateNode<ChainState, ChainMessage, ChainRecord> {
   readonly config: ChainConfig;
 
   constructor(id: NodeId, peers: readonly NodeId[], config: ChainConfig) {
-    super({ line: { epoch: 0, servers: [] }, values: {}, stage: 'waiting', saving: [], token: 0, heardUs: {} });
+    super({ line: { epoch: 0, servers: [] }, values: dictionary(), stage: 'waiting', saving: [], token: 0, heardUs: {} });
     this.id = id;
     this.peers = peers;
     this.config = config;
@@ -103,7 +103,7 @@ export class Chain extends StateNode<ChainState, ChainMessage, ChainRecord> {
       for (const peer of this.peers) if (peer !== this.id) out.send(peer, record, 0);
       this.adopt(record.line, out);
     } else if (record.line.epoch === this.state.line.epoch) {
-      this.state.values = { ...record.values };
+      this.state.values = dictionary(record.values);
       this.serve(out);
     }
   }
@@ -174,7 +174,7 @@ export class Chain extends StateNode<ChainState, ChainMessage, ChainRecord> {
     for (const record of records) {
       if (record.type === 'write') state.values[record.write.key] = record.write.value;
       else line = record.line;
-      if (record.type === 'state') state.values = { ...record.values };
+      if (record.type === 'state') state.values = dictionary(record.values);
     }
     if (id !== MASTER) return;
     this.listen(now);

@@ -4,7 +4,7 @@
  * before it answers. They are linearizable, and available wherever a majority is. A read whose majority agrees already
  * needs no second round.
  */
-import { type Effects, type Input, type NodeId, type Request, StateNode, type Token, type Value } from '../../core/index.ts';
+import { dictionary, type Effects, type Input, type NodeId, type Request, StateNode, type Token, type Value } from '../../core/index.ts';
 import { saveRecord } from '../../ordering/index.ts';
 import type { AbdMessage, AbdRecord, Version } from './abd-message.ts';
 import { emptyDisk, type OwnDisk, persisted, tellSelf } from './own-disk.ts';
@@ -44,7 +44,7 @@ export class Abd extends StateNode<AbdState, AbdMessage, AbdRecord> {
 
   /** After `journal` records one with everything replaces them. */
   constructor(id: NodeId, peers: readonly NodeId[], journal?: number) {
-    super({ versions: {}, tasks: {}, ...emptyDisk(journal) });
+    super({ versions: dictionary(), tasks: {}, ...emptyDisk(journal) });
     this.id = id;
     this.peers = peers;
   }

@@ -4,7 +4,7 @@
  */
 import type { Token } from '../../core/index.ts';
 import { type Journal, saveRecord } from '../../ordering/index.ts';
-import { digestOf } from './copy.ts';
+import { digestOf, noCopy } from './copy.ts';
 import type { Held, QuorumOut, QuorumRecord, Stamps } from './message.ts';
 
 interface Kept extends Held {
@@ -38,7 +38,7 @@ export function restore(copies: Copies, records: readonly QuorumRecord[]): void 
 export function keep(copies: Copies, held: Held, out: QuorumOut): void {
   const { key, copy } = held;
   const known = copies.kept[key];
-  if (digestOf(copy) === digestOf(known?.copy ?? [])) return;
+  if (digestOf(copy) === digestOf(known?.copy ?? noCopy)) return;
   // A record with everything, which may follow at once, has this copy too.
   copies.kept[key] = { ...held, saved: copies.token + 1, same: {}, listed: true };
   if (known?.listed !== true) copies.open.push(key);

@@ -2,6 +2,8 @@
 import { LightconeError, type Value } from '../../core/index.ts';
 
 export interface Level {
+  /** Servers that are asked: the first ones on the ring. */
+  readonly copies: number;
   /** Answers that a read waits for. */
   readonly reads: number;
   /** Replicas that have a write on disk before it is acknowledged. */
@@ -21,20 +23,20 @@ export function levelOf(level: Value, copies: number): Level {
   const majority = Math.floor(copies / 2) + 1;
   switch (level) {
     case 'strong':
-      return { reads: majority, writes: majority, strict: true };
+      return { copies, reads: majority, writes: majority, strict: true };
     case 'read-optimised':
-      return { reads: 1, writes: copies, strict: true };
+      return { copies, reads: 1, writes: copies, strict: true };
     case 'write-optimised':
-      return { reads: copies, writes: 1, strict: true };
+      return { copies, reads: copies, writes: 1, strict: true };
     case 'balanced':
-      return { reads: majority, writes: majority, strict: false };
+      return { copies, reads: majority, writes: majority, strict: false };
     case 'fast':
-      return { reads: 1, writes: 1, strict: false };
+      return { copies, reads: 1, writes: 1, strict: false };
   }
   const { reads, writes, strict = true } = (level ?? {}) as { readonly [name: string]: Value };
   const fits = (count: Value | undefined): count is number =>
     Number.isInteger(count) && (count as number) >= 1 && (count as number) <= copies;
-  if (fits(reads) && fits(writes) && typeof strict === 'boolean') return { reads, writes, strict };
+  if (fits(reads) && fits(writes) && typeof strict === 'boolean') return { copies, reads, writes, strict };
   throw new LightconeError(
     'LC_USAGE',
     `there is no level ${JSON.stringify(level)}: use ${levelNames.join(', ')}, or { reads, writes } with numbers from 1 to ${copies}`,
@@ -43,5 +45,5 @@ export function levelOf(level: Value, copies: number): Level {
 }
 
 /** Whether such a read sees every write that was acknowledged at the other level. */
-export const sees = (read: Level, write: Level, copies: number): boolean =>
-  read.strict && write.strict && read.reads + write.writes > copies;
+export const sees = (read: Level, write: Level): boolean =>
+  read.strict && write.strict && read.reads + write.writes > Math.max(read.copies, write.copies);

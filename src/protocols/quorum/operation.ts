@@ -11,6 +11,8 @@ export interface QuorumOp {
   /** From the read that this write or deletion replaces. Absent: it replaces nothing. */
   readonly context?: Context;
   readonly level?: Value;
+  /** N for this request. A key keeps the largest N that a write has asked for. The default is that of the store. */
+  readonly copies?: number;
 }
 
 /** The answer to a read. More than one value: they were written at the same time. */
@@ -26,9 +28,10 @@ const isContext = (context: unknown): boolean =>
   context.every((entry) => Array.isArray(entry) && typeof entry[0] === 'string' && Number.isSafeInteger(entry[1]) && entry[1] >= 0);
 
 /** Returns the operation with its level, or the code of the error. */
-export function readOp(op: Value, copies: number): (Omit<QuorumOp, 'level'> & { readonly level: Level }) | string {
-  const { f, key, level = 'strong', context = [] } = (op ?? {}) as unknown as Partial<QuorumOp>;
+export function readOp(op: Value, usualCopies: number, servers: number): (Omit<QuorumOp, 'level'> & { readonly level: Level }) | string {
+  const { f, key, level = 'strong', context = [], copies = usualCopies } = (op ?? {}) as unknown as Partial<QuorumOp>;
   if (!functions.includes(f) || (typeof key !== 'string' && typeof key !== 'number') || !isContext(context)) return 'LC_USAGE';
+  if (!Number.isInteger(copies) || copies < 1 || copies > servers) return 'LC_USAGE';
   try {
     return { ...(op as unknown as QuorumOp), level: levelOf(level, copies) };
   } catch (error) {

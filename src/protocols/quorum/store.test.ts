@@ -86,12 +86,24 @@ describe('a store without a leader', () => {
     expect([store.holders(), store.read(client)?.values]).toEqual([[], []]);
   });
 
+  it('keeps a key on as many servers as the most that a write has asked for', () => {
+    const store = new Store();
+    const holders = [1, 4, 2].map((copies) => {
+      const { context } = store.read(1, 'write-optimised') as QuorumValues;
+      expect(store.ask(5, { f: 'write', key: 'cart', value: copies, copies, context } as unknown as Value)?.outcome).toBe('ok');
+      store.cluster.run(2 * SECOND);
+      return store.holders().flatMap((id) => store.cluster.node(id)?.values('cart'));
+    });
+    expect(holders).toEqual([[1], [4, 4, 4, 4], [2, 2, 2, 2]]);
+  });
+
   test.each<[string, Value]>([
     ['no operation', null],
     ['an unknown function', { f: 'append', key: 'cart', value: 1 }],
     ['no key', { f: 'read' }],
     ['an unknown level', { f: 'read', key: 'cart', level: 'stronger' }],
     ['more replicas than there are', { f: 'read', key: 'cart', level: { reads: 4, writes: 1 } }],
+    ['more copies than there are servers', { f: 'write', key: 'cart', value: 1, copies: 6 }],
     ['a broken context', { f: 'write', key: 'cart', value: 1, context: [['1.1', -1]] }],
   ])('refuses %s', (_what, op) => {
     const store = new Store();

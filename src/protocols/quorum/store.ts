@@ -3,9 +3,9 @@
  * keep the key, and answers as soon as as many as the request wants have answered. Writes at the same time are all kept.
  * A client that has read them sends back their context with its next write, which then replaces them.
  */
-import { type Input, type NodeId, type Request, StateNode, type Token } from '../../core/index.ts';
+import { dictionary, type Input, type NodeId, type Request, StateNode, type Token } from '../../core/index.ts';
 import { type Copies, drop, keep, restore } from './copies.ts';
-import { type Copy, contextOf, digestOf, isDeleted, merge, valuesOf, written } from './copy.ts';
+import { type Copy, contextOf, digestOf, isDeleted, merge, noCopy, valuesOf, written } from './copy.ts';
 import type { Level } from './levels.ts';
 import type { QuorumMessage, QuorumOut, QuorumRecord, Stamps } from './message.ts';
 import { readOp } from './operation.ts';
@@ -13,7 +13,7 @@ import { emptyDisk, type OwnDisk, persisted, tellSelf } from './own-disk.ts';
 import { Ring } from './ring.ts';
 
 export interface QuorumConfig {
-  /** Replicas of each key. */
+  /** Replicas of a key, unless a request names another number. */
   readonly copies: number;
   /** The time between two comparisons, and until other servers stand in for silent ones. */
   readonly patienceUs: number;
@@ -56,7 +56,7 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
   private readonly ring: Ring;
 
   constructor(id: NodeId, peers: readonly NodeId[], config: QuorumConfig) {
-    super({ ...emptyDisk(config.journal), kept: {}, open: [], stamp: 0, oldest: {}, tasks: {} });
+    super({ ...emptyDisk(config.journal), kept: dictionary(), open: [], stamp: 0, oldest: {}, tasks: {} });
     this.id = id;
     this.peers = peers;
     this.config = config;
@@ -68,8 +68,13 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
     return valuesOf(this.copy(key));
   }
 
-  isHome(key: string): boolean {
-    return this.homes(key).includes(this.id);
+  /** The number of servers that should keep the key, as far as this one knows. 0: it does not have the key. */
+  copiesOf(key: string): number {
+    return this.copy(key).copies;
+  }
+
+  isHome(key: string, copies?: number): boolean {
+    return this.homes(key, copies).includes(this.id);
   }
 
   keys(): readonly string[] {
@@ -77,11 +82,11 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
   }
 
   private copy(key: string): Copy {
-    return this.state.kept[key]?.copy ?? [];
+    return this.state.kept[key]?.copy ?? noCopy;
   }
 
-  private homes(key: string): readonly NodeId[] {
-    return this.ring.preferred(key).slice(0, this.config.copies);
+  private homes(key: string, copies = this.copiesOf(key) || this.config.copies): readonly NodeId[] {
+    return this.ring.preferred(key).slice(0, copies);
   }
 
   step(input: Input<QuorumMessage, QuorumRecord>, out: QuorumOut): void {
@@ -115,7 +120,7 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
       case 'store':
         return this.store(from, message, out);
       case 'stored':
-        this.answered(from, message.task, [], out);
+        this.answered(from, message.task, noCopy, out);
         return this.learn(from, message.key, message.digest, message.stamp, out);
       case 'compare': {
         const digests = Object.fromEntries(Object.keys(message.digests).map((key) => [key, digestOf(this.copy(key))]));
@@ -139,19 +144,19 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
   // Requests (sections 4.5 and 4.6).
 
   private begin(client: NodeId, { id, session, op }: Request, out: QuorumOut): void {
-    const { copies } = this.config;
-    const read = readOp(op, copies);
+    const read = readOp(op, this.config.copies, this.peers.length);
     if (typeof read === 'string') return out.reply(client, { id, session, outcome: 'fail', code: read });
     const { f, value = null, context = [], level } = read;
+    const { copies } = level;
     const key = `${read.key}`;
     const task = { client, id, session, key, reads: f === 'read', level, asked: copies, answers: {}, replied: false, waited: 0 };
     const name = `${client}/${session}/${id}`;
     this.state.tasks[name] = task;
     if (f !== 'read') {
       const actor = this.state.kept[key]?.actor || `${this.id}.${this.state.stamp + 1}`;
-      keep(this.state, { key, copy: written(this.copy(key), actor, context, { value, deleted: f === 'delete' }), actor }, out);
+      keep(this.state, { key, copy: written(this.copy(key), actor, context, { value, deleted: f === 'delete' }, copies), actor }, out);
     }
-    for (const server of new Set([...this.homes(key), ...(f === 'read' ? [] : [this.id])])) this.ask(server, name, task, out);
+    for (const server of new Set([...this.homes(key, copies), ...(f === 'read' ? [] : [this.id])])) this.ask(server, name, task, out);
   }
 
   private ask(server: NodeId, name: string, { key, reads }: QuorumTask, out: QuorumOut): void {
@@ -164,12 +169,12 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
     if (task === undefined) return;
     task.answers[from] = copy;
     if (!task.replied && this.missing(task) <= 0) this.reply(task, out);
-    if (this.homes(task.key).every((server) => task.answers[server] !== undefined)) this.end(name, task, out);
+    if (this.homes(task.key, task.level.copies).every((server) => task.answers[server] !== undefined)) this.end(name, task, out);
   }
 
   /** How many answers count. Other servers than those of the key do only once these were silent for a while. */
   protected counted({ key, level, answers, waited }: QuorumTask): number {
-    const homes = this.homes(key);
+    const homes = this.homes(key, level.copies);
     const all = Object.keys(answers).length;
     return level.strict || waited === 0 ? homes.filter((server) => answers[server] !== undefined).length : all;
   }
@@ -181,7 +186,7 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
   private reply(task: QuorumTask, out: QuorumOut): void {
     task.replied = true;
     const { client, id, session, reads, answers } = task;
-    const copy = Object.values(answers).reduce(merge, []);
+    const copy = Object.values(answers).reduce(merge, noCopy);
     const value = { values: valuesOf(copy), context: contextOf(copy) };
     out.reply(client, { id, session, outcome: 'ok', value: reads ? value : null });
   }
@@ -223,9 +228,10 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
 
   // Repair (sections 4.7 and 5).
 
-  /** After a read, who has more tells those that have less. */
+  /** After a read, a server that has more tells those that have less. */
   private repair({ key, answers }: QuorumTask, out: QuorumOut): void {
-    const homes = this.homes(key).filter((server) => answers[server] !== undefined);
+    const copies = Math.max(...Object.values(answers).map((copy) => copy.copies));
+    const homes = this.homes(key, copies).filter((server) => answers[server] !== undefined);
     for (const server of homes) {
       const more = answers[server] as Copy;
       const servers = homes.filter((other) => digestOf(merge(answers[other] as Copy, more)) !== digestOf(answers[other] as Copy));
@@ -234,8 +240,8 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
   }
 
   /**
-   * Without any request: compares what has changed with the other servers that should have it, until they have the same. Who
-   * stands in for another server hands the key over in this way, and drops it.
+   * Without any request: compares what has changed with the other servers that should have it, until they have the same. A
+   * server that stands in for another hands the key over in this way, and drops it.
    */
   private meet(out: QuorumOut): void {
     const { state } = this;

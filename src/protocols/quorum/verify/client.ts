@@ -1,6 +1,6 @@
 /**
  * A client of the store. Before it writes a key, it reads it, and sends back the context of that read. It chooses a level for
- * each request.
+ * each request, and with `anyCopies` the number of copies.
  */
 import type { NodeId, Value } from '../../../core/index.ts';
 import { type ClientConfig, type ClientRule, RetryingClient } from '../../../ordering/index.ts';
@@ -9,25 +9,27 @@ import type { QuorumValues } from '../index.ts';
 
 interface Memory {
   server: number;
-  level: Value;
+  chosen: { readonly level?: Value; readonly copies?: number };
   /** What the key of the request had, once that is known. */
   read: QuorumValues | null;
 }
 
-export function quorumClient(id: NodeId, config: ClientConfig, levels: readonly Value[]): AnyNode {
+export function quorumClient(id: NodeId, config: ClientConfig, levels: readonly Value[], anyCopies: boolean): AnyNode {
   const one = oneServer(id, config);
   const rule: ClientRule<Memory> = {
     ...one,
-    memory: { ...one.memory, level: null, read: null },
+    memory: { ...one.memory, chosen: {}, read: null },
     begin(_asking, memory, out) {
-      memory.level = levels[out.choose(levels.length)] as Value;
+      const level = levels[out.choose(levels.length)] as Value;
+      memory.chosen = anyCopies ? { level, copies: 1 + out.choose(config.servers.length) } : { level };
       memory.read = null;
     },
     compose(request, memory, number) {
-      const { level, read } = memory;
-      const op = { ...(request.op as { readonly key: number }), level };
+      const { chosen, read } = memory;
+      const op = { ...(request.op as { readonly key: number }), ...chosen };
       if (request.mode !== 'write') return one.compose({ ...request, op }, memory, number);
-      if (read === null) return one.compose({ ...request, op: { f: 'read', key: op.key, level }, mode: 'linearizable' }, memory, number);
+      if (read === null)
+        return one.compose({ ...request, op: { f: 'read', key: op.key, ...chosen }, mode: 'linearizable' }, memory, number);
       return one.compose({ ...request, op: { ...op, context: read.context, seen: read.values } }, memory, number);
     },
     answered(asking, memory, input, out) {

@@ -75,7 +75,8 @@ export class QuorumObserver implements HistoryObserver<Seen> {
 export function differs(world: World, core: readonly NodeId[]): string | null {
   const nodes = core.map((id) => world.nodes[id - 1] as unknown as Quorum);
   for (const key of new Set(nodes.flatMap((node) => node.keys()))) {
-    const homes = nodes.filter((node) => node.isHome(key));
+    const copies = Math.max(...nodes.map((node) => node.copiesOf(key)));
+    const homes = nodes.filter((node) => node.isHome(key, copies));
     const [first, ...others] = homes.map((node) => JSON.stringify([...node.values(key)].sort()));
     const other = others.find((values) => values !== first);
     if (other !== undefined) return `some replicas of key ${key} have ${first} and others ${other}`;

@@ -35,12 +35,12 @@ const nameOf = ({ session, id }: { readonly session: number; readonly id: number
 
 export function asked({ writes: all, open }: Judged, request: Request, copies: number): void {
   const op = request.op as unknown as JudgedOp;
-  const level = levelOf(op.level ?? 'strong', copies);
+  const level = levelOf(op.level ?? 'strong', op.copies ?? copies);
   // A read that is asked again, at another server, may get the answer of the first one.
   if (open[nameOf(request)] !== undefined) return;
   const writes = all[op.key] ?? { by: {}, deleted: [] };
   all[op.key] = writes;
-  const isOwed = ({ acknowledged, level: other }: Write): boolean => acknowledged && sees(level, other, copies);
+  const isOwed = ({ acknowledged, level: other }: Write): boolean => acknowledged && sees(level, other);
   const owed = op.f === 'read' ? Object.keys(writes.by).filter((value) => isOwed(writes.by[value] as Write)) : [];
   open[nameOf(request)] = { op, owed: owed.map(Number) };
   if (op.f === 'read') return;

@@ -30,7 +30,7 @@ class OneLess extends Quorum {
 
 class LastWriterWins extends Quorum {
   protected override merged(own: Copy, other: Copy): Copy {
-    return own.length > other.length ? own : other;
+    return own.writes.length > other.writes.length ? own : other;
   }
 }
 
@@ -48,6 +48,8 @@ interface QuorumSettings {
   readonly journal: number;
   /** A name, or `any`: each request chooses one. */
   readonly level: string;
+  /** Each request chooses the number of copies. */
+  readonly anyCopies: boolean;
 }
 
 /** Two rounds of questions, and then each server with a copy asks the others whether they have the same. */
@@ -57,7 +59,7 @@ const comparedAt = (level: LevelName, delays: number, why: string, survives: str
   // A write that a dead server was asked for stays without an answer, as the client does not repeat it.
   tolerated: () => 0,
   sizes: [3, 5],
-  settings: () => ({ copies: 3, patienceMs: 100, journal: 1000, level }),
+  settings: () => ({ copies: 3, patienceMs: 100, journal: 1000, level, anyCopies: false }),
   messages: formula(
     '16',
     'DeCandia et al. 2007, 4.5: a read for the versions, a write to 3 copies; 8 to compare the copies later',
@@ -72,15 +74,15 @@ export const quorum = defineProtocol<QuorumMessage, QuorumRecord, never, QuorumS
   message: quorumMessages,
   record: quorumRecords,
   timers: quorumTimers,
-  settings: { copies: 3, patienceMs: 100, journal: 1000, level: 'any' },
+  settings: { copies: 3, patienceMs: 100, journal: 1000, level: 'any', anyCopies: false },
   settingRules: { choices: { level: ['any', ...levelNames] } },
-  drawn: { copies: [1, 2, 3, 3, 3, 5], patienceMs: [50, 100, 300], journal: [5, 1000] },
+  drawn: { copies: [1, 2, 3, 3, 3, 5], patienceMs: [50, 100, 300], journal: [5, 1000], anyCopies: [false, false, true] },
   survives: ['partition', 'loss', 'delay', 'reorder', 'kill', 'pause', 'restart', 'slow-disk', 'clock-jump'],
   parts: { node: Quorum },
   create: (id, peers, { settings: { copies, patienceMs, journal }, parts }) =>
     new parts.node(id, peers, { copies: Math.min(copies, peers.length), patienceUs: patienceMs * 1000, journal }),
-  client: (id, servers, { settings: { level }, incarnation }) =>
-    quorumClient(id, { servers, ...clientTimes, incarnation, duplicates: false }, level === 'any' ? levelNames : [level]),
+  client: (id, servers, { settings: { level, anyCopies }, incarnation }) =>
+    quorumClient(id, { servers, ...clientTimes, incarnation, duplicates: false }, level === 'any' ? levelNames : [level], anyCopies),
   // Every seventh write deletes.
   operation: ({ f, key, value }) => (f === 'read' ? { f, key } : { f: value % 7 === 0 ? 'delete' : 'write', key, value }),
   withoutCas: true,
@@ -90,7 +92,7 @@ export const quorum = defineProtocol<QuorumMessage, QuorumRecord, never, QuorumS
   mutants: [
     { id: 'one-less', about: 'one answer less is enough', expected: 'fresh-reads', node: OneLess },
     { id: 'one-copy-wins', about: 'of two copies one is kept', expected: 'fresh-reads', node: LastWriterWins },
-    { id: 'trusts-one', about: 'who hears that one server has a copy takes it that all have', expected: 'convergence', node: TrustsOne },
+    { id: 'trusts-one', about: 'a copy that one other server has counts as being everywhere', expected: 'convergence', node: TrustsOne },
     { id: 'anybody-counts', about: 'servers that stand in count for strict requests', expected: 'fresh-reads', node: AnybodyCounts },
   ],
   late: ['trusts-one', 'anybody-counts'],
