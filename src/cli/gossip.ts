@@ -1,6 +1,6 @@
 /** `lightcone gossip join` is a member of a group of processes, and says who else comes and goes. */
 import { once } from 'node:events';
-import { type GroupMember, Membership } from '../cluster/index.ts';
+import { type GroupMember, Membership, type Refusal } from '../cluster/index.ts';
 import { exitCodes, LightconeError, type Value } from '../core/index.ts';
 import { type Arguments, usageError } from './arguments.ts';
 import { spreadNews } from './gossip-spread.ts';
@@ -33,7 +33,7 @@ const MOST_NAME = 60;
 /** Others choose their names: a terminal must not take them for commands. */
 const plain = (text: string): string => text.slice(0, MOST_NAME).replace(/[\p{Cc}\p{Cf}]/gu, '?');
 
-/** The first member takes the port that others ask for. Whoever finds it taken joins that member. */
+/** The first member takes the port that others ask for. A member that finds it taken joins that member. */
 async function join(args: Arguments, onChange: (member: GroupMember) => void, io: Io): Promise<Membership> {
   const [, ...seeds] = args.positionals;
   const [name, key, host] = [args.text('name'), args.text('key'), args.text('host')];
@@ -57,6 +57,27 @@ async function join(args: Arguments, onChange: (member: GroupMember) => void, io
 const seedOf = (args: Arguments): string =>
   args.positionals[1] ?? `${args.text('host') ?? '127.0.0.1'}:${args.integer('port') ?? FIRST_PORT}`;
 
+const dropped: { readonly [why in Refusal]: string } = {
+  garbage: 'that are no gossip',
+  'too long': 'that are too long',
+  'another version': 'of another version of Lightcone',
+  'another group': 'of another group: is --group the same everywhere?',
+  'wrong key': 'that are damaged or have another key: is --key the same everywhere?',
+  'address out of reach': 'with addresses that this member cannot reach: is --host right?',
+  'from the future': 'from more than an hour in the future: are all clocks right?',
+};
+
+/** Says once for each reason that messages are dropped. */
+function tellDrops(member: Membership, io: Io): NodeJS.Timeout {
+  const told = new Set<Refusal>();
+  return setInterval(() => {
+    for (const why of member.refused.keys()) {
+      if (!told.has(why)) io.err(`dropping messages ${dropped[why]}`);
+      told.add(why);
+    }
+  }, 1000);
+}
+
 async function run(args: Arguments, io: Io): Promise<number> {
   const json = args.has('json');
   const key = args.text('key');
@@ -78,8 +99,10 @@ async function run(args: Arguments, io: Io): Promise<number> {
     if (member?.members.length === 1 && member.address !== seedOf(args))
       io.err(`no member answers at ${seedOf(args)}: is the address right, and the group and key the same?`);
   }, ANSWER_MS);
+  const drops = tellDrops(member, io);
   if (!io.interruption.aborted) await once(io.interruption, 'abort');
   clearTimeout(lonely);
+  clearInterval(drops);
   await member.leave();
   if (!json) io.out('left');
   return exitCodes.pass;

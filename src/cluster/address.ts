@@ -4,6 +4,9 @@ import { isIPv4 } from 'node:net';
 import { LightconeError, type NodeId } from '../core/index.ts';
 
 const PORTS = 65_536;
+/** First bytes of addresses. */
+const LOOPBACK = 127;
+const MULTICAST = 224;
 
 export interface Address {
   readonly host: string;
@@ -26,6 +29,13 @@ export const addressText = (node: NodeId): string => {
 };
 
 export const isLoopback = (host: string): boolean => host.startsWith('127.');
+
+/** Whether a member at `own` can send to `other`. A member on the loopback interface never sends beyond it. */
+export function reaches(own: NodeId, other: NodeId): boolean {
+  const network = Math.floor(other / 2 ** 40);
+  if (other % PORTS === 0 || network === 0 || network >= MULTICAST) return false;
+  return network === LOOPBACK || Math.floor(own / 2 ** 40) !== LOOPBACK;
+}
 
 /** `HOST:PORT`, or a port on this machine. @throws LC_USAGE, LC_ENVIRONMENT for a name that is not known */
 export async function parseAddress(text: string): Promise<Address> {

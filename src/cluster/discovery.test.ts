@@ -31,3 +31,22 @@ it('healthy instances are found by name, and those that are gone only for a boun
   for (const discovery of [client, a, b]) discovery.close();
   await Promise.all([first, ...others].map((member) => member.close()));
 });
+
+it('an instance whose check hangs is withdrawn, one that moves is found at its new place, and new tags keep the offers', async () => {
+  const member = await Membership.join({ times });
+  const services = new Discovery(member);
+  const places = () => ['orders', 'mail'].map((service) => services.find(service)[0]?.at);
+  let checks = 0;
+  services.offer('orders', 'http://a', () => ++checks === 1 || new Promise(() => undefined));
+  services.offer('mail', 'http://old');
+  services.offer('mail', 'http://new');
+  await until(() => places().join() === 'http://a,http://new');
+  await until(() => places()[0] === undefined);
+  member.setTags({ name: 'one' });
+  await until(() => places()[1] !== undefined);
+  expect(member.tags).toEqual({ name: 'one', offers: { mail: 'http://new' } });
+  expect(() => services.offer('long', 'x'.repeat(3000))).toThrow('keep them within 2000');
+  services.close();
+  expect(places()).toEqual([undefined, undefined]);
+  await member.close();
+});

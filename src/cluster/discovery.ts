@@ -2,8 +2,9 @@
  * Finds services by name. Each process says what it offers and whether it is healthy, and the group passes that on. Every
  * process answers from what it knows, so an answer may be old, but never older than `staleMs`.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Value } from '../core/index.ts';
-import type { Membership } from './membership.ts';
+import { checkedTags, type Membership } from './membership.ts';
 
 export interface Instance {
   /** Where the service listens, as the process that offers it says. */
@@ -16,10 +17,13 @@ type Offers = { readonly [service: string]: string };
 
 const CHECK_MS = 1000;
 
+const offersIn = (tags: Value): Offers => (tags as { readonly offers?: Offers } | null)?.offers ?? {};
+
 export class Discovery {
   readonly #membership: Membership;
+  /** All services of this process, healthy or not. */
   #offers: Offers = {};
-  readonly #checks = new Set<NodeJS.Timeout>();
+  readonly #checks = new Map<string, NodeJS.Timeout>();
 
   constructor(membership: Membership) {
     this.#membership = membership;
@@ -29,7 +33,7 @@ export class Discovery {
   find(service: string): readonly Instance[] {
     return this.#membership.members
       .flatMap(({ address, tags }) => {
-        const at = (tags as { readonly offers?: Offers } | null)?.offers?.[service];
+        const at = offersIn(tags)[service];
         return typeof at === 'string' ? [{ at, member: address }] : [];
       })
       .sort((a, b) => (a.at < b.at ? -1 : 1));
@@ -37,29 +41,42 @@ export class Discovery {
 
   /** An instance that has stopped or is unhealthy may be found for this long. */
   get staleMs(): number {
-    return this.#membership.staleMs + CHECK_MS;
+    return this.#membership.staleMs + 2 * CHECK_MS;
   }
 
-  /** Offers a service. `healthy` is asked every second; while it answers false or fails, nobody finds this instance. */
+  /**
+   * Offers a service, or moves it. `healthy` is asked every second. While it answers false, fails or takes longer than a second,
+   * nobody finds this instance.
+   * @throws LC_USAGE if the offers do not fit into the tags
+   */
   offer(service: string, at: string, healthy: () => boolean | Promise<boolean> = () => true): void {
+    this.#offers = offersIn(checkedTags(this.#tagsWith({ ...this.#offers, [service]: at })));
     const check = async (): Promise<void> => {
-      const isHealthy = await Promise.resolve()
-        .then(healthy)
-        .catch(() => false);
-      if (isHealthy !== (this.#offers[service] === at)) this.#say(service, isHealthy ? at : null);
+      const answer = Promise.resolve().then(healthy);
+      const isHealthy = await Promise.race([answer, sleep(CHECK_MS, false, { ref: false })]).catch(() => false);
+      if (this.#checks.get(service) === timer) this.#say(service, isHealthy ? at : undefined);
     };
+    const timer = setInterval(() => void check(), CHECK_MS).unref();
+    clearInterval(this.#checks.get(service));
+    this.#checks.set(service, timer);
     void check();
-    this.#checks.add(setInterval(() => void check(), CHECK_MS).unref());
   }
 
-  #say(service: string, at: string | null): void {
-    const { [service]: _before, ...others } = this.#offers;
-    this.#offers = at === null ? others : { ...others, [service]: at };
-    this.#membership.setTags({ ...(this.#membership.tags as object | null), offers: this.#offers } as Value);
+  #tagsWith(offers: Offers): Value {
+    return { ...(this.#membership.tags as object | null), offers };
   }
 
-  /** Stops the checks. What was offered stays until the process leaves its group. */
+  #say(service: string, at: string | undefined): void {
+    const { [service]: before, ...others } = offersIn(this.#membership.tags);
+    if (at !== before) this.#membership.setTags(this.#tagsWith(at === undefined ? others : { ...others, [service]: at }));
+  }
+
+  /** Withdraws all offers: nobody checks their health any more. */
   close(): void {
-    for (const check of this.#checks) clearInterval(check);
+    for (const [service, timer] of this.#checks) {
+      clearInterval(timer);
+      this.#say(service, undefined);
+    }
+    this.#checks.clear();
   }
 }

@@ -1,6 +1,6 @@
 /** What members say to each other: about the members, and about the maps that they share. */
-import { type Schema, schema } from '../core/index.ts';
-import { type SpreadingMessage, type SwimMessage, spreadingMessages, swimMessages } from '../protocols/gossip/index.ts';
+import { type NodeId, type Schema, schema } from '../core/index.ts';
+import { membersIn, type SpreadingMessage, type SwimMessage, spreadingMessages, swimMessages } from '../protocols/gossip/index.ts';
 
 export type GroupMessage =
   | { readonly type: 'member'; readonly message: SwimMessage }
@@ -10,3 +10,9 @@ export const groupMessages: Schema<GroupMessage> = schema.union<GroupMessage>({
   member: schema.struct({ message: swimMessages }),
   map: schema.struct({ name: schema.text, message: spreadingMessages }),
 });
+
+/** The members that the receiver may send to because of this message. */
+export function namedIn({ type, message }: GroupMessage): readonly NodeId[] {
+  if (type === 'map') return [];
+  return [...membersIn(message).map(({ id }) => id), ...(message.type === 'ask' ? [message.target] : [])];
+}

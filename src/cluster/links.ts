@@ -5,7 +5,7 @@
 import { createSocket, type Socket as Datagrams } from 'node:dgram';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { LightconeError, type NodeId, type Schema } from '../core/index.ts';
-import { type Address, addressOf, nodeAt } from './address.ts';
+import { type Address, addressOf, nodeAt, reaches } from './address.ts';
 import { PacketForm, type Refusal } from './packet.ts';
 
 /** What passes every network in one piece. */
@@ -23,28 +23,32 @@ export interface LinkOptions<M> extends Address {
   readonly key: string | null;
   /** For trials: the share of the messages that are not sent. */
   readonly lossPercent?: number;
+  /** The members that a message speaks of. It is refused if one of them cannot be reached from here. */
+  named?(message: M): readonly NodeId[];
   receive(from: NodeId, message: M): void;
 }
 
 export class Links<M> {
   readonly id: NodeId;
   /** The number of messages that were refused, by reason. */
-  readonly refused = new Map<Refusal | 'too long', number>();
+  readonly refused = new Map<Refusal, number>();
   readonly #form: PacketForm<M>;
   readonly #datagrams: Datagrams;
   readonly #server: Server;
   readonly #connections = new Set<Socket>();
   readonly #lossPercent: number;
+  readonly #named: (message: M) => readonly NodeId[];
   readonly #receive: (from: NodeId, message: M) => void;
 
   private constructor(
     port: number,
     datagrams: Datagrams,
     server: Server,
-    { host, schema, group, key, lossPercent = 0, receive }: LinkOptions<M>,
+    { host, schema, group, key, lossPercent = 0, named = () => [], receive }: LinkOptions<M>,
   ) {
     this.id = nodeAt({ host, port });
     this.#form = new PacketForm(schema, group, key);
+    this.#named = named;
     this.#receive = receive;
     this.#datagrams = datagrams;
     this.#server = server;
@@ -74,12 +78,18 @@ export class Links<M> {
       const { code = 'unknown' } = error as NodeJS.ErrnoException;
       // Another program has the same port for datagrams alone.
       if (code === 'EADDRINUSE' && port === 0) return Links.open(options);
-      throw new LightconeError('LC_ENVIRONMENT', `a member cannot listen on ${host}:${port} (${code})`, { host, port, code }, error);
+      const advice = code === 'EADDRNOTAVAIL' ? 'give an address of this machine' : 'choose another port';
+      throw new LightconeError(
+        'LC_ENVIRONMENT',
+        `a member cannot listen on ${host}:${port} (${code}): ${advice}`,
+        { host, port, code },
+        error,
+      );
     }
   }
 
   send(to: NodeId, message: M): void {
-    if (this.#lossPercent > 0 && Math.random() * 100 < this.#lossPercent) return;
+    if (!reaches(this.id, to) || Math.random() * 100 < this.#lossPercent) return;
     const packet = this.#form.write(this.id, message);
     const { host, port } = addressOf(to);
     if (packet.length <= MOST_DATAGRAM_BYTES) {
@@ -118,10 +128,11 @@ export class Links<M> {
   #take(packet: Buffer): void {
     const read = this.#form.read(packet);
     if (typeof read === 'string') this.#refuse(read);
-    else this.#receive(read.from, read.message);
+    else if ([read.from, ...this.#named(read.message)].every((id) => reaches(this.id, id))) this.#receive(read.from, read.message);
+    else this.#refuse('address out of reach');
   }
 
-  #refuse(why: Refusal | 'too long'): void {
+  #refuse(why: Refusal): void {
     this.refused.set(why, (this.refused.get(why) ?? 0) + 1);
   }
 

@@ -1,6 +1,7 @@
 /** A member of a group of processes that find each other by gossip, and notice who is gone (`protocols/gossip`). */
 import { randomInt } from 'node:crypto';
-import { LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { encodeValue, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
 import { SystemClock } from '../host/index.ts';
 import {
   defaultSwimConfig,
@@ -13,9 +14,10 @@ import {
   type SwimIndication,
   type SwimMessage,
 } from '../protocols/gossip/index.ts';
-import { addressText, isLoopback, nodeAt, parseAddress } from './address.ts';
-import { type GroupMessage, groupMessages } from './group-message.ts';
+import { addressText, isLoopback, nodeAt, parseAddress, reaches } from './address.ts';
+import { type GroupMessage, groupMessages, namedIn } from './group-message.ts';
 import { Links } from './links.ts';
+import type { Refusal } from './packet.ts';
 import { SharedMap, type SharedMapOptions } from './shared-map.ts';
 
 export interface GroupMember {
@@ -36,6 +38,7 @@ export interface JoinOptions {
   /** Only members of one group hear each other. */
   readonly group?: string;
   readonly key?: string;
+  /** What this process says about itself, in at most 2,000 bytes. */
   readonly tags?: Value;
   /** Other times than those of `defaultSwimConfig`. All members need the same. */
   readonly times?: Partial<Pick<SwimConfig, 'periodUs' | 'gossipUs' | 'exchangeUs'>>;
@@ -48,6 +51,32 @@ export interface JoinOptions {
 const shown = ({ id, status, tags }: Member): GroupMember => ({ address: addressText(id), status, tags });
 
 const LEAVE_MS = 2000;
+/** The tags of all members travel in one message. */
+const MOST_TAG_BYTES = 2000;
+
+/** Returns a copy, which later changes of `tags` leave alone. @throws LC_USAGE */
+export function checkedTags(tags: Value): Value {
+  const bytes = encodeValue(tags).length;
+  if (bytes <= MOST_TAG_BYTES) return structuredClone(tags);
+  throw new LightconeError('LC_USAGE', `the tags have ${bytes} bytes: keep them within ${MOST_TAG_BYTES}, and put more into a map`, {
+    bytes,
+  });
+}
+
+/** Resolves the own address and those of the seeds. @throws LC_USAGE, LC_ENVIRONMENT */
+async function addressesOf({ seeds = [], host = '127.0.0.1', port = 0, key }: JoinOptions): Promise<{ host: string; seeds: NodeId[] }> {
+  const refuse = (message: string): never => {
+    throw new LightconeError('LC_USAGE', message, { host });
+  };
+  const own = await parseAddress(`${host}:${port === 0 ? 1 : port}`);
+  if (!reaches(nodeAt(own), nodeAt(own))) refuse(`other members cannot send to ${host}: give the address at which they reach this machine`);
+  if (key === '') refuse('the key is empty: give all members the same secret text');
+  if (!isLoopback(own.host) && key === undefined) refuse(`members beyond this machine share a key: give one for ${host}`);
+  const known = await Promise.all(seeds.map(async (seed) => nodeAt(await parseAddress(seed))));
+  const far = known.findIndex((seed) => !reaches(nodeAt(own), seed));
+  if (far >= 0) refuse(`${seeds[far]} cannot be reached from ${host}: give this member a host in the same network, and a key`);
+  return { host: own.host, seeds: known };
+}
 
 type Host = NodeHost<SwimMessage, never, SwimIndication, Swim>;
 
@@ -57,9 +86,10 @@ export class Membership {
   readonly #maps = new Map<string, SharedMap>();
   #membersChanged = false;
   #requests = 0;
+  #leaving: Promise<void> | null = null;
   #closed: Promise<void> | null = null;
-  /** Called when the others know that this process leaves. */
-  #left: () => void = () => undefined;
+  /** The requests that have no answer yet. That to leave has one when the others know. */
+  readonly #open = new Set<number>();
 
   private constructor(links: Links<GroupMessage>, config: SwimConfig, onChange: JoinOptions['onChange']) {
     this.#links = links;
@@ -68,27 +98,26 @@ export class Membership {
       clock: new SystemClock(),
       seed: randomInt(2 ** 47),
       send: (to, message) => links.send(to, { type: 'member', message }),
-      reply: () => this.#left(),
+      reply: (_to, { id }) => this.#open.delete(id),
       indicate: ({ member }) => {
         this.#tellMaps();
-        onChange?.(shown(member));
+        // Outside of the step, so that a listener that throws does not end the member.
+        if (onChange !== undefined) queueMicrotask(() => onChange(shown(member)));
       },
     });
   }
 
   /** @throws LC_USAGE, LC_ENVIRONMENT */
   static async join(options: JoinOptions = {}): Promise<Membership> {
-    const { seeds = [], host = '127.0.0.1', port = 0, group = 'lightcone', key, tags = null, times, lossPercent = 0, onChange } = options;
-    const own = await parseAddress(`${host}:${port === 0 ? 1 : port}`);
-    if (!isLoopback(own.host) && key === undefined)
-      throw new LightconeError('LC_USAGE', `members beyond this machine share a key: give one for ${host}`, { host });
-    const known = await Promise.all(seeds.map(async (seed) => nodeAt(await parseAddress(seed))));
+    const { port = 0, group = 'lightcone', key, times, lossPercent = 0, onChange } = options;
+    const tags = checkedTags(options.tags ?? null);
+    const { host, seeds } = await addressesOf(options);
     let member: Membership | null = null;
     const links = await Links.open<GroupMessage>({
-      ...{ host: own.host, port, schema: groupMessages, group, key: key ?? null, lossPercent },
+      ...{ host, port, schema: groupMessages, named: namedIn, group, key: key ?? null, lossPercent },
       receive: (from, message) => member?.receive(from, message),
     });
-    member = new Membership(links, { ...defaultSwimConfig, ...times, seeds: known, tags }, onChange);
+    member = new Membership(links, { ...defaultSwimConfig, ...times, seeds, tags }, onChange);
     member.#host.start();
     return member;
   }
@@ -149,28 +178,36 @@ export class Membership {
   }
 
   /** The number of messages that were refused, by reason. */
-  get refused(): ReadonlyMap<string, number> {
-    return this.#links.refused;
+  get refused(): ReadonlyMap<Refusal, number> {
+    const early = this.#host.node?.refused ?? 0;
+    return early === 0 ? this.#links.refused : new Map(this.#links.refused).set('from the future', early);
   }
 
-  /** Says something new about this process. */
+  /** Says something new about this process. @throws LC_USAGE */
   setTags(tags: Value): void {
-    this.#ask({ f: 'tags', tags });
+    this.#ask({ f: 'tags', tags: checkedTags(tags) });
   }
 
   #ask(op: Value): void {
-    this.#host.request(0, { id: ++this.#requests, session: 0, op, mode: 'admin' });
+    if (this.#closed !== null) return;
+    this.#open.add(++this.#requests);
+    this.#host.request(0, { id: this.#requests, session: 0, op, mode: 'admin' });
   }
 
   /** Tells the others and ends. */
-  async leave(): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    await new Promise<void>((done) => {
-      timer = setTimeout(done, LEAVE_MS);
-      this.#left = done;
-      this.#ask({ f: 'leave' });
-    });
-    clearTimeout(timer);
+  leave(): Promise<void> {
+    this.#leaving ??= this.#closed ?? this.#tellAndClose();
+    return this.#leaving;
+  }
+
+  async #tellAndClose(): Promise<void> {
+    this.#ask({ f: 'leave' });
+    // A change of a map that was made just now may be known here alone.
+    const isDone = (): boolean => this.#open.size === 0 && [...this.#maps.values()].every((map) => !map.isTelling);
+    for (const endMs = performance.now() + LEAVE_MS; performance.now() < endMs; ) {
+      await sleep(10);
+      if (isDone()) break;
+    }
     await this.close();
   }
 

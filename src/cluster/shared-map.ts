@@ -64,16 +64,16 @@ export class SharedMap {
         this.#writes.delete(id);
       },
       indicate: ({ key, state, own }) => {
-        if (!own) onChange?.(key, lattice.read(state));
+        if (!own && onChange !== undefined) queueMicrotask(() => onChange(key, structuredClone(lattice.read(state))));
       },
     });
     this.#host.start();
   }
 
-  /** Null: nothing is known of this key here. */
+  /** A copy of the value. Null: nothing is known of this key here. */
   get(key: string): Value {
     const state = this.#host.node?.stateOf(key) ?? null;
-    return state === null ? null : this.#lattice.read(state);
+    return state === null ? null : structuredClone(this.#lattice.read(state));
   }
 
   /** The keys that are known here. */
@@ -89,16 +89,21 @@ export class SharedMap {
   async set(key: string, value: Value): Promise<void> {
     if (this.#ended !== null) throw this.#ended;
     const state = this.#lattice.change({ f: 'write', key, value }, this.#host.node?.stateOf(key) ?? null, this.#writer);
-    const bytes = encodeValue(state).length;
+    const bytes = encodeValue([key, state]).length;
     if (bytes > MOST_BYTES) {
-      const message = `${JSON.stringify(key)} would have ${bytes} bytes: an entry has at most ${MOST_BYTES}`;
+      const message = `${JSON.stringify(key.slice(0, 100))} would have ${bytes} bytes: an entry has at most ${MOST_BYTES}`;
       throw new LightconeError('LC_USAGE', message, { key, bytes });
     }
     const id = ++this.#requests;
     await new Promise<void>((done, failed) => {
       this.#writes.set(id, { done, failed });
-      this.#host.request(0, { id, session: 0, op: { key, state }, mode: 'write' });
+      this.#host.request(0, { id, session: 0, op: { key, state: structuredClone(state) }, mode: 'write' });
     });
+  }
+
+  /** Whether changes are still being told to others. */
+  get isTelling(): boolean {
+    return this.#host.node?.isTelling ?? false;
   }
 
   /** Called by the group. */

@@ -4,7 +4,7 @@ import { bracha, cardElection, generals, highestCard, signedGenerals } from '../
 import { causalBroadcast, causalStore } from '../protocols/causal/verify/index.ts';
 import { chain } from '../protocols/chain/verify/index.ts';
 import { paxosCommit, threePhaseCommit, twoPhaseCommit } from '../protocols/commit/verify/index.ts';
-import { gossip, swim } from '../protocols/gossip/verify/index.ts';
+import { antiEntropy, gossip, rumours, swim } from '../protocols/gossip/verify/index.ts';
 import { nakamoto } from '../protocols/nakamoto/verify/index.ts';
 import { paxos } from '../protocols/paxos/verify/index.ts';
 import { pbft } from '../protocols/pbft/verify/index.ts';
@@ -28,6 +28,8 @@ export const protocols: readonly ProtocolDefinition[] = [
   nakamoto,
   swim,
   gossip,
+  rumours,
+  antiEntropy,
   generals,
   signedGenerals,
   bracha,

@@ -14,4 +14,4 @@ export {
   spreadingTimers,
 } from './spreading.ts';
 export { defaultSwimConfig, SUSPICION_PERIODS, Swim, type SwimConfig, type SwimIndication, type SwimState, swimTimers } from './swim.ts';
-export { type SwimMessage, swimMessages } from './swim-message.ts';
+export { membersIn, type SwimMessage, swimMessages } from './swim-message.ts';

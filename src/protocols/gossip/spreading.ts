@@ -1,6 +1,6 @@
 /**
  * A map that all replicas share, each of which answers at once. Changes spread as rumours: a replica tells some others, who
- * tell others, until they meet mostly replicas that know (Demers et al. 1987, 1.4). Rumours may miss somebody, so replicas
+ * tell others, each for a fixed number of rounds (Demers et al. 1987, 1.4). Rumours may miss somebody, so replicas
  * also compare their maps from time to time and exchange what differs (anti-entropy). A lattice says what an entry is and
  * how two of its states become one.
  */
@@ -130,6 +130,11 @@ export class Spreading extends StateNode<SpreadingState, SpreadingMessage, reado
     return allEntries(this.state.tree);
   }
 
+  /** Whether this replica has rumours to tell, and somebody to tell them. */
+  get isTelling(): boolean {
+    return this.state.hot.length > 0 && this.state.others.length > 0;
+  }
+
   /** Null: nothing is known of this key. */
   stateOf(key: string): Value {
     return find(this.state.tree, key) ?? null;
@@ -144,6 +149,7 @@ export class Spreading extends StateNode<SpreadingState, SpreadingMessage, reado
     else if (input.kind === 'clock') this.clockSet(input.now, out);
     else if (input.kind === 'start') {
       for (const entry of input.records.flat()) put(this.state.tree, entry);
+      this.state.written = input.records.length;
       this.exchange(input.now, out);
     }
   }
@@ -177,7 +183,9 @@ export class Spreading extends StateNode<SpreadingState, SpreadingMessage, reado
     const { state } = this;
     const alone = state.others.length === 0;
     state.others = replicas.filter((replica) => replica !== this.id);
-    if (alone) this.exchange(now, out);
+    if (!alone) return;
+    this.tell(now, out);
+    this.exchange(now, out);
   }
 
   /** Decision: a client has its answer once its change is on disk here. */
@@ -277,7 +285,7 @@ function parts(all: readonly Entry[]): readonly (readonly Entry[])[] {
   const made: Entry[][] = [[]];
   let bytes = 0;
   for (const entry of all) {
-    const size = encodeValue(entry.state).length;
+    const size = encodeValue([entry.key, entry.state]).length;
     if (bytes > 0 && bytes + size > MOST_BYTES) {
       made.push([]);
       bytes = 0;

@@ -26,3 +26,9 @@ export const swimMessages: Schema<SwimMessage> = schema.union<SwimMessage>({
   news: schema.struct({ news }),
   state: schema.struct({ news, members: schema.list(memberSchema), answer: schema.bool }),
 });
+
+/** All members that a message speaks of. */
+export const membersIn = (message: SwimMessage): readonly Member[] => [
+  ...message.news.map(({ member }) => member),
+  ...(message.type === 'state' ? message.members : []),
+];

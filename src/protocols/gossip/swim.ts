@@ -6,7 +6,7 @@
 import { type Effects, type Input, type NodeId, type Request, StateNode, type Value } from '../../core/index.ts';
 import { isPresent, type Member, replaces } from './member.ts';
 import { magnitude, type News, type Told, tell, withNews } from './news.ts';
-import type { SwimMessage } from './swim-message.ts';
+import { membersIn, type SwimMessage } from './swim-message.ts';
 
 export interface SwimConfig {
   /** The members that are asked first. A node without any begins a group. */
@@ -44,6 +44,11 @@ const SHORTER = [0, 631, 1000] as const;
 const MOST_SLOWNESS = 8;
 /** Nobody's clock is this far ahead: such an incarnation could never be contradicted. */
 const MOST_AHEAD_MS = 3_600_000;
+/** A dead member is told the news for this many periods: if it lives, it answers back. */
+const DEAD_TOLD_PERIODS = 30;
+/** Members that are gone are remembered, so that old news cannot bring them back and the sides of a partition meet again. */
+const REMEMBERED_US = 86_400_000_000;
+const MOST_REMEMBERED = 1000;
 
 type Out = Effects<SwimMessage, never, SwimIndication>;
 
@@ -60,8 +65,10 @@ export interface SwimState {
   others: { [id: string]: Member };
   news: Told[];
   probe: Probe | null;
-  /** The members that are still to be pinged in this round. */
+  /** The other members that are present, in the order in which they are pinged. */
   round: NodeId[];
+  /** The other members that have died or left, oldest first. */
+  gone: { readonly id: NodeId; readonly sinceUs: number }[];
   suspicions: { [id: string]: { readonly sinceUs: number; readonly by: readonly NodeId[] } };
   /** Pings for others. */
   relays: { readonly number: number; readonly asker: NodeId; readonly theirs: number; readonly dueUs: number }[];
@@ -71,7 +78,6 @@ export interface SwimState {
   probeDueUs: number;
   gossipedUs: number;
   exchanges: number;
-  /** News that nobody can have sent honestly. */
   refused: number;
   /** The request to leave, which is answered once the others know. */
   leaving: { readonly client: NodeId; readonly request: Request } | null;
@@ -88,6 +94,7 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
       news: [],
       probe: null,
       round: [],
+      gone: [],
       suspicions: {},
       relays: [],
       numbers: 0,
@@ -104,17 +111,34 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
 
   /** All members that are not known to have died or left, this one included, by id. */
   get members(): readonly Member[] {
-    return [this.state.self, ...this.present()].sort((a, b) => a.id - b.id);
+    const { self, others, round } = this.state;
+    return [self, ...round.map((id) => others[id] as Member)].sort((a, b) => a.id - b.id);
   }
 
   get incarnation(): number {
     return this.state.self.incarnation;
   }
 
-  /** A dead member is taken for alive for at most this long: until its turn comes here, and the longest suspicion has passed. */
+  /** The number of messages that were dropped because they had an incarnation from the future. */
+  get refused(): number {
+    return this.state.refused;
+  }
+
+  /**
+   * A dead member is listed for at most this long: until its turn comes here, and the longest suspicion has passed. The bound
+   * grows with the group, and while this node is slow.
+   */
   get staleUs(): number {
-    const size = Object.keys(this.state.others).length + 1;
-    return (size + 1) * this.config.periodUs * (this.state.slowness + 1) + this.suspicionUs(0);
+    return (this.size + 1) * this.pingUs + this.suspicionUs(0);
+  }
+
+  private get size(): number {
+    return this.state.round.length + 1;
+  }
+
+  /** Between two pings. */
+  private get pingUs(): number {
+    return this.config.periodUs * (this.state.slowness + 1);
   }
 
   step(input: Input<SwimMessage, never>, out: Out): void {
@@ -138,6 +162,9 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
     const { state } = this;
     state.probe = null;
     state.relays = [];
+    state.gone = state.gone.map(({ id, sinceUs }) => ({ id, sinceUs: Math.min(sinceUs, now) }));
+    state.gossipedUs = Number.MIN_SAFE_INTEGER;
+    out.timer(GOSSIP, now);
     for (const [id, { by }] of Object.entries(state.suspicions)) state.suspicions[id] = { sinceUs: now, by };
     this.arm(now, out);
     this.nextProbe(now, out);
@@ -158,58 +185,54 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
   private probe(now: number, out: Out): void {
     const { state } = this;
     const { probe, probeDueUs } = state;
-    // A process that stood still has not heard anybody, and that is its own fault.
-    const stoodStill = now - probeDueUs > this.config.periodUs / 2;
-    if (stoodStill) {
+    if (this.stoodStill(now)) {
+      // The answer of a suspect may wait unread: the time since the last ping does not count.
+      const lostUs = now - probeDueUs + this.pingUs;
       this.slower(1);
       for (const [id, { sinceUs, by }] of Object.entries(state.suspicions))
-        state.suspicions[id] = { sinceUs: sinceUs + now - probeDueUs, by };
+        state.suspicions[id] = { sinceUs: Math.min(now, sinceUs + lostUs), by };
       this.arm(now, out);
     } else if (probe !== null && !probe.answered) {
-      // Helpers answer in any case: who hears none of them is badly connected itself.
+      // Helpers answer in any case: a node that hears none of them is badly connected itself.
       this.slower(probe.helpers > 0 ? probe.helpers - probe.nacks : 1);
       const target = state.others[probe.target];
       if (target !== undefined && isPresent(target)) this.suspect(target, this.id, now, out);
     }
-    const next = this.nextTarget(out);
+    const next = this.nextTarget();
     state.probe = next === null ? null : { number: ++state.numbers, target: next, answered: false, helpers: 0, nacks: 0 };
     if (next !== null) {
       // A suspect hears of it first, and can answer back.
       const suspected = state.others[next] as Member;
       const first = suspected.status === 'suspect' ? [{ member: suspected, by: this.id }] : [];
       this.send(next, { type: 'ping', number: state.numbers, news: first }, out);
-      out.timer(ASK, now + (this.config.periodUs * (state.slowness + 1)) / 2);
+      out.timer(ASK, now + Math.floor(this.pingUs / 2));
     }
     this.nextProbe(now, out);
   }
 
   private nextProbe(now: number, out: Out): void {
-    this.state.probeDueUs = now + this.config.periodUs * (this.state.slowness + 1);
+    this.state.probeDueUs = now + this.pingUs;
     out.timer(PROBE, this.state.probeDueUs);
   }
 
-  /** Each member once in a random order, then all again (SWIM 4.3). */
-  private nextTarget(out: Out): NodeId | null {
-    const { state } = this;
-    for (;;) {
-      if (state.round.length === 0) state.round = this.present().map(({ id }) => id);
-      if (state.round.length === 0) return null;
-      const [next] = state.round.splice(out.choose(state.round.length), 1) as [NodeId];
-      const member = state.others[next];
-      if (member !== undefined && isPresent(member)) return next;
-    }
+  private stoodStill(now: number): boolean {
+    return now - this.state.probeDueUs > this.config.periodUs / 2;
+  }
+
+  /** Each member in turn. SWIM (4.3) shuffles after each round, which doubles the longest time between two pings of a member. */
+  private nextTarget(): NodeId | null {
+    const next = this.state.round.shift() ?? null;
+    if (next !== null) this.state.round.push(next);
+    return next;
   }
 
   private askOthers(out: Out): void {
     const { probe } = this.state;
     if (probe === null || probe.answered) return;
-    const helpers = this.someOf(
-      this.present().filter(({ id }) => id !== probe.target),
-      HELPERS,
-      out,
-    );
+    const others = this.state.round.filter((id) => id !== probe.target);
+    const helpers = someOf(others, HELPERS, out);
     probe.helpers = helpers.length;
-    for (const { id } of helpers) this.send(id, { type: 'ask', number: probe.number, target: probe.target, news: [] }, out);
+    for (const id of helpers) this.send(id, { type: 'ask', number: probe.number, target: probe.target, news: [] }, out);
   }
 
   private relay(asker: NodeId, theirs: number, target: NodeId, now: number, out: Out): void {
@@ -253,7 +276,7 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
 
   /** Returns how long a suspicion lasts that `confirmed` other members share. */
   private suspicionUs(confirmed: number): number {
-    const size = Object.keys(this.state.others).length + 1;
+    const { size } = this;
     const least = Math.floor(SUSPICION_PERIODS * magnitude(size) * this.config.periodUs);
     // In a small group there is nobody who could confirm it.
     const shorter = size <= 3 ? 1000 : (SHORTER[Math.min(confirmed, SHORTER.length - 1)] as number);
@@ -266,6 +289,8 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
   }
 
   private expire(now: number, out: Out): void {
+    // The ping that is overdue gives the suspects more time.
+    if (this.stoodStill(now)) return;
     const { suspicions, others } = this.state;
     for (const [id, { sinceUs, by }] of Object.entries(suspicions)) {
       const member = others[id];
@@ -278,18 +303,17 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
   // News.
 
   private receive(from: NodeId, message: SwimMessage, now: number, out: Out): void {
-    const { others, self } = this.state;
+    if (membersIn(message).some(({ incarnation }) => incarnation > now / 1000 + MOST_AHEAD_MS)) {
+      this.state.refused++;
+      return;
+    }
     for (const news of message.news) this.learn(news, now, out);
-    const sender = others[from];
-    // Who speaks is not dead: it has to know what is said, so that it can answer back.
-    if (sender?.status === 'dead') this.spread({ member: sender, by: 0 }, now, out);
+    const sender = this.state.others[from];
+    // A sender that is taken for dead has to know it, so that it can answer back.
+    if (sender?.status === 'dead' && message.type === 'ping') out.send(from, { type: 'news', news: [{ member: sender, by: 0 }] }, 0);
     switch (message.type) {
       case 'ping':
-        return this.send(
-          from,
-          { type: 'ack', number: message.number, news: sender?.status === 'dead' ? [{ member: sender, by: 0 }] : [] },
-          out,
-        );
+        return this.send(from, { type: 'ack', number: message.number, news: [] }, out);
       case 'ack':
         return this.acknowledged(message.number, out);
       case 'ask':
@@ -298,29 +322,50 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
         if (this.state.probe?.number === message.number) this.state.probe.nacks++;
         return;
       case 'state':
-        if (message.answer) out.send(from, { type: 'state', members: [self, ...Object.values(others)], answer: false, news: [] }, 0);
-        for (const member of message.members) this.learn({ member, by: 0 }, now, out);
+        for (const member of message.members) this.learn({ member: this.doubted(member), by: 0 }, now, out);
+        if (message.answer) this.show(from, false, out);
     }
+  }
+
+  /** After a partition each side lists the other as dead. In such a list, the death of a member that is present here is only a suspicion. */
+  private doubted(member: Member): Member {
+    const known = this.state.others[member.id];
+    return member.status === 'dead' && known !== undefined && isPresent(known) ? { ...member, status: 'suspect' } : member;
   }
 
   protected learn({ member, by }: News, now: number, out: Out): void {
     const { state } = this;
-    if (member.incarnation > now / 1000 + MOST_AHEAD_MS) {
-      this.state.refused++;
-      return;
-    }
     if (member.id === this.id) return this.answerBack(member, now, out);
     const known = state.others[member.id];
     if (!this.believes(member, known)) return this.confirm(member, by, known, now, out);
     state.others[member.id] = member;
-    // Whoever is new is pinged in this round already (SWIM 4.3).
-    if ((known === undefined || !isPresent(known)) && isPresent(member) && !state.round.includes(member.id)) state.round.push(member.id);
+    if (isPresent(member) !== (known !== undefined && isPresent(known))) this.cameOrWent(member, now, out);
     delete state.suspicions[member.id];
     if (member.status === 'suspect') state.suspicions[member.id] = { sinceUs: now, by: [by] };
     this.arm(now, out);
     this.spread({ member, by }, now, out);
     if (known === undefined || known.status !== member.status || known.incarnation !== member.incarnation)
       out.indicate({ kind: 'member', member });
+  }
+
+  private cameOrWent(member: Member, now: number, out: Out): void {
+    const { state } = this;
+    if (isPresent(member)) {
+      state.gone = state.gone.filter(({ id }) => id !== member.id);
+      state.round.splice(out.choose(this.size), 0, member.id);
+    } else {
+      state.round = state.round.filter((id) => id !== member.id);
+      state.gone.push({ id: member.id, sinceUs: now });
+      this.forget(now);
+    }
+  }
+
+  private forget(now: number): void {
+    const { gone, others } = this.state;
+    while (gone[0] !== undefined && (gone.length > MOST_REMEMBERED || now - gone[0].sinceUs > REMEMBERED_US)) {
+      delete others[gone[0].id];
+      gone.shift();
+    }
   }
 
   /** Decision: only newer news count, and nobody needs to know of a stranger that is gone. */
@@ -338,13 +383,16 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
     this.arm(now, out);
   }
 
-  /** Decision: who hears that it is suspected, dead or older than it is says so with a newer incarnation. */
+  /** Decision: a node that hears that it is suspected, dead or older than it is says so with a newer incarnation. */
   protected answerBack(said: Member, now: number, out: Out): void {
     const { state } = this;
     const { self } = state;
     if (!replaces(said, self)) return;
     if (said.status === 'suspect') this.slower(1);
     state.self = { ...self, incarnation: said.incarnation + 1 };
+    // It may have been cut off, and catches up like a newcomer.
+    if (state.exchanges > 0) out.timer(EXCHANGE, now);
+    state.exchanges = 0;
     this.spread({ member: state.self, by: 0 }, now, out);
   }
 
@@ -357,10 +405,9 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
   private gossip(now: number, out: Out): void {
     const { state } = this;
     state.gossipedUs = now;
-    // The dead are told, too: one that lives answers back.
-    const known = Object.values(state.others).filter(({ status }) => status !== 'left');
-    for (const { id } of this.someOf(known, FANOUT, out)) this.send(id, { type: 'news', news: [] }, out);
-    if (known.length === 0) state.news = [];
+    const known = [...state.round, ...this.deadSince(now - DEAD_TOLD_PERIODS * this.config.periodUs)];
+    for (const id of someOf(known, FANOUT, out)) if (state.news.length > 0) this.send(id, { type: 'news', news: [] }, out);
+    if (state.round.length === 0) state.news = [];
     if (state.news.length > 0) out.timer(GOSSIP, now + this.config.gossipUs);
     const { leaving } = state;
     if (leaving !== null && !state.news.some(({ member }) => member.id === this.id)) {
@@ -372,37 +419,33 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
   /** Every message carries news, whatever else it says. */
   private send(to: NodeId, message: SwimMessage, out: Out): void {
     const { state } = this;
-    const { told, left } = tell(state.news, Object.keys(state.others).length + 1);
-    state.news = left;
+    const { told, left } = tell(state.news, this.size);
+    // What goes to a dead member is probably lost.
+    if (state.others[to]?.status !== 'dead') state.news = left;
     out.send(to, { ...message, news: [...message.news, ...told] }, 0);
   }
 
   /**
-   * Everything is exchanged with anybody, the dead too: a group that was cut in two meets again. Seeds that are not in the
-   * group are asked each time: two groups that never heard of each other have nothing else in common.
+   * Everything is exchanged with one present member and one dead one: a group that was cut in two meets again. Seeds that
+   * are not in the group are asked each time: two groups that never heard of each other have nothing else in common.
    */
   private exchange(now: number, out: Out): void {
     const { state, config } = this;
-    const others = Object.values(state.others).filter(({ status }) => status !== 'left');
-    const present = this.present();
-    const alone = present.length === 0;
-    const missing = config.seeds.filter((seed) => seed !== this.id && !present.some(({ id }) => id === seed));
-    const asked = new Set([...this.someOf(others, 1, out).map(({ id }) => id), ...missing]);
-    for (const to of asked)
-      out.send(to, { type: 'state', members: [state.self, ...Object.values(state.others)], answer: true, news: [] }, 0);
-    if (!alone) state.exchanges++;
+    this.forget(now);
+    const missing = config.seeds.filter((seed) => seed !== this.id && !state.round.includes(seed));
+    const asked = new Set([...someOf(state.round, 1, out), ...someOf(this.deadSince(now - REMEMBERED_US), 1, out), ...missing]);
+    for (const to of asked) this.show(to, true, out);
+    if (state.round.length > 0) state.exchanges++;
     out.timer(EXCHANGE, now + Math.min(config.exchangeUs, (config.periodUs / 4) * (1 << Math.min(state.exchanges, 12))));
   }
 
-  private present(): readonly Member[] {
-    return Object.values(this.state.others).filter(isPresent);
+  private show(to: NodeId, answer: boolean, out: Out): void {
+    out.send(to, { type: 'state', members: [this.state.self, ...Object.values(this.state.others)], answer, news: [] }, 0);
   }
 
-  private someOf(members: readonly Member[], most: number, out: Out): readonly Member[] {
-    const left = [...members];
-    const taken: Member[] = [];
-    while (taken.length < most && left.length > 0) taken.push(...left.splice(out.choose(left.length), 1));
-    return taken;
+  private deadSince(us: number): readonly NodeId[] {
+    const { gone, others } = this.state;
+    return gone.filter(({ id, sinceUs }) => sinceUs >= us && others[id]?.status === 'dead').map(({ id }) => id);
   }
 
   // The process that the node runs in.
@@ -419,4 +462,11 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
     if (f === 'leave') state.leaving = { client, request };
     else out.reply(client, { id, session, outcome: 'ok', value: this.members as unknown as Value });
   }
+}
+
+function someOf(members: readonly NodeId[], most: number, out: Out): readonly NodeId[] {
+  const left = [...members];
+  const taken: NodeId[] = [];
+  while (taken.length < most && left.length > 0) taken.push(...left.splice(out.choose(left.length), 1));
+  return taken;
 }

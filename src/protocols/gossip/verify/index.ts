@@ -1,2 +1,2 @@
 export { swim } from './definition.ts';
-export { gossip } from './spreading.ts';
+export { antiEntropy, gossip, rumours } from './spreading.ts';

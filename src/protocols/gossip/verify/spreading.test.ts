@@ -4,18 +4,23 @@ import { AddWinsSet, Counter, latticeOf } from '../../../crdt/index.ts';
 import { campaign, hunt } from '../../../simulation/index.ts';
 import { mutantsOf } from '../../../simulation/testing.ts';
 import { type Lattice, Spreading } from '../index.ts';
-import { differs, gossip } from './spreading.ts';
+import { antiEntropy, differs, gossip, rumours } from './spreading.ts';
 
-describe('data by gossip', () => {
-  it('is equal everywhere after all faults, and nothing acknowledged is forgotten', () => {
-    const { failures } = campaign({ subject: gossip.subject(), seeds: 40 });
+describe.each([gossip, rumours, antiEntropy])('$name', (protocol) => {
+  it('comes to rest after all faults, and nothing acknowledged is forgotten', () => {
+    const { failures } = campaign({ subject: protocol.subject(), seeds: 15 });
     expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
   });
 
-  test.each(mutantsOf(gossip).quick)('$id is found', (mutant) => {
-    const { caught } = hunt(gossip.quarry(mutant.id), { seeds: 100, states: 0, walks: 0 });
+  test.each(mutantsOf(protocol).quick)('$id is found', (mutant) => {
+    const { caught } = hunt(protocol.quarry(mutant.id), { seeds: 100, states: 0, walks: 0 });
     expect(caught?.by === 'seeds' ? caught.failure.result.violation?.invariant : null).toBe(mutant.expected);
   });
+});
+
+it('rumours alone miss replicas for good', () => {
+  const { failures } = campaign({ subject: { ...rumours.subject(), differs }, seeds: 10 });
+  expect(failures[0]?.result.violation?.message).toContain('hold different data');
 });
 
 const amount = (op: Value): number => ((op as { readonly value?: number }).value ?? 0) % 7;

@@ -1,4 +1,4 @@
-/** Data by gossip as one value: how it is simulated and explored, and its mutants. */
+/** Rumours, anti-entropy and both together, each as one value: how it is simulated and explored, and its mutants. */
 import { equalValues, InvariantViolation, type NodeId, schema, type Value } from '../../../core/index.ts';
 import { formula } from '../../../planner/index.ts';
 import {
@@ -8,6 +8,8 @@ import {
   defineProtocol,
   type HistoryObserver,
   Invariants,
+  type KnownBug,
+  type ProtocolSpec,
   type World,
   type WorldEvent,
   withoutLeases,
@@ -30,7 +32,7 @@ type Out = Parameters<Spreading['step']>[1];
 /** What was acknowledged stays: no replica that acknowledged a change knows less of it later, also after a crash. */
 class NothingForgotten extends Invariants {
   readonly #lattice: Lattice;
-  readonly #acknowledged = new Map<string, Value>();
+  readonly #acknowledged = new Map<NodeId, Map<string, Value>>();
 
   constructor(lattice: Lattice) {
     super();
@@ -39,13 +41,13 @@ class NothingForgotten extends Invariants {
 
   override indicated(id: NodeId, indication: unknown): void {
     const { key, state, own } = indication as SpreadingIndication;
-    if (own) this.#acknowledged.set(`${id}/${key}`, state);
+    if (own) this.#acknowledged.set(id, (this.#acknowledged.get(id) ?? new Map<string, Value>()).set(key, state));
   }
 
   override stepped(id: NodeId, node: AnyNode): void {
-    for (const { key, state } of (node as unknown as Spreading).entries) {
-      const acknowledged = this.#acknowledged.get(`${id}/${key}`);
-      if (acknowledged === undefined || equalValues(this.#lattice.join(state, acknowledged), state)) continue;
+    for (const [key, acknowledged] of this.#acknowledged.get(id) ?? []) {
+      const state = (node as unknown as Spreading).stateOf(key);
+      if (state !== null && equalValues(this.#lattice.join(state, acknowledged), state)) continue;
       throw new InvariantViolation('nothing-forgotten', `n${id} acknowledged a change of ${key} that it does not know any more`);
     }
   }
@@ -58,7 +60,7 @@ class Overwrites extends Spreading {
   }
 }
 
-/** A replica compares only the first branch of the tree. */
+/** A replica never goes below the first digests. */
 class OneBranch extends Spreading {
   protected override compare(from: NodeId, at: readonly number[], theirs: readonly number[], out: Out): void {
     if (at.length > 0 || theirs.length === 0) return super.compare(from, at, theirs, out);
@@ -73,6 +75,13 @@ class AnswersAtOnce extends Spreading {
   override step(...[input, out]: Parameters<Spreading['step']>): void {
     super.step(input, out);
     if (input.kind === 'request') this.persisted(0, out);
+  }
+}
+
+/** A replica never stops telling a change. */
+class Tireless extends Spreading {
+  constructor(id: NodeId, peers: readonly NodeId[], config: SpreadingConfig) {
+    super(id, peers, { ...config, rounds: Number.MAX_SAFE_INTEGER });
   }
 }
 
@@ -92,6 +101,12 @@ export function differs(world: World, core: readonly NodeId[]): string | null {
   const [first = 1, ...others] = core;
   const other = others.find((id) => !equalValues(entriesOf(id), entriesOf(first)));
   return other === undefined ? null : `n${first} and n${other} hold different data`;
+}
+
+/** Rumours alone may miss a replica for good, but they end. */
+function stillTells(world: World, core: readonly NodeId[]): string | null {
+  const telling = core.find((id) => (world.nodes[id - 1] as unknown as Spreading).isTelling);
+  return telling === undefined ? null : `n${telling} still tells rumours`;
 }
 
 interface Grown {
@@ -132,14 +147,12 @@ class GrowthObserver implements HistoryObserver<Grown> {
   }
 }
 
-export const gossip = defineProtocol<
-  SpreadingMessage,
-  readonly Entry[],
-  SpreadingIndication,
-  { readonly timeoutMs: number },
-  { readonly node: typeof Spreading }
->({
-  name: 'gossip',
+type Parts = { readonly node: typeof Spreading };
+type Spec = ProtocolSpec<SpreadingMessage, readonly Entry[], SpreadingIndication, { readonly timeoutMs: number }, Parts>;
+
+/** `without` turns off one of the two ways in which changes spread. `mutant` breaks what is left. */
+const spreading = (name: string, without: Partial<SpreadingConfig>, mutant: KnownBug & Parts): Spec => ({
+  name,
   message: spreadingMessages,
   record: spreadingRecords,
   timers: spreadingTimers,
@@ -147,16 +160,33 @@ export const gossip = defineProtocol<
   drawn: { timeoutMs: [100, 300, 1000] },
   survives: withoutLeases,
   parts: { node: Spreading },
-  create: (id, peers, { settings, parts }) => new parts.node(id, peers, configOf(settings.timeoutMs)),
+  create: (id, peers, { settings, parts }) => new parts.node(id, peers, { ...configOf(settings.timeoutMs), ...without }),
   model: null,
   withoutCas: true,
   differs,
   invariants: () => new NothingForgotten(newestWrite),
   mutants: [
     { id: 'overwrites', about: 'what is told replaces what is known', expected: 'nothing-forgotten', node: Overwrites },
-    { id: 'one-branch', about: 'replicas compare nothing below the first digests', expected: 'convergence', node: OneBranch },
+    mutant,
     { id: 'answers-at-once', about: 'a change is acknowledged before it is on disk', expected: 'nothing-forgotten', node: AnswersAtOnce },
   ],
+  explore: {
+    about: 'two replicas change the same value',
+    nodes: 2,
+    observer: () => new GrowthObserver() as HistoryObserver<unknown>,
+    coverage: [{ disk: 'instant', bounds: { timers: 1, crashes: 0, drops: 0, duplicates: 0 }, inputs: 2 }],
+  },
+});
+
+const oneBranch = { id: 'one-branch', about: 'replicas compare nothing below the first digests', expected: 'convergence', node: OneBranch };
+const tireless = { id: 'tireless', about: 'a replica never stops telling a change', expected: 'convergence', node: Tireless };
+
+export const rumours = defineProtocol({ ...spreading('rumours', { exchangeUs: Number.POSITIVE_INFINITY }, tireless), differs: stillTells });
+
+export const antiEntropy = defineProtocol(spreading('anti-entropy', { fanout: 0 }, oneBranch));
+
+export const gossip = defineProtocol({
+  ...spreading('gossip', {}, oneBranch),
   compared: [
     {
       name: 'Data by gossip',
@@ -170,10 +200,4 @@ export const gossip = defineProtocol<
       takeOver: false,
     },
   ],
-  explore: {
-    about: 'two replicas change the same value',
-    nodes: 2,
-    observer: () => new GrowthObserver() as HistoryObserver<unknown>,
-    coverage: [{ disk: 'instant', bounds: { timers: 0, crashes: 0, drops: 0, duplicates: 0 }, inputs: 2 }],
-  },
 });
