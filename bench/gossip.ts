@@ -1,0 +1,103 @@
+/** Gossip: a hundred members with sockets of their own and default times, and news in large simulated groups. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type JoinOptions, Membership } from '../src/cluster/index.ts';
+import { gossipRounds } from '../src/planner/index.ts';
+import { spread } from '../src/protocols/gossip/index.ts';
+import { allKnowAll, closeGroup, startGroup, until } from '../tools/soaks/gossip-group.ts';
+import { cpuSeconds, type Figure, median } from './measure.ts';
+
+export const name = 'gossip';
+
+const MEMBERS = 100;
+const GROUPS = 5;
+const SEEDS = Array.from({ length: 21 }, (_, i) => i + 1);
+const FANOUT = 3;
+
+const secondsSince = (ms: number): number => (performance.now() - ms) / 1000;
+
+/** Seconds of one group: it starts, one member dies, and then all restart on their ports. */
+async function lifeOfGroup(): Promise<{ joined: number; noticed: number; told: number; healed: number }> {
+  const deathsMs: number[] = [];
+  const options: JoinOptions = { onChange: ({ status }) => status === 'dead' && deathsMs.push(performance.now()) };
+  const startMs = performance.now();
+  const group = await startGroup(new Array(MEMBERS).fill(0), options);
+  await allKnowAll(group);
+  const joined = secondsSince(startMs);
+
+  await sleep(2000);
+  const killedMs = performance.now();
+  await group.at(-1)?.close();
+  await until('all know of the death', () => deathsMs.length >= MEMBERS - 1);
+  const [firstMs, lastMs] = [Math.min(...deathsMs), Math.max(...deathsMs)];
+
+  // One more member outlives the restart, and remembers the incarnations of before.
+  const survivor = await Membership.join({ seeds: [group[0].address], tags: 'again' });
+  await allKnowAll([survivor], MEMBERS);
+  await closeGroup(group);
+  const restartMs = performance.now();
+  const ports = group.map(({ address }) => Number(address.split(':')[1]));
+  const again = [survivor, ...(await startGroup(ports, { seeds: [survivor.address], tags: 'again' }))];
+  const isHealed = ({ members }: Membership): boolean => members.filter(({ tags }) => tags === 'again').length === again.length;
+  await until('all know the new incarnations', () => again.every(isHealed));
+  const healed = secondsSince(restartMs);
+  await closeGroup(again);
+  return { joined, noticed: (firstMs - killedMs) / 1000, told: (lastMs - firstMs) / 1000, healed };
+}
+
+async function realGroups(): Promise<Figure[]> {
+  const lives: Awaited<ReturnType<typeof lifeOfGroup>>[] = [];
+  for (let i = 0; i < GROUPS; i++) lives.push(await lifeOfGroup());
+  const figure = (of: keyof (typeof lives)[number], metric: string): Figure => {
+    const values = lives.map((life) => life[of]);
+    const note = `median of ${GROUPS} groups; slowest ${Math.max(...values).toFixed(2)}`;
+    return { metric: `${MEMBERS} members: ${metric}`, value: median(values), unit: 's', note };
+  };
+  return [
+    { ...figure('joined', 'all know all after a joint start'), bar: '<= 2' },
+    figure('noticed', 'the first knows of a death'),
+    { ...figure('told', 'from then until all know'), bar: '<= 0.3' },
+    figure('healed', 'all know all after a restart of all'),
+  ];
+}
+
+function largeGroups(): Figure[] {
+  const roundsOf = (members: number): number[] => SEEDS.map((seed) => spread({ members, fanout: FANOUT, seed }).rounds);
+  const before = process.memoryUsage.rss();
+  let rounds = 0;
+  const seconds = cpuSeconds(() => {
+    rounds = roundsOf(100_000).reduce((sum, each) => sum + each);
+  });
+  const megabytes = (process.resourceUsage().maxRSS * 1024 - before) / 1e6;
+  const missed = (exchangeEvery: number): number =>
+    SEEDS.reduce(
+      (sum, seed) => sum + spread({ members: 100_000, fanout: FANOUT, rounds: 4, lossPpm: 500_000, exchangeEvery, seed }).missed,
+      0,
+    );
+  const runs = `${SEEDS.length} runs, fan-out ${FANOUT}`;
+  return [
+    { metric: '100,000 simulated members', value: rounds / seconds, unit: 'rounds/CPU-s', bar: '>= 250', note: runs },
+    {
+      metric: 'their memory',
+      value: megabytes,
+      unit: 'MB',
+      bar: '<= 64',
+      note: 'peak resident memory of the process, less what it had before',
+    },
+    { metric: 'missed with 50 % loss', value: missed(5), unit: 'members', bar: '= 0', note: `${runs}; by rumours alone ${missed(0)}` },
+    ...[1000, 10_000, 100_000].map((members) => {
+      const [measured, theory] = [median(roundsOf(members)), gossipRounds({ members, fanout: FANOUT })];
+      const metric = `${members.toLocaleString('en')} members: rounds to reach all, from theory`;
+      return {
+        metric,
+        value: Math.abs(measured - theory),
+        unit: 'rounds',
+        bar: '<= 1',
+        note: `median ${measured}, formula ${theory.toFixed(1)}`,
+      };
+    }),
+  ];
+}
+
+export async function run(): Promise<Figure[]> {
+  return [...largeGroups(), ...(await realGroups())];
+}
