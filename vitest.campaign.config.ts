@@ -7,6 +7,8 @@ export default defineConfig({
     hookTimeout: 30 * 60_000,
     maxWorkers: '100%',
     passWithNoTests: true,
+    // Node.js runs the sources itself, as it does for users. Vite's module runner makes every call between files slower.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     reporters: ['default', './tools/module-reporter.ts'],
   },
 });

@@ -13,6 +13,8 @@ export default defineConfig({
     // Tests with real servers wait more than they work: half as many files again at a time as there are processors. Vitest
     // takes a share of more than 100 % for 100 %.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),
+    // Node.js runs the sources itself, as it does for users. Vite's module runner makes every call between files slower.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     reporters: ['default', './tools/module-reporter.ts'],
     projects: [
       { extends: true, test: { name: 'pure', include: pure, isolate: false } },

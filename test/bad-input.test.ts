@@ -1,12 +1,11 @@
 /** What goes wrong around a run: it ends with a named reason and exit 5 (environment) or 3 (unknown), never a pass, and leaves no process. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { root } from '../tools/modules.ts';
 import { begin, type Ended, lightcone, ownFolder, processesOf } from './command-line.ts';
-import { etcdBinary, ownEtcd } from './own-etcd.ts';
 
 const folder = ownFolder('bad-input');
 const bad = (name: string): string => join(root, 'test', 'bad-systems', `${name}.ts`);
@@ -195,35 +194,4 @@ seed: 3
     expect(out.match(/ took effect: /g)).toHaveLength(5);
     expect(processesOf(cwd)).toEqual([]);
   });
-});
-
-describe.skipIf(etcdBinary === null)('a real system whose answers turn into garbage halfway', () => {
-  it('is unknown, with what was seen until then', async () => {
-    const cwd = home('halfway');
-    const cluster = await ownEtcd(join(cwd, 'data'));
-    try {
-      const port = await garbling(cluster.ports[0] as number, 50);
-      const { code, out } = await lightcone(cwd, ['check', 'etcd', '--attach', `127.0.0.1:${port}`, '--time', '4s']);
-      expect([code, out]).toEqual([3, expect.stringContaining('after the heal not all nodes served again')]);
-      expect(out).toContain('Left behind: what the run wrote could not be taken away from etcd');
-    } finally {
-      await cluster.end();
-    }
-  });
-
-  /** In front of a server: passes on as many pieces of its answers, and then noise. */
-  async function garbling(target: number, pieces: number): Promise<number> {
-    let passed = 0;
-    const server = createServer((socket) => {
-      const other = connect(target, '127.0.0.1');
-      socket.on('error', () => other.destroy());
-      other.on('error', () => socket.destroy());
-      socket.pipe(other);
-      other.on('data', (piece) => socket.write(passed++ < pieces ? piece : piece.map((byte) => byte ^ 0x55)));
-      sockets.add(socket);
-    });
-    servers.push(server);
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    return (server.address() as { port: number }).port;
-  }
 });

@@ -8,6 +8,7 @@ import { remember } from './testing.ts';
 test.each([
   [1, 38_190],
   [2, 37_500],
+  [3, 13_566],
 ])('two views, n%i lies: all %i states are good, and replicas that remember get nowhere else', (liar, states) => {
   const { model, reached, elsewhere } = remember(liar, 250);
   expect([model.verdict, model.truncated, model.unwitnessed, model.unique]).toEqual(['pass', null, [], states]);
