@@ -3,9 +3,18 @@
  * message is kept until all nodes have it. A node sends at most `window` messages that some node may lack, so nobody keeps
  * more than that of each sender. While a node is away for long, the others must therefore refuse to send.
  */
-import type { NodeId } from '../../core/index.ts';
-import type { Item } from './message.ts';
-import { type Asker, type CausalConfig, CausalNode, type CausalOut } from './node.ts';
+import { type Input, type NodeId, StateNode } from '../../core/index.ts';
+import type { CausalMessage, Changes, Item } from './message.ts';
+import {
+  type Asker,
+  type CausalConfig,
+  type CausalNode,
+  CausalOrder,
+  type CausalOut,
+  type CausalState,
+  firstState,
+  type Learnt,
+} from './order.ts';
 import { merged, nothing, type Vector } from './vector.ts';
 
 export interface BroadcastConfig extends CausalConfig {
@@ -22,12 +31,32 @@ interface BroadcastState {
   told: Vector[];
 }
 
-export class CausalBroadcast extends CausalNode<Item, BroadcastState> {
-  readonly window: number;
+export class CausalBroadcast
+  extends StateNode<CausalState<Item, BroadcastState>, CausalMessage<Item>, Changes<Item>, Learnt<Item>>
+  implements CausalNode<Item>
+{
+  readonly nodes: readonly NodeId[];
+  readonly place: number;
+  readonly config: BroadcastConfig;
 
   constructor(id: NodeId, nodes: readonly NodeId[], config: BroadcastConfig) {
-    super(id, nodes, config, { log: [], told: nodes.map(() => nothing(nodes.length)) });
-    this.window = config.window;
+    super(firstState(nodes.length, { log: [], told: nodes.map(() => nothing(nodes.length)) }));
+    this.nodes = nodes;
+    this.place = nodes.indexOf(id);
+    this.config = config;
+  }
+
+  /** How many messages of each node were delivered. */
+  get have(): Vector {
+    return this.state.have;
+  }
+
+  protected get order(): CausalOrder<Item> {
+    return new CausalOrder(this.state, this);
+  }
+
+  step(input: Input<CausalMessage<Item>, Changes<Item>>, out: CausalOut<Item>): void {
+    this.order.step(input, out);
   }
 
   /** The number of messages that this node keeps for others. */
@@ -35,28 +64,28 @@ export class CausalBroadcast extends CausalNode<Item, BroadcastState> {
     return this.state.own.log.length;
   }
 
-  protected request(asker: Asker, _now: number, out: CausalOut<Item>): void {
+  request(asker: Asker, _now: number, out: CausalOut<Item>): void {
     const { client, request } = asker;
     const { id, session, op } = request;
-    const open = this.nextNumber - this.hadByAll(this.place);
-    if (open <= this.window) return this.make({ origin: this.place, number: this.nextNumber, value: op }, asker, out);
+    const open = this.order.nextNumber - this.hadByAll(this.place);
+    if (open <= this.config.window) return this.order.make({ origin: this.place, number: this.order.nextNumber, value: op }, asker, out);
     const value = `some node may lack the last ${open - 1} messages of node ${this.nodes[this.place]}: send again once it has them`;
     out.reply(client, { id, session, outcome: 'fail', code: 'LC_OVERLOADED', value });
   }
 
-  protected answer({ client, request: { id, session } }: Asker, { number }: Item, out: CausalOut<Item>): void {
+  answer({ client, request: { id, session } }: Asker, { number }: Item, out: CausalOut<Item>): void {
     out.reply(client, { id, session, outcome: 'ok', value: number });
   }
 
-  protected apply(item: Item): void {
+  apply(item: Item): void {
     this.state.own.log.push(item);
   }
 
-  protected kept(): readonly Item[] {
+  kept(): readonly Item[] {
     return this.state.own.log;
   }
 
-  protected override told(place: number, have: Vector): void {
+  told(place: number, have: Vector): void {
     const { told } = this.state.own;
     told[place] = merged(told[place] as Vector, have);
   }
@@ -68,9 +97,9 @@ export class CausalBroadcast extends CausalNode<Item, BroadcastState> {
   }
 
   /** Forgets what all nodes have. That a sender went on says that all have what it sent a window ago. */
-  protected progress(): void {
+  progress(): void {
     const { own, have } = this.state;
-    const had = have.map((count, sender) => Math.max(this.hadByAll(sender), count - this.window));
+    const had = have.map((count, sender) => Math.max(this.hadByAll(sender), count - this.config.window));
     own.log = own.log.filter(({ origin, number }) => number > (had[origin] as number));
   }
 }

@@ -3,11 +3,20 @@
  * off. Regions apply writes in causal order. Of concurrent writes the one with the highest stamp of a hybrid clock wins
  * everywhere. A session that moves waits until its new region has what its token names.
  */
-import type { NodeId, Value } from '../../core/index.ts';
-import type { Write } from './message.ts';
-import { type Asker, type CausalConfig, CausalNode, type CausalOut } from './node.ts';
+import { type Input, type NodeId, StateNode, type Value } from '../../core/index.ts';
+import type { CausalMessage, Changes, Write } from './message.ts';
+import {
+  type Asker,
+  type CausalConfig,
+  type CausalNode,
+  CausalOrder,
+  type CausalOut,
+  type CausalState,
+  firstState,
+  type Learnt,
+} from './order.ts';
 import { neededBy, type Session, type SessionToken, sessionOf } from './session.ts';
-import { covers, merged, nothing } from './vector.ts';
+import { covers, merged, nothing, type Vector } from './vector.ts';
 
 export interface StoreConfig extends CausalConfig {
   /** How long a request waits at a region that is behind. 0: it is refused at once. */
@@ -31,15 +40,35 @@ interface StoreState {
 type Out = CausalOut<Write>;
 type Operation = { readonly [name: string]: Value };
 
-export class CausalStore extends CausalNode<Write, StoreState> {
-  readonly waitUs: number;
+export class CausalStore
+  extends StateNode<CausalState<Write, StoreState>, CausalMessage<Write>, Changes<Write>, Learnt<Write>>
+  implements CausalNode<Write>
+{
+  readonly nodes: readonly NodeId[];
+  readonly place: number;
+  readonly config: StoreConfig;
 
-  constructor(id: NodeId, regions: readonly NodeId[], config: StoreConfig) {
-    super(id, regions, config, { newest: {}, stamp: 0, waiting: [] });
-    this.waitUs = config.waitUs;
+  constructor(id: NodeId, nodes: readonly NodeId[], config: StoreConfig) {
+    super(firstState(nodes.length, { newest: {}, stamp: 0, waiting: [] }));
+    this.nodes = nodes;
+    this.place = nodes.indexOf(id);
+    this.config = config;
   }
 
-  protected request(asker: Asker, now: number, out: Out): void {
+  /** How many writes of each region have taken effect. */
+  get have(): Vector {
+    return this.state.have;
+  }
+
+  protected get order(): CausalOrder<Write> {
+    return new CausalOrder(this.state, this);
+  }
+
+  step(input: Input<CausalMessage<Write>, Changes<Write>>, out: CausalOut<Write>): void {
+    this.order.step(input, out);
+  }
+
+  request(asker: Asker, now: number, out: Out): void {
     const { waiting } = this.state.own;
     const { op, mode } = asker.request;
     const { key } = (op ?? {}) as Operation;
@@ -48,8 +77,8 @@ export class CausalStore extends CausalNode<Write, StoreState> {
     if (typeof session === 'string') return this.refuse(asker, 'LC_USAGE', session, out);
     const behind = this.behind(session, mode === 'write');
     if (behind === null) return mode === 'write' ? this.write(asker, key, now, out) : this.read(asker, key, session.token, out);
-    if (this.waitUs === 0 || waiting.length >= MOST_WAITING) return this.refuse(asker, 'LC_BEHIND', behind, out);
-    waiting.push({ ...asker, untilUs: now + this.waitUs });
+    if (this.config.waitUs === 0 || waiting.length >= MOST_WAITING) return this.refuse(asker, 'LC_BEHIND', behind, out);
+    waiting.push({ ...asker, untilUs: now + this.config.waitUs });
     out.timer(WAIT, (waiting[0] as StoreState['waiting'][number]).untilUs);
   }
 
@@ -81,17 +110,17 @@ export class CausalStore extends CausalNode<Write, StoreState> {
     // Each region has stamps of its own.
     const stamp = least + ((this.place - (least % regions) + regions) % regions);
     this.state.own.stamp = stamp;
-    this.make({ origin: this.place, number: this.nextNumber, key, value, stamp }, asker, out);
+    this.order.make({ origin: this.place, number: this.order.nextNumber, key, value, stamp }, asker, out);
   }
 
-  protected answer({ client, request }: Asker, { number, stamp }: Write, out: Out): void {
+  answer({ client, request }: Asker, { number, stamp }: Write, out: Out): void {
     const { token } = sessionOf(request.op as Operation, this.nodes.length) as Session;
     const written = nothing(this.nodes.length).map((_, region) => (region === this.place ? number : 0));
     const value = { value: null, token: { seen: token.seen, wrote: merged(token.wrote, written) } };
     out.reply(client, { id: request.id, session: request.session, outcome: 'ok', value, revision: stamp });
   }
 
-  protected apply(write: Write): void {
+  apply(write: Write): void {
     const { own } = this.state;
     const name = `:${write.key}`;
     if (write.stamp > (own.newest[name]?.stamp ?? 0)) own.newest[name] = write;
@@ -99,19 +128,19 @@ export class CausalStore extends CausalNode<Write, StoreState> {
   }
 
   /** Newest writes suffice: what they replaced matters to nobody. */
-  protected kept(): readonly Write[] {
+  kept(): readonly Write[] {
     return Object.values(this.state.own.newest);
   }
 
   /** Serves the requests that waited, and refuses those that waited too long. */
-  protected progress(now: number, out: Out): void {
+  progress(now: number, out: Out): void {
     const { own } = this.state;
     for (const { untilUs, ...asker } of own.waiting.splice(0)) {
       const { op, mode } = asker.request;
       const behind = this.behind(sessionOf(op as Operation, this.nodes.length) as Session, mode === 'write');
       if (behind === null) this.request(asker, now, out);
       else if (now >= untilUs) this.refuse(asker, 'LC_BEHIND', behind, out);
-      else own.waiting.push({ untilUs: Math.min(untilUs, now + this.waitUs), ...asker });
+      else own.waiting.push({ untilUs: Math.min(untilUs, now + this.config.waitUs), ...asker });
     }
     out.timer(WAIT, own.waiting[0]?.untilUs ?? Number.POSITIVE_INFINITY);
   }

@@ -12,9 +12,9 @@ import {
   type Item,
   type Learnt,
   next,
-  type Vector,
 } from '../index.ts';
 import { CausalObserver, CausalWatch, differing, type Shown, type Telling } from './causal-order.ts';
+import { AtOnce, OwnCausesOnly } from './order-mutants.ts';
 
 /** No message replaces another one. */
 const alone = (item: Item): Shown => ({ ...item, key: `${item.origin}/${item.number}`, stamp: 1 });
@@ -49,15 +49,15 @@ class Watch extends CausalWatch {
 
 /** A message is delivered at once. */
 class DeliversAtOnce extends CausalBroadcast {
-  protected override isNext(): boolean {
-    return true;
+  protected override get order(): AtOnce<Item> {
+    return new AtOnce(this.state, this);
   }
 }
 
 /** A message names only the earlier ones of its sender. */
 class NamesOwnOnly extends CausalBroadcast {
-  protected override get causes(): Vector {
-    return this.state.taken.map((count, node) => (node === this.place ? count : 0));
+  protected override get order(): OwnCausesOnly<Item> {
+    return new OwnCausesOnly(this.state, this);
   }
 }
 

@@ -28,6 +28,7 @@ import {
   type Write,
 } from '../index.ts';
 import { type Answers, CausalObserver, CausalWatch, differing, type Telling } from './causal-order.ts';
+import { AtOnce, OwnCausesOnly } from './order-mutants.ts';
 import { carrier } from './token-client.ts';
 
 /** Writes that arrive together take effect together. */
@@ -42,15 +43,15 @@ class IgnoresTokens extends CausalStore {
 
 /** A write does not name the writes of other regions that its region had. */
 class DropsCauses extends CausalStore {
-  protected override get causes(): Vector {
-    return this.state.taken.map((count, region) => (region === this.place ? count : 0));
+  protected override get order(): OwnCausesOnly<Write> {
+    return new OwnCausesOnly(this.state, this);
   }
 }
 
 /** A write takes effect when it arrives. */
 class AppliesAtOnce extends CausalStore {
-  protected override isNext(): boolean {
-    return true;
+  protected override get order(): AtOnce<Write> {
+    return new AtOnce(this.state, this);
   }
 }
 

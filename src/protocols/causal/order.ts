@@ -3,7 +3,7 @@
  * everything that its author had. Each item takes effect once it is on disk, so a node never forgets what it told
  * others. Nodes tell each other from time to time what they have, and send what is missing, also what others made.
  */
-import { type Effects, type Input, type NodeId, type Request, StateNode } from '../../core/index.ts';
+import type { Effects, Input, NodeId, Request } from '../../core/index.ts';
 import type { CausalMessage, Changes, Item } from './message.ts';
 import { covers, merged, next, nothing, type Vector } from './vector.ts';
 
@@ -26,7 +26,7 @@ export interface Asker {
   readonly request: Request;
 }
 
-interface CausalState<T extends Item, Own extends object> {
+export interface CausalState<T extends Item, Own extends object> {
   /** What has taken effect. */
   have: Vector;
   /** The same and what is still being written. */
@@ -49,59 +49,57 @@ const MOST_EARLY = 100;
 /** Large states are written less often, so that a checkpoint costs each record about as much as the record itself. */
 const LEAST_RECORDS = 1000;
 
-export abstract class CausalNode<T extends Item, Own extends object> extends StateNode<
-  CausalState<T, Own>,
-  CausalMessage<T>,
-  Changes<T>,
-  Learnt<T>
-> {
+export function firstState<T extends Item, Own extends object>(nodes: number, own: Own): CausalState<T, Own> {
+  const none = nothing(nodes);
+  return { have: none, taken: none, settled: none, saving: [], early: [], token: 0, records: 0, due: LEAST_RECORDS, own };
+}
+
+/** What the order needs of the node that uses it. */
+export interface CausalNode<T extends Item> {
   /** All nodes, ascending. They do not change. */
   readonly nodes: readonly NodeId[];
   /** The place of this node among them. */
   readonly place: number;
-  readonly exchangeUs: number;
-
-  constructor(id: NodeId, nodes: readonly NodeId[], { exchangeUs }: CausalConfig, own: Own) {
-    const none = nothing(nodes.length);
-    super({ have: none, taken: none, settled: none, saving: [], early: [], token: 0, records: 0, due: LEAST_RECORDS, own });
-    this.nodes = nodes;
-    this.place = nodes.indexOf(id);
-    this.exchangeUs = exchangeUs;
-  }
-
-  /** How many items of each node have taken effect. */
-  get have(): Vector {
-    return this.state.have;
-  }
-
+  readonly config: CausalConfig;
   /** Everything that some node may lack, in an order in which it may take effect. */
-  protected abstract kept(): readonly T[];
-  protected abstract apply(item: T): void;
-  protected abstract request(asker: Asker, now: number, out: CausalOut<T>): void;
-  protected abstract answer(asker: Asker, item: T, out: CausalOut<T>): void;
-  /** Something has taken effect, a node has told what it has, or a timer of the subclass is over. */
-  protected abstract progress(now: number, out: CausalOut<T>): void;
-  protected told(_place: number, _have: Vector): void {}
+  kept(): readonly T[];
+  apply(item: T): void;
+  request(asker: Asker, now: number, out: CausalOut<T>): void;
+  answer(asker: Asker, item: T, out: CausalOut<T>): void;
+  /** Something has taken effect, a node has told what it has, or a timer of the node is over. */
+  progress(now: number, out: CausalOut<T>): void;
+  told?(place: number, have: Vector): void;
+}
+
+/** Works on the state of a node, and has none of its own. A mutant overrides one of the protected decisions. */
+export class CausalOrder<T extends Item> {
+  protected readonly state: CausalState<T, object>;
+  protected readonly node: CausalNode<T>;
+
+  constructor(state: CausalState<T, object>, node: CausalNode<T>) {
+    this.state = state;
+    this.node = node;
+  }
 
   step(input: Input<CausalMessage<T>, Changes<T>>, out: CausalOut<T>): void {
     switch (input.kind) {
       case 'start':
         return this.start(input.records, input.now, out);
       case 'request':
-        return this.request({ client: input.from, request: input.request }, input.now, out);
+        return this.node.request({ client: input.from, request: input.request }, input.now, out);
       case 'message':
         if (!this.fits(input.from, input.message)) return;
         if (input.message.type === 'changes') return this.receive(input.message.changes, out);
         this.compare(input.from, input.message.have, out);
-        return this.progress(input.now, out);
+        return this.node.progress(input.now, out);
       case 'persisted':
         return this.saved(input.token, input.now, out);
       case 'clock':
-        out.timer(EXCHANGE, input.now + this.exchangeUs);
-        return this.progress(input.now, out);
+        out.timer(EXCHANGE, input.now + this.node.config.exchangeUs);
+        return this.node.progress(input.now, out);
       case 'timer':
-        if (input.timer !== EXCHANGE) return this.progress(input.now, out);
-        out.timer(EXCHANGE, input.now + this.exchangeUs);
+        if (input.timer !== EXCHANGE) return this.node.progress(input.now, out);
+        out.timer(EXCHANGE, input.now + this.node.config.exchangeUs);
         this.state.settled = this.state.have;
         this.tellAll({ type: 'have', have: this.state.have }, out);
     }
@@ -109,8 +107,8 @@ export abstract class CausalNode<T extends Item, Own extends object> extends Sta
 
   /** Whether a message is from one of these nodes, and speaks of them. */
   private fits(from: NodeId, message: CausalMessage<T>): boolean {
-    const { length } = this.nodes;
-    if (!this.nodes.includes(from)) return false;
+    const { length } = this.node.nodes;
+    if (!this.node.nodes.includes(from)) return false;
     if (message.type === 'have') return message.have.length === length;
     const { since, upTo, items } = message.changes;
     return since.length === length && upTo.length === length && items.every(({ origin }) => origin < length);
@@ -124,18 +122,18 @@ export abstract class CausalNode<T extends Item, Own extends object> extends Sta
     this.state.records = records.length;
     this.state.due = Math.max(LEAST_RECORDS, items.length);
     out.indicate({ have: this.state.have, items });
-    out.timer(EXCHANGE, now + this.exchangeUs);
-    this.progress(now, out);
+    out.timer(EXCHANGE, now + this.node.config.exchangeUs);
+    this.node.progress(now, out);
   }
 
   private tellAll(message: CausalMessage<T>, out: CausalOut<T>): void {
-    for (const [place, node] of this.nodes.entries()) if (place !== this.place) out.send(node, message, 0);
+    for (const [place, node] of this.node.nodes.entries()) if (place !== this.node.place) out.send(node, message, 0);
   }
 
   /** Makes the next item of this node. It comes after everything that the node has taken so far. */
-  protected make(item: T, asker: Asker, out: CausalOut<T>): void {
+  make(item: T, asker: Asker, out: CausalOut<T>): void {
     const since = this.causes;
-    this.save({ since, upTo: next(since, this.place), items: [item] }, asker, out);
+    this.save({ since, upTo: next(since, this.node.place), items: [item] }, asker, out);
   }
 
   /** What other nodes must have before they take the next item of this one. */
@@ -143,18 +141,18 @@ export abstract class CausalNode<T extends Item, Own extends object> extends Sta
     return this.state.taken;
   }
 
-  protected get nextNumber(): number {
-    return (this.state.taken[this.place] as number) + 1;
+  get nextNumber(): number {
+    return (this.state.taken[this.node.place] as number) + 1;
   }
 
   private compare(from: NodeId, have: Vector, out: CausalOut<T>): void {
-    this.told(this.nodes.indexOf(from), have);
+    this.node.told?.(this.node.nodes.indexOf(from), have);
     if (covers(have, this.state.settled)) return;
-    const items = this.kept().filter(({ origin, number }) => number > (have[origin] as number));
+    const items = this.node.kept().filter(({ origin, number }) => number > (have[origin] as number));
     out.send(from, { type: 'changes', changes: { since: have, upTo: this.state.have, items } }, 0);
   }
 
-  protected receive(changes: Changes<T>, out: CausalOut<T>): void {
+  private receive(changes: Changes<T>, out: CausalOut<T>): void {
     const { state } = this;
     if (covers(state.taken, changes.upTo)) return;
     if (!this.isNext(changes)) {
@@ -177,10 +175,10 @@ export abstract class CausalNode<T extends Item, Own extends object> extends Sta
     state.saving.push({ token: ++state.token, changes: fresh, asker });
     out.persist(state.token, fresh);
     if (++state.records < state.due) return;
-    const all = [...this.kept(), ...state.saving.flatMap((waiting) => waiting.changes.items)];
+    const all = [...this.node.kept(), ...state.saving.flatMap((waiting) => waiting.changes.items)];
     state.records = 0;
     state.due = Math.max(LEAST_RECORDS, all.length);
-    out.checkpoint(++state.token, { since: nothing(this.nodes.length), upTo: state.taken, items: all });
+    out.checkpoint(++state.token, { since: nothing(this.node.nodes.length), upTo: state.taken, items: all });
   }
 
   private saved(token: number, now: number, out: CausalOut<T>): void {
@@ -192,13 +190,13 @@ export abstract class CausalNode<T extends Item, Own extends object> extends Sta
     out.indicate({ have: state.have, items: changes.items });
     if (asker !== null) {
       this.tellAll({ type: 'changes', changes }, out);
-      this.answer(asker, changes.items[0] as T, out);
+      this.node.answer(asker, changes.items[0] as T, out);
     }
-    this.progress(now, out);
+    this.node.progress(now, out);
   }
 
   private takeEffect({ upTo, items }: Changes<T>): void {
-    for (const item of items) this.apply(item);
+    for (const item of items) this.node.apply(item);
     this.state.have = merged(this.state.have, upTo);
   }
 }
