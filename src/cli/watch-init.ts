@@ -32,6 +32,8 @@ function configurationText(found: readonly LocalServer[]): string {
     '    # Never write a password here. Name its file, or the variable that holds it:',
     '    # passwordFile: password.txt',
     '    # passwordVariable: WATCHER_PASSWORD',
+    '    # Encrypt every connection. The last two files are for servers that want a client certificate.',
+    '    # tls: { caFile: ca.pem, certificateFile: watcher.pem, keyFile: watcher.key }',
     '',
     '# Metrics, health and pages about alerts, for this machine only.',
     'http:',

@@ -4,7 +4,7 @@ import { addressForms, clusterCollector, createMonitor, type Observation, TIMEOU
 import type { Arguments } from './arguments.ts';
 import { listed } from './listed.ts';
 import type { Io, Verb } from './verb.ts';
-import { clustersOf } from './watch-clusters.ts';
+import { clustersOf, tlsOptions } from './watch-clusters.ts';
 import { exportOptions } from './watch-export-options.ts';
 import { watchFiles } from './watch-files.ts';
 import { initWatch } from './watch-init.ts';
@@ -82,6 +82,7 @@ export const watchVerb: Verb = {
     { name: 'once', kind: 'flag', summary: 'ask once; exit code 0: one truth, 1: split brain, 2: several clusters, 3: not known' },
     { name: 'timeout', kind: 'text', value: 'TIME', summary: 'how long a server may take to answer', default: `${TIMEOUT_MS}ms` },
     { name: 'json', kind: 'flag', summary: 'as JSON; without --once one line for each change' },
+    ...tlsOptions,
     ...outputOptions,
     ...exportOptions,
   ],

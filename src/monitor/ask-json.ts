@@ -11,7 +11,7 @@ const basic = ({ user, password }: ServerAddress): string | null =>
 
 /** The answer, or the code of the error: `LC_TIMEOUT`, `ECONNREFUSED`, `NOT_JSON`, `HTTP_401` ... A status such as 503 may have one too. */
 export async function askJson(server: ServerAddress, path: string, timeoutMs: number): Promise<Json | string> {
-  const http = new HttpExchange({ host: server.host, port: server.port }, () => timeoutMs, basic(server));
+  const http = new HttpExchange(server, () => timeoutMs, basic(server));
   try {
     const { status, body } = await http.send('GET', path);
     if (status === 401 || status === 403 || status === 404) return `HTTP_${status}`;

@@ -25,9 +25,7 @@ export class EtcdDigests {
     const differ = new Set([...this.#digests.values()].map(({ value }) => value)).size > 1;
     if (differ || performance.now() - this.#askedMs >= this.#everyMs) {
       this.#askedMs = performance.now();
-      const asked = await Promise.all(
-        this.#members.map(async ({ node, host, port }) => [node, await askEtcdDigest({ host, port }, timeoutMs)] as const),
-      );
+      const asked = await Promise.all(this.#members.map(async (member) => [member.node, await askEtcdDigest(member, timeoutMs)] as const));
       this.#digests = new Map(asked.flatMap(([node, digest]) => (digest === null ? [] : [[node, digest]])));
     }
     return views.map((view) => {

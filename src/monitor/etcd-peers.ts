@@ -22,8 +22,8 @@ function heardIn(metrics: Buffer): Heard {
   return [...lines.matchAll(PEER)].map(([, member, active]) => [String(BigInt(`0x${member}`)), active === '1'] as const);
 }
 
-async function heardBy({ host, port }: ServerAddress, timeoutMs: number): Promise<Heard> {
-  const http = new HttpExchange({ host, port }, () => timeoutMs);
+async function heardBy(member: ServerAddress, timeoutMs: number): Promise<Heard> {
+  const http = new HttpExchange(member, () => timeoutMs);
   try {
     return heardIn(await http.bytes('/metrics'));
   } catch {

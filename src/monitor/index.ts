@@ -40,5 +40,6 @@ export { Recorder, type RecorderOptions } from './recording/recorder.ts';
 export { parseServerAddress, type ServerAddress } from './server-address.ts';
 export { STALE_MS, Staleness } from './staleness.ts';
 export { StatusTable, statusStatements } from './status-table.ts';
+export type { TlsSettings } from './tls-settings.ts';
 export { type Answer, hasAnswered, type Silence, type View } from './view.ts';
 export { addressForms, type WatchedSystem, watchedSystem } from './watched-system.ts';

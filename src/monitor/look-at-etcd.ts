@@ -3,15 +3,16 @@
  * majority has left for a newer term commits nothing (Raft, 5.4), although it may not know yet.
  */
 import { askEtcd } from '../systems/index.ts';
-import { parseServerAddress, type ServerAddress } from './server-address.ts';
+import { type AddressForm, parseServerAddress, type ServerAddress } from './server-address.ts';
 import { silenceOf } from './silence.ts';
 import { hasAnswered, type View } from './view.ts';
 
 export type EtcdAddress = ServerAddress;
 
+export const etcdForm: AddressForm = { system: 'etcd', scheme: 'http', tlsScheme: 'https', port: 2379 };
+
 /** `place` counts from 1 and names the address in errors. Throws LC_USAGE. */
-export const parseEtcdAddress = (text: string, place: number): EtcdAddress =>
-  parseServerAddress(text, place, { system: 'etcd', scheme: 'http', port: 2379 });
+export const parseEtcdAddress = (text: string, place: number): EtcdAddress => parseServerAddress(text, place, etcdForm);
 
 type Ask = (member: EtcdAddress, timeoutMs: number) => ReturnType<typeof askEtcd>;
 

@@ -27,8 +27,8 @@ SELECT (SELECT system_identifier FROM pg_control_system()),
   NOT standby OR EXISTS (SELECT FROM receiver)
 FROM own`;
 
-async function lookAt({ node, host, port, login }: PostgresAddress, timeoutMs: number): Promise<View> {
-  const rows = await askPostgres({ host, port }, login, QUESTION, timeoutMs);
+async function lookAt({ node, login, ...server }: PostgresAddress, timeoutMs: number): Promise<View> {
+  const rows = await askPostgres(server, login, QUESTION, timeoutMs);
   if (typeof rows === 'string') return { node, silence: silenceOf(rows) };
   const [cluster, started, standby, epoch, position, heldBack, receives] = rows[0] ?? [];
   return {

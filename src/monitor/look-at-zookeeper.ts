@@ -6,8 +6,8 @@ import type { View } from './view.ts';
 
 const EPOCH = 2 ** 32;
 
-async function lookAt({ node, host, port }: ServerAddress, timeoutMs: number): Promise<View> {
-  const said = await askZooKeeper({ host, port }, timeoutMs);
+async function lookAt({ node, ...server }: ServerAddress, timeoutMs: number): Promise<View> {
+  const said = await askZooKeeper(server, timeoutMs);
   if (typeof said === 'string') return { node, silence: silenceOf(said) };
   const { mode, zxid } = said;
   if (mode === null) return { node, silence: 'serves nobody: it looks for a leader' };

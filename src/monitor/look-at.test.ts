@@ -136,7 +136,7 @@ it.each(['redis', 'zookeeper', 'nats', 'patroni', 'http'])('%s: what is no such 
 
 it.each([
   ['redis://me:hid@den@10.0.0.1:x', 'address 1 is not one of Redis: write redis://USER@HOST:PORT'],
-  ['rediss://me:hidden@10.0.0.1', 'address 1 asks for an encrypted connection, which is not supported: write redis://USER@HOST:PORT'],
+  ['rediss://me:hidden@10.0.0.1:0', 'address 1 is not one of Redis: write redis://USER@HOST:PORT'],
   ['zookeeper://me:hidden@10.0.0.1', 'address 1 is not one of ZooKeeper: write zookeeper://HOST:PORT'],
   ['json://10.0.0.1', 'json:// needs a configuration that says what the answers mean: see `answer` in docs/reference/watch.md'],
 ])('%s is refused without repeating it', (address, sentence) => {

@@ -1,11 +1,11 @@
 /** Addresses of servers as `SCHEME://USER:PASSWORD@HOST:PORT`. No error repeats one: any part of it may belong to a password. */
 import { LightconeError } from '../core/index.ts';
+import type { Destination } from '../systems/index.ts';
+import { type Encryption, tlsOf } from './tls-settings.ts';
 
-export interface ServerAddress {
+export interface ServerAddress extends Destination {
   /** `HOST:PORT`, which may be shown. */
   readonly node: string;
-  readonly host: string;
-  readonly port: number;
   readonly user?: string;
   readonly password?: string;
 }
@@ -14,12 +14,12 @@ export interface AddressForm {
   /** As in sentences. */
   readonly system: string;
   readonly scheme: string;
+  /** The scheme that asks for encryption, if the system has one. */
+  readonly tlsScheme?: string;
   readonly port: number;
   /** Whether it may hold a user and password. */
   readonly login?: boolean;
 }
-
-const ENCRYPTED = /^(https|rediss|tls|ssl):/i;
 
 function decoded(text: string | undefined): string | undefined {
   try {
@@ -33,14 +33,16 @@ function decoded(text: string | undefined): string | undefined {
 export function parseServerAddress(
   text: string,
   place: number,
-  { system, scheme, port: usual, login = false }: AddressForm,
+  { system, scheme, tlsScheme, port: usual, login = false }: AddressForm,
 ): ServerAddress {
-  const rest = text.startsWith(`${scheme}://`) ? text.slice(scheme.length + 3) : '';
+  const written = [scheme, tlsScheme].find((each) => each !== undefined && text.startsWith(`${each}://`));
+  const rest = written === undefined ? '' : text.slice(`${written}://`.length);
   const at = login ? rest.lastIndexOf('@') : -1;
   const [, host, port = String(usual)] = /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?\/?$/i.exec(rest.slice(at + 1)) ?? [];
   if (host === undefined || Number(port) > 65_535 || Number(port) === 0) {
-    const why = ENCRYPTED.test(text) ? 'asks for an encrypted connection, which is not supported' : `is not one of ${system}`;
-    throw new LightconeError('LC_USAGE', `address ${place} ${why}: write ${scheme}://${login ? 'USER@' : ''}HOST:PORT`, { place });
+    throw new LightconeError('LC_USAGE', `address ${place} is not one of ${system}: write ${scheme}://${login ? 'USER@' : ''}HOST:PORT`, {
+      place,
+    });
   }
   const [, user, password] = /^([^:]*)(?::(.*))?$/s.exec(rest.slice(0, Math.max(0, at))) ?? [];
   const [name, secret] = [decoded(user), decoded(password)];
@@ -48,5 +50,17 @@ export function parseServerAddress(
     ...{ node: `${host}:${port}`, host: host.replace(/^\[|\]$/g, ''), port: Number(port) },
     ...(name === undefined ? {} : { user: name }),
     ...(secret === undefined ? {} : { password: secret }),
+    ...(written === tlsScheme ? { tls: {} } : {}),
   };
+}
+
+/** The servers of one cluster, with the password and the encryption that they share. Throws LC_USAGE and LC_FILE. */
+export function serversAt(
+  addresses: readonly string[],
+  form: AddressForm,
+  { password, tls, textOf }: Encryption & { readonly password?: string | undefined },
+): readonly ServerAddress[] {
+  const login = form.login === true && password !== undefined ? { password } : {};
+  const encryption = tls === undefined ? {} : { tls: tlsOf(tls, textOf) };
+  return addresses.map((address, i) => ({ ...login, ...parseServerAddress(address, i + 1, form), ...encryption }));
 }

@@ -22,11 +22,18 @@ const reasons: { readonly [code: string]: string } = {
   WRONGPASS: 'refuses this user and password',
   PASSWORD_WANTED: 'wants a password: set PGPASSWORD',
   SQL_28P01: 'refuses this user and password',
-  SQL_28000: 'refuses this user (pg_hba.conf), or wants an encrypted connection, which is not supported',
+  SQL_28000: 'refuses this user (pg_hba.conf), or wants encryption (sslmode=verify-full) or a client certificate',
   SQL_3D000: 'has no such database',
   SQL_53300: 'takes no more connections',
   SQL_57P03: 'accepts no connections: it is starting up, shutting down, or no hot standby',
   SQL_57P01: 'is shutting down',
+  TLS_UNTRUSTED: 'has a certificate that no trusted authority signed: name its CA (--tls-ca, tls.caFile)',
+  TLS_WRONG_NAME: 'has a certificate for another name: use that name in the address, or as tls.serverName',
+  TLS_EXPIRED: 'has a certificate that has expired or is not valid yet',
+  TLS_WRONG_PURPOSE: 'has a certificate that is not meant for a server',
+  TLS_CLIENT_REFUSED: 'wants a valid client certificate from an authority that it trusts (--tls-cert, tls.certificateFile)',
+  TLS_NOT_OFFERED: 'offers no encryption at this port',
+  TLS_FAILED: 'ended the TLS handshake: it may offer no encryption at this port, or want a client certificate',
 };
 
 /** `code`: of an exchange that failed. */

@@ -71,12 +71,12 @@ export class StatusTable {
 
   /** Null, or the code of the error. */
   async #write(
-    { host, port, user = 'postgres', database = 'postgres', password }: CanaryServer,
+    { user = 'postgres', database = 'postgres', password, ...server }: CanaryServer,
     statements: string,
   ): Promise<string | null> {
     const login = { user, database, ...(password === undefined ? {} : { password }) };
     const ask = async (text: string): Promise<string | null> => {
-      const answer = await askPostgres({ host, port }, login, text, this.#timeoutMs);
+      const answer = await askPostgres(server, login, text, this.#timeoutMs);
       return typeof answer === 'string' ? answer : null;
     };
     const code = await ask(statements);

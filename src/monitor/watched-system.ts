@@ -3,7 +3,7 @@ import { LightconeError } from '../core/index.ts';
 import { type CanaryServer, EtcdMember } from '../systems/index.ts';
 import { EtcdDigests } from './etcd-digests.ts';
 import { EtcdPeers } from './etcd-peers.ts';
-import { lookAtEtcd, parseEtcdAddress } from './look-at-etcd.ts';
+import { etcdForm, lookAtEtcd } from './look-at-etcd.ts';
 import { type JsonFields, lookAtJson, patroniFields } from './look-at-json.ts';
 import { lookAtNats } from './look-at-nats.ts';
 import { lookAtPostgres } from './look-at-postgres.ts';
@@ -12,7 +12,8 @@ import { lookAtRedis } from './look-at-redis.ts';
 import { lookAtZooKeeper } from './look-at-zookeeper.ts';
 import { etcdWords, postgresWords, rabbitmqWords, redisWords, usualWords, type Words } from './one-truth.ts';
 import { parsePostgresAddress } from './postgres-address.ts';
-import { type AddressForm, parseServerAddress, type ServerAddress } from './server-address.ts';
+import { type AddressForm, type ServerAddress, serversAt } from './server-address.ts';
+import type { Encryption } from './tls-settings.ts';
 import type { View } from './view.ts';
 
 export type Environment = { readonly [name: string]: string | undefined };
@@ -25,7 +26,7 @@ export interface Asking {
 }
 
 /** What a question needs besides addresses. */
-export interface Access {
+export interface Access extends Encryption {
   /** May have a password where `password` is absent, under the name that the system's own tools use. */
   readonly environment: Environment;
   readonly password?: string | undefined;
@@ -59,8 +60,10 @@ const walPosition = (bytes: number): string =>
 const postgres: WatchedSystem = {
   ...{ name: 'postgres', words: postgresWords, needsMajority: false, unit: 'bytes', position: walPosition },
   form: 'postgres://USER@HOST:PORT/DATABASE',
-  asking(addresses, { environment, password = environment.PGPASSWORD }) {
-    const servers = addresses.map((address, i) => parsePostgresAddress(address, i + 1, { ...environment, PGPASSWORD: password }));
+  asking(addresses, { environment, password = environment.PGPASSWORD, ...encryption }) {
+    const servers = addresses.map((address, i) =>
+      parsePostgresAddress(address, i + 1, { ...environment, PGPASSWORD: password }, encryption),
+    );
     return {
       look: (timeoutMs) => lookAtPostgres(servers, timeoutMs),
       servers: servers.map(({ login, ...server }) => ({ ...server, ...login })),
@@ -70,11 +73,11 @@ const postgres: WatchedSystem = {
 
 const etcd: WatchedSystem = {
   ...{ name: 'etcd', words: etcdWords, needsMajority: true, unit: 'entries', position: String, form: 'http://HOST:PORT' },
-  asking(addresses, { compareEveryMs }) {
-    const members = addresses.map((address, i) => parseEtcdAddress(address, i + 1));
+  asking(addresses, { compareEveryMs, ...access }) {
+    const members = serversAt(addresses, etcdForm, access);
     const peers = new EtcdPeers(members);
     const digests = compareEveryMs === undefined ? null : new EtcdDigests(members, compareEveryMs);
-    const connections = new Map(members.map(({ node, host, port }) => [node, new EtcdMember({ host, port })]));
+    const connections = new Map(members.map((member) => [member.node, new EtcdMember(member)]));
     const ask = ({ node }: ServerAddress, timeoutMs: number) => (connections.get(node) as EtcdMember).ask(timeoutMs);
     const look = async (timeoutMs: number): Promise<readonly View[]> => {
       const views = await peers.addTo(await lookAtEtcd(members, timeoutMs, ask), timeoutMs);
@@ -92,9 +95,8 @@ function askedBy(
 ) {
   return {
     form: `${form.scheme}://${form.login === true ? 'USER@' : ''}HOST:PORT`,
-    asking(addresses: readonly string[], { environment, password = environment[variable ?? ''] }: Access): Asking {
-      const login = form.login === true && password !== undefined ? { password } : {};
-      const servers = addresses.map((address, i) => ({ ...login, ...parseServerAddress(address, i + 1, form) }));
+    asking(addresses: readonly string[], { environment, password = environment[variable ?? ''], ...encryption }: Access): Asking {
+      const servers = serversAt(addresses, form, { ...encryption, password });
       return { look: (timeoutMs) => look(servers, timeoutMs), servers };
     },
   };
@@ -102,7 +104,7 @@ function askedBy(
 
 const redis: WatchedSystem = {
   ...{ name: 'redis', words: redisWords, needsMajority: false, unit: 'bytes', position: String },
-  ...askedBy({ system: 'Redis', scheme: 'redis', port: 6379, login: true }, lookAtRedis, 'REDISCLI_AUTH'),
+  ...askedBy({ system: 'Redis', scheme: 'redis', tlsScheme: 'rediss', port: 6379, login: true }, lookAtRedis, 'REDISCLI_AUTH'),
 };
 
 const zookeeper: WatchedSystem = {
@@ -131,9 +133,8 @@ const jsonForm: AddressForm = { system: 'JSON over HTTP', scheme: 'json', port: 
 
 const json: WatchedSystem = {
   ...{ name: 'json', words: usualWords, needsMajority: false, unit: 'entries', position: String, form: 'json://USER@HOST:PORT' },
-  asking(addresses, { answer, password }) {
-    const login = password === undefined ? {} : { password };
-    const servers = addresses.map((address, i) => ({ ...login, ...parseServerAddress(address, i + 1, jsonForm) }));
+  asking(addresses, { answer, ...access }) {
+    const servers = serversAt(addresses, access.tls === undefined ? jsonForm : { ...jsonForm, port: 443 }, access);
     if (answer === undefined)
       throw new LightconeError(
         'LC_USAGE',

@@ -2,7 +2,7 @@
  * A place of its own in a running system, at which an observer writes numbers and reads them through each server. All is
  * below the name `lightcone`. Each server answers reads from its own state, which may be old.
  */
-import type { Address } from '../nemesis/index.ts';
+
 import type { Completion } from '../workloads/index.ts';
 import { completionOf, ok, type Perform, perform, Refused } from './completion.ts';
 import { etcdClient } from './etcd/client.ts';
@@ -11,13 +11,14 @@ import { postgresClient } from './postgres/client.ts';
 import { Postgres } from './postgres/protocol.ts';
 import { Redis } from './redis-sentinel/resp.ts';
 import type { ClientOptions, SystemClient } from './system.ts';
+import type { Destination } from './tls.ts';
 import { zookeeperClient } from './zookeeper/client.ts';
 import { flags, ZooKeeper } from './zookeeper/session.ts';
 
 const NAME = 'lightcone';
 
 /** One server, and who may use it. */
-export interface CanaryServer extends Address {
+export interface CanaryServer extends Destination {
   readonly user?: string;
   readonly password?: string;
   readonly database?: string;
@@ -33,7 +34,7 @@ function redisClient(server: CanaryServer, { timeoutMs }: ClientOptions): System
   const deadline = new Deadline(timeoutMs);
   let connection: Redis | null = null;
   const connected = async (): Promise<Redis> => {
-    if (connection?.isOpen !== true) connection = await Redis.connect({ host: server.host, port: server.port }, deadline.left, server);
+    if (connection?.isOpen !== true) connection = await Redis.connect(server, deadline.left, server);
     return connection;
   };
   const functions: { readonly [f: string]: Perform } = {

@@ -5,11 +5,13 @@
  * one.
  */
 import { Agent, request } from 'node:http';
-import type { Address } from '../nemesis/index.ts';
+import { Agent as TlsAgent } from 'node:https';
 import { Broken } from './completion.ts';
 import type { Patience } from './patience.ts';
+import { type Destination, tlsFailure, tlsOptions } from './tls.ts';
 
 const MAX_BYTES = 16 << 20;
+const ONE_CONNECTION = { keepAlive: true, maxSockets: 1 };
 
 export interface Answer {
   readonly status: number;
@@ -17,16 +19,18 @@ export interface Answer {
 }
 
 export class HttpExchange {
-  readonly #address: Address;
+  readonly #address: Destination;
   readonly #patience: Patience;
   readonly #authorization: string | null;
-  readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  readonly #agent: Agent;
 
   /** `authorization` is the value of that header. */
-  constructor(address: Address, patience: Patience, authorization: string | null = null) {
+  constructor(address: Destination, patience: Patience, authorization: string | null = null) {
     this.#address = address;
     this.#patience = patience;
     this.#authorization = authorization;
+    const { host, tls } = address;
+    this.#agent = tls === undefined ? new Agent(ONE_CONNECTION) : new TlsAgent({ ...ONE_CONNECTION, ...tlsOptions(host, tls) });
   }
 
   /** Rejects only with Broken. */
@@ -48,14 +52,15 @@ export class HttpExchange {
   ): Promise<{ readonly status: number; readonly bytes: Buffer }> {
     return new Promise((resolve, reject) => {
       let sent = false;
-      const { host, port } = this.#address;
+      const { host, port, tls } = this.#address;
+      const [protocol, ready] = tls === undefined ? ['http:', 'connect'] : ['https:', 'secureConnect'];
       const headers = {
         'content-type': 'application/json',
         'content-length': Buffer.byteLength(body),
         ...(this.#authorization === null ? {} : { authorization: this.#authorization }),
         ...more,
       };
-      const asked = request({ host, port, method, path, headers, agent: this.#agent }, (response) => {
+      const asked = request({ protocol, host, port, method, path, headers, agent: this.#agent }, (response) => {
         const pieces: Buffer[] = [];
         let bytes = 0;
         response.on('data', (piece: Buffer) => {
@@ -76,11 +81,11 @@ export class HttpExchange {
       const timer = setTimeout(() => asked.destroy(new Broken('LC_TIMEOUT', sent)), this.#patience());
       asked.on('socket', (socket) => {
         if (!socket.connecting) sent = true;
-        else socket.once('connect', () => (sent = true));
+        else socket.once(ready, () => (sent = true));
       });
       asked.on('error', (error: NodeJS.ErrnoException) => {
         if (error instanceof Broken) return fail(error);
-        fail(new Broken(sent ? 'CONNECTION_LOST' : (error.code ?? 'UNREACHABLE'), sent));
+        fail(new Broken(tlsFailure(error) ?? (sent ? 'CONNECTION_LOST' : (error.code ?? 'UNREACHABLE')), sent));
       });
       asked.end(body);
     });

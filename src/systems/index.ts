@@ -24,4 +24,5 @@ export {
   type System,
   type SystemClient,
 } from './system.ts';
+export type { Destination, Tls } from './tls.ts';
 export { askZooKeeper } from './zookeeper/beliefs.ts';

@@ -1,11 +1,12 @@
 /**
- * One TCP connection with one request at a time, for clients of binary protocols. The parser gets all bytes received
+ * One TCP or TLS connection with one request at a time, for binary protocols. The parser gets all bytes received
  * since the request, and returns how many of them form the answer. After a time-out the connection is closed, so that a
  * late answer is not taken for the next one. The size of an answer is limited.
  */
 import { createConnection, type Socket } from 'node:net';
-import type { Address } from '../nemesis/index.ts';
+import { connect as connectTls } from 'node:tls';
 import { Broken, Refused } from './completion.ts';
+import { type Destination, type Tls, tlsFailure, tlsOptions } from './tls.ts';
 
 const FINISH_MS = 500;
 const MAX_BYTES = 32 << 20;
@@ -39,21 +40,38 @@ export class Wire {
       if (this.#rest.length > MAX_BYTES) this.#end('ANSWER_TOO_LONG');
       else this.#waiting?.feed();
     });
-    socket.on('error', () => {});
+    // In TLS 1.3 a server refuses a client's certificate only after the client has finished its handshake.
+    socket.on('error', (error) => this.#end(tlsFailure(error) ?? 'CONNECTION_LOST'));
     socket.on('close', () => this.#end('CONNECTION_LOST'));
   }
 
   /** Rejects with a Broken which states that nothing was sent. */
-  static connect(address: Address, timeoutMs: number): Promise<Wire> {
+  static connect({ host, port, tls }: Destination, timeoutMs: number): Promise<Wire> {
+    if (tls === undefined) return Wire.#once('connect', createConnection({ host, port, noDelay: true }), timeoutMs);
+    return Wire.#once('secureConnect', connectTls({ host, port, ...tlsOptions(host, tls) }).setNoDelay(), timeoutMs);
+  }
+
+  /** For protocols that begin unencrypted. The result takes the place of this wire. Rejects like `connect`. */
+  async encrypted(host: string, tls: Tls, timeoutMs: number): Promise<Wire> {
+    // A server sends nothing between its consent and the handshake.
+    if (!this.#open || this.#rest.length > 0) {
+      this.close();
+      throw new Broken('TLS_FAILED', false);
+    }
+    this.#open = false;
+    return await Wire.#once('secureConnect', connectTls({ socket: this.#socket, ...tlsOptions(host, tls) }), timeoutMs);
+  }
+
+  static #once(ready: 'connect' | 'secureConnect', socket: Socket, timeoutMs: number): Promise<Wire> {
     return new Promise((resolve, reject) => {
-      const socket = createConnection({ ...address, noDelay: true });
       const timer = setTimeout(() => socket.destroy(new Error('LC_TIMEOUT')), timeoutMs);
       const refuse = (error: NodeJS.ErrnoException): void => {
         clearTimeout(timer);
-        reject(new Broken(error.code ?? error.message, false));
+        socket.destroy();
+        reject(new Broken(tlsFailure(error) ?? error.code ?? error.message, false));
       };
-      socket.once('error', refuse);
-      socket.once('connect', () => {
+      socket.on('error', refuse);
+      socket.once(ready, () => {
         clearTimeout(timer);
         socket.off('error', refuse);
         resolve(new Wire(socket));

@@ -8,11 +8,13 @@ import type { JsonFields } from '../look-at-json.ts';
 import { StatusTable } from '../status-table.ts';
 import { type Look, type WatchedSystem, watchedSystem } from '../watched-system.ts';
 import { type Secrets, secretFields, secretOf, text } from './secret.ts';
+import { type TlsInput, tlsSchema, tlsSettingsOf } from './tls.ts';
 
 interface ClusterInput {
   readonly servers: readonly string[];
   readonly passwordFile?: string;
   readonly passwordVariable?: string;
+  readonly tls?: TlsInput;
   readonly compareEveryMs?: number;
   readonly answer?: JsonFields;
   readonly canary?: boolean;
@@ -56,6 +58,7 @@ export const clustersSchema: JsonSchema = {
         items: text('an address'),
       },
       ...secretFields('password', 'the password'),
+      tls: tlsSchema,
       compareEveryMs: {
         ...{ type: 'integer', minimum: 1000, maximum: 86_400_000 },
         description: 'etcd: compare all data of the members so often, which they read for it; without it never',
@@ -95,11 +98,21 @@ function plannedWriteMs(file: string, { textOf }: Secrets): number {
   return latencyOf(plan).meanWriteMs;
 }
 
+interface Context {
+  /** The name of the configuration. */
+  readonly source: string;
+  readonly secrets: Secrets;
+  readonly timeoutMs: number;
+  readonly validator: Validator;
+}
+
 /** Throws LC_USAGE for an address, and the validator's error for anything else. */
-export function clusterOf(name: string, input: ClusterInput, secrets: Secrets, timeoutMs: number, validator: Validator): WatchedCluster {
+export function clusterOf(name: string, input: ClusterInput, { source, secrets, timeoutMs, validator }: Context): WatchedCluster {
   const access = {
     environment: secrets.environment,
     password: secretOf('password', { ...input }, `clusters.${name}`, secrets, validator),
+    textOf: secrets.textOf,
+    tls: input.tls === undefined ? undefined : tlsSettingsOf(input.tls, source, `clusters.${name}.tls`, secrets, validator),
     compareEveryMs: input.compareEveryMs,
     answer: input.answer,
   };

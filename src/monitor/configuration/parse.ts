@@ -5,6 +5,7 @@ import { EVERY_MS, TIMEOUT_MS } from '../monitor.ts';
 import { type AlertsConfiguration, type AlertsInput, alertsOf } from './alerts.ts';
 import { type ClustersInput, clusterOf, type WatchedCluster } from './clusters.ts';
 import { type HttpConfiguration, type HttpInput, httpOf } from './http.ts';
+import { placed } from './placed.ts';
 import { type RecordingConfiguration, type RecordingInput, recordingOf } from './recording.ts';
 import { watchSchema } from './schema.ts';
 import type { Secrets } from './secret.ts';
@@ -37,20 +38,12 @@ function refusePasswords(value: unknown, path: string, source: string): void {
     throw new LightconeError('LC_WATCH', `${source}: \`${path}\` holds an address with a password: ${advice}`, { source, path });
   };
   if (typeof value === 'string' && WITH_PASSWORD.test(value)) refuse();
+  if (typeof value === 'string' && value.includes('PRIVATE KEY-----'))
+    throw new LightconeError('LC_WATCH', `${source}: \`${path}\` holds a private key: name its file as \`keyFile\``, { source, path });
   if (value === null || typeof value !== 'object') return;
   for (const [field, part] of Object.entries(value)) {
     if (WITH_PASSWORD.test(field)) refuse();
     refusePasswords(part, Array.isArray(value) ? `${path}[${field}]` : path === '' ? field : `${path}.${field}`, source);
-  }
-}
-
-/** Names the place of an address that is wrong. */
-function placed<T>(source: string, path: string, make: () => T): T {
-  try {
-    return make();
-  } catch (error) {
-    if (!(error instanceof LightconeError) || error.code !== 'LC_USAGE') throw error;
-    throw new LightconeError('LC_WATCH', `${source}: \`${path}\`: ${error.message}`, { source, path });
   }
 }
 
@@ -68,7 +61,7 @@ export function parseWatch(value: unknown, source: string, secrets: Secrets): Wa
     ...(recording === undefined ? {} : { recording: recordingOf(recording) }),
     ...(alerts === undefined ? {} : { alerts: placed(source, 'alerts.to', () => alertsOf(alerts, secrets, validator)) }),
     clusters: Object.entries(clusters).map(([name, input]) =>
-      placed(source, `clusters.${name}.servers`, () => clusterOf(name, input, secrets, timeoutMs, validator)),
+      placed(source, `clusters.${name}.servers`, () => clusterOf(name, input, { source, secrets, timeoutMs, validator })),
     ),
   };
 }

@@ -1,7 +1,8 @@
 /** What one member of an etcd cluster says of its own state, for observers. It answers even without a majority. */
-import type { Address } from '../../nemesis/index.ts';
+
 import { completionOf } from '../completion.ts';
 import { always } from '../patience.ts';
+import type { Destination } from '../tls.ts';
 import { Gateway } from './gateway.ts';
 
 type Status = { readonly [field: string]: unknown };
@@ -11,11 +12,11 @@ const CLOSED = ['CONNECTION_LOST', 'ECONNRESET', 'EPIPE'];
 
 /** Asks one member again and again, on one connection. */
 export class EtcdMember {
-  readonly #address: Address;
+  readonly #address: Destination;
   #timeoutMs = 0;
   #gateway: Gateway | null = null;
 
-  constructor(address: Address) {
+  constructor(address: Destination) {
     this.#address = address;
   }
 
@@ -40,7 +41,7 @@ export class EtcdMember {
 }
 
 /** One question, on a connection of its own. */
-export async function askEtcd(address: Address, timeoutMs: number): Promise<Status | string> {
+export async function askEtcd(address: Destination, timeoutMs: number): Promise<Status | string> {
   const member = new EtcdMember(address);
   try {
     return await member.ask(timeoutMs);
@@ -51,7 +52,7 @@ export async function askEtcd(address: Address, timeoutMs: number): Promise<Stat
 
 /** A digest of all that a member has, and its revision. Null if it does not answer, or if it wrote something meanwhile. */
 export async function askEtcdDigest(
-  address: Address,
+  address: Destination,
   timeoutMs: number,
 ): Promise<{ readonly revision: number; readonly value: string } | null> {
   const gateway = new Gateway(address, always(timeoutMs));

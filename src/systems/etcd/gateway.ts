@@ -1,12 +1,13 @@
 /**
  * etcd's API version 3 through its JSON gateway (`POST /v3/kv/put`): keys and values in base64, 64-bit numbers as text.
  */
-import type { Address } from '../../nemesis/index.ts';
+
 import { Broken, beforehand, codeOf, Refused } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
 import { HttpExchange } from '../http-exchange.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import type { Patience } from '../patience.ts';
+import type { Destination } from '../tls.ts';
 
 export interface KeyValue {
   readonly key: string;
@@ -75,7 +76,7 @@ export class Gateway {
   readonly #prefix: string;
   readonly #login: Login | undefined;
 
-  constructor(address: Address, patience: Patience, { prefix = '', login }: Access = {}) {
+  constructor(address: Destination, patience: Patience, { prefix = '', login }: Access = {}) {
     this.#http = new HttpExchange(address, patience);
     this.#prefix = prefix;
     this.#login = login;

@@ -3,11 +3,12 @@
  * and receive the answers. Status 503 means that there is no listener on the subject, so the request had no effect.
  * JetStream's API consists of such requests with JSON answers.
  */
-import type { Address } from '../../nemesis/index.ts';
+
 import { Broken } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import type { Patience } from '../patience.ts';
+import type { Destination } from '../tls.ts';
 import { type Parsed, Wire } from '../wire.ts';
 
 const MAX_LINE = 1 << 20;
@@ -68,7 +69,7 @@ export class Nats {
     this.#inbox = inbox;
   }
 
-  static async connect(address: Address, patience: Patience, login: Login = {}): Promise<Nats> {
+  static async connect(address: Destination, patience: Patience, login: Login = {}): Promise<Nats> {
     const wire = await Wire.connect(address, patience());
     const inbox = `_INBOX.${process.pid}.${++connections}`;
     const { user, password: pass } = login;

@@ -1,12 +1,18 @@
 /** One question to one PostgreSQL server, on a connection of its own, for observers. */
-import type { Address } from '../../nemesis/index.ts';
+
 import { completionOf } from '../completion.ts';
 import { Deadline } from '../patience.ts';
+import type { Destination } from '../tls.ts';
 import type { Login } from './login.ts';
 import { Postgres, type Row } from './protocol.ts';
 
 /** The rows, or the code of the error: `LC_TIMEOUT`, `ECONNREFUSED`, `PASSWORD_WANTED`, `SQL_57P03` ... */
-export async function askPostgres(address: Address, login: Login, question: string, timeoutMs: number): Promise<readonly Row[] | string> {
+export async function askPostgres(
+  address: Destination,
+  login: Login,
+  question: string,
+  timeoutMs: number,
+): Promise<readonly Row[] | string> {
   const deadline = new Deadline(timeoutMs);
   deadline.begin();
   try {

@@ -4,12 +4,12 @@
  * back. If the connection breaks later, the commit may have happened.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Address } from '../../nemesis/index.ts';
 import { Broken, beforehand, completionOf, type Perform, perform, Refused } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
 import { always, Deadline, type Patience } from '../patience.ts';
 import { choiceSetting, type Settings } from '../settings.ts';
 import type { ClientOptions, SystemClient } from '../system.ts';
+import type { Destination } from '../tls.ts';
 import { type Login, OURS } from './login.ts';
 import { type Answer, Postgres, type Row } from './protocol.ts';
 import { bank, counter, queue, registers, sets, transactions, uniqueIds } from './workloads.ts';
@@ -21,18 +21,18 @@ const CONNECT_MS = 5000;
 export type Functions = { readonly [f: string]: Perform };
 
 export class Session {
-  readonly #routes: readonly Address[];
+  readonly #routes: readonly Destination[];
   readonly #patience: Patience;
   readonly #login: Login;
   readonly #isolation: string;
   readonly #replicaReads: boolean;
   /** Connections in progress, by server. */
-  readonly #entering = new Map<Address, Promise<Postgres>>();
+  readonly #entering = new Map<Destination, Promise<Postgres>>();
   #primary: Postgres | null = null;
   #own: Postgres | null = null;
   #closed = false;
 
-  constructor(routes: readonly Address[], patience: Patience, settings: Settings, login: Login) {
+  constructor(routes: readonly Destination[], patience: Patience, settings: Settings, login: Login) {
     this.#login = login;
     this.#routes = routes;
     this.#patience = patience;
@@ -73,7 +73,7 @@ export class Session {
   /** The primary, or the node's own server if the scenario reads from replicas. */
   async #reader(): Promise<Postgres> {
     if (!this.#replicaReads) return await this.#connected();
-    if (this.#own?.isOpen !== true) this.#own = await Postgres.connect(this.#routes[0] as Address, this.#patience, this.#login);
+    if (this.#own?.isOpen !== true) this.#own = await Postgres.connect(this.#routes[0] as Destination, this.#patience, this.#login);
     return this.#own;
   }
 
@@ -126,7 +126,7 @@ export class Session {
    * If a server is slow to accept a login, the attempt continues after the operation has timed out. The next operation
    * can then use the connection.
    */
-  async #entered(route: Address, withinMs: number): Promise<Postgres> {
+  async #entered(route: Destination, withinMs: number): Promise<Postgres> {
     const entering = this.#entering.get(route) ?? this.#enter(route);
     this.#entering.set(route, entering);
     const ended = entering.then(
@@ -138,7 +138,7 @@ export class Session {
     return await entering;
   }
 
-  async #enter(route: Address): Promise<Postgres> {
+  async #enter(route: Destination): Promise<Postgres> {
     const connection = await Postgres.connect(route, always(CONNECT_MS), this.#login);
     if (!this.#closed && (await connection.takesWrites())) return connection;
     connection.close();
@@ -147,7 +147,7 @@ export class Session {
 }
 
 export function postgresClient(
-  routes: readonly Address[],
+  routes: readonly Destination[],
   { workload, timeoutMs }: ClientOptions,
   settings: Settings,
   login: Login = OURS,

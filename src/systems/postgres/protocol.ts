@@ -1,12 +1,14 @@
 /**
  * The simple query part of PostgreSQL's protocol 3.0 (manual, chapter 55): a text with statements, the answers to all of
- * them, and ReadyForQuery. Errors have SQLSTATE codes. TLS is not supported. Lightcone's own clusters trust loopback.
+ * them, and ReadyForQuery. Errors have SQLSTATE codes. Lightcone's own clusters trust loopback.
  */
-import type { Address } from '../../nemesis/index.ts';
+
 import { Broken, Refused } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
 import type { Patience } from '../patience.ts';
-import { type Parsed, Wire } from '../wire.ts';
+import type { Destination } from '../tls.ts';
+import type { Parsed, Wire } from '../wire.ts';
+import { admitted } from './encryption.ts';
 import { type Challenge, type Login, OURS, parametersOf, passwordReply } from './login.ts';
 
 const PROTOCOL = 196_608;
@@ -125,20 +127,13 @@ export class Postgres {
   }
 
   /** Throws Refused with `PASSWORD_WANTED`, or with the server's error for a wrong password. */
-  static async connect(address: Address, patience: Patience, login: Login = OURS): Promise<Postgres> {
-    const wire = await Wire.connect(address, patience());
-    const connection = new Postgres(wire, patience);
+  static async connect(address: Destination, patience: Patience, login: Login = OURS): Promise<Postgres> {
     const parameters = Buffer.from(parametersOf(login));
     const start = Buffer.alloc(8);
     start.writeInt32BE(8 + parameters.length, 0);
     start.writeInt32BE(PROTOCOL, 4);
-    try {
-      await logIn(wire, Buffer.concat([start, parameters]), login, patience);
-    } catch (error) {
-      wire.close();
-      throw error;
-    }
-    return connection;
+    const hello = Buffer.concat([start, parameters]);
+    return new Postgres(await admitted(address, patience, (wire) => logIn(wire, hello, login, patience)), patience);
   }
 
   /** The same connection with a different time limit. */

@@ -1,12 +1,13 @@
 /** One question to one Redis server or sentinel, on a connection of its own, for observers. */
-import type { Address } from '../../nemesis/index.ts';
+
 import { completionOf } from '../completion.ts';
 import { Deadline } from '../patience.ts';
+import type { Destination } from '../tls.ts';
 import { fieldsOf, type Login, Redis } from './resp.ts';
 
 /** The fields of the answer to a command such as `INFO`, or the code of the error: `LC_TIMEOUT`, `ECONNREFUSED`, `NOAUTH` ... */
 export async function askRedis(
-  address: Address,
+  address: Destination,
   login: Login,
   command: readonly string[],
   timeoutMs: number,

@@ -1,8 +1,9 @@
 /** The part of Redis' protocol (RESP 2) that our commands need. */
-import type { Address } from '../../nemesis/index.ts';
+
 import { Broken, Refused } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
 import type { Patience } from '../patience.ts';
+import type { Destination } from '../tls.ts';
 import { type Parsed, Wire } from '../wire.ts';
 
 export type Reply = string | number | null | readonly Reply[];
@@ -76,7 +77,7 @@ export class Redis {
     this.#patience = patience;
   }
 
-  static async connect(address: Address, patience: Patience, { user, password }: Login = {}): Promise<Redis> {
+  static async connect(address: Destination, patience: Patience, { user, password }: Login = {}): Promise<Redis> {
     const redis = new Redis(await Wire.connect(address, patience()), patience);
     if (password === undefined) return redis;
     try {

@@ -1,7 +1,8 @@
 /** The beliefs of a ZooKeeper server (`srvr`): its mode and its last transaction, whose upper half is the epoch. */
-import type { Address } from '../../nemesis/index.ts';
+
 import { completionOf } from '../completion.ts';
 import type { ObservedBelief } from '../system.ts';
+import type { Destination } from '../tls.ts';
 import { Wire } from '../wire.ts';
 
 const SERVED = /^Mode: (\w+)/m;
@@ -13,7 +14,7 @@ function zxidIn(text: string): number | null {
   return zxid === undefined ? null : Number(BigInt(`0x${zxid}`));
 }
 
-async function said(address: Address, timeoutMs: number): Promise<string> {
+async function said(address: Destination, timeoutMs: number): Promise<string> {
   const wire = await Wire.connect(address, timeoutMs);
   try {
     return await wire.ask(
@@ -31,7 +32,7 @@ async function said(address: Address, timeoutMs: number): Promise<string> {
 
 /** For observers: what a server says of itself (`srvr`), or the code of the error. `mode` is null while it serves nobody. */
 export async function askZooKeeper(
-  address: Address,
+  address: Destination,
   timeoutMs: number,
 ): Promise<{ readonly mode: string | null; readonly zxid: number } | string> {
   try {
@@ -43,11 +44,11 @@ export async function askZooKeeper(
 }
 
 /** `leader` or `follower`; null if the server does not serve. Throws Broken. */
-export async function modeOf(address: Address, timeoutMs: number): Promise<string | null> {
+export async function modeOf(address: Destination, timeoutMs: number): Promise<string | null> {
   return SERVED.exec(await said(address, timeoutMs))?.[1] ?? null;
 }
 
-export async function beliefsOf(node: string, address: Address, timeoutMs: number): Promise<readonly ObservedBelief[]> {
+export async function beliefsOf(node: string, address: Destination, timeoutMs: number): Promise<readonly ObservedBelief[]> {
   let text: string;
   try {
     text = await said(address, timeoutMs);

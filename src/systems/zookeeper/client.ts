@@ -4,13 +4,13 @@
  * consistency guarantees).
  */
 import type { Value } from '../../core/index.ts';
-import type { Address } from '../../nemesis/index.ts';
 import type { Operation } from '../../workloads/index.ts';
 import { beforehand, failed, ok, type Perform, perform, Refused } from '../completion.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import { Deadline, type Patience } from '../patience.ts';
 import { choiceSetting, numberSetting, type Settings } from '../settings.ts';
 import type { ClientOptions, SystemClient } from '../system.ts';
+import type { Destination } from '../tls.ts';
 import { flags, ZooKeeper } from './session.ts';
 
 type Functions = { readonly [f: string]: Perform };
@@ -43,14 +43,14 @@ async function unlessAbsent<T, U>(ask: Promise<T>, otherwise: U): Promise<T | U>
 }
 
 class Connection {
-  readonly #address: Address;
+  readonly #address: Destination;
   readonly #patience: Patience;
   readonly #sessionMs: number;
   readonly #syncs: boolean;
   readonly #chroot: string;
   #session: ZooKeeper | null = null;
 
-  constructor(address: Address, patience: Patience, settings: Settings, chroot: string) {
+  constructor(address: Destination, patience: Patience, settings: Settings, chroot: string) {
     this.#chroot = chroot;
     this.#address = address;
     this.#patience = patience;
@@ -196,7 +196,12 @@ function locks(connection: Connection): Functions {
   };
 }
 
-export function zookeeperClient(address: Address, { workload, timeoutMs }: ClientOptions, settings: Settings, chroot = ''): SystemClient {
+export function zookeeperClient(
+  address: Destination,
+  { workload, timeoutMs }: ClientOptions,
+  settings: Settings,
+  chroot = '',
+): SystemClient {
   const deadline = new Deadline(timeoutMs);
   const connection = new Connection(address, deadline.left, settings, chroot);
   const functions = { ...collections(connection), lock: locks(connection) }[workload] ?? registers(connection);

@@ -2,10 +2,11 @@
  * A session with one ZooKeeper server: a connection, then numbered requests, one at a time. It never moves to another
  * server by itself. Pings keep an idle session alive, because its ephemeral nodes are locks.
  */
-import type { Address } from '../../nemesis/index.ts';
+
 import { Broken } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
 import type { Patience } from '../patience.ts';
+import type { Destination } from '../tls.ts';
 import { type Parsed, Wire } from '../wire.ts';
 import { JuteReader, JuteWriter } from './jute.ts';
 
@@ -58,7 +59,7 @@ export class ZooKeeper {
     this.#pings.unref();
   }
 
-  static async connect(address: Address, patience: Patience, sessionMs: number, chroot = ''): Promise<ZooKeeper> {
+  static async connect(address: Destination, patience: Patience, sessionMs: number, chroot = ''): Promise<ZooKeeper> {
     const wire = await Wire.connect(address, patience());
     const hello = new JuteWriter().int(0).long(0n).int(sessionMs).long(0n).bytes(Buffer.alloc(16)).flag(false).packet();
     const granted = await wire.ask(
