@@ -1,11 +1,12 @@
 /**
  * A place of its own in a running system, at which an observer writes numbers and reads them through each server. All is
- * below the name `lightcone`. Each server answers reads from its own state, which may be old.
+ * below the name `lightcone`. Each server answers reads from its own state, which may be old; in NATS, from the stream's leader.
  */
 
 import type { Completion } from '../workloads/index.ts';
 import { completionOf, ok, type Perform, perform, Refused } from './completion.ts';
 import { etcdClient } from './etcd/client.ts';
+import { makeCanaryStream, natsCanary } from './nats/canary.ts';
 import { always, Deadline } from './patience.ts';
 import { postgresClient } from './postgres/client.ts';
 import { Postgres } from './postgres/protocol.ts';
@@ -27,7 +28,7 @@ export interface CanaryServer extends Destination {
 interface Place {
   client(server: CanaryServer, options: ClientOptions): SystemClient;
   /** Makes the place, through the server that leads. It may be there. Throws Broken and Refused. */
-  prepare?(server: CanaryServer, timeoutMs: number): Promise<void>;
+  prepare?(server: CanaryServer, timeoutMs: number, servers: number): Promise<void>;
 }
 
 function redisClient(server: CanaryServer, { timeoutMs }: ClientOptions): SystemClient {
@@ -94,6 +95,7 @@ const places: { readonly [system: string]: Place } = {
       }
     },
   },
+  nats: { client: (server, { timeoutMs }) => natsCanary(server, timeoutMs), prepare: makeCanaryStream },
 };
 
 /** The systems in which there can be a canary. */
@@ -103,10 +105,10 @@ export const canarySystems: readonly string[] = Object.keys(places);
 export const canaryClient = (system: string, server: CanaryServer, timeoutMs: number): SystemClient =>
   (places[system] as Place).client(server, { workload: 'register', node: `${server.host}:${server.port}`, name: 'canary', timeoutMs });
 
-/** Makes the place for the canary. An outcome other than `ok` says why it is not there. */
-export async function prepareCanary(system: string, server: CanaryServer, timeoutMs: number): Promise<Completion> {
+/** Makes the place for the canary in a cluster of so many `servers`. An outcome other than `ok` says why it is not there. */
+export async function prepareCanary(system: string, server: CanaryServer, timeoutMs: number, servers = 1): Promise<Completion> {
   try {
-    await places[system]?.prepare?.(server, timeoutMs);
+    await places[system]?.prepare?.(server, timeoutMs, servers);
     return ok();
   } catch (error) {
     return completionOf(error, false);

@@ -17,6 +17,6 @@ export function canaryAccess(
   const at = (node: string): CanaryServer => servers.find((server) => server.node === node) as CanaryServer;
   return {
     client: (node) => canaryClient(system, at(node), timeoutMs),
-    prepare: (node) => prepareCanary(system, at(node), timeoutMs),
+    prepare: (node) => prepareCanary(system, at(node), timeoutMs, servers.length),
   };
 }

@@ -26,7 +26,7 @@ export class CanaryMeasures {
 
   /** Operations since the call before, and how things stand after them. */
   after(operations: readonly CanaryOperation[]): readonly Measure[] {
-    const behind = new Map<string, Measure>();
+    const behind = new Map<string, readonly Measure[]>();
     for (const operation of operations) {
       this.#count(`canary_${operation.f}s_total`, { node: operation.node, outcome: operation.outcome });
       if (operation.f === 'write') this.#written(operation);
@@ -34,7 +34,7 @@ export class CanaryMeasures {
     }
     this.#remember(operations);
     return [
-      ...behind.values(),
+      ...[...behind.values()].flat(),
       ...this.#writeSeconds.quantiles('write_seconds'),
       ...this.#visibleSeconds.quantiles('visible_seconds'),
       ...this.#counts.values(),
@@ -53,8 +53,8 @@ export class CanaryMeasures {
     this.#writes = this.#writes.slice(-WRITES);
   }
 
-  /** How old what the server showed is: since the first write that it does not have. */
-  #read({ node, value, calledMs }: CanaryOperation): Measure {
+  /** How old what the server showed is: since the first write that it does not have, and how many it lacks. */
+  #read({ node, value, calledMs }: CanaryOperation): readonly Measure[] {
     const shown = value ?? 0;
     const missing = this.#writes.filter((write) => write.value > shown && write.answeredMs < calledMs);
     for (const write of missing) write.staleMs = calledMs;
@@ -62,11 +62,11 @@ export class CanaryMeasures {
     if (missing.length > 0 && node === this.#writer) this.#count('session_violations_total', { node, guarantee: 'read-your-writes' });
     if (shown < (this.#shown.get(node) ?? 0)) this.#count('session_violations_total', { node, guarantee: 'monotonic-reads' });
     this.#shown.set(node, shown);
-    return {
-      name: 'canary_staleness_seconds',
-      labels: { node },
-      value: missing[0] === undefined ? 0 : (calledMs - missing[0].answeredMs) / 1000,
-    };
+    const ageMs = missing[0] === undefined ? 0 : calledMs - missing[0].answeredMs;
+    return [
+      { name: 'canary_staleness_seconds', labels: { node }, value: ageMs / 1000 },
+      { name: 'canary_versions_behind', labels: { node }, value: missing.length },
+    ];
   }
 
   #count(name: string, labels: Measure['labels']): void {

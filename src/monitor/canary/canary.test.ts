@@ -12,6 +12,8 @@ import { CanaryMeasures } from './canary-measures.ts';
 interface Second {
   readonly leads: string;
   readonly copies: readonly string[];
+  /** The error with which every server answers. */
+  readonly refusal?: string;
 }
 
 async function run(
@@ -21,9 +23,11 @@ async function run(
   const values: { [node: string]: number | null } = { a: null, b: null, c: null };
   let copies: readonly string[] = [];
   let now = 0;
+  let code: string | undefined;
   const client = (node: string): ReturnType<CanaryAccess['client']> => ({
     async invoke({ f, value }) {
       now += 5;
+      if (code !== undefined) return { outcome: 'fail', code };
       if (f === 'write') for (const one of [node, ...copies]) values[one] = value as number;
       return { outcome: 'ok', ...(f === 'read' ? { value: values[node] as number | null } : {}) };
     },
@@ -32,9 +36,10 @@ async function run(
   const canary = new Canary({ client, prepare }, () => now);
   const measures = new CanaryMeasures();
   const history: Observation[] = [];
-  for (const [second, { leads, copies: copying }] of seconds.entries()) {
+  for (const [second, { leads, copies: copying, refusal }] of seconds.entries()) {
     now = 1000 * (second + 1);
     copies = copying;
+    code = refusal;
     const views = ['a', 'b', 'c'].map((node) => server(node, node === leads ? 'primary' : 'standby'));
     const operations = canary.take(views);
     history.push(observed(now, views, { operations, measures: measures.after(operations) }));
@@ -69,7 +74,17 @@ it('a replica that stands still shows older and older data', async () => {
   const history = await run(times(15, 'a', 'b'));
   expect(kinds(history)).toEqual(['stale-information']);
   expect(last(history, 'canary_staleness_seconds', 'c')).toBeGreaterThan(10);
+  expect(['b', 'c'].map((node) => last(history, 'canary_versions_behind', node))).toEqual([0, 14]);
   expect(last(history, 'stale_reads_total', 'b')).toBeUndefined();
+});
+
+it('a canary that can no longer read at the leader says so, and goes on when it can', async () => {
+  const healthy = times(5, 'a', 'b', 'c');
+  const history = await run([...healthy, ...healthy.map((second) => ({ ...second, refusal: 'NOPERM' })), ...healthy]);
+  expect(history[9]?.troubles).toMatchObject([
+    { kind: 'agreement-fails', evidence: expect.arrayContaining([expect.stringContaining('NOPERM')]) },
+  ]);
+  expect([history.at(-1)?.troubles, last(history, 'canary_linearizable')]).toEqual([[], 1]);
 });
 
 it('a canary that may not write says so', async () => {

@@ -54,10 +54,11 @@ export class Canary {
     const readAll = () => Promise.all(answers.map(({ node }) => this.#do(node, 'read', null)));
     const reads = await readAll();
     if (leader === null) return;
-    const shown = reads.find(({ node, outcome }) => node === leader && outcome === 'ok');
-    if (this.#last !== null && (shown === undefined || (shown.value ?? 0) < this.#last.value)) {
+    const shown = reads.find(({ node }) => node === leader) as CanaryOperation;
+    if (this.#last !== null && shown.outcome !== 'ok') return await this.#leaveOutWrite(shown);
+    if (this.#last !== null && (shown.value ?? 0) < this.#last.value) {
       // While several lead, nobody knows whose values will stay.
-      if (shown !== undefined && acting.length === 1) this.#last.missed++;
+      if (acting.length === 1) this.#last.missed++;
       if (this.#last.missed < SHOWN) return;
     }
     this.#value = Math.max(this.#value + 1, Math.floor(this.#nowMs()));
@@ -66,6 +67,14 @@ export class Canary {
     this.#last = { value: value as number, missed: 0 };
     // Most followers are late by milliseconds: nobody sees that a second later.
     await readAll();
+  }
+
+  /** Counts as a failed write, so that a canary never stops unnoticed. Its place may be gone, and is made again. */
+  async #leaveOutWrite({ node, code = 'ERROR' }: CanaryOperation): Promise<void> {
+    await this.#record(node, 'write', null, async () => {
+      await this.#access.prepare(node);
+      return { outcome: 'fail', code };
+    });
   }
 
   #do(node: string, f: CanaryOperation['f'], value: number | null): Promise<CanaryOperation> {

@@ -7,6 +7,8 @@ import { type CanaryAccess, canaryAccess } from '../canary/canary-access.ts';
 import type { JsonFields } from '../look-at-json.ts';
 import { StatusTable } from '../status-table.ts';
 import { type Look, type WatchedSystem, watchedSystem } from '../watched-system.ts';
+import { clientServersOf, clientServersSchema } from './client-servers.ts';
+import { placed } from './placed.ts';
 import { type Secrets, secretFields, secretOf, text } from './secret.ts';
 import { type TlsInput, tlsSchema, tlsSettingsOf } from './tls.ts';
 
@@ -18,6 +20,7 @@ interface ClusterInput {
   readonly compareEveryMs?: number;
   readonly answer?: JsonFields;
   readonly canary?: boolean;
+  readonly clientServers?: readonly string[];
   readonly plan?: string;
   readonly statusTable?: boolean;
 }
@@ -69,6 +72,7 @@ export const clustersSchema: JsonSchema = {
         default: false,
         description: `whether numbers may be written below the name \`lightcone\` and read through every server (${canarySystems.join(', ')})`,
       },
+      clientServers: clientServersSchema,
       statusTable: {
         type: 'boolean',
         default: false,
@@ -117,7 +121,13 @@ export function clusterOf(name: string, input: ClusterInput, { source, secrets, 
     answer: input.answer,
   };
   const system = watchedSystem(input.servers);
-  const { look, servers } = system.asking(input.servers, access);
+  const hasClientPorts = system.name === 'nats' && input.canary === true;
+  const isPlain = input.tls?.plainMonitoring === true;
+  if (!hasClientPorts && input.clientServers !== undefined)
+    validator.refuse(`clusters.${name}.clientServers`, 'must be absent: it is for a canary in NATS only', input.clientServers);
+  if (!hasClientPorts && isPlain)
+    validator.refuse(`clusters.${name}.tls.plainMonitoring`, 'must be false: it is for a canary in NATS only', true);
+  const { look, servers } = system.asking(input.servers, isPlain ? { ...access, tls: undefined } : access);
   if (input.statusTable === true && system.name !== 'postgres')
     validator.refuse(`clusters.${name}.statusTable`, 'must be false: it is for PostgreSQL only', true);
   const statusTable = input.statusTable === true ? { statusTable: new StatusTable(servers, timeoutMs) } : {};
@@ -128,5 +138,8 @@ export function clusterOf(name: string, input: ClusterInput, { source, secrets, 
   if (!canarySystems.includes(system.name))
     validator.refuse(`clusters.${name}.canary`, `must be false: there are canaries for ${canarySystems.join(', ')} only`, input.canary);
   const planned = input.plan === undefined ? {} : { plannedWriteMs: plannedWriteMs(input.plan, secrets) };
-  return { name, system, look, canary: canaryAccess(system.name, servers, timeoutMs), ...statusTable, ...planned };
+  const written = hasClientPorts
+    ? placed(source, `clusters.${name}.clientServers`, () => clientServersOf(input.clientServers ?? [], servers, access))
+    : servers;
+  return { name, system, look, canary: canaryAccess(system.name, written, timeoutMs), ...statusTable, ...planned };
 }

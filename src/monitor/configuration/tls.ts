@@ -7,6 +7,7 @@ import { type Secrets, secretFields, secretOf, text } from './secret.ts';
 export interface TlsInput extends Omit<TlsSettings, 'keyPassword'> {
   readonly keyPasswordFile?: string;
   readonly keyPasswordVariable?: string;
+  readonly plainMonitoring?: boolean;
 }
 
 export const tlsSchema: JsonSchema = {
@@ -22,6 +23,11 @@ export const tlsSchema: JsonSchema = {
       enum: ['full', 'ca', 'none'],
       default: 'full',
       description: "what is verified of a server's certificate: its authority and name, only its authority, or nothing",
+    },
+    plainMonitoring: {
+      type: 'boolean',
+      default: false,
+      description: 'nats: only `clientServers` are encrypted, and the monitoring ports are not',
     },
   },
   additionalProperties: false,

@@ -70,7 +70,6 @@ export class Nats {
   }
 
   static async connect(address: Destination, patience: Patience, login: Login = {}): Promise<Nats> {
-    const wire = await Wire.connect(address, patience());
     const inbox = `_INBOX.${process.pid}.${++connections}`;
     const { user, password: pass } = login;
     const hello = `CONNECT ${JSON.stringify({ ...OPTIONS, user, pass })}\r\nSUB ${inbox}.* 1\r\nPING\r\n`;
@@ -79,7 +78,15 @@ export class Nats {
       if (typeof said === 'string' && said.startsWith('INFO {')) info = jsonAnswer(said.slice(5)) as typeof info;
       return said === 'PONG';
     };
+    const { host, port, tls } = address;
+    let wire = await Wire.connect({ host, port }, patience());
     try {
+      if (tls !== undefined) {
+        // The server's first line is not encrypted.
+        greeted(await wire.ask('', (bytes) => frame(bytes, 0), patience()));
+        if (info.tls_required !== true && info.tls_available !== true) throw new Broken('TLS_NOT_OFFERED', false);
+        wire = await wire.encrypted(host, tls, patience());
+      }
       await wire.ask(hello, (bytes) => until(bytes, greeted), patience());
     } catch (error) {
       wire.close();
