@@ -12,7 +12,8 @@ import { configurationIn } from './watch-clusters.ts';
 function timeOf(option: string, args: Arguments): number | undefined {
   const given = args.text(option);
   if (given === undefined) return undefined;
-  const ms = Date.parse(given);
+  // Date.parse alone takes "5" for May 2001.
+  const ms = /\d{4}/.test(given) ? Date.parse(given) : Number.NaN;
   if (Number.isNaN(ms)) throw usageError(`--${option} takes a time such as 2026-12-22T05:00Z, not ${JSON.stringify(given)}`, { given });
   return ms;
 }
@@ -26,12 +27,17 @@ async function folderOf(args: Arguments, { environment }: Io): Promise<string> {
 
 function recorded(folder: string, args: Arguments): Recording {
   const [fromMs, toMs, cluster] = [timeOf('from', args), timeOf('until', args), args.text('cluster')];
+  if (fromMs !== undefined && toMs !== undefined && fromMs > toMs) throw usageError('--from is later than --until');
   const extract = { ...(fromMs === undefined ? {} : { fromMs }), ...(toMs === undefined ? {} : { toMs }) };
   const recording = readRecording(folder, cluster === undefined ? extract : { ...extract, cluster });
   const clusters = [...new Set(recording.observations.map((observation) => observation.cluster))];
-  if (clusters.length === 0) throw new LightconeError('LC_FILE', `${folder} holds nothing that was seen then`, { folder });
+  if (clusters.length === 0) {
+    const [gap] = recording.gaps;
+    const what = `${cluster === undefined ? '' : ` of the cluster ${JSON.stringify(cluster)}`}${gap === undefined ? '' : `: ${gap.why}`}`;
+    throw new LightconeError('LC_FILE', `${folder} holds nothing that was seen then${what}`, { folder });
+  }
   if (clusters.length > 1) throw usageError(`${folder} holds several clusters: choose one with --cluster (${clusters.join(', ')})`);
-  return recording;
+  return { ...recording, gaps: recording.gaps.filter((gap) => clusters.includes(gap.cluster)) };
 }
 
 export async function exportIncident(args: Arguments, io: Io): Promise<number> {

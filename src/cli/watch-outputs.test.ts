@@ -8,7 +8,7 @@ import { Recorder, readRecording } from '../monitor/index.ts';
 import { observed, server } from '../monitor/testing.ts';
 import { loopbackPorts } from '../nemesis/index.ts';
 import { run } from './main.ts';
-import { type RecordingIo, recordingIo } from './testing.ts';
+import { commandIn, type RecordingIo, recordingIo } from './testing.ts';
 
 const PATIENCE = { timeout: 100_000 };
 const TOKEN = 'a-token-of-some-length';
@@ -75,6 +75,24 @@ it('two leaders: an alert on standard output and at a webhook, with a page that 
   expect(io.outText() + io.errText()).not.toContain('secret');
   expect(readRecording(join(folder, 'seen')).observations.at(-1)).toMatchObject({ cluster: 'etcd', finding: { state: 'split-brain' } });
   await expect(fetch(`${url}/livez`)).rejects.toThrow();
+});
+
+it('a folder belongs to one watch, and is free again after kill -9', async () => {
+  const [seen, address] = [join(folder, 'contested'), await leader('1')];
+  const first = commandIn(folder).started(`watch --record ${seen} ${address}`);
+  try {
+    await expect.poll(first.out, PATIENCE).toContain('One truth');
+    const io = recordingIo();
+    expect(await run(['watch', '--record', seen, address], io)).toBe(2);
+    expect(io.errText()).toBe(`LC_FILE: another watch records in ${seen}: give each watch a folder of its own\n`);
+  } finally {
+    first.child.kill('SIGKILL');
+    await first.ended;
+  }
+  const next = new Recorder({ folder: seen, everyMs: 1000, tell: () => {} });
+  next.take(observed(1000, [server('a', 'primary')]));
+  await next.close();
+  expect(readRecording(seen, { cluster: 'orders' }).observations).toHaveLength(1);
 });
 
 it('what was seen becomes a trace that `check` judges, and a scenario that `simulate` repeats', async () => {

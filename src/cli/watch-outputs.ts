@@ -114,11 +114,14 @@ export async function openOutputs(args: Arguments, configuration: WatchConfigura
   const { http, alerts, clusters } = configuration;
   const receivers = [terminal(args, io), ...(alerts?.receivers ?? []), ...args.texts('alert').map((given) => receiver(given, io))];
   let alerting: Alerting | null = null;
-  const server = await openHttp(args, configuration, () => alerting?.firing() ?? [], io);
+  const recorder = openRecorder(args, configuration, io);
+  const server = await openHttp(args, configuration, () => alerting?.firing() ?? [], io).catch(async (error) => {
+    await recorder?.close();
+    throw error;
+  });
   const pages = args.text('url') ?? http?.url ?? server?.url ?? null;
   const told = new Alerting({ ...alerts, receivers, pages, failed: io.err });
   alerting = told;
-  const recorder = openRecorder(args, configuration, io);
   const objective = new ObjectiveWatch(alerts?.objective);
   return {
     take(seen) {

@@ -40,7 +40,10 @@ function notes(observations: readonly Observation[], gaps: readonly Gap[]): read
   });
   return [
     ...told,
-    ...gaps.map(({ fromMs, toMs, why }) => note(fromMs, `Nothing was observed for ${Math.round((toMs - fromMs) / 1000)} s: ${why}.`)),
+    // The trace begins with the first look, however much earlier the extract begins.
+    ...gaps.map(({ fromMs, toMs, why }) =>
+      note(Math.max(fromMs, observations[0]?.atMs ?? fromMs), `Nothing was observed for ${Math.round((toMs - fromMs) / 1000)} s: ${why}.`),
+    ),
   ];
 }
 

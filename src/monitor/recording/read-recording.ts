@@ -22,7 +22,10 @@ export interface Recording {
 
 /** A look may be late by this many intervals. */
 const LATE = 5;
-function* segmentsOf(folder: string): Iterable<Segment> {
+const DAMAGED = 'a file of the recording is damaged';
+
+/** Null stands for a segment, or the rest of one, that cannot be read. */
+function* segmentsOf(folder: string): Iterable<Segment | null> {
   let names: string[];
   try {
     names = readdirSync(folder).filter((name) => segmentNumber(name) !== null);
@@ -32,7 +35,8 @@ function* segmentsOf(folder: string): Iterable<Segment> {
   for (const name of names.sort()) {
     if (names.includes(`${name}${COMPRESSED}`)) continue;
     const segment = readSegment(textOf(join(folder, name)));
-    if (segment !== null) yield segment;
+    yield segment;
+    if (segment?.isDamaged === true) yield null;
   }
 }
 
@@ -59,19 +63,34 @@ export function readRecording(folder: string, extract: Extract = {}): Recording 
   const before = new Map<string, number>();
   const gaps: Gap[] = [];
   const observations: Observation[] = [];
-  for (const { header, observations: seen } of segmentsOf(folder)) {
+  let shortestMs = SHORTEST_GAP_MS;
+  let damaged = new Set<string>();
+  /** Only the part within the extract counts. */
+  const note = (gap: Gap): void => {
+    const [fromMs, toMs, lengthMs] = [Math.max(beginMs, gap.fromMs), Math.min(endMs, gap.toMs), gap.toMs - gap.fromMs];
+    if (Number.isFinite(lengthMs) && lengthMs > shortestMs && fromMs < toMs) gaps.push({ ...gap, fromMs, toMs });
+  };
+  for (const segment of segmentsOf(folder)) {
+    if (segment === null) {
+      damaged = new Set(before.keys());
+      continue;
+    }
+    const { header, observations: seen } = segment;
+    shortestMs = Math.max(SHORTEST_GAP_MS, LATE * header.everyMs);
     const known = new Set<string>();
     for (const observation of seen) {
       const { cluster, atMs } = observation;
-      if (atMs < beginMs || atMs > endMs || (only !== undefined && only !== cluster)) continue;
+      if (only !== undefined && only !== cluster) continue;
       const fromMs = before.get(cluster);
-      const why = reasons[known.has(cluster) ? 'next' : header.reason];
-      if (fromMs !== undefined && atMs - fromMs > Math.max(SHORTEST_GAP_MS, LATE * header.everyMs))
-        gaps.push({ cluster, fromMs, toMs: atMs, why });
+      if (fromMs === undefined) note({ cluster, fromMs: beginMs, toMs: atMs, why: 'the recording begins later' });
+      else if (damaged.delete(cluster)) note({ cluster, fromMs, toMs: atMs, why: DAMAGED });
+      else note({ cluster, fromMs, toMs: atMs, why: reasons[known.has(cluster) ? 'next' : header.reason] });
       before.set(cluster, atMs);
       known.add(cluster);
-      observations.push(observation);
+      if (atMs >= beginMs && atMs <= endMs) observations.push(observation);
     }
   }
+  for (const [cluster, fromMs] of before)
+    note({ cluster, fromMs, toMs: endMs, why: damaged.has(cluster) ? DAMAGED : 'the recording ends earlier' });
   return { observations: observations.sort((a, b) => a.atMs - b.atMs), gaps };
 }

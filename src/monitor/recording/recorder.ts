@@ -3,11 +3,13 @@
  * too slow, looks are left out, and the next segment says so. Each line is handed to the system at once, so that the end
  * of the process loses nothing but the line that was being written.
  */
-import { type FileHandle, mkdir, open, readdir, readFile, rename, stat, unlink, writeFile } from 'node:fs/promises';
+import { type FileHandle, open, readdir, readFile, rename, stat, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { LightconeError } from '../../core/index.ts';
 import type { Observation } from '../observation.ts';
+import { FolderLock } from './folder-lock.ts';
 import {
   COMPRESSED,
   type Reason,
@@ -42,6 +44,14 @@ const PARTIAL = '.partial';
 /** Looks that may wait for the disk. */
 const MOST_WAITING = 100;
 
+const failures: { readonly [code: string]: string } = {
+  ENOSPC: 'no space is left',
+  EDQUOT: 'no space is left',
+  EACCES: 'permission is denied',
+  EEXIST: 'a file is in the way',
+  LC_FILE: 'another watch records there',
+};
+
 interface Kept {
   readonly number: number;
   name: string;
@@ -58,6 +68,7 @@ interface Open {
 
 export class Recorder {
   readonly #options: Required<RecorderOptions>;
+  readonly #lock: FolderLock;
   #segments: Kept[] = [];
   #open: Open | null = null;
   #reason: Reason = 'start';
@@ -67,8 +78,17 @@ export class Recorder {
   #waiting = 0;
   #work: Promise<void> = Promise.resolve();
 
+  /** Throws LC_FILE if another watch records in the folder. */
   constructor(options: RecorderOptions) {
     this.#options = { keepMs: DAY_MS, mostBytes: MOST_BYTES, ...options };
+    this.#lock = new FolderLock(options.folder);
+    if (!FolderLock.isEnforced) options.tell(`${options.folder} is not locked against a second watch: that needs Node.js 22.13 or newer.`);
+    try {
+      this.#lock.take(true);
+    } catch (error) {
+      // A disk that fails does not stop the watch: the first look tries again, and reports it.
+      if (error instanceof LightconeError) throw error;
+    }
   }
 
   /** When everything that was given is written, or given up. */
@@ -97,15 +117,19 @@ export class Recorder {
     await this.#work;
     await this.#open?.file.close();
     this.#open = null;
+    this.#lock.release();
+    if (this.#failedMs === null) return;
+    const since = this.#lastMs === null ? '' : ` after ${new Date(this.#lastMs).toISOString()}`;
+    this.#options.tell(`Nothing was recorded${since}: ${reasons.failure}.`);
   }
 
   async #find(): Promise<void> {
     const { folder } = this.#options;
-    await mkdir(folder, { recursive: true });
+    this.#lock.take(false);
     this.#segments = [];
     for (const name of (await readdir(folder)).sort()) {
       // A process was killed while it compressed a segment, which is still there.
-      if (name.endsWith(PARTIAL)) await unlink(join(folder, name));
+      if (name.endsWith(PARTIAL) && segmentNumber(name.slice(0, -PARTIAL.length)) !== null) await unlink(join(folder, name));
       const number = segmentNumber(name);
       if (number === null) continue;
       const { size, mtimeMs } = await stat(join(folder, name));
@@ -185,7 +209,7 @@ export class Recorder {
     this.#open = null;
     this.#reason = 'failure';
     if (this.#failedMs === null) {
-      const why = code === 'ENOSPC' || code === 'EDQUOT' ? 'no space is left' : (code ?? message);
+      const why = failures[code ?? ''] ?? code ?? message;
       this.#options.tell(`What the watch sees is not recorded in ${this.#options.folder}: ${why}. It goes on watching.`);
     }
     this.#failedMs = atMs;

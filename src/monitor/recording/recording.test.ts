@@ -5,6 +5,7 @@ import { afterAll, expect, it } from 'vitest';
 import type { CanaryOperation, Observation } from '../observation.ts';
 import { healthy, observed, server, splitBrain } from '../testing.ts';
 import { changed, difference, type Json } from './difference.ts';
+import { LOCK_FILE } from './folder-lock.ts';
 import { incidentScenario } from './incident-scenario.ts';
 import { incidentTrace } from './incident-trace.ts';
 import { readRecording } from './read-recording.ts';
@@ -85,7 +86,9 @@ it('a disk that takes nothing: the watch goes on, and says so once', async () =>
 
 it('the bound holds: the oldest goes first', async () => {
   await recorded('bound', seconds(0, 60), { mostBytes: 12_000 });
-  const names = readdirSync(join(root, 'bound')).sort();
+  const names = readdirSync(join(root, 'bound'))
+    .filter((name) => name !== LOCK_FILE)
+    .sort();
   expect([names[0], names.at(-1)]).toEqual([expect.stringMatching(/\.jsonl\.gz$/), expect.stringMatching(/\.jsonl$/)]);
   expect(names.reduce((sum, name) => sum + statSync(join(root, 'bound', name)).size, 0)).toBeLessThanOrEqual(12_000);
   const { observations } = readRecording(join(root, 'bound'));
@@ -99,6 +102,29 @@ it('a part can be read: by time and by cluster', async () => {
   const read = (extract: object): number => readRecording(join(root, 'part'), extract).observations.length;
   expect([read({ fromMs: START_MS + 15_000 }), read({ toMs: START_MS + 4000 }), read({ cluster: 'users' })]).toEqual([5, 5, 1]);
   expect(() => readRecording(join(root, 'absent'))).toThrow('absent cannot be read: ENOENT');
+});
+
+it('an extract says what is missing at its ends, and where a file is damaged', async () => {
+  for (const from of [0, 100, 200]) await recorded('ends', seconds(from, from + 10), { keepMs: Number.POSITIVE_INFINITY });
+  const gaps = (from: number, to: number): readonly string[] =>
+    readRecording(join(root, 'ends'), { fromMs: START_MS + from * 1000, toMs: START_MS + to * 1000 }).gaps.map(
+      ({ fromMs, toMs, why }) => `${(fromMs - START_MS) / 1000} ${(toMs - START_MS) / 1000} ${why}`,
+    );
+  expect(gaps(50, 150)).toEqual(['50 100 the watch did not run', '109 150 the watch did not run']);
+  expect(gaps(101, 108)).toEqual([]);
+  writeFileSync(join(root, 'ends', '000000002.jsonl'), 'damaged\n');
+  expect(gaps(-60, 300)).toEqual([
+    '-60 0 the recording begins later',
+    '9 200 a file of the recording is damaged',
+    '209 300 the recording ends earlier',
+  ]);
+});
+
+it('of the files in its folder, a recorder removes only its own', async () => {
+  await recorded('shared', []);
+  for (const name of ['download.partial', '000000007.jsonl.partial']) writeFileSync(join(root, 'shared', name), '');
+  await recorded('shared', seconds(0, 1));
+  expect(readdirSync(join(root, 'shared')).filter((name) => name.endsWith('.partial'))).toEqual(['download.partial']);
 });
 
 const operation = (

@@ -50,6 +50,8 @@ export class SegmentWriter {
 export interface Segment {
   readonly header: SegmentHeader;
   readonly observations: readonly Observation[];
+  /** A whole line could not be read. */
+  readonly isDamaged: boolean;
 }
 
 function parsed(line: string): Json | undefined {
@@ -70,10 +72,10 @@ export function readSegment(text: string): Segment | null {
   const observations: Observation[] = [];
   for (const line of lines) {
     const found = parsed(line) as unknown as Line | undefined;
-    if (found === undefined) break;
+    if (typeof found?.cluster !== 'string') break;
     const value = changed(last.get(found.cluster) ?? null, found.change);
     last.set(found.cluster, value);
     observations.push(value as unknown as Observation);
   }
-  return { header, observations };
+  return { header, observations, isDamaged: observations.length < lines.length };
 }
