@@ -24,6 +24,7 @@ export { type LocalServer, localServers } from './local-servers.ts';
 export { type EtcdAddress, lookAtEtcd, parseEtcdAddress } from './look-at-etcd.ts';
 export { type JsonFields, lookAtJson, patroniFields } from './look-at-json.ts';
 export { lookAtNats } from './look-at-nats.ts';
+export { lookAtPatroni } from './look-at-patroni.ts';
 export { lookAtPostgres } from './look-at-postgres.ts';
 export { lookAtRabbitmq } from './look-at-rabbitmq.ts';
 export { lookAtRedis } from './look-at-redis.ts';

@@ -31,7 +31,10 @@ const at = (json: Json, path: string | undefined): unknown =>
 async function lookAt(server: ServerAddress, fields: JsonFields, timeoutMs: number): Promise<View> {
   const { node } = server;
   const json = await askJson(server, fields.path, timeoutMs);
-  if (typeof json === 'string') return { node, silence: silenceOf(json) };
+  return typeof json === 'string' ? { node, silence: silenceOf(json) } : jsonView(node, json, fields);
+}
+
+export function jsonView(node: string, json: Json, fields: JsonFields): View {
   const role = at(json, fields.role);
   if (role === null) return { node, silence: `does not say whether it leads (no ${fields.role})` };
   const epoch = at(json, fields.epoch);

@@ -1,4 +1,4 @@
-/** What is made of answers in the form of Redis 7.0, ZooKeeper 3.8 and NATS 2.9, and of Patroni's documentation. */
+/** What is made of answers in the form of Redis 7.0, ZooKeeper 3.8, NATS 2.9 and Patroni 3.0. */
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterEach, expect, it, vi } from 'vitest';
@@ -127,6 +127,20 @@ it("Patroni, and a service of one's own that says in JSON whether it leads", asy
     { role: 'primary', epoch: 4 },
     { silence: 'does not say whether it leads (no raft.leader)' },
   ]);
+});
+
+it('Patroni: the remembered role of a stopped PostgreSQL makes no primary, and a standby may follow nobody', async () => {
+  const said = async (...answers: readonly object[]): Promise<string> => {
+    const ports = await Promise.all(answers.map((answer) => http({ '/patroni': { patroni: { version: '3.0.2' }, ...answer } })));
+    return findTruth(await look('patroni', ports)).sentence;
+  };
+  const primary = { role: 'master', xlog: { location: 9 }, timeline: 2, postmaster_start_time: '00:42:16.087728' };
+  const replica = { role: 'replica', xlog: { replayed_location: 9 }, timeline: 2 };
+  expect(await said({ state: 'stopping', role: 'master' }, primary)).toMatch(/^Not known: .* PostgreSQL does not answer \(stopping\)/);
+  expect(await said(primary, primary)).toMatch(/^One truth/);
+  expect(await said(primary, replica)).toMatch(/follows nobody\.$/);
+  expect(await said({ ...primary, replication: [{ state: 'streaming' }] }, replica)).toMatch(/1 standby agrees\.$/);
+  expect(await said({ ...replica, cluster_unlocked: true })).toBe('Nobody leads: every server is a standby.');
 });
 
 it.each(['redis', 'zookeeper', 'nats', 'patroni', 'http'])('%s: what is no such server is told in words', async (scheme) => {

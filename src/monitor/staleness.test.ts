@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { Staleness } from './staleness.ts';
+import { server as inRole } from './testing.ts';
 import type { Answer } from './view.ts';
 
 const answer = (role: Answer['role'], position: number): Answer => ({
@@ -31,4 +32,19 @@ it('without one primary, nobody knows', () => {
   expect([staleness.after([answer('standby', 5)], 0).size, staleness.after([answer('primary', 5), answer('primary', 6)], 0).size]).toEqual([
     0, 0,
   ]);
+});
+
+it('the time in which a server was the primary does not count as its age', () => {
+  const staleness = new Staleness();
+  const look = (primary: string, standby: string, position: number, nowMs: number) =>
+    staleness.after(
+      [
+        { ...inRole(primary, 'primary'), position },
+        { ...inRole(standby, 'standby'), position: position - 1 },
+      ],
+      nowMs,
+    );
+  look('a', 'b', 10, 0);
+  look('b', 'a', 20, 60_000);
+  expect(look('a', 'b', 30, 61_000).get('b')).toBe(1000);
 });

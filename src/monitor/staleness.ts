@@ -24,6 +24,8 @@ export class Staleness {
     const answers = views.filter(hasAnswered);
     const [primary, ...others] = answers.filter(({ role }) => role === 'primary');
     if (primary === undefined || others.length > 0) return new Map();
+    // If it becomes a standby again, its age counts from now and not from before its promotion.
+    this.#marks.set(primary.node, { freshMs: nowMs, goal: primary.position, sinceMs: nowMs });
     return new Map(answers.filter(({ role }) => role === 'standby').map((standby) => [standby.node, this.#age(standby, primary, nowMs)]));
   }
 

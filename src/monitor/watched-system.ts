@@ -4,8 +4,9 @@ import { type CanaryServer, EtcdMember } from '../systems/index.ts';
 import { EtcdDigests } from './etcd-digests.ts';
 import { EtcdPeers } from './etcd-peers.ts';
 import { etcdForm, lookAtEtcd } from './look-at-etcd.ts';
-import { type JsonFields, lookAtJson, patroniFields } from './look-at-json.ts';
+import { type JsonFields, lookAtJson } from './look-at-json.ts';
 import { lookAtNats } from './look-at-nats.ts';
+import { lookAtPatroni } from './look-at-patroni.ts';
 import { lookAtPostgres } from './look-at-postgres.ts';
 import { lookAtRabbitmq } from './look-at-rabbitmq.ts';
 import { lookAtRedis } from './look-at-redis.ts';
@@ -124,9 +125,7 @@ const rabbitmq: WatchedSystem = {
 
 const patroni: WatchedSystem = {
   ...{ name: 'patroni', words: postgresWords, needsMajority: false, unit: 'bytes', position: walPosition },
-  ...askedBy({ system: "Patroni's REST API", scheme: 'patroni', port: 8008, login: true }, (servers, timeoutMs) =>
-    lookAtJson(servers, patroniFields, timeoutMs),
-  ),
+  ...askedBy({ system: "Patroni's REST API", scheme: 'patroni', port: 8008, login: true }, lookAtPatroni),
 };
 
 const jsonForm: AddressForm = { system: 'JSON over HTTP', scheme: 'json', port: 80, login: true };
