@@ -49,18 +49,22 @@ function notes(observations: readonly Observation[], gaps: readonly Gap[]): read
 
 /** The canaries' writes, and their reads at servers that led. */
 function atLeaders(observations: readonly Observation[]): readonly CanaryOperation[] {
-  const led = new Set<string>();
   const all = observations.flatMap(({ views, operations = [] }) => {
-    for (const view of views) if (hasAnswered(view) && view.role === 'primary') led.add(view.node);
     const leading = new Set(views.filter(hasAnswered).flatMap(({ node, role }) => (role === 'primary' ? [node] : [])));
     return operations.filter(({ node, f, value }) => (f === 'write' ? value !== null : leading.has(node)));
   });
   // What was there before the first acknowledged write is not known.
   const first = all.find(({ f, outcome }) => f === 'write' && outcome === 'ok');
   const fromMs = first?.answeredMs ?? Number.POSITIVE_INFINITY;
-  return all.filter(
-    (operation) => operation === first || operation.calledMs >= fromMs || (operation.f === 'write' && operation.outcome === 'info'),
-  );
+  // A watch that ends, or has a full disk, leaves writes unrecorded. Their values are their times. A read of one proves nothing.
+  const written = new Set(all.flatMap(({ f, value }) => (f === 'write' ? [value] : [])));
+  const isUnrecorded = ({ value, answeredMs }: CanaryOperation): boolean =>
+    value !== null && !written.has(value) && value >= fromMs && value <= answeredMs;
+  return all
+    .filter((operation) => !isUnrecorded(operation))
+    .filter(
+      (operation) => operation === first || operation.calledMs >= fromMs || (operation.f === 'write' && operation.outcome === 'info'),
+    );
 }
 
 /** A process has one operation at a time, and none after one whose outcome is not known. */

@@ -156,6 +156,19 @@ it('as a trace: leaders by epoch, and the canary as operations, without reads at
   expect(records.map((record) => (record.type === 'header' ? 0 : record.seq))).toEqual(records.map((_, i) => i));
 });
 
+it('as a trace: the read of a write that a killed watch did not record is left out, but not a lost write or an impossible value', () => {
+  const [lost, unrecorded, impossible] = [START_MS - 1000, START_MS + 1000, START_MS + 99_000];
+  const reads = [lost, unrecorded, impossible].map((value, i) => operation('read', 'a', value, START_MS + 3000 + 100 * i));
+  const records = incidentTrace(
+    [second(1, { operations: [operation('write', 'a', START_MS, START_MS)] }), second(4, { operations: reads })],
+    [],
+  );
+  expect(records.filter((record) => record.type === 'op' && record.f === 'read' && record.phase === 'ok')).toMatchObject([
+    { value: lost },
+    { value: impossible },
+  ]);
+});
+
 it('as a scenario: who stopped, was cut off or led beside another, with calm times made short', () => {
   const silent = (at: number, node: string, silence: string): Observation =>
     observed(START_MS + at * 1000, [
