@@ -3,8 +3,7 @@ import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parsePostgresAddress } from '../src/monitor/index.ts';
 import { askPostgres } from '../src/systems/index.ts';
-import { configuration, environment } from '../src/systems/rabbitmq/configuration.ts';
-import { PortMapper } from '../src/systems/rabbitmq/port-mapper.ts';
+import { PortMapper, rabbitmqConfiguration, rabbitmqEnvironment } from '../src/systems/testing.ts';
 import { binary, lacks, OwnServers, tls } from './own-servers.ts';
 
 const PATIENCE = { timeout: 90_000, interval: 200 };
@@ -111,10 +110,10 @@ it.skipIf(lacks('rabbitmq'))("RabbitMQ's management", async ({ onTestFinished })
   onTestFinished(() => mapper.close());
   const files = { cacertfile: own.path('ca.pem'), certfile: own.path('server.pem'), keyfile: own.path('server.key') };
   const settings = Object.entries({ ...files, verify: 'verify_peer', fail_if_no_peer_cert: true });
-  const usual = configuration(place, ['n1'], {}).replaceAll('management.tcp', 'management.ssl');
+  const usual = rabbitmqConfiguration(place, ['n1'], {}).replaceAll('management.tcp', 'management.ssl');
   own.write('rabbitmq.conf', usual, ...settings.map(([name, value]) => `management.ssl.${name} = ${value}`));
   own.write('enabled_plugins', '[rabbitmq_management].');
   own.write('advanced.config', '[].');
-  await own.start('n1', binary('rabbitmq', 'rabbitmq-server'), '', { env: environment(place, own.folder, 4) });
+  await own.start('n1', binary('rabbitmq', 'rabbitmq-server'), '', { env: rabbitmqEnvironment(place, own.folder, 4) });
   await verifies({ servers: [`rabbitmq://guest@127.0.0.1:${place.management.port}`], passwordFile: own.write('password', 'guest') });
 });

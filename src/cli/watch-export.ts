@@ -41,8 +41,7 @@ function recorded(folder: string, args: Arguments): Recording {
 }
 
 export async function exportIncident(args: Arguments, io: Io): Promise<number> {
-  const [, name = 'incident', extra] = args.positionals;
-  if (extra !== undefined) throw usageError(`watch export takes one name, not also ${JSON.stringify(extra)}`);
+  const [, name = 'incident'] = args.positionals;
   const [trace, scenario] = [`${name}.jsonl`, `${name}.yaml`];
   for (const file of [trace, scenario]) refuseUnwritable(file);
   const { observations, gaps } = recorded(await folderOf(args, io), args);

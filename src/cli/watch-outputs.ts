@@ -73,15 +73,22 @@ function httpToken(args: Arguments, io: Io): string | null {
 
 async function openHttp(
   args: Arguments,
-  { http, alerts }: WatchConfiguration,
+  { http, alerts, everyMs, timeoutMs }: WatchConfiguration,
   firing: () => readonly FiringAlert[],
   io: Io,
 ): Promise<WatchServer | null> {
   const given = args.text('http');
   const address = given === undefined ? http : parseHttpAddress(given);
+  if (address === undefined && args.has('http-token')) throw usageError('--http-token needs --http PORT');
   if (address === undefined) return null;
   const token = httpToken(args, io) ?? http?.token ?? null;
-  const server = await startWatchServer({ ...address, token, rules: rulesWith(alerts?.rules ?? []), alerts: firing });
+  const server = await startWatchServer({
+    ...address,
+    token,
+    lookMs: Math.max(everyMs, timeoutMs),
+    rules: rulesWith(alerts?.rules ?? []),
+    alerts: firing,
+  });
   io.err(`HTTP: ${server.url}`);
   return server;
 }
@@ -89,6 +96,8 @@ async function openHttp(
 function receiver(given: string, io: Io): Receiver {
   const [, kind = given, address] = /^([^=]*)=(.+)$/s.exec(given) ?? [];
   const isKind = (text: string): text is ReceiverKind => receiverKinds.some((each) => each === text);
+  // An address for alerts may be a secret.
+  if (/\W/.test(kind)) throw usageError(`--alert takes KIND=URL; the kinds are ${receiverKinds.join(', ')}`);
   if (!isKind(kind)) throw usageError(`--alert does not know ${JSON.stringify(kind)}; ${suggestion(kind, receiverKinds)}`);
   if (address === undefined) throw usageError(`--alert ${kind} needs an address: ${kind}=URL`);
   return httpReceiver(kind, secretText(address, io));

@@ -9,6 +9,7 @@ import { loopbackPorts } from '../nemesis/index.ts';
 import { run } from './main.ts';
 import { recordingIo } from './testing.ts';
 import { initWatch } from './watch-init.ts';
+import { pauseReporter } from './watch-pauses.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-watch-'));
 const ports = loopbackPorts();
@@ -50,6 +51,16 @@ it.each([
     'address 2 is not one of PostgreSQL: write postgres://USER@HOST:PORT/DATABASE',
   ],
   [['--once=postgres://me:hidden@HOST'], '--once takes no value, but was given "postgres://***@HOST"'],
+  [['postgres://HOST/a', 'postgres://HOST/b'], 'address 2 has the host and port of address 1: name each server once'],
+  [['redis://HOST', 'rediss://HOST'], 'address 2 has the host and port of address 1: name each server once'],
+  [['exprot'], 'watch does not know "exprot"; did you mean export?'],
+  [['--cluster', 'a', 'http://HOST'], '--cluster is for watch export only'],
+  [['rules', '--once'], 'watch rules has no use for --once: leave it out'],
+  [['rules', 'rules.yml'], 'watch rules does not know what to do with "rules.yml"'],
+  [['rules', '--url', 'here'], '--url takes an address such as https://watch.example.org'],
+  [['--alert', 'http://HOST/hidden', 'http://HOST'], '--alert takes KIND=URL; the kinds are alertmanager, webhook, slack'],
+  [['--alert', 'slack=http://me:%zz@HOST', '--http-token', 'env:A', 'http://HOST'], '--http-token needs --http PORT'],
+  [['export', '--record', 'a', '--from', '2027-01-02', '--until', '2027-01-01'], '--from is later than --until'],
   [['--timeout', 'soon', 'postgres://HOST'], '--timeout takes a time such as 20s, 500ms or 5m, not "soon"'],
 ])('%j: one sentence, exit 2, and nobody is asked', async (words, sentence) => {
   const host = `127.0.0.1:${await ports.take()}`;
@@ -74,6 +85,13 @@ it('a configuration names the clusters, and what is wrong in it is one sentence 
     '',
     `LC_WATCH: ${file}:5: \`clusters.orders.servers[0]\` holds an address with a password: write it to a file, and name that as \`passwordFile\`\n`,
   ]);
+});
+
+it('a watch that stood still says so once, however many clusters it has', () => {
+  const told: string[] = [];
+  const looked = pauseReporter({ everyMs: 1000, timeoutMs: 800 }, (sentence) => told.push(sentence));
+  for (const atMs of [0, 0, 1000, 20_000, 1000, 20_000, 21_000]) looked(atMs);
+  expect(told).toEqual(['Nothing was seen from 1970-01-01T00:00:01.000Z to 1970-01-01T00:00:20.000Z: the watch was held up.']);
 });
 
 it('init writes a configuration that can be read, and overwrites nothing', async () => {

@@ -10,6 +10,8 @@ import { watchFiles } from './watch-files.ts';
 import { initWatch } from './watch-init.ts';
 import { watchOnce } from './watch-once.ts';
 import { type Output, openOutputs, outputOptions } from './watch-outputs.ts';
+import { pauseReporter } from './watch-pauses.ts';
+import { subcommandOf } from './watch-usage.ts';
 
 /** Prints what differs from the look before. */
 function printer(io: Io, json: boolean, withName: boolean): (observation: Observation) => void {
@@ -28,6 +30,7 @@ function printer(io: Io, json: boolean, withName: boolean): (observation: Observ
 /** Until Ctrl-C. */
 async function watch({ clusters, everyMs, timeoutMs }: WatchConfiguration, json: boolean, output: Output, io: Io): Promise<number> {
   const print = printer(io, json, clusters.length > 1);
+  const looked = pauseReporter({ everyMs, timeoutMs }, io.err);
   let looks = 0;
   const monitors = clusters.map((cluster) => {
     const { words, needsMajority } = cluster.system;
@@ -35,6 +38,7 @@ async function watch({ clusters, everyMs, timeoutMs }: WatchConfiguration, json:
     const monitor = createMonitor({ cluster: cluster.name, collectors, words, needsMajority, everyMs, timeoutMs });
     monitor.listen((observation) => {
       looks++;
+      looked(observation.atMs);
       print(observation);
       output.take(observation);
     });
@@ -46,12 +50,13 @@ async function watch({ clusters, everyMs, timeoutMs }: WatchConfiguration, json:
 }
 
 async function run(args: Arguments, io: Io): Promise<number> {
-  if (args.positionals[0] === 'init') {
+  const subcommand = subcommandOf(args, watchVerb.options);
+  if (subcommand === 'init') {
     initWatch(args.positionals[1] ?? 'watch.yaml', io);
     return exitCodes.pass;
   }
-  if (args.positionals[0] === 'export') return await (await import('./watch-export.ts')).exportIncident(args, io);
-  const file = args.positionals.length === 1 ? watchFiles[args.positionals[0] ?? ''] : undefined;
+  if (subcommand === 'export') return await (await import('./watch-export.ts')).exportIncident(args, io);
+  const file = subcommand === null ? undefined : watchFiles[subcommand];
   if (file !== undefined) {
     io.out(await file(args, io));
     return exitCodes.pass;

@@ -54,6 +54,16 @@ export function parseServerAddress(
   };
 }
 
+/** A repeated address is usually a copy that was not edited, and the server that was meant would go unwatched. Throws LC_USAGE. */
+export function distinctServers<S extends { readonly node: string }>(servers: readonly S[]): readonly S[] {
+  for (const [i, { node }] of servers.entries()) {
+    const first = servers.findIndex((server) => server.node === node);
+    if (first < i)
+      throw new LightconeError('LC_USAGE', `address ${i + 1} has the host and port of address ${first + 1}: name each server once`);
+  }
+  return servers;
+}
+
 /** The servers of one cluster, with the password and the encryption that they share. Throws LC_USAGE and LC_FILE. */
 export function serversAt(
   addresses: readonly string[],
@@ -62,5 +72,5 @@ export function serversAt(
 ): readonly ServerAddress[] {
   const login = form.login === true && password !== undefined ? { password } : {};
   const encryption = tls === undefined ? {} : { tls: tlsOf(tls, textOf) };
-  return addresses.map((address, i) => ({ ...login, ...parseServerAddress(address, i + 1, form), ...encryption }));
+  return distinctServers(addresses.map((address, i) => ({ ...login, ...parseServerAddress(address, i + 1, form), ...encryption })));
 }

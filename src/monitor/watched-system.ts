@@ -13,7 +13,7 @@ import { lookAtRedis } from './look-at-redis.ts';
 import { lookAtZooKeeper } from './look-at-zookeeper.ts';
 import { etcdWords, postgresWords, rabbitmqWords, redisWords, usualWords, type Words } from './one-truth.ts';
 import { parsePostgresAddress } from './postgres-address.ts';
-import { type AddressForm, type ServerAddress, serversAt } from './server-address.ts';
+import { type AddressForm, distinctServers, type ServerAddress, serversAt } from './server-address.ts';
 import type { Encryption } from './tls-settings.ts';
 import type { View } from './view.ts';
 
@@ -62,8 +62,8 @@ const postgres: WatchedSystem = {
   ...{ name: 'postgres', words: postgresWords, needsMajority: false, unit: 'bytes', position: walPosition },
   form: 'postgres://USER@HOST:PORT/DATABASE',
   asking(addresses, { environment, password = environment.PGPASSWORD, ...encryption }) {
-    const servers = addresses.map((address, i) =>
-      parsePostgresAddress(address, i + 1, { ...environment, PGPASSWORD: password }, encryption),
+    const servers = distinctServers(
+      addresses.map((address, i) => parsePostgresAddress(address, i + 1, { ...environment, PGPASSWORD: password }, encryption)),
     );
     return {
       look: (timeoutMs) => lookAtPostgres(servers, timeoutMs),

@@ -13,6 +13,9 @@ import { loopbackPorts, managedProcesses, proxyLinks } from '../nemesis/index.ts
 import type { Completion, Operation } from '../workloads/index.ts';
 import { binariesOf, doctor, type RunningSystem, type System, type SystemClient } from './index.ts';
 
+export { configuration as rabbitmqConfiguration, environment as rabbitmqEnvironment } from './rabbitmq/configuration.ts';
+export { PortMapper } from './rabbitmq/port-mapper.ts';
+
 const START_MS = 120_000;
 const TIMEOUT_MS = 1500;
 

@@ -1,4 +1,5 @@
 /** Those who can be told of alerts. Only the address that was given is contacted: no redirection is followed. */
+import { unescape as decoded } from 'node:querystring';
 import { LightconeError } from '../../core/index.ts';
 import type { Receiver } from './delivery.ts';
 import { type AlertGroup, alertmanagerBody, slackBody, webhookBody } from './formats.ts';
@@ -21,7 +22,8 @@ function targetOf(kind: ReceiverKind, address: string): Target {
   const url = URL.canParse(address) ? new URL(address) : null;
   if (url === null || !/^https?:$/.test(url.protocol))
     throw new LightconeError('LC_USAGE', `the address for alerts to ${kind} is not one of HTTP: write https://HOST/PATH`, { kind });
-  const login = [url.username, url.password].map(decodeURIComponent).join(':');
+  // A % without two digits stands for itself.
+  const login = [url.username, url.password].map((part) => decoded(part)).join(':');
   [url.username, url.password] = ['', ''];
   return { url, authorization: login === ':' ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` } };
 }

@@ -128,6 +128,8 @@ export function clusterOf(name: string, input: ClusterInput, { source, secrets, 
   if (!hasClientPorts && isPlain)
     validator.refuse(`clusters.${name}.tls.plainMonitoring`, 'must be false: it is for a canary in NATS only', true);
   const { look, servers } = system.asking(input.servers, isPlain ? { ...access, tls: undefined } : access);
+  if (input.compareEveryMs !== undefined && system.name !== 'etcd')
+    validator.refuse(`clusters.${name}.compareEveryMs`, 'must be absent: only the data of etcd can be compared', input.compareEveryMs);
   if (input.statusTable === true && system.name !== 'postgres')
     validator.refuse(`clusters.${name}.statusTable`, 'must be false: it is for PostgreSQL only', true);
   const statusTable = input.statusTable === true ? { statusTable: new StatusTable(servers, timeoutMs) } : {};

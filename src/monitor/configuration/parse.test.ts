@@ -27,6 +27,7 @@ it.each([
   [orders({ servers: [] }), 'w: `clusters.orders.servers` must have at least 1 items, not []'],
   [orders({ password: 'x' }), 'w: `clusters.orders.password` does not exist; the fields here are servers, passwordFile, passwordVariable'],
   [orders({ servers: ['nats://10.0.0.1'], canary: true }), "`clusters.orders.clientServers`: a canary in NATS needs each server's address"],
+  [orders({ compareEveryMs: 1000 }), 'only the data of etcd can be compared'],
   [orders({ clientServers: [] }), '`clusters.orders.clientServers` must be absent'],
   [orders({ tls: { plainMonitoring: true } }), '`clusters.orders.tls.plainMonitoring` must be false'],
   [orders({ passwordVariable: 'OTHER' }), 'w: `clusters.orders.passwordVariable` must be set in the environment, not "OTHER"'],

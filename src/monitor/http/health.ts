@@ -36,9 +36,9 @@ export interface ConsensusHealth {
   readonly clusters: { readonly [cluster: string]: ClusterHealth };
 }
 
-function clusterHealth({ atMs, views, finding, troubles }: Observation, nowMs: number): ClusterHealth {
+function clusterHealth({ atMs, views, finding, troubles }: Observation, nowMs: number, freshMs: number): ClusterHealth {
   const { quorumHealthy, responsiveNodes, requiredQuorum, canAcceptWrites } = quorumHealthOf(views);
-  const isOld = nowMs - atMs > FRESH_MS;
+  const isOld = nowMs - atMs > freshMs;
   const mustAct = isOld || troubles.some(({ severity }) => severity === 'page');
   const status = mustAct ? 'fail' : troubles.length > 0 && statuses[finding.state] === 'pass' ? 'warn' : statuses[finding.state];
   return {
@@ -57,8 +57,8 @@ function clusterHealth({ atMs, views, finding, troubles }: Observation, nowMs: n
 const order: readonly Status[] = ['pass', 'warn', 'fail'];
 
 /** The worst cluster decides. Without an observation: `fail`, since nothing is known. */
-export function consensusHealth(observations: Iterable<Observation>, nowMs: number): ConsensusHealth {
-  const clusters = Object.fromEntries([...observations].map((each) => [each.cluster, clusterHealth(each, nowMs)]));
+export function consensusHealth(observations: Iterable<Observation>, nowMs: number, freshMs = FRESH_MS): ConsensusHealth {
+  const clusters = Object.fromEntries([...observations].map((each) => [each.cluster, clusterHealth(each, nowMs, freshMs)]));
   const found = Object.values(clusters).map(({ status }) => order.indexOf(status));
   return { status: order[found.length === 0 ? order.length - 1 : Math.max(...found)] as Status, clusters };
 }

@@ -18,7 +18,7 @@ const states: { readonly [state in State]: true } = {
   'several-clusters': true,
 };
 
-/** What the metrics that every cluster has mean. Others are measured, and explained where they are measured. */
+/** What the metrics of `watch` mean. Those of a service are explained where they are measured. */
 const help: { readonly [name: string]: string } = {
   observed_timestamp_seconds: 'When the servers of the cluster were last asked.',
   state: 'Whether the servers agree who leads: 1 for the state that holds.',
@@ -29,6 +29,16 @@ const help: { readonly [name: string]: string } = {
   server_epoch: 'The timeline or term that the server is in.',
   server_position: 'How far the server has written or replayed, in bytes or entries.',
   trouble: 'What is wrong, and how sure that is: from 0 to 1.',
+  staleness_seconds: 'How old the data of the server are, by its position.',
+  canary_staleness_seconds: 'How old the number was that the canary read at the server.',
+  canary_versions_behind: 'Acknowledged writes of the canary that the server did not show, up to 600.',
+  canary_linearizable: "Whether the canary's latest operations at the leader are linearizable.",
+  canary_reads_total: 'Reads of the canary, by outcome.',
+  canary_writes_total: 'Writes of the canary, by outcome.',
+  stale_reads_total: 'Reads of the canary that missed an acknowledged write.',
+  session_violations_total: 'Reads of the canary that broke a session guarantee.',
+  write_seconds: 'How long a write of the canary takes.',
+  visible_seconds: 'From the acknowledgement of a write to the last read that missed it.',
 };
 
 function viewMeasures({ views }: Observation): Measure[] {

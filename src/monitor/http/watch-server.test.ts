@@ -152,3 +152,14 @@ it('an address is a port, or a host with one', () => {
   ]);
   for (const bad of ['', 'here', '70000', ':1', '::1:9100']) expect(() => parseHttpAddress(bad)).toThrow('HTTP needs a PORT or HOST:PORT');
 });
+
+it('a watch that looks once a minute is healthy between its looks', async ({ onTestFinished }) => {
+  let clockMs = 59_000;
+  const slow = await startWatchServer({ host: '127.0.0.1', port: 0, token: null, lookMs: 60_000, clock: () => clockMs });
+  onTestFinished(() => slow.close());
+  slow.take(healthy(0));
+  const statuses = () => Promise.all(['readyz', 'health/consensus'].map(async (path) => (await fetch(`${slow.url}/${path}`)).status));
+  expect(await statuses()).toEqual([200, 200]);
+  clockMs = 181_000;
+  expect(await statuses()).toEqual([503, 503]);
+});

@@ -8,6 +8,7 @@ import { type FiringAlert, rulesWith } from '../alerts/alerting.ts';
 import type { AlertRule } from '../alerts/rule.ts';
 import { runbookPage } from '../alerts/runbook-text.ts';
 import type { Observation } from '../observation.ts';
+import { steadyUnixTime } from '../steady-time.ts';
 import { checkAccess, type HttpAddress, mayAsk } from './access.ts';
 import { consensusHealth, FRESH_MS } from './health.ts';
 import { metricsText } from './metrics.ts';
@@ -20,6 +21,8 @@ export interface WatchServerOptions extends HttpAddress {
   readonly rules?: readonly AlertRule[];
   /** Those that fire at the moment, for the page. */
   readonly alerts?: () => readonly FiringAlert[];
+  /** From one look to the next. An observation is too old after three of these, or after 10 s if that is longer. */
+  readonly lookMs?: number;
   /** Unix time. */
   readonly clock?: () => number;
 }
@@ -52,10 +55,12 @@ type Routes = { readonly [path: string]: () => Reply | PageStream };
 class Pages {
   readonly #latest = new Map<string, Observation>();
   readonly #clock: () => number;
+  readonly #freshMs: number;
   readonly #stream: PageStream;
 
-  constructor({ rules = rulesWith([]), alerts = () => [], clock = Date.now }: WatchServerOptions) {
+  constructor({ rules = rulesWith([]), alerts = () => [], clock = steadyUnixTime, lookMs = 0 }: WatchServerOptions) {
     this.#clock = clock;
+    this.#freshMs = Math.max(FRESH_MS, 3 * lookMs);
     this.#stream = new PageStream(alerts);
     const runbooks = rules.flatMap((rule) => {
       const page = runbookPage(rule);
@@ -70,9 +75,9 @@ class Pages {
   }
 
   #ready(): Reply {
-    const old = [...this.#latest.values()].filter(({ atMs }) => this.#clock() - atMs > FRESH_MS).map(({ cluster }) => cluster);
+    const old = [...this.#latest.values()].filter(({ atMs }) => this.#clock() - atMs > this.#freshMs).map(({ cluster }) => cluster);
     if (this.#latest.size === 0) return text(503, 'no server has been asked yet');
-    return old.length === 0 ? text(200, 'ok') : text(503, `not asked for more than ${FRESH_MS / 1000} s: ${old.join(', ')}`);
+    return old.length === 0 ? text(200, 'ok') : text(503, `not asked for more than ${this.#freshMs / 1000} s: ${old.join(', ')}`);
   }
 
   /** For everybody: these say nothing about the servers. */
@@ -83,7 +88,7 @@ class Pages {
     '/events': () => this.#stream,
     '/metrics': () => ({ status: 200, type: 'text/plain; version=0.0.4; charset=utf-8', body: metricsText(this.#latest.values()) }),
     '/health/consensus': () => {
-      const health = consensusHealth(this.#latest.values(), this.#clock());
+      const health = consensusHealth(this.#latest.values(), this.#clock(), this.#freshMs);
       const body = `${JSON.stringify(health, null, 2)}\n`;
       return { status: health.status === 'fail' ? 503 : 200, type: 'application/health+json', body };
     },
