@@ -9,14 +9,16 @@ clusters:
       - postgres://watcher@10.0.0.1:5432
       - postgres://watcher@10.0.0.2:5432
     passwordVariable: WATCHER_PASSWORD
+    # Encrypts every connection. For an authority of your own, add caFile; for a client certificate, certificateFile and keyFile.
+    tls: { verify: full }
     # May write: numbers below the name `lightcone`, and the table `cluster_status`.
     canary: true
     statusTable: true
   keys:
     servers:
-      - http://10.0.0.1:2379
-      - http://10.0.0.2:2379
-      - http://10.0.0.3:2379
+      - https://10.0.0.1:2379
+      - https://10.0.0.2:2379
+      - https://10.0.0.3:2379
 
 # A page for people, metrics for Prometheus, and health, for other machines too.
 http:
