@@ -183,3 +183,12 @@ it('a change that a member makes just before it leaves reaches the others', asyn
   await until(() => kept.get('a') !== null);
   expect(kept.get('a')).toEqual({ words: ['last'] });
 });
+
+it('values that other members would not get as they are, are refused', async () => {
+  const member = await join();
+  const map = member.map('m');
+  await expect(map.set('a', { at: new Date() } as never)).rejects.toThrow('the value for "a" contains a Date');
+  await expect(map.set(1 as never, 1)).rejects.toThrow('a key is a text, not 1');
+  expect(() => member.setTags({ name: undefined } as never)).toThrow('a tag contains undefined');
+  expect([map.keys, member.tags]).toEqual([[], null]);
+});

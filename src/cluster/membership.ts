@@ -1,7 +1,7 @@
 /** A member of a group of processes that find each other by gossip, and notice who is gone (`protocols/gossip`). */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encodeValue, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
+import { encodeValue, LightconeError, NodeHost, type NodeId, plainCopy, type Value } from '../core/index.ts';
 import { SystemClock } from '../host/index.ts';
 import {
   defaultSwimConfig,
@@ -56,8 +56,9 @@ const MOST_TAG_BYTES = 2000;
 
 /** Returns a copy, which later changes of `tags` leave alone. @throws LC_USAGE */
 export function checkedTags(tags: Value): Value {
-  const bytes = encodeValue(tags).length;
-  if (bytes <= MOST_TAG_BYTES) return structuredClone(tags);
+  const copy = plainCopy(tags, 'a tag');
+  const bytes = encodeValue(copy).length;
+  if (bytes <= MOST_TAG_BYTES) return copy;
   throw new LightconeError('LC_USAGE', `the tags have ${bytes} bytes: keep them within ${MOST_TAG_BYTES}, and put more into a map`, {
     bytes,
   });

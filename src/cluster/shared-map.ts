@@ -1,6 +1,6 @@
 /** A map that the members of a group share. Each answers from its own copy, and changes reach the others by gossip. */
 import { randomInt } from 'node:crypto';
-import { encodeValue, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
+import { encodeValue, LightconeError, NodeHost, type NodeId, plainCopy, type Value } from '../core/index.ts';
 import { JournalFile, SystemClock } from '../host/index.ts';
 import {
   type Entry,
@@ -88,16 +88,19 @@ export class SharedMap {
    */
   async set(key: string, value: Value): Promise<void> {
     if (this.#ended !== null) throw this.#ended;
-    const state = this.#lattice.change({ f: 'write', key, value }, this.#host.node?.stateOf(key) ?? null, this.#writer);
+    if (typeof key !== 'string') throw new LightconeError('LC_USAGE', `a key is a text, not ${String(key)}`, {});
+    const shown = JSON.stringify(key.slice(0, 100));
+    const op = { f: 'write', key, value: plainCopy(value, `the value for ${shown}`) };
+    const state = this.#lattice.change(op, this.#host.node?.stateOf(key) ?? null, this.#writer);
     const bytes = encodeValue([key, state]).length;
     if (bytes > MOST_BYTES) {
-      const message = `${JSON.stringify(key.slice(0, 100))} would have ${bytes} bytes: an entry has at most ${MOST_BYTES}`;
+      const message = `${shown} would have ${bytes} bytes: an entry has at most ${MOST_BYTES}`;
       throw new LightconeError('LC_USAGE', message, { key, bytes });
     }
     const id = ++this.#requests;
     await new Promise<void>((done, failed) => {
       this.#writes.set(id, { done, failed });
-      this.#host.request(0, { id, session: 0, op: { key, state: structuredClone(state) }, mode: 'write' });
+      this.#host.request(0, { id, session: 0, op: { key, state }, mode: 'write' });
     });
   }
 

@@ -33,7 +33,7 @@ export type {
   RestoreIndication,
   StateMachine,
 } from './state-machine.ts';
-export { dictionary, StateNode } from './state-node.ts';
+export { dictionary, plainCopy, StateNode } from './state-node.ts';
 export type {
   ClockInput,
   Effects,

@@ -22,7 +22,7 @@ export abstract class StateNode<S extends object, M, R = never, I = never> imple
   clone(): this {
     const copy = Object.create(Object.getPrototypeOf(this) as object) as this;
     for (const [name, value] of Object.entries(this)) {
-      if (name === 'state') copy.state = copied(this.state, this.constructor.name);
+      if (name === 'state') copy.state = plainCopy(this.state, `the state of ${this.constructor.name}`);
       else Object.defineProperty(copy, name, { value: frozen(value), enumerable: true, configurable: true });
     }
     return copy;
@@ -33,7 +33,7 @@ export abstract class StateNode<S extends object, M, R = never, I = never> imple
     try {
       w.value(this.state as unknown as Value);
     } catch (error) {
-      copied(this.state, this.constructor.name);
+      plainCopy(this.state, `the state of ${this.constructor.name}`);
       throw error;
     }
   }
@@ -48,15 +48,17 @@ const isPlain = (value: object): boolean => {
   return prototype === Object.prototype || prototype === null;
 };
 
-function copied<T>(value: T, owner: string): T {
-  if (value === null || value instanceof Uint8Array || ['string', 'number', 'boolean'].includes(typeof value)) return value;
-  if (Array.isArray(value)) return value.map((item) => copied(item as unknown, owner)) as T;
+/** A deep copy of a value. `owner` names it in errors. @throws LC_USAGE if it holds anything that has no encoding */
+export function plainCopy<T>(value: T, owner: string): T {
+  if (value === null || ['string', 'number', 'boolean'].includes(typeof value)) return value;
+  if (value instanceof Uint8Array) return new Uint8Array(value) as T;
+  if (Array.isArray(value)) return value.map((item) => plainCopy(item as unknown, owner)) as T;
   if (typeof value === 'object' && isPlain(value)) {
-    const copy = Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, copied(inner as unknown, owner)]));
+    const copy = Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, plainCopy(inner as unknown, owner)]));
     return Object.setPrototypeOf(copy, Object.getPrototypeOf(value) as object | null) as T;
   }
   const what = typeof value === 'object' ? `a ${value.constructor.name}` : typeof value;
-  throw new LightconeError('LC_USAGE', `the state of ${owner} contains ${what}: use objects, lists, texts, numbers, booleans and null`, {});
+  throw new LightconeError('LC_USAGE', `${owner} contains ${what}: use objects, lists, texts, numbers, booleans and null`, {});
 }
 
 /** Plain objects and lists in `value`, and itself. */
