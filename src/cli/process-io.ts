@@ -131,6 +131,9 @@ function failure(error: Error & { readonly code?: string }): readonly [text: str
 const thrifty: ReadonlySet<string> = new Set(['watch']);
 const THRIFTY = { maxYoungGenerationSizeMb: 6 };
 
+/** Commands that run as services. A service manager ends them with SIGTERM, which they take as Ctrl-C. */
+const services: ReadonlySet<string> = new Set(['watch', 'gossip']);
+
 const entryPoint = (): URL => new URL(`./worker${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
 
 const NARROWEST = 60;
@@ -179,7 +182,8 @@ export function main(args: readonly string[], entry: URL = entryPoint()): Promis
     worker.postMessage('interrupted');
   };
   const { interrupt: interrupted, heard } = interruption(tellThread, line);
-  process.on('SIGINT', interrupted);
+  const signals = services.has(args[0] ?? '') ? ['SIGINT', 'SIGTERM'] : ['SIGINT'];
+  for (const signal of signals) process.on(signal, interrupted);
   const reads = args.some((word) => word === '-' || word === '--history=-') || (args[0] === 'plan' && args[1] === 'init');
   // The time zone of simulated services is one of the environment.
   const worker = new Worker(entry, {
@@ -196,7 +200,7 @@ export function main(args: readonly string[], entry: URL = entryPoint()): Promis
     const end = (code: number): void => {
       line.clear();
       process.exitCode = code;
-      process.removeListener('SIGINT', interrupted);
+      for (const signal of signals) process.removeListener(signal, interrupted);
       if (reads) process.stdin.destroy();
       // What a user's module left behind, such as a timer, keeps nobody waiting for long.
       const late = setTimeout(() => void worker.terminate(), LEFTOVER_MS);
