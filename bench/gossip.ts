@@ -1,4 +1,10 @@
-/** Gossip: a hundred members with sockets of their own and default times, and news in large simulated groups. */
+/**
+ * Gossip: a hundred members with sockets of their own and default times, and news in large simulated groups. The peer is
+ * memberlist, which tells news every 200 ms where Lightcone takes 50 ms.
+ */
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type JoinOptions, Membership } from '../src/cluster/index.ts';
 import { gossipRounds } from '../src/planner/index.ts';
@@ -9,14 +15,24 @@ import { cpuSeconds, type Figure, median } from './measure.ts';
 export const name = 'gossip';
 
 const MEMBERS = 100;
-const GROUPS = 5;
+const GROUPS = 3;
 const SEEDS = Array.from({ length: 21 }, (_, i) => i + 1);
 const FANOUT = 3;
 
 const secondsSince = (ms: number): number => (performance.now() - ms) / 1000;
 
+type Life = { readonly [step in 'joined' | 'noticed' | 'told' | 'healed']: number };
+
+const GOPATH = '/usr/share/gocode';
+const hasPeer = existsSync(join(GOPATH, 'src/github.com/hashicorp/memberlist'));
+
+function lifeOfPeer(): Partial<Life> {
+  const env = { ...process.env, GOPATH, GO111MODULE: 'off' };
+  return JSON.parse(execFileSync('go', ['run', join(import.meta.dirname, 'memberlist.go'), `${MEMBERS}`], { env, encoding: 'utf8' }));
+}
+
 /** Seconds of one group: it starts, one member dies, and then all restart on their ports. */
-async function lifeOfGroup(): Promise<{ joined: number; noticed: number; told: number; healed: number }> {
+async function lifeOfGroup(): Promise<Life> {
   const deathsMs: number[] = [];
   const options: JoinOptions = { onChange: ({ status }) => status === 'dead' && deathsMs.push(performance.now()) };
   const startMs = performance.now();
@@ -45,11 +61,17 @@ async function lifeOfGroup(): Promise<{ joined: number; noticed: number; told: n
 }
 
 async function realGroups(): Promise<Figure[]> {
-  const lives: Awaited<ReturnType<typeof lifeOfGroup>>[] = [];
-  for (let i = 0; i < GROUPS; i++) lives.push(await lifeOfGroup());
-  const figure = (of: keyof (typeof lives)[number], metric: string): Figure => {
-    const values = lives.map((life) => life[of]);
-    const note = `median of ${GROUPS} groups; slowest ${Math.max(...values).toFixed(2)}`;
+  const [lives, peers]: [Life[], Partial<Life>[]] = [[], []];
+  if (!hasPeer) console.log('  memberlist is not measured: apt-get install golang-go golang-github-hashicorp-memberlist-dev');
+  for (let i = 0; i < GROUPS; i++) {
+    lives.push(await lifeOfGroup());
+    if (hasPeer) peers.push(lifeOfPeer());
+  }
+  const figure = (of: keyof Life, metric: string): Figure => {
+    const [values, theirs] = [lives.map((life) => life[of]), peers.flatMap((life) => life[of] ?? [])];
+    const peer =
+      theirs.length === 0 ? '' : `; memberlist ${median(theirs).toFixed(2)}: ${(median(theirs) / median(values)).toFixed(1)} times as long`;
+    const note = `median of ${GROUPS} groups; slowest ${Math.max(...values).toFixed(2)}${peer}`;
     return { metric: `${MEMBERS} members: ${metric}`, value: median(values), unit: 's', note };
   };
   return [
