@@ -4,7 +4,7 @@ import { drawPlan, simulate, type World } from 'lightcone/simulator';
 import { bankSubject, TOTAL, totalOf } from './bank.ts';
 
 const seed = Number(process.argv[2] ?? 1);
-/** Whoever coordinated last dies, four times; its shard elects another leader, who goes on from the log. */
+/** The node that coordinated last dies, four times; its shard elects another leader, which goes on from the log. */
 const KILLS_AT_MS = [1500, 2500, 3500, 4500];
 const DOWN_MS = 700;
 

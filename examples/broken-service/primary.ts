@@ -1,6 +1,6 @@
 /**
  * The primary: one command after another is planned, replicated until a majority has it on disk, made durable here, and
- * only then put in place and acknowledged. Whoever has no majority within a while takes the command back: what is not in the
+ * only then put in place and acknowledged. A primary without a majority within a while takes the command back: what is not in the
  * primary's own log did not happen. There is no election: the primary is the primary.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

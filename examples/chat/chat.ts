@@ -15,7 +15,7 @@ import { fileStorage } from 'lightcone/sync/node';
 import { atEnd, start } from '../peers.ts';
 
 const BEAT_MS = 1000;
-/** Whoever was not heard of for so long is away. */
+/** A user counts as away after this time of silence. */
 const AWAY_MS = 5000;
 
 interface Said {

@@ -51,7 +51,7 @@ async function bodyOf(request: IncomingMessage): Promise<Buffer> {
   return Buffer.concat(pieces);
 }
 
-/** What is no JSON is no token either: the store says so. */
+/** Text that is not JSON is passed on, and the store refuses it as a token. */
 function parsed(token: string): Value {
   try {
     return JSON.parse(token);

@@ -3,14 +3,14 @@ import type { Decider, Event, MergeRules } from 'lightcone/events';
 
 export type Registered = Event<'Registered', { readonly name: string; readonly user: string }>;
 
-/** Who has which name. */
+/** The owner of each name. */
 export interface Register {
   [name: string]: string;
 }
 
 type Rules = Decider<Registered['data'], Register, Registered> & MergeRules<Register, Registered>;
 
-/** Names concern each other: who does not get `ann` gets `ann-2`, which may be taken as well. */
+/** Names depend on each other: a user who does not get `ann` gets `ann-2`, which may be taken as well. */
 const tags = ['names'];
 
 function free(name: string, register: Register): string {
@@ -30,7 +30,7 @@ export const lastWins: Rules = {
   },
 };
 
-/** Who was first keeps the name. The other one gets a similar name, and a letter. */
+/** The first user keeps the name. The other one gets a similar name and a notification. */
 export const firstWins: Rules = {
   ...lastWins,
   resolve(event, _missed, register) {

@@ -1,4 +1,4 @@
-/** What the log amounts to, up to any of its entries. */
+/** The contents of the store after replaying the log, up to any of its entries. */
 import type { Event, Fold } from 'lightcone/events';
 
 export type Written = Event<'Written', { readonly key: string; readonly value: string }>;

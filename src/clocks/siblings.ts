@@ -49,7 +49,7 @@ export class Siblings<V> {
     return new Siblings(servers);
   }
 
-  /** What two servers have, in any order and any number of times. */
+  /** Merges the siblings of two servers, in any order and any number of times. */
   merge(other: Siblings<V>): Siblings<V> {
     const servers = new Map(this.#servers);
     for (const [id, theirs] of other.#servers) {

@@ -16,7 +16,7 @@ export function compareVectors(a: VersionVector, b: VersionVector): Order {
   return right ? 'before' : 'concurrent';
 }
 
-/** Everything that one of both knows. */
+/** The entrywise maximum of both vectors. */
 export function mergeVectors(a: VersionVector, b: VersionVector): VersionVector {
   const merged = new Map(a);
   for (const [replica, count] of b) if (count > (merged.get(replica) ?? 0)) merged.set(replica, count);

@@ -37,7 +37,7 @@ export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Paylo
     return entries.some(({ payload }) => payload === null) ? 0 : entries.reduce((sum, { payload }) => sum + (payload as number), 0);
   }
 
-  /** So many more; at least 1. */
+  /** Increases the quantity of an item, by at least 1. */
   add(item: string, quantity = 1): Delta<Payload> {
     if (!Number.isSafeInteger(quantity) || quantity < 1)
       throw new LightconeError('LC_USAGE', `a cart takes whole numbers from 1, not ${quantity}: remove the item instead`, { quantity });
@@ -52,13 +52,13 @@ export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Paylo
     return this.#store.change(item, this.#wins ? null : undefined);
   }
 
-  /** For `forget`: how much this replica knows. */
+  /** The version vector of this replica, for `forget`. */
   get vector(): VersionVector {
     return this.#store.vector;
   }
 
   /**
-   * Drops what was removed, once every replica knows of it. `vectors` are those of all replicas, also of those that are
+   * Drops the tombstones that every replica has seen. `vectors` are those of all replicas, also of those that are
    * offline: one that is missing may bring removed things back. Publish the change like any other.
    */
   forget(vectors: Iterable<VersionVector>): Delta<Payload> {

@@ -24,7 +24,7 @@ export class Counter implements Replicated<number, CounterChange> {
   /** It has counted since it was created. Before that, it takes its own steps from where they were saved. */
   #begun = false;
 
-  /** `only: 'up'`: for what never decreases, as a number of events. */
+  /** `only: 'up'`: a counter that never decreases, such as a number of events. */
   constructor(replica: string, { only }: { readonly only?: 'up' } = {}) {
     this.replica = replica;
     this.#type = only === 'up' ? 'up-counter' : 'counter';
@@ -48,7 +48,7 @@ export class Counter implements Replicated<number, CounterChange> {
     return { type: this.#type, steps: [{ replica: this.replica, up, down }] };
   }
 
-  /** Throws LC_DELTA, and changes nothing, for steps that nobody can have made. */
+  /** Throws LC_DELTA, and changes nothing, for an invalid change. */
   merge({ type, steps }: CounterChange): boolean {
     refuseOther(type, this.#type);
     for (const { replica, up, down } of steps) {

@@ -1,5 +1,5 @@
 /**
- * What all types but the counter stand on: a map whose entries carry the dots of the changes that made them (Almeida,
+ * The basis of all types but the counter: a map whose entries carry the dots of the changes that made them (Almeida,
  * Shoker, Baquero 2018). An entry that one side lacks, although it has seen its dot, was removed there.
  */
 
@@ -7,7 +7,7 @@ import { compareVectors, stableVector, type VersionVector } from '../clocks/inde
 import { LightconeError, type Value } from '../core/index.ts';
 import { type Dot, dotOf, type Known, numberOf, placeOf, Seen } from './seen.ts';
 
-/** What entries are found by. Numbers and texts differ: 1 is not "1". */
+/** The key of an entry. Numbers and texts differ: 1 is not "1". */
 export type Key = string | number | boolean | null;
 
 export interface Entry<P> {
@@ -17,7 +17,7 @@ export interface Entry<P> {
 
 /** A change, or the whole state. Dots are numbered by `seen.names`. */
 export interface Delta<P> {
-  /** The type of the data: a change of a set is none of a cart. */
+  /** The type of the data: a cart refuses the change of a set. */
   readonly type: string;
   /** The changes that it is about. */
   readonly seen: Known;
@@ -32,7 +32,7 @@ export interface Entries<P extends Value> {
   readonly replica: string;
   readonly keys: Iterable<Key>;
   readonly size: number;
-  /** Entries that came in beside others that their writers did not know of. */
+  /** The number of entries that arrived while a concurrent entry of their key existed. */
   readonly besides: number;
   at(key: Key): readonly Entry<P>[];
   authorOf(entry: Entry<P>): string;
@@ -49,7 +49,7 @@ export interface Entries<P extends Value> {
   state(): Delta<P>;
 }
 
-/** Where a type is: `isPayload` keeps out what no replica of it would write. */
+/** The storage of a type. `isPayload` rejects entries that are invalid for this type. */
 export interface Place {
   open<P extends Value>(type: string, isPayload: (payload: unknown) => boolean): Entries<P>;
 }

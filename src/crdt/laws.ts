@@ -17,7 +17,7 @@ export interface LawOptions {
 
 const STEPS = 30;
 
-/** Throws an InvariantViolation with the seed: `convergence` if replicas that know the same differ, `idempotence` if a known change changes something. */
+/** Throws an InvariantViolation with the seed: `convergence` if replicas with the same changes differ, `idempotence` if a known change changes something. */
 export function checkLaws<V, D, R extends Replicated<V, D>>(
   create: (name: string) => R,
   operations: readonly Operation<R, D>[],

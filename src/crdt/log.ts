@@ -44,7 +44,7 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
   readonly #latest = new Set<string>();
   readonly #waiting = new Map<string, Message<V>>();
 
-  /** The clock is nearly right on every replica; what is said offline is ordered by it. */
+  /** The clock orders messages that were written offline, so it must be nearly right on every replica. */
   constructor(replica: string, clock: HybridClock) {
     this.#store = new DotStore(TYPE, replica, isPayloadBy(clock));
     this.#clock = clock;

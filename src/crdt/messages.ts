@@ -1,7 +1,7 @@
-/** What stores say to each other. Whoever carries it need not read it; a broker that stands for many stores does. */
+/** The messages between replicas. A channel need not decode them, but a broker that represents many replicas does. */
 import { LightconeError, Reader, Writer } from '../core/index.ts';
 
-/** Up to which number the changes of others are known, by their names. */
+/** For each other replica, by name, the number up to which its changes were received. */
 export type Heard = ReadonlyMap<string, number>;
 
 export type ReplicationMessage =

@@ -203,7 +203,7 @@ const spotOf = (type: string, place: string | Place): Spot => {
 /** A type that takes a place instead of a name: `(place) => new AddWinsSet<string>(place)`. */
 export type Field<T extends { readonly value: unknown }> = (place: Place) => T;
 
-/** Any keys, and for each a value of one type. A key is there as long as its value has anything. */
+/** Any keys, and for each a value of one type. A key exists as long as its value is not empty. */
 export class ReplicatedMap<K extends Key, T extends { readonly value: unknown }>
   implements Replicated<ReadonlyMap<K, T['value']>, Delta<Value>>
 {
@@ -250,7 +250,7 @@ export class ReplicatedMap<K extends Key, T extends { readonly value: unknown }>
 
 type Fields = { readonly [name: string]: Field<{ readonly value: unknown }> };
 
-/** Fixed names, each with a type of its own. What a newer version adds is kept for it. */
+/** Fixed names, each with a type of its own. Fields that a newer version adds are preserved. */
 export class ReplicatedRecord<F extends Fields>
   implements Replicated<{ readonly [N in keyof F]: ReturnType<F[N]>['value'] }, Delta<Value>>
 {

@@ -6,16 +6,16 @@ import type { Replicated } from './replicated.ts';
 
 export interface Sibling<V> {
   readonly value: V;
-  /** Who wrote it. */
+  /** The replica that wrote the value. */
   readonly replica: string;
-  /** When; without a clock 0. */
+  /** The time of the write; 0 without a clock. */
   readonly at: Timestamp;
 }
 
 /** Makes one value of several that were written at the same time. It must give the same for any order of them. */
 export type Resolver<V, R = V> = (siblings: readonly [Sibling<V>, ...Sibling<V>[]]) => R;
 
-/** All of them: a multi-value register. */
+/** Keeps all concurrent values: a multi-value register. */
 export const keepAll = <V>(siblings: readonly Sibling<V>[]): readonly V[] => siblings.map(({ value }) => value);
 
 /** The latest clock wins, and all else is lost: `conflicts` counts it. */
@@ -93,7 +93,7 @@ export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyM
     return new Map([...this.#store.keys].map((key) => [key, this.get(key) as R]));
   }
 
-  /** How many siblings came in beside another one. `lastWriter` throws as many values away. */
+  /** How many values arrived while a concurrent value existed. `lastWriter` throws as many values away. */
   get conflicts(): number {
     return this.#store.besides;
   }

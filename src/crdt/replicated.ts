@@ -5,7 +5,7 @@ export interface Replicated<V, D> {
   readonly value: V;
   /** Takes a change of another replica, or its whole state: in any order, any number of times. True if something was new. */
   merge(change: D): boolean;
-  /** How many values came in beside another one that was written at the same time, where only one of them can stay. */
+  /** How many values arrived while a concurrent value existed, in types where only one of them can stay. */
   readonly conflicts?: number;
   /** Everything that this replica knows, for a new replica or one that was away for long. */
   state(): D;

@@ -15,18 +15,18 @@ export interface ReplicationOptions {
    * unless `load` brings back all that was saved under it.
    */
   readonly name: string;
-  /** How many changes are kept for others. Whoever lacks older ones gets the whole state. The default is 10,000. */
+  /** How many changes are kept for others. A replica that lacks older ones gets the whole state. The default is 10,000. */
   readonly keep?: number;
   /** Called after something new came in, with how long after it was made; null if that is not known. */
   readonly onChange?: (delayMs: number | null) => void;
   /** The wall clock, for how long changes take until they are here: `Date.now`. Without it, that is not measured. */
   readonly now?: () => number;
-  /** Takes each change before anybody hears of it. After a restart, `load` gets them in the same order. */
+  /** Receives each change before it is sent. After a restart, `load` gets them in the same order. */
   readonly onRecord?: (record: Uint8Array) => void;
 }
 
 export interface Link {
-  /** What the other side sent. Throws LC_CODEC or LC_DELTA for what it cannot have sent; close the channel then. */
+  /** Takes a message of the other side. Throws LC_CODEC or LC_DELTA if it is invalid; close the channel then. */
   receive(bytes: Uint8Array): void;
   close(): void;
 }
@@ -69,7 +69,7 @@ export class Replication<C extends Change> {
     this.#options = options;
   }
 
-  /** Tells everybody of a change that was made here. */
+  /** Sends a local change to all connected replicas. */
   publish(change: C): void {
     this.#measures.made++;
     this.#add({ change: changeBytes(change), from: '', atMs: this.#options.now?.() ?? 0 });
@@ -83,7 +83,7 @@ export class Replication<C extends Change> {
     return this.#measures.series(this.#store.conflicts ?? 0);
   }
 
-  /** All that it knows, the data and the changes kept for others: takes the place of all records so far. */
+  /** One record with the data and the changes kept for other replicas. It replaces all records so far. */
   snapshot(): Uint8Array {
     const w = new Writer();
     w.u8(VERSION);

@@ -65,13 +65,13 @@ export class RemoveWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, 
     return this.#store.change(element, false);
   }
 
-  /** For `forget`: how much this replica knows. */
+  /** The version vector of this replica, for `forget`. */
   get vector(): VersionVector {
     return this.#store.vector;
   }
 
   /**
-   * Drops what was removed, once every replica knows of it. `vectors` are those of all replicas, also of those that are
+   * Drops the tombstones that every replica has seen. `vectors` are those of all replicas, also of those that are
    * offline: one that is missing may bring removed things back. Publish the change like any other.
    */
   forget(vectors: Iterable<VersionVector>): Delta<boolean> {

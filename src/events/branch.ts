@@ -39,7 +39,7 @@ export class Branch<E extends Event = Event> {
   readonly #store: EventStore<E>;
   readonly #options: Required<BranchOptions>;
 
-  /** The store is for branches alone, and this name for one store. */
+  /** The store must hold only events of branches. No other store may use the same name. */
   constructor(store: EventStore<E>, name: string, { now = Date.now, maxDriftMs = 60_000 }: BranchOptions = {}) {
     this.#store = store;
     this.name = name;
@@ -68,7 +68,7 @@ export class Branch<E extends Event = Event> {
     return this.#store.handle(decider, command, this.name, { ...options, reads: {} });
   }
 
-  /** What all known events amount to, and which of them do not count as they are. */
+  /** The state after all known events, and the events that `resolve` replaced. */
   async state<S>(rules: MergeRules<S, E>): Promise<Merged<S, E>> {
     return mergedState(rules, await this.#known());
   }

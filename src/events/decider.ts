@@ -1,7 +1,7 @@
 /** The two sides of an application on events: folds answer questions, and deciders answer commands. */
 import type { Event, Recorded } from './event.ts';
 
-/** What events amount to. */
+/** Computes a state from events. */
 export interface Fold<State, E extends Event = Event> {
   /** The state before the first event. */
   readonly initial: () => State;

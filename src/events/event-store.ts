@@ -20,7 +20,7 @@ const CLAIM_MS = 500;
 const SNAPSHOTS = 'snapshots';
 
 export interface EventStoreOptions<E extends Event = Event> {
-  /** The types of events, with what lifts old ones. Without it, every type is accepted and read as it was written. */
+  /** The types of events, with the functions that convert old versions. Without it, every type is accepted and read as it was written. */
   readonly types?: EventTypes<E>;
 }
 
@@ -95,7 +95,7 @@ export class EventStore<E extends Event = Event> {
     this.#types = new KnownTypes(types);
   }
 
-  /** Appends all events or none. Throws LC_CONFLICT, with the events in between, if others were faster. */
+  /** Appends all events or none. Throws LC_CONFLICT, with the events in between, if another writer came first. */
   append(stream: string, events: readonly E[], options: AppendOptions = {}): Promise<readonly Recorded<E>[]> {
     const stamped = this.#types.stamped(events);
     return this.#engine.transact(
@@ -170,7 +170,7 @@ export class EventStore<E extends Event = Event> {
     return projection;
   }
 
-  /** What the events amount to, now or at an earlier moment: `state(account, { stream: 'ann' }, { until: noon })`. */
+  /** The state after the events, now or at an earlier moment: `state(account, { stream: 'ann' }, { until: noon })`. */
   async state<S>(fold: Fold<S, E>, filter: Filter = {}, span: Span = {}): Promise<State<S>> {
     const { evolve, snapshot } = fold;
     const name = snapshot !== undefined && Object.keys(span).length === 0 ? JSON.stringify([snapshot.name, filter]) : undefined;

@@ -5,7 +5,7 @@ import type { Event, Recorded } from './event.ts';
 /** Turns the data of one version into that of the next. */
 export type Lift = (data: never) => unknown;
 
-/** For each type, what lifts data of version 1 to 2, of 2 to 3, and so on. `[]`: the data never changed. */
+/** For each type, the functions that convert data of version 1 to 2, of 2 to 3, and so on. `[]`: the data never changed. */
 export type EventTypes<E extends Event = Event> = { readonly [Type in E['type']]: readonly Lift[] };
 
 export class KnownTypes<E extends Event> {

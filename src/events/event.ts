@@ -6,13 +6,13 @@ export interface Event<Type extends string = string, Data = unknown> {
   readonly data: Data;
   /** What the event is about, such as `account:ann`: events can be read by their tags, whatever their stream. */
   readonly tags?: readonly string[];
-  /** JSON that is no part of what happened: who asked, and why. */
+  /** JSON about the circumstances of the event, such as the user and the reason. */
   readonly metadata?: unknown;
   /** The version of `data`, from 1. A store that knows its types (`EventTypes`) sets it. */
   readonly schema?: number;
 }
 
-/** Where an event stands in the store. */
+/** The place of an event in the store. */
 export interface Place {
   /** Unique in the store, and higher for later events. In PostgreSQL, simultaneous transactions may be read in another order. */
   readonly position: number;

@@ -1,4 +1,4 @@
-/** Who wants to know that events have come. */
+/** The callbacks that are notified of new events. */
 export class Listeners {
   readonly #all = new Set<() => void>();
 

@@ -33,7 +33,7 @@ export interface Resolution<E extends Event = Event> {
 
 export interface Merged<State, E extends Event = Event> {
   readonly state: State;
-  /** The events that do not count as they are. */
+  /** The events that `resolve` replaced. */
   readonly resolved: readonly Resolution<E>[];
 }
 
@@ -74,7 +74,7 @@ class Earlier<E extends Event> {
   }
 }
 
-/** What events of several branches amount to. */
+/** The state after the events of several branches. */
 export function mergedState<State, E extends Event>(rules: MergeRules<State, E>, events: readonly Recorded<E>[]): Merged<State, E> {
   const earlier = new Earlier<E>();
   const resolved: Resolution<E>[] = [];

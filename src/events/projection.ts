@@ -65,7 +65,7 @@ export class Projection<Document, E extends Event = Event> {
     yield* documentsOf(this.#engine, collection) as AsyncGenerator<readonly [string, Document], void, undefined>;
   }
 
-  /** Takes in all events that there are. */
+  /** Applies all events that are stored so far. */
   async catchUp(signal?: AbortSignal): Promise<void> {
     const { position, caughtUp } = await this.#progress(this.#engine, this.#version);
     if (caughtUp && position === (await this.#engine.head())) return;

@@ -80,7 +80,7 @@ export class SharedSubscription<E extends Event> {
     }
   }
 
-  /** One that was not shared goes on as a shared one. Who still handles it alone notices at its next checkpoint. */
+  /** Makes a subscription shared. A process that still handles it alone notices at its next checkpoint. */
   #begin(): Promise<void> {
     const { name } = this.#asked;
     return this.#engine.transact(async (transaction) => {

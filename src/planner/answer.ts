@@ -37,7 +37,7 @@ export interface Answer {
   readonly placement: PlacementAdvice;
   /** Messages for a write, and its delays; messages for the same write among one and two more replicas. */
   readonly cost: { readonly messages: number; readonly delays: number; readonly withMore: readonly number[] };
-  /** Operations a second that all nodes bear together; null: it is not known what one bears. */
+  /** Operations a second that all nodes can serve together; null: the capacity of a node is unknown. */
   readonly capacity: number | null;
   /** How often a read that asks R nodes misses the newest write; 0 where quorums meet. */
   readonly missShare: number;

@@ -2,12 +2,12 @@
 
 export interface GossipSize {
   readonly members: number;
-  /** Members that are told in a round by each that knows. */
+  /** The number of members that each informed member tells in a round. */
   readonly fanout: number;
 }
 
 /**
- * The expected rounds until all know, if members never stop telling. At first the knowing multiply, and in the end the last
+ * The expected rounds until all know, if members never stop telling. At first informed members multiply, and in the end the last
  * ones have to be met by chance (Pittel 1987, for one told in a round).
  */
 export const gossipRounds = ({ members, fanout }: GossipSize): number =>

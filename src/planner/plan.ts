@@ -67,7 +67,7 @@ export interface Plan {
   readonly up: { readonly [domain in Domain]: number };
   /** How much longer than its median a round trip takes at p99. */
   readonly tail: number;
-  /** What one node bears; null: it is not known. */
+  /** The capacity of one node; null: it is not known. */
   readonly load: { readonly perNode: number; readonly readShare: number } | null;
   readonly data: readonly PlannedData[];
   readonly practices: { readonly [name: string]: boolean };

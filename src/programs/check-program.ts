@@ -1,5 +1,5 @@
 /**
- * `checkProgram`: searches for a bug of a program within a test. It works with any test runner: what is no pass is thrown,
+ * `checkProgram`: searches for a bug of a program within a test. It works with any test runner: any verdict but a pass throws,
  * with what happened and the line that repeats it.
  */
 import { pathToFileURL } from 'node:url';
@@ -21,8 +21,8 @@ export interface CheckProgramOptions extends ProgramDefinition, SeedsOfTest {}
 const DIAGRAM = { rows: 14, width: 100 };
 
 /**
- * Resolves where the program kept its promise under the faults of all seeds. Throws an Error with a small failing run where
- * it did not, another Error where nothing was tested, and LC_NOT_SIMULATED where the program leaves the simulation.
+ * Resolves if the program kept its promise under the faults of all seeds. Throws an Error with a small failing run if
+ * it did not, another Error if nothing was tested, and LC_NOT_SIMULATED if the program uses an API that is not simulated.
  */
 export async function checkProgram({ seed, seeds, ...definition }: CheckProgramOptions): Promise<CampaignResult> {
   const frames = callersOf(checkProgram);

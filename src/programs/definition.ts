@@ -41,15 +41,15 @@ export interface ServiceDefinition {
 export interface ProgramDefinition extends ServiceDefinition {
   /** What may happen to the nodes; partition, kill and pause unless said otherwise. */
   readonly faults?: readonly FaultKind[];
-  /** What the service promises. `kv`: after a write, everybody reads it, until the next one. */
+  /** What the service promises. `kv`: each key is a linearizable register. */
   readonly model: 'kv';
-  /** A client writes, at the node that `url` names. It resolves where the service took it; a response that is not ok did not. */
+  /** Writes at the node that `url` names. The write is acknowledged if this resolves and the response is ok. */
   write(url: string, key: string, value: number): Promise<unknown>;
-  /** A client reads: what was written, or null where there is nothing. It rejects where the service did not answer. */
+  /** Returns the value of the key, or null if it has none. Rejects if the service did not answer. */
   read(url: string, key: string): Promise<unknown>;
 }
 
-/** What can be done to a program. */
+/** The faults that programs support. */
 export const programFaults: readonly FaultKind[] = [
   ...(['partition', 'loss', 'delay', 'duplicate', 'reorder', 'kill', 'restart', 'pause'] as const),
   ...(['power-loss', 'disk-loss', 'disk-full', 'slow-disk'] as const),

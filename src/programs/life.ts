@@ -51,7 +51,7 @@ export function stopRun(error: LightconeError): LightconeError {
 export const refuse = (who: string, what: string, instead: string): LightconeError =>
   stopRun(new LightconeError('LC_NOT_SIMULATED', `${who} uses ${what}, which is not simulated: ${instead}`, { node: who, what }));
 
-/** Why the run means nothing any more; null while it does. */
+/** The error that made the run invalid, or null. */
 export const refusal = (): LightconeError | null => refused;
 
 /** The same, and forgotten. */
@@ -86,7 +86,7 @@ export class Life {
   nowUs: number;
   /** Why it ended by itself; null while it runs. */
   ended: string | null = null;
-  /** The path of the module that it was started with. Null: it is no process of a service. */
+  /** The path of the module that it was started with. Null: the process does not belong to a service. */
   main: string | null = null;
   /** Null: nobody hears it, and an error ends it. */
   readonly listener: Listener | null;

@@ -104,7 +104,7 @@ async function tryOnce(subject: Subject, plan: Plan): Promise<ProgramVerdict | n
   return reason === null ? null : { result, verdict: 'unknown', seed, reason };
 }
 
-/** Rejects with LC_NOT_SIMULATED (and its kin) where the program leaves the simulation. */
+/** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */
 export async function searchProgram(simulated: SimulatedProgram, asked: ProgramSearch): Promise<ProgramVerdict> {
   const { subject } = simulated;
   const { runSeeds = seedsInThisThread(simulated, asked), ...range } = asked;
@@ -127,7 +127,7 @@ export async function searchProgram(simulated: SimulatedProgram, asked: ProgramS
 const notRepeated = (seed: number, where = ''): string =>
   `seed ${seed} does not repeat${where}: something in the program leaves the simulation`;
 
-/** A smaller world may lack what the program needs, such as a node whose name stands in its `env`: that is no smaller failure. */
+/** Shrinks a failing run. A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
 export const smallFailure = ({ subject }: SimulatedProgram, failure: Failure): Promise<SmallFailure> => {
   const alike = failsAlike(failure.result.violation?.invariant ?? '');
   return inTurn(() => makeSmall(subject, failure, { maxSteps: SHRINK_STEPS }, (result) => takeRefusal() === null && alike(result)));

@@ -95,8 +95,8 @@ function listening<T>(work: () => T): T {
 }
 
 /**
- * Runs `work`, which simulates programs, in a turn of its own: only there can what a program does run out within a step.
- * Rejects with LC_NOT_SIMULATED (and its kin) where a program left the simulation: then there is no result.
+ * Runs `work`, which simulates programs, in a macrotask: only there can a step drain the microtasks of a program.
+ * Rejects with LC_NOT_SIMULATED or a related code if a program used an API that is not simulated.
  */
 export async function inTurn<T>(work: () => T): Promise<T> {
   await databasesReady();

@@ -57,7 +57,7 @@ export interface ProtocolSpec<M, R, I, S extends object, P extends object> exten
   /** All settings with their defaults. `timeoutMs` tells the time scale of the protocol; the default is 300 ms. */
   readonly settings?: S;
   readonly settingRules?: SettingRules<S>;
-  /** What seeds change. */
+  /** For each setting, the values from which a seed picks one. */
   readonly drawn?: Drawn<S>;
   /** The faults that the protocol promises to survive. Links lose, double or reorder messages only if they are named here. */
   readonly survives: readonly FaultKind[];

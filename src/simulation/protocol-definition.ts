@@ -24,7 +24,7 @@ export interface ExploreRequest {
 /** A row of the comparison page. Its costs are counted in runs and compared with these formulas. */
 export interface ComparedProtocol {
   readonly name: string;
-  /** Who may fail, and how, in words. */
+  /** Which nodes may fail, and how, in words. */
   readonly survives: string;
   /** How many of n servers. */
   tolerated(nodes: number): number;

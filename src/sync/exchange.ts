@@ -29,7 +29,7 @@ async function greeting(store: Connects): Promise<readonly Uint8Array[]> {
   return said;
 }
 
-/** Who has heard nothing yet is told everything. */
+/** A replica that has received nothing yet gets the whole state. */
 const newcomer = messageBytes({ kind: 'hello', name: 'a newcomer', heard: new Map() });
 
 /** The name of a store and all that it knows, as two messages. */
@@ -42,7 +42,7 @@ export async function knowledgeOf(store: Connects): Promise<readonly Uint8Array[
   return said;
 }
 
-/** Asks until both sides know the same. `ask` carries a question to `answerExchange` of the other side. */
+/** Exchanges changes until both sides have all. `ask` carries a question to `answerExchange` of the other side. */
 export async function exchange(store: Connects, ask: (question: Uint8Array) => Promise<Uint8Array>): Promise<void> {
   const said: Uint8Array[] = [];
   const link = store.connect((bytes) => said.push(bytes));

@@ -8,13 +8,13 @@ import type { Connects } from './connects.ts';
 
 /** Records in the order in which they were written, for example `fileStorage` and `indexedDbStorage`. */
 export interface Storage {
-  /** For messages: where it is. */
+  /** The location, for error messages. */
   readonly name: string;
   /** `isWhole` is false if the last records may be lost. Throws if nothing can be read. */
   read(): Promise<{ readonly records: readonly Uint8Array[]; readonly isWhole: boolean }>;
-  /** Done once it is durable. */
+  /** Resolves once the record is durable. */
   append(records: readonly Uint8Array[]): Promise<void>;
-  /** This record instead of all others, or, after a crash, all others still. */
+  /** Replaces all records with this one, atomically. */
   replace(record: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
@@ -82,7 +82,7 @@ export class SavedReplica<T extends AnyData> implements Connects {
     }
   }
 
-  /** Done once the change is durable; then others hear of it. To be called right after the change. */
+  /** Resolves once the change is durable; then it is sent. Call it right after the change. */
   publish(change: ReturnType<T['state']>): Promise<void> {
     this.#replication.publish(change);
     return this.#saved;
@@ -104,7 +104,7 @@ export class SavedReplica<T extends AnyData> implements Connects {
     return this.#replication.connect(sendSaved, waits);
   }
 
-  /** Done once everything so far is durable, and sent. */
+  /** Resolves once all changes so far are durable and sent. */
   settled(): Promise<void> {
     return this.#saved;
   }
@@ -153,7 +153,7 @@ export class SavedReplica<T extends AnyData> implements Connects {
 }
 
 export interface SavedOptions extends Omit<ReplicationOptions, 'name' | 'onRecord'> {
-  /** What is there was copied from another device, or from a backup: the replica goes on under a name of its own. */
+  /** The storage was copied from another device, or from a backup: the replica goes on under a name of its own. */
   readonly isCopy?: boolean;
 }
 

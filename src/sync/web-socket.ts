@@ -3,11 +3,11 @@ import { LightconeError } from '../core/index.ts';
 import type { Link } from '../crdt/index.ts';
 import type { Connects } from './connects.ts';
 
-/** What all of them have. */
+/** The part of the WebSocket interface that replication uses. */
 export interface SocketLike {
   binaryType: string;
   readonly readyState: number;
-  /** The other side has called, and says its name first. */
+  /** The other side opened the connection, and sends its name first. */
   readonly isAccepted?: true;
   send(bytes: Uint8Array<ArrayBuffer>): void;
   close(code?: number, reason?: string): void;
@@ -19,7 +19,7 @@ const OPEN = 1;
 const REFUSED = 1007;
 
 /**
- * Exchanges changes until the socket closes. What is refused closes it, and `onRefused` is told why. To go on later, call it
+ * Exchanges changes until the socket closes. An invalid message closes it, and `onRefused` is told why. To go on later, call it
  * with a new socket, or use `keepReplicating`: only what is missing is sent.
  */
 export function replicateOver(socket: SocketLike, replication: Connects, onRefused: (error: LightconeError) => void = () => {}): void {

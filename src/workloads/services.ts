@@ -9,7 +9,7 @@ const MOST = 5;
 const account = (number: number): string => `a${number}`;
 const balances = Object.fromEntries(Array.from({ length: ACCOUNTS }, (_, i) => [account(i), BALANCE]));
 
-/** Transfers between accounts; whoever reads all of them sees the same total (Jepsen's bank). */
+/** Transfers between accounts; every read of all accounts sees the same total (Jepsen's bank). */
 class BankQuestions extends Questions {
   override readonly setup: readonly Operation[] = Object.entries(balances).map(([key, value]) => ({ f: 'open', key, value }));
 
@@ -35,7 +35,7 @@ interface Held {
   readonly token: Value;
 }
 
-/** Acquire, then release with the fencing token; who does not know whether it holds the lock asks anew. */
+/** Acquire, then release with the fencing token; a client that does not know whether it holds the lock asks anew. */
 class LockQuestions extends Questions {
   readonly #held: (Held | null)[];
 

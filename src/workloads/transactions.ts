@@ -79,7 +79,7 @@ class DirtyReadQuestions extends Questions {
   }
 }
 
-/** Reads and writes of single keys that depend on each other: who saw a write must see what it was made of. */
+/** Reads and writes of single keys that depend on each other: a client that saw a write must see its causes. */
 class CausalQuestions extends Questions {
   constructor(options: WorkloadOptions) {
     super(options, 'causal');

@@ -8,7 +8,7 @@ import { always, Diagram, never, type Place, pair } from './diagram.ts';
 import { type FailureDomain, surroundings } from './failure-domains.ts';
 import type { Quorums } from './quorums.ts';
 
-/** Without any one of these, a quorum is left. */
+/** A minimal set of failures that leaves no quorum. */
 export interface Loss {
   readonly domains: readonly string[];
   /** The chance that all of them are down at once, whatever else is. */

@@ -34,12 +34,12 @@ export interface QuorumShare {
   readonly share: number;
 }
 
-/** The strategy that bears the most operations a second. */
+/** The strategy that serves the most operations a second. */
 export function leastLoad(system: QuorumSystem, demand: Demand, solve: LinearSolver): Strategy {
   return new Task(system, demand, solve).leastLoad();
 }
 
-/** The fastest strategy that bears so many operations a second. */
+/** The fastest strategy that serves the given number of operations a second. */
 export function leastLatency(system: QuorumSystem, demand: Demand, solve: LinearSolver, operationsPerSecond = 0): Strategy {
   if (demand.latenciesMs === undefined) throw quorumError('no latencies are given: name the round trip to each node');
   const task = new Task(system, demand, solve);

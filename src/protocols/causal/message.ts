@@ -10,7 +10,7 @@ export interface Item {
   readonly value: Value;
 }
 
-/** Items that take effect together. Whoever has everything up to `since` has everything up to `upTo` with them. */
+/** Items that take effect together. A node that has everything up to `since` has everything up to `upTo` with them. */
 export interface Changes<T extends Item> {
   readonly since: Vector;
   readonly upTo: Vector;
@@ -19,7 +19,7 @@ export interface Changes<T extends Item> {
 
 export type CausalMessage<T extends Item> =
   | { readonly type: 'changes'; readonly changes: Changes<T> }
-  /** What the sender has on disk. Who has more sends it. */
+  /** What the sender has on disk. A receiver that has more sends it. */
   | { readonly type: 'have'; readonly have: Vector };
 
 /** A write of the store. */

@@ -136,7 +136,7 @@ export abstract class CommitNode extends CommitDecisions {
     if (this.mayCommit(coordinated, yes)) this.#decide(coordinated, true, out);
   }
 
-  /** A vote when there is nothing left to vote on. Who refuses knows the outcome. */
+  /** A vote when there is nothing left to vote on. A site that refuses knows the outcome. */
   #lateVote(from: Site, tx: TransactionId, vote: Vote, coordinated: Coordinated | undefined, out: Out): void {
     if (vote === 'read-only') return;
     if (vote === 'no') return this.#ack(from, tx, out);
@@ -230,7 +230,7 @@ export abstract class CommitNode extends CommitDecisions {
     for (const site of this.asked(participated)) this.tell(site, { type: 'inquire', tx }, out);
   }
 
-  /** Someone is in doubt. Who knows, says so; who has not voted, refuses and so knows; who is in doubt too, is silent. */
+  /** Answers a site in doubt with the decision. A site that has not voted refuses, which decides. A site in doubt stays silent. */
   #inquired(from: Site, tx: TransactionId, out: Out): void {
     const key = keyOf(tx);
     if (tx.coordinator === this.site) {

@@ -269,7 +269,7 @@ export class PbftInvariants {
     truth.begins(from, newView, (seen.node?.low ?? 0) + (seen.node?.config.window ?? 0));
   }
 
-  /** Who has left a view says nothing more in it (OSDI 1999, 4.4). */
+  /** A replica that has left a view says nothing more in it (OSDI 1999, 4.4). */
   #mustBeIn(from: NodeId, view: number): void {
     if (this.#truth.leftFor(from) > view) fail('view-left', `n${from} votes in view ${view}, which it has left`);
   }

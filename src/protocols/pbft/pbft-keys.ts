@@ -11,7 +11,7 @@ import { PbftTimers } from './pbft-timers.ts';
 import type { KeyAnnouncement } from './record.ts';
 import { viewChangeContent } from './view-change.ts';
 
-/** Announcements of each replica. Who missed more must be given the key by hand. */
+/** Announcements of each replica. A replica that missed more must be given the key by hand. */
 const MOST_KEPT = 16;
 const NONE: readonly KeyAnnouncement[] = [];
 

@@ -23,7 +23,7 @@ export interface AbdTask {
   newest: Version;
   /** Whether all answers had the same version. */
   agreed: boolean;
-  /** Who has answered in this stage. */
+  /** The servers that have answered in this stage. */
   answered: NodeId[];
 }
 
@@ -42,7 +42,7 @@ export class Abd extends StateNode<AbdState, AbdMessage, AbdRecord> {
   readonly id: NodeId;
   readonly peers: readonly NodeId[];
 
-  /** After `journal` records one with everything replaces them. */
+  /** After `journal` records one record of the whole state replaces them. */
   constructor(id: NodeId, peers: readonly NodeId[], journal?: number) {
     super({ versions: dictionary(), tasks: {}, ...emptyDisk(journal) });
     this.id = id;

@@ -17,7 +17,7 @@ export interface QuorumConfig {
   readonly copies: number;
   /** The time between two comparisons, and until other servers stand in for silent ones. */
   readonly patienceUs: number;
-  /** After so many records one with everything replaces them. The default is 1000. */
+  /** After so many records one record of the whole state replaces them. The default is 1000. */
   readonly journal?: number;
 }
 
@@ -33,7 +33,7 @@ export interface QuorumTask {
   /** Of a read, what they have. */
   answers: { [server: string]: Copy };
   replied: boolean;
-  /** Times that the patience was over. */
+  /** How often `patienceUs` has elapsed. */
   waited: number;
 }
 

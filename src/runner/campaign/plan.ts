@@ -54,7 +54,7 @@ export function scenarioOfRun({ base, seed: first, draws }: CampaignPlan, run: n
   for (let again = 1; faults.length === 0 && draws.length > 0 && again < DRAWS; again++)
     faults = drawSchedule(new Random(seed, 'campaign', `faults-${again}`), options);
   const name = `${base.name}-${seed}`;
-  // Chance draws a short loss that nobody notices, too: with others that bit, the run was a test.
+  // A random schedule may have a short loss without effect. The run counts if another fault took effect.
   return { ...base, name, about: `Faults drawn from seed ${seed}.`, seed, faults: faults.map((fault) => ({ ...fault, optional: true })) };
 }
 

@@ -1,5 +1,5 @@
 /**
- * The views of a small PBFT group with a Byzantine replica, as a message-set model (hearsay.ts): one sequence number,
+ * The views of a small PBFT group with a Byzantine replica, as a message-set model: one sequence number,
  * two requests and a few views. The real replica makes each transition (pbft-replica.ts). The Byzantine replica may say
  * anything (pbft-liar.ts). The model has no slow disks, no checkpoints and states, no further sequence numbers, no
  * batches of several requests, and no keys.
