@@ -6,6 +6,13 @@ import { command, dependencies, environment, installedPackage } from './installe
 
 const { folder, home, installed } = installedPackage();
 
+const systemNode =
+  (environment.PATH ?? '')
+    .split(':')
+    .filter((path) => !path.includes('node_modules'))
+    .map((path) => join(path, 'node'))
+    .find((file) => existsSync(file)) ?? process.execPath;
+
 describe('the published package', () => {
   it('installs offline into an empty folder, with nothing but its dependencies', () => {
     const folders = readdirSync(join(home, 'node_modules')).filter((name) => !name.startsWith('.'));
@@ -44,9 +51,7 @@ describe('the published package', () => {
   });
 
   it("runs on the system's own Node.js, which may be 20", () => {
-    const path = (environment.PATH ?? '').split(':').filter((folder) => !folder.includes('node_modules'));
-    const node = path.map((folder) => join(folder, 'node')).find((file) => existsSync(file)) ?? process.execPath;
-    const lightcone = (...words: string[]) => command(node, [join(installed, 'bin', 'lightcone.js'), ...words], home);
+    const lightcone = (...words: string[]) => command(systemNode, [join(installed, 'bin', 'lightcone.js'), ...words], home);
     const { code, out, err } = lightcone('validate', '--nodes', '3');
     expect([code, err.includes('LC_'), out]).toEqual([0, false, expect.stringContaining('0 FAIL')]);
     expect(lightcone('simulate', 'raft', '--seeds', '1')).toMatchObject({ code: 0, err: '' });
@@ -78,6 +83,13 @@ describe('the project that `npx lightcone init` writes', () => {
 
   it('runs at once, with the command that is named', () => {
     const { code, out } = command('npx', ['--no', 'lightcone', 'check', './lightcone/my-system.ts', '--time', '3s'], home);
+    expect([code, out]).toEqual([0, expect.stringContaining('PASS: my-service kept what it promises')]);
+  });
+
+  it("ends on time on the system's own Node.js, although garbage is collected during the run", () => {
+    writeFileSync(join(home, 'collecting.mjs'), "setInterval(gc, 300).unref();\nexport { default } from './lightcone/my-system.ts';");
+    const words = ['--expose-gc', join(installed, 'bin', 'lightcone.js'), 'check', './collecting.mjs', '--time', '2s'];
+    const { code, out } = command('timeout', ['60', systemNode, ...words], home);
     expect([code, out]).toEqual([0, expect.stringContaining('PASS: my-service kept what it promises')]);
   });
 

@@ -229,7 +229,7 @@ async function phases(session: Session): Promise<Omit<RecordedRun['facts'], 'dir
     const workedMs = recorder.nowMs() - startMs;
     const interrupted = options.signal.aborted;
     const recovery = interrupted ? { recovered: null } : await settle(session);
-    // Who never acknowledged anything, or serves no more, is not asked for long: the verdict is unknown, unless a node tells more.
+    // A system that acknowledged nothing, or did not recover, gets little time: its verdict is unknown unless a node answers.
     const hopeless = clients.counts.acknowledged === 0 || recovery.recovered === false;
     const finalMs = options.finalMs ?? (hopeless ? defaults.hopelessMs : defaults.finalMs + clients.readBackMs);
     const stalled = new AbortController();
@@ -279,7 +279,9 @@ async function workUnderFaults(session: Session, startMs: number): Promise<void>
   const { scenario, system, directory, options, recorder, clients, beliefs, nodes, running, machinery } = session;
   const durationMs = scenario.durationMs ?? DEFAULT_DURATION_MS;
   const over = new AbortController();
-  const ended = AbortSignal.any([options.signal, over.signal, AbortSignal.timeout(durationMs)]);
+  // Not `AbortSignal.timeout`: inside `AbortSignal.any`, Node.js 20 collects it as garbage, and it never fires.
+  const deadline = setTimeout(() => over.abort(), durationMs);
+  const ended = AbortSignal.any([options.signal, over.signal]);
   const nowMs = (): number => recorder.nowMs() - startMs;
   const tell = (): void =>
     options.progress?.({ stage: 'work', leftMs: Math.max(0, durationMs - nowMs()), operations: recorder.operations });
@@ -305,6 +307,7 @@ async function workUnderFaults(session: Session, startMs: number): Promise<void>
     await schedule;
   } finally {
     over.abort();
+    clearTimeout(deadline);
     clearInterval(telling);
     await schedule.catch(() => undefined);
   }
