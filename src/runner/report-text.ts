@@ -23,14 +23,16 @@ export function renderText(report: HistoryReport): string {
 export function renderCheck({ check, result, durationMs }: CheckOutcome): string[] {
   const reason = result.reason === undefined ? '' : `: ${result.reason}`;
   const lines = [`${words[result.verdict]} ${check} (${duration(durationMs)})${reason}`];
-  for (const { message } of result.anomalies.slice(0, TOLD_ANOMALIES)) lines.push(`  ${message}`);
-  if (result.anomalies.length > TOLD_ANOMALIES) lines.push(`  and ${result.anomalies.length - TOLD_ANOMALIES} more`);
+  // One cycle can be an anomaly of several kinds.
+  const messages = [...new Set(result.anomalies.map(({ message }) => message))];
+  for (const message of messages.slice(0, TOLD_ANOMALIES)) lines.push(`  ${message}`);
+  if (messages.length > TOLD_ANOMALIES) lines.push(`  and ${messages.length - TOLD_ANOMALIES} more`);
   return result.counterexample === null ? lines : [...lines, ...renderStory(result)];
 }
 
 function renderStory(result: CheckResult): string[] {
   const { operations, story } = result.counterexample as NonNullable<CheckResult['counterexample']>;
-  const minimal = result.stats.minimal === 1 ? '; without any one of them there is none' : '';
+  const minimal = result.stats.minimal === 1 && operations.length > 1 ? '; without any one of them there is none' : '';
   const said = result.anomalies.map(({ message }) => message);
   const lines = story.filter((line) => !said.includes(line));
   if (lines.length === 0) return [];

@@ -40,7 +40,7 @@ export function fracturedReads(transactions: Transactions, versions: ListVersion
         if (read === undefined || (versions.places[i] as number) < shown(read).length) continue;
         list.add('fractured-read', [source, t], key[i] as number, () => {
           const what = `${tell.name(t)} saw a part of ${tell.name(source)}`;
-          return `${what}, but ${tell.micro(read)}, without what ${tell.name(source)} ${tell.micro(i)}`;
+          return `${what}, but ${tell.micro(read)} and missed that ${tell.name(source)} ${tell.micro(i)}`;
         });
         break;
       }

@@ -22,6 +22,12 @@ test('read committed allows reads that change within a transaction; read atomic 
   expect(named.map((level) => checkers[level].check(view, unlimitedBudget).verdict)).toEqual(['pass', 'violation', 'violation']);
 });
 
+test('of two reads of one key, an explanation names the one that saw the write', () => {
+  const view = viewOf([txn(1, 0, 3, ['w', 'x', 1]), txn(2, 1, 2, ['r', 'x', null], ['r', 'x', 1])]);
+  const { anomalies } = isolationAt('serializable').check(view, unlimitedBudget);
+  expect(anomalies.map(({ message }) => message).join()).toContain('T1 read x=1 after T0 wrote x=1');
+});
+
 test('read committed and read atomic know no sessions; causal does', () => {
   const view = viewOf([txn(1, 0, 1, ['w', 'x', 1]), txn(1, 2, 3, ['r', 'x', null])]);
   expect(named.map((level) => checkers[level].check(view, unlimitedBudget).verdict)).toEqual(['pass', 'pass', 'violation']);
@@ -62,8 +68,8 @@ test('appends that nobody read are tried in every order, and the story tells why
   expect(result.verdict).toBe('violation');
   expect(result.anomalies[0]).toMatchObject({ kind: 'G-single', operations: [0, 1] });
   expect(result.counterexample?.story.slice(2)).toEqual([
-    'T1 appended 2 to x before T0 appended 1 to x; the other way round T1 read x=null, without what T0 appended 1 to x; T0 appended 1 to x before T1 appended 2 to x; so T1 would come before itself',
-    'T0 read y=null, without what T1 appended 3 to y',
+    'T1 appended 2 to x before T0 appended 1 to x; the other way round T1 read x=null and missed that T0 appended 1 to x; T0 appended 1 to x before T1 appended 2 to x; so T1 would come before itself',
+    'T0 read y=null and missed that T1 appended 3 to y',
     'T1 appended 2 to x before T0 appended 1 to x',
     'G-single, which snapshot-isolation forbids; it rules out consistent-view, and all that is stronger; the history keeps at most causal',
   ]);

@@ -1,5 +1,5 @@
 /** Describes transactions and cycles: what each transaction did, and why one precedes the next. */
-import type { Value } from '../../core/index.ts';
+import { equalValues, type Value } from '../../core/index.ts';
 import { INFO } from '../../trace/index.ts';
 import { showValue, Teller } from '../story.ts';
 import type { Step } from './cycles.ts';
@@ -71,6 +71,16 @@ export class TransactionTeller {
     return i < 0 ? `read ${this.key(key)}` : this.micro(i);
   }
 
+  /** Of several reads of one key, the one that shows a write of `writer`. */
+  #readOfWrite(t: number, key: number, writer: number): string {
+    const { kind, value, key: keys } = this.#transactions;
+    const written = value[this.#find(writer, (at) => kind[at] !== READ && keys[at] === key, true)] ?? null;
+    const shows = (read: Value | undefined): boolean =>
+      read !== undefined && (equalValues(read, written) || (Array.isArray(read) && equalValues(read.at(-1) ?? null, written)));
+    const i = this.#find(t, (at) => kind[at] === READ && keys[at] === key && shows(value[at]));
+    return i < 0 ? this.#read(t, key) : this.micro(i);
+  }
+
   /** The reason why `from` precedes `to`. */
   step({ from, to, kind, key }: Step): string {
     const { row } = this.#transactions;
@@ -79,9 +89,9 @@ export class TransactionTeller {
       case WW:
         return `${one} ${this.#write(from, key, true)} before ${other} ${this.#write(to, key, false)}`;
       case WR:
-        return `${other} ${this.#read(to, key)}, which ${one} ${this.#write(from, key, true)}`;
+        return `${other} ${this.#readOfWrite(to, key, from)} after ${one} ${this.#write(from, key, true)}`;
       case RW:
-        return `${one} ${this.#read(from, key)}, without what ${other} ${this.#write(to, key, false)}`;
+        return `${one} ${this.#read(from, key)} and missed that ${other} ${this.#write(to, key, false)}`;
       case PROCESS:
         return `${one} came before ${other} in ${this.#teller.process(row[from] as number)}`;
       case REALTIME:
