@@ -44,12 +44,24 @@ const PROMISE = 'strict-serializable';
 
 /**
  * Replicated data promises that replicas come together, not that they act as one. Split brain is checked only if the trace
- * has leaders. A check without evidence must not pass.
+ * has leaders. A check without evidence must not pass. A protocol without a model does not promise linearizability.
  */
-function fitting({ beliefs }: TraceView, kind: string | undefined): readonly CheckSpec[] {
+function fitting({ beliefs }: TraceView, kind: string | undefined, { model }: Subject): readonly CheckSpec[] {
   if (beliefs.some(({ kind }) => kind === 'x-changes')) return [{ check: 'strong-eventual-consistency' }, { check: 'convergence' }];
   const generated = kind === undefined ? undefined : workloads[kind];
-  return generated === undefined ? [{ check: 'linearizability' }] : promisedChecks(generated, PROMISE);
+  if (generated !== undefined) return promisedChecks(generated, PROMISE);
+  return model === null ? [] : [{ check: 'linearizability' }];
+}
+
+/** The guarantees that the protocol's definition states beyond its model. */
+function ownPromises({ promises }: Subject, { trace, plan }: SimulatedScenario): CheckOutcome[] {
+  if (promises === undefined) return [];
+  const anomalies = Object.entries(promises).flatMap(([kind, judge]) => {
+    const broken = judge(trace, plan.settings);
+    return broken === null ? [] : [{ kind, message: `${kind}: ${broken}`, operations: [] }];
+  });
+  const verdict = anomalies.length > 0 ? 'violation' : 'pass';
+  return [{ check: 'promises', result: { verdict, anomalies, counterexample: null, stats: {} }, durationMs: 0 }];
 }
 
 /** Throws LC_SCENARIO before the run starts. */
@@ -71,10 +83,11 @@ export function judgeScenario(
     if (spec.check === 'convergence' && result.violation !== null) return endedEarly;
     return decided(spec, trace, startBudget(limits, nowMs), undefined);
   };
-  const wanted = named.length > 0 ? named : fitting(trace, plan.workload.kind);
+  const wanted = named.length > 0 ? named : fitting(trace, plan.workload.kind, subject);
   const checks: CheckOutcome[] = [
     { check: 'invariants', result: invariants(result), durationMs: 0 },
     ...runChecks(wanted, named.length > 0, trace, decide, nowMs),
+    ...(named.length > 0 ? [] : ownPromises(subject, simulated)),
   ];
   checks.push({ check: 'evidence', result: evidenceOf(simulated.trace, simulated.bites), durationMs: 0 });
   return { ...simulated, leftOut, checks, verdict: overall(checks.map(({ result }) => result.verdict)) };
