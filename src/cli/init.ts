@@ -37,6 +37,8 @@ export const initVerb: Verb = {
 
 const kinds: { readonly [name: string]: (args: Arguments, io: Io) => number } = { program: initProgram, protocol: initProtocol };
 
+const NEWER_NODE = 'After `npm install --save-dev node@24`, type `npx node` for `node`.';
+
 type Files = { readonly [path: string]: readonly string[] };
 
 function initSystem(args: Arguments, io: Io): number {
@@ -66,6 +68,7 @@ function initProtocol(args: Arguments, io: Io): number {
   write('.', protocolFiles, io);
   io.out(`Next: ${PROGRAM} simulate ./lightcone/my-protocol.ts (finds the bug in the example)`);
   io.out('As a test: node --test lightcone/my-protocol.test.ts');
+  if (!process.features.typescript) io.out(`The test needs Node.js 22.18 or newer. ${NEWER_NODE}`);
   return 0;
 }
 

@@ -4,6 +4,7 @@
  * `node:module` (inside and outside the thread), so all functions are synchronous.
  */
 import { readFileSync } from 'node:fs';
+import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { transformSync } from 'amaro';
 
@@ -28,8 +29,20 @@ export function resolve<C, R>(
   context: C,
   next: (specifier: string, context: C) => R,
 ): R | { url: string; shortCircuit: true } {
+  if (specifier === 'lightcone') throw new Error("import from a module such as 'lightcone/core', not from 'lightcone'");
   const url = ownModule(specifier);
   return url === null ? next(specifier, context) : { url, shortCircuit: true };
+}
+
+/** Throws a SyntaxError with the file and the line. amaro itself throws plain objects. */
+function withoutTypes(text: string, url: string): string {
+  try {
+    return transformSync(text, { mode: 'strip-only' }).code;
+  } catch (error) {
+    if (error instanceof Error) throw error;
+    const { message, startLine } = error as { readonly message: string; readonly startLine: number };
+    throw new SyntaxError(`${relative('.', fileURLToPath(url))}:${startLine}: ${message}`);
+  }
 }
 
 export function load<C, R>(
@@ -41,6 +54,6 @@ export function load<C, R>(
   const text = readFileSync(fileURLToPath(url), 'utf8');
   const typed = url.endsWith('ts');
   if (!typed && !/^\s*(?:import|export)\b/m.test(text)) return next(url, context);
-  const source = typed ? transformSync(text, { mode: 'strip-only' }).code : text;
+  const source = typed ? withoutTypes(text, url) : text;
   return { format: 'module', source, shortCircuit: true };
 }

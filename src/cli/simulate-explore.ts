@@ -22,7 +22,7 @@ const ended: { readonly [why in Truncation]: string } = {
 
 function showPart(io: Io, { role, verdict, world, unique, generated, truncated, strategy }: ExploredPart): void {
   const word = verdict === 'unknown' && role === 'hunt' ? 'searched' : verdict.toUpperCase();
-  const states = `${figure(unique)} states (${figure(generated)} generated)`;
+  const states = `${counted(unique, 'state')} (${figure(generated)} generated)`;
   const seen = truncated === null ? `all ${states}` : `${states}, ${ended[truncated]}`;
   const indent = ' '.repeat(13);
   io.out(`  ${word.padEnd(11)}${wrapped(`${world}${role === 'hunt' ? ` (${strategy})` : ''}:`, indent, io.width).trimStart()}`);
@@ -30,7 +30,8 @@ function showPart(io: Io, { role, verdict, world, unique, generated, truncated, 
 }
 
 /** States what the exploration has shown, and what it has not. */
-function conclusion(name: string, { verdict, parts, properties }: ProtocolExploration, interrupted: boolean): string {
+function conclusion(name: string, { verdict, parts, properties, reason }: ProtocolExploration, interrupted: boolean): string {
+  if (reason !== undefined) return `UNKNOWN    ${reason}`;
   const covered = parts.filter((part) => part.role === 'cover' && part.verdict === 'pass');
   const states = figure(covered.reduce((sum, { unique }) => sum + unique, 0));
   const all = `${properties.join(', ')} hold in every run within the bounds marked PASS, each where it is judged (${states} states)`;
@@ -63,7 +64,11 @@ export function exploreProtocolOnce(
   const json = args.has('json');
   if (!json)
     io.out(
-      `Exploring ${protocol.name}${mutant === undefined ? '' : `, mutant ${mutant}`}: ${counted(nodes, 'node')} (${protocol.explored}), seed ${seed}.`,
+      wrapped(
+        `Exploring ${protocol.name}${mutant === undefined ? '' : `, mutant ${mutant}`}: ${counted(nodes, 'node')} (${protocol.explored}), seed ${seed}.`,
+        '',
+        io.width,
+      ),
     );
   if (!json && protocol.tolerates === 'lies' && protocol.subject(mutant).survivesLiars?.(nodes, {}) === 0)
     io.out(`${counted(nodes, 'node')} tolerate no lying node: if one of them lies, a violation is expected.`);
@@ -88,15 +93,15 @@ export function exploreProtocolOnce(
       return nowMs - startMs > limitMs || io.signal.aborted;
     },
   });
-  const { verdict, parts, violation, missed } = found;
+  const { verdict, parts, violation, missed, reason } = found;
   const interrupted = io.signal.aborted && verdict === 'unknown';
   const exit = interrupted ? exitCodes.interrupted : exitCodes[verdict];
   if (json) {
-    io.out(JSON.stringify({ verdict, interrupted, parts, violation, missed, seed, rerun: again }, null, 2));
+    io.out(JSON.stringify({ verdict, reason, interrupted, parts, violation, missed, seed, rerun: again }, null, 2));
     return exit;
   }
   if (violation !== null) {
-    io.out(`\nVIOLATION  ${violation.property}, after ${violation.path.length - 1} actions:`);
+    io.out(`\nVIOLATION  ${violation.property}, after ${counted(violation.path.length - 1, 'action')}:`);
     const hidden = violation.path.length - STEPS_SHOWN;
     if (hidden > 0) io.out(`  (${hidden} earlier ones left out)`);
     for (const { action } of violation.path.slice(-STEPS_SHOWN)) io.out(`  ${action}`);

@@ -54,10 +54,10 @@ describe('lightcone simulate FILE', () => {
   });
 
   it.each([
-    [`${example} --mutant list`, `--mutant is for built-in protocols, not for ${example}: leave it out`],
+    [`${example} --mutant list`, `--mutant is for protocols, not for ${example}: leave it out`],
     [`${example} --faults clock-jump`, '--faults clock-jump cannot be done to a program; there are: partition, loss'],
     [`${example} --scenario package.json`, 'package.json'],
-    ['./package.json', './package.json is no module'],
+    ['./package.json', './package.json is not a module'],
   ])('simulate %s: one sentence, exit 2', async (line, sentence) => {
     const { code, out, err } = await lightcone(`simulate ${line}`);
     expect([code, out, err.split('\n').length]).toEqual([2, '', 2]);

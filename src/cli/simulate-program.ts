@@ -7,7 +7,7 @@ import { failureDocument, htmlReport, readReplayFile } from '../runner/index.ts'
 import type { FaultKind } from '../scenario/index.ts';
 import type { CampaignResult, Failure } from '../simulator/index.ts';
 import { type Arguments, usageError } from './arguments.ts';
-import { refuseExisting, writeOutput } from './output-file.ts';
+import { refuseUnwritable, writeOutput } from './output-file.ts';
 import { seedsInThreads } from './program-threads.ts';
 import { annotate, counted } from './report.ts';
 import { rerunCommand } from './rerun.ts';
@@ -36,8 +36,8 @@ interface Search {
 
 export async function simulateProgram(file: string, exported: unknown, asked: SeedsAsked, args: Arguments, io: Io): Promise<number> {
   for (const option of ['mutant', 'liars', 'black-box', 'explore'])
-    if (args.has(option)) throw usageError(`--${option} is for built-in protocols, not for ${file}: leave it out`, { option });
-  for (const output of ['save', 'html']) refuseExisting(args.text(output));
+    if (args.has(option)) throw usageError(`--${option} is for protocols, not for ${file}: leave it out`, { option });
+  for (const output of ['save', 'html']) refuseUnwritable(args.text(output));
   const strange = asked.faults?.find((kind) => !programFaults.includes(kind));
   if (strange !== undefined)
     throw usageError(`--faults ${strange} cannot be done to a program; there are: ${programFaults.join(', ')}`, { kind: strange });

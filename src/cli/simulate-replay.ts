@@ -44,11 +44,11 @@ export function runReplay(
       io.out(`VIOLATION  ${result.violation.invariant} at step ${figure(result.violation.step)}`);
       tellSmall(io, subject, { replay: { ...saved, violation: result.violation } });
     }
-    io.out(same ? 'The run is the one that was saved, to the byte.' : `The run is another than the one that was saved: ${was(saved)}.`);
+    io.out(same ? 'The run is the one that was saved, to the byte.' : `The run differs from the saved one, which ${was(saved)}.`);
     io.out(`Again: ${again}`);
   }
   if (result.violation !== null) annotate(io, `lightcone simulate ${protocol.called}`, result.violation.message);
   return exitCodes[verdict];
 }
 
-const was = ({ violation }: ReplayFile): string => (violation === null ? 'there was no violation' : `it broke ${violation.invariant}`);
+const was = ({ violation }: ReplayFile): string => (violation === null ? 'had no violation' : `broke ${violation.invariant}`);

@@ -15,7 +15,7 @@ import {
 import type { Scenario } from '../scenario/index.ts';
 import type { Subject } from '../simulator/index.ts';
 import { type Arguments, usageError } from './arguments.ts';
-import { refuseExisting, writeOutput } from './output-file.ts';
+import { refuseUnwritable, writeOutput } from './output-file.ts';
 import { type CalledProtocol, protocolNames } from './protocols.ts';
 import { annotate, counted, figure, wrapped } from './report.ts';
 import { rerunCommand } from './rerun.ts';
@@ -41,14 +41,14 @@ async function inFile<T>(file: string, judge: () => T): Promise<T> {
 export async function runScenarioFile(protocol: CalledProtocol, args: Arguments, io: Io): Promise<number> {
   const path = args.text('scenario') as string;
   const html = args.text('html');
-  refuseExisting(html);
+  refuseUnwritable(html);
   const saved = await readReplayFile(path);
   if (saved !== null) return runReplay(protocol, path, saved, args, io);
   const read = await readScenarioFile(path);
   // A scenario of a real system runs on any protocol that can carry it out; one for another protocol does not.
   const ofSystem = !protocolNames.includes(read.target);
   if (read.target !== protocol.name && !ofSystem)
-    throw usageError(`${path} is a scenario for ${read.target}, not for ${protocol.name}`, { target: read.target });
+    throw usageError(`${path} is a scenario for ${read.target}, not for ${protocol.name}: change its \`target\``, { target: read.target });
   // Settings are the system's own: the protocol has its own.
   const { mutant: named, ...settings } = ofSystem ? {} : (read.settings ?? {});
   const given = args.text('mutant');

@@ -3,15 +3,15 @@
  * exploration.
  */
 import { exitCodes } from '../core/index.ts';
-import { PROGRAM_SEEDS } from '../programs/index.ts';
+import { isProgram, PROGRAM_SEEDS } from '../programs/index.ts';
 import { failureDocument, htmlReport, makeSmall, search } from '../runner/index.ts';
 import { type FaultKind, faultKinds } from '../scenario/index.ts';
-import { isProtocol } from '../simulation/index.ts';
+import { isProtocol, simulate } from '../simulation/index.ts';
 import { type CampaignResult, type Failure, huntBudget } from '../simulator/index.ts';
 import { type Arguments, suggestion, usageError } from './arguments.ts';
 import { PROGRAM } from './help.ts';
 import { listed } from './listed.ts';
-import { refuseExisting, writeOutput } from './output-file.ts';
+import { refuseUnwritable, writeOutput } from './output-file.ts';
 import { type CalledProtocol, protocolNamed, protocolNames } from './protocols.ts';
 import { annotate, counted, inColumns, wrapped } from './report.ts';
 import { rerunCommand } from './rerun.ts';
@@ -32,7 +32,9 @@ function faultsAsked(text: string | undefined): readonly FaultKind[] | undefined
   return text.split(',').map((kind) => {
     const found = faultKinds.find((name) => name === kind.trim());
     if (found === undefined)
-      throw usageError(`--faults does not know ${JSON.stringify(kind)}; ${suggestion(kind, ['all', 'none', ...faultKinds])}`, { kind });
+      throw usageError(`--faults does not know ${JSON.stringify(kind)}; ${suggestion(kind, ['all', 'none', ...faultKinds], Infinity)}`, {
+        kind,
+      });
     return found;
   });
 }
@@ -104,7 +106,7 @@ async function searchSeeds(protocol: CalledProtocol, args: Arguments, io: Io): P
   const extraFaults = faults?.filter((kind) => !own(kind)) ?? [];
   const same = { nodes, liars, faults: args.text('faults'), mutant, 'black-box': blackBox };
   const again = (one: number): string => rerunCommand(['simulate', protocol.called], { seed: one, ...same });
-  for (const file of ['save', 'html']) refuseExisting(args.text(file));
+  for (const file of ['save', 'html']) refuseUnwritable(args.text(file));
   const json = args.has('json');
   if (!json) {
     announceSearch(io, `${protocol.name}${mutant === undefined ? '' : `, mutant ${mutant}`}`, which);
@@ -162,6 +164,8 @@ function failed(protocol: CalledProtocol, failure: Failure, { io, args, again, s
   if (args.has('json')) io.out(JSON.stringify(failureJson(failure, small, again, seeds), null, 2));
   else showFailure(io, subject, { failure, small, again, seeds, seconds });
   annotate(io, `lightcone simulate ${protocol.called}`, failure.result.violation?.message ?? 'violation');
+  if (isModule(protocol.called) && simulate(subject, failure.plan).hash !== failure.result.hash)
+    io.err(`Seed ${failure.seed} ran differently the second time: nodes must not use Math.random, Date or variables outside their state.`);
   if (save !== undefined) writeOutput(save, `${JSON.stringify(small.replay, null, 2)}\n`);
   if (html !== undefined) writeOutput(html, htmlReport(failureDocument(subject, small, protocol.name, again)));
   return exitCodes.violation;
@@ -182,6 +186,8 @@ async function run(args: Arguments, io: Io): Promise<number> {
   if (!isModule(name)) return simulateProtocol(protocolNamed(name), args, io);
   const exported = await defaultExportOf(name);
   if (isProtocol(exported)) return simulateProtocol({ ...exported, called: name }, args, io);
+  if (!isProgram(exported))
+    throw usageError(`${name} needs \`export default defineProtocol({ ... })\` or \`export default defineProgram({ ... })\``);
   const until = args.text('until');
   const limitMs = until === undefined ? Number.POSITIVE_INFINITY : untilMs(until);
   return simulateProgram(

@@ -24,12 +24,13 @@ async function hook(): Promise<void> {
 export async function defaultExportOf(name: string): Promise<unknown> {
   const path = resolve(name);
   if (!existsSync(path)) throw new LightconeError('LC_FILE', `${name} cannot be read: there is no such file`, { path });
-  if (!isCode(name)) throw new LightconeError('LC_FILE', `${name} is no module: give a file of JavaScript or TypeScript`, { path });
+  if (!isCode(name)) throw new LightconeError('LC_FILE', `${name} is not a module: give a file of JavaScript or TypeScript`, { path });
   await hook();
   try {
     return ((await import(pathToFileURL(path).href)) as { readonly default?: unknown }).default;
   } catch (error) {
     const said = error instanceof Error ? error.message.split('\n')[0] : String(error);
-    throw new LightconeError('LC_FILE', `${name} cannot be loaded: ${said}`, { path }, error);
+    const hint = said?.includes('does not provide an export named') ? ' (if it is a type, import it with `type`)' : '';
+    throw new LightconeError('LC_FILE', `${name} cannot be loaded: ${said}${hint}`, { path }, error);
   }
 }

@@ -3,7 +3,7 @@
  * a protocol does not report is not judged.
  */
 import type { Node, NodeId, Schema, StateMachine, Value } from '../core/index.ts';
-import { LightconeError, schema } from '../core/index.ts';
+import { LightconeError, nearest, schema } from '../core/index.ts';
 import { KeyValue, RetryingClient } from '../ordering/index.ts';
 import { type FaultKind, faultKinds } from '../scenario/index.ts';
 import type { Coverage, ExploreProtocolOptions } from './explorer/explore-protocol.ts';
@@ -124,17 +124,47 @@ export function defineProtocol<M, R = never, I = never, S extends object = objec
   });
 }
 
-/** For definitions in JavaScript. @throws LC_USAGE */
-function check({ name, create, survives }: { readonly name?: unknown; readonly create?: unknown; readonly survives?: unknown }): void {
-  const refuse = (what: string): never => {
-    throw new LightconeError('LC_USAGE', `defineProtocol: ${what}`, {});
-  };
+const listFields = ['timers', 'survives', 'goals', 'mutants', 'late', 'compared'] as const;
+const fields = [
+  ...listFields,
+  ...(['name', 'message', 'record', 'settings', 'settingRules', 'drawn', 'parts', 'create', 'client', 'model', 'invariants'] as const),
+  ...(['explore', 'messageTypes', 'service', 'epochs', 'speech', 'survivesLiars', 'backends', 'drawAdmin', 'operation'] as const),
+  ...(['withoutCas', 'promises', 'stateDigest', 'stateAfter', 'load', 'beyond', 'watches', 'mustConverge', 'mayStall', 'differs'] as const),
+];
+
+function refuse(what: string): never {
+  throw new LightconeError('LC_USAGE', `defineProtocol: ${what}`, {});
+}
+
+/** `simulate` loads a file without checking its types. @throws LC_USAGE */
+function check(spec: { readonly [F in (typeof fields)[number]]?: unknown }): void {
+  const { name, create, survives } = spec;
+  const stray = Object.keys(spec).find((given) => !fields.some((field) => field === given));
+  if (stray !== undefined) {
+    const near = nearest(stray, fields);
+    refuse(`there is no field \`${stray}\`; ${near === null ? `there are: ${fields.join(', ')}` : `did you mean \`${near}\`?`}`);
+  }
+  for (const field of listFields) if (spec[field] !== undefined && !Array.isArray(spec[field])) refuse(`\`${field}\` must be a list`);
   if (typeof name !== 'string' || name === '') refuse('`name` is missing: give the protocol a name');
   if (typeof create !== 'function') refuse('`create` is missing: a function (id, peers) that returns a node');
   if (!Array.isArray(survives)) refuse(`\`survives\` is missing: a list of ${faultKinds.join(', ')}`);
   for (const kind of survives as readonly unknown[])
     if (!(faultKinds as readonly unknown[]).includes(kind))
       refuse(`\`survives\` has ${JSON.stringify(kind)}; there are: ${faultKinds.join(', ')}`);
+}
+
+/** @throws LC_USAGE */
+function checkedNode(created: unknown): AnyNode {
+  const node = created as AnyNode | undefined;
+  if (typeof node?.step !== 'function') refuse('`create` must return a node, an object with a method `step`');
+  if (node.step.constructor.name === 'AsyncFunction') refuse('`step` must not be async: a node waits with timers and messages');
+  return node;
+}
+
+/** @throws LC_USAGE */
+function checkedInvariants(created: Invariants | undefined): Invariants {
+  if (typeof created?.stepped !== 'function') refuse('`invariants` must return an instance of a class that extends Invariants');
+  return created;
 }
 
 function subjectOf<M, R, I, S extends object, P extends object>(
@@ -154,14 +184,16 @@ function subjectOf<M, R, I, S extends object, P extends object>(
     model: spec.model === undefined ? 'kv' : spec.model,
     promisesOnly: true,
     tolerates: () => spec.survives,
-    create: (id, peers, settings) => create(id, peers, { settings: read(settings), parts }) as AnyNode,
+    create: (id, peers, settings) => checkedNode(create(id, peers, { settings: read(settings), parts })),
     client(id, servers, settings, incarnation) {
       if (client !== undefined) return client(id, servers, { settings: read(settings), parts, incarnation });
       const config = { servers, ...CLIENT, incarnation, duplicates: spec.survives.includes('duplicate') };
       return new RetryingClient(id, config, oneServer(id, config)) as unknown as AnyNode;
     },
     drawSettings: (random) => drawSettings(random, spec.drawn ?? {}),
-    ...(invariants === undefined ? {} : { invariants: (reach, world, settings) => invariants(reach, world, read(settings), own) }),
+    ...(invariants === undefined
+      ? {}
+      : { invariants: (reach, world, settings) => checkedInvariants(invariants(reach, world, read(settings), own)) }),
     goals: spec.goals ?? [],
   };
 }
@@ -182,7 +214,7 @@ function worldOf<M, R, I, S extends object, P extends object>(
       record: (spec.record ?? schema.value) as Schema<unknown>,
       timers: spec.timers ?? [],
     },
-    create: (id, peers) => explorable(spec.name, spec.create(id, peers, { settings, parts }) as AnyNode),
+    create: (id, peers) => explorable(spec.name, checkedNode(spec.create(id, peers, { settings, parts }))),
     nodes,
     inputs: inputs(nodes),
     observer: observer?.() ?? (new LinearObserver(machine) as HistoryObserver<unknown>),

@@ -66,6 +66,8 @@ export interface ExploredPart extends Exploration {
 export interface ProtocolExploration {
   /** `pass`: every world that was to be covered was seen completely, and no part found a violation. */
   readonly verdict: Exploration['verdict'];
+  /** Why the verdict is `unknown` although every world was covered. */
+  readonly reason?: string;
   /** One entry for each part that ran. If there is a violation, the last entry holds it. */
   readonly parts: readonly ExploredPart[];
   readonly violation: Finding | null;
@@ -188,5 +190,9 @@ export function exploreProtocol(options: ExploreProtocolOptions): ProtocolExplor
   }
   const wanted = coverage.length + specifications.length;
   const covered = parts.filter(({ role, verdict }) => role === 'cover' && verdict === 'pass').length;
-  return { verdict: covered > 0 && covered === wanted ? 'pass' : 'unknown', parts, violation: null, missed: [], properties: heldIn(parts) };
+  const seen = { parts, violation: null, missed: [], properties: heldIn(parts) };
+  if (covered === 0 || covered < wanted) return { verdict: 'unknown', ...seen };
+  if (options.observer?.hasAcknowledged?.() === false)
+    return { verdict: 'unknown', reason: 'no request was acknowledged in any run: nothing was tested', ...seen };
+  return { verdict: 'pass', ...seen };
 }

@@ -24,6 +24,7 @@ export class LinearObserver implements HistoryObserver<ClientHistory> {
   readonly initial: ClientHistory = { asked: {}, broken: null };
   readonly requests = true;
   readonly #machine: () => StateMachine;
+  #acknowledged = false;
 
   /** `machine`: the service as it would behave on one server. */
   constructor(machine: () => StateMachine) {
@@ -37,6 +38,10 @@ export class LinearObserver implements HistoryObserver<ClientHistory> {
 
   broken({ broken }: ClientHistory): Broken | null {
     return broken;
+  }
+
+  hasAcknowledged(): boolean {
+    return this.#acknowledged;
   }
 
   observe(history: ClientHistory, event: WorldEvent): ClientHistory {
@@ -56,6 +61,7 @@ export class LinearObserver implements HistoryObserver<ClientHistory> {
       const { [name]: _refused, ...others } = history.asked;
       return { ...history, asked: others };
     }
+    this.#acknowledged = true;
     const asked = { ...history.asked, [name]: { ...known, value: isWrite(known.op) ? null : (event.reply.value ?? null) } };
     return { asked, broken: this.#explains(Object.values(asked), Object.keys(asked)) ? null : untrue(known.op, event.reply.value ?? null) };
   }

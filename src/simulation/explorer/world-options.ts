@@ -31,6 +31,8 @@ export interface HistoryObserver<G> {
   /** Histories with equal keys count as equal. */
   key(history: G): string;
   broken(history: G): Broken | null;
+  /** Whether a request was acknowledged in any run so far. If not, an exploration is `unknown`. */
+  hasAcknowledged?(): boolean;
 }
 
 /** How often each kind of event may happen in one run. Infinity: any number of times, and the events are not counted. */
