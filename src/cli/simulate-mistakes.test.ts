@@ -69,6 +69,11 @@ it('a file that cannot be saved is refused before the search', async () => {
   expect(ended).toEqual([2, expect.stringMatching(/^LC_FILE: /)]);
 });
 
+it('a Byzantine region breaks a promise of the causal store, not the code that checks it', async () => {
+  const [code, said] = await lightcone('simulate', 'causal', '--liars', '1', '--seed', '1');
+  expect([code, said]).toEqual([1, expect.not.stringContaining('TypeError')]);
+});
+
 const scenarioFor = (target: string): string =>
   saved(
     'json',

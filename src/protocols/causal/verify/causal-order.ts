@@ -45,7 +45,10 @@ function learn(known: Known, node: NodeId, { have, items }: Learnt<Shown>): Brok
   for (const [origin, count] of have.entries())
     for (let number = ((before ?? none)[origin] as number) + 1; number <= count; number++) {
       const name = nameOf(origin, number);
-      const { key, stamp, after } = made[name] as Made;
+      const item = made[name];
+      if (item === undefined)
+        return { invariant: 'complete', message: `n${node} says that it has ${name}, which no correct node has seen` };
+      const { key, stamp, after } = item;
       const lacks = after.findIndex((least, author) => least > (have[author] as number));
       if (lacks >= 0)
         return {

@@ -43,7 +43,8 @@ export function carrier(
     changes: ({ sent }) => sent.mode === 'write',
     answered(asking, memory, { reply }) {
       if (reply.outcome === 'ok') {
-        const { value, token } = reply.value as unknown as Answer;
+        // A Byzantine region may leave out either field.
+        const { value = null, token = memory.token } = (reply.value ?? {}) as Partial<Answer>;
         memory.token = token;
         return { believe: { ...reply, value } };
       }
