@@ -86,10 +86,11 @@ describe('the project that `npx lightcone init` writes', () => {
     expect([code, out]).toEqual([0, expect.stringContaining('PASS: my-service kept what it promises')]);
   });
 
-  it("ends on time on the system's own Node.js, although garbage is collected during the run", () => {
+  it("ends on time and without a warning on the system's own Node.js, although garbage is collected during the run", () => {
     writeFileSync(join(home, 'collecting.mjs'), "setInterval(gc, 300).unref();\nexport { default } from './lightcone/my-system.ts';");
     const words = ['--expose-gc', join(installed, 'bin', 'lightcone.js'), 'check', './collecting.mjs', '--time', '2s'];
-    const { code, out } = command('timeout', ['60', systemNode, ...words], home);
+    const { code, out, err } = command('timeout', ['60', systemNode, ...words, '--clients', '16', '--rate', '50'], home);
+    expect(err).not.toContain('Warning');
     expect([code, out]).toEqual([0, expect.stringContaining('PASS: my-service kept what it promises')]);
   });
 

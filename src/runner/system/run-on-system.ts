@@ -3,6 +3,7 @@
  * final reads, stop. After an error or an interruption, all started processes are ended too, and the caller judges what
  * was recorded.
  */
+import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { errorKinds, LightconeError, Random } from '../../core/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
@@ -89,6 +90,13 @@ const PROGRESS_MS = 250;
 /** An attached cluster already runs, so it answers soon or not at all. */
 const patienceOf = ({ readyMs, attach }: SystemRunOptions): number =>
   readyMs ?? (attach === undefined ? defaults.readyMs : defaults.attachedMs);
+
+/** Aborted with the first of `signals`. Every client listens to it, and Node.js 20 would warn of a leak from the eleventh on. */
+function forAllClients(...signals: AbortSignal[]): AbortSignal {
+  const signal = AbortSignal.any(signals);
+  setMaxListeners(0, signal);
+  return signal;
+}
 
 /** The state of one run. */
 interface Session {
@@ -233,7 +241,7 @@ async function phases(session: Session): Promise<Omit<RecordedRun['facts'], 'dir
     const hopeless = clients.counts.acknowledged === 0 || recovery.recovered === false;
     const finalMs = options.finalMs ?? (hopeless ? defaults.hopelessMs : defaults.finalMs + clients.readBackMs);
     const stalled = new AbortController();
-    const finals = AbortSignal.any([options.signal, stalled.signal]);
+    const finals = forAllClients(options.signal, stalled.signal);
     options.progress?.({ stage: 'read', leftMs: 0, operations: recorder.operations });
     recorder.note(FINAL_QUESTIONS);
     if (!interrupted) await whileItGoesOn(clients.finish(finals), () => clients.counts.acknowledged, finalMs, stalled);
@@ -281,7 +289,7 @@ async function workUnderFaults(session: Session, startMs: number): Promise<void>
   const over = new AbortController();
   // Not `AbortSignal.timeout`: inside `AbortSignal.any`, Node.js 20 collects it as garbage, and it never fires.
   const deadline = setTimeout(() => over.abort(), durationMs);
-  const ended = AbortSignal.any([options.signal, over.signal]);
+  const ended = forAllClients(options.signal, over.signal);
   const nowMs = (): number => recorder.nowMs() - startMs;
   const tell = (): void =>
     options.progress?.({ stage: 'work', leftMs: Math.max(0, durationMs - nowMs()), operations: recorder.operations });
