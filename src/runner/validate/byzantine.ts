@@ -137,7 +137,7 @@ async function beyond(
   return { verdict: 'FAIL', reason: `${need}; found violation: ${told(found)}`, runs };
 }
 
-/** Framework A: the last nodes are Byzantine while a partition starts and heals. */
+/** The last nodes are Byzantine while a partition starts and heals. */
 export async function networkPartitionByzantine(target: ValidationTarget, liars: number, seed = 1): Promise<TestResult> {
   const lying = target.nodes.slice(-liars);
   const about = { byzantineNodes: lying, requiredNodes: requiredNodes(liars), actualNodes: target.nodes.length };

@@ -1,5 +1,5 @@
 /**
- * Framework A: three tests of one network partition. `groups` are always cut from each other, and messages are lost
+ * Three tests of one network partition. `groups` are always cut from each other, and messages are lost
  * inside each group. There are five nodes. Durations are in the target's seconds, which are virtual in a simulation.
  */
 import { type Fault, SCENARIO_VERSION, type Scenario } from '../../scenario/index.ts';
