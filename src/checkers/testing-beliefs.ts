@@ -97,7 +97,7 @@ export function clusterSample(seed: number, counts: Counts): ClusterSample {
       const open = clients.open();
       if (open.length === 0) continue;
       const operation = random.pick(open);
-      // Whoever lost its lead may still answer what it was asked before.
+      // A node that lost its lead may still answer what it was asked before.
       const old = deposed.find(({ node, at }) => node !== leader && operation.call < at);
       clients.answer(operation, old !== undefined && random.below(2) === 0 ? old.node : leader, seq);
     }

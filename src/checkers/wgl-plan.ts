@@ -41,7 +41,7 @@ export interface Plan {
   readonly entered: Int32Array;
   /** Per operation. */
   readonly slot: Int32Array;
-  /** Who had the slot before. */
+  /** The operation that had the slot before. */
   readonly previous: Int32Array;
   /** Class of operations that do the same, or -1 where an operation has no twin. */
   readonly twins: Int32Array;

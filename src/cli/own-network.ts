@@ -25,7 +25,7 @@ const program = (): string => fileURLToPath(new URL('../../bin/lightcone.js', im
 export async function inOwnNetwork(args: Arguments, io: Io): Promise<number> {
   const why = whyNoNamespaces();
   if (why !== null) throw new LightconeError('LC_ENVIRONMENT', `--links namespaces cannot be used here: ${why}`, { links: 'namespaces' });
-  // Whoever kills us interrupts it: it still heals and stops what it started.
+  // A process that kills us interrupts it: it still heals and stops what it started.
   const heir = ['--pdeathsig', 'INT', '--', process.execPath];
   const { command, args: words, env } = namespaceCommand(programPath('setpriv') as string, [...heir, program(), 'check', ...args.words]);
   const child = spawn(command, words, {

@@ -29,7 +29,7 @@ function workerIo(port: MessagePort, { flag: shared, width, reportWidth }: Worke
   const tell = (message: WorkerMessage): void => port.postMessage(message);
   const controller = new AbortController();
   port.once('message', () => controller.abort());
-  // Who only listens for Ctrl-C has nothing left to do.
+  // A command that only listens for Ctrl-C has nothing left to do.
   port.unref();
   const signal = {
     get aborted(): boolean {

@@ -201,7 +201,7 @@ export class Replication<C extends Change> {
     peer.name = name;
     const from = heard.get(this.#options.name) ?? 0;
     const first = this.#last - this.#log.length + 1;
-    // Who has heard nothing may lack what was loaded before the first change, too.
+    // A replica that has heard nothing may lack what was loaded before the first change, too.
     if (from === 0 || from + 1 < first) return this.#tell(peer, this.#last, { change: changeBytes(this.#store.state()), atMs: 0 }, 0);
     peer.told = from;
     this.#log.slice(from + 1 - first).forEach((kept, i) => {

@@ -103,7 +103,7 @@ export class NodeEngine implements Engine {
       if (reader === this.id) continue;
       const other = this.#keyring.newest(reader) as PublicKey;
       const session = this.#session(key, reader, other, true);
-      // Who has no session key with this node can check nothing: its place stays empty.
+      // A node that has no session key with this node can check nothing: its place stays empty.
       session?.write(digest, proof, at);
       at += MAC_BYTES;
     }

@@ -100,7 +100,7 @@ export class WebEngine implements AsyncEngine {
     const digest = await subtle.digest('SHA-256', bytes);
     for (const [place, pending] of sessions.entries()) {
       const session = await pending;
-      // Who has no session key with this node can check nothing: its place stays empty.
+      // A node that has no session key with this node can check nothing: its place stays empty.
       if (session !== null) proof.set(await macOf(session, digest), NUMBER_BYTES + place * MAC_BYTES);
     }
     return proof;

@@ -150,7 +150,7 @@ class RunProcessTable implements RunProcesses {
   }
 
   pause(owner: string): void {
-    // Whoever is forked while the others are stopped is met by a further look.
+    // A process that is forked while the others are stopped is met by a further look.
     const stopped = new Set<number>();
     for (let size = -1; size !== stopped.size; ) {
       size = stopped.size;

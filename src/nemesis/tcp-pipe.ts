@@ -80,7 +80,7 @@ export class TcpPipe {
       this.#gate.met++;
       this.#from.pause();
     } else if (this.#forgotten) {
-      // Whoever asks a host that has forgotten a connection is answered by a reset.
+      // A client that asks a host that has forgotten a connection is answered by a reset.
       this.#from.resetAndDestroy();
       this.#reset();
     } else if (this.#broken) this.#reset();

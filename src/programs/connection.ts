@@ -24,7 +24,7 @@ export type Name = Pick<Segment, 'fromOpener' | 'life' | 'takenBy' | 'port' | 't
 
 export class Connection {
   readonly peer: NodeId;
-  /** Who hears of it: set before anything can arrive. */
+  /** The listener that hears of it: set before anything can arrive. */
   end: End | null = null;
   readonly #life: Life;
   #name: Name;

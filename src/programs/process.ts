@@ -1,7 +1,7 @@
 /** What a simulated process has of `process` for itself: its environment, its end, its listeners, a console that only its listener hears. */
 import { EventEmitter } from 'node:events';
 import fs from 'node:fs';
-// Whoever imports it first opens the standard files: a simulated process must not.
+// The process that imports it first opens the standard files: a simulated process must not.
 import 'node:process';
 import { Readable } from 'node:stream';
 import tty from 'node:tty';

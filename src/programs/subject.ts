@@ -66,7 +66,7 @@ export const namesOf = (services: number, backends: readonly string[] = []): Rea
 
 /** The nodes alone, without clients. */
 export function serviceSubject(program: CheckedService): Subject {
-  /** Who has started before in this run: then it is no mistake of the definition when a program does not come up. */
+  /** Each node that has started before in this run: then it is no mistake of the definition when a program does not come up. */
   const started = new Set<NodeId>();
   const again = (id: NodeId): boolean => {
     const before = started.has(id);

@@ -163,7 +163,7 @@ export class TcpHandle implements End {
         this.bytesRead += what.length;
         state[kReadBytesOrError] = what.length;
         state[kArrayBufferOffset] = 0;
-        // Who reads may write there, as WebSockets do: what was sent stays as it is.
+        // A service that reads may write there, as WebSockets do: what was sent stays as it is.
         inFlow(() => this.onread(new Uint8Array(what).buffer), this.#flow);
       }
     }

@@ -46,7 +46,7 @@ test.each([
     'LC_SCENARIO_OVERLAP s.yaml:12: `faults[0].groups[1][1]` puts "n1" where `faults[0].groups[0][0]` already has it',
   ],
   [good.replace('atMs: 100', 'atMs: -1'), 'LC_SCENARIO s.yaml:13: `faults[0].atMs` must be at least 0, not -1'],
-  [good.replace('    atMs: 100\n', ''), 'LC_SCENARIO s.yaml:8: `faults[0].atMs` is required, not absent'],
+  [good.replace('    atMs: 100\n', ''), 'LC_SCENARIO s.yaml:8: `faults[0].atMs` is required'],
   [good.replace('name: cut', 'name: [cut'), 'LC_SCENARIO s.yaml:4: not YAML: '],
   [`${good}name: again\n`, 'LC_SCENARIO s.yaml:14: not YAML: Map keys must be unique'],
   ['', 'LC_SCENARIO s.yaml: the scenario must be an object, not null'],

@@ -92,7 +92,7 @@ test.each<[unknown, string]>([
     { ...base, nodes: [{ name: 'n1', zoen: 'a' }] },
     'LC_SCENARIO f.yaml: `nodes[0].zoen` does not exist; the fields here are name, region, zone, role, version',
   ],
-  [{ ...base, workload: { kind: 'register', clients: 3 } }, 'LC_SCENARIO f.yaml: `workload.operations` is required, not absent'],
+  [{ ...base, workload: { kind: 'register', clients: 3 } }, 'LC_SCENARIO f.yaml: `workload.operations` is required'],
   [{ ...base, workload: { ...base.workload, readShare: 1.01 } }, 'LC_SCENARIO f.yaml: `workload.readShare` must be at most 1, not 1.01'],
   [{ ...base, seed: 1.5 }, 'LC_SCENARIO f.yaml: `seed` must be an integer, not 1.5'],
   [
@@ -105,7 +105,7 @@ test.each<[unknown, string]>([
   ],
   [
     withFault({ atMs: 1 }),
-    'LC_SCENARIO f.yaml: `faults[1].fault` must be one of partition, loss, delay, duplicate, reorder, bandwidth, half-open, slow-close, reset, kill, pause, restart, disk-loss, torn-write, power-loss, disk-full, slow-disk, clock-jump, clock-drift, version, adversary, action, not absent',
+    'LC_SCENARIO f.yaml: `faults[1].fault` must be one of partition, loss, delay, duplicate, reorder, bandwidth, half-open, slow-close, reset, kill, pause, restart, disk-loss, torn-write, power-loss, disk-full, slow-disk, clock-jump, clock-drift, version, adversary, action',
   ],
   [
     withFault({ fault: 'partition', shape: 'star', atMs: 1 }),
@@ -115,9 +115,9 @@ test.each<[unknown, string]>([
     withFault({ fault: 'kill', node: 'n1', rate: 1, atMs: 1 }),
     'LC_SCENARIO f.yaml: `faults[1].rate` does not exist; the fields here are fault, node, atMs, forMs, optional, everyMs, untilMs',
   ],
-  [withFault({ ...again, untilMs: undefined }), 'LC_SCENARIO f.yaml: `faults[1].untilMs` is required with `everyMs`, not absent'],
-  [withFault({ ...again, everyMs: undefined }), 'LC_SCENARIO f.yaml: `faults[1].everyMs` is required with `untilMs`, not absent'],
-  [withFault({ ...again, forMs: undefined }), 'LC_SCENARIO f.yaml: `faults[1].forMs` is required with `everyMs`, not absent'],
+  [withFault({ ...again, untilMs: undefined }), 'LC_SCENARIO f.yaml: `faults[1].untilMs` is required with `everyMs`'],
+  [withFault({ ...again, everyMs: undefined }), 'LC_SCENARIO f.yaml: `faults[1].everyMs` is required with `untilMs`'],
+  [withFault({ ...again, forMs: undefined }), 'LC_SCENARIO f.yaml: `faults[1].forMs` is required with `everyMs`'],
   [withFault({ ...again, forMs: 1000 }), 'LC_SCENARIO f.yaml: `faults[1].forMs` must be less than everyMs, 1000, not 1000'],
   [withFault({ ...again, untilMs: 99 }), 'LC_SCENARIO f.yaml: `faults[1].untilMs` must be at least atMs, 100, not 99'],
   [withFault({ ...again, everyMs: 0 }), 'LC_SCENARIO f.yaml: `faults[1].everyMs` must be at least 1, not 0'],
@@ -125,7 +125,7 @@ test.each<[unknown, string]>([
     withFault({ ...again, forMs: 1, everyMs: 2 }),
     'LC_SCENARIO f.yaml: `faults[1].everyMs` must be long enough for at most 1000 turns until `untilMs`, not 2',
   ],
-  [withFault({ fault: 'kill', node: 'n1' }), 'LC_SCENARIO f.yaml: `faults[1].atMs` is required, not absent'],
+  [withFault({ fault: 'kill', node: 'n1' }), 'LC_SCENARIO f.yaml: `faults[1].atMs` is required'],
   [withFault({ fault: 'kill', node: 'n1', atMs: -1 }), 'LC_SCENARIO f.yaml: `faults[1].atMs` must be at least 0, not -1'],
   [withFault({ fault: 'kill', node: 'n1', atMs: 0, forMs: 0 }), 'LC_SCENARIO f.yaml: `faults[1].forMs` must be more than 0, not 0'],
   [
@@ -165,7 +165,7 @@ test.each<[unknown, string]>([
   ],
   [
     { ...base, nodes: [{ name: 'n1', region: 'eu' }, 'n2'], roundTrips: [] },
-    'LC_SCENARIO f.yaml: `nodes[1].region` is required, since others stand in a region, not absent',
+    'LC_SCENARIO f.yaml: `nodes[1].region` is required, since others stand in a region',
   ],
   [
     {
@@ -175,7 +175,7 @@ test.each<[unknown, string]>([
         { name: 'n2', region: 'us' },
       ],
     },
-    'LC_SCENARIO f.yaml: `roundTrips` must say how long it takes between eu and us, not absent',
+    'LC_SCENARIO f.yaml: `roundTrips` must say how long it takes between eu and us',
   ],
 ])('refused: %j', (value, message) => {
   expect(refusal(value)).toBe(message);

@@ -48,7 +48,8 @@ export class Validator {
 
   refuse(path: string, must: string, value: unknown): never {
     const what = path === '' ? this.#whole : `\`${path}\``;
-    throw new LightconeError(this.#code, `${this.#source}: ${what} ${must}, not ${show(value)}`, { source: this.#source, path, value });
+    const found = value === undefined ? '' : `, not ${show(value)}`;
+    throw new LightconeError(this.#code, `${this.#source}: ${what} ${must}${found}`, { source: this.#source, path, value });
   }
 
   #number(schema: JsonSchema, value: number, path: string): void {

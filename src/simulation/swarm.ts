@@ -161,7 +161,7 @@ function generated(random: Random, context: FaultContext, some: readonly FaultGe
   return [];
 }
 
-/** Who does not survive a partition may lose the rest of the world to a crash only: those who live on without the core could decide. */
+/** A protocol that does not survive a partition may lose the rest of the world to a crash only: those who live on without the core could decide. */
 function frozen(subject: Subject, settings: Settings, liveness: LivenessPlan): LivenessPlan {
   const survived = subject.tolerates(settings);
   if (subject.promisesOnly === true) return promised(survived, liveness);
@@ -223,7 +223,7 @@ function drawWorkload(random: Random, scaleMs: number, clients: number): Workloa
     thinkMaxUs,
     readPpm,
     casPpm: random.pick([0, 0, 50_000, 100_000]),
-    // Whoever writes soon waits for an answer; readers go on for as long as a server, right or wrong, answers them.
+    // A client that writes soon waits for an answer; readers go on for as long as a server, right or wrong, answers them.
     readers: random.pick([0, Math.floor(clients / 2)]),
     staleReads: random.below(12) === 0,
     adminPpm: random.pick([0, 0, 20_000, 200_000, 600_000]),

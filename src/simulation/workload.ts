@@ -216,7 +216,7 @@ export class Workload {
     const key = plan.keyOrder === 'sequential' ? number % plan.keys : random.below(plan.keys);
     const kind = random.below(1_000_000);
     const atUs = this.#world.now;
-    // Who asks alone never does two in a row: only the others count.
+    // A client that asks alone never does two in a row: only the others count.
     if (index === 0 && !(this.#alone && this.#administered) && random.chance(plan.adminPpm)) {
       const op = this.#world.subject.drawAdmin?.(random, this.#world, this.#beliefs) ?? null;
       this.#administered = op !== null;
@@ -240,7 +240,7 @@ export class Workload {
     client.invokedUs = world.now;
     this.invoked++;
     const prepares = this.#generated?.prepares === true;
-    // Whoever asks alone or prepares the run does so again in a run of these operations.
+    // A client that asks alone or prepares the run does so again in a run of these operations.
     if (this.invocations !== null && !this.#alone && !prepares) this.invocations.push({ ...operation, atUs: world.now });
     const recorded = operation.f !== 'admin' && !prepares;
     if (recorded && world.now >= this.freshSinceUs) this.invokedFresh++;
@@ -273,7 +273,7 @@ export class Workload {
     client.open = null;
     this.ended++;
     this.longestUs = Math.max(this.longestUs, this.#world.now - client.invokedUs);
-    // Who was asked in vain is known where there was nobody else to ask.
+    // The server that was asked in vain is known where there was nobody else to ask.
     const asked = server === 0 && this.#plan.placement === 'pinned' ? (this.#world.asked[index % this.#world.asked.length] ?? 0) : server;
     this.#complete(index, client, operation, reply, asked);
     if (reply.outcome === 'ok' && operation.f !== 'admin') {

@@ -166,7 +166,7 @@ class Session {
 
   /**
    * All changes up to `seq` were merged here, so the state of this replica has them. They go for all writers at once: NATS 2.9 makes
-   * readers skip other messages if those of one subject go. Whoever finds none of its own any more sends its state again.
+   * readers skip other messages if those of one subject go. A replica that finds none of its own any more sends its state again.
    */
   async #replaceUpTo(seq: number): Promise<void> {
     const [, state] = (await knowledgeOf(this.#store)).map(messageFrom);

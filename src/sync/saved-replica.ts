@@ -147,7 +147,7 @@ export class SavedReplica<T extends AnyData> implements Connects {
 
   #write(work: () => Promise<void>): void {
     this.#saved = this.#saved.then(work);
-    // Whoever waits for it hears of it.
+    // A caller that waits for it hears of it.
     this.#saved.catch(() => {});
   }
 }

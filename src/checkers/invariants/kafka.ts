@@ -296,7 +296,7 @@ class Logs {
         if (!this.#meter.spend(1 + begun.length)) return;
         const same = begun.filter((commit) => commit.offset === offset);
         const what = `${this.#teller.process(row)} was told at ${this.#teller.end(row)} that ${offset === null ? 'no offset' : `offset ${offset}`} of ${key} is committed`;
-        // Whoever starts there misses what nobody has processed. To start too early is only stale; many services answer 0 for nothing.
+        // A consumer that starts there misses what nobody has processed. To start too early is only stale; many services answer 0 for nothing.
         if (Math.max(this.#log(key).offsets[0] ?? 0, ...begun.map((commit) => commit.offset)) < (offset ?? -1)) {
           this.#say('unexpected-commit', `${what}, which nobody had committed`, [row]);
           continue;

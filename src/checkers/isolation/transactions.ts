@@ -55,7 +55,7 @@ const wanted: { readonly [model in TransactionModel]: number } = { 'list-append'
 
 function refuse(history: History, row: number, sentence: string): never {
   const position = history.completionsAlone ? history.complete[row] : history.invoke[row];
-  // Who has words of their own for operations names the place.
+  // A history that has words of their own for operations names the place.
   const at = history.wording === undefined ? `the transaction at position ${position}: ` : '';
   throw new LightconeError('LC_HISTORY_OPERATION', `${at}${sentence}`, { row });
 }

@@ -37,7 +37,7 @@ const LONGEST_MS = 72 * HOUR_MS;
 
 const runbook: Runbook = {
   meaning: 'Too many writes are not visible everywhere in time: more than the objective allows.',
-  impact: 'Who writes at one server and reads at another does not find what was written.',
+  impact: 'A client that writes at one server and reads at another does not find what was written.',
   diagnosis: 'Which server shows old data? Its lag and its load tell when that began.',
   remedy:
     'Lead reads to the leader where they need the latest state, and relieve the slow server. If it was always so, correct the objective.',

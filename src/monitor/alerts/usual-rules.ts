@@ -15,7 +15,7 @@ const troubles: { readonly [kind in TroubleKind]: Runbook } = {
   },
   'stale-information': {
     meaning: 'A server shows data that are older than the limit.',
-    impact: 'Who reads there sees the past, and a fail-over to this server would lose what it does not have yet.',
+    impact: 'A client that reads there sees the past, and a fail-over to this server would lose what it does not have yet.',
     diagnosis:
       'Is it still connected to its primary? Compare its disk and network load with that of the others, and look for long queries.',
     remedy:

@@ -46,7 +46,7 @@ export class CanaryMeasures {
     if (outcome !== 'ok' || value === null) return;
     this.#writer = node;
     this.#writeSeconds.add((answeredMs - calledMs) / 1000);
-    // Whoever reads after the next write cannot tell any more when this one became visible.
+    // A canary that reads after the next write cannot tell any more when this one became visible.
     const before = this.#writes.at(-1);
     if (before !== undefined) this.#visibleSeconds.add(Math.max(0, before.staleMs - before.answeredMs) / 1000);
     this.#writes.push({ value, answeredMs, staleMs: answeredMs });

@@ -35,7 +35,7 @@ it('the example is a whole configuration', () => {
 });
 
 it.each([
-  [{ http: {} }, 'w: `http.port` is required, not absent'],
+  [{ http: {} }, 'w: `http.port` is required'],
   [{ http: { port: 1, tokenVariable: 'NONE' } }, 'w: `http.tokenVariable` must be set in the environment, not "NONE"'],
   [{ alerts: { to: { slack: {} } } }, 'w: `alerts.to.slack` must have a `url`, `urlFile` or `urlVariable`, not {}'],
   [

@@ -22,7 +22,7 @@ it('what the plan of a cluster says of writes is held against the canary', () =>
 });
 
 it.each([
-  [{}, 'w: `watch` is required, not absent'],
+  [{}, 'w: `watch` is required'],
   [{ watch: 1, clusters: {} }, 'w: `clusters` must name one, not {}'],
   [orders({ servers: [] }), 'w: `clusters.orders.servers` must have at least 1 items, not []'],
   [orders({ password: 'x' }), 'w: `clusters.orders.password` does not exist; the fields here are servers, passwordFile, passwordVariable'],

@@ -1,4 +1,4 @@
-/** The status page's connection: each look as one server-sent event. Who reads too slowly misses some, and costs no memory. */
+/** The status page's connection: each look as one server-sent event. A client that reads too slowly misses some, and costs no memory. */
 import type { ServerResponse } from 'node:http';
 import type { FiringAlert } from '../alerts/alerting.ts';
 import type { Observation } from '../observation.ts';

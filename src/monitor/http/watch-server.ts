@@ -15,7 +15,7 @@ import { metricsText } from './metrics.ts';
 import { PageStream } from './page-stream.ts';
 
 export interface WatchServerOptions extends HttpAddress {
-  /** Whoever asks must know it. Null: no token, on the loopback interface only. */
+  /** A client that asks must know it. Null: no token, on the loopback interface only. */
   readonly token: string | null;
   /** Their pages are at `/alerts/NAME`. Default: the usual ones. */
   readonly rules?: readonly AlertRule[];

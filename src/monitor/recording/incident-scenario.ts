@@ -78,7 +78,7 @@ export function incidentScenario(observations: readonly Observation[], name: str
   const nameOf = (node: string): string => `n${addresses.indexOf(node) + 1}`;
   const place = shortened(spells.flatMap(({ fromMs, toMs }) => [fromMs, toMs]));
   const faults = spells.map(({ node, ill, led, fromMs, toMs }): Fault => {
-    // Who leads differs from run to run.
+    // The node that leads differs from run to run.
     const target = led ? 'leader' : nameOf(node);
     const when = { atMs: place(fromMs), forMs: Math.max(1, place(toMs) - place(fromMs)) };
     return ill === 'stopped' ? { fault: 'kill', node: target, ...when } : { fault: 'partition', shape: 'isolate', node: target, ...when };

@@ -98,7 +98,7 @@ interface Question {
 class Postgres {
   readonly refuse: Refuse;
   readonly #engine: Engine;
-  /** Who has a transaction open. */
+  /** The connection that has a transaction open. */
   #holder: Session | null = null;
   #patience: NodeJS.Timeout | undefined;
   #waiting: Question[] = [];

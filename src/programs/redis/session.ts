@@ -14,7 +14,7 @@ export class Shared {
   readonly sessions = new Set<Session>();
   /** Scripts by the hashes of their texts. */
   readonly scripts = new Map<string, string>();
-  /** Who waits for something to take, the first one first. */
+  /** Each client that waits for something to take, the first one first. */
   readonly waiting = new Set<Session>();
   lastId = 0;
 

@@ -115,7 +115,7 @@ function nodeSqlite(): typeof import('node:sqlite') {
   }
 }
 
-/** Whoever imports it gets its exports as they were, if somebody had imported it before: Node.js brings only others up to date. */
+/** A module that imports it gets its exports as they were, if somebody had imported it before: Node.js brings only others up to date. */
 function simulateImports(exports: object): void {
   const url = 'lightcone:sqlite';
   const names = Object.keys(exports).join();

@@ -181,7 +181,7 @@ export abstract class CommitNode extends CommitDecisions {
     if (known !== undefined || this.ledger.forgotten(tx)) return this.tell(from, { type: 'vote', tx, vote: this.voteAgain(known) }, out);
     if (this.inFlight.has(`participant ${keyOf(tx)}`)) return;
     const yes = this.votesYes(tx, writes, out);
-    // Who has nothing to write keeps nothing in mind, not even a refusal: asked twice it may answer twice.
+    // A site that has nothing to write keeps nothing in mind, not even a refusal: asked twice it may answer twice.
     if (this.isReadOnly(writes)) this.tell(from, { type: 'vote', tx, vote: yes ? 'read-only' : 'no' }, out);
     else if (!yes) this.log('participant', { type: 'finished', tx, commit: false }, out);
     else this.log('participant', { type: 'prepared', tx, sites, writes }, out);
@@ -271,7 +271,7 @@ export abstract class CommitNode extends CommitDecisions {
     }
     for (const coordinated of this.ledger.pending()) {
       const voting = coordinated.state === 'voting';
-      // Whoever has not been asked yet cannot be late.
+      // A site that has not been asked yet cannot be late.
       if (voting && !this.#mayInvite(coordinated)) continue;
       const progress = this.#progressOf(keyOf(coordinated.tx));
       if (voting) progress.tries += 1;

@@ -7,7 +7,7 @@ import { type OutOf, SiteNode } from './site.ts';
 import { keyOf, type TransactionId, transactionOf } from './transaction.ts';
 
 export abstract class ServiceNode<M, X extends { readonly type: string } = never> extends SiteNode<M, X> {
-  /** Who waits for the answer to a request, by session and id. */
+  /** Each client that waits for the answer to a request, by session and id. */
   #askers = new Map<string, NodeId>();
   #coordinates = false;
 

@@ -7,7 +7,7 @@ import type { Member } from './member.ts';
 
 export interface News {
   readonly member: Member;
-  /** Who suspects the member. 0: nobody. */
+  /** The node that suspects the member. 0: nobody. */
   readonly by: NodeId;
 }
 

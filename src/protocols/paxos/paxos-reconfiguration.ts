@@ -14,7 +14,7 @@ interface AwaitedChange extends Asker {
 }
 
 export abstract class PaxosReconfiguration extends PaxosElection {
-  /** Who asked for the change that is under way. */
+  /** The client that asked for the change that is under way. */
   protected awaitedChange: AwaitedChange | null = null;
   /** Members of this configuration that are not known to have begun it. */
   protected inviting: readonly NodeId[] = [];

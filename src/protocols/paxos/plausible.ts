@@ -22,7 +22,7 @@ export function problemOf(
   committed: number,
 ): 'LC_MEMBERSHIP' | 'LC_CODEC' | 'LC_OVERLOADED' | null {
   if (!peers.includes(from)) return 'LC_MEMBERSHIP';
-  // Whoever is not in its own configuration has no part in it.
+  // A node that is not in its own configuration has no part in it.
   if (m.era === era && takesPart(m) && !members.includes(from)) return 'LC_MEMBERSHIP';
   if (!ballotFits(from, m) || !entriesFit(m)) return 'LC_CODEC';
   if (m.snapshot !== null && !snapshotFits(m.snapshot)) return 'LC_CODEC';

@@ -150,7 +150,7 @@ export class Truth {
     return find(this.#taken.get(seq) ?? [], 0, digest);
   }
 
-  /** Who has another state after `seq`; null: nobody. */
+  /** A node that has another state after `seq`; null: nobody. */
   takenOther(seq: number, digest: Digest): NodeId | null {
     const other = this.#taken.get(seq)?.find((known) => known.digest !== digest);
     return other === undefined ? null : (other.by[0] as NodeId);
@@ -164,7 +164,7 @@ export class Truth {
     this.#left.set(id, Math.max(change.view, this.leftFor(id)));
   }
 
-  /** The view for which `id` has left all earlier ones. Who is shown a new view may vote in its old one until it enters. */
+  /** The view for which `id` has left all earlier ones. A replica that is shown a new view may vote in its old one until it enters. */
   leftFor(id: NodeId): number {
     return this.#left.get(id) ?? 0;
   }

@@ -48,7 +48,7 @@ export class RaftInvariants {
   /** By node: what was seen of its present life, what is on its disk. */
   readonly #seen: (Seen | undefined)[] = [];
   readonly #disks: (Disk | undefined)[] = [];
-  /** Who led each term. */
+  /** The node that led each term. */
   readonly #leaders = new Map<number, NodeId>();
   /** For whom each node announced its vote, by term. */
   readonly #announced = new Map<NodeId, Map<number, NodeId>>();

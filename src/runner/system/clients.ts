@@ -107,7 +107,7 @@ export class Clients {
     while (!signal.aborted && this.#begun < operations && recorder.failure === null) {
       const waitMs = nextMs - recorder.nowMs();
       if (paceMs > 0 && waitMs > 0) await pause(waitMs, signal);
-      // Who fell behind (a fault, a slow answer) does not make up for it in a burst.
+      // A client that fell behind (a fault, a slow answer) does not make up for it in a burst.
       if (paceMs > 0) nextMs = Math.max(nextMs, recorder.nowMs() - paceMs) + (paceMs * (500 + chance.below(1000))) / 1000;
       if (signal.aborted || !(await client.connect(signal))) continue;
       const operation = this.#begun < operations ? generator.next(client.number) : null;

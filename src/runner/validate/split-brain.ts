@@ -86,7 +86,7 @@ export function judgeSplit(trace: TraceView, split: Split, target: ValidationTar
   const splitBrainDetected = leadersElected > 1;
   const reasons: string[] = [];
   if (splitBrainDetected) reasons.push(`Split-brain detected: ${leadersElected} leaders elected`);
-  // Who only hears a majority may pass on what it agreed on, to a client that asks everybody.
+  // A node that only hears a majority may pass on what it agreed on, to a client that asks everybody.
   const hears = target.tolerates === 'lies' && split.shape.shape === 'one-way';
   if (minorityAnswers.ok > 0 && !hears) reasons.push(`the side without a majority acknowledged ${minorityAnswers.ok} writes`);
   if (linearizable.verdict === 'violation') reasons.push(`not linearizable: ${linearizable.anomalies[0]?.message ?? 'see the history'}`);

@@ -174,7 +174,7 @@ export class Postgres {
   async #ask(question: Buffer): Promise<Answer> {
     const said = await this.#wire.ask(question, answer, this.#patience());
     if (!(said instanceof Refused)) return said;
-    // Who shuts down says so and hangs up; who takes no writes is left, because another server may.
+    // A server that shuts down says so and hangs up; one that takes no writes is left, because another server may.
     if (!said.definite || said.code === READ_ONLY) this.#wire.close();
     throw said;
   }

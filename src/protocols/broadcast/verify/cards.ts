@@ -41,7 +41,7 @@ function judgeHighest(game: Played): readonly [string, string] | null {
   const differ = disagreement(game);
   if (differ !== null) return ['agreement', differ];
   let [holder, highest] = [0, 0];
-  // Whoever is faulty, each card has faultless witnesses.
+  // Whichever player is faulty, each card has faultless witnesses.
   const cards = new Map<number, number>();
   for (const id of game.faultless)
     for (const [of, card] of (game.told.get(id) as unknown as { readonly cards: readonly (readonly [number, number])[] }).cards)

@@ -69,7 +69,7 @@ export class OutcomeObserver implements HistoryObserver<Outcomes> {
   observe(history: Outcomes, event: WorldEvent): Outcomes {
     if (history.broken !== null || event.kind === 'belief') return history;
     if (event.kind === 'broken') return { ...history, broken: { invariant: 'no-broken-invariant', message: event.message } };
-    // Who restarts has forgotten the game: what it decides later is another matter.
+    // A player that restarts has forgotten the game: what it decides later is another matter.
     if (event.kind === 'crash') {
       const { [`${event.node}`]: _gone, ...decided } = history.decided;
       return { ...history, decided };

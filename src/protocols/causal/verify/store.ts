@@ -99,7 +99,7 @@ const moving = (regions: readonly NodeId[]): WorldOptions['inputs'] =>
     };
   });
 
-/** Whoever reads gets the newest value that the region has, and the region has all that the token names. */
+/** A client that reads gets the newest value that the region has, and the region has all that the token names. */
 const answers: Answers = ({ had, shows }, { node, reply }) => {
   const { value, token } = (reply.value ?? {}) as unknown as { readonly value: Value; readonly token?: SessionToken };
   if (reply.outcome !== 'ok' || reply.mode !== 'stale' || token === undefined) return null;

@@ -189,7 +189,7 @@ export class ThreePhaseCommit extends ThreePhaseDecisions {
     }
   }
 
-  /** Who asked for the precommit that is on its way to the disk. */
+  /** The site that asked for the precommit that is on its way to the disk. */
   #askers = new Map<string, Site>();
 
   #precommitted(tx: TransactionId, out: Out): void {
@@ -290,7 +290,7 @@ export class ThreePhaseCommit extends ThreePhaseDecisions {
     this.#takeOver(participated, wait, this.terminate(states), alive, out);
   }
 
-  /** Whoever was down asks until somebody knows, or until all are back and nobody does. */
+  /** A site that was down asks until somebody knows, or until all are back and nobody does. */
   #recover(participated: Participated, wait: Wait, out: Out): void {
     const { tx, sites } = participated;
     const group = this.groupOf(tx, sites);

@@ -44,7 +44,7 @@ export const defaultCommitSettings: CommitSettings = {
 export const commitSettings = settingsOf('2pc', defaultCommitSettings);
 
 export function drawCommitSettings(random: Random): Settings {
-  // Who refuses at random commits only with few participants often enough to show anything.
+  // A site that refuses at random commits only with few participants often enough to show anything.
   const votes = random.below(4) === 0 ? 'choose' : 'free';
   // A coordinator that gives up before a slow disk has answered commits nothing.
   const [retryMs, voteRetries] = random.pick([

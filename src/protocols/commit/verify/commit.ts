@@ -79,7 +79,7 @@ function mayStall(world: World, core: readonly NodeId[]): string | null {
   for (const ledger of ledgers) {
     for (const { tx, sites } of ledger?.doubted() ?? []) {
       if (core.includes(tx.coordinator)) continue;
-      // Who has not voted refuses when asked, and so frees the others.
+      // A site that has not voted refuses when asked, and so frees the others.
       const known = cooperative && ledgers.some((other) => other !== undefined && knows(other, tx, sites));
       if (!known) return 'a participant is in doubt and nobody in reach knows: two-phase commit blocks (Bernstein et al. 7.4)';
     }

@@ -41,7 +41,7 @@ export const paxosCommitSettings = settingsOf('paxos-commit', defaultPaxosCommit
 
 export function drawPaxosCommitSettings(random: Random): Settings {
   const votes = random.below(4) === 0 ? 'choose' : 'free';
-  // Whoever takes over before two slow disks have answered commits nothing.
+  // A site that takes over before two slow disks have answered commits nothing.
   const [retryMs, voteRetries] = random.pick([
     [30, 10],
     [100, 2],

@@ -166,7 +166,7 @@ function otherBody(random: Random, body: Body): Body {
 function lie(random: Random, message: PbftMessage, from: NodeId, node: AnyNode | null): PbftMessage | null {
   const { type, view, seq, digest, batch, body } = message;
   if (body?.type === 'viewChange' && random.below(4) === 0) {
-    // Whoever follows one replica alone is led anywhere.
+    // A client that follows one replica alone is led anywhere.
     const further = body.change.view + 1 + random.below(3);
     return { ...message, view: further, body: { ...body, change: { ...body.change, view: further } } };
   }

@@ -59,7 +59,7 @@ export class ReadRules {
 
   clockJumped(id: NodeId): void {
     this.#arrivals[id] = undefined;
-    // Whoever may owe a lease counts anew.
+    // A node that may owe a lease counts anew.
     for (const answer of this.#answers[id] ?? []) if (answer !== undefined) answer.atUs = this.#world.localNow(id);
   }
 
