@@ -1,6 +1,6 @@
 /** For tests: the package as npm publishes it, installed into an empty project without a network. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
@@ -10,6 +10,13 @@ import { root } from '../tools/modules.ts';
 export const environment = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^(npm_|INIT_CWD|VITEST|LIGHTCONE_|NODE_ENV)/.test(name)),
 );
+
+export const systemNode =
+  (environment.PATH ?? '')
+    .split(':')
+    .filter((path) => !path.includes('node_modules'))
+    .map((path) => join(path, 'node'))
+    .find((file) => existsSync(file)) ?? process.execPath;
 
 export interface Ended {
   readonly code: number | null;

@@ -4,6 +4,7 @@
  * `npm run soak -- events [--until 60s]`: the event store on a real PostgreSQL.
  * `npm run soak -- watch [--until 1h] [--busy 2]`: `lightcone watch` on healthy servers, next to so many busy threads.
  * `npm run soak -- gossip [--until 10m]`: a hundred members that lose messages, one of which stands still again and again.
+ * `npm run soak -- proofs`: the tests that take too long for CI (`*.soak.ts`).
  */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -21,6 +22,10 @@ const limit = isGiven('until') || isGiven('seeds') ? [] : ['--until', '10m'];
 const time = (preset: string) => ({ type: 'string', default: preset }) as const;
 
 const soaks: { readonly [name: string]: () => Promise<number> } = {
+  async proofs() {
+    const { command } = await import('./suite.ts');
+    return command('vitest', ['run', '--config', 'vitest.soak.config.ts', ...words.slice(1)]).status ?? 1;
+  },
   async events() {
     const { values } = parseArgs({ args: words.slice(1), options: { until: time('60s') } });
     return await (await import('./soaks/events.ts')).soakAndTell(parseTime('until', values.until));
