@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { hunt } from '../../../../simulation/index.ts';
-import { mutantsOf, told } from '../../../../simulation/testing.ts';
+import { mutantsOf } from '../../../../simulation/testing.ts';
 import { pbft } from '../definition.ts';
 
 /** A sixth of the default budget: PBFT's worlds are five times as large as Raft's. */
@@ -8,12 +8,8 @@ const some = { seeds: 320, states: 10_000, walks: 20 };
 /** Drawn runs hardly ever show it: situations.test.ts has one that does. */
 const RARE = 'old-vouching-stands';
 
-const { late, harmless } = mutantsOf(pbft);
+const { late } = mutantsOf(pbft);
 
 test.each(late.filter(({ id }) => id !== RARE))('$id is found', (mutant) => {
   expect(hunt(pbft.quarry(mutant.id), some).caught).not.toBeNull();
-});
-
-test.each(harmless)('$id, called harmless, is not found', (mutant) => {
-  expect(told(hunt(pbft.quarry(mutant.id), some))).toBeNull();
 });

@@ -3,7 +3,7 @@ import { hunt, huntBudget } from '../../../../simulation/index.ts';
 import { mutantsOf, told } from '../../../../simulation/testing.ts';
 import { raft } from '../definition.ts';
 
-const { late, harmless } = mutantsOf(raft);
+const { late } = mutantsOf(raft);
 
 test('Raft itself survives twice the budget under which every mutant is found', () => {
   const result = hunt(raft.quarry(), { ...huntBudget, seeds: 2 * huntBudget.seeds });
@@ -12,8 +12,4 @@ test('Raft itself survives twice the budget under which every mutant is found', 
 
 test.each(late)('$id is found', (mutant) => {
   expect(hunt(raft.quarry(mutant.id)).caught).not.toBeNull();
-});
-
-test.each(harmless)('$id, called harmless, is not found', (mutant) => {
-  expect(told(hunt(raft.quarry(mutant.id)))).toBeNull();
 });

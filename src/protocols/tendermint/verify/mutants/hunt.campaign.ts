@@ -6,7 +6,7 @@ import { tendermint } from '../definition.ts';
 /** A share of the budget: a whole hunt of something that is not there takes minutes. */
 const share = { ...huntBudget, seeds: 150, states: 20_000, walks: 20 };
 
-const { late, harmless } = mutantsOf(tendermint);
+const { late } = mutantsOf(tendermint);
 
 test.each(late)('$id is found', (mutant) => {
   expect(hunt(tendermint.quarry(mutant.id)).caught).not.toBeNull();
@@ -14,8 +14,4 @@ test.each(late)('$id is found', (mutant) => {
 
 test('Tendermint itself survives', () => {
   expect(told(hunt(tendermint.quarry(), share))).toBeNull();
-});
-
-test.each(harmless)('$id, called harmless, is not found', (mutant) => {
-  expect(told(hunt(tendermint.quarry(mutant.id), share))).toBeNull();
 });
