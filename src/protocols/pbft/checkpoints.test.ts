@@ -115,8 +115,8 @@ describe('checkpoints and crashes', () => {
 
   test('a replica vouches once for a number: said again, or otherwise, it makes nothing stable', () => {
     const lab = new Lab(4);
-    for (const of of [digest, digest, digest, 'cd'.repeat(32)]) lab.deliver(3, 1, vouch(128, 3, of));
-    for (const of of ['cd'.repeat(32), digest]) lab.deliver(2, 1, vouch(128, 2, of));
+    for (const said of [digest, digest, digest, 'cd'.repeat(32)]) lab.deliver(3, 1, vouch(128, 3, said));
+    for (const said of ['cd'.repeat(32), digest]) lab.deliver(2, 1, vouch(128, 2, said));
     lab.run(0);
     expect(lab.replica(1).dropped.get('second-vote')).toBe(4);
     expect(lab.replica(1).heardStable.seq).toBe(0);
