@@ -59,7 +59,7 @@ describe('every module', () => {
   });
 
   it('is compiled without the types of Node.js if it is pure, and publishes neither tests nor campaigns', () => {
-    const tests = ['**/*.test.ts', '**/*.campaign.ts'];
+    const tests = ['**/*.test.ts', '**/*.campaign.ts', '**/*.soak.ts'];
     const compiled = (path: string): unknown => {
       const { include, exclude } = json(path) as { include: string[]; exclude: string[] };
       return { include, exclude };

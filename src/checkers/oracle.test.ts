@@ -1,4 +1,4 @@
-/** Every checker against brute force, a seeded tenth; test/checkers.soak.ts runs the whole. */
+/** Every checker against brute force, a seeded tenth; checkers.soak.ts runs the whole. */
 import { expect, test } from 'vitest';
 import { NEVER } from '../trace/index.ts';
 import { Meter, unlimitedBudget } from './budget.ts';

@@ -1,4 +1,4 @@
-/** Isolation against its definitions, a seeded part; test/isolation.soak.ts runs the whole. */
+/** Isolation against its definitions, a seeded part; isolation.soak.ts runs the whole. */
 import { expect, test } from 'vitest';
 import { assertMixed, describeCounts } from '../testing-comparison.ts';
 import { compareIsolation } from './testing-isolation.ts';

@@ -1,9 +1,9 @@
 /** The full comparison with brute force: at least 100,000 decided small histories for every algorithm, model and checker. */
 import { expect, test } from 'vitest';
-import { compareChecker, definitions } from '../src/checkers/testing-checkers.ts';
-import { assertMixed, describeCounts } from '../src/checkers/testing-comparison.ts';
-import { workloads } from '../src/checkers/testing-histories.ts';
-import { compareLinearizability, compareWithSearch } from '../src/checkers/testing-linearizability.ts';
+import { compareChecker, definitions } from './testing-checkers.ts';
+import { assertMixed, describeCounts } from './testing-comparison.ts';
+import { workloads } from './testing-histories.ts';
+import { compareLinearizability, compareWithSearch } from './testing-linearizability.ts';
 
 const COUNT = 100_000;
 const FIRST_SEED = 1_000_000;

@@ -1,7 +1,7 @@
 /** The full comparison of isolation with its definitions: 100,000 small histories, half of each model, all at every level. */
 import { expect, test } from 'vitest';
-import { compareIsolation } from '../src/checkers/isolation/testing-isolation.ts';
-import { assertMixed, describeCounts } from '../src/checkers/testing-comparison.ts';
+import { assertMixed, describeCounts } from '../testing-comparison.ts';
+import { compareIsolation } from './testing-isolation.ts';
 
 const COUNT = 50_000;
 
