@@ -59,9 +59,15 @@ it.skipIf(!hasPostgres)(
       const [primary = '', standby = ''] = cluster.nodes.map((node) => `${addressOf(cluster, node)}/postgres`);
       const [writer, replayer] = [await sqlSession(primary), await sqlSession(standby)];
       await replayer.query('SELECT pg_wal_replay_pause()');
+      // That only asks for a pause, and the primary learns the standby's position later still.
+      const patience = { timeout: 30_000 };
+      await expect.poll(() => replayer.query('SELECT pg_get_wal_replay_pause_state()'), patience).toEqual([['paused']]);
       const [[replayed]] = (await replayer.query('SELECT pg_last_wal_replay_lsn()')) as [[string]];
       await writer.query('CREATE TABLE filled AS SELECT generate_series(1, 10000) AS n');
       await writer.query('CREATE ROLE guest LOGIN');
+      await expect
+        .poll(() => writer.query('SELECT state, replay_lsn FROM pg_stat_replication'), patience)
+        .toEqual([['streaming', replayed]]);
       const behind = async (): Promise<number> =>
         Number((await writer.query(`SELECT pg_wal_lsn_diff(pg_current_wal_lsn(), '${replayed}')`))[0]?.[0]);
       const least = await behind();

@@ -151,9 +151,10 @@ describe.skipIf(binary === null)(`the work queue${binary === null ? ' (not teste
     const begunRuns = readFileSync(log, 'utf8').trim().split('\n');
     expect(begunRuns.length).toBeGreaterThan(40);
     expect(new Set(state.done.map(({ worker: who }) => who)).size).toBeGreaterThanOrEqual(2);
+    // A worker that still repeats a run would leave its result in the emptied queue.
+    for (const child of own) if (child !== server && child.exitCode === null && child.signalCode === null) await killed(child);
     await launcher.close(true);
     expect(await inQueue()).toBe(0);
-    for (const child of own) if (child !== server && child.exitCode === null && child.signalCode === null) await killed(child);
   });
 
   it('hands over results that came while no campaign listened, and takes back what nobody had begun', async () => {
