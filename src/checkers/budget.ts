@@ -65,13 +65,13 @@ export class Meter {
     return Math.floor((this.#budget.steps - this.steps) / parts);
   }
 
-  /** Takes over what a meter of `rest` has spent. Its bytes are free again. */
+  /** Adds the steps that a meter from `rest` has used. Its bytes are free again. */
   add(spent: Meter): void {
     this.peakBytes = Math.max(this.peakBytes, spent.peakBytes);
     this.spend(spent.steps);
   }
 
-  /** A meter over what is left, at most `share` of the steps; it polls the same clock. */
+  /** Returns a meter for the remaining budget, with at most `share` of the steps. It uses the same clock. */
   rest(shareSteps: number): Meter {
     return new Meter({ ...this.#budget, steps: Math.max(0, Math.min(shareSteps, this.#budget.steps - this.steps)) });
   }

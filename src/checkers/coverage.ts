@@ -1,4 +1,4 @@
-/** How often each of a row of cells is covered: ranges are added and taken away, and the next covered or bare cell is found, in O(log n). */
+/** Counts the ranges that cover each cell of a row. Adds a range, removes one, or finds the next covered or uncovered cell in O(log n). */
 export class Coverage {
   readonly #size: number;
   /** Of each node of the tree the least and the most of its cells, without what was added to nodes above it. */
@@ -17,7 +17,7 @@ export class Coverage {
     this.#added = new Int32Array(2 * size);
   }
 
-  /** Adds `by` to the cells from `from` up to, not with, `to`. */
+  /** Adds `by` to the cells in [from, to). */
   add(from: number, to: number, by: number): void {
     if (from < to) this.#add(1, 0, this.#size, from, to, by);
   }
@@ -37,7 +37,7 @@ export class Coverage {
     this.#most[node] = Math.max(this.#most[2 * node] as number, this.#most[2 * node + 1] as number) + own;
   }
 
-  /** The first cell from `from` on that is covered (`true`) or bare; `cells` when there is none. */
+  /** Returns the first cell from `from` on that is covered (`true`) or uncovered. Returns `cells` if there is none. */
   next(from: number, covered: boolean): number {
     const found = from >= this.cells ? -1 : this.#next(1, 0, this.#size, from, covered, 0);
     return found < 0 ? this.cells : Math.min(found, this.cells);

@@ -26,7 +26,7 @@ export interface Step<S> {
   readonly answer?: Value | undefined;
 }
 
-/** The type of all states, told from the first: 0 is a number, null or an empty list can become anything. */
+/** The type of all states, inferred from the initial one. 0 is a number; null or an empty list can become anything. */
 export type StateOf<S> = [S] extends [null]
   ? Value
   : [S] extends [number]

@@ -26,24 +26,24 @@ export class Domain {
   #ids: Map<string, number> | null = null;
   readonly #sequences: (readonly number[])[] = [];
   readonly #sequenceIds = new Map<string, number>();
-  /** An estimate of what the made values and sequences, and the memory of transitions, hold. */
+  /** The estimated size in bytes of the model's values and sequences, and of the cached transitions. */
   bytesMade = 0;
-  /** Grows when made values were forgotten: whoever remembers their ids forgets them, too. */
+  /** Increases when values are dropped. A cache of their ids must then be cleared. */
   generation = 0;
   #lasting = { made: 0, sequences: 0, bytes: 0 };
-  /** What making them cost beside the search's own steps. */
+  /** The cost of creating values, in addition to the steps of the search. */
   work = 0;
 
   constructor(history: History) {
     this.history = history;
   }
 
-  /** What was made up to now is never forgotten: others than searches have its ids. */
+  /** Keeps all values created so far, because their ids are used outside of searches. */
   keep(): void {
     this.#lasting = { made: this.#made.length, sequences: this.#sequences.length, bytes: this.bytesMade };
   }
 
-  /** Forgets what was made since `keep`: the states of searches that have ended. */
+  /** Drops the values created since `keep`. They are states of searches that have ended. */
   forget(): void {
     const { made, sequences, bytes } = this.#lasting;
     for (const value of this.#made.splice(made)) this.#ids?.delete(valueKey(value));
@@ -52,7 +52,7 @@ export class Domain {
     this.generation++;
   }
 
-  /** How many values there are, made ones included. */
+  /** The number of values, including those that the model created. */
   get size(): number {
     return this.history.values.length + this.#made.length;
   }

@@ -13,7 +13,7 @@ export function untested({ history }: TraceView): string | null {
   return first >= 0 && first < history.count ? null : 'not one operation succeeded: nothing was tested';
 }
 
-/** Applies this rule to a result. */
+/** Turns `pass` or `skip` into `unknown` if the operations of the trace test nothing. */
 export function tested(view: TraceView, result: CheckResult): CheckResult {
   if (result.verdict === 'violation' || result.verdict === 'unknown') return result;
   const reason = untested(view);

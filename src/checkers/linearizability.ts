@@ -38,7 +38,7 @@ const OWN_TOLD_MAX = 16;
 /** Steps to see whether another initial value explains everything. */
 const START_STEPS = 200_000;
 
-/** The model named, or the one that fits. LC_USAGE for a name that is none, LC_HISTORY_OPERATION when nothing fits. */
+/** Returns the named model, or the one that fits. Throws LC_USAGE for an unknown name, and LC_HISTORY_OPERATION if no model fits. */
 export function modelOf(view: TraceView, asked: string | Model | undefined): Model {
   if (typeof asked === 'object') return asked;
   const name = asked ?? view.header.model;

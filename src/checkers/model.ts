@@ -72,7 +72,7 @@ export interface Machine {
 
 export interface Model {
   readonly name: string;
-  /** Operations that it has, aliases included. */
+  /** The names of the model's operations, including aliases. */
   readonly functions: readonly string[];
   machine(domain: Domain, initial: Value): Machine;
 }

@@ -3,7 +3,10 @@ import type { LightconeError, Value } from '../core/index.ts';
 import { type History, NONE } from '../trace/index.ts';
 import { models } from './models.ts';
 
-/** The first row that has what the error names: a row, a function that the model lacks, functions that no model has together, a value. */
+/**
+ * Returns the first row that caused the error. The error may name a row, a value, an unknown function, or functions that no
+ * model has together.
+ */
 export function offendingRow({ row, f, functions, value }: LightconeError['data'], history: History): number | null {
   if (typeof row === 'number') return row;
   if (typeof f === 'string') return first(history, (at) => history.functions[history.f[at] as number] === f);

@@ -18,7 +18,7 @@ const signs: readonly (readonly [f: string, model: string])[] = [
 /** Operations of a counter: one with reads marked as final is right in the end, not at every moment. */
 const counts: readonly string[] = ['add', 'increment', 'decrement', 'read'];
 
-/** The model (a name of `modelCheckers`); null: none of them is shown. */
+/** Returns the name in `modelCheckers` that the history's operations belong to, or null. */
 export function modelShownBy(view: TraceView): string | null {
   const { history } = view;
   const { functions } = history;

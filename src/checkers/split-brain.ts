@@ -11,7 +11,7 @@ import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './ch
 import { showGap, Teller } from './story.ts';
 import { skipped } from './versions.ts';
 
-/** A node takes itself for the leader of an epoch, from position `from` to position `until`. */
+/** A node believes that it leads an epoch, from position `from` to position `until`. */
 export interface Claim {
   readonly node: string;
   readonly subject: string;
@@ -19,7 +19,7 @@ export interface Claim {
   readonly from: number;
   until: number;
   readonly fromNs: number | undefined;
-  /** False when another clock than the recorder's stamped it: then its place among the operations is not certain. */
+  /** False if the claim's time is not from the recorder's clock. Its order among the operations is then uncertain. */
   readonly ordered: boolean;
 }
 
@@ -38,7 +38,7 @@ interface NodeView {
   claim: Claim | null;
 }
 
-/** All claims of leadership, in order. Beliefs of other nodes about who leads are hearsay and not used. */
+/** Returns all claims of leadership, in order. Only a node's belief about itself counts. */
 export function claimsOf(beliefs: readonly BeliefRecord[]): readonly Claim[] {
   const views = new Map<string, NodeView>();
   const claims: Claim[] = [];

@@ -12,7 +12,7 @@ export interface Timestamp {
 export interface HybridClockOptions {
   /** The wall clock, in milliseconds. It may jump. */
   readonly now: () => number;
-  /** How far ahead of the own wall clock a timestamp of somebody else may be. The default is a minute. */
+  /** How far a received timestamp may be ahead of the local wall clock. The default is a minute. */
   readonly maxDriftMs?: number;
 }
 
@@ -35,13 +35,13 @@ export class HybridClock {
     return this.#advance(0, 0);
   }
 
-  /** Something with this timestamp arrived; the timestamp of the arrival. Throws LC_CLOCK where it is too far ahead. */
+  /** Returns the timestamp for the arrival of a message with this timestamp. Throws LC_CLOCK if the message is too far ahead. */
   receive({ ms, count }: Timestamp): Timestamp {
     this.#refuseAhead(ms);
     return this.#advance(ms, count);
   }
 
-  /** Later events get later timestamps than this one, which may be one of many that arrive together. Throws LC_CLOCK like `receive`. */
+  /** Makes all later timestamps higher than this one, without counting an event. Throws LC_CLOCK like `receive`. */
   observe({ ms, count }: Timestamp): void {
     this.#refuseAhead(ms);
     if (ms < this.#ms || (ms === this.#ms && count <= this.#count)) return;

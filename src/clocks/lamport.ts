@@ -15,7 +15,7 @@ export class LamportClock {
     return ++this.#now;
   }
 
-  /** A message with this number arrived; the number of the arrival. */
+  /** Returns the number for the arrival of a message with this number. */
   receive(sent: number): number {
     this.#now = Math.max(this.#now, sent) + 1;
     return this.#now;

@@ -20,17 +20,17 @@ export class Siblings<V> {
     this.#servers = servers;
   }
 
-  /** By server: what is sent and stored. The constructor takes it back. */
+  /** The writes by server, for sending and storing. The constructor accepts them. */
   get events(): ReadonlyMap<string, SiblingEvents<V>> {
     return this.#servers;
   }
 
-  /** More than one: they were written at the same time. */
+  /** The current values. Several values come from concurrent writes. */
   get values(): readonly V[] {
     return [...this.#servers.values()].flatMap(({ values }) => values);
   }
 
-  /** What a client has to hand back with its write. */
+  /** The context that a client must send with its next write. */
   get context(): VersionVector {
     return new Map([...this.#servers].map(([server, { count }]) => [server, count]));
   }

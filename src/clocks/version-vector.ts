@@ -28,8 +28,8 @@ export const nextVector = (vector: VersionVector, replica: string): VersionVecto
   new Map(vector).set(replica, (vector.get(replica) ?? 0) + 1);
 
 /**
- * What all replicas know, that is the stable part: nothing before it can arrive any more. `all` are the vectors of all
- * replicas; one that is missing makes the result wrong.
+ * Returns the events that all replicas know. No earlier event can still arrive. `all` must hold the vector of every replica, or
+ * the result is wrong.
  */
 export function stableVector(all: readonly VersionVector[]): VersionVector {
   const [first, ...others] = all;

@@ -7,7 +7,7 @@ import type { Value } from '../core/index.ts';
 import { checkedTags, type Membership } from './membership.ts';
 
 export interface Instance {
-  /** Where the service listens, as the process that offers it says. */
+  /** The address of the service, as its process announced it. */
   readonly at: string;
   /** The member that offers it. */
   readonly member: string;
@@ -29,7 +29,7 @@ export class Discovery {
     this.#membership = membership;
   }
 
-  /** The healthy instances of this service, by address. One that does not answer for a moment is still among them. */
+  /** Returns the healthy instances of this service, by address. An instance that is silent for a moment stays in the list. */
   find(service: string): readonly Instance[] {
     return this.#membership.members
       .flatMap(({ address, tags }) => {
@@ -45,8 +45,8 @@ export class Discovery {
   }
 
   /**
-   * Offers a service, or moves it. `healthy` is asked every second. While it answers false, fails or takes longer than a second,
-   * nobody finds this instance.
+   * Offers a service, or changes its address. `healthy` is called every second. The instance is not listed while the call returns
+   * false, fails or takes longer than a second.
    * @throws LC_USAGE if the offers do not fit into the tags
    */
   offer(service: string, at: string, healthy: () => boolean | Promise<boolean> = () => true): void {
@@ -71,7 +71,7 @@ export class Discovery {
     if (at !== before) this.#membership.setTags(this.#tagsWith(at === undefined ? others : { ...others, [service]: at }));
   }
 
-  /** Withdraws all offers: nobody checks their health any more. */
+  /** Withdraws all offers and stops their health checks. */
   close(): void {
     for (const [service, timer] of this.#checks) {
       clearInterval(timer);

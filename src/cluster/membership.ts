@@ -24,27 +24,30 @@ export interface GroupMember {
   /** `HOST:PORT` */
   readonly address: string;
   readonly status: Status;
-  /** What the member says about itself. */
+  /** The tags that the member announces. */
   readonly tags: Value;
 }
 
 export interface JoinOptions {
-  /** Addresses of some members, as `HOST:PORT`. Without any, this process begins a group. */
+  /** Addresses of some members, as `HOST:PORT`. Without seeds, this process starts a new group. */
   readonly seeds?: readonly string[];
-  /** The address that others reach this process at. The default is 127.0.0.1. Beyond it, members share a `key`. */
+  /**
+   * The address at which other members reach this process. The default is 127.0.0.1. Other than on loopback, members must share a
+   * `key`.
+   */
   readonly host?: string;
   /** The default is any free port. */
   readonly port?: number;
-  /** Only members of one group hear each other. */
+  /** The name of the group. Messages of other groups are refused. */
   readonly group?: string;
   readonly key?: string;
-  /** What this process says about itself, in at most 2,000 bytes. */
+  /** The tags that this process announces, at most 2,000 bytes. */
   readonly tags?: Value;
-  /** Other times than those of `defaultSwimConfig`. All members need the same. */
+  /** Replaces intervals of `defaultSwimConfig`. All members must use the same. */
   readonly times?: Partial<Pick<SwimConfig, 'periodUs' | 'gossipUs' | 'exchangeUs'>>;
-  /** For trials: the share of its messages that this process does not send. */
+  /** For tests: the percentage of outgoing messages that this process drops. */
   readonly lossPercent?: number;
-  /** Called when another member joins, is suspected, dies, leaves, or says something new about itself. */
+  /** Called when another member joins, is suspected, dies, leaves, or changes its tags. */
   onChange?(member: GroupMember): void;
 }
 
@@ -108,7 +111,7 @@ export class Membership {
     });
   }
 
-  /** @throws LC_USAGE, LC_ENVIRONMENT */
+  /** Joins the group of the seeds, or starts one. @throws LC_USAGE, LC_ENVIRONMENT */
   static async join(options: JoinOptions = {}): Promise<Membership> {
     const { port = 0, group = 'lightcone', key, times, lossPercent = 0, onChange } = options;
     const tags = checkedTags(options.tags ?? null);
@@ -128,10 +131,7 @@ export class Membership {
     else this.#maps.get(message.name)?.receive(from, message.message);
   }
 
-  /**
-   * Opens a map that all members share who open one with this name and the same lattice.
-   * @throws LC_USAGE, LC_FILE
-   */
+  /** Opens a shared map. Members share a map if they open it with the same name and lattice. @throws LC_USAGE, LC_FILE */
   map(name: string, options: SharedMapOptions = {}): SharedMap {
     if (this.#maps.has(name)) throw new LightconeError('LC_USAGE', `the map ${JSON.stringify(name)} is open already`, { name });
     const links = {
@@ -168,7 +168,7 @@ export class Membership {
     return this.#present.map(shown);
   }
 
-  /** What this process says about itself. */
+  /** The tags that this process announces. */
   get tags(): Value {
     return this.members.find(({ address }) => address === this.address)?.tags ?? null;
   }
@@ -184,7 +184,7 @@ export class Membership {
     return early === 0 ? this.#links.refused : new Map(this.#links.refused).set('from the future', early);
   }
 
-  /** Says something new about this process. @throws LC_USAGE */
+  /** Announces new tags. @throws LC_USAGE */
   setTags(tags: Value): void {
     this.#ask({ f: 'tags', tags: checkedTags(tags) });
   }
@@ -195,7 +195,7 @@ export class Membership {
     this.#host.request(0, { id: this.#requests, session: 0, op, mode: 'admin' });
   }
 
-  /** Tells the others and ends. */
+  /** Tells the other members that this one leaves, and closes it. */
   leave(): Promise<void> {
     this.#leaving ??= this.#closed ?? this.#tellAndClose();
     return this.#leaving;
@@ -212,7 +212,7 @@ export class Membership {
     await this.close();
   }
 
-  /** Ends without a word: the others notice. */
+  /** Closes this member without a message. The others detect it as failed. */
   close(): Promise<void> {
     this.#host.crash();
     for (const map of this.#maps.values()) map.close();

@@ -13,11 +13,11 @@ import {
 } from '../protocols/gossip/index.ts';
 
 export interface SharedMapOptions {
-  /** How changes of one key become one. The default keeps the newest write. `latticeOf` of `lightcone/crdt` makes others. */
+  /** How changes of one key are merged. The default keeps the newest write. `latticeOf` of `lightcone/crdt` creates other lattices. */
   readonly lattice?: Lattice;
-  /** Keeps the map while all members are away. A member without a file gets it from the others. */
+  /** A file that keeps the map while all members are down. A member without a file gets the map from the others. */
   readonly file?: string;
-  /** Called with each change, whoever made it. */
+  /** Called for each change, local or remote. */
   onChange?(key: string, value: Value): void;
 }
 
@@ -70,7 +70,7 @@ export class SharedMap {
     this.#host.start();
   }
 
-  /** A copy of the value. Null: nothing is known of this key here. */
+  /** Returns a copy of the value, or null if this member does not have the key. */
   get(key: string): Value {
     const state = this.#host.node?.stateOf(key) ?? null;
     return state === null ? null : structuredClone(this.#lattice.read(state));
@@ -82,8 +82,8 @@ export class SharedMap {
   }
 
   /**
-   * Changes a key: with the default lattice to this value. Resolves once the change is in the file of this member, if it has
-   * one. The others hear of it soon.
+   * Changes a key. The default lattice sets it to this value. Resolves when the change is in this member's file, if it has one.
+   * Other members receive it later.
    * @throws LC_USAGE, LC_FILE
    */
   async set(key: string, value: Value): Promise<void> {
@@ -104,7 +104,7 @@ export class SharedMap {
     });
   }
 
-  /** Whether changes are still being told to others. */
+  /** True while this member still spreads changes. */
   get isTelling(): boolean {
     return this.#host.node?.isTelling ?? false;
   }

@@ -1,4 +1,4 @@
-/** A queue on a ring that grows. `Array.shift` moves all items, and gives the memory of an empty list away. */
+/** A queue in a growing ring buffer. It avoids `Array.shift`, which moves all items and frees the memory of an empty list. */
 export class Fifo<T> {
   length = 0;
   #ring: (T | undefined)[] = [undefined, undefined, undefined, undefined];

@@ -31,6 +31,6 @@ export interface Place {
   readonly port: string;
   /** Number of its first timer in the composition. */
   readonly firstTimer: number;
-  /** The modules on the path to it, outermost first, by name: each takes its part of the config and says who its peers are. */
+  /** The modules on the path to this one, outermost first. Each selects its part of the config and its peers. */
   readonly path: readonly (readonly [name: string, module: AnyModule])[];
 }

@@ -34,13 +34,13 @@ export interface HostKeys {
   verify(signer: NodeId, content: Value, signature: Value, proof: Proof, done: (valid: boolean) => void): void;
 }
 
-/** What a host stands on. A node that asks for something that its driver does not have breaks the invariant `host-contract`. */
+/** The clock, journal, links and keys of a host. A node that uses a part that its driver lacks breaks the invariant `host-contract`. */
 export interface HostDriver<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
   /** Creates the node anew, for each start. */
   create(): N;
-  /** Each host has its own. */
+  /** The clock. Hosts must not share one. */
   readonly clock: HostClock;
-  /** The default keeps nothing: each start is the first. */
+  /** The journal. The default keeps no records, so the node starts empty each time. */
   readonly journal?: HostJournal<R>;
   readonly keys?: HostKeys;
   /** Messages may be lost, delayed and repeated, but not changed. */

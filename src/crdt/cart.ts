@@ -26,7 +26,7 @@ export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Paylo
     this.#wins = deletion === 'wins';
   }
 
-  /** Items and how many of each. */
+  /** The quantity of each item. */
   get value(): ReadonlyMap<string, number> {
     const items = [...this.#store.keys].map((item): [string, number] => [item as string, this.quantity(item as string)]);
     return new Map(items.filter(([, quantity]) => quantity > 0));
@@ -58,8 +58,8 @@ export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Paylo
   }
 
   /**
-   * Drops the tombstones that every replica has seen. `vectors` are those of all replicas, also of those that are
-   * offline: one that is missing may bring removed things back. Publish the change like any other.
+   * Drops the tombstones that every replica has seen. `vectors` must include every replica, even offline ones, or removed items
+   * may come back. Publish the change like any other.
    */
   forget(vectors: Iterable<VersionVector>): Delta<Payload> {
     return this.#store.forget(vectors, (payload) => payload === null);

@@ -19,15 +19,15 @@ export interface Entry<P> {
 export interface Delta<P> {
   /** The type of the data: a cart refuses the change of a set. */
   readonly type: string;
-  /** The changes that it is about. */
+  /** The changes that this delta covers. */
   readonly seen: Known;
-  /** Every key that a change was about; without entries if they were removed. */
+  /** The entries of every changed key. A removed key has none. */
   readonly entries: ReadonlyMap<Key, readonly Entry<P>[]>;
-  /** It has all entries that its side knows, so what it lacks was removed. */
+  /** True for a whole state. An entry that its sender has seen and does not list was removed. */
   readonly whole: boolean;
 }
 
-/** What a type keeps: in a store of its own, or as a part of a map or record, whose changes it then makes. */
+/** The entries of a replicated type. They are in a store of their own, or in a map or record, which their changes then belong to. */
 export interface Entries<P extends Value> {
   readonly replica: string;
   readonly keys: Iterable<Key>;
@@ -41,8 +41,8 @@ export interface Entries<P extends Value> {
   /** How many changes of each replica are known without a gap. */
   readonly vector: VersionVector;
   /**
-   * Drops the keys that only remember a removal, once every replica knows it and nothing can arrive any more that it would win
-   * over. `vectors` are those of all replicas, also of those that are offline. The change has to reach them like any other.
+   * Drops a tombstone once every replica has it and no concurrent change can still arrive. `vectors` must include every replica,
+   * even offline ones. Publish the change like any other.
    */
   forget(vectors: Iterable<VersionVector>, isTombstone: (payload: P) => boolean): Delta<P>;
   merge(change: Delta<P>): boolean;

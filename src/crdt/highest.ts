@@ -22,7 +22,7 @@ export class Highest<K extends Key> implements Replicated<ReadonlyMap<K, number>
     return numbers.length === 0 ? undefined : Math.max(...numbers);
   }
 
-  /** A lower number than the present one leaves it as it is. */
+  /** Raises the value. A lower number has no effect. */
   raise(key: K, number: number): Delta<number> {
     if (!Number.isFinite(number)) throw new LightconeError('LC_USAGE', `${number} cannot be compared with other numbers`, { number });
     // The change has the highest one in any case: it may arrive before the one that set it.

@@ -18,7 +18,7 @@ export interface StateLattice {
   change(op: Value, before: Value, replica: number): Value;
   join(a: Value, b: Value): Value;
   read(state: Value): Value;
-  /** Whether `state` is one of this type. What others send may be anything. */
+  /** Returns whether `state`, which may come from another replica, is valid for this type. */
   isState(state: Value): boolean;
 }
 

@@ -5,7 +5,7 @@
 import { InvariantViolation, Random } from '../core/index.ts';
 import type { Replicated } from './replicated.ts';
 
-/** Does something to a replica, drawn from `random`; returns the changes. */
+/** Applies a random operation to a replica, and returns the changes. */
 export type Operation<R, D> = (replica: R, random: Random) => D;
 
 export interface LawOptions {

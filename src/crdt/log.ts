@@ -10,7 +10,7 @@ import { isStampedBy, type Stamped } from './registers.ts';
 import type { Replicated } from './replicated.ts';
 
 export interface Message<V> {
-  /** Unique. */
+  /** The unique id of the message. */
   readonly id: string;
   readonly replica: string;
   readonly at: Timestamp;
@@ -50,7 +50,7 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
     this.#clock = clock;
   }
 
-  /** From the oldest to the latest. */
+  /** The messages, oldest first. */
   get value(): readonly Message<V>[] {
     return [...this.#shown.values()].sort(inOrder);
   }

@@ -8,8 +8,8 @@ export type ReplicationMessage =
   /** The first message of each side. */
   | { readonly kind: 'hello'; readonly name: string; readonly heard: Heard }
   /**
-   * Change `number` of its sender, as bytes. Of those between `base` and it, the receiver needs none. `atMs` is when it was
-   * made, or 0 if that is not known, as for a whole state.
+   * Change `number` of the sender, as bytes. The receiver needs no change between `base` and this one. `atMs` is the time of the
+   * change, or 0 if it is unknown, as for a whole state.
    */
   | { readonly kind: 'change'; readonly base: number; readonly number: number; readonly atMs: number; readonly change: Uint8Array };
 

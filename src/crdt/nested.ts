@@ -221,7 +221,7 @@ export class ReplicatedMap<K extends Key, T extends { readonly value: unknown }>
     return new Map((this.#spot.keys as readonly K[]).map((key) => [key, this.at(key).value]));
   }
 
-  /** Values of registers in it that were written at the same time. */
+  /** The number of concurrent writes to registers in the map. */
   get conflicts(): number {
     return this.#spot.tree.conflicts;
   }
@@ -254,7 +254,7 @@ type Fields = { readonly [name: string]: Field<{ readonly value: unknown }> };
 export class ReplicatedRecord<F extends Fields>
   implements Replicated<{ readonly [N in keyof F]: ReturnType<F[N]>['value'] }, Delta<Value>>
 {
-  /** Their changes are changes of the record. */
+  /** The fields. A change of a field is a change of the record. */
   readonly fields: { readonly [N in keyof F]: ReturnType<F[N]> };
   readonly #spot: Spot;
 
@@ -268,7 +268,7 @@ export class ReplicatedRecord<F extends Fields>
     return Object.fromEntries(Object.entries(this.fields).map(([name, { value }]) => [name, value])) as typeof this.value;
   }
 
-  /** Values of registers in it that were written at the same time. */
+  /** The number of concurrent writes to registers in the record. */
   get conflicts(): number {
     return this.#spot.tree.conflicts;
   }
@@ -282,10 +282,7 @@ export class ReplicatedRecord<F extends Fields>
   }
 }
 
-/**
- * A counter in a map or record. Deleting it starts it again at 0; if a replica counted on at the same time, all steps of this
- * replica stay.
- */
+/** A counter in a map or record. Deleting it resets it to 0. If a replica counted concurrently, all steps of that replica stay. */
 export class MapCounter implements Replicated<number, Delta<number>> {
   readonly #entries: Entries<number>;
 

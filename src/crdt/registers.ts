@@ -12,13 +12,13 @@ export interface Sibling<V> {
   readonly at: Timestamp;
 }
 
-/** Makes one value of several that were written at the same time. It must give the same for any order of them. */
+/** Merges concurrent values into one. The result must not depend on their order. */
 export type Resolver<V, R = V> = (siblings: readonly [Sibling<V>, ...Sibling<V>[]]) => R;
 
 /** Keeps all concurrent values: a multi-value register. */
 export const keepAll = <V>(siblings: readonly Sibling<V>[]): readonly V[] => siblings.map(({ value }) => value);
 
-/** The latest clock wins, and all else is lost: `conflicts` counts it. */
+/** Keeps the value with the latest timestamp. `conflicts` counts the values that are lost. */
 export const lastWriter = <V>(siblings: readonly [Sibling<V>, ...Sibling<V>[]]): V => siblings[siblings.length - 1]?.value as V;
 
 /** A value with the time at which it was written. */
@@ -41,7 +41,7 @@ export const isStampedBy =
 
 export interface RegisterOptions<V, R> {
   readonly resolve: Resolver<V, R>;
-  /** For siblings in the order of time; without it, in the order of their replicas' names. */
+  /** Orders siblings by time. Without a clock they are ordered by the names of their replicas. */
   readonly clock?: HybridClock;
 }
 
@@ -103,7 +103,7 @@ export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyM
     return first === undefined ? undefined : this.#options.resolve([first, ...others]);
   }
 
-  /** From the oldest to the latest. */
+  /** Returns the concurrent values, oldest first. */
   siblings(key: Key): readonly Sibling<V>[] {
     const siblingOf = (entry: Entry<Stamped>): Sibling<V> => {
       const [ms, count, value] = entry.payload;

@@ -11,15 +11,15 @@ import type { Replicated } from './replicated.ts';
 
 export interface ReplicationOptions {
   /**
-   * Its changes are numbered. So the name is another one for each start of a process, for example `crypto.randomUUID()`,
-   * unless `load` brings back all that was saved under it.
+   * The name under which changes are numbered. Use a new name for each start of a process, such as `crypto.randomUUID()`, unless
+   * `load` restores everything that was saved under the old one.
    */
   readonly name: string;
   /** How many changes are kept for others. A replica that lacks older ones gets the whole state. The default is 10,000. */
   readonly keep?: number;
-  /** Called after something new came in, with how long after it was made; null if that is not known. */
+  /** Called when a new change arrives, with its age. Null: the age is unknown. */
   readonly onChange?: (delayMs: number | null) => void;
-  /** The wall clock, for how long changes take until they are here: `Date.now`. Without it, that is not measured. */
+  /** The wall clock, such as `Date.now`, for measuring the delay of changes. Without it, delays are not measured. */
   readonly now?: () => number;
   /** Receives each change before it is sent. After a restart, `load` gets them in the same order. */
   readonly onRecord?: (record: Uint8Array) => void;
@@ -75,10 +75,7 @@ export class Replication<C extends Change> {
     this.#add({ change: changeBytes(change), from: '', atMs: this.#options.now?.() ?? 0 });
   }
 
-  /**
-   * How many changes were made and received, how many values were in conflict, and how long changes took until they were here,
-   * by the names that Prometheus gives such series.
-   */
+  /** Metrics with Prometheus names: changes made and received, conflicts, and the delay of changes. */
   get measures(): ReadonlyMap<string, number> {
     return this.#measures.series(this.#store.conflicts ?? 0);
   }
@@ -97,7 +94,7 @@ export class Replication<C extends Change> {
     return w.take();
   }
 
-  /** A snapshot, or a record after it: before anything is published or connected. Throws LC_CODEC and LC_DELTA. */
+  /** Loads a snapshot, or a record after it. Call it before `publish` and `connect`. Throws LC_CODEC and LC_DELTA. */
   load(saved: Uint8Array): void {
     const r = new Reader(saved);
     const version = r.u8();
@@ -128,8 +125,8 @@ export class Replication<C extends Change> {
   }
 
   /**
-   * A channel to another store is open. `send` is called at once, or, if `waits`, once the other side has said its name: for a
-   * server, which has heard of many and need not tell all of that to each. Only one side may wait.
+   * Connects to another store. `send` is called at once. With `waits`, it is called after the other side has sent its name, so a
+   * server need not list all replicas to each client. Only one side may wait.
    */
   connect(send: (bytes: Uint8Array) => void, waits = false): Link {
     const peer: Peer = { send, waits, name: null, told: 0 };

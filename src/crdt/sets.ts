@@ -3,7 +3,7 @@ import type { VersionVector } from '../clocks/index.ts';
 import { type Delta, type Entries, entriesAt, type Key, type Place } from './dot-store.ts';
 import type { Replicated } from './replicated.ts';
 
-/** An addition wins over a removal that did not know of it. */
+/** A set in which an addition wins over a concurrent removal. */
 export class AddWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, Delta<true>> {
   readonly #store: Entries<true>;
 
@@ -40,7 +40,7 @@ export class AddWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, Del
   }
 }
 
-/** A removal wins over an addition that did not know of it. So removals are remembered, until `forget`. */
+/** A set in which a removal wins over a concurrent addition. It keeps tombstones until `forget`. */
 export class RemoveWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, Delta<boolean>> {
   readonly #store: Entries<boolean>;
 
@@ -71,8 +71,8 @@ export class RemoveWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, 
   }
 
   /**
-   * Drops the tombstones that every replica has seen. `vectors` are those of all replicas, also of those that are
-   * offline: one that is missing may bring removed things back. Publish the change like any other.
+   * Drops the tombstones that every replica has seen. `vectors` must include every replica, even offline ones, or removed elements
+   * may come back. Publish the change like any other.
    */
   forget(vectors: Iterable<VersionVector>): Delta<boolean> {
     return this.#store.forget(vectors, (removed) => !removed);

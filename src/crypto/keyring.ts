@@ -69,7 +69,7 @@ export class Keyring {
     return (this.#own.at(-1) as Known<NodeKey>).key;
   }
 
-  /** This node's keys that still count, newest first: others may not have heard of the newest. */
+  /** This node's valid keys, newest first. Other nodes may not have received the newest yet. */
   ownKeys(): readonly NodeKey[] {
     const now = this.#clock();
     return this.#own.flatMap(({ key, until }) => (now < until ? [key] : [])).reverse();
@@ -97,7 +97,7 @@ export class Keyring {
     supersede(this.#own, next, this.#clock() + this.graceMs);
   }
 
-  /** Another node's next key, which its last one vouched for. False when it does not follow. */
+  /** Adopts another node's next key, which its previous key signed. Returns false if it does not follow that key. */
   supersede(node: NodeId, next: PublicKey): boolean {
     const known = this.#others.get(node);
     if (known === undefined || next.number <= (known.at(-1) as Known<PublicKey>).key.number) return false;

@@ -9,7 +9,7 @@ export const KEY_BYTES = 32;
 /** Numbers are written in 4 bytes. */
 const MOST_NUMBER = 0xffffffff;
 
-/** What others know of a node. 32 raw bytes each; `exchange` null: it signs, and takes part in no authenticator. */
+/** The public keys of a node, 32 raw bytes each. If `exchange` is null, the node signs but takes part in no authenticator. */
 export interface PublicKey {
   /** From 1, ascending with each rotation of the node's key. */
   readonly number: number;
@@ -28,7 +28,7 @@ const secrets = new WeakMap<NodeKey, Secrets>();
 export class NodeKey {
   readonly publicKey: PublicKey;
 
-  /** @throws LC_KEY when a part is not 32 bytes, or the number is no positive 32-bit integer. */
+  /** @throws LC_KEY if a part is not 32 bytes, or the number is not a positive 32-bit integer */
   constructor(publicKey: PublicKey, secret: Secrets) {
     checkPublicKey(publicKey);
     if (!isKey(secret.signing) || (secret.exchange !== null && !isKey(secret.exchange)))
@@ -86,7 +86,7 @@ export function checkPublicKey({ number, signing, exchange }: PublicKey): void {
 
 export const hex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
-/** Null where it is not `bytes` bytes in lower-case hexadecimal. */
+/** Decodes lower-case hexadecimal digits. Returns null unless they are exactly `bytes` bytes. */
 export function fromHex(text: unknown, bytes = KEY_BYTES): Uint8Array | null {
   if (typeof text !== 'string' || text.length !== bytes * 2 || !/^[0-9a-f]*$/.test(text)) return null;
   return Uint8Array.from({ length: bytes }, (_, i) => Number.parseInt(text.slice(2 * i, 2 * i + 2), 16));

@@ -9,7 +9,7 @@ import type { AsyncEngine, Engine } from './engine.ts';
 export type ProofInput = SignedInput | VerifiedInput;
 export type ProofEffects = Pick<Effects<never, never, never>, 'sign' | 'verify'>;
 
-/** With an engine that answers at once. */
+/** Signs and verifies for a node, with a synchronous engine. */
 export class Prover implements ProofEffects {
   readonly #engine: Engine;
   readonly #now: () => number;
@@ -44,7 +44,7 @@ export class Prover implements ProofEffects {
   }
 }
 
-/** With an engine that answers later. Answers for a node that is gone (`close`) are dropped. */
+/** Signs and verifies for a node, with an asynchronous engine. Answers after `close` are dropped. */
 export class AsyncProver implements ProofEffects {
   readonly #engine: AsyncEngine;
   readonly #now: () => number;
@@ -54,7 +54,7 @@ export class AsyncProver implements ProofEffects {
   pending = 0;
   #closed = false;
 
-  /** `answer` steps the node, and is never called within a step; `failed` hears of a platform that cannot sign. */
+  /** `answer` steps the node, and is never called within a step. `failed` is called if the platform cannot sign. */
   constructor(engine: AsyncEngine, now: () => number, answer: (input: ProofInput) => void, failed: (error: unknown) => void) {
     this.#engine = engine;
     this.#now = now;

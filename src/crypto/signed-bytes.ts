@@ -5,7 +5,7 @@
  */
 import { encodeValue, type NodeId, type Proof, type Value, Writer } from '../core/index.ts';
 
-/** Where proofs count. Two clusters, or two protocols between the same nodes, never take each other's. */
+/** The scope of proofs. A proof from one cluster or protocol is never valid in another. */
 export interface Domain {
   readonly protocol: string;
   readonly cluster: string;

@@ -30,7 +30,7 @@ export async function textOf(path: string, { code, name }: DocumentKind): Promis
   }
 }
 
-/** `parse` judges the value; where its error names a path, the message names the line too. */
+/** Reads a document and validates it with `parse`. If the error of `parse` names a path, the message also names the line. */
 export function readDocument<T>(text: string, source: string, { code }: DocumentKind, parse: (value: unknown, source: string) => T): T {
   const { document, lines } = parsed(text);
   const [problem] = [...document.errors, ...document.warnings];
@@ -47,7 +47,7 @@ export function readDocument<T>(text: string, source: string, { code }: Document
   }
 }
 
-/** `file:line` of what stands at `path` in a text that was read earlier, or only the file. */
+/** Returns `file:line` for `path` in a text that was read earlier, or only the file. */
 export function placeInText(text: string, file: string, path: string): string {
   const { document, lines } = parsed(text);
   const line = lineOf(document, lines, path);

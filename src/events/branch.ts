@@ -15,7 +15,7 @@ const PAGE = 500;
 export interface BranchOptions {
   /** The wall clock in milliseconds. */
   readonly now?: () => number;
-  /** How far ahead of it the events of others may be. The default is a minute. */
+  /** How far the events of other branches may be ahead of the wall clock. The default is a minute. */
   readonly maxDriftMs?: number;
 }
 
@@ -51,7 +51,7 @@ export class Branch<E extends Event = Event> {
     return this.handle({ initial: () => null, evolve: () => null, decide: () => events }, null, options);
   }
 
-  /** Decides by what this branch knows. */
+  /** Decides on a command, using the events that this branch has. */
   handle<C, S>(
     rules: Decider<C, S, E> & MergeRules<S, E>,
     command: C,

@@ -18,7 +18,7 @@ export interface Reader {
 
 /** What one transaction reads and writes. */
 export interface Transaction extends Reader {
-  /** Appends behind `version`, which must be the stream's. */
+  /** Appends events after `version`, which must be the current version of the stream. */
   append(stream: string, version: number, events: readonly Event[]): Promise<readonly Recorded[]>;
   /** Writes a document; `undefined` removes it. */
   put(collection: string, name: string, document: unknown): Promise<void>;
@@ -28,14 +28,14 @@ export interface Transaction extends Reader {
 
 export interface Engine extends Reader {
   /**
-   * Everything that `work` writes is stored, or nothing. `work` may run again if others were faster. `alone`: nobody else
-   * appends in the meantime, and `work` sees all events.
+   * Stores all writes of `work` or none. `work` may run again after a conflict. With `alone`, no other writer appends in the
+   * meantime, and `work` sees all events.
    */
   transact<T>(work: (transaction: Transaction) => Promise<T>, alone?: boolean): Promise<T>;
-  /** Whether this process may do what `name` says until it releases the name or ends: at most one of several processes may. */
+  /** Tries to take the lock `name`. At most one process holds it, until it releases the lock or ends. */
   claim(name: string): Promise<boolean>;
   release(name: string): Promise<void>;
-  /** Calls back after events have come, from whatever process, and perhaps without any. Returns how to stop. */
+  /** Calls back after any process has appended events, and sometimes without new events. Returns a function that stops the calls. */
   onEvents(listener: () => void): () => void;
   close(): Promise<void>;
 }

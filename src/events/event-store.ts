@@ -27,9 +27,9 @@ export interface EventStoreOptions<E extends Event = Event> {
 export interface AppendOptions {
   /** The version that the stream must have: the number of its events. Without it, any. */
   readonly expectedVersion?: number;
-  /** Refuses the events if others that match came after a position (a dynamic consistency boundary). */
+  /** Refuses the events if matching events were appended after a position (a dynamic consistency boundary). */
   readonly condition?: { readonly failIfEventsMatch: Filter; readonly after: number };
-  /** Names the command, which can then be repeated: a second time it appends nothing and returns the events of the first. */
+  /** The id of the command. A repeated command appends nothing and returns the events of the first call. */
   readonly id?: string;
 }
 
@@ -48,7 +48,7 @@ export interface HandleOptions {
 }
 
 export interface FollowOptions {
-  /** The position behind which it begins; without it, the beginning. */
+  /** The subscription starts after this position. The default is the start of the store. */
   readonly after?: number;
   readonly signal?: AbortSignal;
 }
@@ -56,7 +56,7 @@ export interface FollowOptions {
 export interface SubscribeOptions {
   readonly filter?: Filter;
   readonly signal?: AbortSignal;
-  /** Several processes handle it at once. The order is then kept within each stream only. */
+  /** Several processes share the subscription. Events are then in order only within each stream. */
   readonly shared?: boolean;
 }
 
@@ -138,8 +138,8 @@ export class EventStore<E extends Event = Event> {
   }
 
   /**
-   * Hands each event to `handler`, in order, and remembers under `name` how far it came. After a crash in the middle of
-   * `handler`, its event comes again.
+   * Passes each event to `handler`, in order, and saves the position under `name`. After a crash inside `handler`, the event is
+   * delivered again.
    */
   async subscribe(
     name: string,
@@ -187,7 +187,10 @@ export class EventStore<E extends Event = Event> {
     return { state, position, version };
   }
 
-  /** Decides on a command and appends the events that follow from it. If events that it depends on come first, it decides anew. */
+  /**
+   * Decides on a command and appends the resulting events. If another writer first appends events that the decision depends on, it
+   * decides again.
+   */
   async handle<C, S>(
     decider: Decider<C, S, E>,
     command: C,

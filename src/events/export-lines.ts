@@ -5,7 +5,7 @@ import type { Recorded } from './event.ts';
 
 const PAGE = 500;
 
-/** Fields stand in the order in which people look for them. */
+/** Formats an event as one line of an export, with the most useful fields first. */
 export function toLine({ position, time, stream, version, type, data, tags, metadata, schema }: Recorded): string {
   return JSON.stringify({ position, time: new Date(time).toISOString(), stream, version, type, data, tags, metadata, schema });
 }

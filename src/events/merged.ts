@@ -10,7 +10,7 @@ import type { Event, Recorded } from './event.ts';
 /** What a branch keeps as the metadata of its events. */
 export interface Stamp {
   readonly at: Timestamp;
-  /** How many events of each branch its author knew, the own ones before it included. */
+  /** The number of events of each branch that the author knew, including those of its own branch. */
   readonly saw: { readonly [branch: string]: number };
   /** The metadata that the author gave. */
   readonly metadata?: unknown;
@@ -18,8 +18,8 @@ export interface Stamp {
 
 export interface MergeRules<State, E extends Event = Event> extends Fold<State, E> {
   /**
-   * Decides on an event whose author did not know `missed`: earlier events of other branches that share a tag with it. What it
-   * returns counts in place of the event: `[event]`, nothing, or something that makes up for it. Without it, all events count.
+   * Resolves a conflict. `missed` holds earlier events of other branches that share a tag with the event and that its author did
+   * not know. The result replaces the event: `[event]`, nothing, or compensating events. By default all events count.
    */
   readonly resolve?: (event: Recorded<E>, missed: readonly Recorded<E>[], state: State) => readonly E[];
 }
@@ -27,7 +27,7 @@ export interface MergeRules<State, E extends Event = Event> extends Fold<State, 
 export interface Resolution<E extends Event = Event> {
   readonly event: Recorded<E>;
   readonly missed: readonly Recorded<E>[];
-  /** What counts in place of the event. */
+  /** The events that replace it. */
   readonly counts: readonly E[];
 }
 

@@ -20,6 +20,6 @@ export const openEngine = (where: string, now: () => number = Date.now): Engine 
 export const openEventStore = <E extends Event = Event>(where: string, { now, ...options }: OpenOptions<E> = {}): EventStore<E> =>
   new EventStore<E>(openEngine(where, now), options);
 
-/** A store that is gone with the process. */
+/** Creates a store in memory. Its events are lost when the process ends. */
 export const memoryEventStore = <E extends Event = Event>({ now = Date.now, ...options }: OpenOptions<E> = {}): EventStore<E> =>
   new EventStore<E>(new SerialEngine(new MemoryConnection(now)), options);

@@ -83,7 +83,7 @@ export class Projection<Document, E extends Event = Event> {
     }
   }
 
-  /** Takes in one page of events. Returns whether these were all. */
+  /** Applies one page of events. Returns true if no more events follow. */
   async advance(transaction: Transaction): Promise<boolean> {
     const { reads = {}, ids, evolve } = this.#definition;
     const progress = await this.#progress(transaction, this.#version);

@@ -9,7 +9,7 @@ const PAGE = 1000;
 
 export interface Verified {
   readonly events: number;
-  /** What is wrong, and where; null if the store is whole. */
+  /** The damage and its place. Null: the store is intact. */
   readonly problem: string | null;
 }
 
@@ -27,7 +27,7 @@ class Versions {
 const altered = (position: number, type: string, stream: string): string =>
   `the event at position ${position} (${type} in ${stream}) was altered`;
 
-/** `progress` may throw to stop. */
+/** Checks a store in a file. `progress` may throw to stop. */
 export function verifyFile(path: string, progress: (events: number) => void = () => {}): Verified {
   const connection = new SqliteConnection(path, Date.now);
   const versions = new Versions();

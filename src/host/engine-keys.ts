@@ -7,7 +7,7 @@ function answer<T>(made: T | Promise<T>, done: (made: T) => void): void {
   else done(made);
 }
 
-/** A platform that cannot sign ends the process: its node would wait for ever. */
+/** Signs and verifies for a host. If the platform cannot sign, the process ends, because the node would wait for ever. */
 export const engineKeys = (engine: Engine | AsyncEngine): HostKeys => ({
   sign: (content, proof, done) => answer(engine.sign(content, proof), done),
   verify: (signer, content, signature, proof, done) => answer(engine.verify(signer, content, signature, proof), done),

@@ -36,10 +36,7 @@ export class JournalFile {
   #syncing = false;
   #closed = false;
 
-  /**
-   * `failed` hears of a disk that cannot be written. From then on nothing becomes durable.
-   * @throws LC_FILE
-   */
+  /** `failed` is called if the disk cannot be written. No record becomes durable after that. @throws LC_FILE */
   constructor(path: string, failed: (error: LightconeError) => void) {
     this.#path = path;
     this.#failed = failed;
@@ -185,7 +182,7 @@ export class JournalFile {
     this.#limitBytes = Math.max(SMALL_BYTES, 2 * this.#bytes);
   }
 
-  /** What is not durable yet may be lost, as in a crash. */
+  /** Closes the file. Records that are not durable yet may be lost, as in a crash. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;

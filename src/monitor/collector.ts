@@ -9,9 +9,9 @@ export interface Collected {
 }
 
 export interface Collector {
-  /** Stands for its servers in messages if it fails itself. */
+  /** The collector's name. If the collector fails, messages use it in place of its servers. */
   readonly name: string;
-  /** What servers say within this time. A server that does not answer is a view too: a `Silence`. */
+  /** Returns the view of each server within this time. A server that does not answer gives a `Silence`. */
   collect(timeoutMs: number): Promise<Collected>;
   close?(): Promise<void>;
 }

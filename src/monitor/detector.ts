@@ -1,18 +1,18 @@
 /** Finds trouble in what was observed. A detector is a pure function, so that a recorded or simulated run shows what it would say. */
 import type { Observation, Trouble } from './observation.ts';
 
-/** A trouble without its beginning, unless the detector knows that better than when it was found first. */
+/** A trouble as a detector reports it. Without a start time, it starts when it was first found. */
 export type Suspicion = Omit<Trouble, 'sinceMs'> & { readonly sinceMs?: number };
 
-/** What observations do not say about a cluster. */
+/** Properties of a cluster that observations do not show. */
 export interface About {
   /** Whether a write needs the servers' majority, as with consensus. */
   readonly needsMajority: boolean;
-  /** No server leads the others. Default: one does. */
+  /** True if the cluster has no leader. The default is false. */
   readonly leaderless?: boolean;
 }
 
-/** `history`: observations of one cluster, the newest one last. Earlier ones have their troubles, the newest one has none yet. */
+/** Finds troubles in `history`, the observations of one cluster, oldest first. The newest observation has no troubles yet. */
 export type Detector = (history: readonly Observation[], about: About) => readonly Suspicion[];
 
 const isSame = (a: Pick<Trouble, 'kind' | 'nodes'>, b: Pick<Trouble, 'kind' | 'nodes'>): boolean =>

@@ -33,7 +33,7 @@ export class History {
     this.#keepsAll = keepsAll;
   }
 
-  /** The newest one last. */
+  /** The observations, oldest first. */
   get looks(): readonly Observation[] {
     return this.#looks;
   }
@@ -51,7 +51,7 @@ export class History {
     if (!this.#keepsAll) this.#sift(look.atMs - LATEST_MS);
   }
 
-  /** The newest one, with what was found in it. */
+  /** Replaces the newest observation by one that includes its troubles. */
   replaceNewest(look: Observation): void {
     this.#looks[this.#looks.length - 1] = look;
   }

@@ -3,9 +3,9 @@ import { LightconeError } from '../core/index.ts';
 import { agreementCosts, type Plan } from '../planner/index.ts';
 
 export interface Limits {
-  /** From a client's request to its answer, with computers and disks that take no time. */
+  /** The time from a client's request to its answer, if computing and disks take no time. */
   readonly minLatencyMs: number;
-  /** Writes of which each waits for the one before, as those to one key do. */
+  /** The maximum rate of writes that wait for each other, such as writes to one key. */
   readonly maxThroughputOpsSec: number;
   /** Messages between servers for one write. */
   readonly coordinationOverhead: number;

@@ -77,7 +77,7 @@ function portsOf(proc: string, pid: string, listening: ReadonlyMap<string, numbe
   return [...new Set(found)];
 }
 
-/** `proc`: the folder of the kernel's tables. */
+/** Finds the servers that listen on this machine. `proc` is the path of procfs. */
 export function localServers(proc = '/proc'): readonly LocalServer[] {
   const listening = listeningPorts(proc);
   const found = new Map<string, LocalServer>();

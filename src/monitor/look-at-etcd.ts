@@ -33,8 +33,8 @@ async function lookAt(member: EtcdAddress, timeoutMs: number, ask: Ask): Promise
 }
 
 /**
- * What each member says, in the order of the addresses. A member that does not answer within `timeoutMs` is silent. `ask`:
- * on connections that are there already.
+ * Returns the view of each member, in the order of the addresses. A member that does not answer within `timeoutMs` is silent.
+ * `ask` may reuse open connections.
  */
 export async function lookAtEtcd(members: readonly EtcdAddress[], timeoutMs: number, ask: Ask = askEtcd): Promise<readonly View[]> {
   const views = await Promise.all(members.map((member) => lookAt(member, timeoutMs, ask)));

@@ -11,10 +11,10 @@ import type { View } from './view.ts';
 export interface JsonFields {
   readonly path: string;
   readonly role: string;
-  /** Values of `role` that mean that it leads. */
+  /** The values of `role` that mean leader. */
   readonly leads: readonly unknown[];
   readonly epoch?: string;
-  /** The first that is there counts. */
+  /** The paths of the position. The first one that exists is used. */
   readonly position?: readonly string[];
   readonly cluster?: string;
   readonly instance?: string;
@@ -46,6 +46,6 @@ export function jsonView(node: string, json: Json, fields: JsonFields): View {
   };
 }
 
-/** What each server says, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
+/** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
 export const lookAtJson = (servers: readonly ServerAddress[], fields: JsonFields, timeoutMs: number): Promise<readonly View[]> =>
   Promise.all(servers.map((server) => lookAt(server, fields, timeoutMs)));

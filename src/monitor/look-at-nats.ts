@@ -50,7 +50,7 @@ async function lookAt(server: ServerAddress, timeoutMs: number): Promise<Told | 
   return told(server.node, about, stream, clockReading(Date.parse(String(about.now)), askedMs, answeredMs));
 }
 
-/** What each server says, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
+/** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
 export async function lookAtNats(servers: readonly ServerAddress[], timeoutMs: number): Promise<readonly View[]> {
   const all = await Promise.all(servers.map((server) => lookAt(server, timeoutMs)));
   const nodes = new Map(all.flatMap((one) => ('view' in one ? [[one.name, one.node]] : [])));

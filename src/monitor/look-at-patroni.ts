@@ -25,7 +25,7 @@ function viewOf(node: string, own: Json | string, all: readonly Json[]): View {
   return { ...view, instance: String(own.postmaster_start_time ?? view.instance), receives: view.role === 'primary' || follows(own, all) };
 }
 
-/** What each member says, in the order of the addresses. A member that does not answer within `timeoutMs` is silent. */
+/** Returns the view of each member, in the order of the addresses. A member that does not answer within `timeoutMs` is silent. */
 export async function lookAtPatroni(servers: readonly ServerAddress[], timeoutMs: number): Promise<readonly View[]> {
   const told = await Promise.all(
     servers.map(async (server) => [server.node, await askJson(server, patroniFields.path, timeoutMs)] as const),

@@ -43,6 +43,6 @@ async function lookAt({ node, login, ...server }: PostgresAddress, timeoutMs: nu
   };
 }
 
-/** What each server says, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
+/** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
 export const lookAtPostgres = (servers: readonly PostgresAddress[], timeoutMs: number): Promise<readonly View[]> =>
   Promise.all(servers.map((server) => lookAt(server, timeoutMs)));

@@ -47,7 +47,7 @@ async function lookAt(server: ServerAddress, timeoutMs: number): Promise<Told | 
   };
 }
 
-/** What each node says, in the order of the addresses. A node that does not answer within `timeoutMs` is silent. */
+/** Returns the view of each node, in the order of the addresses. A node that does not answer within `timeoutMs` is silent. */
 export async function lookAtRabbitmq(servers: readonly ServerAddress[], timeoutMs: number): Promise<readonly View[]> {
   const all = await Promise.all(servers.map((server) => lookAt(server, timeoutMs)));
   const nodes = new Map(all.flatMap((one) => ('view' in one ? [[one.name, one.view.node] as const] : [])));

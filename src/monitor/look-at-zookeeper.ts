@@ -20,6 +20,6 @@ async function lookAt({ node, ...server }: ServerAddress, timeoutMs: number): Pr
   };
 }
 
-/** What each server says, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
+/** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
 export const lookAtZooKeeper = (servers: readonly ServerAddress[], timeoutMs: number): Promise<readonly View[]> =>
   Promise.all(servers.map((server) => lookAt(server, timeoutMs)));

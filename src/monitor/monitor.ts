@@ -18,24 +18,24 @@ import { steadyUnixTime } from './steady-time.ts';
 import type { View } from './view.ts';
 
 export interface MonitorOptions {
-  /** What the cluster is called. */
+  /** The name of the cluster. */
   readonly cluster: string;
   readonly collectors: readonly Collector[];
   readonly words?: Words;
   /** Whether a write needs the servers' majority, as with consensus. Default: no. */
   readonly needsMajority?: boolean;
-  /** From the beginning of one look to that of the next; default: a second. */
+  /** The interval between the starts of two observations. The default is one second. */
   readonly everyMs?: number;
   /** How long a server may take to answer; default: 800 ms. */
   readonly timeoutMs?: number;
-  /** In addition to those that every monitor has. */
+  /** Detectors in addition to the built-in ones. */
   readonly detectors?: readonly Detector[];
   /** Unix time, for tests. It must never go back. */
   readonly nowMs?: () => number;
 }
 
 export const EVERY_MS = 1000;
-/** Below the interval, so that a silent server does not delay what the others say. */
+/** The default time-out. It is shorter than the interval, so a silent server does not delay the next observation. */
 export const TIMEOUT_MS = 800;
 
 export type Listener = (observation: Observation) => void;
@@ -67,13 +67,13 @@ export class Monitor {
     this.#history = new History(options.detectors !== undefined);
   }
 
-  /** Calls the listener with every observation. The function that it returns ends that. */
+  /** Calls the listener with every observation. Returns a function that removes the listener. */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Looks once, and tells the listeners. */
+  /** Makes one observation and passes it to the listeners. */
   async look(): Promise<Observation> {
     const { cluster, collectors, words = usualWords, timeoutMs = TIMEOUT_MS, needsMajority = false } = this.#options;
     const atMs = this.#nowMs();
@@ -96,7 +96,7 @@ export class Monitor {
     return observation;
   }
 
-  /** Looks until the signal is aborted, then closes its collectors. Rejects with what a listener throws. */
+  /** Observes until the signal is aborted, then closes the collectors. Rejects if a listener throws. */
   async run(signal: { readonly aborted: boolean }): Promise<void> {
     const { everyMs = EVERY_MS, collectors } = this.#options;
     try {
@@ -112,37 +112,40 @@ export class Monitor {
     }
   }
 
-  /** How old what this server shows is, as the service measures it. Above 10 s it is a trouble. */
+  /** Records the replication lag of a server, as the service measures it. More than 10 s is a trouble. */
   trackReplicationLag(node: string, lagMs: number): void {
     this.#own.lag(node, lagMs);
   }
 
-  /** How long it took to agree, or to give up. */
+  /** Records how long a round of consensus took to succeed or fail. */
   trackConsensusLatency(latencyMs: number, agreed = true): void {
     this.#own.consensus(latencyMs, agreed);
   }
 
-  /** Writes at the same time that contradicted each other. */
+  /** Records conflicts between concurrent writes. */
   trackConflicts(count = 1): void {
     this.#own.conflicts(count);
   }
 
-  /** From a change until every replica had it. */
+  /** Records the time from a change until every replica had it. */
   trackConvergence(durationMs: number): void {
     this.#own.convergence(durationMs);
   }
 
-  /** Null as long as no two servers have led at the same time. */
+  /** Returns the split brain, or null if no two servers have led at the same time. */
   detectSplitBrain(): Trouble | null {
     return this.#history.newest?.troubles.find(({ kind }) => kind === 'split-brain') ?? null;
   }
 
-  /** By the latest look. */
+  /** Returns the health of the quorum in the latest observation. */
   checkQuorumHealth(): QuorumHealth {
     return quorumHealthOf(this.#views);
   }
 
-  /** `roundTripMs`: measured between the servers. Their number is that of the latest look. Throws LC_USAGE. */
+  /**
+   * Computes the limits for the servers of the latest observation. `roundTripMs` is the measured round trip between them. Throws
+   * LC_USAGE.
+   */
   calculateTheoreticalLimits(roundTripMs: number, protocol?: Plan['protocol']): Limits {
     return limitsOf(roundTripMs, Math.max(1, this.#views.length), protocol);
   }

@@ -23,17 +23,17 @@ export type TroubleKind =
 
 export interface Trouble {
   readonly kind: TroubleKind;
-  /** The servers that it is about; the same kind and servers are the same trouble in every observation. */
+  /** The affected servers. Together with the kind, they identify the trouble across observations. */
   readonly nodes: readonly string[];
-  /** `page`: somebody has to act at once. `ticket`: within days. */
+  /** `page`: an operator must act at once. `ticket`: within days. */
   readonly severity: 'page' | 'ticket';
   /** When it began, as far as the observations show (Unix time). */
   readonly sinceMs: number;
-  /** From 0 to 1: how sure it is. */
+  /** The certainty of the finding, from 0 to 1. */
   readonly certainty: number;
   /** One sentence for people. */
   readonly sentence: string;
-  /** What shows it, a line each. */
+  /** The evidence, one line for each fact. */
   readonly evidence: readonly string[];
 }
 
@@ -62,6 +62,6 @@ export interface Observation {
   readonly finding: Finding;
   readonly measures: readonly Measure[];
   readonly troubles: readonly Trouble[];
-  /** What the canaries did since the observation before. Absent: there are none. */
+  /** The canaries' operations since the previous observation. Absent: there are no canaries. */
   readonly operations?: readonly CanaryOperation[];
 }

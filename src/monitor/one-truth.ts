@@ -6,34 +6,34 @@
 import { type Answer, hasAnswered, type Silence, type View } from './view.ts';
 
 export type State =
-  /** One primary, and nobody contradicts. */
+  /** There is one primary, and no server contradicts that. */
   | 'one-truth'
   /** Several primaries of one cluster take writes. */
   | 'split-brain'
-  /** Several take themselves for the primary, and at most one of them takes writes. */
+  /** Several servers believe that they are the primary. At most one of them takes writes. */
   | 'fail-over'
-  /** A standby receives the data of another timeline than that of the primary. */
+  /** A standby follows a different timeline from the primary's. */
   | 'disagreement'
   | 'no-primary'
-  /** A server did not answer, so nobody knows what it takes itself for. */
+  /** A server did not answer, so its role is unknown. */
   | 'silence'
-  /** The servers do not belong together. */
+  /** The servers belong to different clusters. */
   | 'several-clusters';
 
 export interface Finding {
   readonly state: State;
-  /** One line for people. It stays the same as long as nobody changes its mind. */
+  /** One line for people. It stays the same while no server changes its belief. */
   readonly sentence: string;
-  /** The views that decided. */
+  /** The views that led to this result. */
   readonly evidence: readonly View[];
 }
 
-/** What the roles and epochs of a system are called. */
+/** A system's names for its roles and epochs. */
 export interface Words {
   readonly epoch: string;
   readonly primary: string;
   readonly standby: string;
-  /** No server leads the others: what counts is whether they see one cluster. */
+  /** True if the system has no leader. The servers are then checked for seeing the same cluster. */
   readonly leaderless?: true;
 }
 
@@ -89,7 +89,7 @@ function silence(silent: readonly Silence[], primary: Answer | undefined, words:
   return { state: 'silence', sentence, evidence: silent };
 }
 
-/** What the views of all servers, asked at the same time, add up to. */
+/** Compares the views of all servers, taken at the same time. */
 export function findTruth(views: readonly View[], words: Words = postgresWords): Finding {
   const answers = distinct(views.filter(hasAnswered));
   const silent = views.flatMap((view) => (hasAnswered(view) ? [] : [view]));

@@ -4,7 +4,7 @@ import { hasAnswered, type View } from './view.ts';
 export interface QuorumHealth {
   readonly quorumHealthy: boolean;
   readonly responsiveNodes: number;
-  /** More than half of all. */
+  /** The size of a majority. */
   readonly requiredQuorum: number;
   /** A leader acknowledges writes, and a majority answers. */
   readonly canAcceptWrites: boolean;

@@ -5,7 +5,7 @@
  */
 import { type Answer, hasAnswered, type View } from './view.ts';
 
-/** Behind by more than this, a standby is worth a warning. */
+/** A standby that lags by more than this causes a warning. */
 export const STALE_MS = 10_000;
 
 interface Mark {
@@ -19,7 +19,7 @@ interface Mark {
 export class Staleness {
   readonly #marks = new Map<string, Mark>();
 
-  /** The age in milliseconds of what each standby shows. Only if one primary has answered, and for those that have. */
+  /** Returns the age of each answering standby's data in milliseconds. It needs the answer of exactly one primary. */
   after(views: readonly View[], nowMs: number): ReadonlyMap<string, number> {
     const answers = views.filter(hasAnswered);
     const [primary, ...others] = answers.filter(({ role }) => role === 'primary');

@@ -44,7 +44,7 @@ export class StatusTable {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Writes what changed at once, and the rest every 10 s. `failed` hears once of each server that does not take it. */
+  /** Writes changes at once, and all other rows every 10 s. `failed` is called once for each server that refuses the write. */
   take(observation: Observation, failed: (sentence: string) => void): void {
     const { views, atMs } = observation;
     const roles = JSON.stringify(views.map((view) => (hasAnswered(view) ? [view.node, view.role, view.epoch] : [view.node])));

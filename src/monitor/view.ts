@@ -4,25 +4,25 @@
 export interface Answer {
   /** Its address, without the login. */
   readonly node: string;
-  /** Servers of one cluster have the same (PostgreSQL: `system_identifier`, etcd: `cluster_id`). */
+  /** The id of the cluster (PostgreSQL: `system_identifier`, etcd: `cluster_id`). */
   readonly cluster: string;
-  /** Differs for each running server, so that one with two addresses does not count twice. */
+  /** The id of the running server, so that a server with two addresses counts once. */
   readonly instance: string;
-  /** Whether it takes itself for the one that leads. */
+  /** The role that the server believes it has. */
   readonly role: 'primary' | 'standby';
-  /** Each change of the lead begins a new one (PostgreSQL: timeline, etcd: term). Null: not known. */
+  /** The epoch, which increases with each change of leader (PostgreSQL: timeline, etcd: term). Null: unknown. */
   readonly epoch: number | null;
   /** How far it has written (a primary) or replayed (a standby), in bytes or entries. */
   readonly position: number;
-  /** Why a primary acknowledges no writes; null if it does, or if nothing shows that it does not. */
+  /** Why a primary acknowledges no writes. Null: its status shows no such reason. */
   readonly heldBack: 'read-only' | 'no-synchronous-standby' | 'deposed' | null;
-  /** Whether a standby follows somebody at the moment. Always true for a primary. */
+  /** Whether a standby is receiving from another server. Always true for a primary. */
   readonly receives: boolean;
-  /** Which other servers it hears, by their `node`. Absent or without a server: it does not say. */
+  /** Whether the server hears each other server, by `node`. A missing entry means unknown. */
   readonly hears?: { readonly [node: string]: boolean };
-  /** Of all its data at a revision. Equal data have equal digests. */
+  /** A digest of all data at a revision. Equal data have equal digests. */
   readonly digest?: { readonly revision: number; readonly value: string };
-  /** How far its clock is ahead of the observer's, and by how much that may be wrong. */
+  /** How far the server's clock is ahead of the observer's, and the uncertainty of that offset. */
   readonly clock?: { readonly aheadMs: number; readonly errorMs: number };
 }
 

@@ -44,11 +44,11 @@ export interface WatchedSystem {
   readonly words: Words;
   /** Whether a write needs the servers' majority. */
   readonly needsMajority: boolean;
-  /** What positions count; null: it has none that can be compared. */
+  /** The unit of positions. Null: the system has no comparable positions. */
   readonly unit: string | null;
   /** A position as the system writes it. */
   position(position: number): string;
-  /** How the servers at these addresses are asked. Throws LC_USAGE, without a secret. */
+  /** Prepares to ask the servers at these addresses. Throws LC_USAGE. The message contains no secret. */
   asking(addresses: readonly string[], access: Access): Asking;
 }
 
@@ -153,7 +153,10 @@ export const addressForms: readonly string[] = [postgres, etcd, redis, zookeeper
   form.startsWith(name) ? form : `${form} (${name})`,
 );
 
-/** The system of the first address: the others must be of the same. Throws LC_USAGE, which repeats nothing of the address. */
+/**
+ * Returns the system of the first address. All addresses must be of one system. Throws LC_USAGE; the message does not repeat the
+ * address.
+ */
 export function watchedSystem([first = '']: readonly string[]): WatchedSystem {
   const scheme = /^([a-z]+):/.exec(first)?.[1] ?? '';
   const system = Object.hasOwn(schemes, scheme) ? schemes[scheme] : undefined;

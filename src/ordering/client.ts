@@ -46,7 +46,7 @@ export function opening(client: NodeId, incarnation: number, number: number): Re
 
 const elsewhere: ReadonlySet<string | undefined> = new Set(['LC_NOT_LEADER', 'LC_NO_LEADER', 'LC_OVERLOADED']);
 
-/** Believes the first server that does the request or refuses it for good. */
+/** A client rule that accepts the first answer or final refusal of a server. */
 export function oneAnswer(id: NodeId, config: ClientConfig): ClientRule<Memory> {
   const { servers, triesEach = 1, backoffUs, duplicates, incarnation } = config;
   const turnTo = (memory: Memory, server: number): void => {

@@ -4,12 +4,12 @@ import type { Effects, Token } from '../core/index.ts';
 export interface Journal {
   /** The newest record. */
   token: Token;
-  /** The records since the last one with everything, and how many there may be. */
+  /** The number of records since the last checkpoint, and its limit. */
   written: number;
   limit: number;
 }
 
-/** Returns the token of `record`. `everything` makes one record of all that is kept, and tells how many records it replaces. */
+/** Writes `record` and returns its token. `everything` creates a checkpoint, and returns the number of records that it replaces. */
 export function saveRecord<R>(
   journal: Journal,
   record: R,

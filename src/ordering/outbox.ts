@@ -5,7 +5,7 @@
  */
 import type { Effects, NodeId, Schema, Token, Writer } from '../core/index.ts';
 
-/** A record on its way to the disk. Protocols add what follows from it. */
+/** A record that is not durable yet. Protocols add fields of their own. */
 export interface PendingWrite {
   readonly token: Token;
 }
@@ -21,7 +21,7 @@ export abstract class Outbox<M, W extends PendingWrite> {
     return this.#writes.length;
   }
 
-  /** One message that says all that `before` and `later` say to the same node, or null. */
+  /** Combines two messages to the same node into one. Returns null if that is not possible. */
   protected abstract merge(before: M, later: M): M | null;
 
   /** `message` leaves with the next `release`, after the newest write. */
@@ -71,7 +71,7 @@ export abstract class Outbox<M, W extends PendingWrite> {
     this.#messages = from.#messages.slice();
   }
 
-  /** Tokens are written relative to the newest one: how many there ever were changes nothing. */
+  /** Encodes tokens relative to the newest one, because their absolute values do not affect behaviour. */
   protected encodeWaiting(w: Writer, schema: Schema<M>, encodeWrite: (w: Writer, write: W) => void): void {
     w.uint(this.#writes.length);
     for (const write of this.#writes) {

@@ -27,7 +27,7 @@ function isSame(a: Reply, b: Reply): boolean {
   return a.outcome === 'ok' ? equalValues(a.value ?? null, b.value ?? null) && a.revision === b.revision : a.code === b.code;
 }
 
-/** Believes what `believe` servers say alike. */
+/** A client rule that accepts an answer once `believe` servers have given it. */
 export function equalAnswers(id: NodeId, { servers, believe, content, incarnation }: QuorumClientConfig): ClientRule<Memory> {
   return {
     memory: { session: 0 },

@@ -228,7 +228,7 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
     this.#serveReady();
   }
 
-  /** A refusal by the ordering protocol (`to` is 0) belongs to whoever asked here. */
+  /** Passes a refusal of the ordering protocol (`to` is 0) to the client that asked this node. */
   reply(to: NodeId, reply: Reply): void {
     if (to !== 0) {
       this.#host().reply(to, reply);

@@ -22,14 +22,14 @@ export class Reports<C> {
     out.belief('epoch', epoch, epoch);
   }
 
-  /** `reign`: a second leadership in a row is news, too. */
+  /** Reports a new role. `reign` distinguishes two leaderships in a row. */
   role(out: Out, role: string, epoch: number, reign: string = role): void {
     if (reign === this.#role) return;
     this.#role = reign;
     out.belief('role', role, epoch);
   }
 
-  /** Also tells the layer above. `leader` 0: unknown. Returns whether it was news. */
+  /** Reports a new leader, also to the layer above. 0 means unknown. Returns whether the leader changed. */
   leader(out: Out, leader: NodeId, epoch: number): boolean {
     if (leader === this.#leader && (leader === 0 || epoch === this.#leaderEpoch)) return false;
     this.#leader = leader;

@@ -18,9 +18,9 @@ export interface RetryConfig {
 
 /** The request that a client works on. Rules may change what is not readonly. */
 export interface Asking {
-  /** What the caller asked. */
+  /** The caller's request. */
   readonly request: Request;
-  /** What servers are asked for it. */
+  /** The request that is sent to servers. */
   readonly sent: Request;
   /** Answers to `sent`, as far as the rule keeps them. */
   readonly answers: Map<NodeId, Reply>;
@@ -34,7 +34,7 @@ export interface Asking {
   refusal: string;
 }
 
-/** What is signed, or was: it is checked with the key of `signer`. */
+/** Content with a signature, which is checked with the key of `signer`. */
 export interface Signed {
   readonly signer: NodeId;
   readonly content: Value;
@@ -48,7 +48,7 @@ export type Next =
   /** Asks something else: `compose` is called again. */
   | 'compose'
   | { readonly pauseUs: number; readonly next?: 'compose' }
-  /** `signed`: only if these signatures are valid. Else the attempt is over. */
+  /** With `signed`, the answer counts only if these signatures are valid. Otherwise the attempt ends. */
   | { readonly believe: Answer; readonly signed?: readonly Signed[] };
 
 /** An answer to the caller, whose own ids are added. */
@@ -60,10 +60,10 @@ export type Chooser = Pick<Effects<never, never, never>, 'choose'>;
 export interface ClientRule<Memory extends object> {
   readonly memory: Memory;
   start?(memory: Memory, out: Chooser): void;
-  /** Returns the code of the error if this client cannot ask for this. */
+  /** Returns an error code if this client cannot send the request. */
   refuses?(request: Request): string | null;
   begin?(asking: Asking, memory: Memory, out: Chooser): void;
-  /** Returns what servers are asked. `number` is another one each time, and increases. */
+  /** Returns the request for the servers. `number` increases with each call. */
   compose(request: Request, memory: Memory, number: number): Request;
   /** Returns what is signed before the request is sent. Null: nothing. */
   toSign?(asking: Asking, memory: Memory): { readonly content: Value; readonly proof: Proof } | null;

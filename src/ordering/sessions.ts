@@ -17,7 +17,7 @@ interface Session {
 export type Standing = 'fresh' | 'duplicate' | 'late' | 'unknown';
 
 export class Sessions {
-  /** At most this many; the one that was idle longest (in positions) goes first, on all replicas alike. */
+  /** The maximum number of sessions. All replicas first remove the session that was idle for the most positions. */
   readonly limit: number;
   #sessions = new Map<number, Session>();
 

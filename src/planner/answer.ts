@@ -31,11 +31,11 @@ export interface Answer {
   /** The best leader in another region; null: there is none. */
   readonly nextLeader: LeaderPlace | null;
   readonly outages: Outages;
-  /** Votes that may lie; null: the protocol trusts every node. */
+  /** The number of Byzantine votes that are tolerated. Null: the protocol trusts every node. */
   readonly liars: number | null;
   readonly needs: readonly JudgedNeed[];
   readonly placement: PlacementAdvice;
-  /** Messages for a write, and its delays; messages for the same write among one and two more replicas. */
+  /** The messages and message delays of a write, and its messages with one and two more replicas. */
   readonly cost: { readonly messages: number; readonly delays: number; readonly withMore: readonly number[] };
   /** Operations a second that all nodes can serve together; null: the capacity of a node is unknown. */
   readonly capacity: number | null;
@@ -44,7 +44,7 @@ export interface Answer {
   readonly data: readonly DataAnswer[];
 }
 
-/** `solve` is needed only to work out the load of quorums without a leader. */
+/** Evaluates a plan. `solve` is needed only for the load of quorums without a leader. */
 export function answer(plan: Plan, solve: LinearSolver | null = null): Answer {
   const latency = latencyOf(plan);
   const outages = outagesOf(plan);

@@ -8,7 +8,7 @@ export interface Finding {
   readonly what: string;
 }
 
-/** Errors first. */
+/** Returns the findings about a plan, errors first. */
 export const audit = (plan: Plan): Finding[] => {
   const order: readonly Severity[] = ['error', 'warning', 'note'];
   return rules

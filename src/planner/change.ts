@@ -27,7 +27,7 @@ export function without(plan: Plan, name: string): Plan {
   return { ...plan, lost: new Set([...plan.lost, ...lost]) };
 }
 
-/** One more node, in a region that the plan does not have. */
+/** Returns the plan with one more node, in a new region. */
 export function withRegion(plan: Plan, region: string): Plan {
   const position = plan.regions.get(region) ?? placeOf(region);
   if (position === null) {
@@ -41,7 +41,7 @@ export function withRegion(plan: Plan, region: string): Plan {
   return { ...plan, nodes: [...plan.nodes, node], regions: new Map([...plan.regions, [region, position]]) };
 }
 
-/** Led from this region or node. */
+/** Returns the plan with its leader in this region or on this node. */
 export function ledFrom(plan: Plan, leader: string): Plan {
   const able = plan.nodes.filter((node) => node.weight > 0 && !node.witness);
   const names = [...new Set(able.flatMap((node) => [node.region, node.name]))];

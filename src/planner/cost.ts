@@ -65,5 +65,5 @@ export const agreementCosts: { readonly [protocol in PlanProtocol]: AgreementCos
   eventual: byNearest,
 };
 
-/** Pairs that may have to talk: n(n-1)/2. */
+/** The number of pairs of nodes: n(n-1)/2. */
 export const pairs = (n: number): number => (n * (n - 1)) / 2;

@@ -8,15 +8,15 @@ import type { PlanProtocol } from './plan.ts';
 export interface Group {
   /** Votes of each replica. */
   readonly votes: readonly number[];
-  /** Which of them hold the data: witnesses do not. */
+  /** Which replicas hold data. Witnesses do not. */
   readonly holds: readonly boolean[];
   readonly leader: number;
-  /** Votes that a read and a write need; a protocol with liars has its own quorum. */
+  /** The votes that a read and a write need. A Byzantine protocol has its own quorum. */
   readonly reads: number;
   readonly writes: number;
-  /** One way from replica to replica. */
+  /** The one-way delay between two replicas. */
   way(from: number, to: number): number;
-  /** One way between the client and a replica, in either direction. */
+  /** The one-way delay between the client and a replica, in either direction. */
   clientWay(replica: number): number;
 }
 

@@ -7,8 +7,8 @@ export interface GossipSize {
 }
 
 /**
- * The expected rounds until all know, if members never stop telling. At first informed members multiply, and in the end the last
- * ones have to be met by chance (Pittel 1987, for one told in a round).
+ * The expected number of rounds until all members are informed, if none stops sending. At first the informed members multiply.
+ * The last ones are reached by chance (Pittel 1987, for a fanout of 1).
  */
 export const gossipRounds = ({ members, fanout }: GossipSize): number =>
   Math.log(members) / Math.log(fanout + 1) + Math.log(members) / fanout;

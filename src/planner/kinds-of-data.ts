@@ -1,6 +1,6 @@
 /** Which consistency a kind of data needs, and why. */
 
-/** From the strongest to the weakest. */
+/** The consistency models, strongest first. */
 export const models = [
   'strict serializability',
   'linearizability',

@@ -114,7 +114,7 @@ function candidates({ nodes, leader, protocol, lost }: Plan): number[] {
   return allowed.filter((i) => allowed.find((other) => zoneOf(other) === zoneOf(i)) === i);
 }
 
-/** Medians for each place where the leader may stand, the best one for the mean write first. At least one. */
+/** Returns the median latencies for each possible place of the leader, lowest mean write latency first. The list is never empty. */
 export function leaderPlaces(plan: Plan): readonly [LeaderPlace, ...LeaderPlace[]] {
   const network = networkOf(plan);
   const regions = [...plan.clients].map(([region, share]) => ({ region, share, ways: halves(plan, network, region) }));
@@ -133,7 +133,7 @@ export function leaderPlaces(plan: Plan): readonly [LeaderPlace, ...LeaderPlace[
   return places.sort((a, b) => a.meanWriteMs - b.meanWriteMs) as [LeaderPlace, ...LeaderPlace[]];
 }
 
-/** The best place, with p99. */
+/** Returns the latencies for the best place of the leader, including p99. */
 export function latencyOf(plan: Plan): Latency {
   const [best] = leaderPlaces(plan);
   const network = networkOf(plan);

@@ -5,7 +5,7 @@ import { fatal } from './survival.ts';
 
 export interface JudgedNeed {
   readonly need: keyof Needs;
-  /** `writes in 250 ms`. */
+  /** The need in words: `writes in 250 ms`. */
   readonly wanted: string;
   /** What the plan gives instead, in words. */
   readonly is: string;

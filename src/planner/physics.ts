@@ -12,7 +12,7 @@ const VACUUM_KM_PER_MS = 299.792458;
 const FIBRE_INDEX = 1.4682;
 /** Mean radius of the Earth (IUGG). A sphere is within 0.55 % of the ellipsoid. */
 const EARTH_KM = 6371.0088;
-/** How much longer than along the shortest fibre a round trip takes: the median of two public tables of cloud regions. */
+/** The ratio of a real round trip to one along the shortest fibre. It is the median of two public tables of cloud regions. */
 export const USUAL_DETOUR = 1.8;
 
 const radians = (degrees: number): number => (degrees * Math.PI) / 180;
@@ -31,5 +31,5 @@ export const vacuumMs = (km: number): number => km / VACUUM_KM_PER_MS;
 /** One way along a straight fibre, t = n d / c. */
 export const fibreMs = (km: number): number => km * (FIBRE_INDEX / VACUUM_KM_PER_MS);
 
-/** A round trip as packets go, 2 n d / c times the detour of cables and routers. */
+/** A realistic round trip: 2 n d / c, times the detour of cables and routers. */
 export const usualRoundTripMs = (km: number, detour = USUAL_DETOUR): number => 2 * fibreMs(km) * detour;

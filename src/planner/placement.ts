@@ -17,7 +17,7 @@ export interface Placement {
 /** A need that no placement meets, by itself or together with another one. */
 export interface Clash {
   readonly need: JudgedNeed;
-  /** Null: it cannot be met at all. */
+  /** The conflicting need. Null: the first need cannot be met even alone. */
   readonly other: JudgedNeed | null;
   /** Of the placements that meet the other need, the one that comes nearest to this one. */
   readonly nearest: Placement;

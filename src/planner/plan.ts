@@ -7,17 +7,17 @@ export const PLAN_VERSION = 1;
 export const planProtocols = ['raft', 'paxos', 'pbft', 'tendermint', '2pc', 'quorum', 'causal', 'eventual'] as const;
 export type PlanProtocol = (typeof planProtocols)[number];
 
-/** What fails together. */
+/** A failure domain: a group of nodes that fail together. */
 export type Domain = 'node' | 'zone' | 'region';
 
 export interface PlannedNode {
   readonly name: string;
   readonly region: string;
-  /** Within the region. */
+  /** The zone within the region. */
   readonly zone: string;
-  /** Votes that it has; 0: a copy that does not vote. */
+  /** The number of votes. 0: a replica that does not vote. */
   readonly weight: number;
-  /** It votes, but never leads: a tie-breaker without data. */
+  /** A witness votes, but has no data and never leads. */
   readonly witness: boolean;
 }
 
@@ -63,7 +63,7 @@ export interface Plan {
   readonly quorum: { readonly reads: number; readonly writes: number } | null;
   readonly roundTrips: readonly RoundTrip[];
   readonly needs: Needs;
-  /** Time in which each works, in percent. */
+  /** The availability of each kind of failure domain, in percent. */
   readonly up: { readonly [domain in Domain]: number };
   /** How much longer than its median a round trip takes at p99. */
   readonly tail: number;

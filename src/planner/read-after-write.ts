@@ -20,16 +20,19 @@ export interface ReadAfterWrite {
   readonly reads: number;
   readonly writes: number;
   readonly times: MessageTimes;
-  /** The read begins so long after the write was acknowledged. The default is 0. */
+  /** The time from the write's acknowledgement to the start of the read. The default is 0. */
   readonly afterMs?: number;
-  /** Find one of the newest so many writes, each of which began when the one before was acknowledged. The default is 1. */
+  /**
+   * A read is fresh if it finds one of this many newest writes. Each write began when the previous one was acknowledged. The
+   * default is 1.
+   */
   readonly versions?: number;
   readonly trials?: number;
 }
 
 const TRIALS = 100_000;
 
-/** From own measurements. */
+/** Draws message times from your own measurements. */
 export const measuredTime =
   (milliseconds: readonly number[]): MessageTime =>
   (random) =>
@@ -47,7 +50,7 @@ const fitted =
 const same = (write: MessageTime, other: MessageTime): MessageTimes => ({ write, acknowledgement: other, read: other, answer: other });
 const ssd = fitted(0.9122, 0.235, 10, 1.66);
 
-/** What Bailis et al. 2012 (table 3) fitted to stores in production. */
+/** The distributions that Bailis et al. 2012 (table 3) fitted to stores in production. */
 export const publishedTimes = {
   'LinkedIn, SSDs': same(ssd, ssd),
   'LinkedIn, disks': same(fitted(0.38, 1.05, 1.51, 0.183), ssd),

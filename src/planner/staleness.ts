@@ -12,13 +12,13 @@ export interface Overselling {
 }
 
 /**
- * Share of the purchases that are sold twice, as expected: rate x window x popularity / stock. While what is sold here is
- * not yet known there, others buy the same. An expectation, not a probability, so at most 1 is meant.
+ * The expected share of purchases that are sold twice: rate x window x popularity / stock, at most 1. An item is sold twice if a
+ * second replica sells it before it learns of the first sale.
  */
 export const oversoldShare = ({ requestsPerSecond, popularity, windowMs, items }: Overselling): number =>
   Math.min(1, (requestsPerSecond * (windowMs / 1000) * popularity) / items);
 
-/** How many purchases of the item a day that is. */
+/** The expected number of the item's purchases per day that are sold twice. */
 export const oversoldPerDay = (facts: Overselling): number => oversoldShare(facts) * facts.requestsPerSecond * 86_400;
 
 /**

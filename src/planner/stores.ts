@@ -10,7 +10,7 @@ export interface StoreAdvice {
   /** `stronger`: the plan's protocol does not give what the data needs. `sooner`: a weaker one is enough, and answers sooner. */
   readonly because: 'stronger' | 'sooner';
   readonly meanWriteMs: number;
-  /** From the acknowledgement of a write until every replica has it; 0: nobody reads anything older. */
+  /** The time from the acknowledgement of a write until every replica has it. 0: no read returns an older value. */
   readonly everywhereMs: number;
 }
 

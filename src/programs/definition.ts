@@ -12,7 +12,7 @@ export interface NodeAddress {
   readonly host: string;
   readonly port: number;
   readonly url: string;
-  /** A folder of its own: empty at first, and still there when it starts again. */
+  /** The node's data folder. It is empty at first and survives restarts. */
   readonly folder: string;
 }
 
@@ -27,19 +27,19 @@ export interface ServiceDefinition {
   readonly name?: string;
   /** The module that `node` would be started with; a text is a path from the file that holds this definition. */
   readonly entry: string | URL;
-  /** How many instances run; 3 unless said otherwise. */
+  /** The number of instances. The default is 3. */
   readonly nodes?: number;
   /** Built-in databases. Each is an additional node with the name that it has here. */
   readonly databases?: readonly DatabaseName[];
   /**
-   * On top of `PORT` (where it has to listen), `HOSTNAME` and `DATA_DIR` (its `folder`). A function is told its own address,
-   * those of all nodes, and those of the databases.
+   * Environment variables in addition to `PORT` (the port to listen on), `HOSTNAME` and `DATA_DIR` (the node's `folder`). A
+   * function receives the addresses of this node, of all nodes, and of the databases.
    */
   readonly env?: Environment | ((self: NodeAddress, all: readonly NodeAddress[], databases: DatabaseAddresses) => Environment);
 }
 
 export interface ProgramDefinition extends ServiceDefinition {
-  /** What may happen to the nodes; partition, kill and pause unless said otherwise. */
+  /** The kinds of fault. The default is partition, kill and pause. */
   readonly faults?: readonly FaultKind[];
   /** What the service promises. `kv`: each key is a linearizable register. */
   readonly model: 'kv';
@@ -55,7 +55,7 @@ export const programFaults: readonly FaultKind[] = [
   ...(['power-loss', 'disk-loss', 'disk-full', 'slow-disk'] as const),
 ];
 
-/** Types for a definition; it is checked when it is used. */
+/** Defines a program with the correct type. The definition is validated when it is used. */
 export const defineProgram = (definition: ProgramDefinition): ProgramDefinition => definition;
 
 export interface CheckedService extends ServiceDefinition {
@@ -73,7 +73,7 @@ export interface CheckedProgram extends ProgramDefinition, CheckedService {
   readonly faults: readonly FaultKind[];
 }
 
-/** Does this look like a program, rather than something else that a file may export? */
+/** Returns whether a value, such as the default export of a module, is a program definition. */
 export const isProgram = (value: unknown): boolean => typeof value === 'object' && value !== null && 'entry' in value;
 
 type Given = { readonly [field: string]: unknown };

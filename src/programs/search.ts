@@ -12,7 +12,7 @@ import { takeRefusal } from './life.ts';
 import { inTurn, type SimulatedProgram } from './simulation.ts';
 import { drawProgramPlan } from './subject.ts';
 
-/** How many seeds are tried unless said otherwise. One takes some hundred milliseconds. */
+/** The default number of seeds. One seed takes some hundred milliseconds. */
 export const PROGRAM_SEEDS = 200;
 /** The limit for shrinking a failure, about half a minute. */
 const SHRINK_STEPS = 60_000;
@@ -24,7 +24,7 @@ export interface SeedRange extends Pick<SearchOptions, 'onSeed'> {
 
 /** How each seed is run. */
 export interface RunOptions {
-  /** Default: what the definition says. */
+  /** The number of instances. The default is that of the definition. */
   readonly nodes?: number | undefined;
   readonly faults?: readonly FaultKind[] | undefined;
   /** Each seed is run again under real delays and garbage collections, and has to give the same bytes. */

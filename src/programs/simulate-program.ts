@@ -27,16 +27,16 @@ export interface Simulation {
   /** Where the node is reached, for `fetch`. */
   url(node: string): string;
   sleep(ms: number): Promise<void>;
-  /** Nodes in different groups do not reach each other until `heal`. Nodes in no group form one more. The scenario reaches all. */
+  /** Separates the groups until `heal`. Nodes in no group form one more group. The scenario itself reaches every node. */
   partition(...groups: readonly (readonly string[])[]): void;
   heal(): void;
-  /** What the process kept in memory is gone. */
+  /** Kills the process. Its memory is lost. */
   kill(node: string): void;
   /** Starts a killed node again. */
   start(node: string): void;
   pause(node: string): void;
   resume(node: string): void;
-  /** Begins any other fault, such as `{ fault: 'loss', rate: 0.1 }`. The function that it returns ends it. */
+  /** Begins any other fault, such as `{ fault: 'loss', rate: 0.1 }`. Returns a function that ends it. */
   begin(fault: FaultAction): () => void;
 }
 
@@ -45,8 +45,8 @@ const LIMIT_MS = 600_000;
 type Ended<T> = { readonly value: T } | { readonly error: unknown };
 
 /**
- * Resolves with what the scenario returned, for the last seed. What the scenario throws is thrown here, with the seed and the
- * line that repeats it added to its message.
+ * Runs the scenario and resolves with its result for the last seed. An error of the scenario is rethrown, with the seed and the
+ * command that repeats it in its message.
  */
 export async function simulateProgram<T>(
   { seed, seeds = 1, limitMs = LIMIT_MS, ...definition }: SimulateProgramOptions,

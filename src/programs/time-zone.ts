@@ -12,7 +12,7 @@ const environment = process.env;
 let placed: string | null = null;
 let onlyUtc = true;
 
-/** False: a process has been somewhere else. Threads share the time zone, so they cannot run such a program at the same time. */
+/** False if a simulated process has changed its time zone. Threads share the time zone, so they cannot run such a program in parallel. */
 export const hasStayedInUtc = (): boolean => onlyUtc;
 
 function set(zone: string | undefined): void {

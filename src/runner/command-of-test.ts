@@ -16,7 +16,7 @@ export function commandOfTest(frames: string): string {
   return `${runner} ${/^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`}`;
 }
 
-/** The stack above a function: asked for before anything is awaited, it still shows who called. */
+/** Returns the stack above a function. Call it before the first `await`, while the stack still holds the callers. */
 export function callersOf(called: (...args: never[]) => unknown): string {
   const here: { readonly stack?: string } = {};
   Error.captureStackTrace(here, called);

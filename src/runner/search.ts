@@ -73,7 +73,7 @@ export interface FailureSize {
   readonly steps: number;
 }
 
-/** Shrinks a failure to a small run with the same violation, or another one that `fails` takes for it. */
+/** Shrinks a failure to a small run with the same violation, or with another one that `fails` accepts. */
 export function makeSmall(
   subject: Subject,
   failure: Failure,

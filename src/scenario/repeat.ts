@@ -7,9 +7,9 @@ import type { Validator } from './validate.ts';
 
 /** A fault as people write it. */
 export type FaultInput = Fault & {
-  /** It begins again so long after its last beginning. */
+  /** The fault repeats at this interval, measured from start to start. */
   readonly everyMs?: number;
-  /** The latest time at which it begins again. */
+  /** The latest time at which a repetition starts. */
   readonly untilMs?: number;
 };
 

@@ -9,8 +9,8 @@ import { isSymbolic, linkEnds, resolveLinks, resolveTarget, type TargetResolver 
 export type ResolvedFault = Fault;
 
 /**
- * The concrete faults that a fault stands for at this moment. A fault of several nodes becomes one fault for each. The
- * list is empty if the target is nobody (`leader` without a leader). A node in two groups stays in the first.
+ * Returns the concrete faults for this moment. A fault of several nodes becomes one fault for each. The list is empty if the
+ * target has no node (`leader` without a leader). A node in two groups stays in the first.
  */
 export function resolveFault(fault: Fault, nodes: readonly string[], resolve: TargetResolver): ResolvedFault[] {
   if (fault.fault === 'partition') {

@@ -22,7 +22,7 @@ export class Validator {
   readonly #code: ErrorCode;
   readonly #whole: string;
 
-  /** `whole` names what is judged, in sentences. */
+  /** `whole` is the name of the document in error messages. */
   constructor(source: string, code: ErrorCode = 'LC_SCENARIO', whole = 'the scenario') {
     this.#source = source;
     this.#code = code;

@@ -16,7 +16,7 @@ import { type ComparedProtocol, type ProtocolDefinition, protocolOf } from './pr
 import { type Drawn, drawSettings, type SettingRules, settingsOf } from './settings.ts';
 import type { AnyNode, Goal, Invariants, Reach, Settings, Subject } from './subject.ts';
 
-/** What a node or a client is made from. */
+/** The arguments for creating a node or a client. */
 export interface Making<S, P> {
   readonly settings: S;
   readonly parts: P;

@@ -27,9 +27,9 @@ export interface PlannedOperation {
 
 export interface WorkloadPlan {
   /**
-   * The kind of `lightcone/workloads` whose generator gives the operations, with `readPpm` as the share of reads. Absent:
-   * registers, drawn by the shares below. They reach what no generator asks for: changes of the group, stale reads of a
-   * certain age, clients that only read.
+   * The kind of `lightcone/workloads` that generates the operations, with `readPpm` as the share of reads. Absent: register
+   * operations, drawn by the shares below. Only these include membership changes, stale reads of a certain age, and clients that
+   * only read.
    */
   readonly kind?: string;
   readonly keys: number;

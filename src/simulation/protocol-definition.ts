@@ -26,24 +26,24 @@ export interface ComparedProtocol {
   readonly name: string;
   /** Which nodes may fail, and how, in words. */
   readonly survives: string;
-  /** How many of n servers. */
+  /** The number of failures that n servers tolerate. */
   tolerated(nodes: number): number;
   readonly sizes: readonly number[];
   settings(nodes: number): Settings;
-  /** Messages between servers for one operation, nothing else under way. */
+  /** The number of messages between servers for one operation in an idle cluster. */
   readonly messages: Formula;
-  /** Message delays from a client's question to its answer, with both of its own; null: it waits for rounds of time instead. */
+  /** The number of message delays from a client's request to its answer, both included. Null: the protocol waits for timed rounds. */
   readonly delays: Formula | null;
-  /** Is there a leader whose death is survived? Then it is measured. */
+  /** True if the protocol survives the crash of its leader. The time to take over is then measured. */
   readonly takeOver: boolean;
 }
 
-/** For the settings of compared protocols: the time-out of all that have a leader to give up, and the patience of clients. */
+/** The leader time-out and the client time-out that all compared protocols use. */
 export const comparedTimes = { timeoutMs: 1000, giveUpMs: 20_000 } as const;
 
-/** How many of n servers are fewer than half. */
+/** The largest number of servers below half of n. */
 export const minority = (nodes: number): number => Math.floor((nodes - 1) / 2);
-/** How many of n servers are fewer than a third. */
+/** The largest number of servers below a third of n. */
 export const third = (nodes: number): number => Math.floor((nodes - 1) / 3);
 
 /** `P`: what a mutant replaces, for example the class of the node. */
@@ -57,7 +57,7 @@ export interface ProtocolDefinition<P extends object = object> {
   readonly defaultSettings: Settings;
   /** Describes the parts of the protocol that the exploration leaves out. Null: it cannot be explored. */
   readonly explored: string | null;
-  /** The size of the group that is explored unless somebody asks for another. Absent: the smallest that tolerates a failure. */
+  /** The default size of the explored group. Absent: the smallest that tolerates a failure. */
   readonly exploredNodes?: number;
   readonly mutants: readonly KnownBug[];
   /** The mutants that take many seeds to find. */
@@ -86,7 +86,7 @@ export interface ProtocolFunctions<P extends object> {
   readonly explore?: {
     /** What the exploration leaves out, in words. */
     readonly about: string;
-    /** The size of the group, unless somebody asks for another. */
+    /** The default size of the group. */
     readonly usual?: number;
     /** The number of nodes in the mutation test. Null: it does not explore, because some worlds are beyond what the protocol survives. */
     readonly nodes: number | null;

@@ -81,13 +81,13 @@ export interface RunOptions {
   readonly skipHistory?: boolean;
   /** Stop after this many steps, without a verdict on liveness. */
   readonly maxSteps?: number;
-  /** Receives what a run can be controlled with while it goes on. Called before its first step. */
+  /** Receives the controls of the run, before its first step. */
   readonly control?: (controls: RunControls) => void;
 }
 
-/** For code that takes part in a run, such as a client that follows a script. Whatever it does has to depend on its inputs alone. */
+/** Controls for code that takes part in a run, such as a scripted client. That code must be deterministic. */
 export interface RunControls {
-  /** Begins a fault. The function that it returns ends it. */
+  /** Begins a fault. Returns a function that ends it. */
   begin(fault: FaultAction): () => void;
   /** Ends the run after the current step. */
   stop(): void;

@@ -97,18 +97,18 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   readonly messageTypes?: { readonly all: readonly string[]; of(message: M): string };
   readonly timers: readonly string[];
   /**
-   * What the replicated state machine can be asked: it tells which kinds of `lightcone/workloads` fit. Absent: only reads,
+   * The operations of the replicated state machine. They determine which kinds of `lightcone/workloads` fit. Absent: only reads,
    * writes and compare-and-set.
    */
   readonly service?: Service;
   /** The model for checking histories: kv, register ... or null if they are not checked. */
   readonly model: string | null;
   /**
-   * Promises that the model does not say, by the name of the invariant. Each gets the history of a whole run, and returns
-   * what breaks the promise in one sentence, or null.
+   * Guarantees beyond the model, by the name of the invariant. Each gets the history of a whole run, and returns the violation in
+   * one sentence, or null.
    */
   readonly promises?: { readonly [invariant: string]: (view: TraceView, settings: Settings) => string | null };
-  /** How it calls an epoch: the trace header's `epochs`. */
+  /** The protocol's name for an epoch: `epochs` in the trace header. */
   readonly epochs?: string;
   /**
    * What happens when the servers have as many sessions as `maxSessions` allows: another session is removed, or the new
@@ -132,7 +132,7 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   create(id: NodeId, peers: readonly NodeId[], settings: Settings, version: number): Node<M, R, I>;
   /** Creates a client of `servers`, or returns null if the protocol has none. `incarnation` counts the starts of this client, from 1. */
   client(id: NodeId, servers: readonly NodeId[], settings: Settings, incarnation: number): AnyNode | null;
-  /** Servers that come with this one and serve only the others, such as a database. Plans have them behind the others. */
+  /** Additional servers that serve only the other servers, such as a database. They come last in plans. */
   readonly backends?: readonly string[];
   /**
    * The settings under which a server also serves clients that ask no other one. Scenarios with such clients begin with them.
@@ -159,7 +159,7 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   faulted?(id: NodeId, fault: FaultKind, phase: 'start' | 'end'): void;
   /** Answers the effect `load`. */
   load?(records: readonly unknown[], query: Value): unknown;
-  /** Made before the world: its clocks run from the first event on. */
+  /** Creates the invariants of a run. The world's clocks are available from the first event on. */
   invariants?(reach: Reach, world: WatchedWorld, settings: Settings): Invariants;
   readonly goals: readonly Goal[];
   /** General goals that this protocol cannot reach. */
@@ -171,8 +171,8 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   /** Whether this server, if it is running and connected, must apply all acknowledged operations. Servers that left the group need not. */
   mustConverge?(beliefs: Beliefs, node: NodeId): boolean;
   /**
-   * What is still wrong with these running, connected servers some time after the heal, or null. For protocols whose servers
-   * come together by themselves.
+   * Describes how these running, connected servers still differ some time after the heal, or returns null. For protocols whose
+   * servers converge by themselves.
    */
   differs?(world: World, core: readonly NodeId[]): string | null;
   /** Why this set of running, connected servers need not make progress, or null if it must. */

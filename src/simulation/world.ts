@@ -130,7 +130,7 @@ export class World {
 
   // What is done to nodes.
 
-  /** After a change of a node's clock; `set`: not of its rate alone. */
+  /** Sets a node's timers again after its clock changed. `set`: the time jumped, not only the rate. */
   rearm(id: NodeId, set = false): void {
     this.#machine(id).clockChanged(set);
   }
@@ -140,7 +140,7 @@ export class World {
     if (this.isUp(id)) this.#machine(id).beginSync();
   }
 
-  /** Give `place` (a node, or a server's twin) a new life with what its disk kept. */
+  /** Starts the node or twin at `place` with the records on its disk. */
   start(place: number): void {
     const index = place - 1;
     if (this.nodes[index] !== null) return;
@@ -170,7 +170,7 @@ export class World {
     this.start(place);
   }
 
-  /** Kill `id`; how many unsynced records its disk lost. */
+  /** Kills `id`. Returns the number of unsynced records that its disk lost. */
   crash(id: NodeId, mode: CrashMode): number {
     const index = id - 1;
     if (this.nodes[index] === null) return 0;
@@ -184,7 +184,7 @@ export class World {
     this.paused[id - 1] = 1;
   }
 
-  /** Everything that waited for `id` happens now, in order. */
+  /** Delivers the inputs that waited for `id`, in order. */
   resume(id: NodeId): void {
     const index = id - 1;
     if (this.paused[index] !== 0) this.#unpause(index, true);
@@ -208,7 +208,7 @@ export class World {
     this.#invariants.lied(id);
   }
 
-  /** Ask a client node to do something. */
+  /** Hands an operation to a client node. */
   invoke(client: NodeId, request: Request): void {
     this.#machine(client).invoke(request);
   }

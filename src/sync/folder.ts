@@ -25,9 +25,8 @@ function read(store: Connects, bytes: Uint8Array): void {
 }
 
 /**
- * Reads what others have written there, and writes what this replica knows. Returns an error for each file that is damaged, or
- * not yet complete; the others are read all the same. Throws LC_FILE if the folder cannot be used. `own` is a
- * name for this replica's file.
+ * Merges the files of other replicas in a folder, and writes this replica's state under the name `own`. Returns an error for
+ * each damaged or incomplete file, and still reads the others. Throws LC_FILE if the folder cannot be used.
  */
 export async function exchangeInFolder(folder: string, store: Connects, own: string): Promise<readonly LightconeError[]> {
   const refused: LightconeError[] = [];

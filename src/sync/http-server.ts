@@ -17,7 +17,7 @@ async function bodyOf(request: IncomingMessage, maxBytes: number): Promise<Uint8
   return new Uint8Array(Buffer.concat(pieces));
 }
 
-/** Answers one request. What cannot be merged is refused with 422, and changes nothing after it. */
+/** Answers one request. An invalid change is refused with status 422, and nothing after it is merged. */
 export async function answerHttp(store: Connects, request: IncomingMessage, response: ServerResponse, maxBytes = MAX_BYTES): Promise<void> {
   const end = (status: number, body: string | Uint8Array): void => {
     const type = typeof body === 'string' ? 'text/plain; charset=utf-8' : 'application/octet-stream';

@@ -4,14 +4,14 @@ import type { Connects } from './connects.ts';
 import { exchange } from './exchange.ts';
 
 export interface HttpOptions {
-  /** For example a login. */
+  /** Additional HTTP headers, for example for a login. */
   readonly headers?: { readonly [name: string]: string };
   readonly signal?: AbortSignal;
 }
 
 /**
- * Brings a replica and that of a server together (`answerHttp`). Throws LC_ENVIRONMENT if the server cannot be reached, and
- * LC_DELTA if it refuses; try again later, since nothing is lost or doubled.
+ * Exchanges changes with a server that uses `answerHttp`. Throws LC_ENVIRONMENT if the server cannot be reached, and LC_DELTA if
+ * it refuses. It is safe to try again.
  */
 export async function exchangeOverHttp(url: string, store: Connects, { headers = {}, signal }: HttpOptions = {}): Promise<void> {
   await exchange(store, async (question) => {

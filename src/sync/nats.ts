@@ -11,9 +11,9 @@ import type { Connects } from './connects.ts';
 import { knowledgeOf } from './exchange.ts';
 
 export interface NatsOptions {
-  /** After so many messages, a state replaces them. The default is 10,000. */
+  /** The number of messages after which one state replaces them. The default is 10,000. */
   readonly everyMessages?: number;
-  /** Told of changes that were refused, and of a server that cannot be used for the time being. */
+  /** Called when a change is refused, or the server is unavailable. */
   readonly onTrouble?: (error: Error) => void;
 }
 

@@ -1,4 +1,4 @@
-/** `lightcone/sync/node`: what needs Node.js. */
+/** `lightcone/sync/node`: the storage and transports that need Node.js. */
 export { fileStorage } from './file-storage.ts';
 export { exchangeInFolder } from './folder.ts';
 export { answerHttp } from './http-server.ts';

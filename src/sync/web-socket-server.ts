@@ -130,7 +130,7 @@ class ServerSocket extends EventTarget implements SocketLike {
   }
 }
 
-/** For the event `upgrade` of an HTTP server. Null, and the request is refused, if it asks for no WebSocket. */
+/** Handles the event `upgrade` of an HTTP server. Refuses a request that is not for a WebSocket, and returns null. */
 export function acceptWebSocket(request: IncomingMessage, socket: Duplex, head: Buffer, maxBytes = MAX_BYTES): SocketLike | null {
   const key = request.headers['sec-websocket-key'];
   if (request.headers.upgrade?.toLowerCase() !== 'websocket' || request.headers['sec-websocket-version'] !== '13' || key === undefined) {

@@ -58,7 +58,7 @@ export interface KeepOptions {
 
 const FIRST_PAUSE_MS = 250;
 
-/** Opens a socket, and another one whenever it is lost, until the function that it returns is called. */
+/** Opens a socket, and reconnects whenever it is lost. Returns a function that stops it. */
 export function keepReplicating(
   open: () => SocketLike,
   replication: Connects,

@@ -7,15 +7,15 @@ import { LightconeError } from '../core/index.ts';
 import { type DocumentChange, type Replicated, refuseOther } from '../crdt/index.ts';
 
 export interface SharedOptions {
-  /** A document that an editor has already. */
+  /** An existing document, such as that of an editor. */
   readonly doc?: Y.Doc;
-  /** For simulations that have to repeat exactly: another one for each replica and each of its starts. Yjs draws one otherwise. */
+  /** A fixed id for repeatable simulations. It must differ for each replica and each start. By default Yjs draws one. */
   readonly clientId?: number;
 }
 
 type Struct = ReturnType<typeof Y.decodeUpdate>['structs'][number];
 
-/** What Yjs is looked at for, beyond its public types: changes that arrived after a gap. */
+/** Reads the changes that arrived after a gap. This is not part of the public types of Yjs. */
 const waiting = ({ store: { pendingStructs, pendingDs } }: Y.Doc): readonly (Uint8Array | null)[] => [
   pendingStructs?.update ?? null,
   pendingDs,
@@ -23,7 +23,7 @@ const waiting = ({ store: { pendingStructs, pendingDs } }: Y.Doc): readonly (Uin
 const isSame = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
   a === b || (a !== null && b !== null && a.length === b.length && a.every((byte, i) => byte === b[i]));
 
-/** Any types of Yjs side by side; `read` makes the value of them. */
+/** A document with any types of Yjs. `read` computes its value. */
 export class SharedDocument<V> implements Replicated<V, DocumentChange> {
   readonly doc: Y.Doc;
   readonly #read: (doc: Y.Doc) => V;
@@ -51,7 +51,7 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
     return { type: 'yjs', update: Y.mergeUpdates(updates) };
   }
 
-  /** Tells the changes that an editor makes, not those of `edit` and `merge`. Returns what ends it. */
+  /** Reports the changes of an editor, but not those of `edit` and `merge`. Returns a function that stops the reports. */
   onEdit(tell: (change: DocumentChange) => void): () => void {
     const listener = (update: Uint8Array, origin: unknown): void => {
       if (origin !== this) tell({ type: 'yjs', update });
@@ -98,7 +98,7 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
   }
 }
 
-/** What Yjs reads without a word, and stumbles over later: parts without a length, and such that stand beside later ones. */
+/** Detects updates that Yjs accepts but fails on later: parts of length 0, and parts that refer to later neighbours. */
 function isPossible(struct: Struct): boolean {
   const { id, length } = struct;
   const besides = struct instanceof Y.Item ? [struct.origin, struct.rightOrigin, struct.parent] : [];
@@ -123,7 +123,7 @@ function structsOf(update: Uint8Array): readonly Struct[] {
   }
 }
 
-/** A text that many write at the same time. Positions count as in JavaScript's strings. */
+/** A text for concurrent editing. Positions count as in JavaScript's strings. */
 export class SharedText extends SharedDocument<string> {
   constructor(options?: SharedOptions) {
     super((doc) => doc.getText('text').toString(), options);

@@ -18,7 +18,7 @@ import { flags, ZooKeeper } from './zookeeper/session.ts';
 
 const NAME = 'lightcone';
 
-/** One server, and who may use it. */
+/** The address of one server, with its login. */
 export interface CanaryServer extends Destination {
   readonly user?: string;
   readonly password?: string;
@@ -105,7 +105,7 @@ export const canarySystems: readonly string[] = Object.keys(places);
 export const canaryClient = (system: string, server: CanaryServer, timeoutMs: number): SystemClient =>
   (places[system] as Place).client(server, { workload: 'register', node: `${server.host}:${server.port}`, name: 'canary', timeoutMs });
 
-/** Makes the place for the canary in a cluster of so many `servers`. An outcome other than `ok` says why it is not there. */
+/** Creates the canary's storage in a cluster with this number of `servers`. An outcome other than `ok` gives the reason for the failure. */
 export async function prepareCanary(system: string, server: CanaryServer, timeoutMs: number, servers = 1): Promise<Completion> {
   try {
     await places[system]?.prepare?.(server, timeoutMs, servers);

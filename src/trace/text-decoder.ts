@@ -12,7 +12,7 @@ declare const TextDecoder: new (
   options: { fatal: boolean; ignoreBOM: boolean },
 ) => { decode(bytes?: Uint8Array, options?: { stream: boolean }): string };
 
-/** Decodes a complete text. Throws LC_TRACE_SYNTAX if the bytes are no text. */
+/** Decodes a complete text. Throws LC_TRACE_SYNTAX if the bytes are not text. */
 export function decodeText(bytes: Uint8Array, source: string): string {
   const decoder = new ChunkDecoder(source);
   return decoder.text(bytes) + decoder.end();

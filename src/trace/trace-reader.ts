@@ -61,7 +61,7 @@ export class RecordReader {
     return this.#format;
   }
 
-  /** What the format has and no model judges, and how often; at the end. */
+  /** The operations that were left out because no model checks them, with their counts. Complete after the end of the input. */
   get leftOut(): ReadonlyMap<string, number> {
     return this.#importer instanceof WholeOperations ? this.#importer.leftOut : new Map();
   }
@@ -183,7 +183,7 @@ export class TraceReader {
     return this.#records.format;
   }
 
-  /** What the format has and no model judges, and how often; at the end. */
+  /** The operations that were left out because no model checks them, with their counts. Complete after `end`. */
   get leftOut(): ReadonlyMap<string, number> {
     return this.#records.leftOut;
   }

@@ -7,7 +7,7 @@ export const MOST_BYTES = 65_536;
 export const VOTE_PATH = '/vote';
 export const CONTENT_TYPE = 'application/octet-stream';
 
-/** What an asker posts: who votes, and what it has to say to this one. */
+/** The body that an asker posts: the list of voters, and its message to this one. */
 export interface Envelope {
   readonly keys: readonly string[];
   readonly faults: number;

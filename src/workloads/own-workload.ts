@@ -6,7 +6,7 @@ import { LightconeError, type Random, type Value } from '../core/index.ts';
 import { finalKeys, keyName, Questions } from './questions.ts';
 import type { Operation, Specification, WorkloadKind, WorkloadOptions } from './workload.ts';
 
-/** What a client may draw from when it asks. */
+/** The values from which a client builds its next operation. */
 export interface Asking {
   /** Number of the client, from 0. */
   readonly client: number;
@@ -15,23 +15,23 @@ export interface Asking {
   readonly unique: () => number;
   /** One of the scenario's keys: k0, k1, ... */
   readonly key: () => string;
-  /** True as often as the scenario's share of reads says. */
+  /** True with the probability of the scenario's share of reads. */
   readonly reads: () => boolean;
 }
 
 export interface WorkloadDefinition {
-  /** What scenarios call it: `workload: { kind: name }`. */
+  /** The name in scenarios: `workload: { kind: name }`. */
   readonly name: string;
   readonly about?: string;
   /** A model of your own (`defineModel`), or the name of a built-in one. */
   readonly model: string | Specification;
-  /** What the service holds at the start, where the model does not say it. */
+  /** The initial value in the service, if the model does not define it. */
   readonly initial?: Value;
-  /** The next question of a client; null: it has none now. */
+  /** Returns the next operation of a client, or null if it has none now. */
   readonly ask: (asking: Asking) => Operation | null;
-  /** What each client asks at the end, when all faults are healed. */
+  /** The final operations of each client, after all faults are healed. */
   readonly last?: (keys: readonly string[]) => readonly Operation[];
-  /** Asked one after another before all else; it is not judged. */
+  /** Operations that are sent one after another before all others. They are not checked. */
   readonly setup?: readonly Operation[];
 }
 
@@ -62,7 +62,7 @@ class OwnQuestions extends Questions {
   }
 }
 
-/** Goes into `workloads` of defineSystem. Throws LC_USAGE where name, model or ask is missing. */
+/** Defines a workload for `workloads` of `defineSystem`. Throws LC_USAGE if `name`, `model` or `ask` is missing. */
 export function defineWorkload(definition: WorkloadDefinition): WorkloadKind {
   const { name, about = '', model, initial = null, ask } = definition;
   if (

@@ -39,7 +39,7 @@ const checked = (kind: WorkloadKind): WorkloadKind => ({
 
 export const workloads: { readonly [name: string]: WorkloadKind } = Object.fromEntries(kinds.map((kind) => [kind.name, checked(kind)]));
 
-/** `own`: workloads that a system brings; they come first. Throws LC_SCENARIO. */
+/** Returns the workload with this name. The system's `own` workloads take precedence. Throws LC_SCENARIO. */
 export function workloadNamed(name: string, own: readonly WorkloadKind[] = []): WorkloadKind {
   const brought = own.find((kind) => kind.name === name);
   const kind = brought === undefined ? (Object.hasOwn(workloads, name) ? workloads[name] : undefined) : checked(brought);

@@ -9,7 +9,7 @@ export class CausalOrder {
   readonly #replicas = new Replicas();
   /** How much a replica knows of another one's changes: the first so many, without a gap. */
   readonly #covered = new WeakMap<Life, Map<Life, number>>();
-  /** Received changes whose author had known something. */
+  /** The number of received changes that had at least one cause. */
   tested = 0;
 
   /** Returns what is wrong, or null. */

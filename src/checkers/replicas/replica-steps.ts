@@ -23,10 +23,10 @@ export interface Change {
   readonly name: string;
   /** Unique, and never 0. */
   readonly number: number;
-  /** Where it was made: the first `before` changes of `by` came earlier. null: the trace does not say it. */
+  /** The replica that made the change. Its first `before` changes came earlier. Null: the trace does not name it. */
   by: Life | null;
   before: number;
-  /** Somebody else has it. */
+  /** True if another replica has the change. */
   told: boolean;
 }
 

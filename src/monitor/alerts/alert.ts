@@ -1,4 +1,6 @@
 /** An alert: one thing that is wrong with one cluster, from when it was noticed until it is over. */
+
+/** `page`: an operator must act at once. `ticket`: within days. */
 export type Severity = 'page' | 'ticket';
 
 export interface Alert {
@@ -19,6 +21,6 @@ export interface Alert {
   readonly link: string;
 }
 
-/** The same for the same alert, whatever its sentence says by then. */
+/** Returns the identity of an alert. It stays the same when the alert's sentence changes. */
 export const keyOf = ({ name, cluster, labels }: Pick<Alert, 'name' | 'cluster' | 'labels'>): string =>
   JSON.stringify([name, cluster, Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1))]);

@@ -9,24 +9,24 @@ import { usualRules } from './usual-rules.ts';
 
 export interface AlertingOptions {
   readonly receivers: readonly Receiver[];
-  /** Where the pages about alerts are: `http://127.0.0.1:9100`. Null: in the documentation that comes along. */
+  /** The base URL of the runbooks, such as `http://127.0.0.1:9100`. Null: links point to the installed documentation. */
   readonly pages: string | null;
-  /** In addition to the usual ones. One of the same name takes its place. */
+  /** Additional rules. A rule replaces the built-in one of the same name. */
   readonly rules?: readonly AlertRule[];
   readonly silences?: readonly AlertSilence[];
-  /** Hears when a receiver cannot be reached. */
+  /** Called when a receiver cannot be reached. */
   readonly failed: (sentence: string) => void;
 }
 
 const DOCUMENT = 'docs/reference/alerts.md';
 
-/** The usual rules, those of the objective, and one's own. */
+/** Returns the built-in rules, those of the objective, and the user's own. */
 export const rulesWith = (own: readonly AlertRule[]): readonly AlertRule[] => [
   ...[...usualRules, ...burnRules].filter(({ name }) => own.every((rule) => rule.name !== name)),
   ...own,
 ];
 
-/** The page of a rule: its own link, else where the pages about alerts are. */
+/** The link to a rule's runbook: the rule's own link, or else its page among the built-in runbooks. */
 export const linkFrom =
   (pages: string | null) =>
   ({ name, link, runbook }: AlertRule): string => {
@@ -50,7 +50,7 @@ export class Alerting {
     this.#deliveries = receivers.map((receiver) => new Delivery(receiver, silences, failed));
   }
 
-  /** What is wrong at the moment, also what nobody is told. */
+  /** The alerts that fire now, including those that are not sent to any receiver. */
   firing(): readonly FiringAlert[] {
     return this.#judge.firing().map((alert) => ({ ...alert, isSilenced: isSilenced(alert, this.#silences, this.#nowMs) }));
   }
@@ -62,7 +62,7 @@ export class Alerting {
     for (const delivery of this.#deliveries) delivery.take(changes, firing, this.#nowMs);
   }
 
-  /** Sends what waits for others, once. */
+  /** Makes one attempt to send the alerts that wait to be grouped. */
   async close(): Promise<void> {
     await Promise.all(this.#deliveries.map((delivery) => delivery.close(this.#nowMs)));
   }

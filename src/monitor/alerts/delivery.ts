@@ -6,17 +6,17 @@ import { type Alert, keyOf } from './alert.ts';
 import type { AlertGroup } from './formats.ts';
 
 export interface Receiver {
-  /** `slack`: names it in messages, without its address. */
+  /** The receiver's name in messages, such as `slack`. It does not include the address. */
   readonly name: string;
-  /** Rejects if it did not arrive. */
+  /** Sends a group of alerts. Rejects if they did not arrive. */
   send(group: AlertGroup, nowMs: number): Promise<void>;
-  /** So often it wants to hear what still holds. Absent: never. */
+  /** The interval at which firing alerts are sent again. Absent: they are not repeated. */
   readonly repeatMs?: number;
-  /** After a message, what is not urgent is collected for so long; default: 30 s. */
+  /** After a message, alerts that are not urgent are collected for this long. The default is 30 s. */
   readonly groupMs?: number;
 }
 
-/** A planned silence. What is absent fits everything. */
+/** A planned silence. An absent field matches every alert. */
 export interface AlertSilence {
   readonly alert?: string;
   readonly cluster?: string;

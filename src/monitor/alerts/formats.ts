@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { type Alert, keyOf } from './alert.ts';
 
-/** What a receiver is told at once: alerts of one cluster. */
+/** Alerts of one cluster that are sent in one message. */
 export interface AlertGroup {
   readonly cluster: string;
   readonly alerts: readonly Alert[];
@@ -83,11 +83,11 @@ const plain = ({ name, cluster, severity, startsMs, endsMs, sentence, link }: Al
     ? `ALERT ${name} (${severity}) ${cluster}: ${sentence} ${link}`
     : `OVER ${name} (${severity}) ${cluster}, after ${duration(endsMs - startsMs)}: ${sentence}`;
 
-/** One line each. `grep split.brain` finds them. */
+/** Formats each alert as one log line. `grep split.brain` finds such lines. */
 export const logLines = ({ alerts }: AlertGroup, nowMs: number): readonly string[] =>
   alerts.map((alert) => `${time(nowMs)} ${plain(alert).replace(/\s+/g, ' ')}`);
 
-/** The same for programs. */
+/** Formats each alert as one line of JSON. */
 export const jsonLines = ({ alerts }: AlertGroup, nowMs: number): readonly string[] =>
   alerts.map(({ name, startsMs, endsMs, ...more }) =>
     JSON.stringify({

@@ -85,7 +85,7 @@ class Budget {
   }
 }
 
-/** Adds to observations what the canaries' writes say about the objective. */
+/** Measures the objective from the canaries' writes, and adds the result to observations. */
 export class ObjectiveWatch {
   readonly #objective: Objective;
   readonly #budgets = new Map<string, Budget>();

@@ -29,7 +29,7 @@ const blind = {
   annotations: { summary: 'lightcone watch has not asked the servers for a minute, or Prometheus cannot reach it.' },
 };
 
-/** What a file of `rule_files` holds, as a plain value. `linkTo`: the page about a rule. */
+/** Returns the content of a Prometheus rule file as a plain value. `linkTo` gives the runbook of a rule. */
 export function prometheusRules(rules: readonly AlertRule[], linkTo: (rule: AlertRule) => string): unknown {
   const alerts = rules.map((rule) => ({
     alert: alertName(rule.name),
@@ -78,7 +78,7 @@ function panelJson({ title, type, expr, legend, unit }: Panel, i: number): unkno
   };
 }
 
-/** To import into Grafana, as JSON. */
+/** Returns a dashboard to import into Grafana as JSON. */
 export function grafanaDashboard(): unknown {
   const list = [
     { name: 'datasource', label: 'Prometheus', type: 'datasource', query: 'prometheus' },

@@ -49,7 +49,7 @@ async function post({ url, authorization }: Target, body: unknown): Promise<void
   if (status < 200 || status > 299) throw new LightconeError('LC_ENVIRONMENT', `it answers with status ${status}`, { status });
 }
 
-/** Throws LC_USAGE for an address that cannot be one. */
+/** Creates a receiver that posts alerts. Throws LC_USAGE for an invalid address. */
 export function httpReceiver(kind: ReceiverKind, address: string): Receiver {
   const target = targetOf(kind, address);
   if (kind !== 'alertmanager') {

@@ -3,7 +3,7 @@ import type { Measure, Observation, TroubleKind } from '../observation.ts';
 import type { State } from '../one-truth.ts';
 import type { Severity } from './alert.ts';
 
-/** A page for whoever is woken up. Each part is a sentence or two. */
+/** A page for the operator on call. Each part is one or two sentences. */
 export interface Runbook {
   readonly meaning: string;
   readonly impact: string;
@@ -22,12 +22,12 @@ export interface Threshold {
 export type Condition = { readonly trouble: TroubleKind } | { readonly state: State } | Threshold;
 
 export interface AlertRule {
-  /** In small letters with dashes: `split-brain`. */
+  /** The name, in lower case with dashes: `split-brain`. */
   readonly name: string;
   readonly when: Condition;
-  /** How long it must be so without a break. */
+  /** How long the condition must hold without a break. */
   readonly forMs: number;
-  /** Troubles have their own. */
+  /** The severity of the alert. A trouble has its own. */
   readonly severity: Severity;
   /** Without one, `link` leads to a page elsewhere. */
   readonly runbook?: Runbook;

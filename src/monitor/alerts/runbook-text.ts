@@ -12,7 +12,7 @@ const titles: { readonly [part in keyof Runbook]: string } = {
 const partsOf = (runbook: Runbook): readonly (readonly [title: string, text: string])[] =>
   Object.entries(titles).map(([part, title]) => [title, runbook[part as keyof Runbook]]);
 
-/** Null for a rule that is explained elsewhere. */
+/** Returns the runbook as text, or null if the rule links to another page. */
 export function runbookText({ name, runbook }: AlertRule): string | null {
   if (runbook === undefined) return null;
   return [`## ${name}`, ...partsOf(runbook).map(([title, text]) => `**${title}.** ${text}`)].join('\n\n');

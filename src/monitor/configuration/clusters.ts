@@ -92,7 +92,7 @@ export interface WatchedCluster {
   /** Null: nothing may be written. */
   readonly canary: CanaryAccess | null;
   readonly statusTable?: StatusTable;
-  /** The median of a write by the plan. */
+  /** The median latency of a write according to the plan. */
   readonly plannedWriteMs?: number;
 }
 

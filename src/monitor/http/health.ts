@@ -26,7 +26,7 @@ export interface ClusterHealth {
   readonly quorum_healthy: boolean;
   readonly responsive_nodes: number;
   readonly required_quorum: number;
-  /** A leader acknowledges writes, as far as it shows that, and a majority answers. */
+  /** True if a majority answers and a leader acknowledges writes, as far as its status shows. */
   readonly can_accept_writes: boolean;
   readonly troubles: readonly string[];
 }

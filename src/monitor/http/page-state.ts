@@ -13,7 +13,7 @@ export interface PageServer {
   readonly role: string;
   readonly epoch: number | null;
   readonly position: number | null;
-  /** How old what it shows is; null: not known. */
+  /** The age of the server's data. Null: unknown. */
   readonly staleSeconds: number | null;
   /** Why there is no answer. */
   readonly silence: string | null;
@@ -29,7 +29,7 @@ export interface PageCluster {
   readonly sentence: string;
   readonly servers: readonly PageServer[];
   readonly beliefs: readonly { readonly node: string; readonly changes: readonly PageBelief[] }[];
-  /** Of those that were the most behind. */
+  /** The ages of the servers that were furthest behind. */
   readonly ages: {
     readonly times: readonly number[];
     readonly servers: readonly { readonly node: string; readonly seconds: readonly (number | null)[] }[];

@@ -15,13 +15,13 @@ import { metricsText } from './metrics.ts';
 import { PageStream } from './page-stream.ts';
 
 export interface WatchServerOptions extends HttpAddress {
-  /** A client that asks must know it. Null: no token, on the loopback interface only. */
+  /** The token that clients must send. Null: no token, which is allowed only on loopback. */
   readonly token: string | null;
-  /** Their pages are at `/alerts/NAME`. Default: the usual ones. */
+  /** The rules whose runbooks are served at `/alerts/NAME`. The default is the built-in rules. */
   readonly rules?: readonly AlertRule[];
-  /** Those that fire at the moment, for the page. */
+  /** The alerts that fire now, for the status page. */
   readonly alerts?: () => readonly FiringAlert[];
-  /** From one look to the next. An observation is too old after three of these, or after 10 s if that is longer. */
+  /** The interval between observations. An observation is too old after three intervals, or after 10 s if that is longer. */
   readonly lookMs?: number;
   /** Unix time. */
   readonly clock?: () => number;
@@ -143,7 +143,7 @@ function urlOf({ address, port, family }: AddressInfo): string {
   return `http://${family === 'IPv6' ? `[${address}]` : address}:${port}`;
 }
 
-/** Throws LC_USAGE where the address needs a token, and LC_ENVIRONMENT where the port cannot be had. */
+/** Starts the server. Throws LC_USAGE if the address needs a token, and LC_ENVIRONMENT if the port is not available. */
 export async function startWatchServer(options: WatchServerOptions): Promise<WatchServer> {
   const { token, ...address } = options;
   checkAccess(address, token);

@@ -70,7 +70,7 @@ function shortened(times: readonly number[]): (ms: number) => number {
   return (ms) => places.get(ms) ?? at;
 }
 
-/** Null if no server was seen to stop, to be out of reach or to lead beside another. */
+/** Creates a scenario from an incident. Returns null if no server stopped, was unreachable, or led at the same time as another. */
 export function incidentScenario(observations: readonly Observation[], name: string): Scenario | null {
   const spells = spellsOf(observations);
   if (spells.length === 0) return null;

@@ -50,7 +50,7 @@ function textOf(path: string): string {
   }
 }
 
-/** What is returned: a whole day of many servers needs much memory. */
+/** Selects a part of a recording. A whole day of many servers needs much memory. */
 export interface Extract {
   readonly fromMs?: number;
   readonly toMs?: number;

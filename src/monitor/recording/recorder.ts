@@ -27,9 +27,9 @@ export interface RecorderOptions {
   readonly keepMs?: number;
   /** Default: 256 MB. */
   readonly mostBytes?: number;
-  /** From one look to the next. */
+  /** The interval between observations. */
   readonly everyMs: number;
-  /** Hears once when nothing can be written, and what is missing when it can again, or since the process before. */
+  /** Called once when writing fails. Also called with the gap when writing resumes, or after a restart. */
   readonly tell: (sentence: string) => void;
 }
 
@@ -91,7 +91,7 @@ export class Recorder {
     }
   }
 
-  /** When everything that was given is written, or given up. */
+  /** Resolves when all observations so far are written or dropped. */
   get settled(): Promise<void> {
     return this.#work;
   }

@@ -11,7 +11,7 @@ import { nodesOf, type Quorums } from './quorums.ts';
 export interface Availability {
   /** The chance that no quorum is up. */
   readonly unavailable: number;
-  /** What the same nodes give if each fails by itself: the usual figure, and often far too good. */
+  /** The same chance if nodes failed independently. This common estimate is often far too low. */
   readonly unavailableIfIndependent: number;
 }
 
@@ -24,7 +24,7 @@ export function availability(quorums: Quorums, domains: readonly FailureDomain[]
   return { unavailable: chanceOfNone(quorums, places), unavailableIfIndependent: chanceOfNone(quorums, surroundings(apart)) };
 }
 
-/** 0.001 is three nines. */
+/** Converts an unavailability to nines: 0.001 is three nines. */
 export const nines = (unavailable: number): number => -Math.log10(unavailable);
 
 function chanceOfNone(quorums: Quorums, places: Surroundings): number {

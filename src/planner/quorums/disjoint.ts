@@ -2,7 +2,7 @@
 import { always, Diagram, never, type Place } from './diagram.ts';
 import { isQuorum, nodesOf, type Quorums } from './quorums.ts';
 
-/** null: every quorum of `a` shares a node with every quorum of `b`. Else two that do not. */
+/** Returns a quorum of `a` and one of `b` that share no node, or null if all of them intersect. */
 export function disjoint(a: Quorums, b: Quorums): { a: string[]; b: string[] } | null {
   const nodes = [...new Set([...nodesOf(a), ...nodesOf(b)])];
   const number = new Map(nodes.map((node, i) => [node, i]));

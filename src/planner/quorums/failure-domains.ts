@@ -10,7 +10,7 @@ export interface FailureDomain {
   readonly name: string;
   /** The chance, from 0 to 1, that it is down at a given time for a reason of its own. */
   readonly down: number;
-  /** What it contains; a node contains nothing. */
+  /** The domains inside this one. A node has none. */
   readonly domains?: readonly FailureDomain[];
 }
 

@@ -32,7 +32,7 @@ export function grid(rows: readonly (readonly Quorums[])[]): QuorumSystem {
   return { reads, writes: dual(reads) };
 }
 
-/** Any R to read and any W to write. They meet where R + W > n, which `disjoint` tells; two writes meet where 2 W > n. */
+/** Any R nodes read and any W nodes write. Reads and writes intersect if R + W > n (see `disjoint`). Two writes intersect if 2 W > n. */
 export const flexible = (nodes: readonly Quorums[], reads: number, writes: number): QuorumSystem => ({
   reads: threshold(reads, nodes),
   writes: threshold(writes, nodes),

@@ -11,11 +11,11 @@ import type { Quorums } from './quorums.ts';
 /** A minimal set of failures that leaves no quorum. */
 export interface Loss {
   readonly domains: readonly string[];
-  /** The chance that all of them are down at once, whatever else is. */
+  /** The chance that all of them are down at once, regardless of other failures. */
   readonly chance: number;
 }
 
-/** The likeliest smallest losses of nodes, zones and regions that leave no quorum. What is never down is never lost. */
+/** Returns the most likely minimal sets of nodes, zones and regions whose loss leaves no quorum. Domains that never fail are left out. */
 export function losses(quorums: Quorums, domains: readonly FailureDomain[], most = 10): Loss[] {
   const places = surroundings(domains);
   const diagram = new Diagram();

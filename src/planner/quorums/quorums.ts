@@ -4,11 +4,11 @@
  */
 import { LightconeError } from '../../core/index.ts';
 
-/** Which sets of nodes suffice: this node, or so many (or so much weight) of these. */
+/** A set of quorums: one node, or a required number (or weight) of smaller sets of quorums. */
 export type Quorums =
   | string
   | {
-      /** At least 1, and at most what `among` has together. */
+      /** The required number or weight, from 1 to the total of `among`. */
       readonly of: number;
       readonly among: readonly Quorums[];
       /** One for each of `among`; 1 each where it is missing. */

@@ -20,7 +20,7 @@ export interface Demand {
 export interface Strategy {
   readonly reads: readonly QuorumShare[];
   readonly writes: readonly QuorumShare[];
-  /** What one operation a second takes of the busiest node's capacity. */
+  /** The share of the busiest node's capacity that one operation per second uses. */
   readonly load: number;
   /** Operations a second at which the busiest node has no time left: 1 / load. */
   readonly capacity: number;

@@ -57,7 +57,7 @@ export class BenOr implements Node<BenOrMessage, never, never> {
     return this.#heard.get(`${round} ${type}`)?.has(from) !== true;
   }
 
-  /** Decision: wait for so many, for the others may have stopped. */
+  /** Decision: the number of messages to wait for. The other processes may have stopped. */
   enough(): number {
     return this.peers.length - this.config.stopped;
   }
@@ -68,7 +68,7 @@ export class BenOr implements Node<BenOrMessage, never, never> {
     return NONE;
   }
 
-  /** Decision: is it decided? More proposals than there are processes that may stop. */
+  /** Decision: a bit is decided if it has more proposals than the number of processes that may stop. */
   decides(bit: Bit, proposals: readonly number[]): boolean {
     return proposals.filter((value) => value === bit).length > this.config.stopped;
   }

@@ -69,14 +69,14 @@ export abstract class GameNode<M extends GameMessage, G extends Game> implements
     this.config = config;
   }
 
-  /** What the client asks for, as a game; null when it is not one. */
+  /** Returns the client's request as a game, or null if it is invalid. */
   protected abstract opened(base: Game, op: Value): G | null;
-  /** The clock of this game starts: the first messages. */
+  /** Starts the clock of this game and sends the first messages. */
   protected abstract begin(game: G, out: GameOut<M>): void;
   protected abstract heard(game: G, from: NodeId, message: M, out: GameOut<M>): void;
   /** Rounds that this game takes. */
   protected abstract rounds(game: G): number;
-  /** The last round is over: what this player decides; null when another round is needed. */
+  /** Returns this player's decision after the last round, or null if another round is needed. */
   protected abstract decide(game: G, out: GameOut<M>): Value | null;
   protected abstract messageSchema(): Schema<M>;
   protected abstract copyGame(game: G): G;

@@ -96,7 +96,7 @@ export class CausalBroadcast
     return Math.min(...own.told.map((its, place) => (place === this.place ? have : its)[sender] as number));
   }
 
-  /** Forgets what all nodes have. That a sender went on says that all have what it sent a window ago. */
+  /** Drops the messages that all nodes have. A new message proves that all nodes have the one that its sender sent a window earlier. */
   progress(): void {
     const { own, have } = this.state;
     const had = have.map((count, sender) => Math.max(this.hadByAll(sender), count - this.config.window));

@@ -8,11 +8,11 @@ import type { CausalMessage, Changes, Item } from './message.ts';
 import { covers, merged, next, nothing, type Vector } from './vector.ts';
 
 export interface CausalConfig {
-  /** How often a node tells the others what it has. Longer than a message takes, else changes under way are sent again. */
+  /** The interval at which a node sends its version vector. If it is shorter than a message takes, changes in flight are sent again. */
   readonly exchangeUs: number;
 }
 
-/** Items have taken effect, in this order. After a start: all that the journal has, also what was told before. */
+/** Items that have taken effect, in order. After a start it holds all items of the journal, including those reported before. */
 export interface Learnt<T extends Item> {
   readonly have: Vector;
   readonly items: readonly T[];
@@ -66,7 +66,7 @@ export interface CausalNode<T extends Item> {
   apply(item: T): void;
   request(asker: Asker, now: number, out: CausalOut<T>): void;
   answer(asker: Asker, item: T, out: CausalOut<T>): void;
-  /** Something has taken effect, a node has told what it has, or a timer of the node is over. */
+  /** Called when an item has taken effect, a version vector has arrived, or a timer of the node has fired. */
   progress(now: number, out: CausalOut<T>): void;
   told?(place: number, have: Vector): void;
 }

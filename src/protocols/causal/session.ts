@@ -8,7 +8,7 @@ import { merged, nothing, type Vector } from './vector.ts';
 export const guarantees = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'] as const;
 export type Guarantee = (typeof guarantees)[number];
 
-/** Its size depends only on the number of regions. */
+/** The state of a session. Its size depends only on the number of regions. */
 export interface SessionToken {
   /** What the regions had when they answered reads. */
   readonly seen: Vector;

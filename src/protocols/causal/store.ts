@@ -127,7 +127,7 @@ export class CausalStore
     own.stamp = Math.max(own.stamp, write.stamp);
   }
 
-  /** Newest writes suffice: what they replaced matters to nobody. */
+  /** Keeps only the newest writes, because no region needs the values that they replaced. */
   kept(): readonly Write[] {
     return Object.values(this.state.own.newest);
   }

@@ -80,7 +80,7 @@ export abstract class CommitNode extends CommitDecisions {
     for (const participated of this.ledger.doubted()) this.#inquire(participated, out);
   }
 
-  /** No longer acts for its site: what it knew beyond the log goes. */
+  /** The node stops acting for its site, and drops all state that is not in the log. */
   protected retire(out: Out): void {
     this.active = false;
     this.#progress.clear();

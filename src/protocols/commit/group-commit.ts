@@ -110,7 +110,7 @@ export class GroupCommit extends CommitNode {
     if (leader === this.id) this.wake(out);
   }
 
-  /** Leads and does not act yet: ask the log (again) how far it must be applied. */
+  /** A leader that does not act yet asks the log how far it must be applied. */
   protected wake(out: Out): void {
     if (!this.waiting()) return;
     if (!this.catchesUp()) return this.#act(out);

@@ -12,7 +12,7 @@ export interface Member {
   readonly id: NodeId;
   readonly incarnation: number;
   readonly status: Status;
-  /** What the member says about itself, such as its name and services. */
+  /** The tags that the member announces, such as its name and services. */
   readonly tags: Value;
 }
 
@@ -23,7 +23,7 @@ export const memberSchema: Schema<Member> = schema.struct<Member>({
   tags: schema.value,
 });
 
-/** Whether `a` replaces `b`: the newer incarnation does, and of one incarnation the worse news (SWIM 4.2). */
+/** Returns whether `a` replaces `b`. The newer incarnation wins. Within one incarnation the worse status wins (SWIM 4.2). */
 export function replaces(a: Member, b: Member): boolean {
   if (a.incarnation !== b.incarnation) return a.incarnation > b.incarnation;
   return statuses.indexOf(a.status) > statuses.indexOf(b.status);

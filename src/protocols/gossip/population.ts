@@ -7,19 +7,19 @@ import { mix32 } from '../../core/index.ts';
 
 export interface Population {
   readonly members: number;
-  /** Members that are told in a round by each that knows. */
+  /** The number of members to which an informed member sends in a round. */
   readonly fanout: number;
-  /** The number of rounds in which a member tells. Infinity: always. */
+  /** The number of rounds in which a member sends. Infinity: it never stops. */
   readonly rounds?: number;
   /** The share of messages that are lost, in millionths. */
   readonly lossPpm?: number;
-  /** Every member exchanges what it knows with one other after so many rounds. 0: never. */
+  /** The number of rounds between two exchanges of a member with one other member. 0: no exchanges. */
   readonly exchangeEvery?: number;
   readonly seed?: number;
 }
 
 export interface Spread {
-  /** The rounds until all knew, or until nobody told any more. */
+  /** The number of rounds until all members were informed, or none was sending. */
   readonly rounds: number;
   readonly missed: number;
   readonly messages: number;

@@ -32,24 +32,24 @@ import {
   type Tree,
 } from './merkle.ts';
 
-/** The order, number and repetition of joins must not matter. */
+/** A way to merge states. The order and repetition of joins must not matter. */
 export interface Lattice {
   /** The state after an operation at this replica. `before` is null at first. */
   change(op: Value, before: Value, replica: NodeId): Value;
   join(a: Value, b: Value): Value;
   read(state: Value): Value;
-  /** Whether `state` is one. What others send may be anything. */
+  /** Returns whether `state`, which may come from another replica, is valid. */
   isState(state: Value): boolean;
 }
 
 export interface SpreadingConfig {
   readonly lattice: Lattice;
-  /** Replicas that are told in a round. 0: no rumours. */
+  /** The number of replicas to which a rumour is sent in a round. 0: no rumours. */
   readonly fanout: number;
-  /** How often a replica tells a change. */
+  /** The number of rounds in which a replica sends a change. */
   readonly rounds: number;
   readonly roundUs: number;
-  /** Between two comparisons with another replica. Infinity: no anti-entropy. */
+  /** The interval between comparisons with another replica. Infinity: no anti-entropy. */
   readonly exchangeUs: number;
 }
 
@@ -125,12 +125,12 @@ export class Spreading extends StateNode<SpreadingState, SpreadingMessage, reado
     this.config = config;
   }
 
-  /** In no order. */
+  /** The entries, in no particular order. */
   get entries(): readonly Entry[] {
     return allEntries(this.state.tree);
   }
 
-  /** Whether this replica has rumours to tell, and somebody to tell them. */
+  /** True if this replica has rumours to send, and a peer to send them to. */
   get isTelling(): boolean {
     return this.state.hot.length > 0 && this.state.others.length > 0;
   }

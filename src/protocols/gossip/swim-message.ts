@@ -6,12 +6,12 @@ import type { News } from './news.ts';
 export type SwimMessage = { readonly news: readonly News[] } & (
   | { readonly type: 'ping'; readonly number: number }
   | { readonly type: 'ack'; readonly number: number }
-  /** Asks for a ping to `target`, whose answer the sender does not get itself. */
+  /** Asks for a ping to `target`, which did not answer the sender. */
   | { readonly type: 'ask'; readonly number: number; readonly target: NodeId }
-  /** The target did not answer me either. */
+  /** The target did not answer the indirect ping either. */
   | { readonly type: 'nack'; readonly number: number }
   | { readonly type: 'news' }
-  /** All that the sender knows. `answer`: it wants the same. */
+  /** The sender's whole member list. With `answer`, the receiver sends its own. */
   | { readonly type: 'state'; readonly members: readonly Member[]; readonly answer: boolean }
 );
 
@@ -27,7 +27,7 @@ export const swimMessages: Schema<SwimMessage> = schema.union<SwimMessage>({
   state: schema.struct({ news, members: schema.list(memberSchema), answer: schema.bool }),
 });
 
-/** All members that a message speaks of. */
+/** Returns all members that a message names. */
 export const membersIn = (message: SwimMessage): readonly Member[] => [
   ...message.news.map(({ member }) => member),
   ...(message.type === 'state' ? message.members : []),

@@ -12,11 +12,11 @@ export interface SwimConfig {
   /** The members that are asked first. A node without any begins a group. */
   readonly seeds: readonly NodeId[];
   readonly tags: Value;
-  /** Between two pings. The answer has half of this. */
+  /** The interval between pings. The time-out for the answer is half of it. */
   readonly periodUs: number;
-  /** Between two rounds of news, while there are any. */
+  /** The interval between rounds of gossip, while there are updates to send. */
   readonly gossipUs: number;
-  /** Between two exchanges of everything with one other member. They begin more often. */
+  /** The interval between full exchanges with one other member. The first intervals are shorter. */
   readonly exchangeUs: number;
 }
 
@@ -36,7 +36,10 @@ export const swimTimers: readonly string[] = ['probe', 'ask', 'gossip', 'exchang
 const FANOUT = 4;
 /** Members that are asked to ping one that does not answer. */
 const HELPERS = 3;
-/** A suspicion lasts this many periods in a group of less than ten if others confirm it, and up to `MOST` times as long if nobody does. */
+/**
+ * The length of a confirmed suspicion in periods, in a group of fewer than ten members. An unconfirmed one lasts up to `MOST`
+ * times as long.
+ */
 export const SUSPICION_PERIODS = 4;
 const SUSPICION_MOST = 6;
 /** In thousandths: ln(c + 1) / ln(3) for c confirmations (Lifeguard, 4). */
@@ -70,7 +73,7 @@ export interface SwimState {
   /** The other members that have died or left, oldest first. */
   gone: { readonly id: NodeId; readonly sinceUs: number }[];
   suspicions: { [id: string]: { readonly sinceUs: number; readonly by: readonly NodeId[] } };
-  /** Pings for others. */
+  /** The indirect pings that this node makes for others. */
   relays: { readonly number: number; readonly asker: NodeId; readonly theirs: number; readonly dueUs: number }[];
   numbers: number;
   /** 0: healthy. More: this node was slow lately, and gives others that much more time. */
@@ -269,7 +272,7 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
 
   // Suspicions.
 
-  /** Decision: a member that does not answer is suspected first, and dies only if it does not answer back. */
+  /** Decision: a silent member is suspected first. It is declared dead only if it does not refute the suspicion. */
   protected suspect(member: Member, by: NodeId, now: number, out: Out): void {
     this.learn({ member: { ...member, status: 'suspect' }, by }, now, out);
   }
@@ -368,7 +371,7 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
     }
   }
 
-  /** Decision: only newer news count, and nobody needs to know of a stranger that is gone. */
+  /** Decision: only newer updates count. An update about an unknown member that is gone is ignored. */
   protected believes(member: Member, known: Member | undefined): boolean {
     return known === undefined ? isPresent(member) : replaces(member, known);
   }
@@ -383,7 +386,7 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
     this.arm(now, out);
   }
 
-  /** Decision: a node that hears that it is suspected, dead or older than it is says so with a newer incarnation. */
+  /** Decision: a node refutes an update that calls it suspected or dead, or is outdated, with a newer incarnation. */
   protected answerBack(said: Member, now: number, out: Out): void {
     const { state } = this;
     const { self } = state;

@@ -81,7 +81,7 @@ function answer(reply: Reply, { mode }: Request, how: How): Next {
   return { believe: revision === undefined ? done : { ...done, revision } };
 }
 
-/** Believes what enough replicas report. */
+/** A client rule that accepts an answer once enough replicas have given it. */
 export function enoughReplies(id: NodeId, config: PbftClientConfig, decisions = pbftDecisions): ClientRule<Memory> {
   const { servers, authentication, readOnly, incarnation } = config;
   const proof = authentication === 'mac' ? 'authenticator' : 'signature';

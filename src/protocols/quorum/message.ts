@@ -13,10 +13,10 @@ export type QuorumMessage =
   | { readonly type: 'store'; readonly task: string; readonly key: string; readonly copy: Copy; readonly stamp: number }
   /** `digest`: of the copy that the sender has after that. */
   | { readonly type: 'stored'; readonly task: string; readonly key: string; readonly digest: string; readonly stamp: number }
-  /** Do you have the same? */
+  /** Asks whether the receiver has the same copy. */
   | { readonly type: 'compare'; readonly digests: Digests }
   | { readonly type: 'compared'; readonly digests: Digests; readonly stamp: number }
-  /** Read repair: these servers have less than you. */
+  /** Read repair: the copies of these servers are behind the receiver's. */
   | { readonly type: 'repair'; readonly key: string; readonly servers: readonly NodeId[] }
   /** All servers have this tombstone. */
   | { readonly type: 'collect'; readonly key: string; readonly digest: string; readonly stamps: Stamps };

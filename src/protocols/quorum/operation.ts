@@ -15,7 +15,7 @@ export interface QuorumOp {
   readonly copies?: number;
 }
 
-/** The answer to a read. More than one value: they were written at the same time. */
+/** The answer to a read. Several values come from concurrent writes. */
 export interface QuorumValues {
   readonly values: readonly Value[];
   readonly context: Context;

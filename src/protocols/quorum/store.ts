@@ -30,7 +30,7 @@ export interface QuorumTask {
   readonly level: Level;
   /** How many servers were asked, in the order of the ring. */
   asked: number;
-  /** Of a read, what they have. */
+  /** The copies that servers returned for a read. */
   answers: { [server: string]: Copy };
   replied: boolean;
   /** How often `patienceUs` has elapsed. */
@@ -172,7 +172,7 @@ export class Quorum extends StateNode<StoreState, QuorumMessage, QuorumRecord> {
     if (this.homes(task.key, task.level.copies).every((server) => task.answers[server] !== undefined)) this.end(name, task, out);
   }
 
-  /** How many answers count. Other servers than those of the key do only once these were silent for a while. */
+  /** The number of answers that count. A stand-in counts only after the key's own servers were silent for a while. */
   protected counted({ key, level, answers, waited }: QuorumTask): number {
     const homes = this.homes(key, level.copies);
     const all = Object.keys(answers).length;

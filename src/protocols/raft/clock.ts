@@ -45,7 +45,7 @@ export class RaftClock {
     return this.now - this.#heartbeatResetUs >= this.#config.heartbeatUs;
   }
 
-  /** With leases: might a leader still count on an answer of this node, or of its former life (thesis 6.4.1)? */
+  /** With leases: whether a leader may still rely on an answer of this node, even one from before a restart (thesis 6.4.1). */
   get mayOweLease(): boolean {
     const { electionTimeoutUs } = this.#config;
     return this.now - this.#leaderContactUs < electionTimeoutUs || this.now - this.#startedUs < electionTimeoutUs;
@@ -77,7 +77,7 @@ export class RaftClock {
     this.#leaderContactUs = this.now;
   }
 
-  /** The clock went back: what was to happen later must not wait for it to catch up. */
+  /** The clock went back. Pending deadlines must not wait for it to catch up. */
   wentBack(now: number): void {
     if (this.now > this.peakUs) this.peakUs = this.now;
     this.#electionResetUs = Math.min(this.#electionResetUs, now);
@@ -87,7 +87,7 @@ export class RaftClock {
     this.timersDue = true;
   }
 
-  /** The clock was set, by an unknown span. A lease that was promised may have longer to run than it seems: it is promised anew. */
+  /** The clock was set by an unknown amount. A promised lease may still be running, so its time starts again. */
   wasSet(): void {
     this.wentBack(this.now);
     if (this.#startedUs > NEVER) this.#startedUs = this.now;
@@ -131,7 +131,7 @@ export class RaftClock {
     this.timersDue = from.timersDue;
   }
 
-  /** Times count from now: a clock that reads more changes nothing. */
+  /** Encodes times relative to now, because the absolute time does not affect behaviour. */
   encode(w: Writer): void {
     w.int(this.waitedUs);
     w.int(this.now - this.#heartbeatResetUs);

@@ -433,12 +433,12 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.role === 'candidate' || this.role === 'pre-candidate';
   }
 
-  /** The term of a new election: one that nobody has led (Raft 5.2). */
+  /** The term of a new election. No node has led it (Raft 5.2). */
   protected electionTerm(): number {
     return this.term + 1;
   }
 
-  /** May this member lead? Only with a vote (thesis 4.2.1) and with data, which a witness has not. */
+  /** Whether this member may lead. It needs a vote (thesis 4.2.1) and data, so a witness may not. */
   protected mayLead(member: Progress): boolean {
     return !member.learner && !this.group.isWitness(member.id);
   }
@@ -547,7 +547,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  /** What the votes received amount to: a majority wins (Raft 5.2), in a joint configuration both do (thesis 4.3). */
+  /** The result of the votes so far. A candidate needs a majority (Raft 5.2), in a joint configuration of both halves (thesis 4.3). */
   protected electionResult(): VoteResult {
     return jointVote(this.configuration.voters, this.outgoingVoters(), (id) => this.votes.get(id));
   }
@@ -738,7 +738,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.log.matches(index, term);
   }
 
-  /** Does a conflicting entry at `index` go, with all that follow (Raft 5.3)? */
+  /** Whether a conflicting entry at `index` is removed, with all later ones (Raft 5.3). */
   protected truncates(_index: number): boolean {
     return true;
   }
@@ -914,7 +914,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.configuration.outgoing;
   }
 
-  /** Is a membership change possible, or may one be under way (thesis 4.1: one at a time)? A reason to refuse, or null. */
+  /** Returns the reason to refuse a membership change, or null. Only one change may be under way (thesis 4.1). */
   protected refusesChange(leaves: boolean): string | null {
     if (this.#pendingChangeIndex > this.log.applied) {
       return `possible unapplied conf change at index ${this.#pendingChangeIndex} (applied to ${this.log.applied})`;
@@ -1012,14 +1012,14 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.role === 'leader' && (self === null || self.learner);
   }
 
-  /** Does a leader that is no voter any more step down (thesis 4.2.2)? */
+  /** Whether a leader that has lost its vote steps down (thesis 4.2.2). */
   protected leavesAfterRemoval(): boolean {
     return this.config.stepDownOnRemoval;
   }
 
   /**
-   * Does a leader that is left out stay until a quorum of the new configuration knows it to be in force? A message that
-   * carries a later entry carries the commit index, too. Gone at once, as in etcd, it could be needed once more.
+   * Whether a removed leader stays until a quorum of the new configuration knows that it is in force. A message with a later entry
+   * also carries the commit index. A leader that leaves at once, as in etcd, may be needed again.
    */
   protected sealsChanges(): boolean {
     return true;
@@ -1433,8 +1433,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   /**
-   * With leases: might a leader still count on this node (thesis 6.4.1)? It answered one recently, whatever it took for
-   * leader since; or it was started recently, and may have answered in its former life.
+   * With leases: whether a leader may still rely on this node (thesis 6.4.1). It may if the node recently answered any leader, or
+   * has just restarted and may have answered before.
    */
   protected mayOweLease(): boolean {
     return this.config.readMode === 'lease' && this.clock.mayOweLease;
@@ -1560,7 +1560,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return copy;
   }
 
-  /** Times count from now: a clock that reads more changes nothing. */
+  /** Encodes times relative to now, because the absolute time does not affect behaviour. */
   encode(w: Writer): void {
     w.uint(this.term);
     w.uint(this.vote);

@@ -74,7 +74,7 @@ export abstract class Rounds {
     return this.hasQuorum(this.tally(this.votesFor(round, 'precommit', value)));
   }
 
-  /** 2f+1 votes of this type in `round`, for whatever (lines 34, 47). */
+  /** 2f+1 votes of this type in `round`, for any values (lines 34, 47). */
   protected hasVotes(round: number, type: VoteType): boolean {
     return this.hasQuorum(this.tally(this.log(round)?.votes(type) ?? none));
   }
@@ -322,11 +322,11 @@ export abstract class Rounds {
 
   // Outputs.
 
-  /** Is what this proposal proposes acceptable to the application? */
+  /** Whether the application accepts the proposed value. */
   protected abstract isValid(proposal: Statement): boolean;
-  /** Lines 14-19: say a proposal of `value`, or of a new value (null), to all. */
+  /** Lines 14-19: broadcasts a proposal of `value`, or of a new value (null). */
   protected abstract propose(round: number, value: string | null, validRound: number): void;
-  /** Say a vote to all, this node included. */
+  /** Broadcasts a vote, also to this node. */
   protected abstract cast(type: VoteType, round: number, value: string | null): void;
   protected abstract schedule(kind: Step, round: number): void;
   /** A first polka (line 36): keep what proves it. */

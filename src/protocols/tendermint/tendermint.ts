@@ -93,7 +93,7 @@ export class Tendermint extends TendermintGossip implements Node<TendermintMessa
     this.advance();
   }
 
-  /** Asked again and again by the rules, and costly: the answer lasts for the height. */
+  /** The rules repeat this costly check, so its result is cached for the height. */
   protected override isValid({ round, value }: { readonly round: number; readonly value: string | null }): boolean {
     if (value === null) return false;
     if (this.#validHeight !== this.height) {

@@ -48,8 +48,8 @@ export abstract class Asker extends Voter {
   }
 
   /**
-   * Decision: is it time to show the answers? Once they let go; or nothing that is missing could, and enough are there;
-   * or enough are there and it has waited for the others.
+   * Decision: whether to show the answers. They are shown when they allow `go`. With enough answers, they are also shown when the
+   * missing ones cannot allow it, or the wait for them is over.
    */
   mayShow(asking: Asking, waitedUs: number): boolean {
     const answers = [...asking.answers.values()];

@@ -53,7 +53,7 @@ export function faultOf(certificate: Certificate, electorate: Electorate, check:
   return forged === undefined ? null : `voter ${forged.voter} has not signed this vote`;
 }
 
-/** Two statements that no honest voter makes both. */
+/** Two statements that an honest voter never makes together. */
 export interface Equivocation {
   readonly voter: NodeId;
   readonly one: Statement;

@@ -60,7 +60,7 @@ export interface RunFacts {
   /** True if all nodes served again after the heal; null if the run did not wait for this. */
   readonly recovered: boolean | null;
   readonly recoveryNote?: string;
-  /** Servers that ended although nothing had ended them. */
+  /** Servers that exited without being stopped or killed. */
   readonly crashes: readonly Crash[];
   readonly finalReads: { readonly through: readonly string[]; readonly complete: boolean };
   readonly refusedConnections: number;

@@ -1,7 +1,4 @@
-/**
- * The results of the seven tests. The project's mission defines the fields; they are camelCase here and snake_case in
- * JSON.
- */
+/** The results of the seven tests. Fields are camelCase here and snake_case in JSON. */
 export type TestVerdict = 'PASS' | 'FAIL' | 'UNKNOWN' | 'SKIP';
 
 export interface TestResult {

@@ -10,7 +10,7 @@ type Status = { readonly [field: string]: unknown };
 /** Codes of a connection that the member has closed since the last question. */
 const CLOSED = ['CONNECTION_LOST', 'ECONNRESET', 'EPIPE'];
 
-/** Asks one member again and again, on one connection. */
+/** A connection to one member, for repeated requests. */
 export class EtcdMember {
   readonly #address: Destination;
   #timeoutMs = 0;
@@ -40,7 +40,7 @@ export class EtcdMember {
   }
 }
 
-/** One question, on a connection of its own. */
+/** Sends one request on a new connection. */
 export async function askEtcd(address: Destination, timeoutMs: number): Promise<Status | string> {
   const member = new EtcdMember(address);
   try {
@@ -50,7 +50,7 @@ export async function askEtcd(address: Destination, timeoutMs: number): Promise<
   }
 }
 
-/** A digest of all that a member has, and its revision. Null if it does not answer, or if it wrote something meanwhile. */
+/** Returns a digest of a member's data, and its revision. Returns null if the member does not answer, or wrote in the meantime. */
 export async function askEtcdDigest(
   address: Destination,
   timeoutMs: number,

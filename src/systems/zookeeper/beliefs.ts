@@ -30,7 +30,7 @@ async function said(address: Destination, timeoutMs: number): Promise<string> {
   }
 }
 
-/** For observers: what a server says of itself (`srvr`), or the code of the error. `mode` is null while it serves nobody. */
+/** Returns the status of a server (`srvr`), or the code of the error. `mode` is null while it serves no clients. */
 export async function askZooKeeper(
   address: Destination,
   timeoutMs: number,
