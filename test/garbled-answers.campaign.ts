@@ -13,7 +13,7 @@ describe.skipIf(etcdBinary === null)('a real system whose answers turn into garb
       const port = await garbling(cluster.ports[0] as number, 50);
       const { code, out } = await lightcone(cwd, ['check', 'etcd', '--attach', `127.0.0.1:${port}`, '--time', '4s']);
       expect([code, out]).toEqual([3, expect.stringContaining('after the heal not all nodes served again')]);
-      expect(out).toContain('Left behind: what the run wrote could not be taken away from etcd');
+      expect(out).toContain('Left behind: what the run wrote could not be removed from etcd');
     } finally {
       await cluster.end();
     }

@@ -21,9 +21,7 @@ export function tellContradiction(teller: Teller, part: Part, members: readonly 
   const last = `${sentence ?? generalSentence(teller, part, members)}${start === undefined ? '' : fromTheStart(start)}`;
   const lines = rows.map((row) => teller.line(row));
   const note = minimal ? [] : ['(this set may not be minimal: the budget ended before every operation was tried)'];
-  const rests = rows.some((row) => teller.isFailedComparison(row))
-    ? ['(this rests on a failed cas having compared: the value was another one)']
-    : [];
+  const rests = rows.some((row) => teller.isFailedComparison(row)) ? ['(this assumes that a failed cas read a different value)'] : [];
   return { sentence: last, story: [...lines, ...note, ...rests, last] };
 }
 

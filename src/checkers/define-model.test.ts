@@ -133,7 +133,7 @@ describe('a model of the caller', () => {
       (state: number[]) => ({ state: [state.push(1)] }),
     ],
     ['returned `state`, which has NaN', () => ({ state: Number.NaN })],
-    ['answers put, and the operation says nothing of its answer: give what came back (`answer`', () => ({ answer: 7 })],
+    ['answers put, and the operation has no recorded answer: give what came back (`answer`', () => ({ answer: 7 })],
   ];
   it.each(broken)('%s', (sentence, step) => {
     const model = defineModel({ initial: [], step: step as () => object });

@@ -221,7 +221,7 @@ class OwnMachine implements Machine {
   #fits({ answers, answer }: Possible, told: Told): boolean {
     if (told.answer === 'any' || !answers) return true;
     if (told.answer !== undefined) return equalValues(answer, told.answer);
-    const sentence = `${this.#definition.name} answers ${told.asked.f}, and the operation says nothing of its answer: give what came back (\`answer\`, of a client of a system \`value\`), null for nothing`;
+    const sentence = `${this.#definition.name} answers ${told.asked.f}, and the operation has no recorded answer: give what came back (\`answer\`, of a client of a system \`value\`), null for nothing`;
     throw new LightconeError('LC_HISTORY_OPERATION', sentence, { row: told.row });
   }
 

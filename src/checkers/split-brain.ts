@@ -100,7 +100,7 @@ function check(view: TraceView, budget: Budget): CheckResult {
     ...doubles.map((pair) => doubleAnomaly(view, pair)),
     ...unsafe.map(({ row, by, newer }) => unsafeAnomaly(view, row, by, newer)),
     ...overlaps.slice(0, LISTED_MAX).map(([one, other]): Anomaly => {
-      const message = `warning: ${one.node} (${told(one)}) and ${other.node} (${told(other)}) took themselves for leader at the same time${moment(other)}`;
+      const message = `warning: ${one.node} (${told(one)}) and ${other.node} (${told(other)}) claimed to be leader at the same time${moment(other)}`;
       return { kind: 'two-claimants', message, operations: [] };
     }),
   ];
@@ -251,9 +251,7 @@ function unsafeSentence(view: TraceView, row: number, by: Claim, newer: Claim): 
 function explain(view: TraceView, doubles: readonly Leaders[], unsafe: readonly Unsafe[]): Counterexample | null {
   const [double] = doubles;
   if (double) {
-    const lines = double.map(
-      (claim) => `${claim.node} took itself for leader of ${epochInWords(view.header, claim.epoch)}${moment(claim)}`,
-    );
+    const lines = double.map((claim) => `${claim.node} claimed to be leader of ${epochInWords(view.header, claim.epoch)}${moment(claim)}`);
     return {
       operations: [],
       story: [...lines, `one epoch has at most one leader, ${epochInWords(view.header, double[0].epoch)} had ${double.length}`],
@@ -263,7 +261,7 @@ function explain(view: TraceView, doubles: readonly Leaders[], unsafe: readonly 
   if (!first) return null;
   const { row, by, newer } = first;
   const lines = [by, newer].map(
-    (claim) => `${claim.node} took itself for leader of ${epochInWords(view.header, claim.epoch)}${moment(claim)}`,
+    (claim) => `${claim.node} claimed to be leader of ${epochInWords(view.header, claim.epoch)}${moment(claim)}`,
   );
   return { operations: [row], story: [...lines, new Teller(view.history, view.timed).line(row), unsafeSentence(view, row, by, newer)] };
 }

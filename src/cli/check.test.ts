@@ -102,7 +102,7 @@ test.each([
   ],
   [['--history', savedRun], `LC_USAGE: ${savedRun} is a saved run of the simulator, not a recorded history: run it with`],
   [[unknownFile], `LC_TRACE_SYNTAX: ${unknownFile}:1: not a lightcone trace (JSON Lines), a Jepsen or Elle history`],
-  [[image], `LC_TRACE_SYNTAX: ${image} is no text; what is read is a lightcone trace`],
+  [[image], `LC_TRACE_SYNTAX: ${image} is not text; what is read is a lightcone trace`],
   [['--history', good, '--format', 'edn'], 'LC_USAGE: --format does not know "edn"'],
   [['--history', good, '--initial', '{'], 'LC_USAGE: --initial takes a JSON value'],
   [['--history', good, '--negative-balances'], 'LC_USAGE: --negative-balances is for banks'],

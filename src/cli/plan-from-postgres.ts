@@ -60,7 +60,7 @@ async function standbysAt(url: string, host: string): Promise<readonly Standby[]
 
 export async function fromPostgres(url: string): Promise<Found> {
   if (!URL.canParse(url))
-    throw new LightconeError('LC_USAGE', '--from: the address of PostgreSQL is none; write a / or @ in its password as %2F or %40');
+    throw new LightconeError('LC_USAGE', '--from: the address of PostgreSQL is invalid; write a / or @ in its password as %2F or %40');
   const standbys = await standbysAt(url, new URL(url).host);
   const names = ownNames(['primary', ...standbys.map(({ name }) => name)]);
   return {
@@ -70,7 +70,7 @@ export async function fromPostgres(url: string): Promise<Found> {
     ),
     seen: [
       ...standbys.map((standby, i) => `${names[i + 1]}: ${lagOf(standby)}`),
-      'PostgreSQL does not know where its servers stand: replace `somewhere` by cities.',
+      'PostgreSQL does not know where its servers are: replace `somewhere` by cities.',
     ],
   };
 }

@@ -54,11 +54,11 @@ async function askForPlan(file: string, io: Io): Promise<void> {
   const { ask, close } = questions(io);
   try {
     const name = await ask('What is the system called?', 'shop', (answer) => answer);
-    const base = await ask('Where do its nodes stand, and how many?', 'frankfurt 2, virginia 2, singapore 1', (answer) =>
+    const base = await ask('Where are its nodes, and how many?', 'frankfurt 2, virginia 2, singapore 1', (answer) =>
       checked({ plan: 1, name, protocol: 'raft', nodes: numbersByRegion(answer) }),
     );
     const everywhere = Object.keys(base.nodes).join(', ');
-    const withClients = await ask('Where are its clients, and which part of them?', everywhere, (answer) =>
+    const withClients = await ask('Where are its clients, and in what shares?', everywhere, (answer) =>
       checked({ ...base, clients: numbersByRegion(answer) }),
     );
     const writeMs = await ask('Within how many milliseconds must a write be done?', 'any', milliseconds);

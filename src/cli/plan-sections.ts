@@ -138,12 +138,10 @@ function changes(answer: Answer): Section[] {
     {
       title: 'What to change',
       lines: [
-        ...(lines.length > 0 ? lines : ['Nothing: no other place of these nodes is much faster and keeps what holds.']),
+        ...(lines.length > 0 ? lines : ['Nothing: no other placement is much faster and meets the same needs.']),
         ...(unknown.length === 0
           ? []
-          : [
-              `No new regions were tried: ${unknown.join(', ')} is no city or cloud region that is known here. Give its place under \`regions\`.`,
-            ]),
+          : [`No new regions were tried: ${unknown.join(', ')} is not a known city or cloud region. Give its place under \`regions\`.`]),
       ],
     },
   ];
@@ -155,7 +153,7 @@ function cost({ plan: { protocol, nodes }, cost: { messages, delays, withMore },
     title: 'What a write costs',
     lines: [
       `${counted(messages, 'message')} between ${nodes.length} nodes (${text}); the client waits for ${delays} in a row. With one or two nodes more: ${withMore.join(' or ')} messages.`,
-      ...(capacity === null ? [] : [`All nodes together bear ${figure(Math.floor(capacity))} operations a second.`]),
+      ...(capacity === null ? [] : [`All nodes together serve ${figure(Math.floor(capacity))} operations a second.`]),
       ...(missShare === 0 ? [] : [`Right after a write, ${chanceText(missShare)} of the reads miss it: R + W is not more than N.`]),
     ],
   };

@@ -58,7 +58,7 @@ describe('lightcone plan FILE', () => {
   it('how much a quorum store bears, and how often it reads old values', async () => {
     const store = (quorum: string) =>
       written(`plan: 1\nname: a\nprotocol: quorum\nnodes: { paris: 5 }\nquorum: ${quorum}\nload: { perNode: 1000 }`, 'load.yaml');
-    expect((await plan(store('{ reads: 3, writes: 3 }'))).out).toMatch(/^ {2}All nodes together bear 1,66[67] operations a second\.$/m);
+    expect((await plan(store('{ reads: 3, writes: 3 }'))).out).toMatch(/^ {2}All nodes together serve 1,66[67] operations a second\.$/m);
     expect((await plan(store('{ reads: 1, writes: 1 }'))).out).toMatch(/Right after a write, 80 % of the reads miss it/);
   });
 
@@ -100,7 +100,7 @@ describe('lightcone plan FILE', () => {
   });
 
   it.each([
-    ['plan: 1\nname: a\nnodes: { paris: 3, atlantis: 1 }', 'bad.yaml:3: "atlantis" is no city or cloud region that is known here'],
+    ['plan: 1\nname: a\nnodes: { paris: 3, atlantis: 1 }', 'bad.yaml:3: "atlantis" is not a known city or cloud region'],
     ['plan: 1\nname: a\nnodes: [', 'not YAML'],
     ['plan: 1\nname: a\nnodes: { paris: 3 }\nroundTrips: none.csv', 'none.csv cannot be used: there is no such file'],
     ['plan: 2', '`plan` must be 1, not 2'],

@@ -100,7 +100,7 @@ function interruption(tellThread: () => void, line: ProgressLine): Interruption 
     clearTimeout(patience);
     patience = setTimeout(() => {
       line.clear();
-      process.stderr.write('interrupted: in the middle of something that cannot be summed up\n');
+      process.stderr.write('interrupted: there is no result yet\n');
       endNow();
     }, GRACE_MS);
     patience.unref();

@@ -100,7 +100,7 @@ async function failed({ file, simulated, args, io, again }: Search, failure: Fai
 async function repeatSaved(file: string, { subject }: SimulatedProgram, args: Arguments, io: Io): Promise<number> {
   const path = args.text('scenario') as string;
   const saved = await readReplayFile(path);
-  if (saved === null) throw usageError(`${path} is no run that --save wrote: a program takes no other scenario`, { path });
+  if (saved === null) throw usageError(`${path} was not written by --save: a program takes no other scenario`, { path });
   if (saved.subject !== subject.name) throw usageError(`${path} is a run of ${saved.subject}, not of ${subject.name}`, { path });
   const asProtocol = { name: file, called: file, subject: () => subject };
   return inTurn(() => runReplay(asProtocol, path, { ...saved, subject: file }, args, io));

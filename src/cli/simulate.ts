@@ -96,7 +96,7 @@ async function searchSeeds(protocol: CalledProtocol, args: Arguments, io: Io): P
   const nodes = args.integer('nodes');
   const liars = args.integer('liars');
   if (liars !== undefined && nodes !== undefined && liars >= nodes && liars > 0)
-    throw usageError(`--liars ${liars} of --nodes ${nodes} leaves nobody honest to be judged: take fewer`, { liars, nodes });
+    throw usageError(`--liars ${liars} of --nodes ${nodes} leaves no honest node to check: take fewer`, { liars, nodes });
   const faults = faultsAsked(args.text('faults'));
   const blackBox = args.has('black-box');
   const subject = protocol.subject(mutant, blackBox);

@@ -50,6 +50,6 @@ function asSystem(value: unknown, source: string): System {
   const { attach, workloads = [] } = value as { readonly attach?: unknown; readonly workloads?: unknown };
   if (attach !== undefined && typeof attach !== 'function') refuse('`attach` is no function');
   const isWorkload = (one: unknown): boolean => typeof (one as { readonly generator?: unknown } | null)?.generator === 'function';
-  if (!Array.isArray(workloads) || !workloads.every(isWorkload)) refuse('`workloads` is no list of workloads made with defineWorkload');
+  if (!Array.isArray(workloads) || !workloads.every(isWorkload)) refuse('`workloads` is not a list of workloads made with defineWorkload');
   return value as System;
 }

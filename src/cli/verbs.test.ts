@@ -58,7 +58,7 @@ describe('lightcone simulate', () => {
     const { code, err } = await lightcone('simulate pbft --nodes 4 --liars 4');
     expect([code, err]).toEqual([
       2,
-      expect.stringMatching(/^LC_USAGE: --liars 4 of --nodes 4 leaves nobody honest to be judged: take fewer$/m),
+      expect.stringMatching(/^LC_USAGE: --liars 4 of --nodes 4 leaves no honest node to check: take fewer$/m),
     ]);
   });
 

@@ -34,7 +34,7 @@ function recorded(folder: string, args: Arguments): Recording {
   if (clusters.length === 0) {
     const [gap] = recording.gaps;
     const what = `${cluster === undefined ? '' : ` of the cluster ${JSON.stringify(cluster)}`}${gap === undefined ? '' : `: ${gap.why}`}`;
-    throw new LightconeError('LC_FILE', `${folder} holds nothing that was seen then${what}`, { folder });
+    throw new LightconeError('LC_FILE', `${folder} holds no observations of that time${what}`, { folder });
   }
   if (clusters.length > 1) throw usageError(`${folder} holds several clusters: choose one with --cluster (${clusters.join(', ')})`);
   return { ...recording, gaps: recording.gaps.filter((gap) => clusters.includes(gap.cluster)) };

@@ -39,7 +39,7 @@ export const outputOptions: readonly Option[] = [
     name: 'http-token',
     kind: 'text',
     value: 'SECRET',
-    summary: 'what a request must know: env:NAME or file:PATH; default: env:LIGHTCONE_HTTP_TOKEN if that is set',
+    summary: 'the token that requests must send: env:NAME or file:PATH; default: env:LIGHTCONE_HTTP_TOKEN if that is set',
   },
   {
     name: 'alert',

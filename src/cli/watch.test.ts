@@ -44,11 +44,11 @@ it.each([
   [['--config', 'a.yaml', 'http://HOST'], '--config names the servers: leave out those of the command line'],
   [
     ['HOST'],
-    'address 1 is of no system that can be watched: write postgres://USER@HOST:PORT/DATABASE, http://HOST:PORT (etcd), redis://USER@HOST:PORT, zookeeper://HOST:PORT, nats://HOST:PORT, rabbitmq://USER@HOST:PORT, patroni://USER@HOST:PORT',
+    'address 1 names no system that can be watched: write postgres://USER@HOST:PORT/DATABASE, http://HOST:PORT (etcd), redis://USER@HOST:PORT, zookeeper://HOST:PORT, nats://HOST:PORT, rabbitmq://USER@HOST:PORT, patroni://USER@HOST:PORT',
   ],
   [
     ['--once', 'postgres://HOST', 'postgres:/me:hidden@HOST'],
-    'address 2 is not one of PostgreSQL: write postgres://USER@HOST:PORT/DATABASE',
+    'address 2 is not a PostgreSQL address: write postgres://USER@HOST:PORT/DATABASE',
   ],
   [['--once=postgres://me:hidden@HOST'], '--once takes no value, but was given "postgres://***@HOST"'],
   [['postgres://HOST/a', 'postgres://HOST/b'], 'address 2 has the host and port of address 1: name each server once'],

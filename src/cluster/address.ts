@@ -42,7 +42,7 @@ export async function parseAddress(text: string): Promise<Address> {
   const [, name = '127.0.0.1', digits = ''] = /^(?:([^:]+):)?(\d{1,5})$/.exec(text) ?? [];
   const port = Number(digits);
   if (port < 1 || port >= PORTS)
-    throw new LightconeError('LC_USAGE', `${JSON.stringify(text)} is no address: write HOST:PORT, such as 10.0.0.1:7946`, { text });
+    throw new LightconeError('LC_USAGE', `${JSON.stringify(text)} is not an address: write HOST:PORT, such as 10.0.0.1:7946`, { text });
   if (isIPv4(name)) return { host: name, port };
   try {
     return { host: (await lookup(name, 4)).address, port };

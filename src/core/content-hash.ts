@@ -22,7 +22,8 @@ const KNOWN = new Uint8Array([97, 98, 99]);
  * @throws LC_USAGE if the function computes something else
  */
 export function useSha256(theirs: Sha256): void {
-  if (theirs(KNOWN) !== portable(KNOWN)) throw new LightconeError('LC_USAGE', 'what was brought as SHA-256 gives another digest of "abc"');
+  if (theirs(KNOWN) !== portable(KNOWN))
+    throw new LightconeError('LC_USAGE', 'the function given as SHA-256 returns a wrong digest of "abc"');
   implementation = theirs;
 }
 

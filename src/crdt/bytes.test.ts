@@ -84,5 +84,5 @@ it('too long, too new', () => {
   const newer = changeBytes(new Counter('a').add());
   newer[4] = 9;
   expect(() => changeFrom(newer)).toThrow('a change of version 9 cannot be read here, only 1: update lightcone');
-  expect(() => changeFrom(Buffer.from('hello, world'))).toThrow('this is no change of replicated data');
+  expect(() => changeFrom(Buffer.from('hello, world'))).toThrow('this is not a change of replicated data');
 });

@@ -82,7 +82,7 @@ export function changeFrom<C extends Change>(bytes: Uint8Array, maxBytes = MAX_B
       length: bytes.length,
     });
   const r = new Reader(bytes);
-  if (MAGIC.some((byte) => r.u8() !== byte)) r.fail('this is no change of replicated data');
+  if (MAGIC.some((byte) => r.u8() !== byte)) r.fail('this is not a change of replicated data');
   const version = r.u8();
   if (version !== VERSION)
     throw new LightconeError('LC_DELTA', `a change of version ${version} cannot be read here, only ${VERSION}: update lightcone`, {
@@ -131,5 +131,5 @@ const changeNumber = (r: Reader, number: number): number =>
 function readDot(r: Reader, replicas: number): Dot {
   const place = r.uint();
   const number = changeNumber(r, r.uint());
-  return place < replicas && number > 0 ? dotOf(place, number) : r.fail('a change is of no replica');
+  return place < replicas && number > 0 ? dotOf(place, number) : r.fail('a change names no replica');
 }

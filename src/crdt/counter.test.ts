@@ -7,7 +7,7 @@ it('a counter that only goes up keeps the laws, and refuses steps down, its own 
   const counter = up('a');
   counter.merge(changeFrom(changeBytes(up('b').add(2))));
   expect(() => counter.add(-1)).toThrow('this counter only goes up, not by -1');
-  expect(() => counter.merge(new Counter('b').add(1))).toThrow('a change of type "counter" is none of a up-counter');
+  expect(() => counter.merge(new Counter('b').add(1))).toThrow('a change of type "counter" cannot be merged into the type up-counter');
   expect(() => counter.merge({ type: 'up-counter', steps: [{ replica: 'b', up: 3, down: 1 }] })).toThrow('b went down by 1');
   expect(counter.value).toBe(2);
 });

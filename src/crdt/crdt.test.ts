@@ -163,7 +163,9 @@ describe('removals that all know are forgotten', () => {
 describe('bad changes are refused, and nothing changes', () => {
   it('of another type, or of this replica under somebody else’s hands', () => {
     const [set, cart] = [new AddWinsSet<string>('a'), new Cart('a', { deletion: 'wins' })];
-    expect(() => set.merge(cart.add('x') as never)).toThrow('a change of type "cart-deletion-wins" is none of a add-wins-set');
+    expect(() => set.merge(cart.add('x') as never)).toThrow(
+      'a change of type "cart-deletion-wins" cannot be merged into the type add-wins-set',
+    );
     set.add('x');
     const twin = new AddWinsSet<string>('a');
     twin.add('y');

@@ -63,7 +63,8 @@ const all = (): boolean => true;
 
 /** Throws LC_DELTA. */
 export function refuseOther(type: string, own: string): void {
-  if (type !== own) throw new LightconeError('LC_DELTA', `a change of type ${JSON.stringify(type)} is none of a ${own}`, { type, own });
+  if (type !== own)
+    throw new LightconeError('LC_DELTA', `a change of type ${JSON.stringify(type)} cannot be merged into the type ${own}`, { type, own });
 }
 
 /** Two replicas with one name would take each other's changes for known. Throws LC_DELTA. */
@@ -206,7 +207,7 @@ export class DotStore<P extends Value> implements Entries<P> {
     for (const [key, list] of entries)
       for (const { payload } of list)
         if (!this.#isPayload(payload, key))
-          throw new LightconeError('LC_DELTA', `${JSON.stringify(payload)} is no part of a ${type}`, { type });
+          throw new LightconeError('LC_DELTA', `${JSON.stringify(payload)} is not part of a ${type}`, { type });
     const places = seen.names.map((name) => this.#seen.place(name));
     const own = (dot: Dot): Dot => dotOf(places[placeOf(dot)] as number, numberOf(dot));
     const cloud = new Set(seen.cloud.map(own));

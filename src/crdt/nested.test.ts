@@ -100,7 +100,7 @@ describe('a map of records of counters, sets and registers', () => {
       return { ...change, entries: new Map([[key, entries]]) };
     };
     for (const bad of [forged(path, 'many'), forged('likes', 1), forged('["likes"]', 1), forged(path.replace(',', ', '), 1)])
-      expect(() => other.merge(bad)).toThrow('is no part of a record');
+      expect(() => other.merge(bad)).toThrow('is not part of a record');
     expect(changeBytes(other.state())).toEqual(before);
     expect(() => other.fields.likes.add(0.5)).toThrow('a counter takes whole numbers');
   });

@@ -30,7 +30,7 @@ function parsed(line: string, number: number): Recorded | Note {
   const moment = typeof time === 'string' ? Date.parse(time) : Number.NaN;
   if (typeof stream !== 'string' || typeof type !== 'string') throw refuse('it needs a stream and a type');
   if (!Number.isSafeInteger(version) || Number.isNaN(moment)) throw refuse('it needs a version and a time');
-  if (!Array.isArray(tags) || !tags.every((tag) => typeof tag === 'string')) throw refuse('its tags are no list of texts');
+  if (!Array.isArray(tags) || !tags.every((tag) => typeof tag === 'string')) throw refuse('its tags are not a list of texts');
   if (!Object.hasOwn(value, 'data')) throw refuse('it has no data');
   return { ...(value as unknown as Recorded), time: moment };
 }

@@ -29,11 +29,11 @@ async function filled(file: string): Promise<void> {
   await store.close();
 }
 
-it('a file that is no event store is refused by name and stays as it is', () => {
+it('a file that is not an event store is refused by name and stays as it is', () => {
   writeFileSync(path('text.db'), 'not a database, but a text that is longer than the header of one would be. '.repeat(5));
   expect(refusal(path('text.db'))).toMatchObject({
     code: 'LC_STORE',
-    message: `${path('text.db')} is no event store: it is not a SQLite database`,
+    message: `${path('text.db')} is not an event store: it is not a SQLite database`,
   });
 
   const other = new DatabaseSync(path('other.db'));

@@ -57,7 +57,7 @@ const causes: { readonly [code: number]: readonly [code: 'LC_OVERLOADED' | 'LC_D
   11: ['LC_STORE', 'is damaged'],
   13: ['LC_DISK_FULL', 'has no space left on its disk; nothing of the transaction was written'],
   14: ['LC_FILE', 'cannot be opened: check the folder and its permissions'],
-  26: ['LC_STORE', 'is no event store: it is not a SQLite database'],
+  26: ['LC_STORE', 'is not an event store: it is not a SQLite database'],
 };
 
 export class SqliteConnection implements Connection {
@@ -204,7 +204,7 @@ export class SqliteConnection implements Connection {
 
   #prepareFile(): void {
     if (this.#alone) this.#database.exec('PRAGMA locking_mode = EXCLUSIVE');
-    // What is no event store stays as it is, its journal mode included.
+    // What is not an event store stays as it is, its journal mode included.
     this.#refuseOthers();
     this.#database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; BEGIN IMMEDIATE');
     if (this.#isEmpty) this.#database.exec(tables);

@@ -80,7 +80,7 @@ export class JournalFile {
   }
 
   #damaged(line: number): LightconeError {
-    const advice = 'a node that forgot its word must not go on, so replace it by a new one';
+    const advice = 'a node that lost its records may contradict itself, so replace it by a new one';
     return new LightconeError('LC_FILE', `line ${line} of the journal ${this.#path} is damaged: ${advice}`, { path: this.#path, line });
   }
 

@@ -10,7 +10,7 @@ async function lookAt({ node, ...server }: ServerAddress, timeoutMs: number): Pr
   const said = await askZooKeeper(server, timeoutMs);
   if (typeof said === 'string') return { node, silence: silenceOf(said) };
   const { mode, zxid } = said;
-  if (mode === null) return { node, silence: 'serves nobody: it looks for a leader' };
+  if (mode === null) return { node, silence: 'serves no clients: it is looking for a leader' };
   const leads = mode === 'leader' || mode === 'standalone';
   return {
     ...{ node, cluster: '', instance: node, role: leads ? 'primary' : 'standby', heldBack: null, receives: true },

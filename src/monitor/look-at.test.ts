@@ -73,7 +73,7 @@ it('ZooKeeper: mode and last transaction; a server without a leader serves nobod
     { role: 'primary', epoch: 2, position: 0x200000007 },
     { role: 'standby', epoch: null },
   ]);
-  expect(c).toMatchObject({ silence: 'serves nobody: it looks for a leader' });
+  expect(c).toMatchObject({ silence: 'serves no clients: it is looking for a leader' });
 });
 
 it('NATS: a leader that hears no majority is deposed, although it does not know', async () => {
@@ -145,7 +145,7 @@ it('Patroni: the remembered role of a stopped PostgreSQL makes no primary, and a
 
 it.each(['redis', 'zookeeper', 'nats', 'patroni', 'http'])('%s: what is no such server is told in words', async (scheme) => {
   const [view] = await look(scheme, [await tcp('hello\r\n\r\n')]);
-  expect(view).toMatchObject({ silence: expect.stringMatching(/is no server of this kind|hung up without an answer/) });
+  expect(view).toMatchObject({ silence: expect.stringMatching(/is not a server of this kind|hung up without an answer/) });
 });
 
 it.each([

@@ -76,7 +76,7 @@ function failOver(primaries: readonly Answer[], words: Words): Finding {
   const still = others.map(({ node, epoch, heldBack }) => {
     const but = heldBack === null ? 'and takes writes' : `but ${held[heldBack]}`;
     const ofEpoch = epoch === null ? '' : ` of ${words.epoch} ${epoch}`;
-    return `${node} still takes itself for the ${words.primary}${ofEpoch}, ${but}`;
+    return `${node} still claims to be the ${words.primary}${ofEpoch}, ${but}`;
   });
   const leads = `${leading(words)(newest)} is the newest ${words.primary}${newest.heldBack === null ? '' : `, but ${held[newest.heldBack]}`}`;
   return { state: 'fail-over', sentence: `Fail-over under way: ${leads}; ${listed(still)}.`, evidence: primaries };

@@ -15,7 +15,7 @@ it('is read as libpq reads it, with user and password from the environment where
 });
 
 it.each([
-  ['10.0.0.1:5432', 'is not one of PostgreSQL: write postgres://USER@HOST:PORT/DATABASE'],
+  ['10.0.0.1:5432', 'is not a PostgreSQL address: write postgres://USER@HOST:PORT/DATABASE'],
   ['postgres://kim:hidden', 'cannot be read'],
   ['postgres://kim:12/hidden@10.0.0.1', 'has an @ behind the host'],
   ['postgres://kim:12#hidden@10.0.0.1', 'has an @ behind the host'],

@@ -34,7 +34,7 @@ export function parsePostgresAddress(
   const refuse = (what: string): never => {
     throw new LightconeError('LC_USAGE', `address ${place} ${what}`, { place });
   };
-  if (!/^postgres(ql)?:\/\//.test(text)) return refuse(`is not one of PostgreSQL: write ${FORM}`);
+  if (!/^postgres(ql)?:\/\//.test(text)) return refuse(`is not a PostgreSQL address: write ${FORM}`);
   const url = URL.canParse(text)
     ? new URL(text)
     : refuse(`cannot be read: write ${FORM}, and signs such as / # % in a password as %2F %23 %25`);

@@ -161,5 +161,5 @@ export function watchedSystem([first = '']: readonly string[]): WatchedSystem {
   const scheme = /^([a-z]+):/.exec(first)?.[1] ?? '';
   const system = Object.hasOwn(schemes, scheme) ? schemes[scheme] : undefined;
   if (system !== undefined) return system;
-  throw new LightconeError('LC_USAGE', `address 1 is of no system that can be watched: write ${addressForms.join(', ')}`);
+  throw new LightconeError('LC_USAGE', `address 1 names no system that can be watched: write ${addressForms.join(', ')}`);
 }

@@ -71,7 +71,7 @@ class Adopted implements ManagedProcess {
   }
 
   signal(): void {
-    throw new LightconeError('LC_FAULT_UNSUPPORTED', 'only pause and kill are done to a process that is not ours', { owner: this.owner });
+    throw new LightconeError('LC_FAULT_UNSUPPORTED', 'only pause and kill are possible in an attached cluster', { owner: this.owner });
   }
 }
 
@@ -85,7 +85,7 @@ class AdoptedProcesses implements Processes {
   }
 
   spawn(): Promise<never> {
-    return Promise.reject(new LightconeError('LC_FAULT_UNSUPPORTED', 'nothing is started in a cluster that somebody else runs', {}));
+    return Promise.reject(new LightconeError('LC_FAULT_UNSUPPORTED', 'no process is started in an attached cluster', {}));
   }
 
   of(owner: string): readonly ManagedProcess[] {
@@ -132,11 +132,9 @@ class AdoptedProcesses implements Processes {
   #named(owner: string): Adopted {
     const one = this.#nodes.get(owner);
     if (one?.running === true) return one;
-    throw new LightconeError(
-      'LC_ENVIRONMENT',
-      `the process of ${owner} that was named is gone; who came in its place is not ours to touch`,
-      { owner },
-    );
+    throw new LightconeError('LC_ENVIRONMENT', `the process of ${owner} that was named is gone, and its successor is left alone`, {
+      owner,
+    });
   }
 
   #watch(): void {

@@ -37,9 +37,9 @@ export function supportedFaults(system: Partial<SystemHooks>): FaultKind[] {
 
 const reasons: { readonly [kind in FaultKind]?: string } = {
   bandwidth: 'these links drop packets, they do not count bytes; the proxy does',
-  'half-open': 'these links know no connections; the proxy does',
-  'slow-close': 'these links know no connections; the proxy does',
-  reset: 'these links know no connections; the proxy does',
+  'half-open': 'these links do not track connections; the proxy does',
+  'slow-close': 'these links do not track connections; the proxy does',
+  reset: 'these links do not track connections; the proxy does',
   delay: 'the links drop packets, they cannot hold them back (netem is needed for it); the proxy can',
   duplicate: 'a stream of TCP has no duplicates to deliver',
   reorder: 'a stream of TCP keeps its order',

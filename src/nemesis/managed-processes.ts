@@ -93,7 +93,7 @@ class RunProcessTable implements RunProcesses {
 
   constructor({ directory, runId }: ProcessesOptions) {
     if (!processTableAvailable())
-      throw new LightconeError('LC_ENVIRONMENT', `processes are watched through /proc, which ${process.platform} has not`);
+      throw new LightconeError('LC_ENVIRONMENT', `processes are watched through /proc, which ${process.platform} does not have`);
     this.#since = Number(processEntry(process.pid)?.startTime);
     this.runId = runId ?? `${process.pid}-${Date.now().toString(36)}-${randomBytes(6).toString('hex')}`;
     this.#folder = pidFolder(directory);

@@ -54,7 +54,7 @@ const packages = { unshare: 'util-linux', nsenter: 'util-linux', setpriv: 'util-
 
 /** null if this machine supports namespaces, otherwise the reason as a clause. */
 export function whyNoNamespaces(): string | null {
-  if (process.platform !== 'linux') return `network namespaces are Linux's; this is ${process.platform}`;
+  if (process.platform !== 'linux') return `network namespaces need Linux; this is ${process.platform}`;
   const lacking = Object.entries(packages).find(([name]) => programPath(name) === null);
   if (lacking !== undefined) return `${lacking[0]} is not installed (package ${lacking[1]})`;
   const { command, args } = namespaceCommand(programPath('nft') as string, ['list', 'tables']);

@@ -58,7 +58,7 @@ export const rules: readonly Rule[] = [
     find(plan) {
       const votes = votesOf(plan.nodes);
       return hasLeader(plan.protocol) && !bearsLiars(plan.protocol) && plan.protocol !== '2pc' && votes % 2 === 0
-        ? `${votes} votes bear no more failures than ${votes - 1}`
+        ? `${votes} votes tolerate no more failures than ${votes - 1}`
         : null;
     },
     because: 'a majority of an even number is larger, and a split into halves stops both',
@@ -90,7 +90,7 @@ export const rules: readonly Rule[] = [
   {
     name: 'all-in-one-zone',
     severity: 'warning',
-    find: (plan) => (plan.nodes.length > 1 && domainsOf(plan.nodes, 'zone').length === 1 ? 'all nodes stand in one zone' : null),
+    find: (plan) => (plan.nodes.length > 1 && domainsOf(plan.nodes, 'zone').length === 1 ? 'all nodes are in one zone' : null),
     because: 'zones fail as a whole: power, cooling, network',
     remedy: 'put the voters into three zones',
     source: 'Google SRE Book, chapter 23',
@@ -115,7 +115,7 @@ export const rules: readonly Rule[] = [
       const lossy = data.filter(({ kind, conflicts }) => conflicts === 'last-writer-wins' && !['feed', 'presence'].includes(kind));
       return lossy.length === 0 ? null : `${named(lossy)}: of two writes at the same time the later clock wins`;
     },
-    because: 'clocks differ, so an acknowledged write is lost without a word, and the older one may win',
+    because: 'clocks differ, so an acknowledged write is lost silently, and the older one may win',
     remedy: 'refuse one of the writes (compare and set), or merge both',
     source: 'Kingsbury 2013, "The trouble with timestamps"',
   },
@@ -146,7 +146,7 @@ export const rules: readonly Rule[] = [
   {
     name: 'unsafe-retries',
     severity: 'warning',
-    find: (plan) => unanswered(plan, 'idempotentRetries', 'it is not said that a request may be sent twice'),
+    find: (plan) => unanswered(plan, 'idempotentRetries', 'the plan does not say that requests are safe to repeat'),
     because: 'a client that got no answer does not know whether its write happened',
     remedy: 'give each request an id, and remember the answers',
     source: 'Ongaro 2014, 6.3',
@@ -154,9 +154,9 @@ export const rules: readonly Rule[] = [
   {
     name: 'unbounded-caches',
     severity: 'warning',
-    find: (plan) => unanswered(plan, 'boundedCaches', 'it is not said how old the answer of a cache may be'),
-    because: 'a cache without a limit answers from before a change for ever',
-    remedy: 'give every entry an age at which it ends, and measure it',
+    find: (plan) => unanswered(plan, 'boundedCaches', 'the plan does not limit the age of cached answers'),
+    because: 'a cache without a limit may return an old value for ever',
+    remedy: 'give every entry an expiry time, and measure its age',
     source: 'Gray, Cheriton 1989 (leases)',
   },
   {
@@ -196,7 +196,7 @@ export const rules: readonly Rule[] = [
     name: 'lag-unwatched',
     severity: 'warning',
     find: (plan) => unanswered(plan, 'lagWatched', 'nobody watches how far replicas are behind'),
-    because: 'a replica that lags answers from the past, and its take-over loses what it lacks',
+    because: 'a replica that lags returns old values, and promoting it loses writes',
     remedy: 'an alert on lag in seconds, measured with a written heartbeat',
     source: 'Google SRE Book, chapter 6',
   },

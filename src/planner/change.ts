@@ -21,7 +21,7 @@ export function without(plan: Plan, name: string): Plan {
     throw refuse(
       name,
       domains.flatMap((one) => domainsOf(plan.nodes, one)),
-      'is no node, zone or region of the plan',
+      'is not a node, zone or region of the plan',
     );
   const lost = plan.nodes.filter((node) => domainOf(node, domain) === name).map((node) => node.name);
   return { ...plan, lost: new Set([...plan.lost, ...lost]) };
@@ -33,7 +33,7 @@ export function withRegion(plan: Plan, region: string): Plan {
   if (position === null) {
     const near = nearest(region.toLowerCase(), placeNames());
     const remedy = near === null ? 'name a city near it' : `did you mean ${near}?`;
-    throw new LightconeError('LC_PLAN', `${show(region)} is no city or cloud region that is known here: ${remedy}`, { value: region });
+    throw new LightconeError('LC_PLAN', `${show(region)} is not a known city or cloud region: ${remedy}`, { value: region });
   }
   if (plan.nodes.some((node) => node.region === region))
     throw new LightconeError('LC_PLAN', `${region} has nodes already: name a region without any`, { value: region });

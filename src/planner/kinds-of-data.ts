@@ -130,9 +130,9 @@ const advice = {
   feed: {
     examples: 'news feeds, timelines, search results',
     model: 'eventual consistency',
-    because: 'nobody decides by it, and a second more or less is not noticed',
+    because: 'no decision depends on it, and a delay of a second is not noticed',
     next: 'session guarantees',
-    whyNot: 'it is needed only for the own posts of a user',
+    whyNot: 'it is needed only for posts that the user wrote',
   },
   presence: {
     examples: 'who is online, typing, positions on a map',

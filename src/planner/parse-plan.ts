@@ -141,7 +141,7 @@ function unknownPlace(region: string, source: string): LightconeError {
     near === null
       ? 'give its latitude and longitude under `regions`'
       : `did you mean ${near}? Else give its latitude and longitude under \`regions\``;
-  return new LightconeError('LC_PLAN', `${source}: ${show(region)} is no city or cloud region that is known here: ${remedy}`, {
+  return new LightconeError('LC_PLAN', `${source}: ${show(region)} is not a known city or cloud region: ${remedy}`, {
     source,
     path: 'nodes',
     value: region,

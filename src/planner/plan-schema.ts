@@ -128,13 +128,13 @@ export const planSchema: JsonSchema = {
         survives: { enum: ['node', 'zone', 'region'], description: 'the loss of any one of these stops neither reads nor writes' },
         availability: percent('share of the time in which writes succeed'),
       }),
-      up: object('share of the time in which each of these works, apart from what it stands in', {
+      up: object('share of the time in which each of these works, not counting failures of its zone or region', {
         node: { ...percent('a single node'), default: 99.9 },
         zone: { ...percent('a zone'), default: 99.99 },
         region: { ...percent('a region'), default: 99.99 },
       }),
       load: object(
-        'how much the nodes bear, to work out how much they bear together',
+        'the capacity of the nodes, for computing that of the cluster',
         {
           perNode: {
             type: 'number',

@@ -128,7 +128,7 @@ describe('bad input gets one sentence', () => {
     () =>
       parsePlan({ plan: 1, name: 't', nodes: { a: 1, b: 1 }, roundTrips: 'rtt.csv' }, 'p', () => table);
   it.each([
-    [{ nodes: { franfurt: 3, paris: 1 } }, 'test: "franfurt" is no city or cloud region that is known here: did you mean frankfurt?'],
+    [{ nodes: { franfurt: 3, paris: 1 } }, 'test: "franfurt" is not a known city or cloud region: did you mean frankfurt?'],
     [{ nodes: { frankfurt: 0 } }, 'test: `nodes.frankfurt` must be at least 1, not 0'],
     [{ nodes: {} }, 'test: `nodes` must be 1 to 200 nodes, not 0'],
     [{ nodes: { paris: 3 }, leader: 'london' }, 'test: `leader` must be a node that can lead, or its region (paris), not "london"'],

@@ -49,9 +49,9 @@ export function faultInWords(fault: Fault): string {
     case 'bandwidth':
       return `no more than ${fault.bytesPerSecond} bytes a second get through${on(fault.links)}`;
     case 'half-open':
-      return `connections that are open fall silent, and nobody is told${on(fault.links)}`;
+      return `open connections fall silent without an error${on(fault.links)}`;
     case 'slow-close':
-      return `that a connection ends is told ${fault.closeMs} ms later${on(fault.links)}`;
+      return `the end of a connection arrives ${fault.closeMs} ms late${on(fault.links)}`;
     case 'reset':
       return `open connections are reset${on(fault.links)}`;
     case 'clock-jump':

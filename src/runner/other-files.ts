@@ -30,7 +30,7 @@ export function refuseOtherFile(head: Uint8Array, path: string, source: string):
   }
   // biome-ignore lint/suspicious/noControlCharactersInRegex: no text begins with them
   if (/[\0-\x08\x0e-\x1a]/.test(text.slice(0, 32)))
-    throw new LightconeError('LC_TRACE_SYNTAX', `${source} is no text; what is read is ${readableFormats}`, { source });
+    throw new LightconeError('LC_TRACE_SYNTAX', `${source} is not text; what is read is ${readableFormats}`, { source });
 }
 
 function refuse(source: string, what: string, command: string): never {

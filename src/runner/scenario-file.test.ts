@@ -39,7 +39,7 @@ test('YAML and JSON give the same scenario', () => {
 test.each([
   [
     good.replace('[n2, n3]', '[n2, n9]'),
-    'LC_SCENARIO_NODE s.yaml:12: `faults[0].groups[1][1]` names "n9", which is no node of the scenario (n1, n2, n3)',
+    'LC_SCENARIO_NODE s.yaml:12: `faults[0].groups[1][1]` names "n9", which is not a node of the scenario (n1, n2, n3)',
   ],
   [
     good.replace('[n2, n3]', '[n2, n1]'),

@@ -130,7 +130,7 @@ test.each<[unknown, string]>([
   [withFault({ fault: 'kill', node: 'n1', atMs: 0, forMs: 0 }), 'LC_SCENARIO f.yaml: `faults[1].forMs` must be more than 0, not 0'],
   [
     withFault({ fault: 'kill', node: 'n9', atMs: 1 }),
-    'LC_SCENARIO_NODE f.yaml: `faults[1].node` names "n9", which is no node of the scenario (n1, n2, n3)',
+    'LC_SCENARIO_NODE f.yaml: `faults[1].node` names "n9", which is not a node of the scenario (n1, n2, n3)',
   ],
   [withFault({ fault: 'loss', rate: 2, atMs: 1 }), 'LC_SCENARIO f.yaml: `faults[1].rate` must be at most 1, not 2'],
   [withFault({ fault: 'loss', rate: -0.1, atMs: 1 }), 'LC_SCENARIO f.yaml: `faults[1].rate` must be at least 0, not -0.1'],
@@ -140,7 +140,7 @@ test.each<[unknown, string]>([
   ],
   [
     withFault({ fault: 'loss', rate: 1, links: ['n1->n7'], atMs: 1 }),
-    'LC_SCENARIO_NODE f.yaml: `faults[1].links[0]` names "n7", which is no node of the scenario (n1, n2, n3)',
+    'LC_SCENARIO_NODE f.yaml: `faults[1].links[0]` names "n7", which is not a node of the scenario (n1, n2, n3)',
   ],
   [withFault({ fault: 'delay', minMs: 5, maxMs: 4, atMs: 1 }), 'LC_SCENARIO f.yaml: `faults[1].maxMs` must be at least minMs, 5, not 4'],
   [
@@ -161,7 +161,7 @@ test.each<[unknown, string]>([
   ],
   [
     withFault({ fault: 'partition', shape: 'groups', groups: [['n1'], ['n5']], atMs: 1 }),
-    'LC_SCENARIO_NODE f.yaml: `faults[1].groups[1][0]` names "n5", which is no node of the scenario (n1, n2, n3)',
+    'LC_SCENARIO_NODE f.yaml: `faults[1].groups[1][0]` names "n5", which is not a node of the scenario (n1, n2, n3)',
   ],
   [
     { ...base, nodes: [{ name: 'n1', region: 'eu' }, 'n2'], roundTrips: [] },

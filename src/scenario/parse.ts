@@ -76,7 +76,7 @@ function checkFault(fault: Fault, path: string, nodes: readonly string[], source
     if (nodes.includes(target) || isSymbolic(target) || (target === '*' && below.startsWith('links'))) continue;
     throw new LightconeError(
       'LC_SCENARIO_NODE',
-      `${source}: \`${path}.${below}\` names ${show(target)}, which is no node of the scenario (${listed(nodes)})`,
+      `${source}: \`${path}.${below}\` names ${show(target)}, which is not a node of the scenario (${listed(nodes)})`,
       { source, path: `${path}.${below}`, value: target },
     );
   }

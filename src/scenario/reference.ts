@@ -34,7 +34,7 @@ export function scenarioReference(): string {
     table(['fault', 'own fields', 'what happens'], faultBranches().map(faultRow)),
     '### Symbolic targets',
     table(
-      ['target', 'who that is when the fault starts'],
+      ['target', 'its nodes when the fault starts'],
       Object.entries(symbolicTargets).map(([target, meaning]) => [`\`${target}\``, meaning]),
     ),
   ].join('\n\n');

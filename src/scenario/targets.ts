@@ -3,9 +3,9 @@ import type { LinkTarget, PartitionShape, Target } from './fault.ts';
 
 /** The symbolic targets and what they stand for at the moment of resolving. */
 export const symbolicTargets = {
-  leader: 'the node that leads in the highest epoch; nobody where there is none',
+  leader: 'the node that leads in the highest epoch; none if there is no leader',
   follower: 'the first node that does not lead',
-  minority: 'the largest set of last nodes that is no majority',
+  minority: 'the largest set of last nodes that is not a majority',
   majority: 'the nodes that are not in the minority',
   all: 'every node',
 } as const;

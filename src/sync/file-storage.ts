@@ -104,7 +104,7 @@ class FileStorage implements Storage {
       if (!HEAD.equals(bytes.subarray(0, HEAD.length)) || records.length === 0)
         throw new LightconeError(
           'LC_FILE',
-          `${this.#path} is no replica of this version, or is damaged: restore it from a copy, or choose another name`,
+          `${this.#path} is not a replica of this version, or is damaged: restore it from a copy, or choose another name`,
           {
             path: this.#path,
           },

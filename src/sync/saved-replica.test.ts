@@ -133,7 +133,7 @@ it('a file that is cut off anywhere opens with what is whole, under a new name, 
       );
       await replica.close();
     } catch (error) {
-      expect(error).toMatchObject({ code: 'LC_FILE', message: expect.stringContaining('is no replica of this version, or is damaged') });
+      expect(error).toMatchObject({ code: 'LC_FILE', message: expect.stringContaining('is not a replica of this version, or is damaged') });
       expect(readFileSync(cut)).toEqual(bytes.subarray(0, length));
     }
     expect(existsSync(`${cut}.lock`)).toBe(false);
@@ -152,7 +152,7 @@ it('a second process, and a disk that is full: one clear sentence', async () => 
   await first.close();
   await expect(SavedReplica.open(fileStorage(path), (name) => new Cart(name, { deletion: 'wins' }))).rejects.toMatchObject({
     code: 'LC_DELTA',
-    message: `${path}: a change of type "add-wins-set" is none of a cart-deletion-wins`,
+    message: `${path}: a change of type "add-wins-set" cannot be merged into the type cart-deletion-wins`,
   });
   await expect(openSet(join(folder, 'no', 'folder'))).rejects.toMatchObject({ code: 'LC_FILE' });
 

@@ -29,7 +29,7 @@ function parseEndpoint(address: string): Endpoint {
   try {
     url = new URL(address.includes('://') ? address : `tcp://${address}`);
   } catch {
-    return refuse(`${shown} is no address; write it as http://HOST:PORT or HOST:PORT`);
+    return refuse(`${shown} is not an address; write it as http://HOST:PORT or HOST:PORT`);
   }
   const scheme = url.protocol.slice(0, -1);
   if (ENCRYPTED.has(scheme)) return refuse(`${shown} wants an encrypted connection, which is not supported; attach through a local tunnel`);

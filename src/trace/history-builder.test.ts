@@ -144,7 +144,7 @@ test.each<[string, Half[]]>([
     ],
   ],
   [
-    'LC_HISTORY_UNMATCHED h:2: process 4 completes txn (info), but it has no open operation, and its value is no list of [f, key, value]',
+    'LC_HISTORY_UNMATCHED h:2: process 4 completes txn (info), but it has no open operation, and its value is not a list of [f, key, value]',
     [
       { phase: 'ok', process: 3, f: 'txn', value: [['r', 'x', 1]] },
       { phase: 'info', process: 4, f: 'txn' },

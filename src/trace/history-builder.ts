@@ -149,7 +149,7 @@ export class HistoryBuilder {
 
   /** Adds a completion without an invocation as a whole transaction. Its value contains the arguments. */
   #whole(record: OperationRecord, line: number): void {
-    if (!isTransaction(record)) this.#unmatched(record, line, 'no open operation, and its value is no list of [f, key, value]');
+    if (!isTransaction(record)) this.#unmatched(record, line, 'no open operation, and its value is not a list of [f, key, value]');
     this.#begin({ ...record, seq: NONE }, line);
   }
 

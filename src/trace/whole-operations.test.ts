@@ -136,7 +136,7 @@ test("operations.json of etcd's robustness tests", () => {
 
 test.each<readonly [object, string]>([
   [{ client: 1, op: 'put', call: 5, return: 3 }, 'LC_HISTORY_TIME in:1: an operation returns at 3, before its call'],
-  [{ client: 1, op: 'put', call: 5, return: 'soon' }, 'LC_TRACE_SYNTAX in:1: the time of the return is no time: "soon"'],
+  [{ client: 1, op: 'put', call: 5, return: 'soon' }, 'LC_TRACE_SYNTAX in:1: the time of the return is invalid: "soon"'],
   [{ client: 1, call: 5, return: 6 }, 'LC_TRACE_SYNTAX in:1: what the operation does'],
   [{ ClientId: 1, Input: { Op: 0, Value: 'x' }, Call: 5, Return: 6 }, 'LC_TRACE_SYNTAX in:1: the operation is the number 0: save its name'],
 ])('refused: %j', (record, sentence) => {

@@ -106,7 +106,7 @@ export class WholeOperations {
     const exact = this.#read.map(({ record, line }) => {
       const unit = UNIT_NS[record.unit ?? this.#unit ?? (fractions ? 's' : 'ns')];
       const call = exactNs(record.call ?? null, unit);
-      if (call === null) refuse('LC_TRACE_SYNTAX', this.#source, line, `the time of the call is no time: ${show(record.call)}`);
+      if (call === null) refuse('LC_TRACE_SYNTAX', this.#source, line, `the time of the call is invalid: ${show(record.call)}`);
       return { call, end: this.#endOf(record, call, unit, line) };
     });
     const start = exact.reduce((least, { call }) => (call < least ? call : least), exact[0]?.call ?? 0n);
@@ -124,7 +124,7 @@ export class WholeOperations {
   #endOf({ end }: Timed, call: bigint, unit: number, line: number): bigint | null {
     if (end === undefined || end === null || end === -1 || (end === 0 && call > 0n)) return null;
     const time = exactNs(end, unit);
-    if (time === null) refuse('LC_TRACE_SYNTAX', this.#source, line, `the time of the return is no time: ${show(end)}`);
+    if (time === null) refuse('LC_TRACE_SYNTAX', this.#source, line, `the time of the return is invalid: ${show(end)}`);
     if (time >= NEVER_NS) return null;
     if (time < call)
       refuse(

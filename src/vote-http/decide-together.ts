@@ -74,7 +74,7 @@ function checked(options: DecideOptions): Required<Omit<DecideOptions, 'clock'>>
   }
   for (const { url } of voters) {
     if (!/^https?:$/.test(URL.parse(url)?.protocol ?? ''))
-      throw new LightconeError('LC_USAGE', `${JSON.stringify(url)} is no address of a voter, such as http://127.0.0.1:4001`, { url });
+      throw new LightconeError('LC_USAGE', `${JSON.stringify(url)} is not the address of a voter, such as http://127.0.0.1:4001`, { url });
   }
   return { voters, strategy, timeoutMs, lifetimeMs, question, patienceMs, f: options.f ?? Math.floor((voters.length - 1) / 3) };
 }

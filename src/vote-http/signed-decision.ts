@@ -71,7 +71,7 @@ function checkOf(electorate: KnownVoters): CheckSignature {
 export function verifyDecision(decision: unknown, keys: readonly string[], options: VerifyOptions = {}): Verification {
   const electorate = new KnownVoters(keys, options.f);
   const certificate = certificateIn(decision, electorate);
-  if (certificate === null) return { valid: false, reason: 'it has not the shape of a decision' };
+  if (certificate === null) return { valid: false, reason: 'it does not have the shape of a decision' };
   const { f } = decision as SignedDecision;
   if (f !== electorate.faults) return { valid: false, reason: `it was decided with f = ${JSON.stringify(f)}, not ${electorate.faults}` };
   const fault = faultOf(certificate, electorate, checkOf(electorate));

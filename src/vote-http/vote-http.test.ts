@@ -164,7 +164,7 @@ describe('one voter in four may do what it likes', () => {
     replays = true;
     const { decision, reasons } = await ask(voters, { timeoutMs: 1000 });
     expect(decision).toBe('undecided');
-    expect(reasons.at(-1)).toBe('0 of 4 answers are too few to go by');
+    expect(reasons.at(-1)).toBe('0 of 4 answers are too few to decide');
   });
 
   test('beyond f nothing is decided, and every voter’s trouble is told', async () => {
@@ -185,7 +185,7 @@ describe('one voter in four may do what it likes', () => {
     expect(text).toMatch(/^http:\S+ gave no answer \(LC_NOT_KNOWN\)$/m);
     expect(text).toMatch(/^billing: it cannot be reached \(ECONNREFUSED\)$/m);
     expect(text).toMatch(/^stock: it answered 400 \(LC_USAGE\)$/m);
-    expect(text).toMatch(/^1 of 4 answers are too few to go by$/m);
+    expect(text).toMatch(/^1 of 4 answers are too few to decide$/m);
   });
 
   test('a voter that tells askers different things is named by who sees both', async () => {
@@ -243,7 +243,7 @@ describe('what cannot be is refused in one sentence', () => {
     expect(await refusal({ voters: at(4), f: 0.5 })).toBe('LC_USAGE: f is a whole number from 0 on, not 0.5');
     expect(await refusal({ voters: [...at(1), ...at(1)] })).toBe(`LC_USAGE: the voter with the key ${'0'.repeat(64)} is named twice`);
     expect(await refusal({ voters: [{ url: 'ftp://x', key: '0'.repeat(64) }] })).toBe(
-      'LC_USAGE: "ftp://x" is no address of a voter, such as http://127.0.0.1:4001',
+      'LC_USAGE: "ftp://x" is not the address of a voter, such as http://127.0.0.1:4001',
     );
     expect(await refusal({ voters: [{ url: 'http://x', key: 'abc' }] })).toBe(
       'LC_USAGE: voter 1 has the key "abc", not 64 hexadecimal digits',

@@ -126,7 +126,7 @@ export const sessions: WorkloadKind = {
 
 export const monotonic: WorkloadKind = {
   name: 'monotonic',
-  about: 'one writer a key counts up: nobody may see it go back',
+  about: 'one writer for each key counts up: no client may see the value decrease',
   model: 'register',
   initial: 0,
   checks: ['linearizability', 'monotonic', 'sessions'],

@@ -167,7 +167,7 @@ export const dirtyReads = kind(
 );
 export const causal = kind(
   'causal',
-  'does who saw a write also see what came before it?',
+  'does a client that saw a write also see its causes?',
   ['causal'],
   (options) => new CausalQuestions(options),
 );

@@ -73,7 +73,7 @@ function check(view: TraceView, budget: Budget): CheckResult {
   }
   const stats = { writes: writers.size, reads: reads.length, reversed, unwritten: breaches.length - reversed };
   if (repeated > 0) {
-    const open = `${repeated} values were written more than once: what a read shows does not tell which`;
+    const open = `${repeated} values were written more than once: a read does not identify its write`;
     return conclude(
       view,
       breaches.filter(({ kind }) => kind === 'unwritten'),

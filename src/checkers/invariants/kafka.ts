@@ -243,7 +243,7 @@ class Logs {
         last.set(name, { offset, row, value });
         if (before === undefined || before.offset < offset) continue;
         const kind = before.row === row ? 'int-nonmonotonic-send' : 'nonmonotonic-send';
-        const message = `${this.#teller.process(row)} sent ${showValue(value)} to ${key} after ${showValue(before.value)}, and it stands before it: offset ${offset}, not after ${before.offset}`;
+        const message = `${this.#teller.process(row)} sent ${showValue(value)} to ${key} after ${showValue(before.value)}, but it is earlier in the log: offset ${offset}, not after ${before.offset}`;
         this.#say(kind, message, [before.row, row]);
       }
     }

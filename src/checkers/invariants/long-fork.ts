@@ -72,7 +72,7 @@ function check(view: TraceView, budget: Budget): CheckResult {
   if (repeated > 0)
     return {
       ...conclude(view, [], stats, {
-        open: `${repeated} writes are of a key that had been written before: what a read saw of it does not tell which`,
+        open: `${repeated} writes are of a key that had been written before: a read does not identify its write`,
       }),
     };
   return conclude(view, breaches, stats, { open: meter.exhausted });

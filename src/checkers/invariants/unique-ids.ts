@@ -15,7 +15,7 @@ export const uniqueIds: Checker = judgeOfOperations({ name: 'unique-ids', needs:
 
 function check(view: TraceView, budget: Budget): CheckResult {
   const { history } = view;
-  if (!history.functions.includes('generate')) return skipped('ids are what `generate` answers, and nothing was generated');
+  if (!history.functions.includes('generate')) return skipped('the history has no answer to `generate`');
   const meter = new Meter(budget);
   const teller = new Teller(history, view.timed);
   // Equal values are one index.

@@ -5,7 +5,7 @@
 import type { Checker } from '../checker.ts';
 
 const reason =
-  "rows with timestamps, or counters of several keys (Jepsen's monotonic), are read, but nothing here judges them: whether the values grow as the timestamps do was not looked at";
+  "rows with timestamps, or counters of several keys (Jepsen's monotonic), are read, but nothing here judges them: it was not checked that the values grow with the timestamps";
 
 export const monotonicRows: Checker = {
   name: 'monotonic-rows',

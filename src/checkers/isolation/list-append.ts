@@ -201,7 +201,7 @@ class ListAppend {
       this.#contradictory.add(k);
       this.#anomalies.add('incompatible-order', [t, other], k, () => {
         const [one, two] = [this.#tell.micro(i), this.#tell.micro(longest)];
-        return `${this.#tell.name(t)} ${one}, and ${this.#tell.name(other)} ${two}: neither is a beginning of the other`;
+        return `${this.#tell.name(t)} ${one}, and ${this.#tell.name(other)} ${two}: neither is a prefix of the other`;
       });
       for (let rest = at; rest < list.length; rest++) this.#see(k, i, list[rest] as Value, -1);
       if (new Set(list.map(identity)).size < list.length)

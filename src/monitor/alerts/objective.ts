@@ -40,7 +40,7 @@ const runbook: Runbook = {
   impact: 'A client that writes at one server and reads at another does not find what was written.',
   diagnosis: 'Which server shows old data? Its lag and its load tell when that began.',
   remedy:
-    'Lead reads to the leader where they need the latest state, and relieve the slow server. If it was always so, correct the objective.',
+    'Route reads to the leader where they need the latest state, and relieve the slow server. If it was always so, correct the objective.',
 };
 
 export const burnRules: readonly AlertRule[] = burns.map(({ window, over, severity }) => ({

@@ -84,7 +84,7 @@ it('Slack: texts of servers stay texts', async () => {
   ]);
 });
 
-it('a page of the documentation is no address: nobody gets it as one', async () => {
+it('a page of the documentation is not an address: nobody gets it as one', async () => {
   const alerts = [{ ...begun, link: 'docs/reference/alerts.md#split-brain' }];
   for (const kind of ['alertmanager', 'slack', 'webhook'] as const) {
     await httpReceiver(kind, `http://${address}`).send({ cluster: 'orders', alerts }, NOW_MS);
@@ -109,5 +109,5 @@ it('an answer that is no success is an error, and no redirection is followed', a
 
 it('an address that is none is refused without being shown', () => {
   for (const bad of ['hooks/secret', 'ftp://secret', ''])
-    expect(() => httpReceiver('slack', bad)).toThrow(/^the address for alerts to slack is not one of HTTP: write https:\/\/HOST\/PATH$/);
+    expect(() => httpReceiver('slack', bad)).toThrow(/^the address for alerts to slack is not an HTTP URL: write https:\/\/HOST\/PATH$/);
 });

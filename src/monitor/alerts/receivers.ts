@@ -21,7 +21,7 @@ interface Target {
 function targetOf(kind: ReceiverKind, address: string): Target {
   const url = URL.canParse(address) ? new URL(address) : null;
   if (url === null || !/^https?:$/.test(url.protocol))
-    throw new LightconeError('LC_USAGE', `the address for alerts to ${kind} is not one of HTTP: write https://HOST/PATH`, { kind });
+    throw new LightconeError('LC_USAGE', `the address for alerts to ${kind} is not an HTTP URL: write https://HOST/PATH`, { kind });
   // A % without two digits stands for itself.
   const login = [url.username, url.password].map((part) => decoded(part)).join(':');
   [url.username, url.password] = ['', ''];

@@ -15,17 +15,17 @@ const troubles: { readonly [kind in TroubleKind]: Runbook } = {
   },
   'stale-information': {
     meaning: 'A server shows data that are older than the limit.',
-    impact: 'A client that reads there sees the past, and a fail-over to this server would lose what it does not have yet.',
+    impact: 'A client that reads there gets old values, and a fail-over to this server would lose what it does not have yet.',
     diagnosis:
       'Is it still connected to its primary? Compare its disk and network load with that of the others, and look for long queries.',
     remedy:
-      'Lead reads elsewhere until it has caught up. If the connection is gone, restore it; if the log it needs is gone, copy the data anew.',
+      'Route reads elsewhere until it has caught up. If the connection is gone, restore it; if the log it needs is gone, copy the data anew.',
   },
   'agreement-fails': {
     meaning: 'Nobody leads, writes are not decided or take too long, or the lead changes again and again.',
     impact: 'Writes are slow or fail, and so do reads that need the leader.',
     diagnosis:
-      'The sentence says which of them it is. Look at round trips between the servers, at slow disks (fsync), and at pauses of their processes. If a leader stopped and nobody was promoted, the log of the automatic fail-over says why.',
+      'The alert says which. Look at round trips between the servers, at slow disks (fsync), and at pauses of their processes. If a leader stopped and nobody was promoted, the log of the automatic fail-over says why.',
     remedy:
       'Relieve or replace the slow server. If round trips are long, raise the election timeout. Promote a server by hand only if the old leader cannot come back by itself.',
   },
@@ -51,8 +51,8 @@ const troubles: { readonly [kind in TroubleKind]: Runbook } = {
   partition: {
     meaning: 'Some servers cannot reach others, perhaps in one direction only.',
     impact: 'The smaller side cannot write, and may serve old data.',
-    diagnosis: 'The alert says who does not reach whom. Look at firewalls, routes and the switches between them.',
-    remedy: 'Mend the network. Until then, lead clients to the side that has the majority.',
+    diagnosis: 'The alert names the broken links. Look at firewalls, routes and the switches between them.',
+    remedy: 'Repair the network. Until then, route clients to the side that has the majority.',
   },
   'lost-write': {
     meaning: 'A write that was acknowledged is gone.',
@@ -69,7 +69,7 @@ const troubles: { readonly [kind in TroubleKind]: Runbook } = {
   },
   'prediction-missed': {
     meaning: 'The cluster is slower or less available than its plan says.',
-    impact: 'What was promised on the grounds of the plan may not hold.',
+    impact: 'Promises that rely on the plan may not hold.',
     diagnosis: 'Compare measured round trips with those of the plan, and the places of the servers with the planned ones.',
     remedy: 'Correct the plan or the cluster, whichever is wrong.',
   },
@@ -89,10 +89,10 @@ export const usualRules: readonly AlertRule[] = [
     forMs: MINUTE_MS,
     severity: 'ticket',
     runbook: {
-      meaning: 'A server does not answer the watch. Nobody knows what it takes itself for.',
-      impact: 'One failure less can be survived. It may still serve clients that reach it, even as a second leader.',
-      diagnosis: 'The sentence says why: no connection, no answer in time, or a refused login. Try the same from another machine.',
-      remedy: 'Restart the server or mend the connection. If it was taken out for good, remove it from the watch.',
+      meaning: 'A server does not answer, so its role is unknown.',
+      impact: 'The cluster tolerates one failure fewer. The server may still serve clients that reach it, even as a second leader.',
+      diagnosis: 'The alert says why: no connection, no answer in time, or a refused login. Try the same from another machine.',
+      remedy: 'Restart the server or repair the connection. If it was taken out for good, remove it from the watch.',
     },
   },
 ];

@@ -22,7 +22,7 @@ export interface AlertsInput {
 const receiverSchema: JsonSchema = {
   type: 'object',
   description: 'its address',
-  properties: { url: text('the address, if it is no secret'), ...secretFields('url', 'the address') },
+  properties: { url: text('the address, if it is not secret'), ...secretFields('url', 'the address') },
   additionalProperties: false,
 };
 
@@ -33,14 +33,14 @@ const silenceSchema: JsonSchema = {
     alert: text('the name of the alert, such as split-brain'),
     cluster: text('the name of the cluster'),
     node: text('a server, as the alert names it'),
-    until: text('when the silence ends, such as 2027-01-31T12:00:00Z; without it never'),
+    until: text('when the silence ends, such as 2027-01-31T12:00:00Z; default: never'),
   },
   additionalProperties: false,
 };
 
 const ruleSchema: JsonSchema = {
   type: 'object',
-  description: 'alerts when a measure is beyond a limit; one with the name of a usual alert takes its place',
+  description: 'alerts when a measure is beyond a limit; a rule replaces the built-in alert of the same name',
   properties: {
     measure: text('the name of a metric without `lightcone_`, such as staleness_seconds'),
     labels: { type: 'object', description: 'labels that the metric must have', additionalProperties: text('the value of the label') },
@@ -56,7 +56,7 @@ const ruleSchema: JsonSchema = {
 
 export const alertsSchema: JsonSchema = {
   type: 'object',
-  description: 'whom to tell what is wrong, besides standard output',
+  description: 'where alerts are sent, besides standard output',
   properties: {
     to: {
       ...{
@@ -70,7 +70,7 @@ export const alertsSchema: JsonSchema = {
       type: 'array',
       maxItems: 1000,
       items: silenceSchema,
-      description: 'what nobody is told, by `alert`, `cluster`, `node` and `until`',
+      description: 'alerts that are not sent, by `alert`, `cluster`, `node` and `until`',
     },
     rules: {
       ...{ type: 'object', additionalProperties: ruleSchema },
@@ -107,7 +107,7 @@ function receiverOf(kind: ReceiverKind, input: { readonly url?: string }, secret
 function ruleOf([name, rule]: readonly [string, RuleInput], validator: Validator): AlertRule {
   const { forMs = 0, severity = 'ticket', link, ...when } = rule;
   const path = `alerts.rules.${name}`;
-  if (!/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(name)) validator.refuse(path, 'must have a name of small letters and dashes', name);
+  if (!/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(name)) validator.refuse(path, 'must have a name of lower-case letters and dashes', name);
   if (when.over === undefined && when.below === undefined) validator.refuse(path, 'must have `over` or `below`', rule);
   return { name, when, forMs, severity, ...(link === undefined ? {} : { link }) };
 }

@@ -64,7 +64,7 @@ export const clustersSchema: JsonSchema = {
       tls: tlsSchema,
       compareEveryMs: {
         ...{ type: 'integer', minimum: 1000, maximum: 86_400_000 },
-        description: 'etcd: compare all data of the members so often, which they read for it; without it never',
+        description: 'etcd: the interval at which the data of the members are compared; each comparison reads all data; default: never',
       },
       answer: answerSchema,
       canary: {
@@ -78,7 +78,7 @@ export const clustersSchema: JsonSchema = {
         default: false,
         description: 'postgres: whether a table `cluster_status` with what was seen is kept at each primary',
       },
-      plan: text('the plan of the cluster (`lightcone plan`), next to this file: writes of the canary are held against it'),
+      plan: text('the plan of the cluster (`lightcone plan`), next to this file: writes of the canary are compared with it'),
     },
     required: ['servers'],
     additionalProperties: false,

@@ -11,10 +11,10 @@ export interface HttpInput {
 
 export const httpSchema: JsonSchema = {
   type: 'object',
-  description: 'where the watch answers metrics, health and its page; without it nowhere',
+  description: 'where the watch answers metrics, health and its page; default: off',
   properties: {
     port: { type: 'integer', minimum: 0, maximum: 65_535, description: 'the port; 0: any free one' },
-    host: { ...text('the address to listen on; others than this machine need a token'), default: LOOPBACK },
+    host: { ...text('the address to listen on; any address but loopback needs a token'), default: LOOPBACK },
     url: text('where people reach it, for links in alerts'),
     ...secretFields('token', 'what a request must know'),
   },

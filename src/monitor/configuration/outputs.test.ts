@@ -40,13 +40,13 @@ it.each([
   [{ alerts: { to: { slack: {} } } }, 'w: `alerts.to.slack` must have a `url`, `urlFile` or `urlVariable`, not {}'],
   [
     { alerts: { to: { webhook: { url: 'here' } } } },
-    'w: `alerts.to`: the address for alerts to webhook is not one of HTTP: write https://HOST/PATH',
+    'w: `alerts.to`: the address for alerts to webhook is not an HTTP URL: write https://HOST/PATH',
   ],
   [{ alerts: { to: { pager: {} } } }, 'w: `alerts.to.pager` does not exist; the fields here are alertmanager, webhook, slack'],
   [{ alerts: { rules: { lag: { measure: 'x' } } } }, 'w: `alerts.rules.lag` must have `over` or `below`, not {"measure":"x"}'],
   [
     { alerts: { rules: { 'My lag': { measure: 'x', over: 1 } } } },
-    'w: `alerts.rules.My lag` must have a name of small letters and dashes, not "My lag"',
+    'w: `alerts.rules.My lag` must have a name of lower-case letters and dashes, not "My lag"',
   ],
   [{ alerts: { silences: [{ until: 'soon' }] } }, 'w: `alerts.silences[0].until` must be a time such as 2027-01-31T12:00:00Z, not "soon"'],
 ])('%j is refused in one sentence', (more, sentence) => {

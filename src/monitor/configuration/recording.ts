@@ -13,11 +13,17 @@ export interface RecordingInput {
 
 export const recordingSchema: JsonSchema = {
   type: 'object',
-  description: 'where the watch keeps what it sees, for `watch export`; without it nowhere',
+  description: 'where the watch keeps what it sees, for `watch export`; default: off',
   properties: {
     folder: text('a folder of its own, next to this file or with its whole path'),
     hours: { type: 'number', minimum: 1, maximum: 8760, description: 'how long', default: 24 },
-    megabytes: { type: 'number', minimum: 1, maximum: 1_000_000, description: 'how much at most: the oldest goes first', default: 256 },
+    megabytes: {
+      type: 'number',
+      minimum: 1,
+      maximum: 1_000_000,
+      description: 'the size limit; the oldest data are deleted first',
+      default: 256,
+    },
   },
   required: ['folder'],
   additionalProperties: false,

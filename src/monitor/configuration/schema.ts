@@ -16,7 +16,7 @@ export const watchSchema: JsonSchema = {
   description: 'which clusters are watched, and how',
   properties: {
     watch: { const: 1, description: 'the version of this schema' },
-    everyMs: { ...ms('from one look to the next'), default: EVERY_MS },
+    everyMs: { ...ms('the interval between observations'), default: EVERY_MS },
     timeoutMs: { ...ms('how long a server may take to answer'), default: TIMEOUT_MS },
     clusters: clustersSchema,
     http: httpSchema,

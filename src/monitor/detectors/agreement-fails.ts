@@ -58,7 +58,7 @@ function flapping(history: readonly Observation[]): Found | null {
   if (changes.length < MANY_CHANGES) return null;
   return {
     ...{ severity: 'ticket', certainty: 0.9, sinceMs: changes[0]?.atMs as number },
-    sentence: `The lead does not settle: it changed ${MANY_CHANGES} times or more within five minutes.`,
+    sentence: `The leader is unstable: it changed ${MANY_CHANGES} times or more within five minutes.`,
     evidence: changes.map(({ leader, atMs }) => `${new Date(atMs).toISOString()}: ${leader.node} leads in epoch ${leader.epoch}`),
   };
 }

@@ -75,7 +75,7 @@ function shapeOf(opinions: Opinions): Shape | null {
   const islands = islandsOf(opinions);
   if (islands.length > 1) return apart(opinions, islands);
   const ends = [...new Set(deaf.flat())];
-  return { nodes: ends, sentence: `${listed(ends)} do not all hear each other, although others join them.` };
+  return { nodes: ends, sentence: `${listed(ends)} do not all hear each other, although other servers connect them.` };
 }
 
 export const partition: Detector = (history) => {

@@ -17,6 +17,6 @@ export const staleInformation: Detector = (history) => {
       ...({ kind: 'stale-information', nodes: [node], severity: 'ticket', certainty: 1 } as const),
       sinceMs: atMs - seconds * 1000,
       sentence: `What ${node} shows is more than ${STALE_MS / 1000} s old.`,
-      evidence: [`${node} has had everything that was written for the last time ${seconds.toFixed(1)} s ago`],
+      evidence: [`${node} was last up to date ${seconds.toFixed(1)} s ago`],
     }));
 };

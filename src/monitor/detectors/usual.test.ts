@@ -98,7 +98,7 @@ it.each<[string, readonly View[], Partial<Trouble>]>([
   [
     'joined by a third',
     three((node) => ({ hears: { a: true, b: node !== 'c', c: node !== 'b' } })),
-    { nodes: ['b', 'c'], sentence: 'b and c do not all hear each other, although others join them.' },
+    { nodes: ['b', 'c'], sentence: 'b and c do not all hear each other, although other servers connect them.' },
   ],
   [
     'in the middle',

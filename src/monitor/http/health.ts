@@ -44,7 +44,7 @@ function clusterHealth({ atMs, views, finding, troubles }: Observation, nowMs: n
   return {
     status,
     state: finding.state,
-    output: isOld ? `Nobody has asked the servers since then. ${finding.sentence}` : finding.sentence,
+    output: isOld ? `The servers have not been asked since then. ${finding.sentence}` : finding.sentence,
     time: new Date(atMs).toISOString(),
     quorum_healthy: quorumHealthy,
     responsive_nodes: responsiveNodes,

@@ -44,7 +44,7 @@ export const flexible = (nodes: readonly Quorums[], reads: number, writes: numbe
  */
 export function byzantine(nodes: readonly Quorums[]): Quorums {
   const liars = Math.floor((nodes.length - 1) / 3);
-  if (liars < 1) throw quorumError(`${nodes.length} nodes bear no liar: 3 f + 1 are needed for f, so at least 4`);
+  if (liars < 1) throw quorumError(`${nodes.length} nodes tolerate no Byzantine node: 3 f + 1 are needed for f, so at least 4`);
   return threshold(Math.ceil((nodes.length + liars + 1) / 2), nodes);
 }
 

@@ -45,7 +45,7 @@ describe('kinds of quorums', () => {
   it.each([
     [() => threshold(4, ['a', 'b', 'c']), 'a quorum of 4 cannot be formed where there are 3: take a whole number from 1 to 3'],
     [() => weighted({ a: 0.5 }), 'the weight 0.5 is not a whole number: multiply all weights until they are'],
-    [() => byzantine(['a', 'b', 'c']), '3 nodes bear no liar: 3 f + 1 are needed for f, so at least 4'],
+    [() => byzantine(['a', 'b', 'c']), '3 nodes tolerate no Byzantine node: 3 f + 1 are needed for f, so at least 4'],
     [() => majority([]), 'there are no nodes to form a quorum of'],
   ])('refuses what cannot be', (make, sentence) => expect(make).toThrow(sentence));
 });

@@ -53,7 +53,7 @@ describe('the best strategy', () => {
     expect(leastLatency(system, demand, solve).latencyMs).toBeCloseTo(10, 6);
     // Beyond 100 a second the far node must take part: in 2/3 of the operations at 150.
     expect(leastLatency(system, demand, solve, 150).latencyMs).toBeCloseTo(10 / 3 + (80 * 2) / 3, 6);
-    expect(() => leastLatency(system, demand, solve, 151)).toThrow('these quorums bear at most 150 operations a second, not 151');
+    expect(() => leastLatency(system, demand, solve, 151)).toThrow('these quorums serve at most 150 operations a second, not 151');
   });
 
   it.each(Array.from({ length: 200 }, (_, seed) => seed))('is that of a program which lists every quorum: seed %i', (seed) => {
@@ -63,7 +63,7 @@ describe('the best strategy', () => {
   it.each([
     [{ readShare: 75 }, 'a share of 75 reads: give a number from 0 to 1'],
     [{ readShare: 0.5, capacities: { a: 1 } }, 'b has no capacity: give one for every node, or none at all'],
-    [{ readShare: 0.5, capacities: { a: 1, b: 0 } }, 'b has a capacity of 0: give the operations a second that it can bear'],
+    [{ readShare: 0.5, capacities: { a: 1, b: 0 } }, 'b has a capacity of 0: give the operations a second that it can serve'],
     [{ readShare: 0.5, latenciesMs: { a: 1 } }, 'b has no latency: give the round trip to every node in milliseconds'],
     [{ readShare: 0.5, latenciesMs: { a: 1, b: -1 } }, 'b has a latency of -1: give the round trip to every node in milliseconds'],
   ])('refuses %j', (demand: Demand, sentence) => expect(() => leastLoad(flexible(['a', 'b'], 1, 2), demand, solve)).toThrow(sentence));

@@ -46,7 +46,7 @@ export function leastLatency(system: QuorumSystem, demand: Demand, solve: Linear
   const { capacity } = task.leastLoad();
   if (!(operationsPerSecond <= capacity * (1 + PRECISION))) {
     const most = Number(capacity.toPrecision(4));
-    throw quorumError(`these quorums bear at most ${most} operations a second, not ${operationsPerSecond}`, { capacity });
+    throw quorumError(`these quorums serve at most ${most} operations a second, not ${operationsPerSecond}`, { capacity });
   }
   return task.leastLatency(operationsPerSecond);
 }
@@ -246,7 +246,8 @@ function capacityOf(node: string, { capacities }: Demand): { readonly reads: num
   if (given === undefined) throw quorumError(`${node} has no capacity: give one for every node, or none at all`, { node });
   const capacity = typeof given === 'number' ? { reads: given, writes: given } : given;
   const wrong = [capacity.reads, capacity.writes].find((each) => !(each > 0 && each < Number.POSITIVE_INFINITY));
-  if (wrong !== undefined) throw quorumError(`${node} has a capacity of ${wrong}: give the operations a second that it can bear`, { node });
+  if (wrong !== undefined)
+    throw quorumError(`${node} has a capacity of ${wrong}: give the operations a second that it can serve`, { node });
   return capacity;
 }
 

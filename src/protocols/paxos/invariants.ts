@@ -291,7 +291,7 @@ export class PaxosInvariants {
     const life = this.#lives[from] ?? 0;
     const before = this.#asked.get(ballot);
     if (before === undefined) this.#asked.set(ballot, life);
-    else if (before !== life) fail('ballot-once', `n${from} asks for ballot ${showBallot(ballot)} again, in another life`);
+    else if (before !== life) fail('ballot-once', `n${from} asks for ballot ${showBallot(ballot)} again after a restart`);
     if (this.disk(from).promised < ballot)
       fail('durable-promise', `n${from} asks for ballot ${showBallot(ballot)}, its disk has ${showBallot(this.disk(from).promised)}`);
   }

@@ -243,11 +243,11 @@ export class PbftInvariants {
       case messageTypes.prePrepare:
       case messageTypes.prepare:
         if (truth.acceptedIn(from, view, seq) !== digest && seq > truth.stableOf(from))
-          fail('accepted-before-told', `n${from} tells that it accepted ${digest.slice(0, 6)} at ${seq}, its disk does not know`);
+          fail('accepted-before-told', `n${from} tells that it accepted ${digest.slice(0, 6)} at ${seq} before that is durable`);
         return this.#mustBeIn(from, view);
       case messageTypes.commit:
         if (truth.prepared(view, seq, digest)?.by.includes(from) !== true && seq > truth.stableOf(from))
-          fail('prepared-before-told', `n${from} tells that ${digest.slice(0, 6)} is prepared at ${seq}, its disk does not know`);
+          fail('prepared-before-told', `n${from} tells that ${digest.slice(0, 6)} is prepared at ${seq} before that is durable`);
         return this.#mustBeIn(from, view);
       case messageTypes.checkpoint:
         if (truth.taken(seq, digest)?.by.includes(from) !== true)
@@ -277,7 +277,7 @@ export class PbftInvariants {
   /** P and Q hold all that is on disk: a view change that forgets something may undo what is committed (TOCS 2002, 4.5.1). */
   #viewChangeTold(from: NodeId, { view, stable, prepared, prePrepared }: ViewChange): void {
     if (this.#truth.leaving(from, view) === null)
-      fail('left-before-told', `n${from} tells that it left for view ${view}, its disk does not know`);
+      fail('left-before-told', `n${from} tells that it left for view ${view} before that is durable`);
     for (const known of this.#truth.preparedBy(from, stable.seq)) {
       if (known.view >= view || prepared.some(({ seq, view: at }) => seq === known.seq && at >= known.view)) continue;
       fail(

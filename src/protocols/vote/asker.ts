@@ -238,7 +238,7 @@ function reasonsOf({ answers, votes, refusals, shown }: Asking, asker: Asker): s
   for (const voter of silent) if (refusals.has(voter)) reasons.push(`voter ${voter} gave no answer (${refusals.get(voter)})`);
   const mute = silent.filter((voter) => !refusals.has(voter));
   if (mute.length > 0) reasons.push(`no valid answer from ${names(mute)}`);
-  if (shown === null) return [...reasons, `${answers.size} of ${config.voters.length} answers are too few to go by`];
+  if (shown === null) return [...reasons, `${answers.size} of ${config.voters.length} answers are too few to decide`];
   const count = (verdict: Verdict): number => [...votes.values()].filter(({ says }) => says === verdict).length;
   return [...reasons, `${count('go')} voted go and ${count('abort')} abort, and ${asker.quorum()} alike are needed`];
 }

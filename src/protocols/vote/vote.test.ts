@@ -86,7 +86,7 @@ describe('what a vote decides', () => {
       'voter 4 is ready',
       'voter 1 gave no answer (LC_NOT_KNOWN)',
       'no valid answer from voter 3',
-      '2 of 4 answers are too few to go by',
+      '2 of 4 answers are too few to decide',
     ]);
   });
 

@@ -66,7 +66,7 @@ export class CampaignState {
     if (!existsSync(path)) throw new LightconeError('LC_USAGE', `there is no campaign in ${folder}: --runs N begins one`, { folder });
     const [first, ...rest] = readFileSync(path, 'utf8').split('\n').flatMap(whole);
     const plan = asPlan(first);
-    if (plan === null) throw new LightconeError('LC_FILE', `${path} is no state of a campaign of this version`, { path });
+    if (plan === null) throw new LightconeError('LC_FILE', `${path} is not the state of a campaign of this version`, { path });
     const state = new CampaignState(folder, plan);
     for (const line of rest as Line[]) state.#take(line);
     return state;

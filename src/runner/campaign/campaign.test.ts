@@ -188,7 +188,7 @@ describe('a folder of a campaign', () => {
     expect(() => CampaignState.open(join(root, 'nowhere'))).toThrow('there is no campaign in');
     const path = CampaignState.begin(folder(), planOf(1)).folder;
     writeFileSync(join(path, 'state.jsonl'), '{"campaign":2}\n');
-    expect(() => CampaignState.open(path)).toThrow('is no state of a campaign of this version');
+    expect(() => CampaignState.open(path)).toThrow('is not the state of a campaign of this version');
     expect(() => CampaignState.begin(path, planOf(1))).toThrow('there is a campaign in');
   });
 });

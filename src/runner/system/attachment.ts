@@ -20,9 +20,9 @@ const onProcesses: readonly FaultKind[] = ['pause', 'kill'];
 export const attachableFaults: readonly FaultKind[] = [...onOurLinks, ...onProcesses];
 
 function whyNot(fault: Fault, { allow }: Attachment): string | null {
-  if (fault.fault === 'partition') return 'the links between the nodes of a running cluster are not ours to cut';
+  if (fault.fault === 'partition') return 'the links between the nodes of a running cluster cannot be cut';
   if (!attachableFaults.includes(fault.fault)) return `in a running cluster only ${attachableFaults.join(', ')} can be carried out`;
-  if ('links' in fault && fault.links !== undefined) return 'only the links of our own clients are ours: leave `links` out';
+  if ('links' in fault && fault.links !== undefined) return 'only the links of the test clients can be changed: leave `links` out';
   if (!allow.includes(fault.fault)) return `it is not allowed: say --allow ${fault.fault}`;
   return null;
 }
@@ -40,7 +40,7 @@ export function fitAttachment(system: System, scenario: Scenario, attachment: At
     throw new LightconeError('LC_USAGE', `--attach names ${endpoints.length} addresses, and the scenario has ${count} nodes`, { count });
   const strange = [...pids.keys()].find((node) => !scenario.nodes.some(({ name }) => name === node));
   if (strange !== undefined)
-    throw new LightconeError('LC_USAGE', `--pids names ${strange}, which is no node of the scenario`, { node: strange });
+    throw new LightconeError('LC_USAGE', `--pids names ${strange}, which is not a node of the scenario`, { node: strange });
   const missing = scenario.nodes.find(({ name }) => !pids.has(name));
   const kind = onProcesses.find((one) => allow.includes(one));
   if (kind !== undefined && missing !== undefined)
@@ -99,7 +99,9 @@ export class AttachedRun implements RunningSystem {
   async startNode(): Promise<void> {}
 
   wipe(node: string): Promise<never> {
-    return Promise.reject(new LightconeError('LC_FAULT_UNSUPPORTED', `the disk of ${node} is not ours`, { node }));
+    return Promise.reject(
+      new LightconeError('LC_FAULT_UNSUPPORTED', `the disk of ${node} cannot be changed in an attached cluster`, { node }),
+    );
   }
 
   async stop(): Promise<void> {
@@ -112,7 +114,7 @@ export class AttachedRun implements RunningSystem {
       () => null,
       (error) => {
         const why = error instanceof Error && 'code' in error ? String(error.code) : String(error);
-        return `what the run wrote could not be taken away from ${this.#name} (${why})`;
+        return `what the run wrote could not be removed from ${this.#name} (${why})`;
       },
     );
     return this.#detached;

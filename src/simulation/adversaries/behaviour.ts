@@ -11,16 +11,16 @@ export const behaviourMeanings = {
   withhold: 'sends nothing to some receivers, or nothing of some types',
   delay: 'sends a third of its messages late',
   duplicate: 'sends a third of its messages twice',
-  replay: 'sends messages of its past, and what it heard from others, once more',
+  replay: 'sends its own earlier messages, and those of other nodes, again',
   mutate: 'changes one field of a third of its messages, signed anew or not',
   equivocate: 'tells some receivers another version of the same message, validly signed',
   'half-proof': 'makes authenticators that some receivers can check and others cannot (Clement et al. 2009)',
   'split-send': 'in some epochs tells some receivers nothing, or a changed message (ByzzFuzz, Winter et al. 2023)',
   forge: 'speaks in the names of others, with signatures that it cannot make: none may be believed',
-  'target-leader': 'slows down, on all links, whoever leads at the moment or is about to',
+  'target-leader': 'delays all links of the current or the next leader',
   amnesia: 'restarts again and again with the disk that it had when the fault began',
   twins: 'two copies of it run under one identity, and each hears and is heard by one side (Bano et al. 2020)',
-  collude: 'shares its plan with the other liars that collude: who is told which version',
+  collude: 'shares its plan with the other colluding nodes, so all send a receiver the same version',
 } as const;
 
 export type BehaviourName = keyof typeof behaviourMeanings;

@@ -17,7 +17,7 @@ const SESSION_MS = 6000;
 
 export async function attachZooKeeper(context: AttachContext): Promise<AttachedSystem> {
   if (context.endpoints.some(({ user, password }) => (user ?? password) !== undefined))
-    throw new LightconeError('LC_USAGE', '--attach: zookeeper is entered without a login: leave out what stands before the @', {});
+    throw new LightconeError('LC_USAGE', '--attach: zookeeper takes no login: leave out the part before the @', {});
   const nodes = new AttachedNodes('zookeeper', context);
   const root = `/${context.prefix}`;
   const [first = 'n1'] = nodes.names;

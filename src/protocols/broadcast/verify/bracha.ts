@@ -15,7 +15,7 @@ export type BrachaClass = new (id: NodeId, peers: readonly NodeId[], config: Bra
 const goals: readonly Goal[] = [
   { name: 'delivered', about: 'a node delivered a broadcast' },
   { name: 'delivered-from-liar', about: 'honest nodes delivered what a liar had sent' },
-  { name: 'judged-with-faulty', about: 'a delivery was judged with somebody faulty in it' },
+  { name: 'judged-with-faulty', about: 'a delivery was checked in a run with a faulty node' },
 ];
 
 /**

@@ -27,7 +27,7 @@ export interface GameParts {
 
 const commonGoals: readonly Goal[] = [
   { name: 'decided', about: 'a player decided' },
-  { name: 'judged-with-faulty', about: 'a game was judged in which somebody was faulty' },
+  { name: 'judged-with-faulty', about: 'a game with a faulty player was checked' },
 ];
 
 /** The general goals that a game cannot reach, because it tolerates few faults and has no leaders. */

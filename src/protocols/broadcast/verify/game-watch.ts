@@ -155,7 +155,7 @@ export class GameWatch extends Invariants {
     if (faultless.length < players) this.#reach('judged-with-faulty');
     const silent = faultless.find((id) => !decided.has(id));
     if (silent !== undefined)
-      throw new InvariantViolation('termination', `n${silent} has not decided game ${name}, and nothing kept it from it`);
+      throw new InvariantViolation('termination', `n${silent} has not decided game ${name}, although nothing prevented it`);
     const broken = this.#promise.judge({ name, players, told, decided, faultless, said, lies: (id) => this.lies(id) }, this.#reach);
     if (broken !== null) throw new InvariantViolation(broken[0], `game ${name}: ${broken[1]}`);
   }

@@ -103,7 +103,7 @@ export const causalBroadcast = defineProtocol<
   compared: [
     {
       name: 'Causal broadcast',
-      survives: 'crashes and cut links; whoever is away for long makes the others refuse',
+      survives: 'crashes and cut links; nodes refuse to send while another is down for long',
       tolerated: () => 0,
       sizes: [3, 5, 7],
       settings: () => ({}),

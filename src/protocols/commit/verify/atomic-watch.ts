@@ -137,7 +137,7 @@ export abstract class AtomicWatch extends Invariants {
   protected votes(id: NodeId, tx: TransactionId, yes: boolean): void {
     const key = `${keyOf(tx)}@${id}`;
     const before = this.#voted.get(key);
-    if (yes && !this.hasVoted(id, tx)) fail('vote-durable', `n${id} votes yes on transaction ${keyOf(tx)}, and its disk does not know`);
+    if (yes && !this.hasVoted(id, tx)) fail('vote-durable', `n${id} votes yes on transaction ${keyOf(tx)} before that is durable`);
     if (before !== undefined && before !== yes && this.onDisk(id).inDoubt.has(keyOf(tx)))
       fail('vote-kept', `n${id} voted ${before ? 'yes' : 'no'} on transaction ${keyOf(tx)} and now the contrary`);
     if (before === undefined) this.#voted.set(key, yes);
@@ -148,7 +148,7 @@ export abstract class AtomicWatch extends Invariants {
     const disk = this.onDisk(id);
     const states = [disk.coordinated.get(keyOf(tx))?.state, disk.participated.get(keyOf(tx))?.state];
     if (states.includes(commit ? 'committed' : 'aborted')) return;
-    fail('decision-durable', `n${id} tells ${commit ? 'commit' : 'abort'} of transaction ${keyOf(tx)}, and its disk does not know`);
+    fail('decision-durable', `n${id} tells ${commit ? 'commit' : 'abort'} of transaction ${keyOf(tx)} before that is durable`);
   }
 }
 

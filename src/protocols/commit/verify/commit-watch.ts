@@ -196,7 +196,7 @@ export class CommitWatch extends Invariants {
 
   #asks(id: NodeId, tx: string): void {
     if (this.#settings.presumption !== 'commit' || this.#collected.has(tx)) return;
-    fail('beginning-durable', `n${id} asks for votes on transaction ${tx}, and its disk does not know whom: it would presume commit`);
+    fail('beginning-durable', `n${id} asks for votes on transaction ${tx} before the participants are durable: it would presume commit`);
   }
 
   #readsOnly(id: NodeId, tx: string): void {
@@ -205,14 +205,14 @@ export class CommitWatch extends Invariants {
 
   #acknowledges(id: NodeId, to: NodeId, tx: string): void {
     if (this.#decided.get(tx)?.commit !== true || this.#finished.has(at(tx, id))) return;
-    fail('ack-durable', `n${id} acknowledges transaction ${tx} to n${to}, and its disk does not know`);
+    fail('ack-durable', `n${id} acknowledges transaction ${tx} to n${to} before that is durable`);
   }
 
   #votes(id: NodeId, tx: string, yes: boolean): void {
     const key = at(tx, id);
     const before = this.#voted.get(key);
     const finished = this.#finished.get(key);
-    if (yes && !this.#prepared.has(key)) fail('vote-durable', `n${id} votes yes on transaction ${tx}, and its disk does not know`);
+    if (yes && !this.#prepared.has(key)) fail('vote-durable', `n${id} votes yes on transaction ${tx} before that is durable`);
     if (yes && (before === false || finished === false)) fail('vote-kept', `n${id} refused transaction ${tx} and now votes yes`);
     // Once the decision is there, the vote matters to nobody.
     if (!yes && before === true && finished === undefined && !this.#aborted.has(key))
@@ -228,7 +228,7 @@ export class CommitWatch extends Invariants {
     if (coordinates && sites?.every((site) => this.#finished.has(at(tx, site)) || this.#aborted.has(at(tx, site))) === true) return;
     // A participant need not have the decision on its own disk where it is not asked to acknowledge it.
     const durable = decided?.commit ?? (coordinates ? undefined : this.#finished.get(at(tx, id)));
-    if (commit && durable !== true) fail('decision-durable', `n${id} tells ${word(commit)} of transaction ${tx}, and no disk knows`);
+    if (commit && durable !== true) fail('decision-durable', `n${id} tells ${word(commit)} of transaction ${tx} before that is durable`);
     if (!commit && durable === true) fail('decision-kept', `transaction ${tx} is decided commit and n${id} now tells abort`);
   }
 }

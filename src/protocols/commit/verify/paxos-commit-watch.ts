@@ -101,7 +101,7 @@ export class PaxosCommitWatch extends AtomicWatch {
   #promises(id: NodeId, { tx, ballot, accepted }: Of<'promise'>): void {
     const durable = this.#durable(tx, id);
     if (durable.promised < ballot)
-      fail('promise-durable', `n${id} promises ballot ${ballot} of transaction ${keyOf(tx)}, and its disk does not know`);
+      fail('promise-durable', `n${id} promises ballot ${ballot} of transaction ${keyOf(tx)} before that is durable`);
     const below = [...durable.accepted.keys()].filter((each) => each < ballot);
     const newest = below.length === 0 ? null : Math.max(...below);
     if (newest !== (accepted?.ballot ?? null))
@@ -115,7 +115,7 @@ export class PaxosCommitWatch extends AtomicWatch {
     if (this.#durable(tx, id).accepted.has(ballot)) return;
     fail(
       'accept-durable',
-      `n${id} says that it has accepted ballot ${ballot} of transaction ${keyOf(tx)}, and its disk does not know, or has promised more`,
+      `n${id} says that it has accepted ballot ${ballot} of transaction ${keyOf(tx)}, but that is not durable, or it has promised a higher ballot`,
     );
   }
 

@@ -54,7 +54,7 @@ function configOf(settings: PaxosCommitSettings): PaxosCommitConfig {
 function mayStall(world: World, core: readonly NodeId[]): string | null {
   if (core.length === world.servers.length) return null;
   const { copies, acceptors, votes } = paxosCommitSettings(world.plan.settings);
-  if (votes === 'choose') return 'who refuses at random and also asks the dead may be out of luck';
+  if (votes === 'choose') return 'random refusals and requests to crashed nodes may prevent every commit';
   for (let key = 0; key < world.plan.workload.keys; key++) {
     if (!sitesOf(key, world.servers, copies).every((site) => core.includes(site)))
       return 'a key has a copy out of reach, and a transaction needs all its sites';

@@ -56,9 +56,9 @@ export class ThreePhaseWatch extends AtomicWatch {
     else if (message.type === 'decision') this.tells(from, tx, message.commit);
     else if (message.type === 'precommit') this.#precommits(from, tx);
     else if (message.type === 'ack' && this.#precommitted.get(key)?.has(from) !== true)
-      fail('ack-durable', `n${from} acknowledges phase two of transaction ${key}, and its disk does not know`);
+      fail('ack-durable', `n${from} acknowledges phase two of transaction ${key} before that is durable`);
     else if (message.type === 'state' && message.state === 'precommitted' && this.#precommitted.get(key)?.has(from) !== true)
-      fail('state-durable', `n${from} says that transaction ${key} is precommitted, and its disk does not know`);
+      fail('state-durable', `n${from} says that transaction ${key} is precommitted before that is durable`);
   }
 
   #precommits(id: NodeId, tx: TransactionId): void {

@@ -36,7 +36,7 @@ const goals: readonly Goal[] = [
   { name: 'in-doubt', about: 'a participant asked the others for their states' },
   { name: 'in-doubt-without-coordinator', about: 'it asked while the coordinator was down' },
   { name: 'decided-by-participant', about: 'participants decided without the coordinator (termination)' },
-  { name: 'precommit-by-backup', about: 'who took over made others precommit first' },
+  { name: 'precommit-by-backup', about: 'a new coordinator made others precommit first' },
   { name: 'asked-while-recovering', about: 'a site that had failed was asked for its state' },
 ];
 
@@ -52,7 +52,7 @@ function configOf({ retryMs, patience, snapshotEvery, votes }: ThreePhaseSetting
 function mayStall(world: World, core: readonly NodeId[]): string | null {
   if (core.length === world.servers.length) return null;
   const { copies, votes } = threePhaseSettings(world.plan.settings);
-  if (votes === 'choose') return 'who refuses at random and also asks the dead may be out of luck';
+  if (votes === 'choose') return 'random refusals and requests to crashed nodes may prevent every commit';
   for (let key = 0; key < world.plan.workload.keys; key++) {
     if (!sitesOf(key, world.servers, copies).every((site) => core.includes(site)))
       return 'a key has a copy out of reach, and a transaction needs all its sites';

@@ -77,14 +77,14 @@ export const swim = defineProtocol<SwimMessage, never, SwimIndication, { readonl
   invariants: (reach, world, { timeoutMs }) => new SwimRules(reach, world, (SUSPICION_PERIODS * timeoutMs * 1000) / PERIODS),
   goals: [{ name: 'answered-back', about: 'a member that was called dead was taken back' }],
   mutants: [
-    { id: 'silent', about: 'a member that is called dead does not answer back', expected: 'convergence', node: Silent },
+    { id: 'silent', about: 'a member does not refute a report of its death', expected: 'convergence', node: Silent },
     { id: 'hasty', about: 'a member that does not answer is dead at once', expected: 'time-to-answer', node: Hasty },
     { id: 'credulous', about: 'older news about a member replace newer ones', expected: 'convergence', node: Credulous },
     { id: 'speaks-for-others', about: 'a suspicion has a new incarnation', expected: 'own-word', node: SpeaksForOthers },
   ],
   late: ['credulous'],
   explore: {
-    about: 'no time passes but by timers, and nobody asks',
+    about: 'time passes only by timers, and there are no clients',
     nodes: 2,
     inputs: () => [],
     observer: () => new NewsObserver() as HistoryObserver<unknown>,

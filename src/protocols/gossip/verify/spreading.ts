@@ -166,7 +166,7 @@ const spreading = (name: string, without: Partial<SpreadingConfig>, mutant: Know
   differs,
   invariants: () => new NothingForgotten(newestWrite),
   mutants: [
-    { id: 'overwrites', about: 'what is told replaces what is known', expected: 'nothing-forgotten', node: Overwrites },
+    { id: 'overwrites', about: 'a received state replaces the local one', expected: 'nothing-forgotten', node: Overwrites },
     mutant,
     { id: 'answers-at-once', about: 'a change is acknowledged before it is on disk', expected: 'nothing-forgotten', node: AnswersAtOnce },
   ],

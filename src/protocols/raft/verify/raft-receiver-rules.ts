@@ -183,7 +183,7 @@ export class RaftReceiverRules {
     const granted = node.vote === from && term === m.term && (before.vote !== from || before.term !== term);
     if (granted) this.#mustBeUpToDate(node, from, m);
     if (m.context === BY_ORDER || (!granted && term === before.term) || !this.#mustIgnore(node, before)) return;
-    fail('campaign-ignored', `n${id} minds the campaign of n${from} in term ${m.term} although its leader lives (thesis 4.2.3, 6.4.1)`);
+    fail('campaign-ignored', `n${id} reacts to the campaign of n${from} in term ${m.term} although its leader lives (thesis 4.2.3, 6.4.1)`);
   }
 
   /** Pre-votes follow the rules of votes, but change nothing (thesis 9.6). */

@@ -312,7 +312,7 @@ function mayStall(world: World, beliefs: Beliefs, core: readonly NodeId[]): stri
   const guarded = settings.preVote && settings.checkQuorum && !world.versions.includes(1);
   const freeze = world.plan.liveness?.freeze ?? 'nobody';
   if (!guarded && core.length < world.servers.length && freeze.startsWith('one-way'))
-    return 'half-deaf servers disturb a group without pre-vote and check-quorum (thesis 4.2.3, 9.6)';
+    return 'servers with one-way links disturb a group without pre-vote and check-quorum (thesis 4.2.3, 9.6)';
   for (const members of beliefs.members) {
     const configuration = members as unknown as Configuration | null;
     if (configuration === null) continue;

@@ -129,7 +129,7 @@ export class TendermintRules {
   sends(id: NodeId, statement: Statement): void {
     const { height, round, type } = statement;
     const written = this.#testimony.saidBy(id, height, round, type);
-    if (written === null) fail('wal-before-send', `n${id} says ${show(statement)}, and its disk does not know`);
+    if (written === null) fail('wal-before-send', `n${id} says ${show(statement)} before that is durable`);
     if (written.value !== statement.value || written.validRound !== statement.validRound)
       fail('says-once', `n${id} wrote ${show(written)}, and says ${show(statement)}`);
   }

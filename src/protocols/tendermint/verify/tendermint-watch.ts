@@ -142,7 +142,7 @@ export class TendermintWatch extends Invariants {
     if (newest !== undefined && newest.block.height === node.height - 1) {
       this.#rules?.decides(id, newest.block, newest.certificate);
       if (!this.#decided.has(placeOf(newest.block.height, id)))
-        fail('decided-durable', `n${id} applies height ${newest.block.height}, and its disk does not know that it is decided`);
+        fail('decided-durable', `n${id} applies height ${newest.block.height} before the decision is durable`);
     }
     const reference = this.#testimony?.validators(node.height) ?? null;
     if (reference === null) return;
@@ -216,7 +216,7 @@ export class TendermintWatch extends Invariants {
     }
     const total = totalPower(validators);
     if (!isQuorum(ended, total) && !hasHonest(there, total))
-      fail('round-rule', `n${id} is in round ${round} of height ${height}, and could show nobody why`);
+      fail('round-rule', `n${id} is in round ${round} of height ${height}, and has no votes that justify it`);
   }
 
   /** A node counts only proposals of the proposer, with their blocks, and votes of validators. */

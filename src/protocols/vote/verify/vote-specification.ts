@@ -31,8 +31,7 @@ export class VoteSpecification implements Model {
 
   /** More than f `liars` show why f is the limit. Another `quorum` than the protocol's shows why the quorum has its size. */
   constructor(voters: number, strategy: Strategy, liars = Math.floor((voters - 1) / 3), quorum?: number) {
-    if (voters - liars < 1)
-      throw new LightconeError('LC_USAGE', `${liars} liars among ${voters} voters leave nobody to look at`, { liars });
+    if (voters - liars < 1) throw new LightconeError('LC_USAGE', `${liars} liars among ${voters} voters leave no honest voter`, { liars });
     this.#electorate = { voters: Array.from({ length: voters }, (_, i) => i + 1), faults: Math.floor((voters - 1) / 3) };
     this.#strategy = strategy;
     this.#liars = liars;

@@ -62,7 +62,7 @@ function mayStall(world: World, core: readonly NodeId[]): string | null {
   if (core.length < expectedOf(config)) return 'fewer voters are up and connected than must answer';
   const { lifetimeUs, skewUs } = config;
   const clocks = core.map((id) => world.localNow(id));
-  if (Math.max(...clocks) - Math.min(...clocks) > (lifetimeUs + skewUs) / 4) return 'clocks differ by more than questions live';
+  if (Math.max(...clocks) - Math.min(...clocks) > (lifetimeUs + skewUs) / 4) return 'clocks differ by more than the lifetime of a question';
   return null;
 }
 

@@ -129,6 +129,6 @@ export class Life<M, R, I> implements Effects<M, R, I> {
   belief(): void {}
 
   #unsupported(effect: string): never {
-    throw new InvariantViolation('explorer-host', `node ${this.id} asked its host to ${effect}, which nobody does here`);
+    throw new InvariantViolation('explorer-host', `node ${this.id} asked its host to ${effect}, which this host cannot do`);
   }
 }

@@ -145,7 +145,7 @@ export const highestCardMutants: readonly GameMutant<HighestCardClass>[] = [
   ),
   mutant(
     'any-witness',
-    'claims count whoever makes them, the last one of a card against all',
+    'any player may claim a card, and the last claim wins',
     'agreement',
     class extends HighestCard {
       override isWitness(): boolean {
@@ -176,7 +176,7 @@ export const highestCardMutants: readonly GameMutant<HighestCardClass>[] = [
 export const cardElectionMutants: readonly GameMutant<CardElectionClass>[] = [
   mutant(
     'takes-ties',
-    'the highest card wins, drawn by several or not: everybody thinks of the first that it saw',
+    'the highest card wins even in a tie: each player chooses the first that it saw',
     'agreement',
     class extends CardElection {
       override winner(cards: Parameters<CardElection['winner']>[0]): number | null {
@@ -198,7 +198,7 @@ export const cardElectionMutants: readonly GameMutant<CardElectionClass>[] = [
   ),
   mutant(
     'same-card-again',
-    'all players always show their first card: who is equal stays equal',
+    'all players always show their first card, so a tie never ends',
     'termination',
     class extends CardElection {
       override draws(): number {

@@ -123,7 +123,7 @@ const coordinatorMutants: readonly CommitMutant[] = [
   harmlessCommitBug(
     'ended-forced',
     'the coordinator waits for the disk before it considers a transaction finished',
-    'only the time that nobody waits for: what is ended has been told already',
+    'it only costs time, and the client already has its answer',
     class extends LocalCommit {
       override mustForce(record: CommitRecord): boolean {
         return record.type === 'ended' || super.mustForce(record);
@@ -133,7 +133,7 @@ const coordinatorMutants: readonly CommitMutant[] = [
   harmlessCommitBug(
     'abandons-later',
     'a restarted coordinator that lost the writes of a transaction does not abort at once',
-    'reminders without a vote come to an end all the same, and then it aborts',
+    'it still aborts after its last reminder',
     class extends LocalCommit {
       override abandons(): boolean {
         return false;
@@ -143,7 +143,7 @@ const coordinatorMutants: readonly CommitMutant[] = [
   harmlessCommitBug(
     'resumes-nothing',
     'a restarted node does not continue its transactions at once',
-    'the time-outs of what is not settled are armed all the same, so it is only later',
+    'it continues them at the next time-out',
     class extends LocalCommit {
       override resumes(): boolean {
         return false;

@@ -117,7 +117,7 @@ export const participantMutants: readonly CommitBug<CommitClass>[] = [
   harmlessCommitBug(
     'refuses-nobody-in-doubt',
     'a participant that has not voted does not abort when a participant in doubt asks it',
-    'it says nothing, and who is in doubt waits for the coordinator, as without cooperative termination',
+    'the participant in doubt waits for the coordinator, as without cooperative termination',
     class extends LocalCommit {
       override refusesOnInquiry(): boolean {
         return false;
@@ -127,7 +127,7 @@ export const participantMutants: readonly CommitBug<CommitClass>[] = [
   harmlessCommitBug(
     'votes-without-looking',
     'a participant votes yes to every transaction, even for locked keys',
-    'its log refuses what came too late for a lock, before the vote leaves',
+    'its log refuses a transaction with locked keys before the vote is sent',
     class extends LocalCommit {
       override votesYes(): boolean {
         return true;

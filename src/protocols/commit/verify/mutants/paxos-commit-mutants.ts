@@ -138,7 +138,7 @@ const leaderMutants: readonly PaxosCommitMutant[] = [
   harmlessCommitBug(
     'writes-its-decision-first',
     'the leader waits for its disk before it answers',
-    'only the time that the paper saves: a quorum of acceptors has it on disk',
+    'it only costs time: a quorum of acceptors has the decision on disk',
     class extends PaxosCommit {
       override mustForce(record: PaxosCommitRecord): boolean {
         return record.type === 'decided' || super.mustForce(record);

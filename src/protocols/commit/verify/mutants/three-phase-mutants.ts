@@ -103,7 +103,7 @@ export const threePhaseMutants: readonly ThreePhaseMutant[] = [
   harmlessCommitBug(
     'precommit-forgotten-on-restart',
     'a participant forgets at a restart that it was precommitted',
-    'who was down decides only together with all others, and if none of them has committed, an abort is as good',
+    'a restarted participant decides only together with all others, and an abort is correct if none has committed',
     class extends ThreePhaseCommit {
       override replays(record: ThreePhaseRecord): boolean {
         return record.type !== 'precommitted';
@@ -113,7 +113,7 @@ export const threePhaseMutants: readonly ThreePhaseMutant[] = [
   harmlessCommitBug(
     'votes-without-looking',
     'a participant votes yes to every transaction, even for locked keys',
-    'its log refuses what came too late for a lock, before the vote leaves',
+    'its log refuses a transaction with locked keys before the vote is sent',
     class extends ThreePhaseCommit {
       override votesYes(): boolean {
         return true;

@@ -193,7 +193,7 @@ export const chainMutants: readonly ChainMutant[] = [
   },
   {
     ...mutant('keeps-to-itself', 'new blocks are only announced by name, not passed on', 'nothing', KeepsToItself),
-    harmless: 'who hears the name asks for the block: slower, never wrong',
+    harmless: 'a node that hears the name asks for the block: slower, never wrong',
   },
 ];
 

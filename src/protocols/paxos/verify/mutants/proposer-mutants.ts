@@ -48,7 +48,7 @@ const phase1Mutants: readonly PaxosMutant[] = [
   harmlessMutant(
     'counts-promises-from-ahead',
     'counts the promise of an acceptor that knows more chosen slots',
-    'a promise brings all of that along, as entries or as a snapshot: by then it is known here',
+    'the promise includes these slots, as entries or as a snapshot',
     class extends Paxos {
       protected override knowsAllChosen(): boolean {
         return true;
@@ -214,7 +214,7 @@ const learnerMutants: readonly PaxosMutant[] = [
   harmlessMutant(
     'takes-higher-ballots-for-chosen',
     'considers its accepted value chosen if its ballot is higher than the chosen one',
-    'whoever accepted in a higher ballot has promised it, and refuses the lower leader before it listens to it',
+    'an acceptor that accepted in a higher ballot has promised it, so it refuses the lower leader first',
     class extends Paxos {
       protected override isChosen(entry: Entry | null, ballot: number): boolean {
         return entry !== null && entry.ballot >= ballot;

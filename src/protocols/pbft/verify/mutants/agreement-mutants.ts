@@ -139,7 +139,7 @@ export const agreementMutants: readonly PbftMutant[] = [
   harmlessPbftMutant(
     'reply-not-repeated',
     'does not repeat its reply to a client that lost it',
-    'the client gives up in the end, and says that it does not know: which is true',
+    'the client times out and correctly reports an unknown outcome',
     class extends Pbft {
       protected override repeatsReply(): boolean {
         return false;

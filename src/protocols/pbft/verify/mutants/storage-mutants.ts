@@ -48,7 +48,7 @@ export const checkpointMutants: readonly PbftMutant[] = [
   ),
   pbftMutant(
     'stable-unproved',
-    'takes a stable checkpoint for proved whoever signed it, and how many',
+    'accepts a stable checkpoint without checking or counting its signers',
     'stable-certificate',
     class extends Pbft {
       protected override provesStable(): null {

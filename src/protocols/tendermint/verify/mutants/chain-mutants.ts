@@ -258,7 +258,7 @@ export const chainMutants: readonly TendermintMutant[] = [
   ),
   mutant(
     'helps-nobody',
-    'sends nothing to those who are behind',
+    'sends nothing to nodes that are behind',
     'convergence, liveness',
     class extends Tendermint {
       protected override helps(): void {}

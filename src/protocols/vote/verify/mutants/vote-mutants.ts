@@ -235,8 +235,8 @@ const askerMutants: readonly VoteMutant[] = [
   ),
   harmless(
     'strangers-may-vote',
-    'accepts votes from nodes that are no voters',
-    'in a simulated group everybody is one; vote.test.ts shows it',
+    'accepts votes from nodes that are not voters',
+    'every node of a simulated group is a voter; vote.test.ts shows it',
     class extends VoteNode {
       override isVoter(): boolean {
         return true;
