@@ -90,16 +90,18 @@ class Worker {
   }
 
   async work(): Promise<void> {
-    while (!this.#options.stopped() && !this.#idleForLong) {
+    while (!this.#options.stopped()) {
       try {
         const message = await this.#next();
         if (!this.#reachable) this.#options.log('the queue answers again');
         this.#reachable = true;
-        if (message === null) await pause(IDLE_LOOK_MS);
-        else await this.#handle(message);
+        if (message !== null) await this.#handle(message);
+        else if (this.#idleForLong) return;
+        else await pause(IDLE_LOOK_MS);
       } catch (error) {
         if (this.#reachable) this.#options.log(`the queue does not answer: ${withoutSecrets(error, this.#options.address)}; trying again`);
         this.#reachable = false;
+        if (this.#idleForLong) return;
         await pause(AGAIN_MS);
       }
     }

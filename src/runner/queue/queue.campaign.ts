@@ -192,6 +192,17 @@ describe.skipIf(binary === null)(`the work queue${binary === null ? ' (not teste
     expect(await inQueue()).toBe(0);
   });
 
+  it('looks into the queue before it ends for lack of work', async () => {
+    const state = begun('late', 1);
+    const launcher = await open('late');
+    const over = carriedOut(state, launcher);
+    await expect.poll(inQueue, { timeout: 30_000 }).toBe(1);
+    let clock = 0;
+    expect(await workHere({ nowMs: () => (clock += 1000) })).toBe(1);
+    await over;
+    await launcher.close(true);
+  });
+
   it('gives a run up that ended one worker after the other, as unknown', async () => {
     const state = begun('cursed', 1);
     const launcher = await open('cursed');
