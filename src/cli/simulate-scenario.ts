@@ -1,6 +1,6 @@
 /** `lightcone simulate --scenario FILE` runs one scenario on the simulator and judges it by its checks. */
 
-import { LightconeError, type Value } from '../core/index.ts';
+import { LightconeError, nearest, type Value } from '../core/index.ts';
 import {
   exitCodeOf,
   htmlReport,
@@ -38,6 +38,24 @@ async function inFile<T>(file: string, judge: () => T): Promise<T> {
   }
 }
 
+/**
+ * A scenario of a real system runs on any protocol that can carry it out, without the settings of that system. Throws LC_USAGE
+ * for a scenario of another protocol, and for a misspelt target, whose settings and mutant would be lost.
+ */
+function settingsFor(
+  { name }: CalledProtocol,
+  { target, settings = {} }: Scenario,
+  path: string,
+  io: Io,
+): NonNullable<Scenario['settings']> {
+  if (target === name) return settings;
+  const leftOut = Object.keys(settings);
+  if (protocolNames.includes(target) || (leftOut.length > 0 && nearest(target.toLowerCase(), [name]) !== null))
+    throw usageError(`${path} is a scenario for ${target}, not for ${name}: change its \`target\``, { target });
+  if (leftOut.length > 0) io.err(`${path} is a scenario for ${target}, so ${name} runs without its settings (${leftOut.join(', ')}).`);
+  return {};
+}
+
 export async function runScenarioFile(protocol: CalledProtocol, args: Arguments, io: Io): Promise<number> {
   const path = args.text('scenario') as string;
   const html = args.text('html');
@@ -45,12 +63,7 @@ export async function runScenarioFile(protocol: CalledProtocol, args: Arguments,
   const saved = await readReplayFile(path);
   if (saved !== null) return runReplay(protocol, path, saved, args, io);
   const read = await readScenarioFile(path);
-  // A scenario of a real system runs on any protocol that can carry it out; one for another protocol does not.
-  const ofSystem = !protocolNames.includes(read.target);
-  if (read.target !== protocol.name && !ofSystem)
-    throw usageError(`${path} is a scenario for ${read.target}, not for ${protocol.name}: change its \`target\``, { target: read.target });
-  // Settings are the system's own: the protocol has its own.
-  const { mutant: named, ...settings } = ofSystem ? {} : (read.settings ?? {});
+  const { mutant: named, ...settings } = settingsFor(protocol, read, path, io);
   const given = args.text('mutant');
   const scenario = { ...read, settings, seed: args.integer('seed') ?? read.seed };
   const again = rerunCommand(['simulate', protocol.called], { scenario: path, mutant: args.text('mutant'), seed: scenario.seed });

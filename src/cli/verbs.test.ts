@@ -193,7 +193,8 @@ seed: 7
 
   it('runs a scenario of a real system too, without the settings that are its own', async () => {
     const text = `${scenario('[{ fault: partition, shape: isolate, node: leader, atMs: 500, forMs: 800 }]', '[]', 'my-service')}settings: { reads: local }\n`;
-    const { code, out } = await lightcone(`simulate raft --scenario ${write('real.yaml', text)}`);
+    const { code, out, err } = await lightcone(`simulate raft --scenario ${write('real.yaml', text)}`);
+    expect(err).toContain('is a scenario for my-service, so raft runs without its settings (reads).');
     expect([code, out]).toEqual([0, expect.stringMatching(/PASS +invariants\n/)]);
   });
 
@@ -245,6 +246,7 @@ seed: 7
       /^LC_SCENARIO: .*bad\.yaml:4: `nodes\[0\]\.role` cannot be witness here/,
     ],
     ['another protocol', scenario('[]', '[]', '2pc'), /^LC_USAGE: .* is a scenario for 2pc, not for raft/],
+    ['a misspelt target', `${scenario('[]', '[]', 'Rafft')}settings: { mutant: double-vote }`, /^LC_USAGE: .* for Rafft, not for raft/],
     ['rubbish', '{{{', /^LC_SCENARIO: .*bad\.yaml/],
   ])('%s: one sentence, exit 2', async (_what, text, sentence) => {
     const { code, out, err } = await lightcone(`simulate raft --scenario ${write('bad.yaml', text)}`);
