@@ -1,5 +1,6 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
 import { failureStory, type SmallFailure } from '../runner/index.ts';
+import { leaderGoals } from '../simulation/index.ts';
 import type { CampaignResult, Failure, Subject } from '../simulator/index.ts';
 import { counted, figure, wrapped } from './report.ts';
 import type { Io } from './verb.ts';
@@ -17,6 +18,13 @@ export interface Searched {
 export const announceSearch = (io: Io, name: string, seeds: string): void =>
   io.out(wrapped(`Simulating ${name}: ${seeds}. Each seed chooses the faults and the operations.`, '', io.width));
 
+/** A protocol without a leader misses all goals that need one. They are then named together. */
+function neverReached({ coverage }: CampaignResult): readonly string[] {
+  const never = [...coverage.keys()].filter((name) => coverage.get(name) === 0);
+  const others = never.filter((name) => !leaderGoals.some((goal) => goal.name === name));
+  return never.length - others.length === leaderGoals.length ? [...others, 'any goal that needs a leader'] : never;
+}
+
 /** Reports that there was no violation in all seeds, or in those that were done. */
 export function showSearched(io: Io, result: CampaignResult, { seconds, again, firstSeed, interrupted }: Searched): void {
   const hours = result.simulatedUs / 3.6e9;
@@ -30,10 +38,10 @@ export function showSearched(io: Io, result: CampaignResult, { seconds, again, f
   const did = `${figure(result.steps)} steps, ${figure(result.acknowledged)} operations acknowledged, ${simulated} simulated, in ${seconds.toFixed(1)} s`;
   io.out(wrapped(did, '        ', io.width));
   const reached = [...result.coverage].filter(([, count]) => count > 0);
-  const never = [...result.coverage].filter(([, count]) => count === 0);
+  const never = neverReached(result);
   if (reached.length > 0)
     io.out(wrapped(`reached: ${reached.map(([name, count]) => `${name} ${count}`).join(', ')}`, '        ', io.width));
-  if (never.length > 0) io.out(wrapped(`never reached: ${never.map(([name]) => name).join(', ')}`, '        ', io.width));
+  if (never.length > 0) io.out(wrapped(`never reached: ${never.join(', ')}`, '        ', io.width));
   for (const [reason, count] of result.stalled)
     io.out(wrapped(`progress was not checked in ${counted(count, 'run')}: ${reason}`, '        ', io.width));
   io.out(`Again: ${again}`);

@@ -7,9 +7,8 @@ import type { Fault } from '../scenario/index.ts';
 import { nodeName } from './names.ts';
 import type { Goal, Reach } from './subject.ts';
 
-/** The goals for every protocol with leaders and a disk. */
-export const generalGoals: readonly Goal[] = [
-  { name: 'crash-lost-unsynced', about: 'a crash lost records that were not durable' },
+/** The goals that need a leader. */
+export const leaderGoals: readonly Goal[] = [
   { name: 'leader-lost-unsynced', about: 'a leader crashed and lost records that were not durable' },
   { name: 'leader-crashed', about: 'a leader crashed while its disk was idle' },
   { name: 'leader-crashed-writing', about: 'a leader crashed with records that were not durable, lost or not' },
@@ -19,6 +18,12 @@ export const generalGoals: readonly Goal[] = [
   { name: 'two-leaders', about: 'two servers believed at the same time that they led, in different epochs' },
   { name: 'election-during-partition', about: 'a leader was elected during a partition' },
   { name: 'election-during-snapshot', about: 'a leader was elected while a snapshot was under way' },
+];
+
+/** The goals for every protocol with leaders and a disk. */
+export const generalGoals: readonly Goal[] = [
+  { name: 'crash-lost-unsynced', about: 'a crash lost records that were not durable' },
+  ...leaderGoals,
   { name: 'snapshot-restored', about: 'a running server installed a snapshot' },
   { name: 'clock-jumped', about: 'a clock jumped' },
   { name: 'disk-was-full', about: 'a disk was full' },

@@ -9,7 +9,7 @@ export {
 export { drawLiarPlan, LEAST_STEPS, LIAR_STEPS } from './adversaries/liar-plan.ts';
 export { Beliefs } from './beliefs.ts';
 export { type CampaignOptions, type CampaignResult, campaign, type Failure, goalsOf } from './campaign.ts';
-export { generalGoals } from './coverage.ts';
+export { generalGoals, leaderGoals } from './coverage.ts';
 export { defineProtocol, type ExploredWorld, type Making, type ProtocolSpec } from './define-protocol.ts';
 export type { Director } from './director.ts';
 export type { Exploration, Finding, Truncation } from './explorer/exploration.ts';

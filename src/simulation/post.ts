@@ -2,7 +2,7 @@
  * All messages under way between nodes. This class puts messages on links, encodes them if the plan says so, and counts
  * some of them.
  */
-import type { NodeId, Reply } from '../core/index.ts';
+import { InvariantViolation, type NodeId, type Reply } from '../core/index.ts';
 import type { Liar } from './adversaries/liar.ts';
 import type { Copy, TwinRouter } from './adversaries/twins.ts';
 import type { ByteWire } from './byte-wire.ts';
@@ -64,6 +64,7 @@ export class Post {
   /** A node sends a message. A Byzantine server's message first passes its adversary. `place` is a node or a server's twin. */
   depart(kind: number, place: number, to: NodeId, payload: unknown): void {
     if (this.#invariants.honest) {
+      if ((to | 0) !== to || to < 1 || to > this.#network.size) throw unknownReceiver(place, to);
       if (kind === MESSAGE) this.#invariants.sent(place, to, payload);
       else if (kind === REPLY) this.#invariants.answered(place, to, payload as Reply);
       this.transmit(kind, place, to, payload, 0);
@@ -135,3 +136,9 @@ export class Post {
     else this.#observer.dropped(from, to, name, payload, id);
   }
 }
+
+const unknownReceiver = (from: NodeId, to: unknown): InvariantViolation =>
+  new InvariantViolation(
+    'host-contract',
+    `node ${from} sends to ${JSON.stringify(to)}, which is not a node: use a number from \`peers\` or \`input.from\``,
+  );

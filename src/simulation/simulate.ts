@@ -4,6 +4,7 @@
  * must make progress. If the core makes too little progress under the whole load, a single client continues alone,
  * because an overloaded group is not a stuck one.
  */
+
 import {
   type BeliefKind,
   InvariantViolation,
@@ -26,6 +27,7 @@ import { judgeHistory, judgeWorkload } from './judge.ts';
 import { faultUs } from './link-faults.ts';
 import { backlogUs, chooseCore, freezeFaults, mayRefuse } from './liveness.ts';
 import { nodeName } from './names.ts';
+import { nodeFailure } from './node-failure.ts';
 import type { Observer, WatchedWorld } from './observer.ts';
 import type { Plan, PlannedOperation } from './plan.ts';
 import { Invariants, type Subject } from './subject.ts';
@@ -194,11 +196,8 @@ class Run implements Director, FaultListener, WatchedWorld {
 
   /** A bug of a protocol shows as a broken invariant, or as whatever its code threw. */
   #violation(error: unknown): Violation {
-    const at = { step: this.#world.steps, timeUs: this.#world.now };
-    if (error instanceof InvariantViolation) return { invariant: error.invariant, message: error.message, ...at };
     if (error instanceof LightconeError && error.code.startsWith('LC_SCENARIO')) throw error;
-    const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-    return { invariant: 'node-failed', message: `node-failed: ${text}`, ...at };
+    return { ...nodeFailure(error), step: this.#world.steps, timeUs: this.#world.now };
   }
 
   #judge(history: History): Violation | null {

@@ -15,6 +15,7 @@ import {
   type Value,
   type VerifiedInput,
 } from '../../core/index.ts';
+import { nodeFailure } from '../node-failure.ts';
 import { type AnyNode, type Entry, type Held, INPUT, type LocalState, type Outcome, type Parcel, type Registry } from './local-state.ts';
 import type { WorldEvent, WorldOptions } from './world-options.ts';
 
@@ -245,9 +246,7 @@ export class Transition implements Effects<unknown, unknown, unknown> {
 
 /** A bug of a protocol shows as a broken invariant, or as whatever its code threw. */
 function failure(error: unknown, node: AnyNode | null): { readonly invariant: string; readonly message: string } {
-  if (error instanceof InvariantViolation) return { invariant: error.invariant, message: error.message };
-  const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   const hint =
     node instanceof StateNode && error instanceof TypeError ? ' (a StateNode changes only its `state`, and has no # members)' : '';
-  return { invariant: 'node-failed', message: `node-failed: ${text}${hint}` };
+  return nodeFailure(error, hint);
 }
