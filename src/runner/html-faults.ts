@@ -1,6 +1,6 @@
 /** Converts the faults of a trace to spans: each start with its end, a description, and the nodes that the fault names. */
 import type { Value } from '../core/index.ts';
-import type { Fault } from '../scenario/index.ts';
+import { type Fault, momentaryFaults } from '../scenario/index.ts';
 import { canonicalText, type FaultRecord } from '../trace/index.ts';
 import { faultInWords } from './failure-story.ts';
 import type { ReportFault } from './html-payload.ts';
@@ -25,6 +25,16 @@ function inWords({ fault, detail }: FaultRecord): string {
   return detail === null ? fault : `${fault} ${canonicalText(detail)}`.slice(0, 300);
 }
 
+/** Equal for the start and the end of one fault. */
+function spanKey({ fault, detail }: FaultRecord): string {
+  if (detail === null || typeof detail !== 'object') return `${fault} ${canonicalText(detail)}`;
+  // On a real system each of the two records has its own measurements.
+  const { carriedOut: _, ...planned } = detail as { readonly [field: string]: Value };
+  if (typeof planned.by !== 'string') return `${fault} ${canonicalText(planned)}`;
+  // Jepsen's nemesis has a verb for each: `start-partition` and `stop-partition`, `pause` and `resume`.
+  return `${planned.by} ${/^(?:pause|resume)/.test(fault) ? 'pause' : ''}${fault.replace(/^[a-z]+/, '')}`;
+}
+
 export function reportFaults(
   faults: readonly FaultRecord[],
   nodes: readonly string[],
@@ -33,7 +43,7 @@ export function reportFaults(
   const spans: { fault: string; words: string; nodes: string[]; from: number; to: number | null }[] = [];
   const open = new Map<string, number[]>();
   for (const record of faults) {
-    const name = `${record.fault} ${canonicalText(record.detail)}`;
+    const name = spanKey(record);
     const waiting = open.get(name) ?? [];
     const started = record.phase === 'end' ? waiting.shift() : undefined;
     if (started !== undefined) {
@@ -47,7 +57,7 @@ export function reportFaults(
       words: inWords(record),
       nodes: nodes.filter((node) => found.has(node)),
       from: x,
-      to: record.phase === 'end' || record.fault === 'reset' ? x : null,
+      to: record.phase === 'end' || momentaryFaults.some((kind) => kind === record.fault) ? x : null,
     });
     if (record.phase === 'start') open.set(name, [...waiting, spans.length - 1]);
   }
