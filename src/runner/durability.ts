@@ -85,9 +85,11 @@ export function durability(view: TraceView, everywhere = false): CheckResult {
   const stats = { acknowledged, lost: lost.length, divergent: divergent.length, finalReads: reads.length };
   const gone = lost[0] ?? (everywhere ? first : undefined);
   if (gone === undefined) return { verdict: 'pass', anomalies, counterexample: null, stats };
-  const without = reads.filter(
+  const lacking = reads.filter(
     (row) => !(history.values[history.result[row] as number] as readonly Value[]).includes(element(history, gone)),
   );
+  // One read for each node is enough to show it.
+  const without = [...new Map(lacking.map((row) => [history.node[row], row])).values()].sort((a, b) => a - b);
   const story = [
     `${told(gone)}.`,
     ...without.map(

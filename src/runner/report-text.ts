@@ -3,8 +3,9 @@ import { type CheckResult, untested, type Verdict } from '../checkers/index.ts';
 import { type CheckOutcome, countsOf, type HistoryReport } from './report.ts';
 
 const words: { readonly [V in Verdict]: string } = { pass: 'PASS', violation: 'FAIL', unknown: 'UNKNOWN', skip: 'SKIP' };
-/** Anomalies beyond this number are only counted. */
+/** The number of anomalies that are shown in total, and of one kind. */
 const TOLD_ANOMALIES = 10;
+const TOLD_OF_A_KIND = 3;
 /** Of a longer list of operations, the last ones are shown, because the contradiction is at the end. */
 const TOLD_OPERATIONS = 30;
 
@@ -22,18 +23,28 @@ export function renderText(report: HistoryReport): string {
 
 export function renderCheck({ check, result, durationMs }: CheckOutcome): string[] {
   const reason = result.reason === undefined ? '' : `: ${result.reason}`;
-  const lines = [`${words[result.verdict]} ${check} (${duration(durationMs)})${reason}`];
-  // One cycle can be an anomaly of several kinds.
-  const messages = [...new Set(result.anomalies.map(({ message }) => message))];
-  for (const message of messages.slice(0, TOLD_ANOMALIES)) lines.push(`  ${message}`);
-  if (messages.length > TOLD_ANOMALIES) lines.push(`  and ${messages.length - TOLD_ANOMALIES} more`);
-  return result.counterexample === null ? lines : [...lines, ...renderStory(result)];
+  const anomalies = renderAnomalies(result);
+  const lines = [`${words[result.verdict]} ${check} (${duration(durationMs)})${reason}`, ...anomalies.map((line) => `  ${line}`)];
+  return result.counterexample === null ? lines : [...lines, ...renderStory(result, anomalies)];
 }
 
-function renderStory(result: CheckResult): string[] {
+function renderAnomalies({ anomalies }: CheckResult): string[] {
+  // One cycle can be an anomaly of several kinds.
+  const kindOf = new Map(anomalies.map(({ message, kind }) => [message, kind]));
+  const counts = new Map<string, number>();
+  const told: string[] = [];
+  for (const [message, kind] of kindOf) {
+    const count = (counts.get(kind) ?? 0) + 1;
+    counts.set(kind, count);
+    if (count <= TOLD_OF_A_KIND && told.length < TOLD_ANOMALIES) told.push(message);
+  }
+  // Checkers list only their first anomalies, so this is not a count of all that occurred.
+  return told.length === kindOf.size ? told : [...told, `(--json lists ${kindOf.size - told.length} more)`];
+}
+
+function renderStory(result: CheckResult, said: readonly string[]): string[] {
   const { operations, story } = result.counterexample as NonNullable<CheckResult['counterexample']>;
   const minimal = result.stats.minimal === 1 && operations.length > 1 ? '; without any one of them there is none' : '';
-  const said = result.anomalies.map(({ message }) => message);
   const lines = story.filter((line) => !said.includes(line));
   if (lines.length === 0) return [];
   const told = lines.slice(-TOLD_OPERATIONS).map((line) => `    ${line}`);

@@ -71,7 +71,7 @@ function Anomalies({ check }: { readonly check: ReportCheck }) {
   return (
     <>
       <h3>
-        {check.check}: {counted(anomalyCount, 'anomaly', 'anomalies')}
+        {check.check}: {counted(anomalyCount, 'anomaly', 'anomalies')} listed
       </h3>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keys */}
       <section class="scrolling wide" tabIndex={0} aria-label={`Anomalies found by ${check.check}`}>
