@@ -183,3 +183,7 @@ test('a field that is undefined is absent', () => {
   const record = { type: 'op', seq: 1, phase: 'invoke', process: 0, f: 'read', key: undefined } as unknown as TraceRecord;
   expect(buildView([record]).history.count).toBe(1);
 });
+
+test.each(['{"name":"x","type":"module"}', '[{"name":"x","type":"user"}]'])('other JSON gets the list of formats: %s', (text) => {
+  expect(() => readTrace(text, { source: 'in' })).toThrow('not a lightcone trace (JSON Lines), a Jepsen or Elle history');
+});
