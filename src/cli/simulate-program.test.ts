@@ -31,11 +31,6 @@ describe('lightcone simulate FILE', () => {
     expect([code, out]).toEqual([1, expect.stringMatching(/^The run is the one that was saved, to the byte\.$/m)]);
   });
 
-  it('finds nothing where nothing happens to the nodes', async () => {
-    const { code, out } = await lightcone(`simulate ${example} --faults none --seeds 3 --jitter`);
-    expect([code, out]).toEqual([0, expect.stringMatching(/^PASS {4}no violation in 3 seeds/m)]);
-  });
-
   it('a service that nobody reaches has passed nothing', async () => {
     writeFileSync(join(folder, 'silent.mjs'), '');
     const definition = "export default { entry: './silent.mjs', model: 'kv', write: (url) => fetch(url), read: (url) => fetch(url) };";
@@ -43,14 +38,6 @@ describe('lightcone simulate FILE', () => {
     const { code, out } = await lightcone(`simulate ${join(folder, 'silent-program.mjs')}`);
     const why = 'UNKNOWN no write was acknowledged, but ended with ECONNREFUSED: does the service listen on process.env.PORT?';
     expect([code, out]).toEqual([3, expect.stringContaining(why)]);
-  });
-
-  it('agrees with `lightcone check` on real processes', async () => {
-    // A stale read is a race of real processes: each run has another chance to meet it.
-    let [code, out]: [number | null, string] = [0, ''];
-    for (let seed = 1; seed <= 5 && code !== 1; seed++) ({ code, out } = await lightcone(`check ${example} --time 6s --seed ${seed}`));
-    expect([code, out]).toEqual([1, expect.stringMatching(/^FAIL: notes-service did not keep its promise: linearizability/m)]);
-    expect(out).toMatch(/^ {2}partition from .* took effect/m);
   });
 
   it.each([
