@@ -19,6 +19,6 @@ test('is SHA-256, whoever computes it, of as many bytes as asked', () => {
 
 test('another function is refused, and changes nothing', () => {
   const before = contentHash('x');
-  expect(() => useSha256(() => 'ab')).toThrow(/LC_USAGE|gives another digest/);
+  expect(() => useSha256(() => 'ab')).toThrow(/LC_USAGE|returns a wrong digest/);
   expect(contentHash('x')).toBe(before);
 });

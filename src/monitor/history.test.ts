@@ -56,7 +56,7 @@ it('detectors say the same as if every look were kept', () => {
     return found;
   });
   const sentences = [
-    'The lead does not settle',
+    'The leader is unstable',
     'Nobody leads',
     'The network carries one way',
     'The clock of',

@@ -138,7 +138,7 @@ export async function natsChannel(binary: string, port: number, folder: string):
       const ended = new Promise((resolve) => server.once('exit', resolve));
       server.kill();
       await ended;
-      if (!troubles.some(({ message }) => message.includes('no change of replicated data')))
+      if (!troubles.some(({ message }) => message.includes('not a change of replicated data')))
         throw new Error('nobody was told of the damaged change');
     },
   };

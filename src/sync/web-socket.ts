@@ -33,7 +33,7 @@ export function replicateOver(socket: SocketLike, replication: Connects, onRefus
   socket.addEventListener('message', (event) => {
     try {
       const data = 'data' in event ? event.data : null;
-      if (!(data instanceof ArrayBuffer)) throw new LightconeError('LC_CODEC', 'a message is a text, and no change of replicated data');
+      if (!(data instanceof ArrayBuffer)) throw new LightconeError('LC_CODEC', 'a message is a text, not a change of replicated data');
       link?.receive(new Uint8Array(data));
     } catch (error) {
       if (!(error instanceof LightconeError)) throw error;

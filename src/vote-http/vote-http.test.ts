@@ -381,7 +381,7 @@ console.log(voter.url);`,
       lines.replace(/ (\w)/, (_, digit: string) => ` ${digit === '0' ? '1' : '0'}`),
     );
     await expect(voter(true, { file: path })).rejects.toThrow(
-      /line 1 of the journal .*damaged\.log is damaged: a node that forgot its word must not go on/,
+      /line 1 of the journal .*damaged\.log is damaged: a node that lost its records/,
     );
     await expect(voter(true, { file: folder })).rejects.toThrow(/the journal .* cannot be used \(EISDIR\)/);
   });

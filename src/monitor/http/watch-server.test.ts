@@ -86,7 +86,7 @@ it('health: one truth is 200, a split brain 503, and the quorum is counted', asy
   watch.take(splitBrain(NOW_MS));
   expect(await health()).toMatchObject([503, { status: 'fail', clusters: { orders: { state: 'split-brain' } } }]);
   watch.take(healthy(NOW_MS - 60_000));
-  expect(await health()).toMatchObject([503, { clusters: { orders: { output: expect.stringContaining('Nobody has asked') } } }]);
+  expect(await health()).toMatchObject([503, { clusters: { orders: { output: expect.stringContaining('have not been asked') } } }]);
 });
 
 it('with a token, only who knows it sees what the watch knows', async () => {
