@@ -59,7 +59,7 @@ export function processesOf(folder: string): string[] {
     if (!/^\d+$/.test(pid)) return [];
     try {
       const line = readFileSync(`/proc/${pid}/cmdline`, 'latin1').replaceAll('\0', ' ').trim();
-      return line.includes(folder) ? [`${pid} ${line}`] : [];
+      return line.includes(`${folder}/`) || `${line} `.includes(`${folder} `) ? [`${pid} ${line}`] : [];
     } catch {
       return [];
     }
