@@ -10,6 +10,8 @@ import type { DurableLog } from './durable-log.ts';
 import { type Command, type Entry, type Json, type Plan, Refused, State } from './state.ts';
 
 const MAJORITY_MS = 400;
+/** How long a command waits for its turn. With MAJORITY_MS it is less than a client waits, so the client hears a refusal. */
+const TURN_MS = 500;
 const RETRY_MS = 50;
 const BUFFERED = 50;
 
@@ -59,7 +61,7 @@ export class Primary {
   readonly #followers: readonly Follower[];
   /** What is being replicated and not in the log yet. */
   #tentative: readonly Entry[] = [];
-  #turn: Promise<unknown> = Promise.resolve();
+  #turn: Promise<void> = Promise.resolve();
   #wake: (() => void)[] = [];
   #told: (() => void)[] = [];
 
@@ -85,8 +87,17 @@ export class Primary {
   execute(command: Command): Promise<Json> {
     if (onlyReads(command)) return Promise.resolve(plan(this.#state, command, this.#bug).answer);
     const early = plannedEarly(command, this.#bug) ? plan(this.#state, command, this.#bug) : null;
-    const done = this.#turn.then(() => this.#carryOut(early ?? plan(this.#state, command, this.#bug)));
-    this.#turn = done.catch(() => undefined);
+    return this.#inTurn(() => this.#carryOut(early ?? plan(this.#state, command, this.#bug)));
+  }
+
+  /** Without the limit, one stall of the disk leaves a backlog of commands whose clients have given up. */
+  #inTurn(work: () => Promise<Json>): Promise<Json> {
+    const before = this.#turn;
+    const done = Promise.race([before, sleep(TURN_MS, 'late' as const)]).then((turn) => {
+      if (turn === 'late') throw new Refused('BUSY');
+      return work();
+    });
+    this.#turn = Promise.allSettled([before, done]).then(() => undefined);
     return done;
   }
 
