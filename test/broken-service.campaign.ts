@@ -6,7 +6,8 @@ import { type Ended, lightcone, ownFolder, together } from './command-line.ts';
 
 const folder = ownFolder('broken-service');
 const system = join(root, 'examples', 'broken-service', 'system.ts');
-const TIME = '5s';
+/** Other tests use the same disk. A fault must last longer than a stall of that disk, or nothing is written during it. */
+const TIME = '10s';
 /** Mostly they wait. */
 const AT_ONCE = 3;
 const PROMISED_MS = 30_000;

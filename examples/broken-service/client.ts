@@ -34,6 +34,7 @@ const words: { readonly [workload: string]: { readonly [f: string]: (operation: 
 
 export function clientOf(base: string, workload: string, timeoutMs: number): SystemClient {
   const known = words[workload] ?? {};
+  const headers = { 'timeout-ms': String(timeoutMs) };
   return {
     async invoke(operation): Promise<Completion> {
       const word = known[operation.f];
@@ -41,7 +42,7 @@ export function clientOf(base: string, workload: string, timeoutMs: number): Sys
       const reads = operation.f === 'read';
       try {
         const body = JSON.stringify(word(operation));
-        const answer = await fetch(`${base}/do`, { method: 'POST', body, signal: AbortSignal.timeout(timeoutMs) });
+        const answer = await fetch(`${base}/do`, { method: 'POST', headers, body, signal: AbortSignal.timeout(timeoutMs) });
         const said = await answer.text();
         if (answer.status === 200) {
           const value = JSON.parse(said);

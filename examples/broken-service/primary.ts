@@ -106,7 +106,7 @@ export class Primary {
       if (this.#bug === 'ack-before-write') {
         this.#state.apply(entry);
         this.#tentative = [...this.#tentative, entry];
-        if (this.#tentative.length >= BUFFERED) await this.#flush();
+        if (this.#tentative.length >= BUFFERED) void this.#flush();
       } else await this.#commit(entry);
     }
     return answer;

@@ -17,7 +17,10 @@ const bug = options.bug === '' ? null : (options.bug as Bug);
 const log = new DurableLog(options.data);
 
 const REPLICATE_MS = 1000;
-const FORWARD_MS = 1200;
+/** How long a client waits, unless its header `timeout-ms` says otherwise. */
+const CLIENT_MS = 1500;
+/** The share of that time for which a follower waits for the primary. */
+const FORWARD_SHARE = 0.8;
 
 async function post(url: string, content: unknown, withinMs: number): Promise<{ status: number; said: string }> {
   const answer = await fetch(url, { method: 'POST', body: JSON.stringify(content), signal: AbortSignal.timeout(withinMs) });
@@ -43,11 +46,11 @@ async function follow({ from, entries }: { readonly from: number; readonly entri
   return log.length;
 }
 
-async function forward(command: Command): Promise<{ status: number; said: string }> {
+async function forward(command: Command, clientMs: number): Promise<{ status: number; said: string }> {
   const key = bug === 'stale-cache' && command.f === 'read' ? String(command.key) : null;
   const known = key === null ? undefined : cache.get(key);
   if (known !== undefined) return { status: 200, said: known };
-  const answer = await post(`${peers[options.primary]}/do`, command, FORWARD_MS);
+  const answer = await post(`${peers[options.primary]}/do`, command, Math.round(FORWARD_SHARE * clientMs));
   if (key !== null && answer.status === 200) cache.set(key, answer.said);
   return answer;
 }
@@ -58,7 +61,7 @@ async function answer(request: IncomingMessage): Promise<{ status: number; said:
   for await (const piece of request) body += piece;
   if (request.url === '/replicate') return ok(await follow(JSON.parse(body) as { from: number; entries: Entry[] }));
   const command = JSON.parse(body) as Command;
-  return primary === null ? forward(command) : ok(await primary.execute(command));
+  return primary === null ? forward(command, Number(request.headers['timeout-ms'] ?? CLIENT_MS)) : ok(await primary.execute(command));
 }
 
 const ok = (value: Json): { status: number; said: string } => ({ status: 200, said: JSON.stringify(value) });

@@ -16,6 +16,7 @@ const server = join(import.meta.dirname, 'server.ts');
 interface Design {
   readonly workload: string;
   readonly readShare?: number;
+  readonly timeoutMs?: number;
   readonly faults: (share: (of: number) => number) => readonly Fault[];
 }
 
@@ -37,17 +38,18 @@ const designs: { readonly [bug in Bug]: Design } = {
   'ack-before-write': { workload: 'replication', faults: killed(0.2, 0.45, 0.7) },
   'non-atomic-transfer': { workload: 'bank', faults: killed(0.5) },
   'dirty-read': { workload: 'dirty-reads', readShare: 0.9, faults: cutOff('n1') },
-  'reordered-queue': { workload: 'queue', readShare: 0.3, faults: standsStill },
+  // One dequeue without an answer can leave the verdict unknown, so these clients wait even for a stalled disk.
+  'reordered-queue': { workload: 'queue', readShare: 0.3, timeoutMs: 10_000, faults: standsStill },
 };
 
 const scenario =
-  (name: string, about: string, { workload, readShare = 0.5, faults }: Design, bug: Bug | null) =>
+  (name: string, about: string, { workload, readShare = 0.5, timeoutMs = 1500, faults }: Design, bug: Bug | null) =>
   (options: ScenarioOptions) =>
     defineScenario({
       ...{ name, about, target: 'broken-service', nodes: options.nodes },
       workload: {
         ...{ kind: workload, clients: 3 * options.nodes, operations: 1_000_000, keys: 3, readShare },
-        ...{ placement: 'pinned', ratePerSecond: 200, timeoutMs: 1500 },
+        ...{ placement: 'pinned', ratePerSecond: 200, timeoutMs },
       },
       faults: faults((of) => Math.round(of * options.durationMs)),
       seed: options.seed,
