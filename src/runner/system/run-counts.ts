@@ -22,7 +22,10 @@ export interface RunCounts {
   readonly stale?: number;
   /** Reads of all accounts with a wrong total. */
   readonly wrongReads?: number;
-  /** Violations of the isolation level or of another promise that none of the other counts includes. */
+  /**
+   * Violations of the isolation level or of another promise that none of the other counts includes. It is a lower bound,
+   * because a checker reports a limited number of each kind.
+   */
   readonly anomalies?: number;
   readonly errors: { readonly [code: string]: number };
 }
@@ -77,7 +80,9 @@ function outcomes(view: TraceView, kind: string, checks: readonly CheckOutcome[]
     return stats.staleReads === undefined ? {} : { stale: stats.staleReads };
   }
   const broken = checks.filter(({ result }) => result.verdict === 'violation');
-  return { anomalies: broken.reduce((sum, { result }) => sum + (result.stats.anomalies ?? result.anomalies.length), 0) };
+  // Checks overlap: a dirty read breaks read atomic and read committed. A sum would count it twice.
+  const found = broken.map(({ result }) => Math.max(1, result.stats.anomalies ?? result.anomalies.length));
+  return { anomalies: Math.max(0, ...found) };
 }
 
 /** Describes the figures that the workload shows. Empty if it shows none. */
@@ -87,7 +92,8 @@ export function outcomeInWords(counts: RunCounts): string {
   const figure = (count: number): string => count.toLocaleString('en-US');
   if (stale !== undefined) return `${figure(stale)} of ${plural(reads, 'acknowledged read')} stale`;
   if (wrongReads !== undefined) return `${figure(wrongReads)} of ${plural(reads, 'acknowledged read')} with a wrong total`;
-  if (anomalies !== undefined) return `${plural(anomalies, 'anomaly', 'anomalies')} in ${figure(acknowledged)} acknowledged operations`;
+  if (anomalies !== undefined)
+    return `${anomalies > 0 ? 'at least ' : ''}${plural(anomalies, 'anomaly', 'anomalies')} in ${figure(acknowledged)} acknowledged operations`;
   if (lost === undefined) return '';
   const apart = divergent > 0 ? `, ${figure(divergent)} on some nodes only` : '';
   return `${figure(lost)} of ${plural(acknowledgedUpdates, 'acknowledged update')} lost${apart}`;
