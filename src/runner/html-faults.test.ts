@@ -24,12 +24,14 @@ it('a fault on a real system ends with its end record, although each record has 
 });
 
 it("a fault of Jepsen's nemesis ends with the operation that undoes it", () => {
-  const lines = ['start', 'start-partition', 'pause', 'resume', 'stop-partition', 'stop'].map((f) =>
+  const lines = ['start', 'start-partition', 'pause', 'resume', 'stop-partition', 'stop', 'kill', 'start', 'start'].map((f) =>
     `{:process :nemesis, :type :info, :f :${f}, :value "${f}"}\n`.repeat(2),
   );
   expect(spans(readTrace(lines.join(''), { source: 'in' }).faults)).toEqual([
     ['start', 1, 11],
     ['start-partition', 3, 9],
     ['pause', 5, 7],
+    ['kill', 13, 15],
+    ['start', 17, 17],
   ]);
 });

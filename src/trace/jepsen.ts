@@ -89,6 +89,8 @@ export class JepsenImporter {
   #lastNs = 0;
   /** Nemesis processes with an open operation. Their next record is its completion. */
   readonly #underWay = new Set<string>();
+  /** Nemesis processes that have used `:kill`. Their `:start` starts the servers again, and so ends a fault. */
+  readonly #killers = new Set<string>();
 
   constructor(source: string, format: string, options: JepsenOptions, sink: (record: TraceRecord, line: number) => void) {
     this.#source = source;
@@ -227,11 +229,8 @@ export class JepsenImporter {
     const seq = this.#seq++;
     const completes = this.#underWay.delete(name);
     if (!completes) this.#underWay.add(name);
-    const phase = /^(?:start|kill|pause|break|partition)/.test(f)
-      ? 'start'
-      : /^(?:stop|heal|resume|recover|restart)/.test(f)
-        ? 'end'
-        : null;
+    if (f === 'kill') this.#killers.add(name);
+    const phase = f === 'start' && this.#killers.has(name) ? 'end' : faultPhase(f);
     const detail = { by: name, value: operation.value ?? null };
     if (completes && phase !== null) this.#sink({ type: 'fault', seq, ...time, phase, fault: f, detail }, line);
     else this.#sink({ type: 'note', seq, ...time, text: `${name} ${f} ${show(detail.value)}` }, line);
@@ -313,4 +312,9 @@ function plainTransaction(value: Value): Value {
     if (!Array.isArray(micro) || typeof micro[0] !== 'string' || !micro[0].startsWith(':')) return micro;
     return [micro[0].slice(1), ...(micro.slice(1) as Value[])];
   });
+}
+
+function faultPhase(f: string): 'start' | 'end' | null {
+  if (/^(?:start|kill|pause|break|partition)/.test(f)) return 'start';
+  return /^(?:stop|heal|resume|recover|restart)/.test(f) ? 'end' : null;
 }
