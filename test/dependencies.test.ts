@@ -42,7 +42,7 @@ describe('dependencies', () => {
     expect(table.map((name) => name.replaceAll('`', '')).sort()).toEqual(expected.sort());
   });
 
-  it('at run time there are seven, and what they bring along', () => {
+  it('at run time there are eight, and what they bring along', () => {
     expect(Object.keys(manifest.dependencies ?? {})).toEqual([
       '@nats-io/jetstream',
       '@nats-io/transport-node',
@@ -50,6 +50,7 @@ describe('dependencies', () => {
       'amaro',
       'highs',
       'pg',
+      'ws',
       'yaml',
     ]);
   });

@@ -23,6 +23,8 @@ const uncertain = (summary: string, advice: string): ErrorKind => ({ summary, ad
 
 export const errorKinds = {
   LC_CODEC: bad('bytes that no encoder of this version wrote', 'check that both sides speak the same version'),
+  LC_VALUE: bad('a value that would not be read back as it was written', 'convert the field that is named; nothing was changed'),
+  LC_CLOSED: bad('a store or replica that was used after `close`', 'open it again'),
   LC_COMPOSITION: bad('modules that do not form one tree', 'bind every module but the root to exactly one port'),
   LC_USAGE: bad('a command or option that does not exist or does not fit', 'see `lightcone --help`'),
   LC_FILE: bad('a file that cannot be read or written', 'check the path and its permissions'),
