@@ -3,15 +3,19 @@
  * 2^53-1), zig-zag for signed, IEEE doubles big-endian, UTF-8 strings, objects with sorted keys.
  * The reader takes bytes from the network: every length is checked before anything is allocated.
  */
+import { CYCLE, describeUnsupported, ILL_FORMED_KEY, ILL_FORMED_TEXT, isBytes, isRecord, isWellFormed, valueError } from './copy-value.ts';
 import { LightconeError } from './errors.ts';
-import type { Value } from './value.ts';
+import { setField, type Value } from './value.ts';
 
 // Present on every engine; declared here because pure modules compile without a platform's types.
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };
-declare const TextDecoder: new (label: string, options: { fatal: boolean }) => { decode(bytes: Uint8Array): string };
+declare const TextDecoder: new (label: string, options: { fatal: boolean; ignoreBOM: boolean }) => { decode(bytes: Uint8Array): string };
 const utf8Encoder = new TextEncoder();
-const utf8Decoder = new TextDecoder('utf-8', { fatal: true });
+// `ignoreBOM` keeps a leading byte order mark in the text.
+const utf8Decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const TWO_28 = 268435456;
+/** More than the recursive writer of earlier releases could reach, so everything that it wrote is read. */
+const MAX_DEPTH = 20_000;
 
 /** Append-only byte buffer that grows; `reset` reuses the memory. */
 export class Writer {
@@ -89,27 +93,16 @@ export class Writer {
     this.raw(bytes);
   }
 
+  /** @throws LC_VALUE, with nothing written, if the text has a lone surrogate */
   text(value: string): void {
-    const { length } = value;
-    if (length < 128) {
-      this.reserve(length + 1);
-      const start = this.length;
-      this.bytes[start] = length;
-      let at = start + 1;
-      for (let i = 0; i < length; i++) {
-        const code = value.charCodeAt(i);
-        if (code > 127) {
-          this.blob(utf8Encoder.encode(value));
-          return;
-        }
-        this.bytes[at++] = code;
-      }
-      this.length = at;
-      return;
-    }
-    this.blob(utf8Encoder.encode(value));
+    if (typeof value !== 'string') throw valueError('text', [], `is of type ${typeof value}: use a string`);
+    if (!writeText(this, value)) throw valueError('text', [], ILL_FORMED_TEXT);
   }
 
+  /**
+   * Accepts what `copyValue` accepts, and also NaN and deeper nesting, which data of earlier releases may contain.
+   * @throws LC_VALUE, with nothing written, if the value would not be read back equal
+   */
   value(value: Value): void {
     writeValue(this, value);
   }
@@ -117,42 +110,121 @@ export class Writer {
 
 const TAG = { null: 0, false: 1, true: 2, uint: 3, negative: 4, f64: 5, text: 6, bytes: 7, list: 8, object: 9 } as const;
 
-function writeValue(w: Writer, value: Value): void {
-  if (value === null) return w.u8(TAG.null);
-  switch (typeof value) {
-    case 'boolean':
-      return w.u8(value ? TAG.true : TAG.false);
-    case 'number':
-      if (Number.isSafeInteger(value)) {
-        w.u8(value < 0 ? TAG.negative : TAG.uint);
-        return w.uint(Math.abs(value));
-      }
-      w.u8(TAG.f64);
-      return w.f64(value);
-    case 'string':
-      w.u8(TAG.text);
-      return w.text(value);
+/** A list or object that is being written. */
+interface WriteFrame {
+  readonly parent: WriteFrame | null;
+  readonly container: object;
+  /** The sorted keys of an object; null for a list. */
+  readonly keys: readonly string[] | null;
+  readonly count: number;
+  /** The number of children that were started. */
+  next: number;
+}
+
+/** Uses its own stack, so it can write whatever the reader returns. */
+function writeValue(w: Writer, root: unknown): void {
+  const start = w.length;
+  let frame = null as WriteFrame | null;
+  let depth = 0;
+  let value = root;
+  for (;;) {
+    if (!writeScalar(w, value)) {
+      const opened = writeHeader(w, value, frame);
+      if (opened === null) refuse(w, start, frame, typeof value === 'string' ? ILL_FORMED_TEXT : describeUnsupported(value));
+      if (++depth > MAX_DEPTH) refuse(w, start, frame, `is nested deeper than ${MAX_DEPTH} levels, or has a cycle: flatten it`);
+      // Looking for a cycle takes as long as the path is, so it is done at powers of two.
+      if (depth >= 64 && (depth & (depth - 1)) === 0 && isOpen(frame, opened.container)) refuse(w, start, frame, CYCLE);
+      frame = opened;
+    }
+    for (; frame !== null && frame.next === frame.count; depth--) frame = frame.parent;
+    if (frame === null) return;
+    const index = frame.next++;
+    if (frame.keys === null) value = (frame.container as readonly unknown[])[index];
+    else {
+      const key = frame.keys[index] as string;
+      if (!writeText(w, key)) refuse(w, start, frame, ILL_FORMED_KEY);
+      value = (frame.container as { readonly [key: string]: unknown })[key];
+    }
   }
-  if (value instanceof Uint8Array) {
+}
+
+/** False for a list, an object, and anything that has no encoding. */
+function writeScalar(w: Writer, value: unknown): boolean {
+  if (typeof value === 'string') {
+    w.u8(TAG.text);
+    return writeText(w, value);
+  }
+  if (typeof value === 'number') {
+    const integer = Number.isSafeInteger(value);
+    w.u8(integer ? (value < 0 ? TAG.negative : TAG.uint) : TAG.f64);
+    if (integer) w.uint(Math.abs(value));
+    else w.f64(value);
+  } else if (value === null) w.u8(TAG.null);
+  else if (typeof value === 'boolean') w.u8(value ? TAG.true : TAG.false);
+  else if (typeof value === 'object' && isBytes(value)) {
     w.u8(TAG.bytes);
-    return w.blob(value);
-  }
+    w.blob(value);
+  } else return false;
+  return true;
+}
+
+/** Starts a list or an object. Null if the value is neither. */
+function writeHeader(w: Writer, value: unknown, parent: WriteFrame | null): WriteFrame | null {
   if (Array.isArray(value)) {
     w.u8(TAG.list);
     w.uint(value.length);
-    for (let i = 0; i < value.length; i++) writeValue(w, value[i] as Value);
-    return;
+    return { parent, container: value, keys: null, count: value.length, next: 0 };
   }
-  const object = value as { readonly [key: string]: Value };
-  const keys = Object.keys(object);
+  if (typeof value !== 'object' || value === null || !isRecord(value)) return null;
+  const keys = definedKeys(value as { readonly [key: string]: unknown });
   if (!ascending(keys)) keys.sort();
   w.u8(TAG.object);
   w.uint(keys.length);
-  for (let i = 0; i < keys.length; i++) {
-    const key = keys[i] as string;
-    w.text(key);
-    writeValue(w, object[key] as Value);
+  return { parent, container: value, keys, count: keys.length, next: 0 };
+}
+
+function definedKeys(object: { readonly [key: string]: unknown }): string[] {
+  const keys = Object.keys(object);
+  // for-in reads fields faster than a loop over the keys.
+  for (const key in object) if (object[key] === undefined) return keys.filter((name) => object[name] !== undefined);
+  return keys;
+}
+
+function isOpen(frame: WriteFrame | null, container: object): boolean {
+  for (let open = frame; open !== null; open = open.parent) if (open.container === container) return true;
+  return false;
+}
+
+/** Takes back what was written since `start`, and throws with the path of the current child of `frame`. */
+function refuse(w: Writer, start: number, frame: WriteFrame | null, problem: string): never {
+  w.length = start;
+  const path: (string | number)[] = [];
+  for (let open = frame; open !== null; open = open.parent) path.push(open.keys?.[open.next - 1] ?? open.next - 1);
+  throw valueError('value', path.reverse(), problem);
+}
+
+/** False, with nothing written, if the text has a lone surrogate. */
+function writeText(w: Writer, text: string): boolean {
+  const { length } = text;
+  if (length < 128) {
+    w.reserve(length + 1);
+    const { bytes, length: start } = w;
+    let i = 0;
+    for (; i < length; i++) {
+      const code = text.charCodeAt(i);
+      if (code > 127) break;
+      bytes[start + 1 + i] = code;
+    }
+    if (i === length) {
+      bytes[start] = length;
+      w.length = start + 1 + length;
+      return true;
+    }
   }
+  const encoded = utf8Encoder.encode(text);
+  if (encoded.length !== length && !isWellFormed(text)) return false;
+  w.blob(encoded);
+  return true;
 }
 
 /** Most objects are made with their keys in order, and looking is cheaper than sorting. */
@@ -271,7 +343,7 @@ export class Reader {
   }
 
   value(): Value {
-    return readValue(this, 0);
+    return readValue(this);
   }
 
   /** Throws unless everything was read. */
@@ -280,11 +352,58 @@ export class Reader {
   }
 }
 
-const MAX_DEPTH = 64;
+const REPLACEMENT_CHARACTER = '\ufffd';
 
-function readValue(r: Reader, depth: number): Value {
-  if (depth > MAX_DEPTH) r.fail(`nested deeper than ${MAX_DEPTH}`);
-  const tag = r.u8();
+/** A list or object that is being read. */
+interface ReadFrame {
+  readonly parent: ReadFrame | null;
+  readonly container: Value[] | { [key: string]: Value };
+  left: number;
+  previousKey: string | null;
+  unordered: boolean;
+}
+
+/** Uses its own stack, so no input can overflow the call stack. */
+function readValue(r: Reader): Value {
+  let root: Value = null;
+  let frame = null as ReadFrame | null;
+  let depth = 0;
+  do {
+    const key = frame === null || Array.isArray(frame.container) ? null : readKey(r, frame);
+    const tag = r.u8();
+    const value = tag === TAG.list ? [] : tag === TAG.object ? {} : readScalar(r, tag);
+    if (frame === null) root = value;
+    else {
+      if (key === null) (frame.container as Value[]).push(value);
+      else setField(frame.container as { [key: string]: Value }, key, value);
+      frame.left--;
+    }
+    if (tag === TAG.list || tag === TAG.object) {
+      if (++depth > MAX_DEPTH) r.fail(`nested deeper than ${MAX_DEPTH}`);
+      const left = r.count(tag === TAG.list ? 1 : 2);
+      frame = { parent: frame, container: value as ReadFrame['container'], left, previousKey: null, unordered: false };
+    }
+    for (; frame !== null && frame.left === 0; depth--) frame = frame.parent;
+  } while (frame !== null);
+  return root;
+}
+
+/**
+ * Keys ascend, with one exception: earlier releases sorted keys and then wrote their lone surrogates as U+FFFD, so the key
+ * after such a key may be smaller or the same. A repeated key gets a suffix, which keeps both fields.
+ */
+function readKey(r: Reader, frame: ReadFrame): string {
+  let key = r.text();
+  if (frame.previousKey !== null && key <= frame.previousKey) {
+    if (!frame.previousKey.includes(REPLACEMENT_CHARACTER)) r.fail('keys out of order');
+    frame.unordered = true;
+  }
+  frame.previousKey = key;
+  while (frame.unordered && Object.hasOwn(frame.container, key)) key += `${REPLACEMENT_CHARACTER}${frame.left}`;
+  return key;
+}
+
+function readScalar(r: Reader, tag: number): Value {
   switch (tag) {
     case TAG.null:
       return null;
@@ -298,31 +417,13 @@ function readValue(r: Reader, depth: number): Value {
       return -(r.uint() || r.fail('minus zero'));
     case TAG.f64: {
       const number = r.f64();
-      return Number.isSafeInteger(number) || Number.isNaN(number) ? r.fail(`${number} is not encoded as a double`) : number;
+      return Number.isSafeInteger(number) ? r.fail(`${number} is not encoded as a double`) : number;
     }
     case TAG.text:
       return r.text();
     case TAG.bytes:
-      return r.blob().slice();
-    case TAG.list: {
-      const items: Value[] = [];
-      for (let left = r.count(1); left > 0; left--) items.push(readValue(r, depth + 1));
-      return items;
-    }
-    case TAG.object: {
-      const object: { [key: string]: Value } = {};
-      let previous: string | null = null;
-      for (let left = r.count(2); left > 0; left--) {
-        const key = r.text();
-        if (previous !== null && key <= previous) r.fail('keys out of order');
-        previous = key;
-        const value = readValue(r, depth + 1);
-        // Assigning to this one name would set the prototype.
-        if (key === '__proto__') Object.defineProperty(object, key, { value, enumerable: true, writable: true, configurable: true });
-        else object[key] = value;
-      }
-      return object;
-    }
+      // Not `slice`: on a Buffer it returns a view.
+      return new Uint8Array(r.blob());
   }
   return r.fail(`${tag} is not a value tag`);
 }
