@@ -41,9 +41,12 @@ export class HybridClock {
     return this.#advance(ms, count);
   }
 
-  /** Makes all later timestamps higher than this one, without counting an event. Throws LC_CLOCK like `receive`. */
-  observe({ ms, count }: Timestamp): void {
-    this.#refuseAhead(ms);
+  /**
+   * Makes all later timestamps higher than this one, without counting an event. Throws LC_CLOCK like `receive`, unless the
+   * timestamp is `saved`: it was accepted before a restart, and the wall clock may have been set back since.
+   */
+  observe({ ms, count }: Timestamp, { saved = false }: { readonly saved?: boolean } = {}): void {
+    if (!saved) this.#refuseAhead(ms);
     if (ms < this.#ms || (ms === this.#ms && count <= this.#count)) return;
     this.#ms = ms;
     this.#count = count;
@@ -51,7 +54,8 @@ export class HybridClock {
 
   #refuseAhead(ms: number): void {
     const ahead = ms - this.#now();
-    if (ahead > this.#maxDriftMs)
+    // A time that this clock has reached already cannot move it further ahead.
+    if (ahead > this.#maxDriftMs && ms > this.#ms)
       throw new LightconeError(
         'LC_CLOCK',
         `a timestamp is ${Math.round(ahead)} ms ahead of this clock, and ${this.#maxDriftMs} ms are allowed`,
@@ -61,10 +65,13 @@ export class HybridClock {
 
   #advance(ms: number, count: number): Timestamp {
     const wall = Math.floor(this.#now());
-    const latest = Math.max(this.#ms, ms, wall);
+    if (!Number.isFinite(wall)) throw new LightconeError('LC_CLOCK', `the wall clock returned ${wall}, not milliseconds`, {});
+    let latest = Math.max(this.#ms, ms, wall);
     const counts = [latest === this.#ms ? this.#count : -1, latest === ms ? count : -1];
     // Within the same millisecond as an earlier event, the count goes on.
-    const next = Math.max(...counts) + 1;
+    let next = Math.max(...counts) + 1;
+    // A wall clock that was set back may need hours to catch up, so the count carries over into the milliseconds.
+    if (next > MAX_COUNT && latest > wall) [latest, next] = [latest + 1, 0];
     if (next > MAX_COUNT || latest > MAX_MS)
       throw new LightconeError('LC_CLOCK', `more than ${MAX_COUNT + 1} events have the time ${latest}`, { ms: latest });
     this.#ms = latest;

@@ -6,7 +6,7 @@
 import type { VersionVector } from '../clocks/index.ts';
 import { LightconeError } from '../core/index.ts';
 import { type Delta, type Entries, type Entry, entriesAt, newestOfEach, type Place } from './dot-store.ts';
-import type { Replicated } from './replicated.ts';
+import type { MergeOptions, Replicated } from './replicated.ts';
 
 /** A quantity, or null: removed. */
 type Payload = number | null;
@@ -65,8 +65,8 @@ export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Paylo
     return this.#store.forget(vectors, (payload) => payload === null);
   }
 
-  merge(change: Delta<Payload>): boolean {
-    return this.#store.merge(change);
+  merge(change: Delta<Payload>, options?: MergeOptions): boolean {
+    return this.#store.merge(change, options);
   }
 
   state(): Delta<Payload> {

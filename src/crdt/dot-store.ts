@@ -5,7 +5,8 @@
 
 import { compareVectors, stableVector, type VersionVector } from '../clocks/index.ts';
 import { LightconeError, type Value } from '../core/index.ts';
-import { type Dot, dotOf, type Known, numberOf, placeOf, Seen } from './seen.ts';
+import type { MergeOptions } from './replicated.ts';
+import { type Dot, dotOf, type Known, numberOf, placeOf, RemoteContext, Seen } from './seen.ts';
 
 /** The key of an entry. Numbers and texts differ: 1 is not "1". */
 export type Key = string | number | boolean | null;
@@ -45,18 +46,40 @@ export interface Entries<P extends Value> {
    * even offline ones. Publish the change like any other.
    */
   forget(vectors: Iterable<VersionVector>, isTombstone: (payload: P) => boolean): Delta<P>;
-  merge(change: Delta<P>): boolean;
+  merge(change: Delta<P>, options?: MergeOptions): boolean;
   state(): Delta<P>;
 }
 
+/** Receives the new payloads of a valid change before it is merged. It may throw to refuse the change. */
+export type Admit<P> = (payloads: readonly P[], options?: MergeOptions) => void;
+
 /** The storage of a type. `isPayload` rejects entries that are invalid for this type. */
 export interface Place {
-  open<P extends Value>(type: string, isPayload: (payload: unknown) => boolean): Entries<P>;
+  open<P extends Value>(type: string, isPayload: (payload: unknown) => boolean, admit?: Admit<P>): Entries<P>;
 }
 
+/** The entries of a change that the receiver has not seen, by key. */
+export type Arrivals<P> = ReadonlyMap<Key, readonly Entry<P>[]>;
+
+/** For a store in which all entries have one type. */
+export const admitAll =
+  <P>(admit: Admit<P>) =>
+  (arrivals: Arrivals<P>, options?: MergeOptions): void =>
+    admit(
+      [...arrivals.values()].flat().map(({ payload }) => payload),
+      options,
+    );
+
 /** The name of a replica is a place of its own. */
-export const entriesAt = <P extends Value>(place: string | Place, type: string, isPayload: (payload: unknown) => boolean): Entries<P> =>
-  typeof place === 'string' ? new DotStore<P>(type, place, isPayload) : place.open<P>(type, isPayload);
+export function entriesAt<P extends Value>(
+  place: string | Place,
+  type: string,
+  isPayload: (payload: unknown) => boolean,
+  admit?: Admit<P>,
+): Entries<P> {
+  if (typeof place === 'object' && place !== null) return place.open<P>(type, isPayload, admit);
+  return new DotStore<P>(type, place, isPayload, admit === undefined ? {} : { admit: admitAll(admit) });
+}
 
 const none: readonly never[] = [];
 const all = (): boolean => true;
@@ -82,7 +105,9 @@ export function refuseTwin(replica: string, latest: number, made: number): void 
 }
 
 /** What a map wants to know of its store. */
-export interface Watch {
+export interface Watch<P> {
+  /** Called before a valid change with new entries is merged. It may throw to refuse the change. */
+  readonly admit?: (arrivals: Arrivals<P>, options?: MergeOptions) => void;
   /** A key has got its first entry, or lost its last one. */
   readonly onKey?: (key: Key, isThere: boolean) => void;
   readonly onBeside?: (key: Key, count: number) => void;
@@ -92,24 +117,35 @@ export interface Watch {
  * The newest entry of each replica. Where changes in between are still missing, an earlier one may stand beside it, and quantities
  * would count twice.
  */
-export const newestOfEach = <P>(entries: readonly Entry<P>[]): readonly Entry<P>[] =>
-  entries.length < 2
-    ? entries
-    : entries.filter(({ dot }) => !entries.some((later) => placeOf(later.dot) === placeOf(dot) && later.dot > dot));
+export function newestOfEach<P>(entries: readonly Entry<P>[]): readonly Entry<P>[] {
+  if (entries.length < 2) return entries;
+  const newest = new Map<number, Entry<P>>();
+  for (const entry of entries) if (entry.dot > (newest.get(placeOf(entry.dot))?.dot ?? 0)) newest.set(placeOf(entry.dot), entry);
+  return [...newest.values()];
+}
+
+/** Tests whether a dot is among those of `entries`, in constant time. */
+function containsDot(entries: readonly Entry<unknown>[], local: (dot: Dot) => Dot): (dot: Dot) => boolean {
+  if (entries.length <= 4) return (dot) => entries.some((entry) => local(entry.dot) === dot);
+  const dots = new Set(entries.map((entry) => local(entry.dot)));
+  return (dot) => dots.has(dot);
+}
 
 export class DotStore<P extends Value> implements Entries<P> {
   readonly type: string;
   readonly replica: string;
   readonly #own: number;
   readonly #isPayload: (payload: unknown, key: Key) => boolean;
-  readonly #watch: Watch;
+  readonly #watch: Watch<P>;
   #besides = 0;
   /** It has made changes since it was created. Before that, it takes its own from where they were saved. */
   #begun = false;
   readonly #seen = new Seen();
   readonly #entries = new Map<Key, readonly Entry<P>[]>();
+  /** The key of each entry. Built when the first state arrives that is much smaller than this one. */
+  #keyByDot: Map<Dot, Key> | null = null;
 
-  constructor(type: string, replica: string, isPayload: (payload: unknown, key: Key) => boolean, watch: Watch = {}) {
+  constructor(type: string, replica: string, isPayload: (payload: unknown, key: Key) => boolean, watch: Watch<P> = {}) {
     this.type = type;
     this.#watch = watch;
     this.#isPayload = isPayload;
@@ -148,7 +184,7 @@ export class DotStore<P extends Value> implements Entries<P> {
     const before = this.at(key);
     const gone = before.filter(replaces);
     const made = payload === undefined ? [] : [{ dot: this.#seen.next(this.#own), payload }];
-    this.#set(key, gone.length === before.length ? made : [...before.filter((entry) => !gone.includes(entry)), ...made]);
+    this.#set(key, gone.length === before.length ? made : [...before.filter((entry) => !replaces(entry)), ...made]);
     return this.#told(gone, made, [key]);
   }
 
@@ -163,10 +199,11 @@ export class DotStore<P extends Value> implements Entries<P> {
   /** Names only the replicas that the change is about, so that its size does not grow with theirs. */
   #told(gone: readonly Entry<P>[], made: readonly Entry<P>[], keys: readonly Key[]): Delta<P> {
     const names: string[] = [];
+    const places = new Map<number, number>();
     const told = (dot: Dot): Dot => {
-      const name = this.#seen.names[placeOf(dot)] as string;
-      const place = names.indexOf(name);
-      return dotOf(place < 0 ? names.push(name) - 1 : place, numberOf(dot));
+      const place = places.get(placeOf(dot)) ?? names.push(this.#seen.names[placeOf(dot)] as string) - 1;
+      places.set(placeOf(dot), place);
+      return dotOf(place, numberOf(dot));
     };
     const entries = made.map(({ dot, payload }) => ({ dot: told(dot), payload }));
     const cloud = [...gone.map(({ dot }) => told(dot)), ...entries.map(({ dot }) => dot)];
@@ -176,6 +213,10 @@ export class DotStore<P extends Value> implements Entries<P> {
   #set(key: Key, entries: readonly Entry<P>[]): void {
     const { onKey } = this.#watch;
     if (onKey !== undefined && entries.length > 0 !== this.#entries.has(key)) onKey(key, entries.length > 0);
+    if (this.#keyByDot !== null) {
+      for (const { dot } of this.at(key)) this.#keyByDot.delete(dot);
+      for (const { dot } of entries) this.#keyByDot.set(dot, key);
+    }
     if (entries.length === 0) this.#entries.delete(key);
     else this.#entries.set(key, entries);
   }
@@ -200,52 +241,69 @@ export class DotStore<P extends Value> implements Entries<P> {
     return { type: this.type, seen: this.#seen.known, entries: new Map(this.#entries), whole: true };
   }
 
-  /** True if something was new. Throws LC_DELTA, and changes nothing, if the delta has changes of this replica that it never made. */
-  merge({ type, seen, entries, whole }: Delta<P>): boolean {
+  /**
+   * Returns true if the entries changed or the causal context grew. A removal may arrive before the entry that it removes: then
+   * only the context records it. Throws LC_DELTA, and changes nothing, for an invalid change.
+   */
+  merge({ type, seen, entries, whole }: Delta<P>, options?: MergeOptions): boolean {
     refuseOther(type, this.type);
-    this.#refuseForged(seen);
-    for (const [key, list] of entries)
-      for (const { payload } of list)
-        if (!this.#isPayload(payload, key))
-          throw new LightconeError('LC_DELTA', `${JSON.stringify(payload)} is not part of a ${type}`, { type });
-    const places = seen.names.map((name) => this.#seen.place(name));
-    const own = (dot: Dot): Dot => dotOf(places[placeOf(dot)] as number, numberOf(dot));
-    const cloud = new Set(seen.cloud.map(own));
-    const upTo = new Map(places.map((place, i) => [place, seen.upTo[i] ?? 0]));
-    /** Whether they have seen one of our dots. */
-    const known = (dot: Dot): boolean => numberOf(dot) <= (upTo.get(placeOf(dot)) ?? 0) || cloud.has(dot);
-    let changed = false;
-    for (const [key, list] of entries) changed = this.#join(key, list, own, known) || changed;
-    if (whole) for (const key of this.#entries.keys()) if (!entries.has(key)) changed = this.#join(key, none, own, known) || changed;
-    for (const [place, number] of upTo) this.#seen.addUpTo(place, number);
-    for (const dot of cloud) this.#seen.add(dot);
+    const context = new RemoteContext(seen, this.#seen);
+    if (this.#begun) refuseTwin(this.replica, context.latest(this.#own), this.#seen.latest(this.#own));
+    const arrivals = this.#arrivals(entries, context);
+    if (arrivals.size > 0) this.#watch.admit?.(arrivals, options);
+    let changed = context.addTo(this.#seen);
+    if (whole)
+      for (const key of this.#keysKnownTo(context)) if (!entries.has(key)) changed = this.#join(key, none, none, context) || changed;
+    for (const [key, list] of entries) changed = this.#join(key, list, arrivals.get(key) ?? none, context) || changed;
     return changed;
   }
 
-  #join(key: Key, list: readonly Entry<P>[], own: (dot: Dot) => Dot, known: (dot: Dot) => boolean): boolean {
-    const before = this.at(key);
-    let added: Entry<P>[] | null = null;
-    for (const { dot, payload } of list) {
-      const mine = own(dot);
-      if (!this.#seen.has(mine)) added = [...(added ?? []), { dot: mine, payload }];
+  /** Validates the entries of a change, and returns the new ones with local dots. */
+  #arrivals(entries: Delta<P>['entries'], context: RemoteContext): Arrivals<P> {
+    const { type } = this;
+    const arrivals = new Map<Key, Entry<P>[]>();
+    for (const [key, list] of entries) {
+      let added: Entry<P>[] | undefined;
+      for (const { dot, payload } of list) {
+        if (!this.#isPayload(payload, key))
+          throw new LightconeError('LC_DELTA', `${JSON.stringify(payload)} is not part of a ${type}`, { type });
+        const local = context.local(dot);
+        if (!context.has(local))
+          throw new LightconeError('LC_DELTA', `an entry of a ${type} is missing from its change's context`, { type });
+        if (this.#seen.has(local)) continue;
+        if (added === undefined) added = [{ dot: local, payload }];
+        else added.push({ dot: local, payload });
+      }
+      if (added !== undefined)
+        arrivals.set(key, added.length > 1 ? [...new Map(added.map((entry) => [entry.dot, entry])).values()] : added);
     }
-    const stays = (entry: Entry<P>): boolean => !known(entry.dot) || list.some(({ dot }) => own(dot) === entry.dot);
-    const kept = before.every(stays) ? before : before.filter(stays);
-    if (added === null && kept === before) return false;
-    const besides = added === null ? 0 : added.length - (kept.length === 0 ? 1 : 0);
+    return arrivals;
+  }
+
+  /** Includes all keys with an entry that the sender of a state has seen. The cost depends on the smaller of the two states. */
+  #keysKnownTo(context: RemoteContext): Iterable<Key> {
+    if (4 * context.size >= this.size) return this.keys;
+    this.#keyByDot ??= new Map([...this.#entries].flatMap(([key, list]) => list.map(({ dot }) => [dot, key] as const)));
+    const keys = new Set<Key>();
+    for (const dot of context.dots()) if (this.#keyByDot.has(dot)) keys.add(this.#keyByDot.get(dot) as Key);
+    return keys;
+  }
+
+  /** `list` has the sender's entries of the key, and `added` those of them that are new here. */
+  #join(key: Key, list: readonly Entry<P>[], added: readonly Entry<P>[], context: RemoteContext): boolean {
+    const before = this.at(key);
+    let kept = before;
+    if (before.some(({ dot }) => context.has(dot))) {
+      const isListed = containsDot(list, (dot) => context.local(dot));
+      kept = before.filter(({ dot }) => !context.has(dot) || isListed(dot));
+    }
+    if (added.length === 0 && kept.length === before.length) return false;
+    const besides = added.length - (kept.length === 0 ? 1 : 0);
     if (besides > 0) {
       this.#besides += besides;
       this.#watch.onBeside?.(key, besides);
     }
-    this.#set(key, added === null ? kept : [...kept, ...added]);
+    this.#set(key, kept.length === 0 ? added : [...kept, ...added]);
     return true;
-  }
-
-  #refuseForged(seen: Known): void {
-    const place = seen.names.indexOf(this.replica);
-    if (place < 0) return;
-    const made = this.#seen.upTo(this.#own);
-    const latest = seen.cloud.reduce((most, dot) => (placeOf(dot) === place ? Math.max(most, numberOf(dot)) : most), seen.upTo[place] ?? 0);
-    if (this.#begun) refuseTwin(this.replica, latest, made);
   }
 }

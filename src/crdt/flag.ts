@@ -1,6 +1,6 @@
 /** A switch. `wins` says what holds if it is switched on and off at the same time. */
 import { type Delta, type Entries, entriesAt, type Place } from './dot-store.ts';
-import type { Replicated } from './replicated.ts';
+import type { MergeOptions, Replicated } from './replicated.ts';
 
 export class Flag implements Replicated<boolean, Delta<boolean>> {
   readonly #store: Entries<boolean>;
@@ -20,8 +20,8 @@ export class Flag implements Replicated<boolean, Delta<boolean>> {
     return this.#store.change(null, on);
   }
 
-  merge(change: Delta<boolean>): boolean {
-    return this.#store.merge(change);
+  merge(change: Delta<boolean>, options?: MergeOptions): boolean {
+    return this.#store.merge(change, options);
   }
 
   state(): Delta<boolean> {

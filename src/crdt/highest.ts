@@ -4,7 +4,7 @@
  */
 import { LightconeError } from '../core/index.ts';
 import { type Delta, type Entries, entriesAt, type Key, type Place } from './dot-store.ts';
-import type { Replicated } from './replicated.ts';
+import type { MergeOptions, Replicated } from './replicated.ts';
 
 export class Highest<K extends Key> implements Replicated<ReadonlyMap<K, number>, Delta<number>> {
   readonly #store: Entries<number>;
@@ -29,8 +29,8 @@ export class Highest<K extends Key> implements Replicated<ReadonlyMap<K, number>
     return this.#store.change(key, Math.max(number, this.get(key) ?? number));
   }
 
-  merge(change: Delta<number>): boolean {
-    return this.#store.merge(change);
+  merge(change: Delta<number>, options?: MergeOptions): boolean {
+    return this.#store.merge(change, options);
   }
 
   state(): Delta<number> {

@@ -10,6 +10,6 @@ export { type Message, MessageLog } from './log.ts';
 export { type Heard, messageBytes, messageFrom, type ReplicationMessage } from './messages.ts';
 export { type Field, MapCounter, ReplicatedMap, ReplicatedRecord } from './nested.ts';
 export { keepAll, lastWriter, Register, RegisterMap, type RegisterOptions, type Resolver, type Sibling } from './registers.ts';
-export type { Replicated } from './replicated.ts';
+export type { MergeOptions, Replicated } from './replicated.ts';
 export { type Link, Replication, type ReplicationOptions } from './replication.ts';
 export { AddWinsSet, RemoveWinsSet } from './sets.ts';

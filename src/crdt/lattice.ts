@@ -4,7 +4,7 @@
  */
 import { LightconeError, type Value } from '../core/index.ts';
 import { type Change, changeBytes, changeFrom } from './bytes.ts';
-import type { Replicated } from './replicated.ts';
+import type { MergeOptions, Replicated } from './replicated.ts';
 
 /** Of two forms of the same state every replica takes the same one, so that their bytes become equal, too. */
 function first(a: Uint8Array, b: Uint8Array): Uint8Array {
@@ -27,9 +27,11 @@ export function latticeOf<V, C extends Change, R extends Replicated<V, C>, Op ex
   create: (replica: string) => R,
   apply: (copy: R, op: Op) => void,
 ): StateLattice {
-  const opened = (state: Value, replica: string): R => {
+  // Only `isState` sees a state first. All others were accepted before, perhaps before the wall clock was set back.
+  const saved = { saved: true };
+  const opened = (state: Value, replica: string, options: MergeOptions = saved): R => {
     const copy = create(replica);
-    if (state !== null) copy.merge(changeFrom<C>(state as Uint8Array));
+    if (state !== null) copy.merge(changeFrom<C>(state as Uint8Array), options);
     return copy;
   };
   return {
@@ -41,8 +43,10 @@ export function latticeOf<V, C extends Change, R extends Replicated<V, C>, Op ex
     join(a, b) {
       const [x, y] = [a, b] as [Uint8Array, Uint8Array];
       const copy = opened(a, 'reader');
-      if (!copy.merge(changeFrom<C>(y))) return opened(b, 'reader').merge(changeFrom<C>(x)) ? a : first(x, y);
-      return opened(b, 'reader').merge(changeFrom<C>(x)) ? changeBytes(copy.state()) : b;
+      const isNewInB = copy.merge(changeFrom<C>(y), saved);
+      const isNewInA = opened(b, 'reader').merge(changeFrom<C>(x), saved);
+      if (isNewInB) return isNewInA ? changeBytes(copy.state()) : b;
+      return isNewInA ? a : first(x, y);
     },
     read(state) {
       const value: unknown = opened(state, 'reader').value;
@@ -51,7 +55,7 @@ export function latticeOf<V, C extends Change, R extends Replicated<V, C>, Op ex
     isState(state) {
       if (!(state instanceof Uint8Array)) return false;
       try {
-        opened(state, 'reader');
+        opened(state, 'reader', {});
         return true;
       } catch (error) {
         if (error instanceof LightconeError) return false;

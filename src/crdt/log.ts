@@ -5,9 +5,9 @@
  */
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
 import { LightconeError, type Value } from '../core/index.ts';
-import { type Delta, DotStore, type Entry, type Key, refuseOther } from './dot-store.ts';
-import { isStampedBy, type Stamped } from './registers.ts';
-import type { Replicated } from './replicated.ts';
+import { admitAll, type Delta, DotStore, type Entry, type Key, refuseOther } from './dot-store.ts';
+import { isStamped, observeWith, type Stamped } from './registers.ts';
+import type { MergeOptions, Replicated } from './replicated.ts';
 
 export interface Message<V> {
   /** The unique id of the message. */
@@ -22,13 +22,10 @@ export interface Message<V> {
 /** `after` is absent in logs that were saved before it existed. */
 type Payload = Stamped | readonly [...Stamped, after: readonly string[]];
 
-function isPayloadBy(clock: HybridClock): (payload: unknown) => boolean {
-  const isStamped = isStampedBy(clock);
-  return (payload) => {
-    if (!Array.isArray(payload) || payload.length > 4) return false;
-    const after: unknown = payload[3] ?? [];
-    return isStamped(payload.slice(0, 3)) && Array.isArray(after) && after.every((id) => typeof id === 'string');
-  };
+function isPayload(payload: unknown): boolean {
+  if (!Array.isArray(payload) || payload.length > 4) return false;
+  const after: unknown = payload[3] ?? [];
+  return isStamped(payload.slice(0, 3)) && Array.isArray(after) && after.every((id) => typeof id === 'string');
 }
 
 const TYPE = 'message-log';
@@ -46,7 +43,7 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
 
   /** The clock orders messages that were written offline, so it must be nearly right on every replica. */
   constructor(replica: string, clock: HybridClock) {
-    this.#store = new DotStore(TYPE, replica, isPayloadBy(clock));
+    this.#store = new DotStore<Payload>(TYPE, replica, isPayload, { admit: admitAll(observeWith(clock)) });
     this.#clock = clock;
   }
 
@@ -68,11 +65,11 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
   }
 
   /** Throws LC_CLOCK, and changes nothing, if a message comes from too far in the future. */
-  merge(change: Delta<Payload>): boolean {
+  merge(change: Delta<Payload>, options?: MergeOptions): boolean {
     refuseOther(change.type, TYPE);
     for (const [id, { length }] of change.entries)
       if (length === 0) throw new LightconeError('LC_DELTA', `a message log only grows, and ${JSON.stringify(id)} is taken out`, { id });
-    const changed = this.#store.merge(change);
+    const changed = this.#store.merge(change, options);
     if (changed) this.#arrived(change.entries.keys());
     return changed;
   }

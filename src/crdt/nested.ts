@@ -5,9 +5,19 @@
  */
 import type { VersionVector } from '../clocks/index.ts';
 import { LightconeError, type Value } from '../core/index.ts';
-import { type Delta, DotStore, type Entries, type Entry, type Key, newestOfEach, type Place } from './dot-store.ts';
+import {
+  type Admit,
+  type Arrivals,
+  type Delta,
+  DotStore,
+  type Entries,
+  type Entry,
+  type Key,
+  newestOfEach,
+  type Place,
+} from './dot-store.ts';
 import { REGISTERS } from './registers.ts';
-import type { Replicated } from './replicated.ts';
+import type { MergeOptions, Replicated } from './replicated.ts';
 
 /** What stands under a key: further keys, and in the end nothing. */
 type Branch = Map<Key, Branch>;
@@ -33,6 +43,8 @@ class Tree {
   readonly store: DotStore<Value>;
   readonly #top: Branch = new Map();
   readonly #payloads = new Map<Key, (payload: unknown) => boolean>();
+  /** By the shape of the part: two fields of one type may have different clocks. */
+  readonly #admits = new Map<string, Admit<Value>>();
   /** By the path of the part that has them. */
   readonly #besides = new Map<string, number>();
   /** Of registers: other types have a place for both. */
@@ -48,6 +60,7 @@ class Tree {
         return path !== null && (this.#payloads.get(path.at(-2) as Key)?.(payload) ?? true);
       },
       {
+        admit: (arrivals, options) => this.#admit(arrivals, options),
         onKey: (key, isThere) => this.#note(pathOf(key) as Path, isThere),
         onBeside: (key, count) => {
           const part = (pathOf(key) as Path).slice(0, -1);
@@ -62,8 +75,27 @@ class Tree {
     return this.#besides.get(textOf(part)) ?? 0;
   }
 
-  learn(type: string, isPayload: (payload: unknown) => boolean): void {
-    this.#payloads.set(type, isPayload);
+  /** `part` ends with its type. */
+  learn(part: Path, isPayload: (payload: unknown) => boolean, admit?: Admit<Value>): void {
+    this.#payloads.set(part.at(-1) as Key, isPayload);
+    if (admit !== undefined) this.#admits.set(this.#shapeOf(part), admit);
+  }
+
+  /** The path without the keys of maps, which is the same for all values of a map. */
+  #shapeOf(part: Path): string {
+    return textOf(part.map((step, i) => (i % 2 === 0 && (part[i - 1] ?? this.store.type) === 'map' ? null : step)));
+  }
+
+  #admit(arrivals: Arrivals<Value>, options?: MergeOptions): void {
+    if (this.#admits.size === 0) return;
+    const byShape = new Map<string, Value[]>();
+    for (const [key, entries] of arrivals) {
+      const shape = this.#shapeOf((pathOf(key) as Path).slice(0, -1));
+      const payloads = byShape.get(shape) ?? [];
+      byShape.set(shape, payloads);
+      for (const { payload } of entries) payloads.push(payload);
+    }
+    for (const [shape, payloads] of byShape) this.#admits.get(shape)?.(payloads, options);
   }
 
   #note(path: Path, isThere: boolean): void {
@@ -153,8 +185,8 @@ class Part<P extends Value> implements Entries<P> {
     );
   }
 
-  merge(change: Delta<P>): boolean {
-    return this.#store.merge(change);
+  merge(change: Delta<P>, options?: MergeOptions): boolean {
+    return this.#store.merge(change, options);
   }
 
   state(): Delta<P> {
@@ -172,9 +204,11 @@ class Spot implements Place {
     this.#path = path;
   }
 
-  open<P extends Value>(type: string, isPayload: (payload: unknown) => boolean): Entries<P> {
-    this.tree.learn(type, isPayload);
-    return new Part<P>(this.tree, [...this.#path, type]);
+  open<P extends Value>(type: string, isPayload: (payload: unknown) => boolean, admit?: Admit<P>): Entries<P> {
+    const part = [...this.#path, type];
+    // The tree passes on only payloads that `isPayload` has accepted.
+    this.tree.learn(part, isPayload, admit as Admit<Value> | undefined);
+    return new Part<P>(this.tree, part);
   }
 
   under(key: Key): Spot {
@@ -239,8 +273,8 @@ export class ReplicatedMap<K extends Key, T extends { readonly value: unknown }>
     return this.#spot.under(key).clear();
   }
 
-  merge(change: Delta<Value>): boolean {
-    return this.#spot.tree.store.merge(change);
+  merge(change: Delta<Value>, options?: MergeOptions): boolean {
+    return this.#spot.tree.store.merge(change, options);
   }
 
   state(): Delta<Value> {
@@ -273,8 +307,8 @@ export class ReplicatedRecord<F extends Fields>
     return this.#spot.tree.conflicts;
   }
 
-  merge(change: Delta<Value>): boolean {
-    return this.#spot.tree.store.merge(change);
+  merge(change: Delta<Value>, options?: MergeOptions): boolean {
+    return this.#spot.tree.store.merge(change, options);
   }
 
   state(): Delta<Value> {
@@ -303,8 +337,8 @@ export class MapCounter implements Replicated<number, Delta<number>> {
     return this.#entries.change(null, total, isOwn);
   }
 
-  merge(change: Delta<number>): boolean {
-    return this.#entries.merge(change);
+  merge(change: Delta<number>, options?: MergeOptions): boolean {
+    return this.#entries.merge(change, options);
   }
 
   state(): Delta<number> {

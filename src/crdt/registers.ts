@@ -1,8 +1,8 @@
 /** A map whose values are written as a whole. Values that were written at the same time are siblings, until one of them, or another, is chosen. */
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
 import type { Value } from '../core/index.ts';
-import { type Delta, type Entries, type Entry, entriesAt, type Key, type Place } from './dot-store.ts';
-import type { Replicated } from './replicated.ts';
+import { type Admit, type Delta, type Entries, type Entry, entriesAt, type Key, type Place } from './dot-store.ts';
+import type { MergeOptions, Replicated } from './replicated.ts';
 
 export interface Sibling<V> {
   readonly value: V;
@@ -29,14 +29,13 @@ export const isStamped = (payload: unknown): boolean =>
 
 export const REGISTERS = 'register-map';
 
-/** Throws LC_CLOCK for a time that is too far in the future. */
-export const isStampedBy =
-  (clock: HybridClock | undefined) =>
-  (payload: unknown): boolean => {
-    if (!isStamped(payload)) return false;
-    const [ms, count] = payload as Stamped;
-    clock?.observe({ ms, count });
-    return true;
+/** Advances the clock to the latest of the new values. Throws LC_CLOCK, with the clock unchanged, if that is too far in the future. */
+export const observeWith =
+  (clock: HybridClock): Admit<readonly [ms: number, count: number, ...rest: Value[]]> =>
+  (payloads, options) => {
+    let latest: Timestamp = { ms: 0, count: 0 };
+    for (const [ms, count] of payloads) if (compareTimestamps({ ms, count }, latest) > 0) latest = { ms, count };
+    clock.observe(latest, options);
   };
 
 export interface RegisterOptions<V, R> {
@@ -71,8 +70,8 @@ export class Register<V extends Value, R = V> implements Replicated<R | undefine
     return this.#only.set(null, value);
   }
 
-  merge(change: Delta<Stamped>): boolean {
-    return this.#only.merge(change);
+  merge(change: Delta<Stamped>, options?: MergeOptions): boolean {
+    return this.#only.merge(change, options);
   }
 
   state(): Delta<Stamped> {
@@ -85,7 +84,7 @@ export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyM
   readonly #options: RegisterOptions<V, R>;
 
   constructor(replica: string | Place, options: RegisterOptions<V, R>) {
-    this.#store = entriesAt(replica, REGISTERS, isStampedBy(options.clock));
+    this.#store = entriesAt<Stamped>(replica, REGISTERS, isStamped, options.clock && observeWith(options.clock));
     this.#options = options;
   }
 
@@ -125,8 +124,8 @@ export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyM
   }
 
   /** Throws LC_CLOCK, and changes nothing, if a value comes from too far in the future. */
-  merge(change: Delta<Stamped>): boolean {
-    return this.#store.merge(change);
+  merge(change: Delta<Stamped>, options?: MergeOptions): boolean {
+    return this.#store.merge(change, options);
   }
 
   state(): Delta<Stamped> {

@@ -1,7 +1,7 @@
 /** Two sets that differ in one case: somebody adds an element while somebody else removes it. */
 import type { VersionVector } from '../clocks/index.ts';
 import { type Delta, type Entries, entriesAt, type Key, type Place } from './dot-store.ts';
-import type { Replicated } from './replicated.ts';
+import type { MergeOptions, Replicated } from './replicated.ts';
 
 /** A set in which an addition wins over a concurrent removal. */
 export class AddWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, Delta<true>> {
@@ -31,8 +31,8 @@ export class AddWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, Del
     return this.#store.change(element, undefined);
   }
 
-  merge(change: Delta<true>): boolean {
-    return this.#store.merge(change);
+  merge(change: Delta<true>, options?: MergeOptions): boolean {
+    return this.#store.merge(change, options);
   }
 
   state(): Delta<true> {
@@ -78,8 +78,8 @@ export class RemoveWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, 
     return this.#store.forget(vectors, (removed) => !removed);
   }
 
-  merge(change: Delta<boolean>): boolean {
-    return this.#store.merge(change);
+  merge(change: Delta<boolean>, options?: MergeOptions): boolean {
+    return this.#store.merge(change, options);
   }
 
   state(): Delta<boolean> {
