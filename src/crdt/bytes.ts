@@ -11,6 +11,8 @@ import { type Dot, dotOf, MAX_CHANGES, MAX_REPLICAS, numberOf, placeOf } from '.
 const MAGIC = [0x4c, 0x43, 0x52, 0x44];
 const VERSION = 1;
 const MAX_BYTES = 64 * 1024 * 1024;
+/** Earlier releases wrote it for every lone surrogate, so different names and keys may have become equal. */
+const REPLACEMENT_CHARACTER = '\ufffd';
 
 /** A change or the state of a document of Yjs, as Yjs writes it (`lightcone/yjs`). */
 export interface DocumentChange {
@@ -38,7 +40,8 @@ function writeUpdate(w: Writer, update: Uint8Array): void {
 }
 
 function readUpdate(r: Reader): Uint8Array {
-  const update = r.blob().slice();
+  // Not `slice`: on a Buffer it returns a view.
+  const update = new Uint8Array(r.blob());
   return r.text() === digest(update) ? update : r.fail('an update is damaged');
 }
 
@@ -109,21 +112,36 @@ function readDelta(r: Reader): Omit<Delta<Value>, 'type'> {
     names.push(r.text());
     upTo.push(changeNumber(r, r.uint()));
   }
-  if (names.length > MAX_REPLICAS || new Set(names).size < names.length) r.fail('replicas are named twice, or too many');
+  const distinct = names.filter((name) => !name.includes(REPLACEMENT_CHARACTER));
+  if (names.length > MAX_REPLICAS || new Set(distinct).size < distinct.length) r.fail('replicas are named twice, or too many');
   const cloud = Array.from({ length: r.count(2) }, () => readDot(r, names.length));
   const known = new Set(cloud);
-  const entries = new Map<Key, readonly Entry<Value>[]>();
+  const entries = new Map<Key, Entry<Value>[]>();
   for (let left = r.count(2); left > 0; left--) {
-    const key = r.value();
-    if (typeof key === 'object' && key !== null) r.fail('a key is a list or an object');
-    if (entries.has(key as Key)) r.fail('a key comes twice');
+    const key = readKey(r);
+    const earlier = entries.get(key);
+    if (earlier !== undefined && !mayRepeat(key)) r.fail('a key comes twice');
     const list = Array.from({ length: r.count(3) }, () => ({ dot: readDot(r, names.length), payload: r.value() }));
     if (list.some(({ dot }) => numberOf(dot) > (upTo[placeOf(dot)] as number) && !known.has(dot)))
       r.fail('an entry is of a change that is not named');
-    entries.set(key as Key, list);
+    if (earlier === undefined) entries.set(key, list);
+    else for (const entry of list) earlier.push(entry);
   }
   return { seen: { names, upTo, cloud }, entries, whole };
 }
+
+/** Earlier releases wrote objects and lists as keys if a program in JavaScript passed them. Such a key becomes its JSON text. */
+function readKey(r: Reader): Key {
+  const key = r.value();
+  if (typeof key !== 'object' || key === null) return key;
+  try {
+    return JSON.stringify(key, (_, part: unknown) => (part instanceof Uint8Array ? [...part] : part));
+  } catch {
+    return r.fail('a key is nested too deeply');
+  }
+}
+
+const mayRepeat = (key: Key): boolean => typeof key === 'string' && (key.includes(REPLACEMENT_CHARACTER) || /^[[{]/.test(key));
 
 const changeNumber = (r: Reader, number: number): number =>
   number > MAX_CHANGES ? r.fail(`a replica cannot have made ${number} changes`) : number;

@@ -7,10 +7,12 @@ import type { VersionVector } from '../clocks/index.ts';
 import { LightconeError } from '../core/index.ts';
 import { type Delta, type Entries, type Entry, entriesAt, newestOfEach, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
+import { describe, sumOf } from './values.ts';
 
 /** A quantity, or null: removed. */
 type Payload = number | null;
-const isPayload = (payload: unknown): boolean => payload === null || (Number.isSafeInteger(payload) && (payload as number) > 0);
+/** Earlier releases let a quantity grow beyond 2^53. */
+const isPayload = (payload: unknown): boolean => payload === null || (Number.isInteger(payload) && (payload as number) > 0);
 
 export interface CartOptions {
   /** `wins`: the item is gone. `loses`: devices that added some at the same time keep their quantity. */
@@ -34,13 +36,17 @@ export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Paylo
 
   quantity(item: string): number {
     const entries = newestOfEach(this.#store.at(item));
-    return entries.some(({ payload }) => payload === null) ? 0 : entries.reduce((sum, { payload }) => sum + (payload as number), 0);
+    return entries.some(({ payload }) => payload === null) ? 0 : sumOf(entries.map(({ payload }) => payload as number));
   }
 
   /** Increases the quantity of an item, by at least 1. */
   add(item: string, quantity = 1): Delta<Payload> {
     if (!Number.isSafeInteger(quantity) || quantity < 1)
-      throw new LightconeError('LC_USAGE', `a cart takes whole numbers from 1, not ${quantity}: remove the item instead`, { quantity });
+      throw new LightconeError('LC_USAGE', `a cart takes whole numbers from 1, not ${describe(quantity)}: remove the item instead`, {
+        quantity: typeof quantity === 'number' ? quantity : describe(quantity),
+      });
+    if (!Number.isSafeInteger(this.quantity(item) + quantity))
+      throw new LightconeError('LC_USAGE', `adding ${quantity} would take the quantity of ${describe(item)} beyond 2^53 - 1`, { quantity });
     const entries = newestOfEach(this.#store.at(item));
     // What a removal hides must not come back with it.
     const removed = entries.some(({ payload }) => payload === null);

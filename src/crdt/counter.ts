@@ -2,6 +2,7 @@
 import { LightconeError } from '../core/index.ts';
 import { refuseOther, refuseTwin } from './dot-store.ts';
 import type { Replicated } from './replicated.ts';
+import { checkReplicaName, describe, overflows, refuseStep } from './values.ts';
 
 /** All steps of one replica so far, up and down. */
 export interface Steps {
@@ -15,10 +16,15 @@ export interface CounterChange {
   readonly steps: readonly Steps[];
 }
 
+const isCount = (count: number): boolean => Number.isSafeInteger(count) && count >= 0;
+
 export class Counter implements Replicated<number, CounterChange> {
   readonly replica: string;
   readonly #others = new Map<string, Steps>();
   readonly #type: CounterChange['type'];
+  /** The sum of all other replicas: exact, and as a number. */
+  #othersExact = 0n;
+  #othersSum = 0;
   #up = 0;
   #down = 0;
   /** It has counted since it was created. Before that, it takes its own steps from where they were saved. */
@@ -26,21 +32,26 @@ export class Counter implements Replicated<number, CounterChange> {
 
   /** `only: 'up'`: a counter that never decreases, such as a number of events. */
   constructor(replica: string, { only }: { readonly only?: 'up' } = {}) {
+    checkReplicaName(replica);
     this.replica = replica;
     this.#type = only === 'up' ? 'up-counter' : 'counter';
   }
 
+  /** Concurrent steps may take it beyond 2^53. It is then rounded, equally on all replicas. */
   get value(): number {
-    let sum = this.#up - this.#down;
-    for (const { up, down } of this.#others.values()) sum += up - down;
-    return sum;
+    return this.#total(this.#up - this.#down);
+  }
+
+  #total(own: number): number {
+    return Number.isSafeInteger(this.#othersSum) ? this.#othersSum + own : Number(this.#othersExact + BigInt(own));
   }
 
   /** `by` is a whole number; negative only in a counter that goes down, too. */
   add(by = 1): CounterChange {
-    const [up, down] = by < 0 ? [this.#up, this.#down - by] : [this.#up + by, this.#down];
-    if (!Number.isSafeInteger(by) || !Number.isSafeInteger(up) || !Number.isSafeInteger(down))
-      throw new LightconeError('LC_USAGE', `a counter takes whole numbers whose sum stays below 2^53, not ${by}`, { by });
+    if (!Number.isSafeInteger(by)) refuseStep(by);
+    const up = by > 0 ? this.#up + by : this.#up;
+    const down = by < 0 ? this.#down - by : this.#down;
+    if (!Number.isSafeInteger(up) || !Number.isSafeInteger(down) || overflows(this.#total(up - down), by)) refuseStep(by);
     if (by < 0 && this.#type === 'up-counter') throw new LightconeError('LC_USAGE', `this counter only goes up, not by ${by}`, { by });
     this.#begun = true;
     this.#up = up;
@@ -52,6 +63,9 @@ export class Counter implements Replicated<number, CounterChange> {
   merge({ type, steps }: CounterChange): boolean {
     refuseOther(type, this.#type);
     for (const { replica, up, down } of steps) {
+      checkReplicaName(replica);
+      if (!isCount(up) || !isCount(down))
+        throw new LightconeError('LC_DELTA', `${replica} cannot have counted ${describe(up)} up and ${describe(down)} down`, { replica });
       if (down > 0 && type === 'up-counter')
         throw new LightconeError('LC_DELTA', `${replica} went down by ${down} in a counter that only goes up`, { down });
       if (replica === this.replica && this.#begun) refuseTwin(replica, up + down, this.#up + this.#down);
@@ -63,13 +77,17 @@ export class Counter implements Replicated<number, CounterChange> {
       if (next.up === (before?.up ?? 0) && next.down === (before?.down ?? 0)) continue;
       changed = true;
       if (replica === this.replica) [this.#up, this.#down] = [next.up, next.down];
-      else this.#others.set(replica, next);
+      else {
+        this.#others.set(replica, next);
+        this.#othersExact += BigInt(next.up - next.down) - BigInt((before?.up ?? 0) - (before?.down ?? 0));
+      }
     }
+    this.#othersSum = Number(this.#othersExact);
     return changed;
   }
 
   state(): CounterChange {
     const own = this.#up + this.#down > 0 ? [{ replica: this.replica, up: this.#up, down: this.#down }] : [];
-    return { type: this.#type, steps: [...own, ...this.#others.values()] };
+    return { type: this.#type, steps: [...own, ...Array.from(this.#others.values(), (steps) => ({ ...steps }))] };
   }
 }

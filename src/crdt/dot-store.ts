@@ -7,6 +7,7 @@ import { compareVectors, stableVector, type VersionVector } from '../clocks/inde
 import { LightconeError, type Value } from '../core/index.ts';
 import type { MergeOptions } from './replicated.ts';
 import { type Dot, dotOf, type Known, numberOf, placeOf, RemoteContext, Seen } from './seen.ts';
+import { adoptPayload, checkKey, checkReplicaName, clone, describe } from './values.ts';
 
 /** The key of an entry. Numbers and texts differ: 1 is not "1". */
 export type Key = string | number | boolean | null;
@@ -35,6 +36,7 @@ export interface Entries<P extends Value> {
   readonly size: number;
   /** The number of entries that arrived while a concurrent entry of their key existed. */
   readonly besides: number;
+  /** The stored entries, not copies. */
   at(key: Key): readonly Entry<P>[];
   authorOf(entry: Entry<P>): string;
   isOwn(entry: Entry<P>): boolean;
@@ -124,6 +126,8 @@ export function newestOfEach<P>(entries: readonly Entry<P>[]): readonly Entry<P>
   return [...newest.values()];
 }
 
+const cloneEntry = <P extends Value>({ dot, payload }: Entry<P>): Entry<P> => ({ dot, payload: clone(payload) });
+
 /** Tests whether a dot is among those of `entries`, in constant time. */
 function containsDot(entries: readonly Entry<unknown>[], local: (dot: Dot) => Dot): (dot: Dot) => boolean {
   if (entries.length <= 4) return (dot) => entries.some((entry) => local(entry.dot) === dot);
@@ -146,6 +150,7 @@ export class DotStore<P extends Value> implements Entries<P> {
   #keyByDot: Map<Dot, Key> | null = null;
 
   constructor(type: string, replica: string, isPayload: (payload: unknown, key: Key) => boolean, watch: Watch<P> = {}) {
+    checkReplicaName(replica);
     this.type = type;
     this.#watch = watch;
     this.#isPayload = isPayload;
@@ -178,12 +183,19 @@ export class DotStore<P extends Value> implements Entries<P> {
     return placeOf(entry.dot) === this.#own;
   }
 
-  /** Replaces the entries that `replaces` picks by a new one, or only removes them where there is no payload. */
+  /**
+   * Replaces the entries that `replaces` picks by a new one, or only removes them where there is no payload. Throws LC_VALUE, and
+   * changes nothing, if another replica would refuse or alter the key or the payload.
+   */
   change(key: Key, payload: P | undefined, replaces: (entry: Entry<P>) => boolean = all): Delta<P> {
-    this.#begun = true;
     const before = this.at(key);
+    if (before.length === 0) checkKey(key);
+    const stored = payload === undefined ? undefined : adoptPayload(payload);
+    if (stored !== undefined && !this.#isPayload(stored, key))
+      throw new LightconeError('LC_VALUE', `value is ${describe(stored)}, which is not part of a ${this.type}`, { type: this.type });
     const gone = before.filter(replaces);
-    const made = payload === undefined ? [] : [{ dot: this.#seen.next(this.#own), payload }];
+    const made = stored === undefined ? [] : [{ dot: this.#seen.next(this.#own), payload: stored }];
+    this.#begun = true;
     this.#set(key, gone.length === before.length ? made : [...before.filter((entry) => !replaces(entry)), ...made]);
     return this.#told(gone, made, [key]);
   }
@@ -205,7 +217,7 @@ export class DotStore<P extends Value> implements Entries<P> {
       places.set(placeOf(dot), place);
       return dotOf(place, numberOf(dot));
     };
-    const entries = made.map(({ dot, payload }) => ({ dot: told(dot), payload }));
+    const entries = made.map(({ dot, payload }) => ({ dot: told(dot), payload: clone(payload) }));
     const cloud = [...gone.map(({ dot }) => told(dot)), ...entries.map(({ dot }) => dot)];
     return { type: this.type, seen: { names, upTo: [], cloud }, entries: new Map(keys.map((key) => [key, entries])), whole: false };
   }
@@ -238,12 +250,14 @@ export class DotStore<P extends Value> implements Entries<P> {
 
   /** Everything. Later changes do not change it. */
   state(): Delta<P> {
-    return { type: this.type, seen: this.#seen.known, entries: new Map(this.#entries), whole: true };
+    const entries = new Map<Key, readonly Entry<P>[]>();
+    for (const [key, list] of this.#entries) entries.set(key, list.map(cloneEntry));
+    return { type: this.type, seen: this.#seen.known, entries, whole: true };
   }
 
   /**
    * Returns true if the entries changed or the causal context grew. A removal may arrive before the entry that it removes: then
-   * only the context records it. Throws LC_DELTA, and changes nothing, for an invalid change.
+   * only the context records it. Throws LC_DELTA or LC_VALUE, and changes nothing, for an invalid change.
    */
   merge({ type, seen, entries, whole }: Delta<P>, options?: MergeOptions): boolean {
     refuseOther(type, this.type);
@@ -265,14 +279,18 @@ export class DotStore<P extends Value> implements Entries<P> {
     for (const [key, list] of entries) {
       let added: Entry<P>[] | undefined;
       for (const { dot, payload } of list) {
-        if (!this.#isPayload(payload, key))
-          throw new LightconeError('LC_DELTA', `${JSON.stringify(payload)} is not part of a ${type}`, { type });
+        if (!this.#isPayload(payload, key)) throw new LightconeError('LC_DELTA', `${describe(payload)} is not part of a ${type}`, { type });
         const local = context.local(dot);
         if (!context.has(local))
           throw new LightconeError('LC_DELTA', `an entry of a ${type} is missing from its change's context`, { type });
         if (this.#seen.has(local)) continue;
-        if (added === undefined) added = [{ dot: local, payload }];
-        else added.push({ dot: local, payload });
+        const entry = { dot: local, payload: adoptPayload(payload) };
+        if (added !== undefined) added.push(entry);
+        else {
+          // Earlier releases wrote NaN as a key.
+          if (!Number.isNaN(key)) checkKey(key);
+          added = [entry];
+        }
       }
       if (added !== undefined)
         arrivals.set(key, added.length > 1 ? [...new Map(added.map((entry) => [entry.dot, entry])).values()] : added);

@@ -1,22 +1,26 @@
 /** A switch. `wins` says what holds if it is switched on and off at the same time. */
+import { LightconeError } from '../core/index.ts';
 import { type Delta, type Entries, entriesAt, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
+import { describe } from './values.ts';
 
 export class Flag implements Replicated<boolean, Delta<boolean>> {
   readonly #store: Entries<boolean>;
   readonly #wins: boolean;
 
   constructor(replica: string | Place, { wins }: { readonly wins: 'on' | 'off' }) {
-    this.#store = entriesAt(replica, `flag-${wins}`, (payload) => typeof payload === 'boolean');
+    // Earlier releases stored whatever `set` was given, such as 1 or "on". It counts by its truth value.
+    this.#store = entriesAt(replica, `flag-${wins}`, (payload) => payload !== undefined);
     this.#wins = wins === 'on';
   }
 
   get value(): boolean {
-    const states = this.#store.at(null).map(({ payload }) => payload);
+    const states = this.#store.at(null).map(({ payload }) => Boolean(payload));
     return states.includes(this.#wins) ? this.#wins : !this.#wins && states.length > 0;
   }
 
   set(on: boolean): Delta<boolean> {
+    if (typeof on !== 'boolean') throw new LightconeError('LC_VALUE', `value is ${describe(on)}: a flag takes true or false`, {});
     return this.#store.change(null, on);
   }
 

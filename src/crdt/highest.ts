@@ -5,6 +5,7 @@
 import { LightconeError } from '../core/index.ts';
 import { type Delta, type Entries, entriesAt, type Key, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
+import { describe } from './values.ts';
 
 export class Highest<K extends Key> implements Replicated<ReadonlyMap<K, number>, Delta<number>> {
   readonly #store: Entries<number>;
@@ -19,12 +20,15 @@ export class Highest<K extends Key> implements Replicated<ReadonlyMap<K, number>
 
   get(key: K): number | undefined {
     const numbers = this.#store.at(key).map(({ payload }) => payload);
-    return numbers.length === 0 ? undefined : Math.max(...numbers);
+    return numbers.length === 0 ? undefined : numbers.reduce((a, b) => Math.max(a, b));
   }
 
   /** Raises the value. A lower number has no effect. */
   raise(key: K, number: number): Delta<number> {
-    if (!Number.isFinite(number)) throw new LightconeError('LC_USAGE', `${number} cannot be compared with other numbers`, { number });
+    if (!Number.isFinite(number))
+      throw new LightconeError('LC_USAGE', `${describe(number)} cannot be compared with other numbers`, {
+        number: typeof number === 'number' ? number : describe(number),
+      });
     // The change has the highest one in any case: it may arrive before the one that set it.
     return this.#store.change(key, Math.max(number, this.get(key) ?? number));
   }

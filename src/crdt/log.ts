@@ -4,10 +4,11 @@
  * its author had seen waits for it.
  */
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
-import { LightconeError, type Value } from '../core/index.ts';
+import { copyValue, LightconeError, type Value } from '../core/index.ts';
 import { admitAll, type Delta, DotStore, type Entry, type Key, refuseOther } from './dot-store.ts';
 import { isStamped, observeWith, type Stamped } from './registers.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
+import { clone, describe } from './values.ts';
 
 export interface Message<V> {
   /** The unique id of the message. */
@@ -39,7 +40,10 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
   readonly #shown = new Map<string, Message<V>>();
   /** Shown messages that no other one comes after. */
   readonly #latest = new Set<string>();
-  readonly #waiting = new Map<string, Message<V>>();
+  /** How many earlier messages each waiting one still lacks, by id. */
+  readonly #lacks = new Map<string, number>();
+  /** The waiting messages, by the id of each message that they lack. */
+  readonly #waiting = new Map<string, Message<V>[]>();
 
   /** The clock orders messages that were written offline, so it must be nearly right on every replica. */
   constructor(replica: string, clock: HybridClock) {
@@ -47,19 +51,28 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
     this.#clock = clock;
   }
 
-  /** The messages, oldest first. */
+  /** Copies of the messages, oldest first. */
   get value(): readonly Message<V>[] {
-    return [...this.#shown.values()].sort(inOrder);
+    const copy = ({ id, replica, at, value, after }: Message<V>): Message<V> => ({
+      id,
+      replica,
+      at: { ...at },
+      value: clone(value),
+      after: [...after],
+    });
+    return [...this.#shown.values()].sort(inOrder).map(copy);
   }
 
   get size(): number {
     return this.#shown.size;
   }
 
+  /** Stores a copy of the value. Throws LC_VALUE, and changes nothing, for a value that would not be read back equal. */
   add(value: V): Delta<Payload> {
+    const copy = copyValue(value, 'value');
     const { ms, count } = this.#clock.tick();
     const id = `${this.#store.replica}/${ms}.${count}`;
-    const change = this.#store.change(id, [ms, count, value, [...this.#latest]]);
+    const change = this.#store.change(id, [ms, count, copy, [...this.#latest]]);
     this.#arrived([id]);
     return change;
   }
@@ -68,32 +81,51 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
   merge(change: Delta<Payload>, options?: MergeOptions): boolean {
     refuseOther(change.type, TYPE);
     for (const [id, { length }] of change.entries)
-      if (length === 0) throw new LightconeError('LC_DELTA', `a message log only grows, and ${JSON.stringify(id)} is taken out`, { id });
+      if (length === 0) throw new LightconeError('LC_DELTA', `a message log only grows, and ${describe(id)} is taken out`, { id });
     const changed = this.#store.merge(change, options);
     if (changed) this.#arrived(change.entries.keys());
     return changed;
   }
 
   #arrived(ids: Iterable<Key>): void {
-    for (const id of ids as Iterable<string>)
-      if (!this.#shown.has(id) && this.#store.at(id).length > 0) this.#waiting.set(id, this.#message(id));
-    // What a message comes after has an earlier time, so one pass is enough.
-    for (const message of [...this.#waiting.values()].sort(inOrder)) if (this.#show(message)) this.#waiting.delete(message.id);
+    for (const id of ids as Iterable<string>) {
+      if (this.#shown.has(id) || this.#lacks.has(id) || this.#store.at(id).length === 0) continue;
+      const message = this.#message(id);
+      const missing = message.after.filter((earlier) => !this.#shown.has(earlier));
+      if (missing.length === 0) this.#show(message);
+      else this.#lacks.set(id, missing.length);
+      for (const earlier of missing) {
+        const waiting = this.#waiting.get(earlier) ?? [];
+        this.#waiting.set(earlier, waiting);
+        waiting.push(message);
+      }
+    }
   }
 
-  #show(message: Message<V>): boolean {
-    const { id, after } = message;
-    if (!after.every((earlier) => this.#shown.has(earlier))) return false;
-    this.#shown.set(id, message);
-    for (const earlier of after) this.#latest.delete(earlier);
-    this.#latest.add(id);
-    return true;
+  /** Shows a message, and all that waited only for it. */
+  #show(first: Message<V>): void {
+    const ready = [first];
+    for (const message of ready) {
+      const { id, after } = message;
+      this.#shown.set(id, message);
+      for (const earlier of after) this.#latest.delete(earlier);
+      this.#latest.add(id);
+      for (const later of this.#waiting.get(id) ?? []) {
+        const lacks = (this.#lacks.get(later.id) as number) - 1;
+        if (lacks > 0) this.#lacks.set(later.id, lacks);
+        else {
+          this.#lacks.delete(later.id);
+          ready.push(later);
+        }
+      }
+      this.#waiting.delete(id);
+    }
   }
 
   #message(id: string): Message<V> {
     const entry = this.#store.at(id)[0] as Entry<Payload>;
-    const [ms, count, value, after = []] = entry.payload;
-    return { id, replica: this.#store.authorOf(entry), at: { ms, count }, value: value as V, after };
+    const [ms, count, value, after] = entry.payload;
+    return { id, replica: this.#store.authorOf(entry), at: { ms, count }, value: value as V, after: after ?? [] };
   }
 
   state(): Delta<Payload> {

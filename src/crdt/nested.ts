@@ -18,6 +18,7 @@ import {
 } from './dot-store.ts';
 import { REGISTERS } from './registers.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
+import { describe, overflows, refuseStep, sumOf } from './values.ts';
 
 /** What stands under a key: further keys, and in the end nothing. */
 type Branch = Map<Key, Branch>;
@@ -25,6 +26,14 @@ type Branch = Map<Key, Branch>;
 type Path = readonly Key[];
 
 const textOf = (path: Path): string => JSON.stringify(path);
+
+/** Whether JSON, the form of a path, keeps this key. It escapes lone surrogates, so they are kept. */
+const isStep = (key: unknown): boolean => key === null || typeof key === 'string' || typeof key === 'boolean' || Number.isFinite(key);
+
+function refuseKey(key: unknown): never {
+  if (typeof key === 'number') throw new LightconeError('LC_USAGE', `${key} cannot be a key in a map`, { key });
+  throw new LightconeError('LC_VALUE', `key is ${describe(key)}: use a string, a number, a boolean or null`, {});
+}
 
 /** The path of an entry, or null if no replica would write it. */
 function pathOf(key: Key): Path | null {
@@ -137,8 +146,9 @@ class Part<P extends Value> implements Entries<P> {
   }
 
   #key(key: Key): Key {
-    if (typeof key === 'number' && !Number.isFinite(key)) throw new LightconeError('LC_USAGE', `${key} cannot be a key in a map`, { key });
-    return textOf([...this.#path, key]);
+    const path = [...this.#path, key];
+    for (const step of path) if (!isStep(step)) refuseKey(step);
+    return textOf(path);
   }
 
   get replica(): string {
@@ -158,7 +168,7 @@ class Part<P extends Value> implements Entries<P> {
   }
 
   at(key: Key): readonly Entry<P>[] {
-    return this.#store.at(this.#key(key));
+    return isStep(key) && this.#path.every(isStep) ? this.#store.at(this.#key(key)) : [];
   }
 
   authorOf(entry: Entry<P>): string {
@@ -325,15 +335,20 @@ export class MapCounter implements Replicated<number, Delta<number>> {
   }
 
   get value(): number {
-    return newestOfEach(this.#entries.at(null)).reduce((sum, { payload }) => sum + payload, 0);
+    return sumOf(this.#steps);
+  }
+
+  /** The total of each replica. */
+  get #steps(): readonly number[] {
+    return newestOfEach(this.#entries.at(null)).map(({ payload }) => payload);
   }
 
   /** `by` is a whole number, and may be negative. */
   add(by = 1): Delta<number> {
     const isOwn = (entry: Entry<number>): boolean => this.#entries.isOwn(entry);
-    const total = (this.#entries.at(null).find(isOwn)?.payload ?? 0) + by;
-    if (!Number.isSafeInteger(by) || !Number.isSafeInteger(total))
-      throw new LightconeError('LC_USAGE', `a counter takes whole numbers whose sum stays below 2^53, not ${by}`, { by });
+    if (!Number.isSafeInteger(by)) refuseStep(by);
+    const total = (newestOfEach(this.#entries.at(null)).find(isOwn)?.payload ?? 0) + by;
+    if (!Number.isSafeInteger(total) || overflows(sumOf([...this.#steps, by]), by)) refuseStep(by);
     return this.#entries.change(null, total, isOwn);
   }
 

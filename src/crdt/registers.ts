@@ -1,8 +1,9 @@
 /** A map whose values are written as a whole. Values that were written at the same time are siblings, until one of them, or another, is chosen. */
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
-import type { Value } from '../core/index.ts';
+import { copyValue, type Value } from '../core/index.ts';
 import { type Admit, type Delta, type Entries, type Entry, entriesAt, type Key, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
+import { clone } from './values.ts';
 
 export interface Sibling<V> {
   readonly value: V;
@@ -102,21 +103,24 @@ export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyM
     return first === undefined ? undefined : this.#options.resolve([first, ...others]);
   }
 
-  /** Returns the concurrent values, oldest first. */
+  /** Returns copies of the concurrent values, oldest first. */
   siblings(key: Key): readonly Sibling<V>[] {
     const siblingOf = (entry: Entry<Stamped>): Sibling<V> => {
       const [ms, count, value] = entry.payload;
-      return { value: value as V, replica: this.#store.authorOf(entry), at: { ms, count } };
+      return { value: clone(value as V), replica: this.#store.authorOf(entry), at: { ms, count } };
     };
-    return this.#store
-      .at(key)
+    // Without a clock, two values of one replica differ only in their dots. Both exist while a change between them is missing.
+    return [...this.#store.at(key)]
+      .sort((a, b) => a.dot - b.dot)
       .map(siblingOf)
-      .sort((a, b) => compareTimestamps(a.at, b.at) || (a.replica < b.replica ? -1 : 1));
+      .sort((a, b) => compareTimestamps(a.at, b.at) || Number(a.replica > b.replica) - Number(a.replica < b.replica));
   }
 
+  /** Stores a copy of the value. Throws LC_VALUE, and changes nothing, for a key or value that would not be read back equal. */
   set(key: Key, value: V): Delta<Stamped> {
+    const copy = copyValue(value, 'value');
     const { ms, count } = this.#options.clock?.tick() ?? { ms: 0, count: 0 };
-    return this.#store.change(key, [ms, count, value]);
+    return this.#store.change(key, [ms, count, copy]);
   }
 
   delete(key: Key): Delta<Stamped> {

@@ -5,6 +5,7 @@
  */
 
 import { LightconeError } from '../core/index.ts';
+import { checkReplicaName } from './values.ts';
 
 /** A replica's place in `names`, and the number of the change, as one integer. */
 export type Dot = number;
@@ -121,12 +122,12 @@ export class RemoteContext {
   readonly #upTo = new Map<number, number>();
   readonly #cloud: ReadonlySet<Dot>;
 
-  /** Does not change `seen`. Throws LC_DELTA for a context that no replica can have. */
+  /** Does not change `seen`. Throws LC_DELTA or LC_VALUE for a context that no replica can have. */
   constructor({ names, upTo, cloud }: Known, seen: Seen) {
     const isNumber = (number: number): boolean => Number.isInteger(number) && number >= 0 && number <= MAX_CHANGES;
     const isDot = (dot: Dot): boolean => Number.isSafeInteger(dot) && numberOf(dot) > 0 && placeOf(dot) < names.length;
-    if (!names.every((name) => typeof name === 'string') || !upTo.every(isNumber) || !cloud.every(isDot))
-      throw new LightconeError('LC_DELTA', 'a change has invalid replica names or change numbers', {});
+    names.forEach(checkReplicaName);
+    if (!upTo.every(isNumber) || !cloud.every(isDot)) throw new LightconeError('LC_DELTA', 'a change has invalid change numbers', {});
     // A replica that has only read is left out, or every reader would add its name to every state.
     const inCloud = new Set(cloud.map(placeOf));
     this.#places = seen.plan(names.filter((_, i) => (upTo[i] ?? 0) > 0 || inCloud.has(i)));
