@@ -3,123 +3,173 @@
  * editors for Yjs bind to `doc`. An update is read completely before it changes anything.
  */
 import * as Y from 'yjs';
-import { LightconeError } from '../core/index.ts';
+import { copyValue, LightconeError } from '../core/index.ts';
 import { type DocumentChange, type Replicated, refuseOther } from '../crdt/index.ts';
+import { alignContent, detach } from './yjs-content.ts';
+import { type DecodedUpdate, decodeUpdate, hasNews } from './yjs-updates.ts';
 
 export interface SharedOptions {
-  /** An existing document, such as that of an editor. */
+  /** An existing document, such as that of an editor. It must come from the copy of Yjs that `import` loads. */
   readonly doc?: Y.Doc;
   /** A fixed id for repeatable simulations. It must differ for each replica and each start. By default Yjs draws one. */
   readonly clientId?: number;
 }
 
-type Struct = ReturnType<typeof Y.decodeUpdate>['structs'][number];
+/** Beyond this many updates that nobody has taken, the next change is the whole state. */
+const MAX_UNSENT = 1000;
 
-/** Reads the changes that arrived after a gap. This is not part of the public types of Yjs. */
-const waiting = ({ store: { pendingStructs, pendingDs } }: Y.Doc): readonly (Uint8Array | null)[] => [
-  pendingStructs?.update ?? null,
-  pendingDs,
-];
-const isSame = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
-  a === b || (a !== null && b !== null && a.length === b.length && a.every((byte, i) => byte === b[i]));
+function checkOptions(doc: Y.Doc, clientId: number): void {
+  // Yjs tells its types apart by their classes, so it silently drops what another copy of it has made.
+  if (!(doc instanceof Y.Doc))
+    throw new LightconeError(
+      'LC_USAGE',
+      "doc is not a Y.Doc of the copy of Yjs that lightcone uses: install one version, and load it with import('yjs'), not with require",
+      {},
+    );
+  if (!Number.isSafeInteger(clientId) || clientId < 0)
+    throw new LightconeError('LC_USAGE', `clientId is ${String(clientId)}: use a whole number from 0`, {});
+}
 
-/** A document with any types of Yjs. `read` computes its value. */
+/**
+ * A document with any types of Yjs. `read` computes its value. Other replicas cannot apply an update before all earlier ones of its
+ * author, so a local update that neither `edit` nor `onEdit` has handed out becomes part of the next change.
+ */
 export class SharedDocument<V> implements Replicated<V, DocumentChange> {
   readonly doc: Y.Doc;
   readonly #read: (doc: Y.Doc) => V;
+  readonly #listeners = new Set<(change: DocumentChange) => void>();
+  /** Updates that no change has included yet. */
+  #unsent: Uint8Array[] | 'everything';
+  /** Some of them came after the last change that was handed out. */
+  #hasEdits = false;
+  #isEditing = false;
 
+  /** Throws LC_USAGE for a document of a second copy of Yjs. */
   constructor(read: (doc: Y.Doc) => V, { doc = new Y.Doc(), clientId = doc.clientID }: SharedOptions = {}) {
+    checkOptions(doc, clientId);
     this.doc = doc;
     doc.clientID = clientId;
     this.#read = read;
+    this.#unsent = doc.store.clients.size > 0 ? 'everything' : [];
+    // What an editor writes cannot be refused, but it can be made equal on all replicas.
+    doc.on('beforeObserverCalls', (transaction) => {
+      if (transaction.local) alignContent(transaction, 'altered');
+    });
+    doc.on('update', (update, origin, _, { local }) => {
+      if (origin === this && !local && !this.#isEditing) return;
+      this.#keep(update);
+      this.#hasEdits = true;
+    });
+    // Not in 'update': an exception there leaves the transaction open, and the document never reports an update again.
+    doc.on('afterAllTransactions', () => {
+      if (this.#hasEdits && !this.#isEditing) this.#report();
+    });
   }
 
   get value(): V {
-    return this.#read(this.doc);
+    return detach(this.#read(this.doc)) as V;
   }
 
-  /** Everything that `work` does to the document is one change. */
+  /**
+   * Everything that `work` does to the document is one change. If `work` throws, its edits are undone. The same happens, with
+   * LC_VALUE, if it writes a value that other replicas would read differently.
+   */
   edit(work: (doc: Y.Doc) => void): DocumentChange {
-    const updates: Uint8Array[] = [];
-    const keep = (update: Uint8Array): void => void updates.push(update);
-    this.doc.on('update', keep);
+    const wasEditing = this.#isEditing;
+    this.#isEditing = true;
     try {
-      this.doc.transact(() => work(this.doc), this);
+      this.#transactOrUndo(work);
+      return this.#take();
     } finally {
-      this.doc.off('update', keep);
+      this.#isEditing = wasEditing;
     }
-    return { type: 'yjs', update: Y.mergeUpdates(updates) };
   }
 
-  /** Reports the changes of an editor, but not those of `edit` and `merge`. Returns a function that stops the reports. */
+  /** Yjs has no rollback, so a failed transaction is followed by its inverse. */
+  #transactOrUndo(work: (doc: Y.Doc) => void): void {
+    const { doc } = this;
+    let undo: Y.UndoManager | undefined;
+    try {
+      doc.transact((transaction) => {
+        try {
+          work(doc);
+          const problem = alignContent(transaction, 'all');
+          if (problem !== null) throw new LightconeError('LC_VALUE', problem, {});
+        } catch (error) {
+          // It records the transaction when that ends. Created only now, it does not keep the deleted content of other edits.
+          undo = new Y.UndoManager(doc, { trackedOrigins: new Set([this]) });
+          throw error;
+        }
+      }, this);
+    } catch (error) {
+      doc.transact(() => {
+        undo?.undo();
+        undo?.destroy();
+      }, this);
+      throw error;
+    }
+  }
+
+  /** Reports the changes of an editor, but not those that `edit` returns or `merge` receives. Returns a function that stops the reports. */
   onEdit(tell: (change: DocumentChange) => void): () => void {
-    const listener = (update: Uint8Array, origin: unknown): void => {
-      if (origin !== this) tell({ type: 'yjs', update });
-    };
-    this.doc.on('update', listener);
-    return () => this.doc.off('update', listener);
+    const listener = (change: DocumentChange): void => tell(change);
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
   /** Throws LC_DELTA, and changes nothing, if Yjs cannot have written the update. */
   merge({ type, update }: DocumentChange): boolean {
     refuseOther(type, 'yjs');
-    this.#check(update);
-    const before = waiting(this.doc);
-    let changed = false;
-    const note = (): void => {
-      changed = true;
-    };
-    this.doc.on('update', note);
+    // Yjs keeps views of binary content.
+    const copy = new Uint8Array(update);
+    const decoded = decodeUpdate(copy);
+    this.#refuseTwin(decoded);
+    const isNew = hasNews(this.doc, decoded);
     try {
-      Y.applyUpdate(this.doc, update, this);
-    } finally {
-      this.doc.off('update', note);
+      Y.applyUpdate(this.doc, copy, this);
+    } catch (error) {
+      // An observer threw after the update was applied. The caller neither saves nor forwards it, and a retry finds nothing new.
+      this.#keep(copy);
+      throw error;
     }
-    // What arrived after a gap is not visible yet, and has to reach others all the same.
-    return changed || !waiting(this.doc).every((part, i) => isSame(part, before[i] ?? null));
+    return isNew;
   }
 
   state(): DocumentChange {
     return { type: 'yjs', update: Y.encodeStateAsUpdate(this.doc) };
   }
 
-  #check(update: Uint8Array): void {
+  #keep(update: Uint8Array): void {
+    if (this.#unsent !== 'everything' && this.#unsent.push(update) > MAX_UNSENT) this.#unsent = 'everything';
+  }
+
+  #take(): DocumentChange {
+    const unsent = this.#unsent;
+    this.#unsent = [];
+    this.#hasEdits = false;
+    return unsent === 'everything' ? this.state() : { type: 'yjs', update: Y.mergeUpdates(unsent) };
+  }
+
+  #report(): void {
+    if (this.#listeners.size === 0) return;
+    const change = this.#take();
+    try {
+      for (const listener of [...this.#listeners]) listener(change);
+    } catch (error) {
+      this.#keep(change.update);
+      throw error;
+    }
+  }
+
+  #refuseTwin({ structs }: DecodedUpdate): void {
     const { clientID, store } = this.doc;
     const own = Y.getState(store, clientID);
-    const forged = structsOf(update).some(({ id, length }) => id.client === clientID && id.clock + length > own);
-    if (forged)
+    if (structs.some(({ id, length }) => id.client === clientID && id.clock + length > own))
       throw new LightconeError(
         'LC_DELTA',
         `an update has changes of client ${clientID} that it never made: do two replicas share this number?`,
-        {
-          clientId: clientID,
-        },
+        { clientId: clientID },
       );
-  }
-}
-
-/** Detects updates that Yjs accepts but fails on later: parts of length 0, and parts that refer to later neighbours. */
-function isPossible(struct: Struct): boolean {
-  const { id, length } = struct;
-  const besides = struct instanceof Y.Item ? [struct.origin, struct.rightOrigin, struct.parent] : [];
-  return length > 0 && !besides.some((other) => other instanceof Y.ID && other.client === id.client && other.clock >= id.clock);
-}
-
-function structsOf(update: Uint8Array): readonly Struct[] {
-  const damaged = (cause?: unknown): never => {
-    throw new LightconeError(
-      'LC_DELTA',
-      `an update of ${update.length} bytes is damaged: Yjs cannot read it`,
-      { length: update.length },
-      cause,
-    );
-  };
-  try {
-    const { structs, ds } = Y.decodeUpdate(update);
-    const deleted = [...ds.clients.values()].flat();
-    return structs.every(isPossible) && deleted.every(({ len }) => len > 0) ? structs : damaged();
-  } catch (error) {
-    return error instanceof LightconeError ? damaged() : damaged(error);
   }
 }
 
@@ -134,11 +184,15 @@ export class SharedText extends SharedDocument<string> {
     return this.doc.getText('text');
   }
 
+  /** Throws LC_VALUE, and changes nothing, for a text with a lone surrogate. */
   insert(at: number, text: string): DocumentChange {
     this.#within(at, 0);
+    if (typeof copyValue(text, 'text') !== 'string')
+      throw new LightconeError('LC_VALUE', `text is of type ${typeof text}: use a string`, {});
     return this.edit(() => this.text.insert(at, text));
   }
 
+  /** If only half of a surrogate pair is deleted, the other half becomes U+FFFD on all replicas. */
   delete(at: number, length = 1): DocumentChange {
     this.#within(at, length);
     return this.edit(() => this.text.delete(at, length));
