@@ -1,27 +1,36 @@
 /**
  * Brings two stores together over any channel that carries bytes: a WebSocket, an HTTP request, a file. Each side keeps the
  * changes that it made or heard, and sends those that the other one lacks, or everything if they are gone by now. A channel
- * may end at any time; the next one goes on where it ended, after days if need be.
+ * may end at any time; the next one goes on where it ended, after days if need be. Changes are numbered per session, so that a
+ * restart or a restore never gives a number a second meaning (`cursors.ts`).
  */
-import { LightconeError, Reader, Writer } from '../core/index.ts';
+import { digest, LightconeError, type Value, Writer } from '../core/index.ts';
 import { type Change, changeBytes, changeFrom } from './bytes.ts';
+import { ChangeLog, type LogEntry } from './change-log.ts';
+import { Cursors, sessionsIn } from './cursors.ts';
+import type { Delta } from './dot-store.ts';
 import { Measures } from './measures.ts';
-import { type Heard, messageBytes, messageFrom, readHeard, writeHeard } from './messages.ts';
+import { type Heard, messageBytes, messageFrom } from './messages.ts';
 import type { Replicated } from './replicated.ts';
+import { recordBytes, recordFrom, type SavedRecord } from './saved-records.ts';
+import { type Dot, dotOf, numberOf, placeOf } from './seen.ts';
 
 export interface ReplicationOptions {
   /**
-   * The name under which changes are numbered. Use a new name for each start of a process, such as `crypto.randomUUID()`, unless
-   * `load` restores everything that was saved under the old one.
+   * The name under which changes are numbered. The channels of `lightcone/sync` replace it by a random one for each start. With a
+   * channel of your own, pass `session` to `connect`, or use a new name for each start, such as `crypto.randomUUID()`.
    */
   readonly name: string;
-  /** How many changes are kept for others. A replica that lacks older ones gets the whole state. The default is 10,000. */
+  /**
+   * How many changes are kept for others. A replica that lacks older ones gets the whole state. The default is 10,000. Together
+   * they take no more bytes than the state, or 64 KiB if that is more.
+   */
   readonly keep?: number;
   /** Called when a new change arrives, with its age. Null: the age is unknown. */
   readonly onChange?: (delayMs: number | null) => void;
   /** The wall clock, such as `Date.now`, for measuring the delay of changes. Without it, delays are not measured. */
   readonly now?: () => number;
-  /** Receives each change before it is sent. After a restart, `load` gets them in the same order. */
+  /** Receives a record for each change before it is sent, and a few for connections. After a restart, pass them to `load` in order. */
   readonly onRecord?: (record: Uint8Array) => void;
 }
 
@@ -29,50 +38,53 @@ export interface Link {
   /** Takes a message of the other side. Throws LC_CODEC or LC_DELTA if it is invalid; close the channel then. */
   receive(bytes: Uint8Array): void;
   close(): void;
+  /** While a link is paused, no changes are sent or queued for it. Afterwards it gets what it missed. */
+  setPaused?(isPaused: boolean): void;
 }
 
-/** The first byte of what is saved, and the second one. */
-const VERSION = 1;
-const SNAPSHOT = 0;
-const RECORD = 1;
+const RECEIPT_EVERY = 8;
+const RECEIPT_BYTES = 4096;
 
 interface Peer {
   readonly send: (bytes: Uint8Array) => void;
   readonly waits: boolean;
-  /** Its name, once it has said it. */
+  /** Its session, once it has greeted. */
   name: string | null;
-  /** It was told of all changes up to this number, or made them itself. */
+  /** Its sessions, each with the last change of that session that it has. */
+  sessions: Heard;
+  /** The number of the last change that it was sent or had; 0 if it needs the whole state. */
   told: number;
-}
-
-/** A change that is kept for others, and who told of it: nobody, if it was made here. */
-interface Kept {
-  readonly change: Uint8Array;
-  readonly from: string;
-  /** When it was made; 0 if that is not known. */
-  readonly atMs: number;
+  /** It needs no change up to this number: it was sent them, or sent them itself. */
+  checked: number;
+  isPaused: boolean;
+  /** Its cursor has moved since the last record that holds it. */
+  isCursorUnsaved: boolean;
 }
 
 export class Replication<C extends Change> {
   readonly #store: Replicated<unknown, C>;
   readonly #options: ReplicationOptions;
   readonly #peers = new Set<Peer>();
-  /** The latest changes, the last of which has the number `#last`. Number 1 is what the store had before. */
-  #log: Kept[] = [];
-  #last = 1;
-  /** Up to which number the changes of others are known, by their names. */
-  readonly #heard = new Map<string, number>();
+  readonly #log: ChangeLog;
+  readonly #cursors = new Cursors();
   readonly #measures = new Measures();
+  /** The name of this session; empty until the first `connect`. */
+  #session = '';
+  /** The peers that have greeted this session. Null if its name is random, so that no earlier run can have had it. */
+  #met: Set<string> | null = null;
+  /** A digest of the numbered changes. It shows whether a saved record continues this numbering. */
+  #history = '';
 
   constructor(store: Replicated<unknown, C>, options: ReplicationOptions) {
     this.#store = store;
     this.#options = options;
+    this.#log = new ChangeLog(options.keep ?? 10_000, () => this.#stateBytes().length);
   }
 
   /** Sends a local change to all connected replicas. */
   publish(change: C): void {
+    this.#add({ change: changeBytes(change), from: '', fromNumber: 0, atMs: this.#nowMs() ?? 0 });
     this.#measures.made++;
-    this.#add({ change: changeBytes(change), from: '', atMs: this.#options.now?.() ?? 0 });
   }
 
   /** Metrics with Prometheus names: changes made and received, conflicts, and the delay of changes. */
@@ -82,95 +94,141 @@ export class Replication<C extends Change> {
 
   /** One record with the data and the changes kept for other replicas. It replaces all records so far. */
   snapshot(): Uint8Array {
-    const w = new Writer();
-    w.u8(VERSION);
-    w.u8(SNAPSHOT);
-    w.text(this.#options.name);
-    w.uint(this.#last);
-    w.uint(this.#log.length);
-    for (const kept of this.#log) writeKept(w, kept);
-    writeHeard(w, this.#heard);
-    w.blob(changeBytes(this.#store.state()));
-    return w.take();
+    const { last, entries } = this.#log;
+    const ancestors = new Map(this.#cursors.ancestors);
+    if (this.#session !== '') ancestors.set(this.#session, last);
+    const { heard } = this.#cursors;
+    return recordBytes({ kind: 'snapshot', history: this.#history, last, log: entries, ancestors, heard, state: this.#stateBytes() });
   }
 
-  /** Loads a snapshot, or a record after it. Call it before `publish` and `connect`. Throws LC_CODEC and LC_DELTA. */
-  load(saved: Uint8Array): void {
-    const r = new Reader(saved);
-    const version = r.u8();
-    if (version !== VERSION)
-      throw new LightconeError('LC_DELTA', `what is saved has version ${version}, and only ${VERSION} can be read: update lightcone`, {
-        version,
-      });
-    if (r.u8() === SNAPSHOT) return this.#loadSnapshot(r);
-    const number = r.uint();
-    const kept = readKept(r);
-    r.done();
-    this.#store.merge(changeFrom<C>(kept.change, kept.change.length));
-    this.#keep(kept);
-    if (kept.from !== '') this.#hear(kept.from, 0, number);
+  /**
+   * Loads a snapshot, or a record after it. Call it before `publish` and `connect`. Only a record that another writer of the same
+   * storage saved, such as a second browser tab, is loaded later, with `isShared`: it is then handled like a change from a peer,
+   * but not recorded again. Throws LC_CODEC and LC_DELTA.
+   */
+  load(saved: Uint8Array, { isShared = false }: { readonly isShared?: boolean } = {}): void {
+    const record = recordFrom(saved);
+    if (record.kind === 'session' || record.kind === 'cursor') return isShared ? undefined : this.#loadPosition(record);
+    const entry = record.kind === 'change' ? record.entry : { change: record.state, from: '', fromNumber: 0, atMs: 0 };
+    const isNew = this.#store.merge(changeFrom<C>(entry.change, entry.change.length), { saved: true });
+    if (isShared) {
+      if (!isNew) return;
+      this.#number(entry);
+      this.#sendToAll();
+      this.#notify(entry.atMs);
+    } else if (record.kind === 'change') {
+      const continues = record.history === this.#history;
+      this.#number(entry);
+      if (continues && record.session !== '') this.#cursors.setAncestor(record.session, this.#log.last);
+      if (entry.from !== '') this.#cursors.setHeard(entry.from, record.heard);
+    } else if (record.kind === 'snapshot') this.#loadSnapshot(record);
+    else this.#cursors.ancestors.clear();
   }
 
-  #loadSnapshot(r: Reader): void {
-    const name = r.text();
-    const last = r.uint();
-    const log = Array.from({ length: r.count(3) }, () => readKept(r));
-    const heard = readHeard(r);
-    const state = r.blob();
-    r.done();
-    this.#store.merge(changeFrom<C>(state, state.length));
-    for (const [from, number] of heard) this.#heard.set(from, number);
-    // Under another name, others have heard nothing of it yet.
-    [this.#last, this.#log] = name === this.#options.name ? [last, log] : [1, []];
+  #loadPosition(record: Extract<SavedRecord, { kind: 'session' | 'cursor' }>): void {
+    if (record.kind === 'cursor') {
+      for (const session of record.replaces) this.#cursors.heard.delete(session);
+      this.#cursors.setHeard(record.session, record.heard);
+    } else if (record.history === this.#history) this.#cursors.setAncestor(record.session, this.#log.last);
+  }
+
+  #loadSnapshot({ history, last, log, ancestors, heard, state }: Extract<SavedRecord, { kind: 'snapshot' }>): void {
+    for (const [session, number] of heard) this.#cursors.setHeard(session, number);
+    // Records of another writer came first. The snapshot's numbers do not cover them, so it counts as one more change.
+    if (this.#log.last > 1) return this.#number({ change: state, from: '', fromNumber: 0, atMs: 0 });
+    this.#history = history;
+    this.#cursors.ancestors.clear();
+    this.#log.restore(last, log, state.length);
+    for (const [session, number] of ancestors) this.#cursors.setAncestor(session, number);
   }
 
   /**
    * Connects to another store. `send` is called at once. With `waits`, it is called after the other side has sent its name, so a
-   * server need not list all replicas to each client. Only one side may wait.
+   * server need not list all replicas to each client. Only one side may wait. `session` is a random text; that of the first call
+   * names this run of the replica.
    */
-  connect(send: (bytes: Uint8Array) => void, waits = false): Link {
-    const peer: Peer = { send, waits, name: null, told: 0 };
+  connect(send: (bytes: Uint8Array) => void, waits = false, session?: string): Link {
+    if (this.#session === '') this.#beginSession(session);
+    const peer: Peer = { send, waits, name: null, sessions: new Map(), told: 0, checked: 0, isPaused: false, isCursorUnsaved: false };
     this.#peers.add(peer);
-    if (!waits) this.#greet(peer, this.#heard);
+    if (!waits) this.#greet(peer);
     return {
       receive: (bytes) => this.#receive(peer, bytes),
       close: () => {
-        this.#peers.delete(peer);
+        if (this.#peers.delete(peer) && peer.isCursorUnsaved) this.#recordCursor(peer.name as string, []);
+      },
+      setPaused: (isPaused) => {
+        peer.isPaused = isPaused;
+        this.#sendMissing(peer);
       },
     };
   }
 
-  #greet({ send }: Peer, heard: Heard): void {
-    send(messageBytes({ kind: 'hello', name: this.#options.name, heard }));
+  #beginSession(session: string | undefined): void {
+    const { name } = this.#options;
+    this.#session = session ?? (this.#cursors.ancestors.size === 0 ? name : `${name}/${this.#history}`);
+    if (session === undefined) this.#met = new Set();
+    this.#options.onRecord?.(recordBytes({ kind: 'session', history: this.#history, session: this.#session }));
   }
 
-  #keep(kept: Kept): void {
-    this.#log.push(kept);
-    this.#last++;
-    if (this.#log.length > (this.#options.keep ?? 10_000)) this.#log.shift();
+  #greet({ send }: Peer, to?: { readonly name: string; readonly heard: Heard }): void {
+    // After a restore, a name that is not random may have been used for changes that this replica lacks.
+    const mayLackOwn = this.#met !== null && this.#cursors.ancestors.size > 0;
+    const heard = this.#cursors.greeting(mayLackOwn ? this.#log.last : null, to);
+    send(messageBytes({ kind: 'hello', name: this.#session, heard }));
   }
 
-  #add(kept: Kept): void {
-    const { change, from } = kept;
-    this.#keep(kept);
-    if (this.#options.onRecord !== undefined) {
-      const w = new Writer(change.length + 64);
-      w.u8(VERSION);
-      w.u8(RECORD);
-      w.uint(this.#heard.get(from) ?? 0);
-      writeKept(w, kept);
-      this.#options.onRecord(w.take());
+  #number(entry: LogEntry): void {
+    this.#log.add(entry);
+    const w = new Writer(40);
+    w.text(this.#history);
+    w.text(digest(entry.change));
+    this.#history = digest(w.bytes, w.length);
+  }
+
+  #add(entry: LogEntry): void {
+    const history = this.#history;
+    this.#number(entry);
+    const heard = this.#cursors.heard.get(entry.from) ?? 0;
+    this.#options.onRecord?.(recordBytes({ kind: 'change', history, session: this.#session, heard, entry }));
+    this.#sendToAll(entry);
+  }
+
+  #recordCursor(session: string, replaces: readonly string[]): void {
+    this.#options.onRecord?.(recordBytes({ kind: 'cursor', session, heard: this.#cursors.heard.get(session) ?? 0, replaces }));
+  }
+
+  /** `latest` may be too large for the log. Peers that are up to date get it all the same. */
+  #sendToAll(latest?: LogEntry): void {
+    const { last } = this.#log;
+    for (const peer of this.#peers) {
+      if (latest !== undefined && peer.name !== null && !peer.isPaused && peer.checked === last - 1) {
+        peer.checked = last;
+        if (latest.from !== peer.name) this.#send(peer, last, latest);
+      } else this.#sendMissing(peer);
     }
-    for (const peer of this.#peers) if (peer.name !== null && peer.name !== from) this.#tell(peer, this.#last, kept);
   }
 
-  /** It told of all up to `number` that we did not know, if we had heard up to `base`. After a gap, the next greeting asks again. */
-  #hear(from: string, base: number, number: number): void {
-    const heard = this.#heard.get(from) ?? 0;
-    if (heard >= base) this.#heard.set(from, Math.max(heard, number));
+  #sendMissing(peer: Peer): void {
+    while (peer.name !== null && !peer.isPaused && peer.checked < this.#log.last && this.#peers.has(peer)) {
+      const entry = this.#log.at(peer.checked + 1);
+      if (entry === undefined) {
+        peer.told = 0;
+        peer.checked = this.#log.last;
+        this.#send(peer, peer.checked, { change: this.#stateBytes(), atMs: 0 });
+        continue;
+      }
+      peer.checked++;
+      const hasIt = entry.fromNumber <= (peer.sessions.get(entry.from) ?? -1);
+      // A peer that only writes gets one of its changes back now and then, or its cursor would fall out of the log.
+      const isReceipt =
+        peer.checked === this.#log.last && peer.checked - peer.told >= RECEIPT_EVERY && entry.change.length <= RECEIPT_BYTES;
+      if (!hasIt || isReceipt) this.#send(peer, peer.checked, entry);
+    }
   }
 
-  #tell(peer: Peer, number: number, { change, atMs }: Omit<Kept, 'from'>, base = peer.told): void {
+  #send(peer: Peer, number: number, { change, atMs }: Pick<LogEntry, 'change' | 'atMs'>): void {
+    const base = peer.told;
     peer.told = number;
     peer.send(messageBytes({ kind: 'change', base, number, atMs, change }));
   }
@@ -181,36 +239,67 @@ export class Replication<C extends Change> {
     if (peer.name === null) throw new LightconeError('LC_DELTA', 'a store has to say its name first');
     const { base, number, atMs, change } = message;
     const isNew = this.#store.merge(changeFrom<C>(change));
-    this.#hear(peer.name, base, number);
+    this.#cursors.advance(peer.name, base, number);
+    peer.isCursorUnsaved = !isNew;
     this.#measures.received(isNew);
     if (!isNew) return;
-    this.#add({ change, from: peer.name, atMs });
-    const now = atMs === 0 ? undefined : this.#options.now?.();
+    this.#add({ change, from: peer.name, fromNumber: number, atMs });
+    this.#notify(atMs);
+  }
+
+  #notify(atMs: number): void {
+    const now = atMs === 0 ? undefined : this.#nowMs();
     // The clock of its maker may be ahead.
     const delayMs = now === undefined ? null : Math.max(0, now - atMs);
     if (delayMs !== null) this.#measures.delay(delayMs);
-    this.#options.onChange?.(delayMs);
+    try {
+      this.#options.onChange?.(delayMs);
+    } catch (error) {
+      // Channels tell this from a refused change by `callback`, and stay open.
+      throw new LightconeError('LC_USAGE', `onChange threw after a change was merged: ${error}`, { callback: 'onChange' }, error);
+    }
   }
 
   /** The other side says what it has heard of us. */
   #greeted(peer: Peer, name: string, heard: Heard): void {
-    if (peer.waits && peer.name === null) this.#greet(peer, new Map([[name, this.#heard.get(name) ?? 0]]));
+    const sessions = sessionsIn(name, heard);
+    const replaced = this.#cursors.inherit(name, sessions);
+    if (replaced.length > 0) this.#recordCursor(name, replaced);
+    if (peer.waits && peer.name === null) this.#greet(peer, { name, heard });
+    const cursor = heard.get(this.#session) ?? 0;
+    // Otherwise the cursor is from an earlier run under the same name.
+    const isOurs = cursor <= this.#log.last && (this.#met === null || this.#met.has(name));
+    this.#met?.add(name);
     peer.name = name;
-    const from = heard.get(this.#options.name) ?? 0;
-    const first = this.#last - this.#log.length + 1;
-    // A replica that has heard nothing may lack what was loaded before the first change, too.
-    if (from === 0 || from + 1 < first) return this.#tell(peer, this.#last, { change: changeBytes(this.#store.state()), atMs: 0 }, 0);
-    peer.told = from;
-    this.#log.slice(from + 1 - first).forEach((kept, i) => {
-      if (kept.from !== name) this.#tell(peer, from + 1 + i, kept);
-    });
+    peer.sessions = sessions;
+    peer.told = cursor > 0 && !isOurs ? 0 : Math.max(cursor, this.#cursors.sharedWith(heard));
+    peer.checked = peer.told;
+    this.#sendMissing(peer);
+  }
+
+  /** Records hold whole milliseconds from 0, which a clock such as `performance.now` does not give. */
+  #nowMs(): number | undefined {
+    const ms = this.#options.now?.();
+    return ms !== undefined && Number.isSafeInteger(Math.round(ms)) ? Math.max(0, Math.round(ms)) : undefined;
+  }
+
+  #stateBytes(): Uint8Array {
+    const state: Change = this.#store.state();
+    return changeBytes('seen' in state ? withoutIdleWriters(state) : state);
   }
 }
 
-function writeKept(w: Writer, { from, atMs, change }: Kept): void {
-  w.text(from);
-  w.uint(atMs);
-  w.blob(change);
+/** Leaves out writers that have made no change, so that a session which only reads adds nothing to the state. */
+function withoutIdleWriters(state: Delta<Value>): Delta<Value> {
+  const { names, upTo, cloud } = state.seen;
+  const inCloud = new Set(cloud.map(placeOf));
+  const active = [...names.keys()].filter((place) => (upTo[place] ?? 0) > 0 || inCloud.has(place));
+  if (active.length === names.length) return state;
+  const places = new Map(active.map((place, i) => [place, i]));
+  const move = (dot: Dot): Dot => dotOf(places.get(placeOf(dot)) as number, numberOf(dot));
+  return {
+    ...state,
+    seen: { names: active.map((place) => names[place] as string), upTo: active.map((place) => upTo[place] ?? 0), cloud: cloud.map(move) },
+    entries: new Map([...state.entries].map(([key, list]) => [key, list.map(({ dot, payload }) => ({ dot: move(dot), payload }))])),
+  };
 }
-
-const readKept = (r: Reader): Kept => ({ from: r.text(), atMs: r.uint(), change: r.blob().slice() });

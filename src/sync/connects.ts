@@ -2,7 +2,16 @@
 import type { Link } from '../crdt/index.ts';
 
 export interface Connects {
-  connect(send: (bytes: Uint8Array) => void, waits?: boolean): Link;
+  /** See `Replication.connect`. */
+  connect(send: (bytes: Uint8Array) => void, waits?: boolean, session?: string): Link;
   /** Resolves once all pending messages were passed to `send`. Absent: messages are passed at once. */
   settled?(): Promise<void>;
 }
+
+/** 80 random bits. */
+export const randomName = (): string =>
+  Array.from(crypto.getRandomValues(new Uint8Array(10)), (byte) => byte.toString(16).padStart(2, '0')).join('');
+
+/** Connects with a random session name, which `Replication` cannot draw itself: its module is deterministic. */
+export const openLink = (store: Connects, send: (bytes: Uint8Array) => void, waits = false): Link =>
+  store.connect(send, waits, randomName());

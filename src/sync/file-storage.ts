@@ -1,163 +1,175 @@
 /**
- * Records of a replica in one file. Each has its length and a digest, so a record that was cut off is known and left out. An
- * empty record says that the file was closed: without it, the end may be missing. A snapshot is written beside the file and
- * then takes its place. A second process that opens the file is refused.
+ * Records of a replica in one file (`file-format.ts`). A snapshot is written beside the file and then takes its place. A damaged
+ * file is refused and left as it is. A second process that opens the file is refused (`file-lock.ts`).
  */
-import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { type FileHandle, open, readFile, rename, writeFile } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
-import { digest, LightconeError } from '../core/index.ts';
-import { type Storage, storageError } from './saved-replica.ts';
+import { existsSync, realpathSync, writeSync } from 'node:fs';
+import { type FileHandle, open, readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { LightconeError } from '../core/index.ts';
+import { keepDamaged, replaceFile, syncFolderOf } from './durable-files.ts';
+import { logError, storageError } from './errors.ts';
+import { frame, HEADER, header, parseFile } from './file-format.ts';
+import { FileLock } from './file-lock.ts';
+import type { Storage } from './saved-replica.ts';
 
-/** "LCRF", and the version. */
-const HEAD = Buffer.from([0x4c, 0x43, 0x52, 0x46, 1]);
-const DIGEST = 16;
-const EXTRA = 4 + DIGEST;
-
-function framed(record: Uint8Array): Buffer {
-  const head = Buffer.alloc(EXTRA);
-  head.writeUInt32BE(record.length);
-  head.write(digest(record), 4, 'latin1');
-  return Buffer.concat([head, record]);
+interface FileOptions {
+  /** Opens a damaged file with the records before the damage. The original is kept beside it. */
+  readonly salvage?: boolean;
 }
 
-const CLOSED = new Uint8Array();
+/** How the open files end if the process exits without `close`. */
+const atExit = new Set<() => void>();
+let isExitWatched = false;
 
-/** The whole records from the start. */
-function readRecords(bytes: Buffer): { readonly records: readonly Uint8Array[]; readonly isWhole: boolean } {
-  const records: Uint8Array[] = [];
-  let at = HEAD.length;
-  while (at + EXTRA <= bytes.length) {
-    const end = at + EXTRA + bytes.readUInt32BE(at);
-    const record = new Uint8Array(bytes.subarray(at + EXTRA, end));
-    if (end > bytes.length || digest(record) !== bytes.toString('latin1', at + 4, at + EXTRA)) break;
-    records.push(record);
-    at = end;
-  }
-  return { records: records.filter(({ length }) => length > 0), isWhole: at === bytes.length && records.at(-1)?.length === 0 };
-}
-
-/** What this process has open, and how it ends without `close`. */
-const held = new Map<string, () => void>();
-let willEnd = false;
-
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
-}
-
-/** Throws LC_FILE if another process, or this one, has the file open. The lock of a process that crashed is taken over. */
-function lock(path: string, atExit: () => void): void {
-  const file = `${path}.lock`;
-  try {
-    writeFileSync(file, `${process.pid}`, { flag: 'wx' });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    const pid = Number(readFileSync(file, 'utf8'));
-    if (held.has(path) || (pid !== process.pid && isAlive(pid)))
-      throw new LightconeError('LC_FILE', `${path} is open in process ${pid}: a replica has one process at a time`, { path, pid }, error);
-    writeFileSync(file, `${process.pid}`);
-  }
-  held.set(path, atExit);
-  if (willEnd) return;
-  willEnd = true;
+function watchExit(end: () => void): void {
+  atExit.add(end);
+  if (isExitWatched) return;
+  isExitWatched = true;
   process.once('exit', () => {
-    for (const end of held.values()) end();
+    for (const run of atExit) run();
   });
 }
 
-function unlock(path: string): void {
-  held.delete(path);
-  rmSync(`${path}.lock`, { force: true });
-}
-
-async function syncFolder(path: string): Promise<void> {
-  // Windows opens no folders.
-  if (process.platform === 'win32') return;
-  const folder = await open(dirname(path));
-  await folder.sync().finally(() => folder.close());
+async function writeAt(file: FileHandle, bytes: Buffer, position: number): Promise<void> {
+  // A disk that is nearly full takes a part, and fails on the rest.
+  for (let done = 0; done < bytes.length; ) done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten;
 }
 
 class FileStorage implements Storage {
   readonly name: string;
-  readonly #path: string;
+  readonly #salvage: boolean;
+  #path: string;
+  #lock: FileLock | null = null;
+  /** Null if the file must be rewritten before the next append. */
   #file: FileHandle | null = null;
-  #isLocked = false;
-  /** All that was written is there. */
-  #isClosable = false;
+  /** The end of the last complete append. */
+  #length = 0;
+  /** The header does not say yet that the file was closed at `#length`. */
+  #isDirty = false;
 
-  constructor(path: string) {
+  constructor(path: string, { salvage = false }: FileOptions) {
     this.name = path;
     this.#path = resolve(path);
+    this.#salvage = salvage;
   }
 
   async read(): Promise<{ readonly records: readonly Uint8Array[]; readonly isWhole: boolean }> {
-    return await this.#told('cannot be read', async () => {
-      lock(this.#path, () => this.#exit());
-      this.#isLocked = true;
+    try {
+      // Two names of one file share a lock, and a snapshot must not replace a symbolic link.
+      if (existsSync(this.#path)) this.#path = realpathSync(this.#path);
+      this.#lock = await FileLock.acquire(this.#path);
+      watchExit(this.#exit);
       if (!existsSync(this.#path)) return { records: [], isWhole: true };
       const bytes = await readFile(this.#path);
-      const { records, isWhole } = readRecords(bytes);
-      if (!HEAD.equals(bytes.subarray(0, HEAD.length)) || records.length === 0)
-        throw new LightconeError(
-          'LC_FILE',
-          `${this.#path} is not a replica of this version, or is damaged: restore it from a copy, or choose another name`,
-          {
-            path: this.#path,
-          },
-        );
-      this.#file = await open(this.#path, 'a');
-      return { records, isWhole };
+      const { records, status, problem } = parseFile(bytes);
+      if (status === 'damaged' && !this.#salvage) throw this.#damageError(problem);
+      if (problem !== undefined) {
+        const copy = await keepDamaged(this.#path, bytes);
+        logError(new LightconeError('LC_FILE', `${this.#path} was opened without its end (${problem}); the original is kept as ${copy}`));
+      }
+      this.#length = bytes.length;
+      // After a takeover the old holder may still have the file open. Rewriting it leaves that holder an unlinked file.
+      if (status === 'whole' && !this.#lock.wasTakenOver) this.#file = await open(this.#path, 'r+');
+      return { records, isWhole: this.#file !== null };
+    } catch (error) {
+      throw storageError(`${this.#path} cannot be read`, error);
+    }
+  }
+
+  #damageError(problem: string | undefined): LightconeError {
+    const advice = 'restore it from a copy, or open it with { salvage: true }';
+    return new LightconeError('LC_FILE', `${this.#path} is not a replica of this version, or is damaged (${problem}): ${advice}`, {
+      path: this.#path,
     });
   }
 
-  async append(records: readonly Uint8Array[]): Promise<void> {
-    await this.#told('cannot be written', async () => {
-      this.#isClosable = false;
-      await this.#file?.appendFile(Buffer.concat(records.map(framed)));
-      await this.#file?.datasync();
-      this.#isClosable = true;
+  append(records: readonly Uint8Array[]): Promise<void> {
+    return this.#write(async () => {
+      const file = this.#file;
+      if (file === null) {
+        const earlier = existsSync(this.#path) ? parseFile(await readFile(this.#path)).records : [];
+        return await this.#rewrite([...earlier, ...records]);
+      }
+      const bytes = Buffer.concat(records.map(frame));
+      const start = this.#length;
+      await writeAt(file, bytes, start);
+      await file.datasync();
+      // Written after the sync, the header never claims more than is on disk. The next sync makes it durable.
+      this.#length += bytes.length;
+      this.#isDirty = true;
+      writeSync(file.fd, header(this.#length, start), 0, HEADER, 0);
     });
   }
 
-  async replace(record: Uint8Array): Promise<void> {
-    await this.#told('cannot be written', async () => {
-      const next = `${this.#path}.new`;
-      await writeFile(next, Buffer.concat([HEAD, framed(record)]), { flush: true });
-      await this.#file?.close();
-      this.#file = null;
-      await rename(next, this.#path);
-      await syncFolder(this.#path);
-      this.#file = await open(this.#path, 'a');
-      this.#isClosable = true;
+  replace(record: Uint8Array): Promise<void> {
+    return this.#write(() => this.#rewrite([record]));
+  }
+
+  async #rewrite(records: readonly Uint8Array[]): Promise<void> {
+    const frames = records.map(frame);
+    const length = frames.reduce((sum, bytes) => sum + bytes.length, HEADER);
+    await replaceFile(this.#path, `${this.#path}.new`, Buffer.concat([header(length, length), ...frames]), async () => {
+      await this.#closeFile();
+      this.#lock?.check();
     });
+    await syncFolderOf(this.#path);
+    this.#file = await open(this.#path, 'r+');
+    this.#length = length;
+  }
+
+  async #write(work: () => Promise<void>): Promise<void> {
+    const lock = this.#lock;
+    if (lock === null) throw new LightconeError('LC_CLOSED', `${this.#path} is not open, and nothing was written: open it again`);
+    try {
+      lock.check();
+      await work();
+      lock.check();
+    } catch (error) {
+      await this.#closeFile().catch(() => {});
+      throw storageError(`${this.#path} cannot be written`, error);
+    }
   }
 
   async close(): Promise<void> {
-    if (this.#isClosable) await this.append([CLOSED]);
-    await this.#file?.close();
+    try {
+      this.#markClosed();
+      await this.#closeFile();
+    } catch (error) {
+      throw storageError(`${this.#path} cannot be closed`, error);
+    } finally {
+      this.#unlock();
+    }
+  }
+
+  #markClosed(): void {
+    if (this.#file !== null && this.#isDirty && this.#lock?.isHeld === true)
+      writeSync(this.#file.fd, header(this.#length, this.#length), 0, HEADER, 0);
+  }
+
+  async #closeFile(): Promise<void> {
+    const file = this.#file;
     this.#file = null;
-    if (this.#isLocked) unlock(this.#path);
-    this.#isLocked = false;
+    this.#isDirty = false;
+    await file?.close();
+  }
+
+  #unlock(): void {
+    const lock = this.#lock;
+    this.#lock = null;
+    atExit.delete(this.#exit);
+    lock?.release();
   }
 
   /** The process ends: nothing can wait any more. */
-  #exit(): void {
-    if (this.#isClosable) appendFileSync(this.#path, framed(CLOSED));
-    unlock(this.#path);
-  }
-
-  async #told<R>(what: string, work: () => Promise<R>): Promise<R> {
+  readonly #exit = (): void => {
     try {
-      return await work();
+      this.#markClosed();
+      this.#unlock();
     } catch (error) {
-      throw error instanceof LightconeError ? error : storageError(`${this.#path} ${what}`, error);
+      logError(storageError(`${this.#path} cannot be closed`, error));
     }
-  }
+  };
 }
 
 /** For `SavedReplica.open`, in Node.js. */
-export const fileStorage = (path: string): Storage => new FileStorage(path);
+export const fileStorage = (path: string, options: FileOptions = {}): Storage => new FileStorage(path, options);

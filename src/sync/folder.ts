@@ -1,54 +1,92 @@
 /**
  * Exchanges through a folder that others see, too: a network drive, a folder that is kept in step, a USB stick. Each replica
- * writes one file with all that it knows, and reads those of the others.
+ * writes one file with all that it knows, and reads those of the others. The files hold whole states and no cursor points into
+ * the folder, so it may be emptied or restored at any time.
  */
-import { readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { digest, LightconeError, Reader, Writer } from '../core/index.ts';
-import type { Connects } from './connects.ts';
+import { copyValue, digest, LightconeError, Reader, Writer } from '../core/index.ts';
+import { messageBytes, messageFrom } from '../crdt/index.ts';
+import { type Connects, openLink, randomName } from './connects.ts';
+import { keepDamaged, replaceFile } from './durable-files.ts';
+import { deliver, storageError } from './errors.ts';
 import { knowledgeOf } from './exchange.ts';
-import { storageError } from './saved-replica.ts';
 
 const SUFFIX = '.replica';
+/** A text of 16 digits at the end of a file. */
+const CHECKSUM_BYTES = 17;
 
-function read(store: Connects, bytes: Uint8Array): void {
+/** For each store, the checksums of the files that it merged or wrote last, by path. */
+const merged = new WeakMap<Connects, Map<string, string>>();
+
+function encodeFile([hello, state]: readonly Uint8Array[]): Uint8Array {
+  const w = new Writer();
+  // Without its cursors, the file changes only when the data does.
+  const greeting = messageFrom(hello as Uint8Array);
+  w.blob(greeting.kind === 'hello' ? messageBytes({ ...greeting, heard: new Map() }) : (hello as Uint8Array));
+  w.blob(state as Uint8Array);
+  w.text(digest(w.bytes, w.length));
+  return w.take();
+}
+
+function decodeFile(bytes: Uint8Array): { readonly messages: readonly Uint8Array[]; readonly checksum: string } {
   const r = new Reader(bytes);
   const messages = [r.blob(), r.blob()];
-  if (r.text() !== digest(bytes, r.at - 17)) r.fail('the file is damaged');
+  const checksum = r.text();
+  if (checksum !== digest(bytes, r.at - CHECKSUM_BYTES)) r.fail('the file is damaged');
   r.done();
-  const link = store.connect(() => {});
+  return { messages, checksum };
+}
+
+/** Merges a file unless it is unchanged. Returns its checksum. */
+function mergeFile(store: Connects, bytes: Uint8Array, lastChecksum: string | undefined): string {
+  const { messages, checksum } = decodeFile(bytes);
+  if (checksum === lastChecksum) return checksum;
+  const link = openLink(store, () => {}, true);
   try {
-    for (const message of messages) link.receive(message);
+    // Nobody reads the replies.
+    link.setPaused?.(true);
+    for (const message of messages) deliver(link, message);
+    return checksum;
   } finally {
     link.close();
   }
 }
 
 /**
- * Merges the files of other replicas in a folder, and writes this replica's state under the name `own`. Returns an error for
- * each damaged or incomplete file, and still reads the others. Throws LC_FILE if the folder cannot be used.
+ * Merges the files in a folder, and writes this replica's state under the name `own`. Returns an error for each file that is damaged,
+ * incomplete or unreadable, and still reads the others. Throws LC_FILE if the folder cannot be used.
  */
 export async function exchangeInFolder(folder: string, store: Connects, own: string): Promise<readonly LightconeError[]> {
   const refused: LightconeError[] = [];
-  const file = `${encodeURIComponent(own)}${SUFFIX}`;
+  const ownPath = join(folder, `${encodeURIComponent(copyValue(own, 'own') as string)}${SUFFIX}`);
+  const checksums = merged.get(store) ?? new Map<string, string>();
+  merged.set(store, checksums);
+  let ownChecksum = '';
   try {
-    for (const name of (await readdir(folder)).sort()) {
-      if (!name.endsWith(SUFFIX) || name === file) continue;
+    for (const name of (await readdir(folder)).filter((file) => file.endsWith(SUFFIX)).sort()) {
+      const path = join(folder, name);
+      let bytes: Uint8Array | null = null;
       try {
-        read(store, new Uint8Array(await readFile(join(folder, name))));
-      } catch (error) {
-        if (!(error instanceof LightconeError)) throw error;
-        refused.push(new LightconeError(error.code, `${name}: ${error.message}`, { name }, error));
+        bytes = new Uint8Array(await readFile(path));
+        // The replica's own file, too: after a restore from a backup it has changes that the replica lacks.
+        const checksum = mergeFile(store, bytes, checksums.get(path));
+        checksums.set(path, checksum);
+        if (path === ownPath) ownChecksum = checksum;
+      } catch (cause) {
+        const error = storageError('the file cannot be read', cause);
+        if (error.code === 'LC_CLOSED' || (path === ownPath && bytes === null)) throw cause;
+        const kept = path === ownPath && bytes !== null ? `; it is kept as ${await keepDamaged(path, bytes)}` : '';
+        refused.push(new LightconeError(error.code, `${name}: ${error.message}${kept}`, { name }, error));
       }
     }
-    const w = new Writer();
-    for (const message of await knowledgeOf(store)) w.blob(message);
-    w.text(digest(w.bytes, w.length));
-    const path = join(folder, file);
-    await writeFile(`${path}.new`, w.take(), { flush: true });
-    await rename(`${path}.new`, path);
+    const bytes = encodeFile(await knowledgeOf(store));
+    const { checksum } = decodeFile(bytes);
+    // Copies of one replica may use the same name at the same time.
+    if (checksum !== ownChecksum) await replaceFile(ownPath, `${ownPath}.${randomName()}.new`, bytes);
+    checksums.set(ownPath, checksum);
     return refused;
   } catch (error) {
-    throw error instanceof LightconeError ? error : storageError(`the folder ${folder} cannot be used`, error);
+    throw storageError(`the folder ${folder} cannot be used`, error);
   }
 }

@@ -1,4 +1,4 @@
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { copyFileSync, cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -20,9 +20,10 @@ import {
   RemoveWinsSet,
   ReplicatedMap,
   ReplicatedRecord,
+  Replication,
 } from '../crdt/index.ts';
-import { SavedReplica } from './index.ts';
-import { fileStorage } from './node.ts';
+import { answerExchange, exchange, SavedReplica } from './index.ts';
+import { exchangeInFolder, fileStorage } from './node.ts';
 import { SharedText } from './yjs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-forms-'));
@@ -91,7 +92,53 @@ it('version 1 of a replica in a file opens for ever, and goes on', async () => {
   await first.close();
   const second = await open();
   expect(second.data.size).toBe(3);
-  // Under the same name.
-  expect(second.data.state().seen.names).toHaveLength(1);
+  expect(second.data.has('bread')).toBe(true);
   await second.close();
+});
+
+const openCart = (path: string) => SavedReplica.open(fileStorage(path), (name) => new Cart(name, { deletion: 'wins' }));
+const cartItems = new Map([
+  ['milk', 5],
+  ['Zoë 😀', 4],
+]);
+
+/** A copy of a sample that may be changed. */
+function sample(name: string): string {
+  const path = join(mkdtempSync(join(folder, 'sample-')), name);
+  cpSync(join(released, 'sync-1', name), path, { recursive: true });
+  return path;
+}
+
+it.each(['closed', 'crashed'])('a %s file of version 1 opens whole, and syncs with its old peer', async (name) => {
+  const path = sample(`cart-${name}.replica`);
+  const [cart, peer] = [await openCart(path), await openCart(sample('cart-peer.replica'))];
+  expect(cart.data.value).toEqual(cartItems);
+  await peer.publish(peer.data.add('milk'));
+  await exchange(cart, (question) => answerExchange(peer, question));
+  await Promise.all([cart.close(), peer.close()]);
+  const again = await openCart(path);
+  expect([again.data.value, peer.data.value]).toEqual(new Array(2).fill(new Map([...cartItems, ['milk', 6]])));
+  await again.close();
+});
+
+it('a folder file of version 1 is merged whole', async () => {
+  const cart = new Cart('new', { deletion: 'wins' });
+  expect(await exchangeInFolder(sample('folder'), new Replication(cart, { name: 'new' }), 'laptop')).toEqual([]);
+  expect(cart.value).toEqual(cartItems);
+});
+
+it('files that version 1 wrote but could not read open whole: NaN, a key with a byte order mark, 70 levels', async () => {
+  const open = (path: string) => SavedReplica.open(fileStorage(path), (name) => new RegisterMap(name, { resolve: lastWriter }));
+  const deep = Array.from({ length: 70 }).reduce((inner) => [inner], 1);
+  const values = new Map(Object.entries({ plain: 'Zoë 😀', nan: Number.NaN, bom: { '\ufeffid': 1, name: 'x' }, deep }));
+  const [migrated, fromFolder] = [sample('odd-values.replica'), join(folder, 'from-folder')];
+  await (await open(migrated)).close();
+  const reader = await open(fromFolder);
+  expect(await exchangeInFolder(sample('odd-folder'), reader, 'laptop')).toEqual([]);
+  await reader.close();
+  for (const path of [migrated, fromFolder]) {
+    const replica = await open(path);
+    expect(replica.data.value).toEqual(values);
+    await replica.close();
+  }
 });

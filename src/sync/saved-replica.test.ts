@@ -1,11 +1,12 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { afterAll, expect, it } from 'vitest';
-import { AddWinsSet, Cart, type Link, Replication } from '../crdt/index.ts';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { HybridClock } from '../clocks/index.ts';
+import { AddWinsSet, Cart, type Link, MessageLog, Replication } from '../crdt/index.ts';
 import { type Connects, SavedReplica, type Storage } from './index.ts';
 import { fileStorage } from './node.ts';
 
@@ -72,7 +73,7 @@ it('a process that is killed with SIGKILL keeps every change that it said was sa
   await replica.close();
 });
 
-it('a program that ends without closing its file goes on under the same name', async () => {
+it('a program that ends without closing its file releases the lock and keeps its changes', async () => {
   const path = join(folder, 'ended');
   const program = `
     import { AddWinsSet } from ${JSON.stringify(join(import.meta.dirname, '../crdt/index.ts'))};
@@ -84,7 +85,6 @@ it('a program that ends without closing its file goes on under the same name', a
   expect(existsSync(`${path}.lock`)).toBe(false);
   const replica = await openSet(path);
   expect([...replica.data.value]).toEqual(['one', 'two']);
-  expect(replica.data.state().seen.names).toHaveLength(1);
   await replica.close();
 });
 
@@ -104,44 +104,7 @@ it('a copy of a file is a replica of its own', async () => {
   await Promise.all([original.close(), other.close()]);
 });
 
-it('a file that is cut off anywhere opens with what is whole, under a new name, or is refused and left as it is', async () => {
-  const path = join(folder, 'cut');
-  const open = (name: string) => SavedReplica.open(fileStorage(name), (replica) => new Cart(replica, { deletion: 'wins' }));
-  const whole = await open(path);
-  await whole.publish(whole.data.add('milk'));
-  await whole.publish(whole.data.add('bread'));
-  const state = whole.data.state();
-  await whole.close();
-  const bytes = readFileSync(path);
-  let opened = 0;
-  for (let length = 0; length < bytes.length; length += 7) {
-    const cut = join(folder, `cut-${length}`);
-    writeFileSync(cut, bytes.subarray(0, length));
-    try {
-      const replica = await open(cut);
-      opened++;
-      // What it makes from here on is not taken for what was lost.
-      await replica.publish(replica.data.add('milk'));
-      const other = new Cart('other', { deletion: 'wins' });
-      other.merge(state);
-      await exchange(replica, new Replication(other, { name: 'other' }));
-      expect(replica.data.value).toEqual(
-        new Map([
-          ['milk', 2],
-          ['bread', 1],
-        ]),
-      );
-      await replica.close();
-    } catch (error) {
-      expect(error).toMatchObject({ code: 'LC_FILE', message: expect.stringContaining('is not a replica of this version, or is damaged') });
-      expect(readFileSync(cut)).toEqual(bytes.subarray(0, length));
-    }
-    expect(existsSync(`${cut}.lock`)).toBe(false);
-  }
-  expect(opened).toBeGreaterThan(5);
-});
-
-it('a second process, and a disk that is full: one clear sentence', async () => {
+it('a second opener, another type and a missing folder are refused in one sentence', async () => {
   const path = join(folder, 'busy');
   const first = await openSet(path);
   await expect(openSet(path)).rejects.toMatchObject({
@@ -155,21 +118,77 @@ it('a second process, and a disk that is full: one clear sentence', async () => 
     message: `${path}: a change of type "add-wins-set" cannot be merged into the type cart-deletion-wins`,
   });
   await expect(openSet(join(folder, 'no', 'folder'))).rejects.toMatchObject({ code: 'LC_FILE' });
+});
 
-  const full: Storage = {
-    name: 'full',
-    read: async () => ({ records: [], isWhole: true }),
-    append: () => Promise.reject(new Error('full')),
-    replace: async () => {},
+/** A storage in memory whose writes fail while `isFull`, after taking half of a record. */
+function memoryStorage() {
+  const disk = { isFull: false, records: [] as Uint8Array[] };
+  const storage: Storage = {
+    name: 'memory',
+    read: async () => ({ records: disk.records, isWhole: true }),
+    async append(records) {
+      disk.records.push(...records.map((record) => (disk.isFull ? record.slice(0, 5) : record)));
+      if (disk.isFull) throw new Error('the disk is full');
+    },
+    async replace(record) {
+      if (disk.isFull) throw new Error('the disk is full');
+      disk.records = [record];
+    },
     close: async () => {},
   };
-  const replica = await SavedReplica.open(full, (name) => new AddWinsSet<string>(name));
-  const sent: Uint8Array[] = [];
-  replica.connect((bytes) => sent.push(bytes));
-  await settled();
-  await expect(replica.publish(replica.data.add('x'))).rejects.toThrow('full');
-  replica.connect((bytes) => sent.push(bytes));
-  await settled();
-  // Only the name, before.
-  expect(sent).toHaveLength(1);
+  return { disk, open: () => SavedReplica.open(storage, (name) => new AddWinsSet<string>(name)) };
+}
+
+it('a change whose write failed is not sent, and is saved and sent with the next write', async () => {
+  const { disk, open } = memoryStorage();
+  const [replica, other] = [await open(), new AddWinsSet<string>('other')];
+  const far = new Replication(other, { name: 'other' }).connect((bytes) => near.receive(bytes), true);
+  const near: Link = replica.connect((bytes) => far.receive(bytes));
+  await replica.settled();
+  await replica.publish(replica.data.add('before'));
+  disk.isFull = true;
+  for (const item of ['one', 'two']) await expect(replica.publish(replica.data.add(item))).rejects.toThrow('the disk is full');
+  expect([...other.value]).toEqual(['before']);
+  disk.isFull = false;
+  await replica.publish(replica.data.add('after'));
+  expect([...other.value]).toEqual(['before', 'one', 'two', 'after']);
+  expect((await open()).data.value).toEqual(other.value);
+});
+
+it('a failed write is retried when no other change follows', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { disk, open } = memoryStorage();
+  const replica = await open();
+  disk.isFull = true;
+  await expect(replica.publish(replica.data.add('one'))).rejects.toThrow('the disk is full');
+  disk.isFull = false;
+  await vi.advanceTimersByTimeAsync(1000);
+  expect([...(await open()).data.value]).toEqual(['one']);
+});
+
+it('a closed replica refuses changes and connections', async () => {
+  const replica = await openSet(join(folder, 'closed'));
+  const link = replica.connect(() => {});
+  const last = replica.publish(replica.data.add('last'));
+  await Promise.all([replica.close(), last, replica.close()]);
+  const closed = expect.objectContaining({ code: 'LC_CLOSED' });
+  await expect(replica.publish(replica.data.add('late'))).rejects.toEqual(closed);
+  expect(() => link.receive(Uint8Array.of(0, 1, 97, 0))).toThrow(closed);
+  expect(() => replica.connect(() => {})).toThrow(closed);
+  const again = await openSet(join(folder, 'closed'));
+  expect([...again.data.value]).toEqual(['last']);
+  await again.close();
+});
+
+it('a replica opens its own file after the clock was set back', async () => {
+  const open = (nowMs: number) =>
+    SavedReplica.open(fileStorage(join(folder, 'clock')), (name) => new MessageLog<string>(name, new HybridClock({ now: () => nowMs })));
+  const first = await open(10_000_000);
+  await first.publish(first.data.add('question'));
+  await first.close();
+  const second = await open(1_000_000);
+  await second.publish(second.data.add('answer'));
+  expect(second.data.value.map(({ value }) => value)).toEqual(['question', 'answer']);
+  await second.close();
 });

@@ -1,10 +1,13 @@
 /**
- * A replica that outlives its process: its data, its name, and the changes that others still need. Nobody hears of a change
- * before it is saved. So a crash loses only what nobody else has seen, and after days offline only what is missing is sent.
+ * A replica that outlives its process: its data, and the changes that others still need. Nobody hears of a change before it is
+ * saved. So a crash loses only what nobody else has seen, and after days offline only what is missing is sent. Each `open` writes
+ * under a new name, because no storage can tell whether it was copied or restored from a backup.
  */
-import { LightconeError, Reader } from '../core/index.ts';
+import { LightconeError } from '../core/index.ts';
 import { type Change, type Link, type Replicated, Replication, type ReplicationOptions } from '../crdt/index.ts';
-import type { Connects } from './connects.ts';
+import { type Connects, randomName } from './connects.ts';
+import { isCallbackError, logError } from './errors.ts';
+import { forEachYielding, unref } from './pacing.ts';
 
 /** Records in the order in which they were written, for example `fileStorage` and `indexedDbStorage`. */
 export interface Storage {
@@ -14,19 +17,17 @@ export interface Storage {
   read(): Promise<{ readonly records: readonly Uint8Array[]; readonly isWhole: boolean }>;
   /** Resolves once the record is durable. */
   append(records: readonly Uint8Array[]): Promise<void>;
-  /** Replaces all records with this one, atomically. */
+  /** Replaces all records with this one, atomically. Records of other writers that `watch` has not reported yet must stay. */
   replace(record: Uint8Array): Promise<void>;
+  /** For a storage with several writers: reports the records that others write after `read`, until `close`. */
+  watch?(onRecord: (record: Uint8Array) => void): void;
   close(): Promise<void>;
 }
 
-/** Beyond this many bytes of records, and twice the last snapshot, there is a new snapshot. */
-const LEAST_BYTES = 65_536;
-
-/** The name in a snapshot stands behind its two first bytes. */
-const nameIn = (snapshot: Uint8Array): string => new Reader(snapshot, 2).text();
-
-/** Short, and never the same twice: 80 random bits. */
-const newName = (): string => Array.from(crypto.getRandomValues(new Uint8Array(10)), (byte) => byte.toString(16).padStart(2, '0')).join('');
+export interface SavedOptions extends Omit<ReplicationOptions, 'name' | 'onRecord'> {
+  /** Has no effect: a copy or a restored backup opens like any other storage. */
+  readonly isCopy?: boolean;
+}
 
 /** All replicated types. */
 export interface AnyData {
@@ -35,32 +36,54 @@ export interface AnyData {
   state(): Change;
 }
 
+/** Beyond this many bytes of records, and twice the last snapshot, there is a new snapshot. */
+const LEAST_BYTES = 65_536;
+const FIRST_RETRY_MS = 1000;
+const MAX_RETRY_MS = 30_000;
+
+interface Connection {
+  readonly send: (bytes: Uint8Array) => void;
+  link: Link | null;
+  /** The channel has paused it. */
+  isPaused: boolean;
+}
+
 export class SavedReplica<T extends AnyData> implements Connects {
   /** The replicated data: `publish` its changes. */
   readonly data: T;
+  readonly #name = randomName();
   readonly #replication: Replication<Change>;
   readonly #storage: Storage;
-  /** All that was written so far is durable. */
-  #saved: Promise<void> = Promise.resolve();
-  /** Records that wait to be written together. */
-  #waiting: Uint8Array[] | null = null;
-  #bytes = 0;
+  readonly #connections = new Set<Connection>();
+  /** Records for the next write. */
+  #records: Uint8Array[] = [];
+  /** Messages that wait for the next write. */
+  #outbox = new Map<Connection, Uint8Array[]>();
+  /** The last write that was scheduled. */
+  #lastWrite: Promise<void> = Promise.resolve();
+  /** It has not started, so it takes more records. */
+  #isWriteOpen = false;
+  #bytesSinceSnapshot = 0;
   #snapshotBytes = 0;
+  /** Failed writes in a row. After one, the storage may lack records or hold half of one, so the next write is a snapshot. */
+  #failures = 0;
+  #retry: ReturnType<typeof setTimeout> | undefined;
+  #closing: Promise<void> | null = null;
 
-  private constructor(storage: Storage, name: string, create: (name: string) => T, options: SavedOptions) {
-    this.data = create(name);
+  private constructor(storage: Storage, create: (name: string) => T, options: SavedOptions) {
+    this.data = create(this.#name);
     this.#storage = storage;
     this.#replication = new Replication<Change>(this.data as unknown as Replicated<unknown, Change>, {
       ...options,
-      name,
-      onRecord: (record) => this.#append(record),
+      name: this.#name,
+      onRecord: (record) => {
+        this.#records.push(record);
+        void this.#flush();
+      },
     });
   }
 
-  /**
-   * `create` gets the name of the replica: the one that was saved, or a new one if the last records may be lost, since others
-   * may have seen them.
-   */
+  /** `create` gets the name under which the replica writes until `close`. It is a new one each time. */
   static async open<T extends AnyData>(
     storage: Storage,
     create: (name: string) => T,
@@ -68,24 +91,33 @@ export class SavedReplica<T extends AnyData> implements Connects {
   ): Promise<SavedReplica<T>> {
     try {
       const { records, isWhole } = await storage.read();
-      const [snapshot] = records;
-      const goesOn = isWhole && options.isCopy !== true && snapshot !== undefined;
-      const replica = new SavedReplica<T>(storage, goesOn ? nameIn(snapshot) : newName(), create, options);
-      for (const record of records) replica.#load(record);
-      if (goesOn) replica.#snapshotBytes = snapshot.length;
-      else replica.#replace();
-      await replica.#saved;
+      const replica = new SavedReplica<T>(storage, create, options);
+      await forEachYielding(records, (record) => replica.#load(record, false));
+      const snapshot = replica.#replication.snapshot();
+      replica.#snapshotBytes = snapshot.length;
+      replica.#bytesSinceSnapshot = Math.max(0, byteCount(records) - snapshot.length);
+      if (!isWhole || records.length === 0 || replica.#isSnapshotDue()) await replica.#replace(snapshot);
+      storage.watch?.((record) => replica.#load(record, true));
       return replica;
     } catch (error) {
-      await storage.close();
+      await storage.close().catch(logError);
       throw error;
     }
   }
 
-  /** Resolves once the change is durable; then it is sent. Call it right after the change. */
+  /**
+   * Resolves once the change is durable; then it is sent. Call it right after the change. If the write fails, the change stays in
+   * `data` and is saved with the next write: do not make it again. Rejects with LC_CLOSED after `close`.
+   */
   publish(change: ReturnType<T['state']>): Promise<void> {
+    if (this.#closing !== null) {
+      const refusal = Promise.reject(this.#closedError());
+      // As for a failed write: only a caller that waits gets the error.
+      refusal.catch(() => {});
+      return refusal;
+    }
     this.#replication.publish(change);
-    return this.#saved;
+    return this.#flush();
   }
 
   /** See `Replication`. */
@@ -94,72 +126,140 @@ export class SavedReplica<T extends AnyData> implements Connects {
   }
 
   connect(send: (bytes: Uint8Array) => void, waits = false): Link {
-    const sendSaved = (bytes: Uint8Array): void => {
-      // What cannot be saved is not sent either; `publish` and `close` say why.
-      this.#saved.then(
-        () => send(bytes),
-        () => {},
-      );
+    if (this.#closing !== null) throw this.#closedError();
+    const connection: Connection = { send, link: null, isPaused: false };
+    this.#connections.add(connection);
+    const link = this.#replication.connect((bytes) => this.#enqueue(connection, bytes), waits, this.#name);
+    connection.link = link;
+    this.#updatePause(connection);
+    return {
+      receive: (bytes) => {
+        if (this.#closing !== null) throw this.#closedError();
+        link.receive(bytes);
+      },
+      close: () => this.#disconnect(connection),
+      setPaused: (isPaused) => {
+        connection.isPaused = isPaused;
+        this.#updatePause(connection);
+      },
     };
-    return this.#replication.connect(sendSaved, waits);
   }
 
-  /** Resolves once all changes so far are durable and sent. */
+  /** Resolves once all changes so far are durable and sent. After a failed write it tries again. */
   settled(): Promise<void> {
-    return this.#saved;
+    return this.#flush();
   }
 
-  async close(): Promise<void> {
-    try {
-      await this.#saved;
-    } finally {
-      await this.#storage.close();
-    }
-  }
-
-  #load(record: Uint8Array): void {
-    try {
-      this.#replication.load(record);
-    } catch (error) {
-      throw error instanceof LightconeError ? new LightconeError(error.code, `${this.#storage.name}: ${error.message}`, {}, error) : error;
-    }
-  }
-
-  #append(record: Uint8Array): void {
-    this.#bytes += record.length;
-    if (this.#bytes > Math.max(LEAST_BYTES, 2 * this.#snapshotBytes)) return this.#replace();
-    if (this.#waiting !== null) return void this.#waiting.push(record);
-    const records = [record];
-    this.#waiting = records;
-    this.#write(() => {
-      if (this.#waiting === records) this.#waiting = null;
-      return this.#storage.append(records);
+  close(): Promise<void> {
+    if (this.#closing !== null) return this.#closing.catch(() => {});
+    this.#closing = this.#flush().finally(() => {
+      clearTimeout(this.#retry);
+      for (const connection of this.#connections) this.#disconnect(connection);
+      return this.#storage.close();
     });
+    return this.#closing;
   }
 
-  #replace(): void {
-    const snapshot = this.#replication.snapshot();
-    // What comes after it is written after it.
-    this.#waiting = null;
-    [this.#bytes, this.#snapshotBytes] = [0, snapshot.length];
-    this.#write(() => this.#storage.replace(snapshot));
+  #closedError(): LightconeError {
+    return new LightconeError('LC_CLOSED', `${this.#storage.name} is closed, and the change was not saved: open it again`);
   }
 
-  #write(work: () => Promise<void>): void {
-    this.#saved = this.#saved.then(work);
-    // A caller that waits for it hears of it.
-    this.#saved.catch(() => {});
+  #load(record: Uint8Array, isShared: boolean): void {
+    try {
+      this.#replication.load(record, { isShared });
+    } catch (error) {
+      if (!isCallbackError(error))
+        throw error instanceof LightconeError
+          ? new LightconeError(error.code, `${this.#storage.name}: ${error.message}`, {}, error)
+          : error;
+      logError(error);
+    }
+    if (isShared) this.#bytesSinceSnapshot += record.length;
+  }
+
+  #enqueue(connection: Connection, message: Uint8Array): void {
+    const messages = this.#outbox.get(connection) ?? [];
+    messages.push(message);
+    this.#outbox.set(connection, messages);
+    void this.#flush();
+  }
+
+  #disconnect(connection: Connection): void {
+    connection.link?.close();
+    this.#connections.delete(connection);
+    this.#outbox.delete(connection);
+  }
+
+  /** While nothing can be saved, nothing is sent, and messages must not pile up. */
+  #updatePause({ link, isPaused }: Connection): void {
+    link?.setPaused?.(isPaused || this.#failures > 0);
+  }
+
+  /** Schedules a write after the running one. Everything up to its start goes into it. */
+  #flush(): Promise<void> {
+    if (this.#isWriteOpen || this.#closing !== null) return this.#lastWrite;
+    this.#isWriteOpen = true;
+    const write = (): Promise<void> => {
+      this.#isWriteOpen = false;
+      return this.#write();
+    };
+    this.#lastWrite = this.#lastWrite.then(write, write);
+    // Only a caller that waits gets the error.
+    this.#lastWrite.catch(() => {});
+    return this.#lastWrite;
+  }
+
+  async #write(): Promise<void> {
+    const [records, outbox] = [this.#records, this.#outbox];
+    this.#records = [];
+    this.#outbox = new Map();
+    this.#bytesSinceSnapshot += byteCount(records);
+    try {
+      if (this.#failures > 0 || (records.length > 0 && this.#isSnapshotDue())) await this.#replace(this.#replication.snapshot());
+      else if (records.length > 0) await this.#storage.append(records);
+    } catch (error) {
+      this.#failed(outbox);
+      throw error;
+    }
+    for (const [connection, messages] of outbox) this.#sendAll(connection, messages);
+    if (this.#failures === 0) return;
+    this.#failures = 0;
+    clearTimeout(this.#retry);
+    for (const connection of this.#connections) this.#updatePause(connection);
+    // Sends what the paused connections missed.
+    await this.#write();
+  }
+
+  #failed(unsent: ReadonlyMap<Connection, readonly Uint8Array[]>): void {
+    for (const [connection, messages] of unsent)
+      if (this.#connections.has(connection)) this.#outbox.set(connection, [...messages, ...(this.#outbox.get(connection) ?? [])]);
+    clearTimeout(this.#retry);
+    this.#retry = unref(setTimeout(() => void this.#flush(), Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** this.#failures)));
+    this.#failures++;
+    for (const connection of this.#connections) this.#updatePause(connection);
+  }
+
+  #sendAll(connection: Connection, messages: readonly Uint8Array[]): void {
+    for (const message of messages) {
+      if (!this.#connections.has(connection)) return;
+      try {
+        connection.send(message);
+      } catch (error) {
+        logError(error);
+        this.#disconnect(connection);
+      }
+    }
+  }
+
+  #isSnapshotDue(): boolean {
+    return this.#bytesSinceSnapshot > Math.max(LEAST_BYTES, 2 * this.#snapshotBytes);
+  }
+
+  async #replace(snapshot: Uint8Array): Promise<void> {
+    this.#bytesSinceSnapshot = 0;
+    this.#snapshotBytes = snapshot.length;
+    await this.#storage.replace(snapshot);
   }
 }
 
-export interface SavedOptions extends Omit<ReplicationOptions, 'name' | 'onRecord'> {
-  /** The storage was copied from another device, or from a backup: the replica goes on under a name of its own. */
-  readonly isCopy?: boolean;
-}
-
-/** An error of the platform, in one sentence. */
-export const storageError = (what: string, cause: unknown): LightconeError => {
-  const { code, name, message } = cause as { readonly code?: unknown; readonly name?: string; readonly message?: string };
-  const full = code === 'ENOSPC' || name === 'QuotaExceededError';
-  return new LightconeError(full ? 'LC_DISK_FULL' : 'LC_FILE', `${what}: ${typeof code === 'string' ? code : message}`, {}, cause);
-};
+const byteCount = (records: readonly Uint8Array[]): number => records.reduce((sum, { length }) => sum + length, 0);

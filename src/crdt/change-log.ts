@@ -1,0 +1,74 @@
+/**
+ * The numbered changes that a replica keeps for its peers. The log is bounded by count and by bytes: once the missing changes
+ * are larger than the state, sending the state is cheaper.
+ */
+
+export interface LogEntry {
+  readonly change: Uint8Array;
+  /** The session that sent it. Empty for a local change. */
+  readonly from: string;
+  /** Its number in that session. */
+  readonly fromNumber: number;
+  /** When it was made; 0 if that is not known. */
+  readonly atMs: number;
+}
+
+/** The log may hold this many bytes, however small the state is. */
+const MIN_BYTES = 65_536;
+
+export class ChangeLog {
+  readonly #maxCount: number;
+  readonly #measureState: () => number;
+  /** By number, oldest first. */
+  readonly #entries = new Map<number, LogEntry>();
+  #last = 1;
+  #bytes = 0;
+  #maxBytes = MIN_BYTES;
+  #bytesSinceMeasure = 0;
+
+  /** `measureState` returns the size of the whole state in bytes. */
+  constructor(maxCount: number, measureState: () => number) {
+    this.#maxCount = maxCount;
+    this.#measureState = measureState;
+  }
+
+  /** The number of the latest change. Number 1 is what the store had before the first change. */
+  get last(): number {
+    return this.#last;
+  }
+
+  get entries(): readonly LogEntry[] {
+    return [...this.#entries.values()];
+  }
+
+  /** Undefined if the change was dropped. */
+  at(number: number): LogEntry | undefined {
+    return this.#entries.get(number);
+  }
+
+  add(entry: LogEntry): void {
+    this.#entries.set(++this.#last, entry);
+    this.#bytes += entry.change.length;
+    this.#bytesSinceMeasure += entry.change.length;
+    // Measuring costs as much as the state is large, so it happens once per that many bytes.
+    if (this.#bytesSinceMeasure > this.#maxBytes) {
+      this.#maxBytes = Math.max(MIN_BYTES, this.#measureState());
+      this.#bytesSinceMeasure = 0;
+    }
+    while (this.#entries.size > 0 && (this.#entries.size > this.#maxCount || this.#bytes > this.#maxBytes)) {
+      const first = this.#last - this.#entries.size + 1;
+      this.#bytes -= (this.#entries.get(first) as LogEntry).change.length;
+      this.#entries.delete(first);
+    }
+  }
+
+  /** Replaces the log by entries that end at number `last`. */
+  restore(last: number, entries: readonly LogEntry[], stateBytes: number): void {
+    this.#entries.clear();
+    for (const [i, entry] of entries.entries()) this.#entries.set(last - entries.length + 1 + i, entry);
+    this.#last = last;
+    this.#bytes = entries.reduce((sum, { change }) => sum + change.length, 0);
+    this.#maxBytes = Math.max(MIN_BYTES, stateBytes);
+    this.#bytesSinceMeasure = 0;
+  }
+}

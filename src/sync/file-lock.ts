@@ -1,0 +1,186 @@
+/**
+ * A lock file that keeps a second process or thread away from a replica's file. Node.js has no `flock`, and a pid proves nothing:
+ * it is reused, shared by worker threads, and 1 in every container. So the lock names an open file descriptor of its holder, which
+ * Linux lets us check in /proc. Where that is impossible (another container or machine, another system), the holder's heartbeat
+ * decides. A holder that stalls may lose the lock, so it calls `check` around each write.
+ */
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, writeSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { LightconeError } from '../core/index.ts';
+import { randomName } from './connects.ts';
+
+const HEARTBEAT_MS = 1000;
+const POLL_MS = 100;
+/** A lock that has not changed after this many polls is stale. They are counted, so the wall clock does not matter. */
+const STALE_POLLS = 50;
+
+interface Holder {
+  readonly token: string;
+  readonly pid: number;
+  readonly fd: number;
+  /** Processes with the same scope see each other's pids. */
+  readonly scope: string;
+}
+
+const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException).code;
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** Null if the file does not exist. */
+function readLock(path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT') return null;
+    throw error;
+  }
+}
+
+function pidScope(): { readonly scope: string; readonly hasProc: boolean } {
+  try {
+    const scope = `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${readlinkSync('/proc/self/ns/pid')}`;
+    // A process may see the /proc of another pid namespace.
+    return { scope, hasProc: readlinkSync('/proc/self') === String(process.pid) };
+  } catch {
+    return { scope: hostname(), hasProc: false };
+  }
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return codeOf(error) === 'EPERM';
+  }
+}
+
+/** Whether a process has the file open, under one of these descriptors or under any. Null if /proc does not tell. */
+function hasOpen(pid: number, path: string, descriptors?: readonly number[]): boolean | null {
+  try {
+    const file = statSync(path, { bigint: true, throwIfNoEntry: false });
+    if (file === undefined) return false;
+    if (!pidScope().hasProc) return null;
+    readlinkSync(`/proc/${pid}/cwd`); // Throws if the process is hidden from this user.
+    return (descriptors ?? readdirSync(`/proc/${pid}/fd`)).some((fd) => {
+      const open = statSync(`/proc/${pid}/fd/${fd}`, { bigint: true, throwIfNoEntry: false });
+      return open?.ino === file.ino && open.dev === file.dev;
+    });
+  } catch {
+    return null;
+  }
+}
+
+function parseHolder(text: string): Holder | null {
+  try {
+    const holder = JSON.parse(text) as Holder;
+    return Number.isSafeInteger(holder.pid) && holder.pid > 0 ? holder : null;
+  } catch {
+    return null;
+  }
+}
+
+async function changesWithin(path: string, text: string, polls: number): Promise<boolean> {
+  for (let i = 0; i < polls; i++) {
+    await sleep(POLL_MS);
+    if (readLock(path) !== text) return true;
+  }
+  return false;
+}
+
+/** The pid of the live holder of a lock with this content, or null if there is none. */
+async function liveHolder(dataPath: string, lockPath: string, text: string): Promise<number | null> {
+  // Earlier releases wrote only the pid, and kept the data file open.
+  if (/^[1-9]\d*$/.test(text)) {
+    const pid = Number(text);
+    return isAlive(pid) && (hasOpen(pid, dataPath) ?? pid !== process.pid) ? pid : null;
+  }
+  const holder = parseHolder(text);
+  if (holder === null) {
+    // Its creator may be about to write it.
+    await changesWithin(lockPath, text, 1);
+    return null;
+  }
+  if (holder.scope === pidScope().scope) {
+    const isOpen = isAlive(holder.pid) && hasOpen(holder.pid, lockPath, [holder.fd]);
+    if (isOpen !== null) return isOpen ? holder.pid : null;
+  }
+  const isBeating = (await changesWithin(lockPath, text, STALE_POLLS)) && readLock(lockPath)?.includes(holder.token) === true;
+  return isBeating ? holder.pid : null;
+}
+
+export class FileLock {
+  /** A stale lock was removed to get this one. */
+  readonly wasTakenOver: boolean;
+  readonly #dataPath: string;
+  readonly #path: string;
+  readonly #holder: Holder;
+  readonly #heartbeat: ReturnType<typeof setInterval>;
+  #beats = 0;
+
+  private constructor(dataPath: string, path: string, wasTakenOver: boolean) {
+    this.wasTakenOver = wasTakenOver;
+    this.#dataPath = dataPath;
+    this.#path = path;
+    this.#holder = { token: randomName(), pid: process.pid, fd: openSync(path, 'wx'), scope: pidScope().scope };
+    try {
+      this.#beat();
+    } catch (error) {
+      closeSync(this.#holder.fd);
+      rmSync(path, { force: true });
+      throw error;
+    }
+    this.#heartbeat = setInterval(() => {
+      try {
+        this.#beat();
+      } catch {
+        // The next beat tries again. If the lock is taken over meanwhile, `check` reports it.
+      }
+    }, HEARTBEAT_MS).unref();
+  }
+
+  /** Throws LC_FILE if the file is open elsewhere. A stale lock is taken over. */
+  static async acquire(dataPath: string): Promise<FileLock> {
+    const path = `${dataPath}.lock`;
+    for (let isRetry = false; ; isRetry = true) {
+      try {
+        return new FileLock(dataPath, path, isRetry);
+      } catch (error) {
+        if (codeOf(error) !== 'EEXIST') throw error;
+      }
+      const text = readLock(path);
+      const pid = text === null ? null : await liveHolder(dataPath, path, text);
+      if (pid !== null)
+        throw new LightconeError('LC_FILE', `${dataPath} is open in process ${pid}: a replica has one process at a time`, {
+          path: dataPath,
+          pid,
+        });
+      if (readLock(path) === text) rmSync(path, { force: true });
+    }
+  }
+
+  get isHeld(): boolean {
+    return readLock(this.#path)?.includes(this.#holder.token) === true;
+  }
+
+  /** Throws LC_FILE if the lock was removed or taken over. */
+  check(): void {
+    if (!this.isHeld)
+      throw new LightconeError(
+        'LC_FILE',
+        `${this.#path} was removed, or taken over by another process: close the replica and open it again`,
+        {
+          path: this.#dataPath,
+        },
+      );
+  }
+
+  release(): void {
+    clearInterval(this.#heartbeat);
+    closeSync(this.#holder.fd);
+    if (this.isHeld) rmSync(this.#path, { force: true });
+  }
+
+  /** The text never gets shorter, so it overwrites the last one completely. */
+  #beat(): void {
+    writeSync(this.#holder.fd, JSON.stringify({ ...this.#holder, beats: this.#beats++ }), 0);
+  }
+}
