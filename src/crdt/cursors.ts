@@ -10,11 +10,6 @@ const MAX_ANCESTORS = 16;
 const MAX_CURSORS = 100_000;
 /** A greeting that is not addressed to one peer lists the cursors that were used last. */
 const MAX_LISTED = 1000;
-/**
- * A greeting lists ancestors among its cursors, with this prefix. Releases without sessions ignore them there. The prefix alone
- * stands for the sender's current session.
- */
-const ANCESTOR = '\0';
 
 /** Sets an entry, makes it the newest, and drops the oldest beyond `max`. */
 function setNewest(map: Map<string, number>, name: string, number: number, max: number): void {
@@ -23,13 +18,6 @@ function setNewest(map: Map<string, number>, name: string, number: number, max: 
   if (map.size <= max) return;
   // A tenth at a time: finding the first key of a Map skips all deleted ones.
   for (const oldest of [...map.keys()].slice(0, Math.ceil(max / 10))) map.delete(oldest);
-}
-
-/** The sessions that a greeting lists, each with the last of its changes that the sender has. */
-export function sessionsIn(name: string, heard: Heard): Heard {
-  const sessions = new Map([[name, Number.POSITIVE_INFINITY]]);
-  for (const [key, number] of heard) if (key.startsWith(ANCESTOR)) sessions.set(key.slice(1) || name, number);
-  return sessions;
 }
 
 export class Cursors {
@@ -71,11 +59,12 @@ export class Cursors {
     return Math.max(0, ...[...this.ancestors].map(([session, last]) => Math.min(last, heard.get(session) ?? 0)));
   }
 
-  /** The content of a greeting. `last` is the sender's last number, if it has to be told. `peer` limits it to what concerns that peer. */
-  greeting(last: number | null, peer?: { readonly name: string; readonly heard: Heard }): Heard {
-    const listed = new Map(peer === undefined ? [...this.heard].slice(-MAX_LISTED) : [[peer.name, this.heard.get(peer.name) ?? 0]]);
-    for (const [session, number] of this.ancestors)
-      if (peer === undefined || peer.heard.has(session)) listed.set(ANCESTOR + session, number);
-    return last === null ? listed : listed.set(ANCESTOR, last);
+  /** The content of a greeting. `peer` limits it to what concerns that peer. */
+  greeting(peer?: { readonly name: string; readonly heard: Heard }): { readonly heard: Heard; readonly ancestors: Map<string, number> } {
+    if (peer === undefined) return { heard: new Map([...this.heard].slice(-MAX_LISTED)), ancestors: new Map(this.ancestors) };
+    return {
+      heard: new Map([[peer.name, this.heard.get(peer.name) ?? 0]]),
+      ancestors: new Map([...this.ancestors].filter(([session]) => peer.heard.has(session))),
+    };
   }
 }

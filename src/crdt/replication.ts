@@ -7,10 +7,10 @@
 import { digest, LightconeError, type Value, Writer } from '../core/index.ts';
 import { type Change, changeBytes, changeFrom } from './bytes.ts';
 import { ChangeLog, type LogEntry } from './change-log.ts';
-import { Cursors, sessionsIn } from './cursors.ts';
+import { Cursors } from './cursors.ts';
 import type { Delta } from './dot-store.ts';
 import { Measures } from './measures.ts';
-import { type Heard, messageBytes, messageFrom } from './messages.ts';
+import { type Heard, messageBytes, messageFrom, type ReplicationMessage } from './messages.ts';
 import type { Replicated } from './replicated.ts';
 import { recordBytes, recordFrom, type SavedRecord } from './saved-records.ts';
 import { type Dot, dotOf, numberOf, placeOf } from './seen.ts';
@@ -172,10 +172,10 @@ export class Replication<C extends Change> {
   }
 
   #greet({ send }: Peer, to?: { readonly name: string; readonly heard: Heard }): void {
+    const { heard, ancestors } = this.#cursors.greeting(to);
     // After a restore, a name that is not random may have been used for changes that this replica lacks.
-    const mayLackOwn = this.#met !== null && this.#cursors.ancestors.size > 0;
-    const heard = this.#cursors.greeting(mayLackOwn ? this.#log.last : null, to);
-    send(messageBytes({ kind: 'hello', name: this.#session, heard }));
+    if (this.#met !== null && this.#cursors.ancestors.size > 0) ancestors.set(this.#session, this.#log.last);
+    send(messageBytes({ kind: 'hello', name: this.#session, heard, ancestors }));
   }
 
   #number(entry: LogEntry): void {
@@ -235,7 +235,7 @@ export class Replication<C extends Change> {
 
   #receive(peer: Peer, bytes: Uint8Array): void {
     const message = messageFrom(bytes);
-    if (message.kind === 'hello') return this.#greeted(peer, message.name, message.heard);
+    if (message.kind === 'hello') return this.#greeted(peer, message);
     if (peer.name === null) throw new LightconeError('LC_DELTA', 'a store has to say its name first');
     const { base, number, atMs, change } = message;
     const isNew = this.#store.merge(changeFrom<C>(change));
@@ -261,8 +261,8 @@ export class Replication<C extends Change> {
   }
 
   /** The other side says what it has heard of us. */
-  #greeted(peer: Peer, name: string, heard: Heard): void {
-    const sessions = sessionsIn(name, heard);
+  #greeted(peer: Peer, { name, heard, ancestors }: Extract<ReplicationMessage, { kind: 'hello' }>): void {
+    const sessions = new Map([[name, Number.POSITIVE_INFINITY], ...(ancestors ?? [])]);
     const replaced = this.#cursors.inherit(name, sessions);
     if (replaced.length > 0) this.#recordCursor(name, replaced);
     if (peer.waits && peer.name === null) this.#greet(peer, { name, heard });

@@ -23,7 +23,7 @@ function encodeFile([hello, state]: readonly Uint8Array[]): Uint8Array {
   const w = new Writer();
   // Without its cursors, the file changes only when the data does.
   const greeting = messageFrom(hello as Uint8Array);
-  w.blob(greeting.kind === 'hello' ? messageBytes({ ...greeting, heard: new Map() }) : (hello as Uint8Array));
+  w.blob(greeting.kind === 'hello' ? messageBytes({ kind: 'hello', name: greeting.name, heard: new Map() }) : (hello as Uint8Array));
   w.blob(state as Uint8Array);
   w.text(digest(w.bytes, w.length));
   return w.take();

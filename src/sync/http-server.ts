@@ -1,15 +1,16 @@
-/** The server's side of `exchangeOverHttp`, for `node:http` and frameworks on it. Logins and paths are the application's. */
+/** The server's side of `exchangeOverHttp`, for `node:http` and frameworks on it. Paths are the application's. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { LightconeError } from '../core/index.ts';
+import { checkAuthorization, checkOrigin, isListedOrigin, reportError, type ServerOptions, settingsOf } from './access.ts';
 import type { Connects } from './connects.ts';
 import { answerExchange } from './exchange.ts';
 
-const MAX_BYTES = 64 * 1024 * 1024;
-
+/** Null if the body is too long. */
 async function bodyOf(request: IncomingMessage, maxBytes: number): Promise<Uint8Array | null> {
   const pieces: Buffer[] = [];
   let length = 0;
-  for await (const piece of request as AsyncIterable<Buffer>) {
+  // The connection must stay open for the answer.
+  for await (const piece of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     length += piece.length;
     if (length > maxBytes) return null;
     pieces.push(piece);
@@ -17,23 +18,48 @@ async function bodyOf(request: IncomingMessage, maxBytes: number): Promise<Uint8
   return new Uint8Array(Buffer.concat(pieces));
 }
 
-/** Answers one request. An invalid change is refused with status 422, and nothing after it is merged. */
-export async function answerHttp(store: Connects, request: IncomingMessage, response: ServerResponse, maxBytes = MAX_BYTES): Promise<void> {
+/** Lets the browser show answers to a page of a listed origin (CORS). */
+function allowOrigin({ headers }: IncomingMessage, response: ServerResponse, options: ServerOptions): boolean {
+  if (headers.origin === undefined || !isListedOrigin(headers.origin, options)) return false;
+  response.setHeader('access-control-allow-origin', headers.origin);
+  response.setHeader('access-control-allow-headers', headers['access-control-request-headers'] ?? 'content-type');
+  response.setHeader('vary', 'origin');
+  return true;
+}
+
+/**
+ * Answers one request, and never rejects. An invalid change is refused with status 422, and nothing after it is merged. A number
+ * as `options` is `maxBytes`.
+ */
+export async function answerHttp(
+  store: Connects,
+  request: IncomingMessage,
+  response: ServerResponse,
+  options: ServerOptions | number = {},
+): Promise<void> {
+  const settings = settingsOf(options);
   const end = (status: number, body: string | Uint8Array): void => {
+    // The application may have answered meanwhile, for example after a timeout.
+    if (response.headersSent) return;
     const type = typeof body === 'string' ? 'text/plain; charset=utf-8' : 'application/octet-stream';
     response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' }).end(body);
+    request.resume();
   };
-  if (request.method !== 'POST') return end(405, 'replicated data is exchanged by POST');
   try {
-    const question = await bodyOf(request, maxBytes);
-    if (question === null) end(413, `more than ${maxBytes} bytes`);
+    // A preflight request carries no login.
+    if (allowOrigin(request, response, settings) && request.method === 'OPTIONS') return end(204, '');
+    const refusal = checkOrigin(request, settings) ?? (await checkAuthorization(request, settings));
+    if (refusal !== null) return end(refusal.status, refusal.reason);
+    if (request.method !== 'POST') return end(405, 'replicated data is exchanged by POST');
+    const question = await bodyOf(request, settings.maxBytes);
+    if (question === null) end(413, `more than ${settings.maxBytes} bytes`);
     else end(200, await answerExchange(store, question));
   } catch (error) {
     // The device hung up.
-    if (request.errored !== null) return;
-    if (error instanceof LightconeError && ['LC_CODEC', 'LC_DELTA', 'LC_CLOCK'].includes(error.code))
+    if (request.errored !== null || request.readableAborted) return;
+    if (error instanceof LightconeError && ['LC_CODEC', 'LC_DELTA', 'LC_CLOCK', 'LC_VALUE'].includes(error.code))
       return end(422, `${error.code}: ${error.message}`);
     end(500, 'this replica cannot save changes');
-    throw error;
+    reportError(settings, error);
   }
 }

@@ -1,6 +1,7 @@
 /** Exchanges over HTTP: a device asks when it wants to, and the server needs nothing but this one address. */
 import { LightconeError } from '../core/index.ts';
 import type { Connects } from './connects.ts';
+import { describeError, redactUrls } from './errors.ts';
 import { exchange } from './exchange.ts';
 
 export interface HttpOptions {
@@ -11,31 +12,62 @@ export interface HttpOptions {
 
 /**
  * Exchanges changes with a server that uses `answerHttp`. Throws LC_ENVIRONMENT if the server cannot be reached, and LC_DELTA if
- * it refuses. It is safe to try again.
+ * it refuses. It is safe to try again. Errors show neither the login and query of the URL nor the values of `headers`.
  */
 export async function exchangeOverHttp(url: string, store: Connects, { headers = {}, signal }: HttpOptions = {}): Promise<void> {
+  // In a browser the URL may be relative.
+  const base = (globalThis as { readonly location?: { readonly href: string } }).location?.href;
+  if (!URL.canParse(url, base)) throw new LightconeError('LC_ENVIRONMENT', 'the address cannot be reached: it is not a valid URL');
+  const address = new URL(url, base);
+  const shown = /^https?:$/.test(address.protocol) ? `${address.origin}${address.pathname}` : 'the address';
+  const login = basicLogin(address);
+  const redact = redactor(address, [...Object.values(headers), ...Object.values(login)]);
   await exchange(store, async (question) => {
-    const options = {
-      method: 'POST',
-      body: question as Uint8Array<ArrayBuffer>,
-      headers: { ...headers, 'content-type': 'application/octet-stream' },
-    };
-    const answer = await fetch(url, signal === undefined ? options : { ...options, signal }).catch((error: unknown) => {
-      const { cause, message } = error as Error;
-      const why = cause instanceof Error && cause.message !== '' ? cause.message : message;
-      throw new LightconeError('LC_ENVIRONMENT', `${shown(url)} cannot be reached: ${why}`, {}, error);
-    });
-    if (answer.ok) return new Uint8Array(await answer.arrayBuffer());
-    const said = (await answer.text()).slice(0, 200);
-    throw new LightconeError(answer.status === 422 ? 'LC_DELTA' : 'LC_ENVIRONMENT', `${shown(url)} answers ${answer.status}: ${said}`, {
-      status: answer.status,
-    });
+    let status: number;
+    let body: Uint8Array;
+    try {
+      const answer = await fetch('authorization' in login ? withoutLogin(address) : url, {
+        method: 'POST',
+        body: question as Uint8Array<ArrayBuffer>,
+        headers: { ...login, ...headers, 'content-type': 'application/octet-stream' },
+        signal: signal ?? null,
+      });
+      status = answer.status;
+      body = new Uint8Array(await answer.arrayBuffer());
+    } catch (error) {
+      const { cause } = (error ?? {}) as Error;
+      const why = redact(describeError(cause instanceof Error && cause.message !== '' ? cause : error));
+      // Other causes may quote the URL or a header.
+      const isSafe = signal?.aborted === true || (address.search === '' && redact(String(error)) === String(error));
+      throw new LightconeError('LC_ENVIRONMENT', `${shown} cannot be reached: ${why}`, {}, isSafe ? error : undefined);
+    }
+    if (status >= 200 && status < 300) return body;
+    const said = redact(new TextDecoder().decode(body.subarray(0, 16_384))).slice(0, 200);
+    throw new LightconeError(status === 422 ? 'LC_DELTA' : 'LC_ENVIRONMENT', `${shown} answers ${status}: ${said}`, { status });
   });
 }
 
-/** Without what may be secret. */
-function shown(url: string): string {
-  if (!URL.canParse(url)) return 'the address';
-  const { origin, pathname } = new URL(url);
-  return `${origin}${pathname}`;
+function decode(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
+/** `fetch` refuses a URL with a login, so the login becomes a header (RFC 7617). */
+function basicLogin({ username, password }: URL): { readonly [name: string]: string } {
+  if (username === '' && password === '') return {};
+  const bytes = new TextEncoder().encode(`${decode(username)}:${decode(password)}`);
+  return { authorization: `Basic ${btoa(String.fromCharCode(...bytes))}` };
+}
+
+const withoutLogin = (address: URL): string => Object.assign(new URL(address), { username: '', password: '' }).href;
+
+/** Error pages often repeat the request. Parts of fewer than four characters would match ordinary words. */
+function redactor({ username, password, search, searchParams }: URL, headerValues: readonly string[]): (text: string) => string {
+  const parts = [username, password, search, ...search.slice(1).split(/[&=]/), ...headerValues.flatMap((value) => value.split(/\s+/))];
+  const secrets = [...parts, ...parts.map(decode), ...searchParams.values()].filter(({ length }) => length >= 4);
+  secrets.sort((a, b) => b.length - a.length);
+  return (text) => secrets.reduce((rest, secret) => rest.replaceAll(secret, '***'), redactUrls(text));
 }

@@ -1,4 +1,5 @@
 /** `lightcone/sync/node`: the storage and transports that need Node.js. */
+export type { ServerOptions } from './access.ts';
 export { fileStorage } from './file-storage.ts';
 export { exchangeInFolder } from './folder.ts';
 export { answerHttp } from './http-server.ts';

@@ -25,7 +25,7 @@ async function serve(accepted: (socket: SocketLike) => void, port = 0, maxBytes?
 /** As a client sends it. */
 function frame(first: number, text: string, length = text.length): Buffer {
   const mask = [1, 2, 3, 4];
-  const masked = [...Buffer.from(text)].map((byte, i) => byte ^ (mask[i & 3] as number));
+  const masked = [...Buffer.from(text, 'latin1')].map((byte, i) => byte ^ (mask[i & 3] as number));
   const head =
     length < 126 ? [first, 0x80 | length] : [first, 0xff, 0, 0, 0, 0, ...Buffer.from(length.toString(16).padStart(8, '0'), 'hex')];
   return Buffer.from([...head, ...mask, ...masked]);
@@ -57,17 +57,18 @@ it('messages in pieces, with a ping between them, arrive whole (RFC 6455)', asyn
     frame(0x00, 'and '),
     frame(0x80, 'two'),
     frame(0x82, 'x'.repeat(100)),
-    frame(0x88, ''),
+    frame(0x88, '\x03\xe8'),
   ];
   const said = (await talk(port, HELLO, ...pieces)).toString('latin1');
   expect(got).toEqual(['one and two', 'x'.repeat(100)]);
   // The example of section 1.3, the answer to the ping, and the reason 1000.
-  expect(said).toContain('sec-websocket-accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n');
+  expect(said).toContain('Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n');
   expect(said.slice(said.indexOf('\r\n\r\n') + 4)).toBe('\x8a\x0cstill there?\x88\x02\x03\xe8');
 });
 
 it.each([
   ['a message without a mask', Buffer.of(0x82, 1, 7), 1002],
+  ['a ping of more than 125 bytes', frame(0x89, 'x'.repeat(126)), 1002],
   ['a piece without its beginning', frame(0x80, 'x'), 1002],
   ['a message that says it is 4 GB long', frame(0x82, '', 2 ** 32 - 1), 1009],
   ['pieces that are too long together', Buffer.concat([frame(0x02, 'x'.repeat(60)), frame(0x80, 'x'.repeat(60))]), 1009],
