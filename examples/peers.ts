@@ -16,10 +16,10 @@ const PAUSE_MS = 1000;
 function listen(port: number, shared: Shared): void {
   const server = createServer((_request, response) => response.writeHead(426).end('a WebSocket is needed'));
   server.on('upgrade', (request, socket, head) => {
-    const replica = shared[(request.url ?? '').slice(1)];
-    const webSocket = replica === undefined ? null : acceptWebSocket(request, socket, head);
-    if (replica !== undefined && webSocket !== null) replicateOver(webSocket, replica, refused);
-    else socket.end();
+    const replica = new Map(Object.entries(shared)).get((request.url ?? '').slice(1));
+    if (replica === undefined) return void socket.destroy();
+    const webSocket = acceptWebSocket(request, socket, head);
+    if (webSocket !== null) replicateOver(webSocket, replica, refused);
   });
   server.on('error', ({ message }) => {
     console.error(message);
@@ -36,7 +36,10 @@ export function fail(sentence: string): never {
   process.exit(2);
 }
 
-/** Ends the process once `close` is done: after a crash a replica needs a new name. */
+/** A change whose write failed stays in its replica, which tries again. */
+export const notSaved = ({ message }: Error): void => console.error(`not saved yet: ${message}`);
+
+/** Ends the process once `close` is done. */
 export function atEnd(close: () => Promise<unknown>): void {
   let isEnding = false;
   const end = async (): Promise<void> => {
@@ -66,8 +69,8 @@ export function start(usage: string): Started {
   const [own] = positionals;
   const [listens, connects] = [values.listen, values.connect].map((port) => (port === undefined ? undefined : Number(port)));
   const isPort = (port: number | undefined): boolean => port === undefined || (Number.isInteger(port) && port > 0 && port < 65_536);
-  // What cannot be saved, for example.
-  process.on('unhandledRejection', (error) => fail(error instanceof Error ? error.message : String(error)));
+  // A full disk, for example.
+  process.on('uncaughtException', (error) => fail(error instanceof Error ? error.message : String(error)));
   if (own === undefined || !isPort(listens) || !isPort(connects)) fail(`${usage} [--listen PORT] [--connect PORT]`);
   return {
     own,

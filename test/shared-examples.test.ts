@@ -6,9 +6,11 @@ import { folder, freePort, terminal } from './terminals.ts';
 it('the leaderboard has the best score of each player, also of a device that was alone', { timeout: 180_000 }, async () => {
   const port = await freePort();
   const door = terminal('leaderboard/scores.ts', 'door', '--connect', port);
+  door.type(`eve ${'9'.repeat(400)}`);
   door.type('anna 100');
   door.type('carla 90');
   await door.shows('1. anna 100   2. carla 90');
+  await expect.poll(door.err).toContain('up to 15 digits');
   const hall = terminal('leaderboard/scores.ts', 'hall', '--listen', port);
   for (const line of ['anna 80', 'dan 100', 'ben 90']) hall.type(line);
   for (const device of [door, hall]) await device.shows('1. anna 100   1. dan 100   3. ben 90   3. carla 90');
@@ -34,4 +36,12 @@ it('a text that two people edit has all edits, also those that were made while t
   terminal('text/text.ts', 'ben.txt', '--connect', port);
   await both('beer\nmilk 😀\nbread\n');
   await near.end('SIGINT');
+});
+
+it('a text file that is not UTF-8 is refused and left as it is', async () => {
+  const bytes = Buffer.from('Zoë\n', 'latin1');
+  writeFileSync(join(folder, 'latin.txt'), bytes);
+  const editor = terminal('text/text.ts', 'latin.txt');
+  expect([await editor.ended, editor.err()]).toEqual([2, 'latin.txt is not UTF-8: convert it, and start again\n']);
+  expect(readFileSync(join(folder, 'latin.txt'))).toEqual(bytes);
 });

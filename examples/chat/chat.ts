@@ -12,7 +12,7 @@ import { HybridClock } from 'lightcone/clocks';
 import { Highest, MessageLog, ReplicatedMap, Replication } from 'lightcone/crdt';
 import { SavedReplica } from 'lightcone/sync';
 import { fileStorage } from 'lightcone/sync/node';
-import { atEnd, start } from '../peers.ts';
+import { atEnd, notSaved, start } from '../peers.ts';
 
 const BEAT_MS = 1000;
 /** A user counts as away after this time of silence. */
@@ -28,7 +28,9 @@ const { own, share } = start('chat.ts NAME');
 const clock = new HybridClock({ now: Date.now });
 
 /** The history: each message is one more record in a file. */
-const chat = await SavedReplica.open(fileStorage(`${own}.chat`), (name) => new MessageLog<Said>(name, clock), { onChange: arrived });
+const chat = await SavedReplica.open(fileStorage(`${own}.chat`), (name) => new MessageLog<Said>(name, clock), {
+  onChange: () => arrived().catch(notSaved),
+});
 /** How many messages of each replica somebody has. They come in order, so a number is enough. */
 const receipts = await SavedReplica.open(
   fileStorage(`${own}.receipts`),
@@ -98,7 +100,7 @@ setInterval(() => {
   tellPresent();
 }, BEAT_MS);
 createInterface({ input: process.stdin }).on('line', (text) => {
-  void chat.publish(chat.data.add({ from: own, text }));
+  chat.publish(chat.data.add({ from: own, text })).catch(notSaved);
   show();
 });
 atEnd(() => Promise.all([chat.close(), receipts.close()]));

@@ -10,20 +10,20 @@ import { createInterface } from 'node:readline';
 import { Highest } from 'lightcone/crdt';
 import { SavedReplica } from 'lightcone/sync';
 import { fileStorage } from 'lightcone/sync/node';
-import { atEnd, start } from '../peers.ts';
+import { atEnd, notSaved, start } from '../peers.ts';
 
 const { own, share } = start('scores.ts DEVICE');
 const scores = await SavedReplica.open(fileStorage(`${own}.scores`), (name) => new Highest<string>(name), { onChange: show });
 
-/** Equal scores share a place, and the next place is free. */
+/** The best ten. Equal scores share a place, and the next place is free. */
 function ranking(): readonly string[] {
-  const players = [...scores.data.value].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1));
+  const players = [...scores.data.value].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1)).slice(0, 10);
   return players.map(([player, score]) => `${1 + players.filter(([, other]) => other > score).length}. ${player} ${score}`);
 }
 
 let last = '';
 function show(): void {
-  const line = ranking().slice(0, 10).join('   ');
+  const line = ranking().join('   ');
   if (line !== last) console.log(line);
   last = line;
 }
@@ -31,9 +31,10 @@ function show(): void {
 show();
 share({ scores });
 createInterface({ input: process.stdin }).on('line', (line) => {
-  const [, player, score] = /^(.*\S)\s+(\d+)$/.exec(line.trim()) ?? [];
-  if (player === undefined) return console.error(`a player and a whole number, such as "anna 120", not ${JSON.stringify(line)}`);
-  void scores.publish(scores.data.raise(player, Number(score)));
+  const [, player, score] = /^(.*\S)\s+(\d{1,15})$/.exec(line.trim()) ?? [];
+  if (player === undefined)
+    return console.error(`a player and a whole number of up to 15 digits, such as "anna 120", not ${JSON.stringify(line)}`);
+  scores.publish(scores.data.raise(player, Number(score))).catch(notSaved);
   show();
 });
 atEnd(() => scores.close());

@@ -6,10 +6,11 @@
  *
  * What is written to one file appears in the other. Both may be edited offline, also while this program does not run.
  */
+import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { changeBytes, changeFrom, Replication } from 'lightcone/crdt';
 import { SharedText } from 'lightcone/yjs';
-import { atEnd, start } from '../peers.ts';
+import { atEnd, fail, start } from '../peers.ts';
 import { differences } from './difference.ts';
 
 const LOOK_MS = 200;
@@ -21,7 +22,12 @@ const mine = new SharedText();
 const shared = new SharedText();
 const replication = new Replication(shared, { name: crypto.randomUUID(), onChange: exchange });
 
-const read = (): string | null => (existsSync(file) ? readFileSync(file, 'utf8') : null);
+function read(): string | null {
+  if (!existsSync(file)) return null;
+  const bytes = readFileSync(file);
+  // Decoding would replace the other bytes, here and for everybody.
+  return isUtf8(bytes) ? bytes.toString() : fail(`${file} is not UTF-8: convert it, and start again`);
+}
 
 /** All or nothing. Returns false, and writes nothing, if somebody has saved the file meanwhile. */
 function write(path: string, text: string, isFree = (): boolean => true): boolean {
@@ -36,10 +42,20 @@ function save(text: SharedText, before: string | null): void {
   write(`${file}.known`, JSON.stringify({ before, state: Buffer.from(changeBytes(text.state())).toString('base64') }));
 }
 
+/** Merges what `save` wrote, and returns its `before`. */
+function mergeKnown(path: string): string | null {
+  try {
+    const { before, state } = JSON.parse(readFileSync(path, 'utf8')) as { readonly before: string | null; readonly state: string };
+    mine.merge(changeFrom(Buffer.from(state, 'base64')));
+    return before;
+  } catch (error) {
+    return fail(`${path} cannot be read (${(error as Error).message}): restore it together with ${file}`);
+  }
+}
+
 function load(): void {
   if (!existsSync(`${file}.known`)) return;
-  const { before, state } = JSON.parse(readFileSync(`${file}.known`, 'utf8')) as { readonly before: string | null; readonly state: string };
-  mine.merge(changeFrom(Buffer.from(state, 'base64')));
+  const before = mergeKnown(`${file}.known`);
   shared.merge(mine.state());
   // The last run ended before it wrote the file. Nobody has deleted what is missing there.
   if (before !== null && read() === before) write(file, mine.value);
