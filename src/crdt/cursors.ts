@@ -34,11 +34,12 @@ export class Cursors {
     setNewest(this.ancestors, session, number, MAX_ANCESTORS);
   }
 
-  /** Records change `number`, which follows `base`. After a gap the cursor stays, and the next greeting asks again. */
-  advance(session: string, base: number, number: number): void {
+  /** Records change `number`, which follows `base`. Returns whether the cursor moved. After a gap it stays, and the next greeting asks again. */
+  advance(session: string, base: number, number: number): boolean {
     const heard = this.heard.get(session) ?? 0;
     // A change with base 0 needs nothing before it, so it also corrects a cursor that is too high.
     if (heard >= base) this.setHeard(session, base === 0 ? number : Math.max(heard, number));
+    return (this.heard.get(session) ?? 0) !== heard;
   }
 
   /** Moves the cursors of a peer's ancestors to its current session. Returns the ancestors whose cursors are gone. */

@@ -4,7 +4,18 @@
  * Linux lets us check in /proc. Where that is impossible (another container or machine, another system), the holder's heartbeat
  * decides. A holder that stalls may lose the lock, so it calls `check` around each write.
  */
-import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, writeSync } from 'node:fs';
+import {
+  type BigIntStats,
+  closeSync,
+  fstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import { hostname } from 'node:os';
 import { LightconeError } from '../core/index.ts';
 import { randomName } from './connects.ts';
@@ -53,19 +64,21 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** Whether a process has the file open, under one of these descriptors or under any. Null if /proc does not tell. */
+/** Whether a process has the file open, under one of these descriptors or under any. Null if that cannot be found out. */
 function hasOpen(pid: number, path: string, descriptors?: readonly number[]): boolean | null {
   try {
     const file = statSync(path, { bigint: true, throwIfNoEntry: false });
     if (file === undefined) return false;
+    const isFile = (open: BigIntStats | undefined): boolean => open?.ino === file.ino && open.dev === file.dev;
+    // Threads share their descriptors.
+    if (pid === process.pid && descriptors !== undefined) return descriptors.some((fd) => isFile(fstatSync(fd, { bigint: true })));
     if (!pidScope().hasProc) return null;
     readlinkSync(`/proc/${pid}/cwd`); // Throws if the process is hidden from this user.
-    return (descriptors ?? readdirSync(`/proc/${pid}/fd`)).some((fd) => {
-      const open = statSync(`/proc/${pid}/fd/${fd}`, { bigint: true, throwIfNoEntry: false });
-      return open?.ino === file.ino && open.dev === file.dev;
-    });
-  } catch {
-    return null;
+    return (descriptors ?? readdirSync(`/proc/${pid}/fd`)).some((fd) =>
+      isFile(statSync(`/proc/${pid}/fd/${fd}`, { bigint: true, throwIfNoEntry: false })),
+    );
+  } catch (error) {
+    return codeOf(error) === 'EBADF' ? false : null;
   }
 }
 

@@ -75,6 +75,17 @@ it('an exchange without news merges nothing and writes nothing', async () => {
   expect(work()).toEqual(before);
 });
 
+it('a reader keeps no cursor for each session that wrote to the folder', async () => {
+  const [folder, reader] = [newFolder(), replica()];
+  const greetingBytes = new Set<number>();
+  for (let i = 0; i < 5; i++) {
+    await exchangeInFolder(folder, replica(`${i}`).link, 'phone');
+    await exchangeInFolder(folder, reader.link, 'laptop');
+    reader.link.connect(({ length }) => greetingBytes.add(length)).close();
+  }
+  expect([reader.data.size, greetingBytes.size]).toEqual([5, 1]);
+});
+
 it('the file of a replica stays within a multiple of its state, over many exchanges and restarts', async () => {
   const [folder, path] = [newFolder(), join(root, 'laptop')];
   const phone = replica(...Array.from({ length: 100 }, (_, i) => `${i} ${'x'.repeat(700)}`));

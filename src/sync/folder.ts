@@ -29,24 +29,28 @@ function encodeFile([hello, state]: readonly Uint8Array[]): Uint8Array {
   return w.take();
 }
 
-function decodeFile(bytes: Uint8Array): { readonly messages: readonly Uint8Array[]; readonly checksum: string } {
+function decodeFile(bytes: Uint8Array): { readonly state: Uint8Array; readonly checksum: string } {
   const r = new Reader(bytes);
-  const messages = [r.blob(), r.blob()];
+  r.blob(); // The greeting, which earlier releases need.
+  const state = r.blob();
   const checksum = r.text();
   if (checksum !== digest(bytes, r.at - CHECKSUM_BYTES)) r.fail('the file is damaged');
   r.done();
-  return { messages, checksum };
+  return { state, checksum };
 }
 
 /** Merges a file unless it is unchanged. Returns its checksum. */
 function mergeFile(store: Connects, bytes: Uint8Array, lastChecksum: string | undefined): string {
-  const { messages, checksum } = decodeFile(bytes);
+  const { state, checksum } = decodeFile(bytes);
   if (checksum === lastChecksum) return checksum;
   const link = openLink(store, () => {}, true);
   try {
     // Nobody reads the replies.
     link.setPaused?.(true);
-    for (const message of messages) deliver(link, message);
+    // One name and no number for all files, or the store would keep a cursor for every session of every writer.
+    const message = messageFrom(state);
+    link.receive(messageBytes({ kind: 'hello', name: 'a folder', heard: new Map() }));
+    deliver(link, messageBytes(message.kind === 'change' ? { ...message, base: 0, number: 0 } : message));
     return checksum;
   } finally {
     link.close();

@@ -169,6 +169,16 @@ it('a peer that does not read is not buffered for without bound, and catches up 
   await expect.poll(() => phone.data.has('last'), patience).toBe(true);
 });
 
+it('a peer that greets twice is refused, since each greeting costs a whole state', async () => {
+  const { link } = replica('hub');
+  const hello = GREETING.subarray(2);
+  await expect(answerExchange(link, Uint8Array.of(2, 4, ...hello, 4, ...hello))).rejects.toThrow('a store greets twice');
+  const socket = new WsClient(`ws://${(await serve(link)).host}`);
+  await once(socket, 'open');
+  for (const message of [hello, hello]) socket.send(message);
+  expect((await once(socket, 'close')).map(String)).toEqual(['1007', 'LC_DELTA']);
+});
+
 it('a login in the URL is sent as a header, and no error shows a password or token', async () => {
   const { link } = replica('phone');
   const { host } = await serve(link, {}, (request, response) => {

@@ -1,6 +1,6 @@
 /** Replication over a WebSocket: the browser's, that of Node.js, or one of the package `ws`. Each message is one frame. */
 import { LightconeError } from '../core/index.ts';
-import type { Link } from '../crdt/index.ts';
+import { type Link, messageFrom } from '../crdt/index.ts';
 import { type Connects, openLink } from './connects.ts';
 import { callSafely, deliver, describeError, logError } from './errors.ts';
 import { unref } from './pacing.ts';
@@ -33,6 +33,7 @@ const DRAIN_POLL_MS = 20;
  */
 export function replicateOver(socket: SocketLike, replication: Connects, onRefused: (error: LightconeError) => void = () => {}): void {
   let link: Link | null = null;
+  let received = 0;
   let drainPoll: ReturnType<typeof setInterval> | undefined;
   const end = (): void => {
     clearInterval(drainPoll);
@@ -72,7 +73,10 @@ export function replicateOver(socket: SocketLike, replication: Connects, onRefus
     if (link === null) return;
     const data = 'data' in event ? event.data : null;
     if (!(data instanceof ArrayBuffer)) throw new LightconeError('LC_CODEC', 'a message is a text, not a change of replicated data');
-    deliver(link, new Uint8Array(data));
+    const message = new Uint8Array(data);
+    // Each further greeting would be answered with a whole state.
+    if (received++ > 0 && messageFrom(message).kind === 'hello') throw new LightconeError('LC_DELTA', 'a store greets twice');
+    deliver(link, message);
   };
   socket.binaryType = 'arraybuffer';
   socket.addEventListener('message', (event) => guarded(() => receive(event)));
