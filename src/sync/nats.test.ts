@@ -19,7 +19,12 @@ import { fileStorage, replicateOverNats } from './node.ts';
 const [required] = systemNamed('nats').requires;
 const binary = required === undefined ? null : findBinary(required);
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-nats-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const servers: ChildProcess[] = [];
+afterAll(() => {
+  // Those of a test that failed.
+  for (const server of servers) server.kill('SIGKILL');
+  rmSync(folder, { recursive: true, force: true });
+});
 const patience = { timeout: 50_000, interval: 10 };
 
 function replica(name: string, ...items: readonly string[]) {
@@ -35,6 +40,7 @@ async function startServer(name: string) {
   const server: ChildProcess = spawn(binary ?? '', ['-js', '-a', '127.0.0.1', '-p', String(port), '-sd', join(folder, name)], {
     stdio: 'ignore',
   });
+  servers.push(server);
   const connection = await connect({
     servers: `127.0.0.1:${port}`,
     waitOnFirstConnect: true,
@@ -74,7 +80,7 @@ describe.skipIf(binary === null).concurrent(`a stream of NATS${binary === null ?
     purged: (stream) => streams.purge(stream),
     // As when the oldest messages expire: the writer's last one is still there.
     shortened: (stream) => streams.purge(stream, { keep: 1 }),
-    holed: (stream) => streams.deleteMessage(stream, 2),
+    holed: async (stream) => streams.deleteMessage(stream, (await streams.info(stream)).state.last_seq - 1),
   };
   const cases = Object.entries(losses).flatMap(([loss, lose]) => [true, false].map((isOnline) => ({ loss, lose, isOnline })));
 

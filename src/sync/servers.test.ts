@@ -104,6 +104,7 @@ it.each([
   const client = connect({ port, host: '127.0.0.1', allowHalfOpen: true }).on('error', () => {});
   client.write(`GET / HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\n${lines}\r\n\r\n`);
   const [, socket] = await once(server, 'upgrade');
+  expect(socket.listenerCount('error')).toBeGreaterThan(0);
   client.resetAndDestroy();
   allow(true);
   await expect.poll(() => socket.destroyed && accepted.every(({ readyState }) => readyState === 3), patience).toBe(true);
