@@ -47,6 +47,7 @@ export class Writer {
   }
 
   u8(value: number): void {
+    if ((value & 255) !== value) refuseNumber(value, 'an integer from 0 to 255');
     if (this.length === this.bytes.length) this.reserve(1);
     this.bytes[this.length++] = value;
   }
@@ -55,8 +56,9 @@ export class Writer {
     this.u8(value ? 1 : 0);
   }
 
-  /** An integer in [0, 2^53). */
+  /** An integer in [0, 2^53). @throws LC_VALUE for any other number */
   uint(value: number): void {
+    if (!Number.isSafeInteger(value) || value < 0) refuseNumber(value, 'an integer from 0 to 2^53-1');
     this.reserve(8);
     let rest = value;
     while (rest >= TWO_28) {
@@ -70,13 +72,15 @@ export class Writer {
     this.bytes[this.length++] = rest;
   }
 
-  /** A safe integer of either sign. */
+  /** A safe integer of either sign. @throws LC_VALUE for any other number */
   int(value: number): void {
+    if (!Number.isSafeInteger(value)) refuseNumber(value, 'a safe integer');
     this.u8(value < 0 ? 1 : 0);
     this.uint(Math.abs(value));
   }
 
   f64(value: number): void {
+    if (typeof value !== 'number') refuseNumber(value, 'a number');
     this.reserve(8);
     this.#view.setFloat64(this.length, value === 0 ? 0 : value);
     this.length += 8;
@@ -89,6 +93,7 @@ export class Writer {
   }
 
   blob(bytes: Uint8Array): void {
+    if (!isBytes(bytes)) throw valueError('bytes', [], `is of type ${typeof bytes}: use a Uint8Array`);
     this.uint(bytes.length);
     this.raw(bytes);
   }
@@ -104,8 +109,12 @@ export class Writer {
    * @throws LC_VALUE, with nothing written, if the value would not be read back equal
    */
   value(value: Value): void {
-    writeValue(this, value);
+    writeValue(this, value, MAX_DEPTH);
   }
+}
+
+function refuseNumber(value: unknown, expected: string): never {
+  throw valueError('number', [], `is ${typeof value === 'number' ? value : `of type ${typeof value}`}: use ${expected}`);
 }
 
 const TAG = { null: 0, false: 1, true: 2, uint: 3, negative: 4, f64: 5, text: 6, bytes: 7, list: 8, object: 9 } as const;
@@ -122,7 +131,7 @@ interface WriteFrame {
 }
 
 /** Uses its own stack, so it can write whatever the reader returns. */
-function writeValue(w: Writer, root: unknown): void {
+function writeValue(w: Writer, root: unknown, maxDepth: number): void {
   const start = w.length;
   let frame = null as WriteFrame | null;
   let depth = 0;
@@ -131,7 +140,7 @@ function writeValue(w: Writer, root: unknown): void {
     if (!writeScalar(w, value)) {
       const opened = writeHeader(w, value, frame);
       if (opened === null) refuse(w, start, frame, typeof value === 'string' ? ILL_FORMED_TEXT : describeUnsupported(value));
-      if (++depth > MAX_DEPTH) refuse(w, start, frame, `is nested deeper than ${MAX_DEPTH} levels, or has a cycle: flatten it`);
+      if (++depth > maxDepth) refuse(w, start, frame, `is nested deeper than ${maxDepth} levels: flatten it`);
       // Looking for a cycle takes as long as the path is, so it is done at powers of two.
       if (depth >= 64 && (depth & (depth - 1)) === 0 && isOpen(frame, opened.container)) refuse(w, start, frame, CYCLE);
       frame = opened;
@@ -433,11 +442,11 @@ let scratch: Writer | null = null;
 const MOST_KEPT = 65_536;
 
 /** Passes the canonical bytes of `value` to `use`. The bytes are valid only until `use` returns. */
-export function withEncoded<T>(value: Value, use: (bytes: Uint8Array) => T): T {
+export function withEncoded<T>(value: Value, use: (bytes: Uint8Array) => T, maxDepth = MAX_DEPTH): T {
   const w = scratch ?? new Writer(1024);
   scratch = null;
   w.reset();
-  w.value(value);
+  writeValue(w, value, maxDepth);
   const result = use(w.bytes.subarray(0, w.length));
   if (w.bytes.length <= MOST_KEPT) scratch = w;
   return result;

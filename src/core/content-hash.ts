@@ -29,7 +29,8 @@ export function useSha256(theirs: Sha256): void {
 
 /** The hash as 64 hexadecimal digits. Equal values have equal hashes. */
 export function contentHash(value: Value): string {
-  return withEncoded(value, (bytes) => hashBytes(bytes));
+  // Nobody decodes these bytes, and a message may wrap the deepest value that the reader accepts.
+  return withEncoded(value, (bytes) => hashBytes(bytes), Number.POSITIVE_INFINITY);
 }
 
 /** The hash of the first `length` bytes, as 64 hexadecimal digits. */

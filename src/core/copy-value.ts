@@ -22,48 +22,60 @@ const MAX_SHOWN_KEY = 60;
  *   objects whose content is not in their fields (Date, Map, Set, classes with private fields)
  */
 export function copyValue(value: unknown, what: string): Value {
-  const path: (string | number)[] = [];
-  const parents: object[] = [];
+  try {
+    return copy(value, 0);
+  } catch (error) {
+    throw error instanceof Refusal ? error.toError(what) : error;
+  }
+}
 
-  function refuse(problem: string): never {
-    throw valueError(what, path, problem);
+/** Collects the path while the stack unwinds, so that a valid value costs no bookkeeping. */
+class Refusal {
+  readonly problem: string;
+  /** Innermost first. */
+  readonly steps: { readonly parent: object; readonly step: string | number }[] = [];
+
+  constructor(problem: string) {
+    this.problem = problem;
   }
 
-  function copyChild(step: string | number, child: unknown): Value {
-    path.push(step);
-    if (typeof step === 'string' && !isWellFormed(step)) refuse(ILL_FORMED_KEY);
-    if (path.length > MAX_DEPTH) refuse(`is nested deeper than ${MAX_DEPTH} levels: flatten it`);
-    const copied = copy(child);
-    path.pop();
-    return copied;
+  toError(what: string): LightconeError {
+    const steps = this.steps.toReversed();
+    const path = steps.map(({ step }) => step);
+    const repeated = steps.findIndex(({ parent }, i) => steps.findIndex((other) => other.parent === parent) < i);
+    return repeated < 0 ? valueError(what, path, this.problem) : valueError(what, path.slice(0, repeated), CYCLE);
   }
+}
 
-  function copyChildren(item: object): Value {
+function refuse(problem: string): never {
+  throw new Refusal(problem);
+}
+
+function copy(item: unknown, depth: number): Value {
+  if (depth > MAX_DEPTH) refuse(`is nested deeper than ${MAX_DEPTH} levels: flatten it`);
+  if (typeof item === 'number') return Number.isNaN(item) ? refuse('is NaN: use null or a number') : item === 0 ? 0 : item;
+  if (typeof item === 'string') return isWellFormed(item) ? item : refuse(ILL_FORMED_TEXT);
+  if (item === null || typeof item === 'boolean') return item;
+  if (typeof item !== 'object') return refuse(describeUnsupported(item));
+  if (isBytes(item)) return new Uint8Array(item);
+  if (!Array.isArray(item) && !isRecord(item)) return refuse(describeUnsupported(item));
+  let step: string | number = 0;
+  try {
     if (Array.isArray(item)) {
       const list: Value[] = [];
-      for (let i = 0; i < item.length; i++) list.push(copyChild(i, item[i]));
+      for (step = 0; step < item.length; step++) list.push(copy(item[step], depth + 1));
       return list;
     }
     const object: { [key: string]: Value } = {};
-    for (const [key, child] of Object.entries(item)) if (child !== undefined) setField(object, key, copyChild(key, child));
+    for (step of Object.keys(item)) {
+      const child = (item as { readonly [key: string]: unknown })[step];
+      if (child !== undefined) setField(object, isWellFormed(step) ? step : refuse(ILL_FORMED_KEY), copy(child, depth + 1));
+    }
     return object;
+  } catch (error) {
+    if (error instanceof Refusal) error.steps.push({ parent: item, step });
+    throw error;
   }
-
-  function copy(item: unknown): Value {
-    if (item === null || typeof item === 'boolean') return item;
-    if (typeof item === 'number') return Number.isNaN(item) ? refuse('is NaN: use null or a number') : item === 0 ? 0 : item;
-    if (typeof item === 'string') return isWellFormed(item) ? item : refuse(ILL_FORMED_TEXT);
-    if (typeof item !== 'object') return refuse(describeUnsupported(item));
-    if (isBytes(item)) return new Uint8Array(item);
-    if (!Array.isArray(item) && !isRecord(item)) return refuse(describeUnsupported(item));
-    if (parents.includes(item)) return refuse(CYCLE);
-    parents.push(item);
-    const copied = copyChildren(item);
-    parents.pop();
-    return copied;
-  }
-
-  return copy(value);
 }
 
 export const ILL_FORMED_TEXT = 'has a lone surrogate (half of a character): cut texts between characters, or call toWellFormed()';
@@ -71,7 +83,8 @@ export const ILL_FORMED_KEY = 'has a lone surrogate (half of a character) in its
 export const CYCLE = 'refers to an object that contains it: remove the cycle';
 
 /** False if the text has a lone surrogate, which UTF-8 cannot represent. */
-export const isWellFormed = (text: string): boolean => !/\p{Surrogate}/u.test(text);
+// ES2024, and present on every supported engine.
+export const isWellFormed = (text: string): boolean => (text as string & { isWellFormed(): boolean }).isWellFormed();
 
 const typeTag = (object: unknown): string => Object.prototype.toString.call(object).slice('[object '.length, -1);
 

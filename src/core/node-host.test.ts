@@ -277,3 +277,21 @@ test('all messages that waited for one sync leave before the node hears of it', 
   done[1]?.();
   expect(log.slice(2)).toEqual(['after 1 to 2', 'after 2 to 2', 'persisted(', ')', 'persisted(', ')']);
 });
+
+test('a node whose journal cannot be read stays down', () => {
+  const inputs: string[] = [];
+  const node = { step: ({ kind }: { kind: string }) => void inputs.push(kind), clone: () => node, encode: () => undefined };
+  const records = (): never => {
+    throw new Error('EIO');
+  };
+  const host = new NodeHost(1, {
+    create: () => node,
+    clock: { now: () => 0, alarm: () => undefined },
+    journal: { records, write: () => undefined },
+    send: () => undefined,
+  });
+  expect(() => host.start()).toThrow('EIO');
+  host.message(2, 'vote');
+  host.request(0, { id: 1, session: 0, op: null, mode: 'write' });
+  expect([host.node, inputs]).toEqual([null, []]);
+});

@@ -4,7 +4,8 @@
  * that has crashed since are ignored.
  */
 import type { BeliefKind } from './beliefs.ts';
-import { InvariantViolation } from './errors.ts';
+import { copyValue } from './copy-value.ts';
+import { InvariantViolation, LightconeError } from './errors.ts';
 import { Fifo } from './fifo.ts';
 import { Random } from './random.ts';
 import type { Effects, Input, Node, NodeId, Proof, Reply, Request, Token } from './step.ts';
@@ -104,12 +105,19 @@ export class NodeHost<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
     return this.#life?.live ? this.#life.node : null;
   }
 
-  /** Starts a new node with the surviving records. A node that is still running crashes first. */
+  /** Starts a new node with the surviving records. A node that is still running crashes first. If it throws, the node is down. */
   start(): void {
     this.crash();
     this.#lives += 1;
-    this.#life = new Life(this.id, this.#driver, this.#lives);
-    this.#life.begin();
+    const life = new Life(this.id, this.#driver, this.#lives);
+    this.#life = life;
+    try {
+      life.begin();
+    } catch (error) {
+      // A node without its records has forgotten its promises.
+      life.end();
+      throw error;
+    }
   }
 
   /** From now on the node gets no input, and nothing leaves it. */
@@ -127,13 +135,23 @@ export class NodeHost<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
     life.give(input);
   }
 
-  /** `from`: the client, or 0 for the process that the host runs in. */
+  /**
+   * `from`: the client, or 0 for the process that the host runs in. The node gets a copy. An operation that `copyValue` refuses
+   * never reaches the node: it fails with LC_VALUE, and the value of the reply names the field.
+   */
   request(from: NodeId, request: Request): void {
     const life = this.#life;
     if (life === null) return;
+    let op: Value;
+    try {
+      op = copyValue(request.op, 'op');
+    } catch (error) {
+      if (!(error instanceof LightconeError)) throw error;
+      return life.reply(from, { id: request.id, session: request.session, outcome: 'fail', code: error.code, value: error.message });
+    }
     const input = life.input(this.#reused.request);
     input.from = from;
-    input.request = request;
+    input.request = { ...request, op };
     life.give(input);
   }
 

@@ -118,13 +118,20 @@ export const value: Schema<Value> = {
   render: renderValue,
 };
 
+const MAX_RENDERED_DEPTH = 100;
+
 /** JSON, with bytes as `#hex`. */
 export function renderValue(item: Value): string {
+  return renderAt(item, 0);
+}
+
+function renderAt(item: Value, depth: number): string {
+  if (depth > MAX_RENDERED_DEPTH) return '...';
   if (item instanceof Uint8Array) return bytes.render(item);
-  if (Array.isArray(item)) return `[${item.map(renderValue).join(',')}]`;
+  if (Array.isArray(item)) return `[${item.map((inner) => renderAt(inner, depth + 1)).join(',')}]`;
   if (item !== null && typeof item === 'object') {
     return `{${Object.entries(item)
-      .map(([key, inner]) => `${JSON.stringify(key)}:${renderValue(inner)}`)
+      .map(([key, inner]) => `${JSON.stringify(key)}:${renderAt(inner, depth + 1)}`)
       .join(',')}}`;
   }
   return JSON.stringify(item);

@@ -9,7 +9,10 @@ import type { Value } from './value.ts';
 
 /** A deterministic state machine without I/O. Equal operations in equal order give equal states and equal answers. */
 export interface StateMachine {
-  /** Applies the next agreed operation and returns the answer for its client. It must not throw: a refusal is a return value. */
+  /**
+   * Applies the next agreed operation and returns the answer for its client. A refusal should be a return value. If it throws,
+   * it must do so on every replica alike: the client gets LC_STATE_MACHINE, and the changes made so far stay.
+   */
   apply(op: Value): Value;
   /** Answers a read without changing the state. */
   query(op: Value): Value;

@@ -70,6 +70,7 @@ export function oneAnswer(id: NodeId, config: ClientConfig): ClientRule<Memory> 
         memory.session = reply.value as number;
         return 'compose';
       }
+      if (reply.code === 'LC_STATE_MACHINE') return { believe: reply };
       if (duplicates && changes(asking)) asking.uncertain = true;
       if (reply.code === 'LC_SESSION_UNKNOWN') {
         memory.session = 0;

@@ -52,7 +52,7 @@ export class KeyValue implements StateMachine, Store {
   }
 
   apply(op: Value): Value {
-    const { f, key, value = null, expected = null } = op as LooseOp;
+    const { f, key, value = null, expected = null } = (op ?? {}) as LooseOp;
     if (!isKey(key)) return isCall(op) ? (call(this, op, true) ?? notAnOperation) : notAnOperation;
     switch (f) {
       case 'read':
@@ -87,7 +87,7 @@ export class KeyValue implements StateMachine, Store {
   }
 
   query(op: Value): Value {
-    const { f, key } = op as LooseOp;
+    const { f, key } = (op ?? {}) as LooseOp;
     if (f === 'read' && isKey(key)) return this.get(key);
     return isCall(op) ? (call(this, op, false) ?? notAnOperation) : notAnOperation;
   }
@@ -133,7 +133,8 @@ export class KeyValue implements StateMachine, Store {
   put(key: Key, value: Value): void {
     const map = this.#own();
     const { size } = map;
-    map.set(key, value);
+    // A procedure may pass on a part that its malformed argument lacks.
+    map.set(key, value ?? null);
     if (map.size !== size) this.#order = null;
   }
 

@@ -23,6 +23,9 @@ import type {
   Value,
   Writer,
 } from '../core/index.ts';
+import { equalValues } from '../core/index.ts';
+import { checkRequest } from './check-request.ts';
+import { callMachine, machineFailure } from './machine-call.ts';
 import { Sessions } from './sessions.ts';
 
 export interface ReplicaConfig {
@@ -54,6 +57,13 @@ interface ReplicaSnapshot {
   readonly sessions: Value;
 }
 
+/** The reply to an applied write. It has its own copy of `answer`, which the session keeps. */
+function writeReply({ id, session }: Command, answer: Value, revision: number, problem: string | null = null): Reply {
+  if (equalValues(answer, machineFailure)) return { id, session, outcome: 'info', code: 'LC_STATE_MACHINE', value: problem, revision };
+  const value = typeof answer === 'object' && answer !== null ? callMachine('result', () => answer).value : answer;
+  return { id, session, outcome: 'ok', value, revision, mode: 'write' };
+}
+
 export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M, R, OrderingIndication> {
   readonly ordering: Node<M, R, OrderingIndication>;
   readonly machine: StateMachine;
@@ -61,6 +71,11 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
   readonly sessions: Sessions;
   /** Position of the newest applied command. */
   applied = 0;
+  /**
+   * Why the newest snapshot could not be taken, or null. The log is then kept whole, and grows until a later snapshot succeeds.
+   * Not encoded: it is only a report.
+   */
+  snapshotProblem: string | null = null;
   #snapshotIndex = 0;
   /** Writes and admin requests under way here, by session; those of session 0 by -id. */
   #pending = new Map<number, { readonly from: NodeId; readonly id: number }>();
@@ -105,12 +120,17 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
 
   #compact(now: number): void {
     this.#snapshotIndex = this.applied;
-    const op = { type: 'compact', index: this.applied, snapshot: this.takeSnapshot() };
+    const { value: snapshot, problem } = callMachine('snapshot', () => this.takeSnapshot());
+    this.snapshotProblem = problem;
+    if (problem !== null) return;
+    const op = { type: 'compact', index: this.applied, snapshot };
     this.ordering.step({ kind: 'request', now, from: 0, request: { id: 0, session: 0, mode: 'admin', op } }, this);
   }
 
   #request(input: RequestInput): void {
-    const { from, request, now } = input;
+    const { from, now } = input;
+    const request = checkRequest(from, input.request, this.#host());
+    if (request === null) return;
     if (request.mode === 'stale') {
       this.#wait({ from, request, index: request.minRevision ?? 0 });
       return;
@@ -119,7 +139,7 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
       if (!this.#wait({ from, request, index: Number.POSITIVE_INFINITY })) return;
     } else if (request.mode === 'write' && request.session !== 0 && this.sessions.standing(request.session, request.id) === 'duplicate') {
       const { value, index } = this.sessions.answer(request.session);
-      this.#host().reply(from, { id: request.id, session: request.session, outcome: 'ok', value, revision: index, mode: 'write' });
+      this.#host().reply(from, writeReply(request, value, index));
       return;
     } else {
       this.#pending.set(request.session === 0 ? -request.id : request.session, { from, id: request.id });
@@ -143,7 +163,9 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
 
   #serve(read: Waiting): void {
     const { id, session, op, mode } = read.request;
-    this.#host().reply(read.from, { id, session, outcome: 'ok', value: this.machine.query(op), revision: this.applied, mode });
+    const { value, problem } = callMachine('result', () => this.machine.query(op));
+    if (problem === null) this.#host().reply(read.from, { id, session, outcome: 'ok', value, revision: this.applied, mode });
+    else this.#host().reply(read.from, { id, session, outcome: 'fail', code: 'LC_STATE_MACHINE', value: problem });
   }
 
   #serveReady(): void {
@@ -184,21 +206,22 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
 
   #applyCommand(command: Command, index: number): void {
     const { session, id } = command;
-    if (session === 0) {
-      const value = isOpenSession(command.op) ? this.sessions.open(index) : this.machine.apply(command.op);
-      this.#answer(-id, { id, session, outcome: 'ok', value, revision: index, mode: 'write' });
+    const key = session === 0 ? -id : session;
+    if (session === 0 && isOpenSession(command.op)) {
+      this.#answer(key, writeReply(command, this.sessions.open(index), index));
       return;
     }
-    if (this.isFresh(command)) {
-      const value = this.machine.apply(command.op);
-      this.sessions.record(session, id, index, value);
-      this.#answer(session, { id, session, outcome: 'ok', value, revision: index, mode: 'write' });
+    if (session === 0 || this.isFresh(command)) {
+      const { value, problem } = callMachine('result', () => this.machine.apply(command.op));
+      const answer = problem === null ? value : machineFailure;
+      if (session !== 0) this.sessions.record(session, id, index, answer);
+      if (this.#pending.has(key)) this.#answer(key, writeReply(command, answer, index, problem));
       return;
     }
     const standing = this.sessions.standing(session, id);
     if (standing === 'duplicate') {
       const answer = this.sessions.answer(session);
-      this.#answer(session, { id, session, outcome: 'ok', value: answer.value, revision: answer.index, mode: 'write' });
+      this.#answer(session, writeReply(command, answer.value, answer.index));
     } else if (standing === 'unknown') {
       this.#answer(session, { id, session, outcome: 'info', code: 'LC_SESSION_UNKNOWN' });
     }
@@ -281,6 +304,7 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
   clone(): Replica<M, R> {
     const copy = this.#copy(this.ordering.clone(), this.machine.clone(), this.sessions.clone());
     copy.applied = this.applied;
+    copy.snapshotProblem = this.snapshotProblem;
     copy.#snapshotIndex = this.#snapshotIndex;
     copy.#pending = new Map(this.#pending);
     copy.#reads = this.#reads.map((read) => ({ ...read }));

@@ -39,7 +39,7 @@ interface Call {
   readonly asked: Asked;
 }
 
-export const isCall = (op: Value): boolean => (op as { readonly f?: Value }).f === 'call';
+export const isCall = (op: Value): boolean => (op as { readonly f?: Value } | null)?.f === 'call';
 
 /**
  * `change` is false where the state must stay as it is. Null: there is no such function, or it cannot read its argument. All

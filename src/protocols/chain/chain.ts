@@ -6,6 +6,7 @@
  * has, where the paper sends only what is missing.
  */
 import { dictionary, type Effects, type Input, type NodeId, type Request, StateNode, type Value } from '../../core/index.ts';
+import { checkRequest } from '../../ordering/index.ts';
 import type { ChainMessage, ChainRecord, Line, Write } from './message.ts';
 
 export interface ChainConfig {
@@ -76,8 +77,12 @@ export class Chain extends StateNode<ChainState, ChainMessage, ChainRecord> {
 
   protected request(client: NodeId, request: Request, out: Out): void {
     const { line, values, stage } = this.state;
-    const { id, session, op, mode } = request;
-    const { key, value } = op as { readonly key: Value; readonly value: Value };
+    const checked = checkRequest(client, request, out);
+    if (checked === null) return;
+    const { id, session, op, mode } = checked;
+    const { key, value = null } = (op ?? {}) as { readonly key?: Value; readonly value?: Value };
+    if (op === null || (typeof key === 'object' && key !== null))
+      return out.reply(client, { id, session, outcome: 'fail', code: 'LC_USAGE' });
     const isWrite = mode === 'write';
     if (stage === 'serving' && (isWrite ? this.isHead : this.isTail)) {
       if (isWrite) this.save({ type: 'write', write: { client, id, session, key: `${key}`, value } }, out);

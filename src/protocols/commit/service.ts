@@ -3,6 +3,7 @@
  * session is one transaction, however often it is repeated. The client gets its answer once the transaction is decided.
  */
 import type { NodeId, Reply, RequestInput, Value, Writer } from '../../core/index.ts';
+import { checkRequest } from '../../ordering/index.ts';
 import { type OutOf, SiteNode } from './site.ts';
 import { keyOf, type TransactionId, transactionOf } from './transaction.ts';
 
@@ -15,7 +16,9 @@ export abstract class ServiceNode<M, X extends { readonly type: string } = never
   protected abstract readMode(): 'linearizable' | 'stale';
 
   protected request(input: RequestInput, out: OutOf<M, X>): void {
-    const { from, request } = input;
+    const { from } = input;
+    const request = checkRequest(from, input.request, out);
+    if (request === null) return;
     const { id, session, op, mode } = request;
     const refusal = this.refusal(input);
     if (refusal !== null) return out.reply(from, refusal);

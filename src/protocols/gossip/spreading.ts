@@ -5,6 +5,7 @@
  * how two of its states become one.
  */
 import {
+  decodeValue,
   type Effects,
   encodeValue,
   equalValues,
@@ -17,7 +18,7 @@ import {
   type Token,
   type Value,
 } from '../../core/index.ts';
-import { type Journal, saveRecord } from '../../ordering/index.ts';
+import { callMachine, type Journal, saveRecord } from '../../ordering/index.ts';
 import {
   allEntries,
   differing,
@@ -163,15 +164,23 @@ export class Spreading extends StateNode<SpreadingState, SpreadingMessage, reado
 
   private request(client: NodeId, request: Request, now: number, out: Out): void {
     const { id, session, op, mode } = request;
-    if (mode === 'admin') return this.meet((op as { readonly replicas: readonly NodeId[] }).replicas, now, out);
-    const key = `${(op as { readonly key: Value }).key}`;
+    const refuse = (value: string): void => out.reply(client, { id, session, outcome: 'fail', code: 'LC_USAGE', value });
+    const { key: name, replicas, state: made, encoded } = (op ?? {}) as { readonly [field: string]: Value };
+    if (mode === 'admin') return Array.isArray(replicas) ? this.meet(replicas, now, out) : refuse('op.replicas is not a list');
+    if (op === null || (typeof name === 'object' && name !== null)) return refuse('op.key is not a text or a number');
+    const key = `${name}`;
     const { state, config } = this;
     const before = this.stateOf(key);
     if (mode !== 'write')
       return out.reply(client, { id, session, outcome: 'ok', value: before === null ? null : config.lattice.read(before) });
-    // The process that the replica runs in may have worked out the state itself.
-    const { state: made } = op as { readonly state?: Value };
-    const entry = { key, state: made ?? config.lattice.change(op, before, this.id) };
+    // The process that the replica runs in may have worked out the state itself. Encoded, it may hold data of an earlier release.
+    const isEncoded = client === 0 && encoded instanceof Uint8Array;
+    const { value, problem } = callMachine('state', () =>
+      isEncoded ? decodeValue(encoded) : (made ?? config.lattice.change(op, before, this.id)),
+    );
+    if (problem !== null) return refuse(problem);
+    if ((made ?? null) !== null && !config.lattice.isState(value)) return refuse('op.state is not a state of the lattice');
+    const entry = { key, state: value };
     this.take([entry], now, out);
     // What changes nothing may still need a record that is on its way to the disk.
     state.waiting.push({ token: state.token, client, request, entry });
@@ -273,25 +282,26 @@ export class Spreading extends StateNode<SpreadingState, SpreadingMessage, reado
   /** The last part asks for an answer. */
   private show(to: NodeId, bucket: Path, answer: boolean, out: Out): void {
     const { tree, token } = this.state;
-    const shown = parts(entriesIn(tree, bucket));
+    const shown = [...parts(entriesIn(tree, bucket))];
     shown.forEach((part, i) => {
       out.send(to, { type: 'entries', path: bucket, entries: part, answer: answer && i === shown.length - 1 }, token);
     });
   }
 }
 
-/** Divides entries into messages. There is always one. */
-function parts(all: readonly Entry[]): readonly (readonly Entry[])[] {
-  const made: Entry[][] = [[]];
+/** Divides entries into messages. There is always one. Lazy, because a round of rumours needs only the first. */
+function* parts(all: readonly Entry[]): Generator<readonly Entry[]> {
+  let part: Entry[] = [];
   let bytes = 0;
   for (const entry of all) {
     const size = encodeValue([entry.key, entry.state]).length;
     if (bytes > 0 && bytes + size > MOST_BYTES) {
-      made.push([]);
+      yield part;
+      part = [];
       bytes = 0;
     }
-    (made.at(-1) as Entry[]).push(entry);
+    part.push(entry);
     bytes += size;
   }
-  return made;
+  yield part;
 }

@@ -456,7 +456,7 @@ export class Swim extends StateNode<SwimState, SwimMessage, never, SwimIndicatio
   private request(client: NodeId, request: Request, now: number, out: Out): void {
     const { state } = this;
     const { id, session, op } = request;
-    const { f, tags = null } = op as { readonly f?: string; readonly tags?: Value };
+    const { f, tags = null } = (op ?? {}) as { readonly f?: string; readonly tags?: Value };
     if (f === 'leave' || f === 'tags') {
       const { incarnation } = state.self;
       state.self = f === 'leave' ? { ...state.self, status: 'left' } : { ...state.self, incarnation: incarnation + 1, tags };

@@ -88,15 +88,16 @@ export function batchDigest(batch: Batch): Digest {
   return found;
 }
 
-/** The approximate size of an encoded operation in bytes. */
-export function valueBytes(op: Value): number {
+/** The approximate size of an encoded operation in bytes. Infinity if it is nested deeper than `levels`. */
+export function valueBytes(op: Value, levels = 1000): number {
+  if (levels < 0) return Number.POSITIVE_INFINITY;
   if (op === null || typeof op === 'boolean') return 1;
   if (typeof op === 'number') return 5;
   if (typeof op === 'string') return op.length + 2;
   if (op instanceof Uint8Array) return op.length + 3;
   let bytes = 2;
-  if (Array.isArray(op)) for (const item of op as readonly Value[]) bytes += valueBytes(item);
-  else for (const [key, item] of Object.entries(op)) bytes += key.length + 2 + valueBytes(item as Value);
+  if (Array.isArray(op)) for (const item of op as readonly Value[]) bytes += valueBytes(item, levels - 1);
+  else for (const [key, item] of Object.entries(op)) bytes += key.length + 2 + valueBytes(item as Value, levels - 1);
   return bytes;
 }
 

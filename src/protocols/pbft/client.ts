@@ -81,6 +81,14 @@ function answer(reply: Reply, { mode }: Request, how: How): Next {
   return { believe: revision === undefined ? done : { ...done, revision } };
 }
 
+/** A malformed operation fails alike on all correct replicas, so f + 1 equal failures are final. */
+function failed(answers: Map<NodeId, Reply>, from: NodeId, reply: Reply, replicas: number): Next {
+  if (reply.code !== 'LC_VALUE' && reply.code !== 'LC_STATE_MACHINE') return 'wait';
+  answers.set(from, reply);
+  const alike = [...answers.values()].filter(({ outcome, code }) => outcome === reply.outcome && code === reply.code);
+  return alike.length >= weakOf(replicas) ? { believe: reply } : 'wait';
+}
+
 /** A client rule that accepts an answer once enough replicas have given it. */
 export function enoughReplies(id: NodeId, config: PbftClientConfig, decisions = pbftDecisions): ClientRule<Memory> {
   const { servers, authentication, readOnly, incarnation } = config;
@@ -127,9 +135,10 @@ export function enoughReplies(id: NodeId, config: PbftClientConfig, decisions = 
       const { how } = memory;
       if (!servers.includes(from)) return 'wait';
       if (how === 'admin') return { believe: reply };
-      if (reply.outcome !== 'ok') return 'wait';
+      if (reply.outcome !== 'ok') return failed(answers, from, reply, servers.length);
       answers.set(from, reply);
-      const alike = [...answers.values()].filter((other) => other === reply || decisions.isSameReply(how, reply, other));
+      const isAlike = (other: Reply): boolean => other === reply || (other.outcome === 'ok' && decisions.isSameReply(how, reply, other));
+      const alike = [...answers.values()].filter(isAlike);
       if (alike.length >= decisions.repliesNeeded(how, config)) {
         learnPrimary(alike, memory);
         return answer(reply, request, how);

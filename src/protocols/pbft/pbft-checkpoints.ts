@@ -96,7 +96,7 @@ export abstract class PbftCheckpoints extends PbftAgreement {
   // Checkpoints.
 
   #take(seq: number): void {
-    const snapshot = this.service.snapshot();
+    const snapshot = this.service.checkpoint();
     const checkpoint: TakenCheckpoint = { seq, digest: contentHash(snapshot), snapshot };
     this.taken = [...this.taken, checkpoint];
     this.write({ type: 'taken', checkpoint });

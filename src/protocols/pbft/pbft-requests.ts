@@ -3,7 +3,8 @@
  * 1999, 4.1; TOCS 2002, 5.1 for reads). A replica relays a request that only some replicas know, so that no replica
  * starts a view change alone.
  */
-import type { NodeId, Reply, Request, Value } from '../../core/index.ts';
+import { equalValues, type NodeId, type Reply, type Request, type Value } from '../../core/index.ts';
+import { callMachine, checkRequest, machineFailure } from '../../ordering/index.ts';
 import { KnownRequest, type PbftRequest, requestDigest, sameRequest } from './batch.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
 import type { Received } from './pbft-base.ts';
@@ -29,7 +30,8 @@ const askedLast = new Array<{ readonly request: Request; readonly asked: PbftReq
 export function unwrapped(client: NodeId, request: Request): PbftRequest {
   const place = (client + request.id) & (PLACES - 1);
   const known = askedLast[place] ?? null;
-  if (known !== null && known.request === request && known.asked.client === client) return known.asked;
+  if (known !== null && known.asked.client === client && known.request.id === request.id && equalValues(known.request.op, request.op))
+    return known.asked;
   const asked = unwrappedNew(client, request);
   askedLast[place] = { request, asked };
   return asked;
@@ -90,7 +92,9 @@ export abstract class PbftRequests extends PbftProofs {
 
   // From clients.
 
-  protected asked(from: NodeId, request: Request): void {
+  protected asked(from: NodeId, unchecked: Request): void {
+    const request = checkRequest(from, unchecked, this.out);
+    if (request === null) return;
     switch (request.mode) {
       case 'linearizable':
       case 'stale':
@@ -112,7 +116,9 @@ export abstract class PbftRequests extends PbftProofs {
   #read(from: NodeId, request: Request): void {
     if (!this.mayAnswerRead(request)) return;
     const { id, session, op, mode } = request;
-    const value = this.service.machine.query(isEnvelope(op) ? (op as unknown as Envelope).pbft : op);
+    const query = isEnvelope(op) ? (op as unknown as Envelope).pbft : op;
+    const { value, problem } = callMachine('result', () => this.service.machine.query(query));
+    if (problem !== null) return this.out.reply(from, { id, session, outcome: 'fail', code: 'LC_STATE_MACHINE', value: problem });
     this.out.reply(from, { id, session, outcome: 'ok', value, revision: this.service.position, mode, leader: this.primaryOf(this.view) });
   }
 
@@ -147,11 +153,14 @@ export abstract class PbftRequests extends PbftProofs {
   }
 
   protected answer(client: NodeId, timestamp: number, value: Value, position: number): void {
+    if (equalValues(value, machineFailure))
+      return this.out.reply(client, { id: timestamp, session: client, outcome: 'info', code: 'LC_STATE_MACHINE', revision: position });
     const reply: Reply = {
       id: timestamp,
       session: client,
       outcome: 'ok',
-      value,
+      // The table of clients keeps the original.
+      value: callMachine('result', () => value).value,
       revision: position,
       mode: 'write',
       leader: this.primaryOf(this.view),

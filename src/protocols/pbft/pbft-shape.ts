@@ -10,6 +10,9 @@ import type { Drop } from './pbft-base.ts';
 import { PbftViews } from './pbft-views.ts';
 import type { Certified, NewView, StableProof, ViewChange } from './view-change.ts';
 
+/** Correct replicas take no deeper operation from a client. */
+const MAX_OP_DEPTH = 64;
+
 /** A batch may be so much larger than the primary's limit: one request always goes. */
 const BATCH_SLACK = 2;
 const MOST_REPORTS_EACH = 8;
@@ -51,7 +54,7 @@ export abstract class PbftShape extends PbftViews {
     if (batch.length > maxBatchRequests) return false;
     if (batch.length < 2) return true;
     let bytes = 0;
-    for (let i = 0; i < batch.length; i++) bytes += valueBytes((batch[i] as Batch[number]).op);
+    for (let i = 0; i < batch.length; i++) bytes += valueBytes((batch[i] as Batch[number]).op, MAX_OP_DEPTH);
     return bytes <= maxBatchBytes * BATCH_SLACK;
   }
 

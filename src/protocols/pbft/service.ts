@@ -4,6 +4,7 @@
  * digest.
  */
 import type { NodeId, StateMachine, Value, Writer } from '../../core/index.ts';
+import { callMachine, machineFailure } from '../../ordering/index.ts';
 import type { PbftRequest } from './batch.ts';
 
 export interface LastReply {
@@ -22,6 +23,10 @@ export class Service {
   /** The number of executed requests, null requests included. It is the position in the agreed order. */
   position = 0;
   #clients = new Map<NodeId, LastReply>();
+  /** The newest state of the machine that could be encoded. Not encoded: it matters only if a later one cannot be. */
+  #base: { readonly machine: Value } | null = null;
+  /** The operations that were applied since `#base`. Not encoded: as `#base`. */
+  #sinceBase: Value[] = [];
 
   constructor(machine: StateMachine, maxClients: number) {
     this.machine = machine;
@@ -44,8 +49,29 @@ export class Service {
   }
 
   #apply({ op, bundle }: PbftRequest): Value {
-    if (!bundle || !Array.isArray(op)) return this.machine.apply(op);
-    return (op as readonly Value[]).map((one) => this.machine.apply(one));
+    if (!bundle || !Array.isArray(op)) return this.#applyOne(op);
+    return (op as readonly Value[]).map((one) => this.#applyOne(one));
+  }
+
+  #applyOne(op: Value): Value {
+    this.#base ??= { machine: callMachine('snapshot', () => this.machine.snapshot()).value };
+    this.#sinceBase.push(op);
+    const { value, problem } = callMachine('result', () => this.machine.apply(op));
+    return problem === null ? value : machineFailure;
+  }
+
+  /**
+   * The snapshot for a checkpoint, without which the replicas cannot go on. If the state of the machine cannot be encoded, it has
+   * the newest state that could, and in `replay` the operations since then.
+   */
+  checkpoint(): Value {
+    const { value, problem } = callMachine('snapshot', () => this.snapshot());
+    if (problem === null) {
+      this.#base = value as { readonly machine: Value };
+      this.#sinceBase = [];
+      return value;
+    }
+    return { position: this.position, machine: this.#base?.machine ?? null, replay: [...this.#sinceBase], clients: this.#table() };
   }
 
   /** Returns `{ position, machine, clients: [[client, timestamp, value, position], ...] }`, with clients ascending. */
@@ -60,19 +86,26 @@ export class Service {
   }
 
   restore(snapshot: Value): void {
-    const { position, machine, clients } = snapshot as unknown as {
+    const { position, machine, replay, clients } = snapshot as unknown as {
       readonly position: number;
       readonly machine: Value;
+      readonly replay?: readonly Value[];
       readonly clients: readonly (readonly [NodeId, number, Value, number])[];
     };
     this.position = position;
-    this.machine.restore(machine);
+    // The machine may change what it is given, and the checkpoint must keep its digest.
+    this.machine.restore(callMachine('snapshot', () => machine).value);
+    this.#base = { machine };
+    this.#sinceBase = [];
+    for (const op of replay ?? []) this.#applyOne(op);
     this.#clients = new Map(clients.map(([client, timestamp, value, at]) => [client, { timestamp, value, position: at }]));
   }
 
   clone(): Service {
     const copy = new Service(this.machine.clone(), this.maxClients);
     copy.position = this.position;
+    copy.#base = this.#base;
+    copy.#sinceBase = [...this.#sinceBase];
     copy.#clients = new Map(this.#clients);
     return copy;
   }

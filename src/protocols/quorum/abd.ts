@@ -57,7 +57,9 @@ export class Abd extends StateNode<AbdState, AbdMessage, AbdRecord> {
   }
 
   private begin(client: NodeId, { id, session, op, mode }: Request, out: Out): void {
-    const { key, value = null } = op as { readonly key: Value; readonly value?: Value };
+    const { key, value = null } = (op ?? {}) as { readonly key?: Value; readonly value?: Value };
+    if (op === null || (typeof key === 'object' && key !== null))
+      return out.reply(client, { id, session, outcome: 'fail', code: 'LC_USAGE' });
     const task: AbdTask = {
       ...{ client, id, session, key: `${key}` },
       ...(mode === 'write' ? { write: { value } } : {}),
