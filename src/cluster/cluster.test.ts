@@ -187,8 +187,18 @@ it('a change that a member makes just before it leaves reaches the others', asyn
 it('values that other members would not get as they are, are refused', async () => {
   const member = await join();
   const map = member.map('m');
-  await expect(map.set('a', { at: new Date() } as never)).rejects.toThrow('the value for "a" contains a Date');
+  await expect(map.set('a', { at: new Date() } as never)).rejects.toThrow('value.at is a Date');
   await expect(map.set(1 as never, 1)).rejects.toThrow('a key is a text, not 1');
-  expect(() => member.setTags({ name: undefined } as never)).toThrow('a tag contains undefined');
+  expect(() => member.setTags({ names: [undefined] } as never)).toThrow('member.tags.names[0] is undefined');
   expect([map.keys, member.tags]).toEqual([[], null]);
+});
+
+it('a member goes on after a connection was reset in the middle of a message', async () => {
+  const first = await join();
+  const socket = connect(await parseAddress(first.address));
+  await new Promise((done) => socket.write('half a message', done));
+  socket.resetAndDestroy();
+  const second = await join({ seeds: [first.address], tags: 'x'.repeat(1900) });
+  await until(() => first.members.length === 2);
+  expect(listed(first)).toContain(second.address);
 });

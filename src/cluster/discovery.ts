@@ -3,7 +3,7 @@
  * process answers from what it knows, so an answer may be old, but never older than `staleMs`.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Value } from '../core/index.ts';
+import { LightconeError, type Value } from '../core/index.ts';
 import { checkedTags, type Membership } from './membership.ts';
 
 export interface Instance {
@@ -54,7 +54,12 @@ export class Discovery {
     const check = async (): Promise<void> => {
       const answer = Promise.resolve().then(healthy);
       const isHealthy = await Promise.race([answer, sleep(CHECK_MS, false, { ref: false })]).catch(() => false);
-      if (this.#checks.get(service) === timer) this.#say(service, isHealthy ? at : undefined);
+      try {
+        if (this.#checks.get(service) === timer) this.#say(service, isHealthy ? at : undefined);
+      } catch (error) {
+        if (!(error instanceof LightconeError && error.code === 'LC_CLOSED')) throw error;
+        clearInterval(timer);
+      }
     };
     const timer = setInterval(() => void check(), CHECK_MS).unref();
     clearInterval(this.#checks.get(service));

@@ -58,6 +58,8 @@ export class Links<M> {
       else this.#take(packet);
     });
     datagrams.on('error', () => undefined);
+    // A failed accept loses one message.
+    server.on('error', () => undefined);
     server.on('connection', (socket) => this.#read(socket));
   }
 
@@ -89,7 +91,7 @@ export class Links<M> {
   }
 
   send(to: NodeId, message: M): void {
-    if (!reaches(this.id, to) || Math.random() * 100 < this.#lossPercent) return;
+    if (!this.#server.listening || !reaches(this.id, to) || Math.random() * 100 < this.#lossPercent) return;
     const packet = this.#form.write(this.id, message);
     const { host, port } = addressOf(to);
     if (packet.length <= MOST_DATAGRAM_BYTES) {

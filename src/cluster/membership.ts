@@ -1,7 +1,7 @@
 /** A member of a group of processes that find each other by gossip, and notice who is gone (`protocols/gossip`). */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encodeValue, LightconeError, NodeHost, type NodeId, plainCopy, type Value } from '../core/index.ts';
+import { copyValue, decodeValue, encodeValue, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
 import { SystemClock } from '../host/index.ts';
 import {
   defaultSwimConfig,
@@ -51,15 +51,17 @@ export interface JoinOptions {
   onChange?(member: GroupMember): void;
 }
 
-const shown = ({ id, status, tags }: Member): GroupMember => ({ address: addressText(id), status, tags });
+/** With a copy of the tags, which the application may change. */
+const shown = ({ id, status, tags }: Member): GroupMember => ({ address: addressText(id), status, tags: decodeValue(encodeValue(tags)) });
 
 const LEAVE_MS = 2000;
 /** The tags of all members travel in one message. */
 const MOST_TAG_BYTES = 2000;
 
-/** Returns a copy, which later changes of `tags` leave alone. @throws LC_USAGE */
+/** Returns a copy, which later changes of `tags` leave alone. @throws LC_VALUE, LC_USAGE */
 export function checkedTags(tags: Value): Value {
-  const copy = plainCopy(tags, 'a tag');
+  // Checked at the depth that they have in a request.
+  const { tags: copy = copyValue(tags, 'tags') } = copyValue({ tags }, 'member') as { readonly tags?: Value };
   const bytes = encodeValue(copy).length;
   if (bytes <= MOST_TAG_BYTES) return copy;
   throw new LightconeError('LC_USAGE', `the tags have ${bytes} bytes: keep them within ${MOST_TAG_BYTES}, and put more into a map`, {
@@ -121,9 +123,14 @@ export class Membership {
       ...{ host, port, schema: groupMessages, named: namedIn, group, key: key ?? null, lossPercent },
       receive: (from, message) => member?.receive(from, message),
     });
-    member = new Membership(links, { ...defaultSwimConfig, ...times, seeds, tags }, onChange);
-    member.#host.start();
-    return member;
+    try {
+      member = new Membership(links, { ...defaultSwimConfig, ...times, seeds, tags }, onChange);
+      member.#host.start();
+      return member;
+    } catch (error) {
+      await links.close();
+      throw error;
+    }
   }
 
   private receive(from: NodeId, message: GroupMessage): void {
@@ -131,8 +138,11 @@ export class Membership {
     else this.#maps.get(message.name)?.receive(from, message.message);
   }
 
-  /** Opens a shared map. Members share a map if they open it with the same name and lattice. @throws LC_USAGE, LC_FILE */
+  /** Opens a shared map. Members share a map if they open it with the same name and lattice. @throws LC_USAGE, LC_FILE, LC_CLOSED */
   map(name: string, options: SharedMapOptions = {}): SharedMap {
+    this.#assertOpen();
+    if (typeof copyValue(name, 'name') !== 'string')
+      throw new LightconeError('LC_USAGE', `the name of a map is a text, not ${JSON.stringify(name)}`, {});
     if (this.#maps.has(name)) throw new LightconeError('LC_USAGE', `the map ${JSON.stringify(name)} is open already`, { name });
     const links = {
       id: this.#links.id,
@@ -170,7 +180,8 @@ export class Membership {
 
   /** The tags that this process announces. */
   get tags(): Value {
-    return this.members.find(({ address }) => address === this.address)?.tags ?? null;
+    const self = this.#present.find(({ id }) => id === this.#links.id);
+    return self === undefined ? null : shown(self).tags;
   }
 
   /** A member that has died is listed for at most this long, in milliseconds. Usually it is much less. */
@@ -184,9 +195,14 @@ export class Membership {
     return early === 0 ? this.#links.refused : new Map(this.#links.refused).set('from the future', early);
   }
 
-  /** Announces new tags. @throws LC_USAGE */
+  /** Announces new tags. @throws LC_VALUE, LC_USAGE, LC_CLOSED */
   setTags(tags: Value): void {
+    this.#assertOpen();
     this.#ask({ f: 'tags', tags: checkedTags(tags) });
+  }
+
+  #assertOpen(): void {
+    if (this.#closed !== null) throw new LightconeError('LC_CLOSED', 'this member has left its group: join it again', {});
   }
 
   #ask(op: Value): void {

@@ -1,9 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, it } from 'vitest';
 import { Random, type Value } from '../core/index.ts';
 import { Counter, latticeOf } from '../crdt/index.ts';
+import { withFailingDisk } from '../host/testing.ts';
 import { spreadingMessages } from '../protocols/gossip/index.ts';
 import { type JoinOptions, Membership, SharedMap } from './index.ts';
 
@@ -73,6 +74,66 @@ it('a file keeps the map while everybody is away', async () => {
   await before.close();
   await expect(map.set('theme', 'light')).rejects.toThrow('this member has left its group');
   expect((await enter()).map('settings', { file }).get('theme')).toBe('dark');
+});
+
+it('a failed write is taken back, and the next one succeeds', async () => {
+  const file = join(folder, 'failing');
+  const member = await enter();
+  const map = member.map('settings', { file });
+  await map.set('theme', 'dark');
+  await withFailingDisk(async () => {
+    for (const theme of ['light', 'blue']) await expect(map.set('theme', theme)).rejects.toMatchObject({ code: 'LC_FILE' });
+  });
+  expect(map.get('theme')).toBe('dark');
+  await map.set('size', 12);
+  await member.close();
+  const again = (await enter()).map('settings', { file });
+  expect([again.get('theme'), again.get('size')]).toEqual(['dark', 12]);
+});
+
+it('a member that is restored from a backup of its file loses and doubles no count', async () => {
+  const lattice = latticeOf(
+    (replica) => new Counter(replica),
+    (counter, { value }: { value: number }) => void counter.add(value),
+  );
+  const [file, backup] = [join(folder, 'restored'), join(folder, 'backup')];
+  const first = await enter();
+  const likes = first.map('likes', { lattice });
+  const before = await enter({ seeds: [first.address] });
+  const own = before.map('likes', { lattice, file });
+  await own.set('page', 1);
+  copyFileSync(file, backup);
+  await own.set('page', 10);
+  await until(() => likes.get('page') === 11);
+  await before.close();
+  copyFileSync(backup, file);
+  const port = Number(before.address.split(':')[1]);
+  const restored = (await enter({ seeds: [first.address], port })).map('likes', { lattice, file });
+  await restored.set('page', 100);
+  await until(() => restored.get('page') === 111 && likes.get('page') === 111);
+  expect(restored.keys).toEqual(['page']);
+});
+
+it('a member that is closed refuses new maps and tags', async () => {
+  const member = await enter();
+  await member.close();
+  for (const use of [() => member.map('late'), () => member.setTags(1)])
+    expect(use).toThrow(expect.objectContaining({ code: 'LC_CLOSED' }));
+});
+
+it('a round of rumours encodes only the entries that it sends', async () => {
+  let reads = 0;
+  const counted = (text: string): Value => Object.defineProperty({}, 'text', { enumerable: true, get: () => ++reads && text });
+  const sent: unknown[] = [];
+  const map = new SharedMap({ id: 1, send: (_to, { type }) => sent.push(type) }, {});
+  const large = 'x'.repeat(300_000);
+  const entries = Array.from({ length: 50 }, (_, i) => ({ key: `${i}`, state: { ms: 1, by: 2, value: counted(large) } }));
+  map.receive(2, { type: 'rumour', entries });
+  reads = 0;
+  map.meet([1, 2]);
+  map.close();
+  expect(sent).toContain('rumour');
+  expect(reads).toBeLessThan(10);
 });
 
 it('messages that nobody can have sent honestly change nothing', () => {

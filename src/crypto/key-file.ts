@@ -2,8 +2,8 @@
  * Key files: one JSON file for each node, readable only by its owner (mode 0600) and never overwritten. A file that
  * others may read is refused, as ssh does, because its readers could sign for this node.
  */
-import { closeSync, fstatSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
-import { type ErrorCode, LightconeError } from '../core/index.ts';
+import { closeSync, fstatSync, fsyncSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { contentHash, type ErrorCode, LightconeError } from '../core/index.ts';
 import { generateNodeKey, nodeKeyOf } from './node-engine.ts';
 import { fromHex, hex, isNumber, type NodeKey, secretsOf } from './node-key.ts';
 
@@ -21,15 +21,27 @@ export function saveNodeKey(path: string, key: NodeKey): void {
     number: key.number,
     public: hex(key.publicKey.signing),
     secret: { signing: hex(signing), exchange: exchange === null ? null : hex(exchange) },
+    check: checkOf(key),
   };
   const file = attempt(path, 'written', () => openSync(path, 'wx', 0o600));
   try {
-    writeSync(file, `${JSON.stringify(content, null, 2)}\n`);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
+    attempt(path, 'written', () => {
+      try {
+        writeFileSync(file, `${JSON.stringify(content, null, 2)}\n`);
+        fsyncSync(file);
+      } finally {
+        closeSync(file);
+      }
+    });
+  } catch (error) {
+    // Half a key would block the next attempt.
+    rmSync(path, { force: true });
+    throw error;
   }
 }
+
+/** Covers the number and the exchange key, which `public` does not. Files of earlier releases have none. */
+const checkOf = ({ publicKey }: NodeKey): string => contentHash([publicKey.number, publicKey.signing, publicKey.exchange]).slice(0, 16);
 
 /** Creates and saves a key. @throws LC_FILE_EXISTS, LC_FILE */
 export function generateKeyFile(path: string, number = 1): NodeKey {
@@ -58,7 +70,7 @@ export function loadNodeKey(path: string): NodeKey {
 }
 
 function parsed(path: string, text: string): NodeKey {
-  let content: Partial<{ format: unknown; version: unknown; number: unknown; public: unknown; secret: unknown }> | null;
+  let content: Partial<{ format: unknown; version: unknown; number: unknown; public: unknown; secret: unknown; check: unknown }> | null;
   try {
     content = JSON.parse(text) as typeof content;
   } catch {
@@ -72,6 +84,7 @@ function parsed(path: string, text: string): NodeKey {
   if (signing === null || (exchange === null && secret.exchange !== null)) throw notAKey(path, 'seeds of another length');
   const key = nodeKeyOf(content.number, signing, exchange);
   if (hex(key.publicKey.signing) !== content.public) throw notAKey(path, 'a secret that does not belong to its public key');
+  if (content.check !== undefined && content.check !== checkOf(key)) throw notAKey(path, 'damaged content');
   return key;
 }
 

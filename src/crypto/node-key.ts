@@ -37,10 +37,11 @@ export class NodeKey {
       throw new LightconeError('LC_KEY', `key ${publicKey.number} has one half of its exchange key only`);
     this.publicKey = {
       number: publicKey.number,
-      signing: publicKey.signing.slice(),
-      exchange: publicKey.exchange?.slice() ?? null,
+      signing: new Uint8Array(publicKey.signing),
+      exchange: publicKey.exchange && new Uint8Array(publicKey.exchange),
     };
-    secrets.set(this, { signing: secret.signing.slice(), exchange: secret.exchange?.slice() ?? null });
+    // Not `slice`: on a Buffer it returns a view.
+    secrets.set(this, { signing: new Uint8Array(secret.signing), exchange: secret.exchange && new Uint8Array(secret.exchange) });
   }
 
   get number(): number {

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test, vi } from 'vitest';
 import { type HostJournal, type LightconeError, schema } from '../core/index.ts';
 import { JournalFile } from './index.ts';
 import { withFailingDisk } from './testing.ts';
@@ -24,44 +24,44 @@ function recordsIn(path: string): readonly (readonly string[])[] {
   return records;
 }
 
-/** Two groups of records in two journals, and what is left of them for each number of lines. */
-async function twoGroups(path: string): Promise<void> {
+/** Two groups of records in two journals. Returns the file as it was after the first. */
+async function twoGroups(path: string): Promise<Buffer> {
   const file = open(path);
   const [a, b] = [file.journal('a', schema.text), file.journal('b', schema.text)];
   await Promise.all([write(a, 'one'), write(b, 'two'), write(a, 'three')]);
+  const first = readFileSync(path);
   await Promise.all([write(a, 'snapshot', true), write(b, 'four'), write(a, 'five')]);
   file.close();
+  return first;
 }
 
+const firstGroup = [['one', 'three'], ['two']];
+const bothGroups = [
+  ['snapshot', 'five'],
+  ['two', 'four'],
+];
+/** The format of earlier releases. */
+const withoutHeader = (bytes: Buffer): Buffer => bytes.subarray(bytes.indexOf('\n') + 1);
+
 describe('after a crash', () => {
-  test('a journal has a prefix of its records with all that were durable, wherever the file was cut', async () => {
+  test('a journal has all durable records, wherever the write after them was cut', async () => {
     const path = join(folder, 'cut');
-    await twoGroups(path);
-    const whole = readFileSync(path);
-    expect(whole.toString().split('\n')).toHaveLength(3);
-    const first = whole.indexOf('\n') + 1;
-    for (let length = 0; length <= whole.length; length++) {
-      writeFileSync(path, whole.subarray(0, length));
-      const [a, b] =
-        length === whole.length
-          ? [
-              ['snapshot', 'five'],
-              ['two', 'four'],
-            ]
-          : length < first
-            ? [[], []]
-            : [['one', 'three'], ['two']];
-      expect(recordsIn(path), `${length} bytes`).toEqual([a, b]);
-    }
+    const first = await twoGroups(path);
+    const line = readFileSync(path).subarray(first.length);
+    for (const durable of [first, withoutHeader(first)])
+      for (let length = 0; length <= line.length; length++) {
+        writeFileSync(path, Buffer.concat([durable, line.subarray(0, length)]));
+        expect(recordsIn(path), `${length} bytes`).toEqual(length === line.length ? bothGroups : firstGroup);
+      }
   });
 
   test('blocks of the last line that did not reach the disk are no damage', async () => {
     const path = join(folder, 'hole');
-    await twoGroups(path);
-    const bytes = readFileSync(path);
+    const first = await twoGroups(path);
+    const bytes = Buffer.concat([first, readFileSync(path).subarray(first.length)]);
     bytes.fill(0, bytes.length - 30, bytes.length - 10);
     writeFileSync(path, bytes);
-    expect(recordsIn(path)).toEqual([['one', 'three'], ['two']]);
+    expect(recordsIn(path)).toEqual(firstGroup);
     // And nothing of them is in the way of what comes.
     const file = open(path);
     await write(file.journal('a', schema.text), 'six');
@@ -70,18 +70,61 @@ describe('after a crash', () => {
   });
 });
 
-test('a damaged byte is refused in one sentence, and the file stays as it is', async () => {
+function expectRefused(path: string, bytes: Buffer, message: string): void {
+  writeFileSync(path, bytes);
+  expect(() => open(path), JSON.stringify(bytes.toString())).toThrow(message);
+  expect(readFileSync(path).equals(bytes)).toBe(true);
+}
+
+test('every flipped bit is refused with its line, and the file stays as it is', async () => {
   const path = join(folder, 'damaged');
   await twoGroups(path);
+  const current = readFileSync(path);
+  for (const whole of [current, withoutHeader(current)])
+    for (let bit = 0; bit < whole.length * 8; bit++) {
+      const bytes = Buffer.from(whole);
+      bytes[bit >> 3] = (bytes[bit >> 3] as number) ^ (1 << (bit & 7));
+      const line = whole.toString('latin1', 0, bit >> 3).split('\n').length;
+      expectRefused(path, bytes, `line ${line} of the journal ${path} is damaged`);
+    }
+});
+
+test('a file that lost durable records is refused, also at the end of a line and when it is empty', async () => {
+  const path = join(folder, 'truncated');
+  await twoGroups(path);
   const whole = readFileSync(path);
-  const first = whole.indexOf('\n');
-  for (let at = 0; at < whole.length - 1; at += 3) {
-    const bytes = Buffer.from(whole);
-    bytes[at] = bytes[at] === 0x31 ? 0x32 : 0x31;
-    writeFileSync(path, bytes);
-    expect(() => open(path), `byte ${at}`).toThrow(`line ${at <= first ? 1 : 2} of the journal ${path} is damaged`);
-    expect(readFileSync(path)).toEqual(bytes);
-  }
+  for (let length = 0; length < whole.length; length++) expectRefused(path, whole.subarray(0, length), `of the journal ${path} is`);
+  rmSync(path);
+  expect([recordsIn(path), recordsIn(path)].flat(2)).toEqual([]);
+});
+
+test('a file that is no journal is not emptied', () => {
+  expectRefused(join(folder, 'other'), Buffer.from('{"theme":"dark"}'), 'is damaged');
+});
+
+test('a write after close fails', () => {
+  const file = open(join(folder, 'closed'));
+  const journal = file.journal('a', schema.text);
+  file.close();
+  expect(() => journal.write('one', false, () => undefined)).toThrow(expect.objectContaining({ code: 'LC_CLOSED' }));
+});
+
+test('after a failed write a node that starts again reads the durable records, and goes on', async () => {
+  const path = join(folder, 'recovering');
+  const failures: LightconeError[] = [];
+  const file = new JournalFile(path, (error) => void failures.push(error));
+  const [a, b] = [file.journal('a', schema.text), file.journal('b', schema.text)];
+  await write(a, 'one');
+  await withFailingDisk(async () => {
+    for (const journal of [a, b]) void write(journal, 'lost');
+    await vi.waitUntil(() => failures.length > 0);
+  });
+  expect(a.records()).toEqual(['one']);
+  // Its node was not started again, so this record would follow a gap.
+  void write(b, 'after the gap');
+  await write(a, 'two');
+  file.close();
+  expect(recordsIn(path)).toEqual([['one', 'two'], []]);
 });
 
 test('a node that starts again in the same process finds what it wrote last', () => {

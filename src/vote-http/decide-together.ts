@@ -3,7 +3,7 @@
  * nobody longer than it was told to, reads no more than a message can be, and believes nothing that is not signed.
  */
 import { randomUUID } from 'node:crypto';
-import { LightconeError, NodeHost, type NodeId } from '../core/index.ts';
+import { copyValue, LightconeError, NodeHost, type NodeId } from '../core/index.ts';
 import { generateNodeKey, Keyring, NodeEngine } from '../crypto/index.ts';
 import { engineKeys, SystemClock } from '../host/index.ts';
 import {
@@ -72,6 +72,7 @@ function checked(options: DecideOptions): Required<Omit<DecideOptions, 'clock'>>
         { [name]: value },
       );
   }
+  copyValue({ id: question.id, subject: question.subject }, 'question');
   for (const { url } of voters) {
     if (!/^https?:$/.test(URL.parse(url)?.protocol ?? ''))
       throw new LightconeError('LC_USAGE', `${JSON.stringify(url)} is not the address of a voter, such as http://127.0.0.1:4001`, { url });
@@ -220,7 +221,7 @@ function troubleOf(error: unknown): string {
 
 /**
  * Asks all voters and decides by a quorum of votes: 2f + 1 of 3f + 1. Resolves after `timeoutMs` at the latest.
- * @throws LC_USAGE for invalid options
+ * @throws LC_USAGE for invalid options, LC_VALUE for a question with a lone surrogate
  */
 export async function decideTogether(options: DecideOptions): Promise<Decision> {
   const asking = new AskingOverHttp(options);

@@ -391,4 +391,20 @@ console.log(voter.url);`,
     const { decision, reasons } = await withFailingDisk(() => ask(voters));
     expect([decision, reasons.at(-1)]).toEqual(['go', expect.stringContaining('it answered 500 (LC_FILE)')]);
   });
+
+  test('a voter answers again once its disk works', async () => {
+    const voters = [await voter(true, { file: join(folder, 'recovering.log') })];
+    const decide = async (timeoutMs: number): Promise<string> =>
+      (await decideTogether({ voters, question: { id: 'a', subject: 'ready?' }, timeoutMs })).decision;
+    expect(await withFailingDisk(() => decide(300))).toBe('undecided');
+    expect(await decide(20_000)).toBe('go');
+  });
+
+  test('a voter goes on after a connection was reset in the middle of a request', async () => {
+    const running = await voter(true);
+    const socket = connect(running.port, '127.0.0.1');
+    await new Promise((done) => socket.write('POST /vote HTTP/1.1\r\nhost: voter\r\ncontent-length: 100\r\n\r\nhalf', done));
+    socket.resetAndDestroy();
+    expect((await decideTogether({ voters: [running] })).decision).toBe('go');
+  });
 });

@@ -54,7 +54,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 /** Groups of voters that one voter belongs to. */
 const MOST_ELECTORATES = 64;
 /** The HTTP status of refusals that are not the asker's fault. */
-const refusals: { readonly [code: string]: number } = { LC_OVERLOADED: 503, LC_FILE: 500 };
+const refusals: { readonly [code: string]: number } = { LC_OVERLOADED: 503, LC_CLOSED: 503, LC_FILE: 500 };
 
 type Answer = (status: number, body: Uint8Array | { readonly code: string; readonly message: string }) => void;
 
@@ -64,13 +64,12 @@ class Voter {
   readonly key: string;
   readonly #options: VoterOptions;
   readonly #journal: JournalFile | null;
-  /** Why the journal cannot be written any more. */
-  #failure: LightconeError | null = null;
   /** By digest of the electorate. */
   readonly #hosts = new Map<string, VoteHost>();
   /** Askers that wait for an answer, by the number that stands for them. */
   readonly #askers = new Map<number, Answer>();
   #nextAsker = 1_000_000;
+  #closed = false;
   readonly liars = new Set<string>();
 
   constructor(options: VoterOptions) {
@@ -79,15 +78,17 @@ class Voter {
     this.#journal = options.file === undefined ? null : new JournalFile(options.file, (error) => this.#fail(error));
   }
 
+  /** The nodes know answers that the journal lacks. The next message starts its node again, from the file. */
   #fail(error: LightconeError): void {
-    this.#failure = error;
+    for (const host of this.#hosts.values()) host.crash();
     for (const asker of [...this.#askers.keys()]) this.#refuse(asker, error);
   }
 
-  /** @throws LC_USAGE, LC_OVERLOADED */
+  /** @throws LC_USAGE, LC_OVERLOADED, LC_FILE */
   #host({ keys, faults }: Envelope): VoteHost {
     const electorate = new KnownVoters(keys, faults);
     const known = this.#hosts.get(electorate.digest);
+    if (known?.node === null) known.start();
     if (known !== undefined) return known;
     const id = electorate.numberOf(this.key);
     if (id === 0)
@@ -145,7 +146,7 @@ class Voter {
     const asker = this.#nextAsker++;
     this.#askers.set(asker, answer);
     try {
-      if (this.#failure !== null) throw this.#failure;
+      if (this.#closed) throw new LightconeError('LC_CLOSED', 'this voter is closed', {});
       const envelope = readEnvelope(bytes);
       const host = this.#host(envelope);
       const { type } = envelope.message;
@@ -170,6 +171,7 @@ class Voter {
   }
 
   close(): void {
+    this.#closed = true;
     for (const host of this.#hosts.values()) host.crash();
     this.#journal?.close();
   }
@@ -226,10 +228,14 @@ export async function serveVoter(options: VoterOptions): Promise<RunningVoter> {
     handle(voter, request, response),
   );
   await new Promise<void>((done, failed) => {
-    server.once('error', (error: NodeJS.ErrnoException) =>
+    // The listener stays: a later error, such as a failed accept, must not end the process.
+    server.on('error', (error: NodeJS.ErrnoException) =>
       failed(new LightconeError('LC_ENVIRONMENT', `a voter cannot listen on ${host}:${port} (${error.code})`, { host, port }, error)),
     );
     server.listen(port, host, done);
+  }).catch((error: unknown) => {
+    voter.close();
+    throw error;
   });
   const bound = (server.address() as AddressInfo).port;
   return {
