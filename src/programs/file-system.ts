@@ -31,7 +31,13 @@ const SLOWEST_US = 100;
 
 const systems = new WeakMap<Life, FileSystem>();
 
-export const fileSystemOf = (life: Life): Pick<FileSystem, 'files' | 'disk'> => systems.get(life) as FileSystem;
+function systemOf(life: Life): FileSystem {
+  const system = systems.get(life);
+  if (system === undefined) throw refuse(life.name, 'files in a callback from outside the simulation', 'use synchronous functions');
+  return system;
+}
+
+export const fileSystemOf = (life: Life): Pick<FileSystem, 'files' | 'disk'> => systemOf(life);
 
 /** Gives a process the disk of its node. */
 export function mount(life: Life, disk: Disk, sync: Sync): void {
@@ -88,7 +94,7 @@ function simulateCalls(): void {
     // Where the loader of modules looks for them.
     if (typeof original !== 'function' || /^[A-Z]|^(legacyMainResolve|getFormatOfExtensionlessFile)$/.test(name)) continue;
     whileSimulated(natives, name, (life, args) => {
-      const system = systems.get(life) as FileSystem;
+      const system = systemOf(life);
       const call: unknown = Reflect.get(system.files, name);
       if (typeof call !== 'function') throw refuse(life.name, `files (${name})`, 'copy files one by one, without links');
       const at = args.findIndex((arg) => arg === kUsePromises || arg instanceof Callback);

@@ -1,8 +1,10 @@
 /**
  * One life of a simulated process: its clock, its randomness, and what it still has to do. An event runs out with all its
  * `nextTick`s and microtasks before the next one begins, so whose code runs is one variable: `current()`.
+ * What a process began may still be continued by the real event loop, even after the run. Its async context gives it away:
+ * it then runs as a stray process, which has no disk and no network, and whose timers never fire.
  */
-import { AsyncResource } from 'node:async_hooks';
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { LightconeError, Random } from '../core/index.ts';
 import { drain, uncaught } from './node-internals.ts';
 
@@ -19,8 +21,26 @@ let running: Life | null = null;
 let refused: LightconeError | null = null;
 const listeners: ((life: Life | null) => void)[] = [];
 
+let isOutside = false;
+
+/** What the async context knows of a process. It does not refer to the life, which it would keep in memory. */
+interface Origin {
+  readonly name: string;
+  stray?: Life;
+}
+const origins = new AsyncLocalStorage<Origin | undefined>();
+
 /** The process whose code runs now; null: the real world. */
-export const current = (): Life | null => running;
+export function current(): Life | null {
+  if (running !== null || isOutside) return running;
+  const origin = origins.getStore();
+  if (origin === undefined) return null;
+  origin.stray ??= new StrayLife(origin.name, {}, 0, 0);
+  return origin.stray;
+}
+
+/** True while the simulation runs a process; false for the real world and for a stray process. */
+export const isSimulating = (): boolean => running !== null;
 
 /** `listener` hears whose code runs next. */
 export const onSwitch = (listener: (life: Life | null) => void): void => void listeners.push(listener);
@@ -32,12 +52,14 @@ function enter(life: Life | null): void {
 
 /** Does `work` as the real world, in the middle of what a process does. */
 export function outside<T>(work: () => T): T {
-  const inside = running;
+  const [inside, wasOutside] = [running, isOutside];
   running = null;
+  isOutside = true;
   try {
-    return work();
+    return origins.run(undefined, work);
   } finally {
     running = inside;
+    isOutside = wasOutside;
   }
 }
 
@@ -92,9 +114,11 @@ export class Life {
   readonly listener: Listener | null;
   /** By time; what is for the same time, in the order in which it was asked for. The next one stands last. */
   readonly #agenda: Scheduled[] = [];
+  readonly #origin: Origin;
 
   constructor(name: string, env: { readonly [name: string]: string }, seed: number, nowUs: number, listener: Listener | null = null) {
     this.name = name;
+    this.#origin = { name };
     this.listener = listener;
     this.env = { ...env };
     this.random = new Random(seed, 'program');
@@ -113,7 +137,7 @@ export class Life {
 
   schedule(delayUs: number, run: () => void): Scheduled {
     const context = new AsyncResource('simulated');
-    const event: Scheduled = { atUs: this.nowUs + Math.round(delayUs), run: () => context.runInAsyncScope(run) };
+    const event: Scheduled = { atUs: this.nowUs + Math.round(delayUs), run: () => context.runInAsyncScope(() => this.owning(run)) };
     let at = this.#agenda.length;
     while (at > 0 && (this.#agenda[at - 1] as Scheduled).atUs <= event.atUs) at--;
     this.#agenda.splice(at, 0, event);
@@ -140,7 +164,7 @@ export class Life {
       // What an error left behind has to run out too: it would run as somebody else's.
       for (let next = work, done = false; !done; next = drain) {
         try {
-          next();
+          this.owning(next);
           done = next === drain;
         } catch (error) {
           uncaught(error);
@@ -151,9 +175,21 @@ export class Life {
     }
   }
 
+  /** Marks the asynchronous work that `work` begins as this process's. */
+  owning<T>(work: () => T): T {
+    return origins.run(this.#origin, work);
+  }
+
   /** An error that nobody caught ends a process. */
   fails(error: unknown): void {
     if (this.listener !== null) return this.listener.failed(error);
     this.ended ??= error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+  }
+}
+
+/** A process whose code the real event loop has called. Nothing that it schedules is ever run. */
+export class StrayLife extends Life {
+  override schedule(): Scheduled {
+    return { atUs: Number.POSITIVE_INFINITY, run: null };
   }
 }

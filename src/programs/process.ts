@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import tty from 'node:tty';
 import { format, parseEnv } from 'node:util';
 import { complain } from './complaints.ts';
-import { current, type Life, onSwitch, perLife } from './life.ts';
+import { current, type Life, onSwitch, perLife, StrayLife } from './life.ts';
 import { loadedByRequire } from './modules.ts';
 import { refuseWhileSimulated, simulateValue, whileSimulated } from './replace.ts';
 import { placeTimeZone } from './time-zone.ts';
@@ -74,6 +74,8 @@ function simulateEvents(): void {
     });
   whileSimulated(process, 'emit', (life, args, _, original) => {
     const [name] = args as [string];
+    // Its refused calls must not end the real process.
+    if (life instanceof StrayLife) return true;
     return eventsOf(life).emit(...(args as [string])) || (FATAL.test(name) && original(...args));
   });
 }

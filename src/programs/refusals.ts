@@ -2,7 +2,7 @@
  * Nothing leaks in silence. What is not simulated throws with its name and a way out; and where real asynchrony begins
  * in spite of that, Node.js itself reports it (`async_hooks`), and the run ends.
  */
-import { createHook, type HookCallbacks } from 'node:async_hooks';
+import { AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
 import childProcess from 'node:child_process';
 import nodeCrypto from 'node:crypto';
 import dgram from 'node:dgram';
@@ -68,7 +68,14 @@ const watcher = createHook.bind(null, {
   ...({ trackPromises: false } as object),
   init(_id: number, type: string, _trigger: number, resource: Resource) {
     const life = current();
-    if (life === null || !(/^[A-Z0-9]+$/.test(type) || type === 'Timeout' || type === 'Immediate')) return;
+    if (life === null || type === 'TickObject' || resource instanceof AsyncResource) return;
+    // Addons choose the names of their asynchronous work and of their thread-safe functions.
+    if (!(/^[A-Z0-9]+$/.test(type) || type === 'Timeout' || type === 'Immediate'))
+      return void refuse(
+        life.name,
+        `asynchronous work of a native addon (${type})`,
+        'use its synchronous functions, such as bcrypt.hashSync',
+      );
     if (HARMLESS.has(type) || CRYPTO.test(type)) return;
     if (type === 'Timeout' && OWN_TIMERS.has(resource._onTimeout?.name ?? '')) return;
     escaped = true;

@@ -2,6 +2,7 @@
 
 import { syncBuiltinESMExports } from 'node:module';
 import type { Subject } from '../simulator/index.ts';
+import { confineCallbacks } from './callbacks.ts';
 import { simulateClock } from './clock.ts';
 import { databasesReady } from './databases.ts';
 import { type CheckedProgram, checkedProgram } from './definition.ts';
@@ -39,6 +40,7 @@ function install(): void {
   simulateHttpClients();
   simulateHttpServers();
   noteRequests();
+  confineCallbacks();
   simulateGlobals();
   simulateProcess();
   simulateMachine();

@@ -7,6 +7,7 @@ import nodeModule from 'node:module';
 import { basename, dirname, resolve } from 'node:path';
 import type { DatabaseSync, DatabaseSyncOptions } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
+import { guardAddon } from '../callbacks.ts';
 import { fileSystemOf, onHost } from '../file-system.ts';
 import { current, type Life, outside, perLife, refuse } from '../life.ts';
 import { refuseWhileSimulated, whileSimulated } from '../replace.ts';
@@ -217,7 +218,9 @@ export function simulateSqlite(): void {
     const [module, path] = args as [{ exports: unknown }, string];
     if (/[\\/@](sqlite3|libsql|duckdb|lmdb|classic-level|rocksdb)\b/.test(path) && !/better-sqlite3/.test(path))
       throw refuse(life.name, `the native database ${basename(path)}`, 'use node:sqlite or better-sqlite3');
-    outside(() => original(...args));
+    // Many addons create a thread-safe function as they load, and never call the service with it. That is not refused.
+    outside(() => life.owning(() => original(...args)));
     if (/better[-_]sqlite3/.test(path)) simulateBetterSqlite(module.exports as Addon);
+    else module.exports = guardAddon(module.exports);
   });
 }
