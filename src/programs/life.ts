@@ -23,21 +23,19 @@ const listeners: ((life: Life | null) => void)[] = [];
 
 let isOutside = false;
 
-/** What the async context knows of a process. It does not refer to the life, which it would keep in memory. */
-interface Origin {
-  readonly name: string;
-  stray?: Life;
-}
-const origins = new AsyncLocalStorage<Origin | undefined>();
+/** True in the async context of everything that a simulated process began. */
+const begunInSimulation = new AsyncLocalStorage<boolean>();
+let stray: Life | null = null;
 
 /** The process whose code runs now; null: the real world. */
 export function current(): Life | null {
-  if (running !== null || isOutside) return running;
-  const origin = origins.getStore();
-  if (origin === undefined) return null;
-  origin.stray ??= new StrayLife(origin.name, {}, 0, 0);
-  return origin.stray;
+  if (running !== null || isOutside || begunInSimulation.getStore() !== true) return running;
+  stray ??= new StrayLife('what a simulated program left behind', {}, 0, 0);
+  return stray;
 }
+
+/** Marks the asynchronous work that `work` begins as that of a simulated process. */
+export const markSimulated = <T>(work: () => T): T => begunInSimulation.run(true, work);
 
 /** True while the simulation runs a process; false for the real world and for a stray process. */
 export const isSimulating = (): boolean => running !== null;
@@ -56,7 +54,7 @@ export function outside<T>(work: () => T): T {
   running = null;
   isOutside = true;
   try {
-    return origins.run(undefined, work);
+    return begunInSimulation.run(false, work);
   } finally {
     running = inside;
     isOutside = wasOutside;
@@ -114,11 +112,9 @@ export class Life {
   readonly listener: Listener | null;
   /** By time; what is for the same time, in the order in which it was asked for. The next one stands last. */
   readonly #agenda: Scheduled[] = [];
-  readonly #origin: Origin;
 
   constructor(name: string, env: { readonly [name: string]: string }, seed: number, nowUs: number, listener: Listener | null = null) {
     this.name = name;
-    this.#origin = { name };
     this.listener = listener;
     this.env = { ...env };
     this.random = new Random(seed, 'program');
@@ -137,7 +133,7 @@ export class Life {
 
   schedule(delayUs: number, run: () => void): Scheduled {
     const context = new AsyncResource('simulated');
-    const event: Scheduled = { atUs: this.nowUs + Math.round(delayUs), run: () => context.runInAsyncScope(() => this.owning(run)) };
+    const event: Scheduled = { atUs: this.nowUs + Math.round(delayUs), run: () => context.runInAsyncScope(() => markSimulated(run)) };
     let at = this.#agenda.length;
     while (at > 0 && (this.#agenda[at - 1] as Scheduled).atUs <= event.atUs) at--;
     this.#agenda.splice(at, 0, event);
@@ -164,7 +160,7 @@ export class Life {
       // What an error left behind has to run out too: it would run as somebody else's.
       for (let next = work, done = false; !done; next = drain) {
         try {
-          this.owning(next);
+          markSimulated(next);
           done = next === drain;
         } catch (error) {
           uncaught(error);
@@ -173,11 +169,6 @@ export class Life {
     } finally {
       enter(null);
     }
-  }
-
-  /** Marks the asynchronous work that `work` begins as this process's. */
-  owning<T>(work: () => T): T {
-    return origins.run(this.#origin, work);
   }
 
   /** An error that nobody caught ends a process. */

@@ -9,7 +9,7 @@ import type { DatabaseSync, DatabaseSyncOptions } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
 import { guardAddon } from '../callbacks.ts';
 import { fileSystemOf, onHost } from '../file-system.ts';
-import { current, type Life, outside, perLife, refuse } from '../life.ts';
+import { current, type Life, markSimulated, outside, perLife, refuse } from '../life.ts';
 import { refuseWhileSimulated, whileSimulated } from '../replace.ts';
 import { type Connection, DatabaseFile } from './database-file.ts';
 import { type Define, simulateFunctions } from './functions.ts';
@@ -219,7 +219,7 @@ export function simulateSqlite(): void {
     if (/[\\/@](sqlite3|libsql|duckdb|lmdb|classic-level|rocksdb)\b/.test(path) && !/better-sqlite3/.test(path))
       throw refuse(life.name, `the native database ${basename(path)}`, 'use node:sqlite or better-sqlite3');
     // Many addons create a thread-safe function as they load, and never call the service with it. That is not refused.
-    outside(() => life.owning(() => original(...args)));
+    outside(() => markSimulated(() => original(...args)));
     if (/better[-_]sqlite3/.test(path)) simulateBetterSqlite(module.exports as Addon);
     else module.exports = guardAddon(module.exports);
   });
