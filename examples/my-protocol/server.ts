@@ -38,7 +38,7 @@ const host = new NodeHost(me, {
   clock: new SystemClock(),
   journal: journal.journal('store', record),
   send: (to, message) => socket.send(encodeValue([me, message as Value]), ports[to - 1], '127.0.0.1'),
-  reply: (_client, { id, value = null }) => answer(id, 200, value),
+  reply: (_client, { id, outcome, value = null }) => answer(id, outcome === 'ok' ? 200 : 400, value),
 });
 host.start();
 

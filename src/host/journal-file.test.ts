@@ -98,6 +98,16 @@ test('a file that lost durable records is refused, also at the end of a line and
   expect([recordsIn(path), recordsIn(path)].flat(2)).toEqual([]);
 });
 
+test('a copy of a journal without records can be restored, and an empty journal of an earlier release opens', async () => {
+  const path = join(folder, 'restored');
+  open(path).close();
+  const backup = readFileSync(path);
+  await twoGroups(path);
+  writeFileSync(path, backup);
+  writeFileSync(join(folder, 'empty'), '');
+  expect([recordsIn(path), recordsIn(join(folder, 'empty'))].flat(2)).toEqual([]);
+});
+
 test('a file that is no journal is not emptied', () => {
   expectRefused(join(folder, 'other'), Buffer.from('{"theme":"dark"}'), 'is damaged');
 });

@@ -26,7 +26,7 @@ import { headerOf, type JournalDamage, lineOf, parseJournal } from './journal-fo
 /** A file is not shortened before it has so many bytes. */
 const SMALL_BYTES = 1 << 20;
 /**
- * An empty file next to a journal that has had records. Earlier releases left a journal empty until its first record, so only
+ * An empty file next to a journal that has a header. Earlier releases left a journal empty until its first record, so only
  * this marker tells a new journal from one that has lost everything.
  */
 const USED_SUFFIX = '.used';
@@ -75,12 +75,13 @@ export class JournalFile {
 
   #open(): void {
     try {
-      const wasUsed = existsSync(this.#path) && existsSync(this.#path + USED_SUFFIX);
+      const isNew = !existsSync(this.#path);
       // The marker of a journal that was deleted.
-      if (!existsSync(this.#path)) rmSync(this.#path + USED_SUFFIX, { force: true });
+      if (isNew) rmSync(this.#path + USED_SUFFIX, { force: true });
       this.#file = openSync(this.#path, 'a+', 0o600);
       if (!fstatSync(this.#file).isFile()) throw Object.assign(new Error(), { code: 'it is no file' });
-      this.#restore(readFileSync(this.#file), wasUsed);
+      this.#restore(readFileSync(this.#file), existsSync(this.#path + USED_SUFFIX));
+      if (isNew) this.#upgrade();
       // What a process wrote before it was killed may not have reached the disk.
       fsyncSync(this.#file);
       syncFolder(this.#path);
