@@ -88,11 +88,12 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
   }
 
   #arrived(ids: Iterable<Key>): void {
+    const ready: Message<V>[] = [];
     for (const id of ids as Iterable<string>) {
       if (this.#shown.has(id) || this.#lacks.has(id) || this.#store.at(id).length === 0) continue;
       const message = this.#message(id);
       const missing = message.after.filter((earlier) => !this.#shown.has(earlier));
-      if (missing.length === 0) this.#show(message);
+      if (missing.length === 0) ready.push(message);
       else this.#lacks.set(id, missing.length);
       for (const earlier of missing) {
         const waiting = this.#waiting.get(earlier) ?? [];
@@ -100,26 +101,24 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
         waiting.push(message);
       }
     }
+    // The list grows during the loop.
+    for (const message of ready) this.#show(message, ready);
+    for (const { id } of ready.sort(inOrder)) this.#latest.add(id);
+    for (const { after } of ready) for (const earlier of after) this.#latest.delete(earlier);
   }
 
-  /** Shows a message, and all that waited only for it. */
-  #show(first: Message<V>): void {
-    const ready = [first];
-    for (const message of ready) {
-      const { id, after } = message;
-      this.#shown.set(id, message);
-      for (const earlier of after) this.#latest.delete(earlier);
-      this.#latest.add(id);
-      for (const later of this.#waiting.get(id) ?? []) {
-        const lacks = (this.#lacks.get(later.id) as number) - 1;
-        if (lacks > 0) this.#lacks.set(later.id, lacks);
-        else {
-          this.#lacks.delete(later.id);
-          ready.push(later);
-        }
+  /** Shows a message, and adds those that waited only for it to `ready`. */
+  #show(message: Message<V>, ready: Message<V>[]): void {
+    this.#shown.set(message.id, message);
+    for (const later of this.#waiting.get(message.id) ?? []) {
+      const lacks = (this.#lacks.get(later.id) as number) - 1;
+      if (lacks > 0) this.#lacks.set(later.id, lacks);
+      else {
+        this.#lacks.delete(later.id);
+        ready.push(later);
       }
-      this.#waiting.delete(id);
     }
+    this.#waiting.delete(message.id);
   }
 
   #message(id: string): Message<V> {

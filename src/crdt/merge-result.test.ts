@@ -4,7 +4,6 @@ import { HybridClock } from '../clocks/index.ts';
 import {
   AddWinsSet,
   Cart,
-  changeBytes,
   lastWriter,
   latticeOf,
   MapCounter,
@@ -43,14 +42,12 @@ it('merge reports an early removal in carts, registers and nested maps', () => {
   ]);
 });
 
-it('the state of a replica that has only read changes nothing, not even the list of names', () => {
+it('the state of a replica that has only read is nothing new', () => {
   const set = new AddWinsSet<string>('server');
   set.add('x');
-  const before = changeBytes(set.state());
   const reader = new AddWinsSet<string>('reader');
   reader.merge(set.state());
   expect(set.merge(reader.state())).toBe(false);
-  expect(changeBytes(set.state())).toEqual(before);
 });
 
 it('latticeOf keeps a removal when it joins two states with equal values', () => {

@@ -33,8 +33,8 @@ export class Seen {
   readonly #upTo: number[] = [];
   /** The highest known number of each replica. */
   readonly #latest: number[] = [];
-  /** The numbers of known changes after a gap, for each replica that has a gap. */
-  readonly #clouds = new Map<number, Set<number>>();
+  /** Known changes after a gap. */
+  readonly #cloud = new Set<Dot>();
   readonly #places = new Map<string, number>();
 
   /** The place of a replica; it gets one if it has none. */
@@ -50,17 +50,16 @@ export class Seen {
   }
 
   /** The places that `place` will give to these names, in this order. Changes nothing. Throws LC_DELTA if there are too many. */
-  plan(names: readonly string[]): ReadonlyMap<string, number> {
-    const places = new Map<string, number>();
+  plan(names: readonly string[]): readonly number[] {
+    const added = new Map<string, number>();
     let next = this.names.length;
-    for (const name of names) if (!places.has(name)) places.set(name, this.#places.get(name) ?? next++);
+    for (const name of names) if (!this.#places.has(name) && !added.has(name)) added.set(name, next++);
     if (next > MAX_REPLICAS) throw new LightconeError('LC_DELTA', `more than ${MAX_REPLICAS} replicas cannot write one value`, {});
-    return places;
+    return names.map((name) => this.#places.get(name) ?? (added.get(name) as number));
   }
 
   has(dot: Dot): boolean {
-    const place = placeOf(dot);
-    return numberOf(dot) <= this.upTo(place) || this.#clouds.get(place)?.has(numberOf(dot)) === true;
+    return numberOf(dot) <= this.upTo(placeOf(dot)) || this.#cloud.has(dot);
   }
 
   /** A new dot. It comes after any gap: a replica that saved a change but not the one before must not use either number again. */
@@ -78,7 +77,7 @@ export class Seen {
     const number = numberOf(dot);
     if (number === this.upTo(place) + 1) return this.addUpTo(place, number);
     if (this.has(dot)) return false;
-    this.#clouds.set(place, (this.#clouds.get(place) ?? new Set<number>()).add(number));
+    this.#cloud.add(dot);
     this.#latest[place] = Math.max(this.latest(place), number);
     return true;
   }
@@ -88,12 +87,12 @@ export class Seen {
     const before = this.upTo(place);
     if (number <= before) return false;
     let upTo = number;
-    const cloud = this.#clouds.get(place);
-    if (cloud !== undefined) {
-      if (number - before < cloud.size) for (let covered = before + 1; covered <= number; covered++) cloud.delete(covered);
-      else for (const known of cloud) if (known <= number) cloud.delete(known);
-      while (cloud.delete(upTo + 1)) upTo++;
-      if (cloud.size === 0) this.#clouds.delete(place);
+    const cloud = this.#cloud;
+    if (cloud.size > 0) {
+      // Whichever is shorter: the range or the cloud.
+      if (number - before < cloud.size) for (let covered = before + 1; covered <= number; covered++) cloud.delete(dotOf(place, covered));
+      else for (const dot of cloud) if (placeOf(dot) === place && numberOf(dot) <= number) cloud.delete(dot);
+      while (cloud.delete(dotOf(place, upTo + 1))) upTo++;
     }
     this.#upTo[place] = upTo;
     this.#latest[place] = Math.max(this.latest(place), upTo);
@@ -109,16 +108,14 @@ export class Seen {
   }
 
   get known(): Known {
-    const cloud = [...this.#clouds].flatMap(([place, numbers]) => Array.from(numbers, (number) => dotOf(place, number)));
-    return { names: [...this.names], upTo: [...this.#upTo], cloud };
+    return { names: [...this.names], upTo: [...this.#upTo], cloud: [...this.#cloud] };
   }
 }
 
 /** The causal context of a received change, translated to the places of the receiver. */
 export class RemoteContext {
-  /** The places of the replicas that have changes in the context. */
-  readonly #places: ReadonlyMap<string, number>;
-  readonly #placeByIndex: readonly (number | undefined)[];
+  readonly #names: readonly string[];
+  readonly #places: readonly number[];
   readonly #upTo = new Map<number, number>();
   readonly #cloud: ReadonlySet<Dot>;
 
@@ -128,19 +125,16 @@ export class RemoteContext {
     const isDot = (dot: Dot): boolean => Number.isSafeInteger(dot) && numberOf(dot) > 0 && placeOf(dot) < names.length;
     names.forEach(checkReplicaName);
     if (!upTo.every(isNumber) || !cloud.every(isDot)) throw new LightconeError('LC_DELTA', 'a change has invalid change numbers', {});
-    // A replica that has only read is left out, or every reader would add its name to every state.
-    const inCloud = new Set(cloud.map(placeOf));
-    this.#places = seen.plan(names.filter((_, i) => (upTo[i] ?? 0) > 0 || inCloud.has(i)));
-    this.#placeByIndex = names.map((name) => this.#places.get(name));
-    this.#placeByIndex.forEach((place, i) => {
-      if (place !== undefined) this.#upTo.set(place, Math.max(upTo[i] ?? 0, this.#upTo.get(place) ?? 0));
-    });
+    this.#names = names;
+    this.#places = seen.plan(names);
+    // Earlier releases may have written two names that are read as one.
+    for (const [i, place] of this.#places.entries()) this.#upTo.set(place, Math.max(upTo[i] ?? 0, this.#upTo.get(place) ?? 0));
     this.#cloud = new Set(cloud.map((dot) => this.local(dot)));
   }
 
-  /** The receiver's dot for one of the sender. NaN if the context has no change of its replica. */
+  /** The receiver's dot for one of the sender. NaN if the context does not name its replica. */
   local(dot: Dot): Dot {
-    return dotOf(this.#placeByIndex[placeOf(dot)] ?? Number.NaN, numberOf(dot));
+    return dotOf(this.#places[placeOf(dot)] ?? Number.NaN, numberOf(dot));
   }
 
   has(dot: Dot): boolean {
@@ -165,10 +159,10 @@ export class RemoteContext {
     yield* this.#cloud;
   }
 
-  /** Returns whether `seen` grew. */
+  /** Returns whether `seen` has new dots. The name of a replica without changes does not count. */
   addTo(seen: Seen): boolean {
     let grew = false;
-    for (const name of this.#places.keys()) seen.place(name);
+    for (const name of this.#names) seen.place(name);
     for (const [place, number] of this.#upTo) grew = seen.addUpTo(place, number) || grew;
     for (const dot of this.#cloud) grew = seen.add(dot) || grew;
     return grew;
