@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { campaign, exploreProtocol } from '../../simulation/index.ts';
+import { campaign, drawPlan, exploreProtocol, simulate } from '../../simulation/index.ts';
 import { crdtSubject } from './crdt.ts';
 import { crdtWorld } from './crdt-world.ts';
-import { replicatedKinds } from './kinds.ts';
+import { type ReplicatedKind, replicatedKinds } from './kinds.ts';
 import { crdtMutantsOf } from './mutants/crdt-mutants.ts';
+import { syncModes } from './sync-protocols.ts';
+import { neighboursOf, topologies } from './topology.ts';
 
 describe.each(replicatedKinds)('$name', (kind) => {
   it('shows what its operations mean, under all faults', () => {
@@ -20,5 +22,41 @@ describe.each(replicatedKinds)('$name', (kind) => {
   it.each(crdtMutantsOf(kind.name))('mutant $id is found', ({ create }) => {
     const { failures } = campaign({ subject: crdtSubject({ ...kind, create }), seeds: 20 });
     expect(failures[0]?.result.violation?.invariant).toMatch(/^(meaning|strong-eventual-consistency|causal-order)$/);
+  });
+});
+
+describe('the synchronisation of carts', () => {
+  const cart = replicatedKinds.find(({ name }) => name === 'crdt:cart-add-wins') as ReplicatedKind;
+  const mutant = crdtMutantsOf(cart.name).find(({ id }) => id === 'silent-context') as Pick<ReplicatedKind, 'create'>;
+  const run = (kind: ReplicatedKind, seed: number, settings: { readonly [name: string]: string }) =>
+    simulate(crdtSubject(kind), drawPlan(crdtSubject(kind), seed, { settings }));
+
+  it('is drawn from every protocol and topology', () => {
+    const drawn = Array.from({ length: 40 }, (_, seed) => drawPlan(crdtSubject(cart), seed + 1).settings);
+    expect(new Set(drawn.map(({ sync }) => sync))).toEqual(new Set(['broadcast', ...syncModes]));
+    expect(new Set(drawn.map(({ topology }) => topology))).toEqual(new Set(topologies));
+  });
+
+  it.each(['lattice', 'relay'])('by %s shows a merge that does not report a grown context', (sync) => {
+    const seeds = Array.from({ length: 100 }, (_, i) => i + 1);
+    const seed = seeds.find((one) => run({ ...cart, create: mutant.create }, one, { sync }).violation !== null) as number;
+    expect(run({ ...cart, create: mutant.create }, seed, { sync }).violation?.invariant).toMatch(/^(meaning|strong-eventual-consistency)$/);
+    expect(run(cart, seed, { sync }).violation).toBeNull();
+  });
+
+  it('refuses an unknown protocol', () => {
+    expect(() => run(cart, 1, { sync: 'pigeon' })).toThrow(
+      'the setting sync is one of broadcast, links, exchange, relay, lattice, not "pigeon"',
+    );
+  });
+
+  it('connects the neighbours of each topology', () => {
+    const neighbours = topologies.map((topology) => [1, 3].map((id) => neighboursOf(topology, id, [1, 2, 3, 4]).join('')));
+    expect(neighbours).toEqual([
+      ['234', '124'],
+      ['234', '1'],
+      ['2', '24'],
+      ['24', '24'],
+    ]);
   });
 });

@@ -4,7 +4,7 @@
  * follows from the meaning of the type, and messages come after what their authors saw.
  */
 import { CausalOrder, type ReplicaStep, StrongConvergence } from '../../checkers/index.ts';
-import { InvariantViolation, type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
+import { InvariantViolation, LightconeError, type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
 import { GameClient } from '../../protocols/broadcast/index.ts';
 import type { PlannedOperation } from '../../simulation/index.ts';
 import {
@@ -20,9 +20,46 @@ import {
 import type { Meaning, Operation } from './history.ts';
 import type { ReplicatedKind } from './kinds.ts';
 import { ReplicaNode, replicaMessage, replicaTimers, type Shown } from './replica-node.ts';
+import { SyncNode } from './sync-node.ts';
+import { type SyncMode, syncModes } from './sync-protocols.ts';
+import { neighboursOf, type Topology, topologies } from './topology.ts';
 
-/** `pauseMs`: the minimum pause of a user after a change. */
-export const defaultCrdtSettings = { exchangeMs: 200, giveUpMs: 1000, pauseMs: 300 } as const;
+/**
+ * `pauseMs`: the minimum pause of a user after a change. `sync`: `broadcast`, or one of the protocols in `sync-protocols.ts`.
+ * `topology`: who is connected to whom in these protocols.
+ */
+export const defaultCrdtSettings = { exchangeMs: 200, giveUpMs: 1000, pauseMs: 300, sync: 'broadcast', topology: 'mesh' } as const;
+
+interface CrdtSettings {
+  readonly exchangeMs: number;
+  readonly giveUpMs: number;
+  readonly pauseMs: number;
+  readonly sync: 'broadcast' | SyncMode;
+  readonly topology: Topology;
+}
+
+const choices = { sync: ['broadcast', ...syncModes], topology: topologies } as const;
+
+/** Only relays deliver changes out of causal order, and some bugs need that. */
+const drawnSync = ['relay', ...choices.sync];
+
+function settingsOf(given: Settings): CrdtSettings {
+  const settings = { ...defaultCrdtSettings, ...given };
+  for (const name of ['sync', 'topology'] as const) {
+    const [value, allowed] = [settings[name], choices[name] as readonly string[]];
+    if (!allowed.includes(value))
+      throw new LightconeError('LC_USAGE', `the setting ${name} is one of ${allowed.join(', ')}, not ${JSON.stringify(value)}`, {
+        name,
+        value,
+      });
+  }
+  return settings;
+}
+
+function createNode(kind: ReplicatedKind, id: NodeId, peers: readonly NodeId[], { sync, topology, exchangeMs }: CrdtSettings): unknown {
+  if (sync === 'broadcast' || kind.create(`n${id}`).data === undefined) return new ReplicaNode(id, peers, kind, exchangeMs * 1000);
+  return new SyncNode(id, neighboursOf(topology, id, peers), kind, sync, exchangeMs * 1000);
+}
 
 const goals: readonly Goal[] = [
   { name: 'changed-at-once', about: 'two replicas changed the same key without knowing of each other' },
@@ -87,10 +124,6 @@ class Meant extends Invariants {
 }
 
 export function crdtSubject(kind: ReplicatedKind): Subject {
-  const settingsOf = (settings: Settings): { readonly [name in keyof typeof defaultCrdtSettings]: number } => ({
-    ...defaultCrdtSettings,
-    ...settings,
-  });
   return {
     name: kind.name,
     version: 1,
@@ -98,8 +131,12 @@ export function crdtSubject(kind: ReplicatedKind): Subject {
     record: replicaMessage as Schema<unknown>,
     timers: replicaTimers,
     model: null,
-    tolerates: () => withoutLeases,
-    create: (id, peers, settings) => new ReplicaNode(id, peers, kind, settingsOf(settings).exchangeMs * 1000) as unknown as AnyNode,
+    tolerates(settings) {
+      // A plan is drawn with this, so a wrong setting is refused before a run.
+      settingsOf(settings);
+      return withoutLeases;
+    },
+    create: (id, peers, settings) => createNode(kind, id, peers, settingsOf(settings)) as AnyNode,
     client: (id, players, settings, incarnation) =>
       new GameClient(id, {
         players,
@@ -110,7 +147,10 @@ export function crdtSubject(kind: ReplicatedKind): Subject {
         leastUs: settingsOf(settings).pauseMs * 1000,
         incarnation,
       }) as unknown as AnyNode,
-    drawSettings: (random) => ({ exchangeMs: random.pick([50, 200, 1000]) }),
+    drawSettings: (random) => ({
+      exchangeMs: random.pick([50, 200, 1000]),
+      ...(kind.drawsSync === true ? { sync: random.pick(drawnSync), topology: random.pick(choices.topology) } : {}),
+    }),
     operation: operationOf(kind),
     withoutCas: true,
     invariants: (reach) => new Meant(kind, reach),

@@ -19,8 +19,9 @@ export interface Operation {
 /** The maximum number of operations of one node. More would get the numbers of the next node. */
 const RANGE = 1_000_000;
 export const operationId = (node: NodeId, number: number): number => node * RANGE + number;
+export const authorOf = (id: number): NodeId => Math.floor(id / RANGE);
 /** `n2/7` is the seventh operation of n2. */
-export const operationName = (id: number): string => `n${Math.floor(id / RANGE)}/${id % RANGE}`;
+export const operationName = (id: number): string => `n${authorOf(id)}/${id % RANGE}`;
 
 /** The operations that an operation knew, whether or not a replica that received it has them. */
 export type Past = (operation: Operation) => readonly Operation[];

@@ -14,6 +14,7 @@ import {
   MessageLog,
   RegisterMap,
   RemoveWinsSet,
+  type Replicated,
   ReplicatedMap,
 } from '../index.ts';
 import {
@@ -45,6 +46,11 @@ export interface Copy {
   readonly messages?: readonly string[];
   /** For texts: all of it. `value` has only what the operations determine. */
   readonly text?: string;
+  /**
+   * The replicated type, if `apply` returns the bytes of its changes. `Replication` and `latticeOf` need it. A copy without it is
+   * always synchronised by broadcast, whatever the setting `sync` is.
+   */
+  readonly data?: Replicated<unknown, Change>;
 }
 
 export interface ReplicatedKind {
@@ -56,21 +62,19 @@ export interface ReplicatedKind {
   readonly keys?: readonly string[];
   /** Amounts are from 1 to this number. The default is 3. */
   readonly mostAmount?: number;
+  /** Seeds also draw the settings `sync` and `topology`. Otherwise they are used only if they are set. */
+  readonly drawsSync?: true;
   /** An operation in words. The default is `add 2 milk`. */
   about?(asked: Asked, name: string): string;
   create(replica: string): Copy;
 }
 
-interface Typed<C extends Change> {
-  merge(change: C): boolean;
-  state(): C;
-}
-
-const copyOf = <C extends Change, T extends Typed<C>>(
+const copyOf = <C extends Change, T extends Replicated<unknown, C>>(
   data: T,
   apply: (data: T, asked: Asked, name: string) => C,
   value: (data: T) => Value,
 ): Copy => ({
+  data,
   apply: (asked, name) => changeBytes(apply(data, asked, name)),
   merge(change) {
     data.merge(changeFrom<C>(change as Uint8Array));
@@ -91,15 +95,18 @@ const setOf = (Type: typeof AddWinsSet | typeof RemoveWinsSet, replica: string):
     (set) => [...set.value].sort(),
   );
 
+export const cartCopy = (cart: Cart): Copy =>
+  copyOf(
+    cart,
+    (_, { key, action, amount }) => (action === 'add' ? cart.add(key, amount) : cart.remove(key)),
+    () => sorted(cart.value, (quantity) => quantity),
+  );
+
 const cartOf = (deletion: 'wins' | 'loses'): ReplicatedKind => ({
   name: deletion === 'wins' ? 'cart' : 'crdt:cart-add-wins',
   meaning: cartMeaning(deletion),
-  create: (replica) =>
-    copyOf(
-      new Cart(replica, { deletion }),
-      (cart, { key, action, amount }) => (action === 'add' ? cart.add(key, amount) : cart.remove(key)),
-      (cart) => sorted(cart.value, (quantity) => quantity),
-    ),
+  drawsSync: true,
+  create: (replica) => cartCopy(new Cart(replica, { deletion })),
 });
 
 export interface Said {

@@ -32,6 +32,27 @@ export interface Shown {
   readonly value: Value;
 }
 
+/** Says which operations are new to the user, who has seen `before`, and what the user sees now. Returns the names of all seen ones. */
+export function believe(
+  how: 'made' | 'received' | 'kept',
+  { messages, text, value }: Copy,
+  known: readonly number[],
+  before: ReadonlySet<string>,
+  out: Effects<ReplicaMessage, ReplicaMessage, Shown>,
+): ReadonlySet<string> {
+  const seen = messages ?? known.map(operationName);
+  const fresh = seen.filter((name) => !before.has(name));
+  const shows = messages ?? text ?? value;
+  const step: ReplicaStep = { [how]: how === 'made' ? (fresh[0] as string) : fresh, shows };
+  out.belief('x-changes', step as { readonly [name: string]: Value }, 0);
+  out.belief('digest', shows, 0);
+  return new Set(seen);
+}
+
+/** An operation in words. */
+export const aboutOf = (kind: ReplicatedKind, asked: Asked, name: string): string =>
+  kind.about?.(asked, name) ?? (asked.action === 'add' ? `add ${asked.amount} ${asked.key}` : `remove ${asked.key}`);
+
 export class ReplicaNode implements Node<ReplicaMessage, ReplicaMessage, Shown> {
   readonly id: NodeId;
   readonly #peers: readonly NodeId[];
@@ -86,7 +107,7 @@ export class ReplicaNode implements Node<ReplicaMessage, ReplicaMessage, Shown> 
         const asked = { key, action, amount };
         const operation: Operation = { ...asked, id: operationId(this.id, ++this.#made), replica: `n${this.id}`, knew: this.#ids };
         const name = operationName(operation.id);
-        const about = this.#kind.about?.(asked, name) ?? (action === 'add' ? `add ${amount} ${key}` : `remove ${key}`);
+        const about = aboutOf(this.#kind, asked, name);
         const message = { about, change: this.#copy.apply(asked, name), operations: [operation.id] };
         this.#known.add(operation.id);
         this.#believe('made', out);
@@ -99,16 +120,8 @@ export class ReplicaNode implements Node<ReplicaMessage, ReplicaMessage, Shown> 
     }
   }
 
-  /** Says which operations are new to the user, and what the user sees now. */
   #believe(how: 'made' | 'received' | 'kept', out: Effects<ReplicaMessage, ReplicaMessage, Shown>): void {
-    const { messages, text, value } = this.#copy;
-    const seen = messages ?? this.#ids.map(operationName);
-    const fresh = seen.filter((name) => !this.#seen.has(name));
-    this.#seen = new Set(seen);
-    const shows = messages ?? text ?? value;
-    const step: ReplicaStep = { [how]: how === 'made' ? (fresh[0] as string) : fresh, shows };
-    out.belief('x-changes', step as { readonly [name: string]: Value }, 0);
-    out.belief('digest', shows, 0);
+    this.#seen = believe(how, this.#copy, this.#ids, this.#seen, out);
   }
 
   get #ids(): readonly number[] {

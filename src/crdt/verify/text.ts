@@ -53,6 +53,7 @@ export const textKind = (open: () => ReplicatedText): ReplicatedKind => ({
   create() {
     const text = open();
     return {
+      data: text,
       apply: (asked, name) => changeBytes(text.change(editsFor(asked, name, text.value), name)),
       merge(change) {
         text.merge(changeFrom(change as Uint8Array));

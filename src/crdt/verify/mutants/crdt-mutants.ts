@@ -1,7 +1,8 @@
 /** Mutants of replicated data: common first attempts, which merge plain values. The simulator finds each of them. */
 import type { Value } from '../../../core/index.ts';
 import type { KnownBug } from '../../../simulation/index.ts';
-import { type Asked, type Copy, type ReplicatedKind, type Said, shownChat } from '../kinds.ts';
+import { Cart, type Delta } from '../../index.ts';
+import { type Asked, type Copy, cartCopy, type ReplicatedKind, type Said, shownChat } from '../kinds.ts';
 import { type Edit, editsFor, sortedLines } from '../text.ts';
 
 export interface CrdtMutant extends KnownBug {
@@ -146,6 +147,20 @@ class PlainText implements Copy {
 const edited = (whole: string, edits: readonly Edit[]): string =>
   edits.reduce((before, { at, length, text }) => before.slice(0, at) + text + before.slice(at + length), whole);
 
+/** Merges correctly, but reports only a change of its entries. */
+class SilentContextCart extends Cart {
+  override merge(change: Delta<number | null>): boolean {
+    const before = this.#dots();
+    super.merge(change);
+    return this.#dots() !== before;
+  }
+
+  #dots(): string {
+    const dots = [...this.state().entries.values()].flat().map(({ dot }) => dot);
+    return dots.sort().join();
+  }
+}
+
 const afterLatest = (latest: number): number => latest + 1;
 
 export const crdtMutants: readonly CrdtMutant[] = [
@@ -239,6 +254,21 @@ export const crdtMutants: readonly CrdtMutant[] = [
     expected: 'strong-eventual-consistency, meaning',
     create: () => new PlainCopy(changeQuantity, larger),
   },
+  ...(
+    [
+      ['cart', 'wins'],
+      ['crdt:cart-add-wins', 'loses'],
+    ] as const
+  ).map(
+    ([of, deletion]): CrdtMutant => ({
+      id: 'silent-context',
+      of,
+      about:
+        'merge reports no change if only the causal context grew: a removal is neither saved nor forwarded, and the item stays elsewhere',
+      expected: 'strong-eventual-consistency, meaning',
+      create: (replica) => cartCopy(new SilentContextCart(replica, { deletion })),
+    }),
+  ),
   {
     id: 'adds-what-it-hears',
     of: 'crdt:counter',
