@@ -17,7 +17,10 @@ export interface LawOptions {
 
 const STEPS = 30;
 
-/** Throws an InvariantViolation with the seed: `convergence` if replicas with the same changes differ, `idempotence` if a known change changes something. */
+/**
+ * Throws an InvariantViolation with the seed: `convergence` if replicas with the same changes differ, `idempotence` if a known change
+ * changes something, `forwarding` if `merge` returns false for a change that another replica needs.
+ */
 export function checkLaws<V, D, R extends Replicated<V, D>>(
   create: (name: string) => R,
   operations: readonly Operation<R, D>[],
@@ -53,6 +56,10 @@ function checkOnce<V, D, R extends Replicated<V, D>>(
   const all = [byChanges, byStates, ...replicas].map((replica) => replica.value);
   if (new Set(all.map(shown)).size > 1) fail('convergence', all);
   for (const change of sent) if (byStates.merge(change)) fail('idempotence', [byStates.value]);
+  // A replica has some changes from their authors, and the others from a relay that forwards what its `merge` reports.
+  const [relay, behindRelay] = [create('relay'), create('behind-relay')];
+  for (const change of random.shuffle([...sent])) if (relay.merge(change) || random.below(2) === 0) behindRelay.merge(change);
+  if (shown(behindRelay.value) !== shown(relay.value)) fail('forwarding', [relay.value, behindRelay.value]);
 }
 
 /** Sets and maps in a fixed order. */

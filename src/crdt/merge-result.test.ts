@@ -4,6 +4,8 @@ import { HybridClock } from '../clocks/index.ts';
 import {
   AddWinsSet,
   Cart,
+  checkLaws,
+  type Delta,
   lastWriter,
   latticeOf,
   MapCounter,
@@ -48,6 +50,17 @@ it('the state of a replica that has only read is nothing new', () => {
   const reader = new AddWinsSet<string>('reader');
   reader.merge(set.state());
   expect(set.merge(reader.state())).toBe(false);
+});
+
+it('checkLaws finds a type whose merge reports only changes of its value', () => {
+  class Silent extends AddWinsSet<number> {
+    override merge(change: Delta<true>): boolean {
+      const before = [...this.value].sort().join();
+      return super.merge(change) && [...this.value].sort().join() !== before;
+    }
+  }
+  const toggle = (set: Silent): Delta<true> => (set.has(1) ? set.delete(1) : set.add(1));
+  expect(() => checkLaws((name) => new Silent(name), [toggle])).toThrow(expect.objectContaining({ invariant: 'forwarding' }));
 });
 
 it('latticeOf keeps a removal when it joins two states with equal values', () => {
