@@ -1,7 +1,8 @@
 /**
  * The event store against plain statements on a table with the same columns and guarantees: a transaction reads the version
  * of the stream, inserts, and waits for the disk. Both take turns with every append; medians. Then a long history of 10
- * million events (or EVENTS), in streams of 1,000 and more.
+ * million events (or EVENTS), in streams of 1,000 and more. In PostgreSQL also beside Emmett, and ten times the data for the costs
+ * that could grow faster.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,6 +11,8 @@ import { DatabaseSync } from 'node:sqlite';
 import pg from 'pg';
 import { type Event, type EventStore, openEventStore } from '../src/events/index.ts';
 import { hasPostgres, ownPostgres } from '../test/own-postgres.ts';
+import { besideEmmett } from './events-emmett.ts';
+import { growth } from './events-growth.ts';
 import { type Figure, median } from './measure.ts';
 
 export const name = 'events';
@@ -51,7 +54,7 @@ async function plainPostgres(address: string): Promise<Plain> {
   const client = new pg.Client({ connectionString: address });
   await client.connect();
   const query = async (text: string, ...values: readonly unknown[]): Promise<unknown> =>
-    (await client.query({ text, ...(values.length === 0 ? {} : { values }), rowMode: 'array' })).rows[0]?.[0];
+    (await client.query({ text, values: [...values], rowMode: 'array' })).rows[0]?.[0];
   await query(`CREATE TABLE events (position bigserial PRIMARY KEY, stream text, version int, type text, time bigint, data json,
     UNIQUE (stream, version))`);
   return {
@@ -99,7 +102,8 @@ async function inPostgres(): Promise<Figure[]> {
   const server = await ownPostgres();
   try {
     const [store, plain] = [await server.database('store'), await server.database('plain')];
-    return [await appends('PostgreSQL', store, await plainPostgres(plain), 1, 3000, '>= 90')];
+    const single = await appends('PostgreSQL', store, await plainPostgres(plain), 1, 3000, '>= 90');
+    return [single, ...(await besideEmmett(server)), ...(await growth('PostgreSQL', (name) => server.database(name)))];
   } finally {
     await server.end();
   }
@@ -149,7 +153,13 @@ export async function run(): Promise<Figure[]> {
   try {
     const sqlite = (batch: number, count: number, bar: string): Promise<Figure> =>
       appends('a file', join(folder, `store-${batch}.db`), plainSqlite(join(folder, `plain-${batch}.db`)), batch, count, bar);
-    return [await sqlite(1, 4000, '>= 80'), await sqlite(100, 1000, '>= 70'), ...(await inPostgres()), ...(await longHistory(folder))];
+    return [
+      await sqlite(1, 4000, '>= 80'),
+      await sqlite(100, 1000, '>= 70'),
+      ...(await growth('a file', async (name) => join(folder, `${name}.db`))),
+      ...(await inPostgres()),
+      ...(await longHistory(folder)),
+    ];
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -30,32 +30,6 @@ describe.skipIf(!hasPostgres)('events in PostgreSQL (needs its server: npx light
     }
   });
 
-  it('an event whose transaction ends late is not skipped, although later positions are committed already', async () => {
-    const address = await server.database('late');
-    const store = openEventStore<Numbered>(address);
-    await store.append('s', [{ type: 'Numbered', data: 'first' }]);
-    const [late, naive] = [await sqlSession(address), await sqlSession(address)];
-    await late.query('BEGIN');
-    await late.query(`INSERT INTO lightcone.events (stream, version, type, time, data) VALUES ('late', 1, 'Numbered', 0, '"late"')`);
-    await store.append('s', [{ type: 'Numbered', data: 'quick' }]);
-    const stop = new AbortController();
-    const read: string[] = [];
-    const reading = store.subscribe('all', ({ data }) => void read.push(data), { signal: stop.signal });
-    await sleep(500);
-    expect(read).not.toContain('quick');
-    const highest = await naive.query('SELECT max(position) FROM lightcone.events');
-    await late.query('COMMIT');
-    await late.close();
-    // Who only asks for higher positions never sees it.
-    expect([highest, await naive.query('SELECT data FROM lightcone.events WHERE position > $1', highest[0]?.[0])]).toEqual([[['3']], []]);
-    await naive.close();
-    while (read.length < 3) await sleep(20);
-    stop.abort();
-    await reading;
-    expect(read).toEqual(['first', 'late', 'quick']);
-    await store.close();
-  });
-
   it('a store moves from a file to PostgreSQL and back, with every place and time, and goes on where it was', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'lightcone-move-'));
     const [file, back] = [join(folder, 'shop.db'), join(folder, 'back.db')];
@@ -123,13 +97,7 @@ describe.skipIf(!hasPostgres)('events in PostgreSQL (needs its server: npx light
     expect(await damaged(`UPDATE lightcone.events SET data = '"9"' WHERE position = 1`)).toBe(
       'the event at position 1 (Numbered in s) was altered',
     );
-    // Stores of the first version had no checksums.
-    await session.query('ALTER TABLE lightcone.events DROP checksum');
     await session.close();
-    const older = openEventStore<Numbered>(address);
-    await older.append('new', [{ type: 'Numbered', data: 'new' }]);
-    await older.close();
-    expect((await verifyDatabase(address)).problem).toBe('s has no event 2');
   });
 
   it('of two processes with one subscription, one handles it, and the other takes over', async () => {

@@ -1,7 +1,8 @@
 /** A PostgreSQL server that a test starts itself, on a free port. */
+import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sqlSession } from '../src/events/testing.ts';
 import { loopbackPorts, managedProcesses } from '../src/nemesis/index.ts';
@@ -13,6 +14,8 @@ export const hasPostgres = postgres.requires.every((requirement) => findBinary(r
 export interface OwnPostgres {
   /** The address of a new, empty database. */
   database(name: string): Promise<string>;
+  /** The output of `pg_dump`, as statements that a session can run. */
+  dump(address: string): string;
   /** `kill -9`. */
   kill(): Promise<void>;
   start(): Promise<void>;
@@ -23,7 +26,7 @@ export interface OwnPostgres {
 const settings = ['listen_addresses=127.0.0.1', 'unix_socket_directories=', 'recovery_init_sync_method=syncfs'];
 
 /** Waits until it answers. */
-async function serves(address: string): Promise<void> {
+export async function serves(address: string): Promise<void> {
   for (let tried = 0; ; tried++)
     try {
       return await (await sqlSession(address)).close();
@@ -57,6 +60,10 @@ export async function ownPostgres(): Promise<OwnPostgres> {
       await admin.query(`CREATE DATABASE ${name}`);
       await admin.close();
       return address(name);
+    },
+    dump(from) {
+      const dump = execFileSync(join(dirname(binary('initdb')), 'pg_dump'), ['--inserts', from], { encoding: 'utf8' });
+      return dump.replace(/^\\.*$/gm, '');
     },
     kill: () => processes.kill('postgres'),
     start,

@@ -47,7 +47,8 @@ it('an event store of format 1 is whole, tells all that was stored, and goes on'
   ]);
   const count = store.projection<number>({ name: 'count', ids: () => ['all'], evolve: (before = 0) => before + 1 });
   expect(await count.get('all')).toEqual({ document: 2, position: 2, behind: 0 });
-  expect((await store.append('ann', [{ type: 'Opened', data: null }], { id: 'first' }))[0]?.position).toBe(1);
+  const decider = { initial: () => null, evolve: () => null, decide: () => [{ type: 'Opened', data: null }] };
+  expect((await store.handle(decider, null, 'ann', { id: 'first' }))[0]?.position).toBe(1);
   expect((await store.append('ann', [{ type: 'Closed', data: null }], { expectedVersion: 2 }))[0]?.position).toBe(3);
   await store.close();
 });

@@ -14,6 +14,7 @@ const browser: Requirement = { binary: 'chromium', package: 'chromium' };
 const clocks: Requirement = { binary: 'libfaketimeMT.so.1', paths: ['/usr/lib/*/faketime'], package: 'libfaketime' };
 /** Checks rules for Prometheus. */
 const promtool: Requirement = { binary: 'promtool', package: 'prometheus' };
+export const pgbouncer: Requirement = { binary: 'pgbouncer', paths: ['/usr/sbin'], package: 'pgbouncer' };
 const patroni: Requirement = { binary: 'patroni', package: 'patroni' };
 
 /** dpkg asks it whether a service may be started; 101: no. */
@@ -21,7 +22,7 @@ const POLICY = '/usr/sbin/policy-rc.d';
 const CLUSTERS = '/etc/postgresql-common/createcluster.conf';
 
 export interface Missing {
-  /** A system, `browser`, `clocks`, `promtool` or `patroni`. */
+  /** A system, `browser`, `clocks`, `promtool`, `patroni` or `pgbouncer`. */
   readonly name: string;
   readonly packages: readonly string[];
 }
@@ -30,7 +31,7 @@ export function missingServers(): Missing[] {
   const lacking: Missing[] = doctor(Object.values(systems))
     .filter(({ missing }) => missing.length > 0)
     .map(({ system, missing }) => ({ name: system, packages: [...new Set(missing.map((requirement) => requirement.package))] }));
-  for (const [name, requirement] of Object.entries({ browser, clocks, promtool, patroni }))
+  for (const [name, requirement] of Object.entries({ browser, clocks, promtool, patroni, pgbouncer }))
     if (findBinary(requirement) === null) lacking.push({ name, packages: [requirement.package] });
   return lacking;
 }

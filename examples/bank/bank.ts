@@ -22,8 +22,12 @@ export interface Balances {
 /** A command that the bank does not accept. */
 export class Refused extends Error {}
 
+/** An account may have any name, also that of a property which every object has, such as `constructor`. */
+export const find = (balances: Balances, account: string): number | undefined =>
+  Object.hasOwn(balances, account) ? balances[account] : undefined;
+
 function balanceOf(balances: Balances, account: string): number {
-  const balance = balances[account];
+  const balance = find(balances, account);
   if (balance === undefined) throw new Refused(`there is no account ${account}`);
   return balance;
 }
@@ -40,7 +44,8 @@ export const bank: Decider<BankCommand, Balances, BankEvent> = {
 
   evolve(balances, { type, data }) {
     const add = (account: string, amount: number): void => {
-      balances[account] = (balances[account] ?? 0) + amount;
+      const value = (find(balances, account) ?? 0) + amount;
+      Object.defineProperty(balances, account, { value, enumerable: true, writable: true, configurable: true });
     };
     if (type === 'Opened') add(data.account, 0);
     if (type === 'Deposited') add(data.account, data.amount);
@@ -63,7 +68,7 @@ export const bank: Decider<BankCommand, Balances, BankEvent> = {
     }
     const { account } = command;
     if (command.do === 'open') {
-      if (balances[account] !== undefined) throw new Refused(`${account} has an account already`);
+      if (find(balances, account) !== undefined) throw new Refused(`${account} has an account already`);
       return [{ type: 'Opened', data: { account }, tags }];
     }
     const { do: what, ...data } = command;

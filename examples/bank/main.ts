@@ -1,14 +1,14 @@
 /** A bank in one file. Run: node tools/run.js examples/bank/main.ts open ann */
 import { parseArgs } from 'node:util';
-import { openEventStore } from 'lightcone/events';
-import { about, accountsOf, type BankEvent, bank, money, Refused } from './bank.ts';
+import { openEventStore, parseTime } from 'lightcone/events';
+import { about, accountsOf, type BankEvent, bank, find, money, Refused } from './bank.ts';
 import { commandOf, usage } from './commands.ts';
 
 const more = 'balance ACCOUNT [--at 2026-12-22T12:00] | history ACCOUNT | total        all: --file bank.db';
 
 function moment(at: string | undefined): { readonly until?: Date } {
   if (at === undefined) return {};
-  const until = new Date(at);
+  const until = new Date(parseTime(at, 'local'));
   if (Number.isNaN(until.getTime())) throw new Refused(`a moment looks like 2026-12-22T12:00, not ${at}`);
   return { until };
 }
@@ -25,7 +25,8 @@ async function run(): Promise<void> {
   try {
     if (verb === 'balance' && account !== undefined) {
       const { state } = await store.state(bank, about([account]), moment(values.at));
-      console.log(state[account] === undefined ? `there was no account ${account}` : money(state[account]));
+      const balance = find(state, account);
+      console.log(balance === undefined ? `there was no account ${account}` : money(balance));
     } else if (verb === 'history' && account !== undefined) {
       for await (const { time, type, data } of store.read(about([account])))
         console.log(new Date(time).toISOString(), type, JSON.stringify(data));

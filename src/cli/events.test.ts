@@ -60,7 +60,7 @@ describe('lightcone events', () => {
     const copy = path('copy.db');
     expect(await events('export', '--store', store, '--out', path('shop.jsonl'))).toEqual([0, '', '']);
     expect(readFileSync(path('shop.jsonl'), 'utf8').split('\n')[0]).toBe(
-      '{"position":1,"time":"2026-03-01T10:00:00.000Z","stream":"order-1","version":1,"type":"Ordered","data":{"cents":500},"tags":["ann"],"metadata":{"by":"web"}}',
+      '{"position":1,"time":"2026-03-01T10:00:00.000Z","stream":"order-1","version":1,"type":"Ordered","data":{"cents":500},"tags":["ann"],"metadata":{"by":"web"},"export":2}',
     );
     expect(await events('import', path('shop.jsonl'), '--store', copy)).toEqual([0, `3 events imported into ${copy}\n`, '']);
     expect(await events('export', '--store', copy)).toEqual([0, readFileSync(path('shop.jsonl'), 'utf8'), '']);
@@ -73,6 +73,37 @@ describe('lightcone events', () => {
     const [code, , err] = await events('import', path('cut.jsonl'), '--store', path('cut.db'));
     expect([code, err]).toEqual([2, expect.stringMatching(/^LC_EVENT: line 3 is no event: it is not JSON \(.*\)\n$/)]);
     expect(await events('verify', '--store', path('cut.db'))).toEqual([0, `${path('cut.db')} is whole: 0 events\n`, '']);
+  });
+
+  it('import: accepts a byte order mark, CRLF and UTF-16, and names the line that is not UTF-8', async () => {
+    const text = `\ufeff${readFileSync(path('shop.jsonl'), 'utf8').replaceAll('\n', '\r\n')}`;
+    const saved = { utf8: Buffer.from(text), little: Buffer.from(text, 'utf16le'), big: Buffer.from(text, 'utf16le').swap16() };
+    for (const [name, bytes] of Object.entries(saved)) {
+      writeFileSync(path(name), bytes);
+      expect(await events('import', path(name), '--store', path(`${name}.db`))).toEqual([0, expect.stringMatching(/^3 events/), '']);
+    }
+    writeFileSync(path('latin'), '\n{"time":"2026-03-04T12:00:00Z","stream":"a","version":1,"type":"T","data":"Zoë"}', 'latin1');
+    const refusal = 'LC_FILE: line 2 is not valid UTF-8: save the file as UTF-8\n';
+    expect(await events('import', path('latin'), '--store', path('latin.db'))).toEqual([2, '', refusal]);
+  });
+
+  it('export: a filtered export that lost its end is refused by import', async () => {
+    const [, lines] = await events('export', '--store', store, '--stream', 'order-1');
+    writeFileSync(path('part.jsonl'), `${lines.split('\n')[0]}\n`);
+    expect(await events('import', path('part.jsonl'), '--store', path('part.db'))).toEqual([
+      2,
+      '',
+      expect.stringMatching(/cut off after 1 lines/),
+    ]);
+  });
+
+  it('no action prints the password of an address that it cannot use', async () => {
+    const addresses = ['mysql://u:hunter2@h/d', 'postgres://u:hunter2@h:x/d', 'postgres://u:1/hunter2@h/d', 'host=h password=hunter2'];
+    for (const address of addresses)
+      for (const action of [['export'], ['verify'], ['import', path('shop.jsonl')], ['export', address]]) {
+        const [code, out, err] = await events(...action, '--store', address);
+        expect([code, out, err.includes('hunter2'), err.slice(0, 8)]).toEqual([2, '', false, 'LC_USAGE']);
+      }
   });
 
   it('verify: names what was altered, removed or lost its tags', async () => {
@@ -99,6 +130,7 @@ describe('lightcone events', () => {
     [['tail', '--store', 'absent.db'], 'LC_FILE: absent.db cannot be read: there is no such file'],
     [['import', 'absent.jsonl', '--store', 'new.db'], 'LC_FILE: absent.jsonl cannot be read: there is no such file'],
     [['at', 'noon', '--store', store], 'LC_USAGE: a moment is a time such as 2026-12-22T12:00, or a position, not "noon"'],
+    [['at', '04.03.2026', '--store', store], 'LC_USAGE: a moment is a time such as 2026-12-22T12:00, or a position, not "04.03.2026"'],
     [['export', 'all', '--store', store], 'LC_USAGE: events export takes no "all"'],
   ])('%j: one sentence, and no new file', async (words, sentence) => {
     expect(await events(...words)).toEqual([2, '', `${sentence}\n`]);

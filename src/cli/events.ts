@@ -2,12 +2,14 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { exitCodes, LightconeError } from '../core/index.ts';
 import {
+  describeStore,
   type Event,
   type EventStore,
   type Filter,
   type Fold,
   importEvents,
   openEventStore,
+  parseTime,
   type Recorded,
   type Span,
   toLine,
@@ -17,6 +19,7 @@ import {
 import { type Arguments, usageError } from './arguments.ts';
 import { listed } from './listed.ts';
 import { fileError, refuseUnwritable, writeOutputPieces } from './output-file.ts';
+import { textLines } from './text-lines.ts';
 import { defaultExportOf } from './user-module.ts';
 import type { Io, Verb } from './verb.ts';
 
@@ -26,11 +29,6 @@ const SHOWN_FIRST = 10;
 
 const isFile = (store: string): boolean => !/^postgres(ql)?:\/\//.test(store);
 
-function existing(store: string): string {
-  if (isFile(store) && !existsSync(store)) throw new LightconeError('LC_FILE', `${store} cannot be read: there is no such file`);
-  return store;
-}
-
 function filterOf(args: Arguments): Filter {
   const [stream, types, tags] = [args.text('stream'), args.texts('type'), args.texts('tag')];
   return { ...(stream === undefined ? {} : { stream }), ...(types.length === 0 ? {} : { types }), ...(tags.length === 0 ? {} : { tags }) };
@@ -38,7 +36,7 @@ function filterOf(args: Arguments): Filter {
 
 /** Counts events by type: what can be said of every store. */
 const counts: Fold<{ [type: string]: number }> = {
-  initial: () => ({}),
+  initial: () => Object.create(null),
   evolve(counted, { type }) {
     counted[type] = (counted[type] ?? 0) + 1;
     return counted;
@@ -55,7 +53,7 @@ async function foldOf(module: string | undefined): Promise<Fold<unknown>> {
 function spanOf(moment: string | undefined): Span {
   if (moment === undefined) throw usageError('events at needs a moment, such as 2026-12-22T12:00, or a position');
   if (/^\d{1,15}$/.test(moment)) return { upTo: Number(moment) };
-  const until = new Date(moment);
+  const until = new Date(parseTime(moment, 'local'));
   if (Number.isNaN(until.getTime()))
     throw usageError(`a moment is a time such as 2026-12-22T12:00, or a position, not ${JSON.stringify(moment)}`);
   return { until };
@@ -94,7 +92,7 @@ async function tail(store: EventStore, args: Arguments, io: Io): Promise<void> {
 async function exported(store: EventStore, args: Arguments, io: Io): Promise<void> {
   const filter = filterOf(args);
   const isWhole = Object.keys(filter).length === 0;
-  const lines = pieces(isWhole ? store.lines() : mapped(store.read(filter), toLine), io);
+  const lines = pieces(store.lines(isWhole ? undefined : filter), io);
   const file = args.text('out');
   if (file === undefined) for await (const piece of lines) io.out(piece);
   else
@@ -117,26 +115,17 @@ async function replayed(store: EventStore, args: Arguments, io: Io): Promise<voi
   for await (const piece of pieces(mapped(store.read(filterOf(args)), line), io)) io.out(piece);
 }
 
-async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
-  const decoder = new TextDecoder();
-  let rest = '';
-  for await (const piece of input) {
-    const lines = (rest + decoder.decode(piece, { stream: true })).split('\n');
-    rest = lines.pop() ?? '';
-    yield* lines;
-  }
-  yield rest;
-}
-
 async function imported(store: string, file: string | undefined, io: Io): Promise<void> {
   if (file === undefined) throw usageError('events import needs a FILE of JSON Lines, or - for standard input');
-  const input = file === '-' ? process.stdin : createReadStream(existing(file));
+  if (file !== '-' && !existsSync(file)) throw new LightconeError('LC_FILE', `${file} cannot be read: there is no such file`);
+  const name = describeStore(store);
+  const input = file === '-' ? process.stdin : createReadStream(file);
   try {
-    const count = await importEvents(store, linesOf(input), (sofar) => {
+    const count = await importEvents(store, textLines(input), (sofar) => {
       io.progress(`${sofar} events`);
       io.breathe(() => 'nothing was imported');
     });
-    io.out(`${count} events imported into ${store}`);
+    io.out(`${count} events imported into ${name}`);
   } catch (error) {
     throw fileError(error, file);
   }
@@ -158,15 +147,15 @@ async function run(args: Arguments, io: Io): Promise<number> {
   const where = args.text('store');
   if (where === undefined) throw usageError(`events ${action} needs --store FILE or --store postgres://...`);
   if (argument !== undefined && action !== 'at' && action !== 'import')
-    throw usageError(`events ${action} takes no ${JSON.stringify(argument)}`);
+    throw usageError(`events ${action} takes no ${JSON.stringify(describeStore(argument))}`);
   if (action === 'import') {
     await imported(where, argument, io);
     return exitCodes.pass;
   }
   refuseUnwritable(args.text('out'));
-  if (action === 'verify') return verified(existing(where), io);
+  if (action === 'verify') return verified(where, io);
   const span = action === 'at' ? spanOf(argument) : {};
-  const store = openEventStore<Event>(existing(where));
+  const store = openEventStore<Event>(where, { mustExist: true });
   try {
     if (action === 'at') io.out(JSON.stringify((await store.state(await foldOf(args.text('state')), filterOf(args), span)).state, null, 2));
     if (action === 'tail') await tail(store, args, io);

@@ -48,7 +48,9 @@ export async function writeOutputPieces(path: string, pieces: AsyncIterable<stri
   try {
     const file = await open(temporary, 'wx');
     try {
-      for await (const piece of pieces) await file.write(piece);
+      // Unlike `write`, this fails if the disk takes only a part.
+      for await (const piece of pieces) await file.appendFile(piece);
+      await file.sync();
     } finally {
       await file.close();
     }

@@ -48,6 +48,7 @@ export const errorKinds = {
   LC_WATCH: bad('a configuration of watch that breaks its schema', 'see docs/guides/watching.md'),
   LC_STORE: bad('a file that is not an event store of this version, or is damaged', 'restore it from a copy, or update lightcone'),
   LC_EVENT: bad('an event that cannot be stored or read', 'mend what is named'),
+  LC_ID_REUSED: bad('the id of a command that was used for another one', 'give each command an id of its own'),
   LC_CONFLICT: refused('events that others appended since the last read', 'read again and decide anew'),
   LC_UNCERTAIN: uncertain('a write whose outcome is unknown', 'read again before repeating it'),
   LC_CLOCK: bad('a time that is too far ahead, or too many events within one', 'correct the clock of the sender'),
@@ -62,7 +63,7 @@ export const errorKinds = {
   LC_LOCKED: refused('a key that a prepared transaction holds', 'ask again once the transaction is decided'),
   LC_ABORTED: refused('a transaction that was aborted', 'ask again: it had no effect'),
   LC_OVERLOADED: refused('too much is under way already', 'retry later, with back-off'),
-  LC_BEHIND: refused('a region that lacks writes which the session needs', 'ask later, or in the region that the answer names'),
+  LC_BEHIND: refused('a region or standby that lacks writes which the reader needs', 'ask later, or where the answer says'),
   LC_SESSION_UNKNOWN: refused(
     'a session that the service does not know or has dropped',
     'open a new session; the outcome of older requests is unknown',

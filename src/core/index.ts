@@ -4,7 +4,7 @@ export { type ComposedConfig, compose } from './compose.ts';
 export { ComposedNode } from './composed-node.ts';
 export type { ComposedRecord, ModuleMessage, ModuleRecord } from './composed-schema.ts';
 export { contentHash, hashBytes, type Sha256, useSha256 } from './content-hash.ts';
-export { copyValue } from './copy-value.ts';
+export { copyValue, describeUnsupported, isRecord, valueError } from './copy-value.ts';
 export {
   type ErrorCode,
   type ErrorData,

@@ -118,3 +118,17 @@ it('what cannot be merged is refused in one sentence', async () => {
     message: 'the event at position 1 was appended without a branch: keep branches in a store of their own',
   });
 });
+
+it('branches merge whatever their names, also after the clock was set back', async () => {
+  let now = 10_000_000;
+  const [odd, other] = ['constructor', '__proto__'].map((name) => new Branch(memoryEventStore(), name, { now: () => now })) as [
+    Branch,
+    Branch,
+  ];
+  await odd.append([{ type: 'A', data: 1 }], { id: 'one' });
+  await expect(odd.append([{ type: 'A', data: 2 }], { id: 'one' })).rejects.toMatchObject({ code: 'LC_ID_REUSED' });
+  await other.append([{ type: 'A', data: 3 }]);
+  expect([await other.merge(odd), await odd.merge(other)]).toEqual([1, 1]);
+  now = 0;
+  expect(await odd.merge(other)).toBe(0);
+});

@@ -5,10 +5,12 @@
  */
 import { compareTimestamps, HybridClock, type Timestamp } from '../clocks/index.ts';
 import { LightconeError } from '../core/index.ts';
+import { contentOf } from './command-ids.ts';
 import type { Decider } from './decider.ts';
 import type { Event, Recorded } from './event.ts';
 import type { EventStore } from './event-store.ts';
 import { inOneOrder, type Merged, type MergeRules, mergedState, type Stamp, stampOf } from './merged.ts';
+import { capture } from './stored-row.ts';
 
 const PAGE = 500;
 
@@ -29,7 +31,8 @@ function latest(events: readonly Recorded[]): Timestamp {
 }
 
 function versionsIn(events: readonly Recorded[]): { readonly [branch: string]: number } {
-  const versions: { [branch: string]: number } = {};
+  // No prototype: a branch may be called `constructor`.
+  const versions: { [branch: string]: number } = Object.create(null);
   for (const { stream, version } of events) versions[stream] = version;
   return versions;
 }
@@ -47,8 +50,9 @@ export class Branch<E extends Event = Event> {
   }
 
   /** Appends events to this branch. With an `id`, a second call appends nothing. */
-  append(events: readonly E[], options: { readonly id?: string } = {}): Promise<readonly Recorded<E>[]> {
-    return this.handle({ initial: () => null, evolve: () => null, decide: () => events }, null, options);
+  async append(events: readonly E[], options: { readonly id?: string } = {}): Promise<readonly Recorded<E>[]> {
+    const captured = events.map(capture);
+    return this.handle({ initial: () => null, evolve: () => null, decide: () => captured }, contentOf(captured), options);
   }
 
   /** Decides on a command, using the events that this branch has. */
@@ -82,7 +86,7 @@ export class Branch<E extends Event = Event> {
   async merge(other: Pick<Branch<E>, 'log'>): Promise<number> {
     const [own, theirs] = [await this.#known(), await other.log()];
     const versions = versionsIn(own);
-    new HybridClock(this.#options).receive(latest(theirs));
+    new HybridClock(this.#options).receive(latest(theirs.filter(({ stream, version }) => version > (versions[stream] ?? 0))));
     this.#refuseNamesakes(own, theirs, versions);
     let copied = 0;
     for (const branch of Object.keys(versionsIn(theirs))) {

@@ -1,19 +1,28 @@
 /** How far a subscription came. It only moves on from where it stood, so of two that run at once one notices. */
+import { aheadKey, HANDLED_AHEAD, partsOf, SUBSCRIPTIONS } from './collections.ts';
 import type { Engine } from './engine.ts';
 
 export class Checkpoint {
   readonly #engine: Engine;
   readonly #collection: string;
   readonly #name: string;
+  readonly #aheadKey: string;
 
-  constructor(engine: Engine, collection: string, name: string) {
+  /** `part`: of a shared subscription. */
+  constructor(engine: Engine, subscription: string, part?: string) {
     this.#engine = engine;
-    this.#collection = collection;
-    this.#name = name;
+    this.#collection = part === undefined ? SUBSCRIPTIONS : partsOf(subscription);
+    this.#name = part ?? subscription;
+    this.#aheadKey = aheadKey(subscription, part);
   }
 
   async position(reader: Pick<Engine, 'document'> = this.#engine): Promise<number> {
     return ((await reader.document(this.#collection, this.#name)) as number | undefined) ?? 0;
+  }
+
+  /** Positions after the checkpoint whose events must not be delivered again. */
+  async handledAhead(): Promise<ReadonlySet<number>> {
+    return new Set((await this.#engine.document(HANDLED_AHEAD, this.#aheadKey)) as readonly number[] | undefined);
   }
 
   /** False if it stood elsewhere: then it stays there. */

@@ -25,8 +25,21 @@ export class KnownTypes<E extends Event> {
     });
   }
 
+  /** A text that changes when a type gets a new version. */
+  get versions(): string {
+    const changed = [...(this.#types ?? [])].filter(([, lifts]) => lifts.length > 0);
+    return changed
+      .map(([type, lifts]) => `${type}@${lifts.length + 1}`)
+      .sort()
+      .join();
+  }
+
   lifted(events: readonly Recorded[]): readonly Recorded<E>[] {
     return (this.#types === null ? events : events.map((event) => this.#lifted(event))) as readonly Recorded<E>[];
+  }
+
+  lift(event: Recorded): Recorded<E> {
+    return (this.#types === null ? event : this.#lifted(event)) as Recorded<E>;
   }
 
   #lifted(event: Recorded): Recorded {

@@ -1,6 +1,6 @@
 /** Events, before and after they are stored, and how to select some of them. */
 
-/** Something that happened. `data` is JSON. */
+/** Something that happened. `data` is JSON. Only these five fields are stored. */
 export interface Event<Type extends string = string, Data = unknown> {
   readonly type: Type;
   readonly data: Data;
@@ -51,4 +51,15 @@ export interface Span {
   readonly until?: Date;
 }
 
+/** A client of the package `pg` on which `BEGIN` has run. */
+export interface CallerTransaction {
+  query(...query: never[]): unknown;
+}
+
 export const selectionsOf = (filter: Filter): readonly Selection[] => ('length' in filter ? filter : [filter]);
+
+/** The stream to which a filter is limited, if it is. */
+export function onlyStreamOf(filter: Filter): string | undefined {
+  const selections = selectionsOf(filter);
+  return selections.length === 1 ? selections[0]?.stream : undefined;
+}

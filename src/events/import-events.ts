@@ -1,83 +1,127 @@
-/** Events as JSON Lines, one event a line, and back into a store: every event at its version, with its time. */
+/**
+ * Imports JSON Lines into a store: every event with its version and time, and with its position unless the store has used
+ * that already. Applications keep positions, in ids of commands and in cursors, so a new store must have the same ones.
+ */
 import { LightconeError } from '../core/index.ts';
-import { COMMANDS, type Done, partsOf, SHARED, SUBSCRIPTIONS } from './collections.ts';
+import type { Restoring } from './capabilities.ts';
+import { aheadKey, COMMANDS, HANDLED_AHEAD, partsOf, SHARED, SUBSCRIPTIONS } from './collections.ts';
 import type { Transaction } from './engine.ts';
-import type { Event, Recorded } from './event.ts';
-import { openEngine } from './open.ts';
+import type { Place, Recorded } from './event.ts';
+import { type CheckpointLine, type CommandLine, type EventLine, parseLines } from './import-lines.ts';
+import { createEngine, describeStore } from './open.ts';
+import { Pacer } from './pacer.ts';
+import { pagesOf } from './pages.ts';
 
 const BATCH = 1000;
 
-/** A line about something else than an event. */
-type Note = { readonly subscription: string; readonly part?: string } | (Done & { readonly command: string });
-
-const isNote = (value: { readonly [field: string]: unknown } | null): boolean =>
-  (typeof value?.subscription === 'string' && ['string', 'undefined'].includes(typeof value.part)) ||
-  (typeof value?.command === 'string' &&
-    typeof value.stream === 'string' &&
-    Number.isSafeInteger(value.afterVersion) &&
-    Number.isSafeInteger(value.upToVersion));
-
-function parsed(line: string, number: number): Recorded | Note {
-  const refuse = (why: string): LightconeError => new LightconeError('LC_EVENT', `line ${number} is no event: ${why}`, { line: number });
-  let value: { readonly [field: string]: unknown };
-  try {
-    value = JSON.parse(line);
-  } catch (error) {
-    throw refuse(`it is not JSON (${(error as Error).message})`);
-  }
-  if (isNote(value)) return value as unknown as Note;
-  const { stream, version, type, time, tags = [] } = value ?? {};
-  const moment = typeof time === 'string' ? Date.parse(time) : Number.NaN;
-  if (typeof stream !== 'string' || typeof type !== 'string') throw refuse('it needs a stream and a type');
-  if (!Number.isSafeInteger(version) || Number.isNaN(moment)) throw refuse('it needs a version and a time');
-  if (!Array.isArray(tags) || !tags.every((tag) => typeof tag === 'string')) throw refuse('its tags are not a list of texts');
-  if (!Object.hasOwn(value, 'data')) throw refuse('it has no data');
-  return { ...(value as unknown as Recorded), time: moment };
+interface ImportedCheckpoint extends CheckpointLine {
+  /** The position of the event before the line, and the highest one before it. */
+  readonly last: number;
+  readonly highest: number;
+  /** Positions below `highest` that come after the line. PostgreSQL reads an event late if its transaction ended late. */
+  readonly late: Set<number>;
 }
 
-/** Neighbours of one stream and time, which are appended at once. */
-async function* grouped(lines: AsyncIterable<string>): AsyncGenerator<readonly [Recorded, ...Recorded[]] | Note, void, undefined> {
-  let group: [Recorded, ...Recorded[]] | undefined;
-  let number = 0;
-  for await (const line of lines) {
-    number++;
-    if (line.trim() === '') continue;
-    const event = parsed(line, number);
-    if (!('type' in event)) {
-      if (group !== undefined) yield group;
-      group = undefined;
-      yield event;
-    } else if (group !== undefined && group[0].stream === event.stream && group[0].time === event.time && group.length < BATCH)
-      group.push(event);
-    else {
-      if (group !== undefined) yield group;
-      group = [event];
+class Importer {
+  count = 0;
+  readonly #transaction: Transaction & Restoring;
+  readonly #store: string;
+  readonly #progress: (count: number) => void;
+  /** The highest position of the store before the import. */
+  readonly #base: number;
+  readonly #streams = new Map<string, Omit<Place, 'stream'>>();
+  readonly #checkpoints: ImportedCheckpoint[] = [];
+  readonly #batch = new Map<number, Recorded>();
+  #last = 0;
+  #highest: number;
+  #keepsPositions = true;
+
+  constructor(transaction: Transaction & Restoring, store: string, base: number, progress: (count: number) => void) {
+    this.#transaction = transaction;
+    this.#store = store;
+    this.#base = base;
+    this.#highest = base;
+    this.#progress = progress;
+  }
+
+  async addEvent({ number, event, position: wanted, stream, version, time }: EventLine): Promise<void> {
+    const before = await this.#endOf(stream);
+    if (version !== before.version + 1) {
+      const words = `${stream} has version ${before.version} in ${this.#store}, and event ${version} comes next: import into a new store`;
+      throw new LightconeError('LC_CONFLICT', words, { stream, version: before.version });
+    }
+    if (time < before.time) {
+      const words = `its time is before ${new Date(before.time).toISOString()}, that of the previous event of ${stream}: correct one of them`;
+      throw new LightconeError('LC_EVENT', `line ${number} is no event: ${words}`, { line: number });
+    }
+    this.#keepsPositions &&= wanted !== undefined && wanted > before.position && (await this.#isFree(wanted));
+    const position = this.#keepsPositions ? (wanted as number) : this.#highest + 1;
+    if (position < this.#highest) for (const { highest, late } of this.#checkpoints) if (position < highest) late.add(position);
+    this.#highest = Math.max(this.#highest, position);
+    this.#last = position;
+    this.#streams.set(stream, { position, version, time });
+    this.#batch.set(position, Object.assign(event, { position, stream, version, time }));
+    if (this.#batch.size === BATCH) await this.#flush();
+  }
+
+  addCheckpoint(line: CheckpointLine): void {
+    this.#checkpoints.push({ ...line, last: this.#last, highest: this.#last === 0 ? 0 : this.#highest, late: new Set() });
+  }
+
+  async addCommand({ id, done }: CommandLine): Promise<void> {
+    // Events that came after the export had begun may be missing, and with them what the command did.
+    if ((await this.#endOf(done.stream)).version >= done.upToVersion) await this.#putIfAbsent(COMMANDS, id, done);
+  }
+
+  async finish(): Promise<void> {
+    await this.#flush();
+    const keepsOrder = await this.#transaction.finishRestore();
+    for (const checkpoint of this.#checkpoints) {
+      const { subscription, part } = checkpoint;
+      const { position, handled } = keepsOrder ? { position: checkpoint.last, handled: [] } : await this.#inOrderOfPositions(checkpoint);
+      if (part !== undefined) await this.#putIfAbsent(SUBSCRIPTIONS, subscription, SHARED);
+      const isNew = await this.#putIfAbsent(part === undefined ? SUBSCRIPTIONS : partsOf(subscription), part ?? subscription, position);
+      const ahead = [...handled, ...(this.#keepsPositions ? checkpoint.handled : [])];
+      if (isNew && ahead.length > 0) await this.#transaction.put(HANDLED_AHEAD, aheadKey(subscription, part), ahead);
     }
   }
-  if (group !== undefined) yield group;
-}
 
-const plain = ({ type, data, tags, metadata, schema }: Recorded): Event => ({
-  type,
-  data,
-  ...(tags === undefined ? {} : { tags }),
-  ...(metadata === undefined ? {} : { metadata }),
-  ...(schema === undefined ? {} : { schema }),
-});
+  /** The checkpoint stands before the first event that was not handled, and lists the handled ones after that. */
+  async #inOrderOfPositions({ highest, late }: ImportedCheckpoint): Promise<{ position: number; handled: readonly number[] }> {
+    if (late.size === 0) return { position: highest, handled: [] };
+    const firstLate = [...late].reduce((a, b) => Math.min(a, b));
+    const handled: number[] = [];
+    for await (const page of pagesOf(this.#transaction, {}, { after: firstLate, upTo: highest }))
+      for (const { position } of page) if (!late.has(position)) handled.push(position);
+    return { position: await this.#transaction.positionBefore(firstLate), handled };
+  }
 
-/** What the store knows already stays as it is. `position`: that of the event before. */
-async function remember(transaction: Transaction, note: Note, position: number): Promise<void> {
-  const put = async (collection: string, name: string, document: unknown): Promise<void> => {
-    if ((await transaction.document(collection, name)) === undefined) await transaction.put(collection, name, document);
-  };
-  if ('command' in note) {
-    const { command, stream, afterVersion, upToVersion } = note;
-    // Events that came after the export had begun may be missing, and with them what the command did.
-    if ((await transaction.version(stream)) >= upToVersion) await put(COMMANDS, command, { stream, afterVersion, upToVersion });
-  } else {
-    const { subscription, part } = note;
-    await put(SUBSCRIPTIONS, subscription, part === undefined ? position : SHARED);
-    if (part !== undefined) await put(partsOf(subscription), part, position);
+  async #isFree(position: number): Promise<boolean> {
+    if (position > this.#highest) return true;
+    return position > this.#base && !this.#batch.has(position) && (await this.#transaction.positionBefore(position + 1)) !== position;
+  }
+
+  async #endOf(stream: string): Promise<Omit<Place, 'stream'>> {
+    const known = this.#streams.get(stream);
+    if (known !== undefined) return known;
+    const version = this.#base === 0 ? 0 : await this.#transaction.version(stream);
+    const [last] = version === 0 ? [] : await this.#transaction.read({ stream }, { afterVersion: version - 1 }, 1);
+    return last ?? { position: 0, version: 0, time: Number.NEGATIVE_INFINITY };
+  }
+
+  async #flush(): Promise<void> {
+    if (this.#batch.size === 0) return;
+    await this.#transaction.restore([...this.#batch.values()]);
+    this.count += this.#batch.size;
+    this.#batch.clear();
+    this.#progress(this.count);
+  }
+
+  /** What the store knows already stays as it is. */
+  async #putIfAbsent(collection: string, name: string, document: unknown): Promise<boolean> {
+    const isAbsent = (await this.#transaction.document(collection, name)) === undefined;
+    if (isAbsent) await this.#transaction.put(collection, name, document);
+    return isAbsent;
   }
 }
 
@@ -90,37 +134,31 @@ export async function importEvents(
   lines: AsyncIterable<string>,
   progress: (count: number) => void = () => {},
 ): Promise<number> {
-  const groups = grouped(lines);
+  const store = describeStore(where);
+  const parsed = parseLines(lines);
   // A file that cannot be read leaves no new store.
-  let next = await groups.next();
-  let time = 0;
-  const engine = openEngine(where, () => time);
+  let next = await parsed.next();
+  let begun = false;
+  const importAll = async (transaction: Transaction & Restoring): Promise<number> => {
+    // The lines that were read are gone: it cannot begin again.
+    if (begun) throw new LightconeError('LC_ABORTED', `the import into ${store} was disturbed: nothing was imported`);
+    begun = true;
+    const importer = new Importer(transaction, store, await transaction.lastUsedPosition(), progress);
+    for (const pacer = new Pacer(); next.done !== true; next = await parsed.next()) {
+      const line = next.value;
+      if (line.kind === 'event') await importer.addEvent(line);
+      else if (line.kind === 'command') await importer.addCommand(line);
+      else importer.addCheckpoint(line);
+      await pacer.yieldIfDue();
+    }
+    await importer.finish();
+    return importer.count;
+  };
   try {
-    let begun = false;
-    return await engine.transact(async (transaction) => {
-      // The lines that were read are gone: it cannot begin again.
-      if (begun) throw new LightconeError('LC_ABORTED', `the import into ${where} was disturbed: nothing was imported`);
-      begun = true;
-      let [count, position] = [0, 0];
-      for (; next.done !== true; next = await groups.next()) {
-        if (!('length' in next.value)) {
-          await remember(transaction, next.value, position);
-          continue;
-        }
-        const [{ stream, version }] = next.value;
-        const has = await transaction.version(stream);
-        if (!next.value.every((event, i) => event.version === has + i + 1)) {
-          const words = `${stream} has version ${has} in ${where}, and event ${version} comes next: import into a new store`;
-          throw new LightconeError('LC_CONFLICT', words, { stream, version: has });
-        }
-        ({ time } = next.value[0]);
-        position = (await transaction.append(stream, has, next.value.map(plain))).at(-1)?.position ?? position;
-        count += next.value.length;
-        progress(count);
-      }
-      return count;
-    }, true);
+    const engine = createEngine(where, Date.now);
+    return await engine.transact(importAll, true).finally(() => engine.close());
   } finally {
-    await engine.close();
+    // The lines may come from another store, which holds a connection until they end.
+    await parsed.return();
   }
 }

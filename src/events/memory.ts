@@ -1,7 +1,8 @@
 /** Events in memory: for tests, and for what needs no yesterday. It behaves like the other engines, JSON included. */
 import { type Event, type Filter, type Recorded, type Selection, type Span, selectionsOf } from './event.ts';
+import { encodeDocument } from './json-value.ts';
 import type { Connection } from './serial-engine.ts';
-import { encode, json, recorded, type StoredRow } from './stored-row.ts';
+import { encode, recorded, type StoredRow } from './stored-row.ts';
 
 interface Entry {
   readonly row: StoredRow;
@@ -35,7 +36,8 @@ export class MemoryConnection implements Connection {
   async read(filter: Filter, span: Span, limit: number): Promise<readonly Recorded[]> {
     const selections = selectionsOf(filter);
     const found: Recorded[] = [];
-    for (let at = span.after ?? 0; at < this.#entries.length && found.length < limit; at++) {
+    const end = Math.min(this.#entries.length, span.upTo ?? Number.POSITIVE_INFINITY);
+    for (let at = Math.max(0, Math.floor(span.after ?? 0)); at < end && found.length < limit; at++) {
       const entry = this.#entries[at] as Entry;
       if (within(entry, span) && selections.some((selection) => fits(entry, selection))) found.push(recorded(entry.row));
     }
@@ -48,6 +50,10 @@ export class MemoryConnection implements Connection {
 
   async head(): Promise<number> {
     return this.#entries.length;
+  }
+
+  async countAfter(position: number, limit: number): Promise<number> {
+    return Math.max(0, Math.min(limit, this.#entries.length - position));
   }
 
   async document(collection: string, name: string): Promise<unknown> {
@@ -65,7 +71,7 @@ export class MemoryConnection implements Connection {
     const time = Math.max(this.#now(), this.#entries.at(-1)?.row[4] ?? 0);
     const entries = events.map((event, i): Entry => {
       const row: StoredRow = [first + i + 1, stream, version + i + 1, event.type, time, ...encode(event)];
-      return { row, tags: event.tags ?? [] };
+      return { row, tags: [...(event.tags ?? [])] };
     });
     for (const entry of entries) this.#entries.push(entry);
     this.#versions.set(stream, version + events.length);
@@ -81,7 +87,7 @@ export class MemoryConnection implements Connection {
     this.#documents.set(collection, documents);
     const before = documents.get(name);
     const write = (text: string | undefined): void => void (text === undefined ? documents.delete(name) : documents.set(name, text));
-    write(document === undefined ? undefined : json(document, `the document ${name}`));
+    write(document === undefined ? undefined : encodeDocument(name, document).text);
     this.#undo.push(() => write(before));
   }
 
@@ -99,10 +105,6 @@ export class MemoryConnection implements Connection {
 
   rollback(): void {
     for (let undo = this.#undo.pop(); undo !== undefined; undo = this.#undo.pop()) undo();
-  }
-
-  lostRace(): boolean {
-    return false;
   }
 
   async claim(): Promise<boolean> {

@@ -57,8 +57,8 @@ class Earlier<E extends Event> {
     for (const tag of event.tags ?? [])
       for (const [branch, events] of this.#events.get(tag) ?? []) {
         if (branch === event.stream) continue;
-        for (let i = events.length - 1; i >= 0 && (events[i] as Recorded<E>).version > (saw[branch] ?? 0); i--)
-          missed.add(events[i] as Recorded<E>);
+        const known = Object.hasOwn(saw, branch) ? (saw[branch] as number) : 0;
+        for (let i = events.length - 1; i >= 0 && (events[i] as Recorded<E>).version > known; i--) missed.add(events[i] as Recorded<E>);
       }
     return [...missed].sort((a, b) => a.position - b.position);
   }

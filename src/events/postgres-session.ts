@@ -1,134 +1,221 @@
 /**
- * A session with PostgreSQL that always says whether a commit happened. One statement is under way at a time, so what was not
- * sent did not happen. Only an ERROR of the server, or a loss before COMMIT, is certain to have written nothing.
+ * Sessions with PostgreSQL that always say whether a commit happened. One statement is under way at a time, so what was not
+ * sent did not happen. Only an ERROR of the server, or a loss before the commit, is certain to have written nothing. No
+ * statement leaves state in the session, so a pooler may give each transaction another one.
  */
-import type { Client, Result } from 'pg';
+import type { ClientBase, ClientConfig, Pool, PoolClient, QueryArrayResult } from 'pg';
 import { LightconeError } from '../core/index.ts';
-import { Turns } from './turns.ts';
+import { Mutex } from './mutex.ts';
 
 const CONNECT_MS = 10_000;
 const ANSWER_MS = 60_000;
-/** The server keeps this many statements of a session. */
-const PREPARED = 50;
 /** Classes of errors after which a commit may have happened although the server reported an error. */
 const uncertain = /^(08|57P|58|XX|40003)/;
 const raw = { getTypeParser: () => (text: string) => text };
+
+/** Every value is the text that the server sent. */
+export type Row = readonly (string | null)[];
 
 interface ServerError extends Error {
   readonly code?: string;
   readonly severity?: string;
 }
 
-/** The server and database of an address, without the password. */
-function nameOf(url: string): string {
-  try {
-    const { host, pathname } = new URL(url);
-    return `PostgreSQL at ${host}${pathname}`;
-  } catch (error) {
-    throw new LightconeError('LC_USAGE', 'the address of a PostgreSQL store looks like postgres://user@host:5432/database', {}, error);
-  }
+export interface Queries {
+  /** The server and database, without the password. */
+  readonly name: string;
+  query(text: string, ...values: readonly unknown[]): Promise<readonly Row[]>;
 }
 
-export class PostgresSession {
-  readonly #url: string;
-  readonly #name: string;
-  readonly #setUp: (session: PostgresSession) => Promise<void>;
-  readonly #notified: () => void;
-  readonly #turns = new Turns();
-  readonly #names = new Map<string, string>();
-  #client: Client | null = null;
-  /** A warning that came with the last commit: the standby may not have it. */
-  #warned = false;
+export const sqlStateOf = (error: unknown): string => (error instanceof LightconeError ? String(error.data.sqlState ?? '') : '');
 
-  /** `setUp` runs in every new session before anything else. */
-  constructor(url: string, setUp: (session: PostgresSession) => Promise<void>, notified: () => void) {
-    this.#url = url;
-    this.#name = nameOf(url);
-    this.#setUp = setUp;
-    this.#notified = notified;
+/** The server and database of an address, without the password. */
+export function nameOf(url: string): string {
+  // An address may name a Unix socket in its parameters, and no host. After an unescaped # or ? in a password, the rest would show.
+  const parsed = [url, url.replace('@/', '@localhost/')].find((form) => URL.canParse(form));
+  const { host, pathname, hash, search } = new URL(parsed ?? 'unparsed:@');
+  if (/@/.test(pathname + hash) || /^[^=]*@/.test(search)) {
+    const advice = 'percent-encode special characters in the password';
+    throw new LightconeError('LC_USAGE', `the address of a PostgreSQL store looks like postgres://user@host:5432/database: ${advice}`);
   }
+  return `PostgreSQL at ${host}${pathname}`;
+}
 
-  /** Connects again if the connection was lost. */
-  async open(): Promise<void> {
-    if (this.#client !== null) return;
-    const { default: pg } = await import('pg');
-    const options = { connectionString: this.#url, connectionTimeoutMillis: CONNECT_MS, application_name: 'lightcone' };
-    const client = new pg.Client(options);
-    const forget = (): void => {
-      if (this.#client === client) this.#client = null;
-    };
-    client.on('error', forget).on('end', forget);
-    client.on('notification', this.#notified).on('notice', ({ code }) => {
-      this.#warned ||= code === '01000';
-    });
-    try {
-      await client.connect();
-    } catch (error) {
-      throw new LightconeError('LC_ENVIRONMENT', `${this.#name} cannot be reached: ${(error as Error).message}`, {}, error);
-    }
+export class PostgresSession implements Queries {
+  readonly name: string;
+  readonly #client: ClientBase;
+  readonly #disconnect: (() => void) | undefined;
+  readonly #mutex = new Mutex();
+  #isLost = false;
+
+  /** `disconnect` ends a connection whose answer is overdue. A caller's connection has none, and keeps its own time-outs. */
+  constructor(client: ClientBase, name: string, disconnect?: () => void) {
     this.#client = client;
-    await this.#setUp(this);
+    this.name = name;
+    this.#disconnect = disconnect;
   }
 
-  async query(text: string, ...values: readonly unknown[]): Promise<Result['rows']> {
-    return (await this.#ask(text, values)).rows;
+  /** The connection must not be used again. */
+  get isLost(): boolean {
+    return this.#isLost;
   }
 
-  async commit(): Promise<void> {
-    this.#warned = false;
-    const { command } = await this.#ask('COMMIT', []);
-    if (command !== 'COMMIT') throw new LightconeError('LC_ABORTED', `${this.#name} rolled the transaction back`);
-    if (this.#warned) throw this.#unknown('the standby did not confirm it');
+  markLost(): void {
+    this.#isLost = true;
   }
 
-  get isOpen(): boolean {
-    return this.#client !== null;
+  /** Of several statements, the rows of the last one. */
+  async query(text: string, ...values: readonly unknown[]): Promise<readonly Row[]> {
+    return (await this.#send(text, values, false, ANSWER_MS)).rows;
   }
 
-  async close(): Promise<void> {
-    const client = this.#client;
-    this.#client = null;
-    await client?.end();
+  /** For statements that take as long as the store is large. */
+  async queryWithoutTimeout(text: string): Promise<readonly Row[]> {
+    return (await this.#send(text, [], false, undefined)).rows;
   }
 
-  #ask(text: string, values: readonly unknown[]): Promise<Result> {
-    return this.#turns.take(() => this.#send(text, values));
-  }
-
-  async #send(text: string, values: readonly unknown[]): Promise<Result> {
-    const client = this.#client;
-    if (client === null) throw new LightconeError('LC_ENVIRONMENT', `${this.#name} hung up: nothing was written`);
-    const timer = setTimeout(() => client.connection.stream.destroy(), ANSWER_MS);
+  /** Runs a statement that commits: `COMMIT`, or a write outside of a transaction. */
+  async commit(text = 'COMMIT', ...values: readonly unknown[]): Promise<readonly Row[]> {
+    let isUnconfirmed = false;
+    // The server warns when its wait for a synchronous standby is cancelled.
+    const onNotice = ({ code }: { readonly code: string | undefined }): void => {
+      isUnconfirmed ||= code === '01000';
+    };
+    this.#client.on('notice', onNotice);
     try {
-      return await client.query({
-        text,
-        ...(values.length === 0 ? {} : { values, ...this.#prepared(text) }),
-        rowMode: 'array',
-        types: raw,
-      });
-    } catch (error) {
-      throw this.#explained(error as ServerError, text === 'COMMIT');
+      const { command, rows } = await this.#send(text, values, true, ANSWER_MS);
+      if (command === 'ROLLBACK') throw new LightconeError('LC_ABORTED', `${this.name} rolled the transaction back`);
+      if (isUnconfirmed) throw this.#unknown('the standby did not confirm it');
+      return rows;
     } finally {
-      clearTimeout(timer);
+      this.#client.off('notice', onNotice);
     }
   }
 
-  /** Statements that have a name are parsed and planned once in a session. */
-  #prepared(text: string): { readonly name?: string } {
-    if (!this.#names.has(text) && this.#names.size < PREPARED) this.#names.set(text, `lightcone_${this.#names.size}`);
-    const name = this.#names.get(text);
-    return name === undefined ? {} : { name };
+  /** Commits what `work` wrote, or rolls it back. */
+  async transact<T>(begin: string, work: () => Promise<T>): Promise<T> {
+    try {
+      await this.query(begin);
+      const result = await work();
+      await this.commit();
+      return result;
+    } catch (error) {
+      await this.rollback();
+      throw error;
+    }
+  }
+
+  async rollback(): Promise<void> {
+    await this.query('ROLLBACK').catch(() => this.markLost());
+  }
+
+  #send(
+    text: string,
+    values: readonly unknown[],
+    commits: boolean,
+    timeoutMs: number | undefined,
+  ): Promise<QueryArrayResult<(string | null)[]>> {
+    return this.#mutex.runExclusive(async () => {
+      if (this.#isLost) throw new LightconeError('LC_ENVIRONMENT', `${this.name} hung up: nothing was written`);
+      const timer = timeoutMs === undefined || this.#disconnect === undefined ? undefined : setTimeout(this.#disconnect, timeoutMs);
+      try {
+        const result = await this.#client.query({ text, values: [...values], rowMode: 'array', types: raw });
+        return Array.isArray(result) ? result.at(-1) : result;
+      } catch (error) {
+        throw this.#explain(error as ServerError, commits);
+      } finally {
+        clearTimeout(timer);
+      }
+    });
   }
 
   #unknown(why: string, cause?: unknown): LightconeError {
-    return new LightconeError('LC_UNCERTAIN', `${this.#name}: a commit may have happened or not: ${why}`, {}, cause);
+    return new LightconeError('LC_UNCERTAIN', `${this.name}: a commit may have happened or not: ${why}`, {}, cause);
   }
 
-  #explained(error: ServerError, committing: boolean): LightconeError {
+  #explain(error: ServerError, commits: boolean): LightconeError {
     const { code = '', severity, message } = error;
-    const certain = severity === 'ERROR' && !uncertain.test(code);
-    if (committing && !certain) return this.#unknown(message, error);
+    // The severity is translated on servers in other languages, so only the fatal ones are told by it.
+    const certain = severity !== undefined && !['FATAL', 'PANIC'].includes(severity) && !uncertain.test(code);
+    if (!certain) this.markLost();
+    if (commits && !certain) return this.#unknown(message, error);
     const kind = code === '53100' ? 'LC_DISK_FULL' : 'LC_ENVIRONMENT';
-    return new LightconeError(kind, `${this.#name} did not write anything: ${message}`, { sqlState: code }, error);
+    return new LightconeError(kind, `${this.name} did not write anything: ${message}`, { sqlState: code }, error);
+  }
+}
+
+export interface Checkout {
+  readonly session: PostgresSession;
+  readonly client: PoolClient;
+  release(): void;
+}
+
+/** Connections are opened when they are needed. Idle ones do not keep the process alive. */
+export class PostgresPool implements Queries {
+  readonly name: string;
+  readonly #url: string;
+  readonly #size: number;
+  #pool: Promise<Pool> | undefined;
+  #ended: Promise<void> | undefined;
+
+  constructor(url: string, size: number) {
+    this.name = nameOf(url);
+    this.#url = url;
+    this.#size = size;
+  }
+
+  async checkOut(): Promise<Checkout> {
+    this.#pool ??= this.#createPool();
+    const client = await this.#pool
+      .then((pool) => pool.connect())
+      .catch(({ message, code }: ServerError) => {
+        // No cause: the errors of an address that cannot be parsed contain it, with its password.
+        throw new LightconeError('LC_ENVIRONMENT', `${this.name} cannot be reached: ${message || code}`, { reason: code });
+      });
+    const session = new PostgresSession(client, this.name, () => client.connection.stream.destroy());
+    const onError = (): void => session.markLost();
+    client.on('error', onError);
+    const release = (): void => {
+      client.off('error', onError);
+      client.release(session.isLost);
+    };
+    return { session, client, release };
+  }
+
+  async withSession<T>(work: (session: PostgresSession) => Promise<T>): Promise<T> {
+    const { session, release } = await this.checkOut();
+    try {
+      return await work(session);
+    } finally {
+      release();
+    }
+  }
+
+  query(text: string, ...values: readonly unknown[]): Promise<readonly Row[]> {
+    return this.withSession((session) => session.query(text, ...values));
+  }
+
+  /** Waits until all connections are released. */
+  close(): Promise<void> {
+    this.#ended ??= this.#pool?.then((pool) => pool.end()) ?? Promise.resolve();
+    return this.#ended;
+  }
+
+  async #createPool(): Promise<Pool> {
+    const { default: pg } = await import('pg');
+    const config: ClientConfig = {
+      connectionString: this.#url,
+      connectionTimeoutMillis: CONNECT_MS,
+      application_name: 'lightcone',
+      keepAlive: true,
+    };
+    // As an option of the pool, the time-out would also end the wait for a free connection.
+    class Client extends pg.Client {
+      constructor() {
+        super(config);
+        this.on('error', () => {});
+      }
+    }
+    return new pg.Pool({ Client, max: this.#size, allowExitOnIdle: true }).on('error', () => {});
   }
 }

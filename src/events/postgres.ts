@@ -1,239 +1,257 @@
 /**
- * Events in PostgreSQL. Positions are given before commits, so a reader that only asks for higher positions misses events of
- * transactions that end late. Events are therefore read in the order of transaction and position, and only up to the oldest
- * transaction that still runs. In one stream, positions are in order.
+ * The engine for PostgreSQL. Writers work side by side, and readers see every committed event, whatever transactions are
+ * open. In one stream, positions are in order. Between streams, an event whose transaction ends late is read late.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../core/index.ts';
-import { type Event, type Filter, type Recorded, type Span, selectionsOf } from './event.ts';
-import { PostgresSession } from './postgres-session.ts';
-import type { Connection } from './serial-engine.ts';
-import { byPosition, type Order, pageOf } from './sql-page.ts';
-import { encode, json, ownChecksum, recorded } from './stored-row.ts';
+import type { EngineCapabilities, SimpleAppend, View, WriteScope } from './capabilities.ts';
+import type { Engine, Reader } from './engine.ts';
+import { onlyStreamOf, type Recorded } from './event.ts';
+import { InFlight } from './in-flight.ts';
+import { Listeners } from './listeners.ts';
+import { KeyedMutex } from './mutex.ts';
+import { LOST_RACE, writeAsCaller } from './postgres-caller.ts';
+import { PostgresClaims } from './postgres-claims.ts';
+import { PostgresListener } from './postgres-listener.ts';
+import { type Locks, locksFor, takeLocks, wholeStore } from './postgres-locks.ts';
+import { EventOrder, settleFormat1 } from './postgres-order.ts';
+import { FORMAT, PENDING, readFormat, setUp } from './postgres-schema.ts';
+import { PostgresPool, type PostgresSession, sqlStateOf } from './postgres-session.ts';
+import { callAppend, PostgresReader, PostgresTransaction } from './postgres-statements.ts';
+import { openView } from './postgres-view.ts';
 
-const FORMAT = 1;
-/** How often it looks for events although nobody called: a call may have been lost with a connection. */
-const LOOK_MS = 1000;
-/** How long a read waits for older transactions. Then it returns what is certain. */
-const SETTLE_MS = 2000;
-/** Many appends share one notification, because PostgreSQL lets only one transaction at a time commit with one. */
-const NOTIFY_MS = 5;
+const POOL_SIZE = 10;
+/** How often a transaction begins anew because others were faster. */
+const ATTEMPTS = 100;
+/** How often it looks for events without notifications, as behind a pooler. */
+const POLL_MS = 100;
+/** With notifications it looks at every tenth of these times: one may have been lost with a connection. */
+const POLLS_SKIPPED = 10;
+/** PostgreSQL's errors for a missing privilege, and for a read-only session. */
+const NOT_ALLOWED = ['42501', '25006'];
 
-const tables = `
-  CREATE SCHEMA IF NOT EXISTS lightcone;
-  SET search_path = lightcone;
-  CREATE TABLE IF NOT EXISTS format (version int NOT NULL);
-  INSERT INTO format SELECT ${FORMAT} WHERE NOT EXISTS (SELECT 1 FROM format);
-  CREATE TABLE IF NOT EXISTS events (
-    position bigserial PRIMARY KEY, tx bigint NOT NULL DEFAULT pg_current_xact_id()::text::bigint,
-    stream text NOT NULL, version int NOT NULL, type text NOT NULL, time bigint NOT NULL, data json NOT NULL, more json,
-    checksum bigint, UNIQUE (stream, version)
-  );
-  CREATE UNIQUE INDEX IF NOT EXISTS events_in_order ON events (tx, position);
-  CREATE TABLE IF NOT EXISTS tags (tag text, tx bigint, position bigint, PRIMARY KEY (tag, tx, position));
-  CREATE TABLE IF NOT EXISTS documents (collection text, name text COLLATE "C", document json NOT NULL, PRIMARY KEY (collection, name));`;
-
-/** Prepares a new session, and creates the tables where there are none. */
-export async function setUp(session: PostgresSession): Promise<void> {
-  // Two processes that create the tables at once would disturb each other.
-  await session.query(`SELECT pg_advisory_lock(hashtext('lightcone'))`);
-  try {
-    const [known] = await session.query(`SELECT to_regclass('lightcone.documents'),
-      EXISTS (SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass('lightcone.events') AND attname = 'checksum')`);
-    await session.query(known?.[0] == null ? tables : 'SET search_path = lightcone');
-    // The first stores had no checksums. Their events are read as they are.
-    if (known?.[0] != null && known[1] === 'f') await session.query('ALTER TABLE events ADD checksum bigint');
-    const [format] = await session.query('SELECT version FROM format');
-    if (Number(format?.[0]) > FORMAT) {
-      const words = `the store in PostgreSQL has format ${format?.[0]}, and this version reads up to ${FORMAT}: update lightcone`;
-      throw new LightconeError('LC_STORE', words);
-    }
-    await session.query('LISTEN lightcone_events');
-  } finally {
-    if (session.isOpen) await session.query(`SELECT pg_advisory_unlock(hashtext('lightcone'))`);
-  }
+export interface PostgresOptions {
+  readonly poolSize?: number | undefined;
+  /** Neither creates nor upgrades a store. */
+  readonly mustExist?: boolean | undefined;
 }
 
-const now = 'pg_snapshot_xmin(pg_current_snapshot())::text, pg_snapshot_xmax(pg_current_snapshot())::text';
-
-export class PostgresConnection implements Connection {
-  readonly #session: PostgresSession;
+export class PostgresEngine implements Engine, EngineCapabilities {
+  readonly #url: string;
   readonly #now: () => number;
-  #changed: (() => void) | undefined;
-  #transaction: 'none' | 'open' | 'alone' = 'none';
-  #appended = false;
-  #notifying: NodeJS.Timeout | undefined;
+  readonly #mustExist: boolean;
+  readonly #pool: PostgresPool;
+  /** Reads committed events, also pending ones. */
+  readonly #committed: PostgresReader;
+  readonly #order: EventOrder;
+  readonly #listener: PostgresListener;
+  readonly #claims: PostgresClaims;
+  readonly #listeners = new Listeners();
+  readonly #inFlight = new InFlight();
+  /** Writers that would wait for each other in the server wait here, in the order of their calls and without a connection. */
+  readonly #writers = new KeyedMutex<string | Locks>();
+  #format = 0;
+  #opening: Promise<void> | undefined;
+  #pollTimer: NodeJS.Timeout | undefined;
 
-  constructor(url: string, now: () => number) {
-    this.#session = new PostgresSession(url, setUp, () => this.#changed?.());
+  constructor(url: string, now: () => number, { poolSize = POOL_SIZE, mustExist = false }: PostgresOptions = {}) {
+    if (!Number.isSafeInteger(poolSize) || poolSize < 1)
+      throw new LightconeError('LC_USAGE', `poolSize is ${poolSize}: use a whole number from 1`);
+    this.#url = url;
     this.#now = now;
+    this.#mustExist = mustExist;
+    this.#pool = new PostgresPool(url, poolSize);
+    this.#committed = new PostgresReader(this.#pool);
+    this.#order = new EventOrder(this.#pool, () => this.#listeners.tell());
+    this.#listener = new PostgresListener(url, () => this.#listeners.tell());
+    this.#claims = new PostgresClaims(this.#pool, this.#listener);
   }
 
-  async read(filter: Filter, span: Span, limit: number): Promise<readonly Recorded[]> {
-    const selections = selectionsOf(filter);
-    const order = selections.length === 1 && selections[0]?.stream !== undefined ? byPosition(span) : await this.#order(span);
-    const { text, parameters } = pageOf(filter, span, order, limit);
-    return (await this.#query(text, ...parameters)).map(([position, stream, version, type, time, data, more]) =>
-      recorded([Number(position), String(stream), Number(version), String(type), Number(time), String(data), more ?? null]),
-    );
-  }
+  read: Reader['read'] = (filter, span, limit) =>
+    this.#reading(async () => (onlyStreamOf(filter) === undefined ? await this.#ordered() : this.#committed).read(filter, span, limit));
+  head: Reader['head'] = () => this.#reading(async () => (await this.#ordered()).head());
+  version: Reader['version'] = (stream) => this.#reading(() => this.#committed.version(stream));
+  document: Reader['document'] = (...asked) => this.#reading(() => this.#committed.document(...asked));
+  documents: Reader['documents'] = (...asked) => this.#reading(() => this.#committed.documents(...asked));
+  countAfter: EngineCapabilities['countAfter'] = (...asked) => this.#reading(() => this.#committed.countAfter(...asked));
+  highestPosition: EngineCapabilities['highestPosition'] = () => this.#reading(() => this.#committed.highestPosition());
 
-  async version(stream: string): Promise<number> {
-    return this.#number('SELECT max(version) FROM events WHERE stream = ?', stream);
-  }
-
-  async head(): Promise<number> {
-    const { settledBefore } = await this.#order({});
-    const [where, values] = settledBefore === undefined ? ['', []] : ['WHERE tx < ?', [settledBefore]];
-    return this.#number(`SELECT position FROM events ${where} ORDER BY tx DESC, position DESC LIMIT 1`, ...values);
-  }
-
-  async document(collection: string, name: string): Promise<unknown> {
-    const [row] = await this.#query('SELECT document FROM documents WHERE collection = ? AND name = ?', collection, name);
-    return row === undefined ? undefined : JSON.parse(String(row[0]));
-  }
-
-  async documents(collection: string, after: string, limit: number): Promise<readonly (readonly [string, unknown])[]> {
-    const text = 'SELECT name, document FROM documents WHERE collection = ? AND name > ? ORDER BY name LIMIT ?';
-    return (await this.#query(text, collection, after, limit)).map(([name, document]) => [String(name), JSON.parse(String(document))]);
-  }
-
-  async append(stream: string, version: number, events: readonly Event[]): Promise<readonly Recorded[]> {
-    if (events.length === 0) return [];
-    this.#appended = true;
-    const encoded = events.map(encode);
-    const rows = await this.#query(
-      `INSERT INTO events (stream, version, type, time, data, more, checksum)
-       SELECT ?, ?::int + n, type, greatest(?::bigint, (SELECT time FROM events WHERE stream = ? AND version = ?)), data::json, more::json, sum
-       FROM unnest(?::text[], ?::text[], ?::text[], ?::bigint[]) WITH ORDINALITY AS new (type, data, more, sum, n)
-       ORDER BY n RETURNING position, time`,
-      ...[stream, version, this.#now(), stream, version],
-      ...[events.map(({ type }) => type), encoded.map(([data]) => data), encoded.map(([, more]) => more)],
-      events.map(({ type }, i) => ownChecksum(stream, version + i + 1, type, ...(encoded[i] as [string, string | null]))),
-    );
-    const places = rows.map(([position, time]) => [Number(position), Number(time)] as const);
-    const recordedEvents = events.map((event, i) => {
-      const [position, time] = places[i] as readonly [number, number];
-      return { ...event, position, stream, version: version + i + 1, time };
+  view(): Promise<View> {
+    return this.#reading(async () => {
+      // The view has pending events, too, so a store that cannot be written can still be exported.
+      if (this.#format === FORMAT) await this.#order.settle().catch(() => {});
+      return openView(this.#url);
     });
-    const tags = recordedEvents.flatMap(({ position, tags = [] }) => [...new Set(tags)].map((tag) => ({ tag, position })));
-    if (tags.length > 0)
-      await this.#query(
-        'INSERT INTO tags SELECT tag, pg_current_xact_id()::text::bigint, position FROM unnest(?::text[], ?::bigint[]) AS new (tag, position)',
-        tags.map(({ tag }) => tag),
-        tags.map(({ position }) => position),
-      );
-    return recordedEvents;
   }
 
-  async put(collection: string, name: string, document: unknown): Promise<void> {
-    if (document === undefined) await this.#query('DELETE FROM documents WHERE collection = ? AND name = ?', collection, name);
-    else
-      await this.#query(
-        'INSERT INTO documents VALUES (?, ?, ?) ON CONFLICT (collection, name) DO UPDATE SET document = excluded.document',
-        ...[collection, name, json(document, `the document ${name}`)],
-      );
-  }
-
-  async clear(collection: string): Promise<void> {
-    await this.#query('DELETE FROM documents WHERE collection = ?', collection);
-  }
-
-  async begin(alone: boolean): Promise<void> {
-    await this.#session.open();
-    this.#appended = false;
-    this.#transaction = alone ? 'alone' : 'open';
-    // The lock comes before the first read, so that the transaction sees what others committed while it waited.
-    const lock = alone ? '; LOCK TABLE events IN SHARE ROW EXCLUSIVE MODE' : '';
-    await this.#session.query(`BEGIN ISOLATION LEVEL REPEATABLE READ${lock}`);
-  }
-
-  async commit(): Promise<void> {
-    await this.#session.commit();
-    this.#transaction = 'none';
-    if (this.#appended) this.#notifying ??= setTimeout(() => this.#notify(), NOTIFY_MS);
-  }
-
-  async rollback(): Promise<void> {
-    this.#transaction = 'none';
-    if (this.#session.isOpen) await this.#session.query('ROLLBACK');
-  }
-
-  /** A serialization failure, a deadlock, or a version of a stream that somebody else has taken. */
-  lostRace(error: unknown): boolean {
-    return error instanceof LightconeError && ['40001', '40P01', '23505'].includes(String(error.data.sqlState));
-  }
-
-  async claim(name: string): Promise<boolean> {
-    const [row] = await this.#query('SELECT pg_try_advisory_lock(hashtext(?), hashtext(?))', 'lightcone', name);
-    return row?.[0] === 't';
-  }
-
-  async release(name: string): Promise<void> {
-    if (this.#session.isOpen) await this.#query('SELECT pg_advisory_unlock(hashtext(?), hashtext(?))', 'lightcone', name);
-  }
-
-  watch(changed: () => void): () => void {
-    this.#changed = changed;
-    const timer = setInterval(changed, LOOK_MS);
-    return () => {
-      clearInterval(timer);
-      this.#changed = undefined;
-    };
-  }
-
-  async close(): Promise<void> {
-    if (this.#notifying !== undefined) await this.#notify();
-    await this.#session.close();
-  }
-
-  async #notify(): Promise<void> {
-    clearTimeout(this.#notifying);
-    this.#notifying = undefined;
-    // If it is lost, the others look by themselves.
-    await this.#session.query('NOTIFY lightcone_events').catch(() => undefined);
-  }
-
-  async #order(span: Span): Promise<Order> {
-    const key = async (position: number | undefined): Promise<readonly number[] | undefined> => {
-      if (position === undefined || position === 0) return undefined;
-      // Positions have gaps where transactions failed.
-      const [row] = await this.#query('SELECT tx, position FROM events WHERE position <= ? ORDER BY position DESC LIMIT 1', position);
-      return row?.map(Number);
-    };
-    const [after, upTo] = [await key(span.after), await key(span.upTo)];
-    const settledBefore = await this.#settled();
-    return {
-      columns: ['tx', 'position'],
-      ...(after === undefined ? {} : { after }),
-      ...(upTo === undefined ? {} : { upTo }),
-      ...(settledBefore === undefined ? {} : { settledBefore }),
-    };
-  }
-
-  /** The oldest transaction that may still append. Outside a transaction it first waits for those that run. */
-  async #settled(): Promise<number | undefined> {
-    if (this.#transaction === 'alone') return undefined;
-    const [row] = await this.#query(`SELECT ${now}`);
-    let oldest = Number(row?.[0]);
-    const running = Number(row?.[1]);
-    for (let waited = 1; this.#transaction === 'none' && oldest < running && waited < SETTLE_MS; waited *= 2) {
-      await sleep(waited);
-      oldest = Number((await this.#query(`SELECT ${now}`))[0]?.[0]);
-    }
-    return oldest;
-  }
-
-  async #number(text: string, ...values: readonly unknown[]): Promise<number> {
-    return Number((await this.#query(text, ...values))[0]?.[0] ?? 0);
-  }
-
-  async #query(text: string, ...values: readonly unknown[]): Promise<readonly (readonly (string | null)[])[]> {
-    if (this.#transaction === 'none') await this.#session.open();
-    let count = 0;
-    return this.#session.query(
-      text.replace(/\?/g, () => `$${++count}`),
-      ...values,
+  async appendAtOnce(append: SimpleAppend): Promise<readonly Recorded[] | null> {
+    const { stream, events, expectedVersion = 0 } = append;
+    if (events.length === 0 || !Number.isSafeInteger(expectedVersion)) return null;
+    const locks = locksFor({ ...append, reads: undefined, alone: false });
+    const appended = await this.#writing(stream, (session) =>
+      callAppend((...query) => session.commit(...query), append, locks, this.#now()),
     );
+    if (appended !== null) this.#order.appended();
+    return appended;
+  }
+
+  write<T>(scope: WriteScope, work: (transaction: PostgresTransaction) => Promise<T>): Promise<T> {
+    const { caller } = scope;
+    if (caller === undefined) {
+      const locks = locksFor(scope);
+      return this.#writing(locks === wholeStore ? locks : scope.stream, (session) => this.#transaction(session, locks, work));
+    }
+    // With a pooler that has no connection left, the store's own pool could wait for the caller for ever.
+    const prepare = async (session: PostgresSession): Promise<void> => {
+      if (this.#format !== FORMAT && (await readFormat(session)) !== FORMAT) await this.#openForWriting();
+      this.#format = FORMAT;
+    };
+    return this.#inFlight.run(async () => {
+      const result = await writeAsCaller(caller, scope, { now: this.#now, prepare }, work);
+      this.#order.appendedByCaller();
+      return result;
+    });
+  }
+
+  transact<T>(work: (transaction: PostgresTransaction) => Promise<T>, alone = false): Promise<T> {
+    if (alone) return this.#writing(wholeStore, (session) => this.#transaction(session, wholeStore, work));
+    return this.#inFlight.run(async () => {
+      await this.#openForWriting();
+      await this.#order.settle();
+      return this.#retrying((session) => this.#transaction(session, undefined, work));
+    });
+  }
+
+  claim(name: string): Promise<boolean> {
+    return this.#inFlight.run(async () => {
+      await this.#openForWriting();
+      return this.#claims.claim(name);
+    });
+  }
+
+  release(name: string): Promise<void> {
+    // After `close` there is nothing left to release.
+    return this.#inFlight.run(() => this.#claims.release(name)).catch(() => {});
+  }
+
+  onEvents(listener: () => void): () => void {
+    this.#inFlight.refuseIfClosed();
+    const remove = this.#listeners.add(listener);
+    if (this.#pollTimer === undefined) this.#startPolling();
+    return () => {
+      remove();
+      if (this.#listeners.size > 0) return;
+      clearInterval(this.#pollTimer);
+      this.#pollTimer = undefined;
+    };
+  }
+
+  /** Waits for what was asked before. */
+  async close(): Promise<void> {
+    clearInterval(this.#pollTimer);
+    await this.#inFlight.close();
+    await this.#order.close();
+    await this.#claims.close();
+    await this.#listener.close();
+    await this.#pool.close();
+  }
+
+  #startPolling(): void {
+    let polls = 0;
+    const listen = (): void => void this.#listener.sessionKey().then(() => this.#listeners.tell());
+    listen();
+    this.#pollTimer = setInterval(() => {
+      if (++polls % POLLS_SKIPPED === 0) listen();
+      else if (!this.#listener.isListening) this.#listeners.tell();
+    }, POLL_MS);
+  }
+
+  /** A reader of the events whose order is final, which are all that were committed before the call. */
+  async #ordered(): Promise<PostgresReader> {
+    if (this.#format < FORMAT) {
+      const before = await settleFormat1(this.#pool);
+      // Another process may have upgraded it.
+      this.#format = await readFormat(this.#pool);
+      if (this.#format < FORMAT) return new PostgresReader(this.#pool, before);
+    }
+    await this.#order.settle();
+    return new PostgresReader(this.#pool, PENDING);
+  }
+
+  #reading<T>(work: () => Promise<T>): Promise<T> {
+    return this.#inFlight.run(async () => {
+      if (this.#format === 0) await this.#open();
+      return work();
+    });
+  }
+
+  #writing<T>(key: string | Locks, work: (session: PostgresSession) => Promise<T>): Promise<T> {
+    return this.#inFlight.run(() =>
+      this.#writers.runExclusive(key, async () => {
+        if (this.#format !== FORMAT) await this.#openForWriting();
+        return this.#retrying(work);
+      }),
+    );
+  }
+
+  async #retrying<T>(work: (session: PostgresSession) => Promise<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++)
+      try {
+        return await this.#pool.withSession(work);
+      } catch (error) {
+        if (attempt === ATTEMPTS || !LOST_RACE.includes(sqlStateOf(error))) throw error;
+      }
+  }
+
+  /** With locks, each statement sees what others committed while it waited. Without them, the transaction sees one moment. */
+  async #transaction<T>(
+    session: PostgresSession,
+    locks: Locks | undefined,
+    work: (transaction: PostgresTransaction) => Promise<T>,
+  ): Promise<T> {
+    const begin =
+      locks === undefined ? 'BEGIN ISOLATION LEVEL REPEATABLE READ' : `BEGIN ISOLATION LEVEL READ COMMITTED; ${takeLocks(locks)}`;
+    const transaction = new PostgresTransaction(session, {
+      now: this.#now,
+      seesPending: locks !== undefined,
+      limitLocks: (own) => locks ?? own,
+    });
+    const result = await session.transact(begin, () => work(transaction));
+    if (transaction.hasAppended) this.#order.appended();
+    return result;
+  }
+
+  /** A failure is not remembered: the next call tries again. */
+  #open(): Promise<void> {
+    this.#opening ??= this.#pool
+      .withSession(async (session) => {
+        this.#format = await this.#prepare(session);
+      })
+      .finally(() => {
+        this.#opening = undefined;
+      });
+    return this.#opening;
+  }
+
+  /** Returns the format of the store. One of format 1 that this role may not upgrade can still be read. */
+  async #prepare(session: PostgresSession): Promise<number> {
+    const format = await readFormat(session);
+    if (format === 0 && this.#mustExist) throw new LightconeError('LC_STORE', `${this.#pool.name} has no event store`);
+    if (format === FORMAT || this.#mustExist) return format;
+    try {
+      await setUp(session);
+      return FORMAT;
+    } catch (error) {
+      if (!NOT_ALLOWED.includes(sqlStateOf(error))) throw error;
+      if (format > 0) return format;
+      const message = `${this.#pool.name} has no event store, and this role may not create one: open it once as a role that may`;
+      throw new LightconeError('LC_ENVIRONMENT', message, {}, error);
+    }
+  }
+
+  async #openForWriting(): Promise<void> {
+    if (this.#format !== FORMAT) await this.#open();
+    if (this.#format === FORMAT) return;
+    const message = `${this.#pool.name} has a store of format 1, and this role may not upgrade it: open it once as the owner of its tables`;
+    throw new LightconeError('LC_STORE', message);
   }
 }

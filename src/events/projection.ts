@@ -2,14 +2,20 @@
  * Documents that are derived from events, for reading. Documents and progress are written in one transaction, so each event
  * counts exactly once. A new version is built from the beginning, and the old documents answer until it has caught up.
  */
+import { LightconeError } from '../core/index.ts';
 import { Alarm } from './alarm.ts';
-import { documentsOf } from './collections.ts';
-import type { Engine, Transaction } from './engine.ts';
+import { capabilitiesOf, lock } from './capabilities.ts';
+import { documentsOf, PROGRESS } from './collections.ts';
+import type { Engine, Reader, Transaction } from './engine.ts';
 import type { Event, Filter, Recorded } from './event.ts';
 import type { KnownTypes } from './event-types.ts';
+import { checkName, encodeDocument } from './json-value.ts';
+import { Lifetime } from './lifetime.ts';
+import { Pacer } from './pacer.ts';
+import { comesAfter, PAGE } from './pages.ts';
 
-const PAGE = 500;
-const PROGRESS = 'projections';
+/** Beyond this many events, `behind` is estimated from positions. */
+const MAX_COUNTED = 10_000;
 
 export interface ProjectionDefinition<Document, E extends Event = Event> {
   readonly name: string;
@@ -29,7 +35,7 @@ export interface Answer<Document> {
   readonly document: Document | undefined;
   /** The document contains all events up to here. */
   readonly position: number;
-  /** How many positions the newest event is ahead. */
+  /** The number of committed events after `position`. Beyond 10,000 it is an estimate. */
   readonly behind: number;
 }
 
@@ -38,84 +44,150 @@ interface Progress {
   readonly caughtUp: boolean;
 }
 
+interface Version {
+  readonly version: number;
+  readonly progress: Progress;
+}
+
+/** What `evolve` would get after a restart, such as a text for a Date. The result must not depend on where a page ends. */
+const asStored = <Document>(id: string, document: Document | undefined): Document | undefined =>
+  document === undefined ? undefined : (JSON.parse(encodeDocument(id, document).text) as Document);
+
 export class Projection<Document, E extends Event = Event> {
   readonly #engine: Engine;
   readonly #types: KnownTypes<E>;
   readonly #definition: ProjectionDefinition<Document, E>;
   readonly #version: number;
+  readonly #closing: AbortSignal | undefined;
 
-  constructor(engine: Engine, types: KnownTypes<E>, definition: ProjectionDefinition<Document, E>) {
+  /** `closing` is aborted when the store closes. */
+  constructor(engine: Engine, types: KnownTypes<E>, definition: ProjectionDefinition<Document, E>, closing?: AbortSignal) {
+    checkName(definition.name, 'the name of a projection');
     this.#engine = engine;
     this.#types = types;
     this.#definition = definition;
     this.#version = definition.version ?? 1;
+    this.#closing = closing;
   }
 
   /** One document, and how old it may be. */
   async get(id: string): Promise<Answer<Document>> {
-    const version = await this.#serving();
-    const { position } = await this.#progress(this.#engine, version);
-    const document = (await this.#engine.document(this.#collection(version), id)) as Document | undefined;
-    return { document, position, behind: Math.max(0, (await this.#engine.head()) - position) };
+    for (;;) {
+      const { version, progress } = await this.#serving();
+      const document = (await this.#engine.document(this.#collection(version), id)) as Document | undefined;
+      // A newer version may have removed these documents in the meantime.
+      if (progress.caughtUp && !(await this.#progress(this.#engine, version)).caughtUp) continue;
+      const { position } = progress;
+      return { document, position, behind: this.#definition.inline === true ? 0 : await this.#countAfter(position) };
+    }
   }
 
   /** All documents in the order of their ids. */
   async *all(): AsyncGenerator<readonly [id: string, document: Document], void, undefined> {
-    const collection = this.#collection(await this.#serving());
-    yield* documentsOf(this.#engine, collection) as AsyncGenerator<readonly [string, Document], void, undefined>;
+    const { version, progress } = await this.#serving();
+    yield* documentsOf(this.#engine, this.#collection(version)) as AsyncGenerator<readonly [string, Document], void, undefined>;
+    if (progress.caughtUp && !(await this.#progress(this.#engine, version)).caughtUp)
+      throw new LightconeError('LC_CONFLICT', `a newer version replaced ${this.#collection(version)} while it was read: read it again`);
   }
 
   /** Applies all events that are stored so far. */
   async catchUp(signal?: AbortSignal): Promise<void> {
     const { position, caughtUp } = await this.#progress(this.#engine, this.#version);
     if (caughtUp && position === (await this.#engine.head())) return;
-    while (signal?.aborted !== true && !(await this.#engine.transact((transaction) => this.advance(transaction))));
+    const pacer = new Pacer();
+    while (signal?.aborted !== true && !(await this.#engine.transact((transaction) => this.advance(transaction)))) await pacer.yieldIfDue();
   }
 
-  /** Follows the events until the signal is aborted. */
+  /** Follows the events until the signal is aborted or the store is closed. */
   async run(signal: AbortSignal): Promise<void> {
-    const alarm = new Alarm(this.#engine, signal);
+    const lifetime = new Lifetime(signal, this.#closing);
+    const alarm = new Alarm(this.#engine, lifetime.signal);
     try {
-      do await this.catchUp(signal);
+      do await this.catchUp(lifetime.signal);
       while (await alarm.next());
+    } catch (error) {
+      lifetime.rethrowUnlessClosed(error);
     } finally {
       alarm.close();
+      lifetime.end();
     }
   }
 
   /** Applies one page of events. Returns true if no more events follow. */
   async advance(transaction: Transaction): Promise<boolean> {
-    const { reads = {}, ids, evolve } = this.#definition;
-    const progress = await this.#progress(transaction, this.#version);
-    const page = this.#types.lifted(await transaction.read(reads, { after: progress.position }, PAGE));
-    const caughtUp = page.length < PAGE;
-    if (page.length === 0 && progress.caughtUp && progress.position === (await transaction.head())) return true;
     const collection = this.#collection(this.#version);
-    const documents = new Map<string, Document | undefined>();
-    for (const event of page)
-      for (const id of ids(event)) {
-        const document = documents.has(id) ? documents.get(id) : ((await transaction.document(collection, id)) as Document | undefined);
-        documents.set(id, evolve(document, event, id));
-      }
+    await lock(transaction, collection);
+    const progress = await this.#progress(transaction, this.#version);
+    const head = await transaction.head();
+    const readPage = async (): Promise<readonly Recorded<E>[]> =>
+      this.#types.lifted(await transaction.read(this.#definition.reads ?? {}, { after: progress.position, upTo: head }, PAGE));
+    const page = head === progress.position ? [] : await readPage();
+    // An inline update by another process may have left the progress beyond the head that this transaction sees.
+    const hasMoved = page.length > 0 || (await comesAfter(transaction, head, progress.position));
+    if (!hasMoved && progress.caughtUp) return true;
+    let documents = await this.#evolve(transaction, page, (_, document) => document);
+    if (![...documents].every(([id, document]) => document === undefined || encodeDocument(id, document).isExact))
+      documents = await this.#evolve(transaction, await readPage(), asStored);
     for (const [id, document] of documents) await transaction.put(collection, id, document);
-    const position = caughtUp ? await transaction.head() : (page.at(-1)?.position ?? progress.position);
+    const caughtUp = page.length < PAGE;
+    const position = page[PAGE - 1]?.position ?? (hasMoved ? head : progress.position);
     await transaction.put(PROGRESS, collection, { position, caughtUp: caughtUp || progress.caughtUp });
-    if (caughtUp && !progress.caughtUp) await this.#replaceOlder(transaction);
+    if (caughtUp && !progress.caughtUp) await this.#removeOlder(transaction);
     return caughtUp;
   }
 
-  /** Older documents are removed, unless an older program still keeps them up to date: it builds them again. */
-  async #replaceOlder(transaction: Transaction): Promise<void> {
-    for (let version = this.#version - 1; version > 0; version--) {
+  /** The documents that the events change. Each passes through `convert` after each event. */
+  async #evolve(
+    transaction: Transaction,
+    events: readonly Recorded<E>[],
+    convert: (id: string, document: Document | undefined) => Document | undefined,
+  ): Promise<ReadonlyMap<string, Document | undefined>> {
+    const { ids, evolve } = this.#definition;
+    const collection = this.#collection(this.#version);
+    const documents = new Map<string, Document | undefined>();
+    for (const event of events)
+      for (const id of ids(event)) {
+        if (!documents.has(id)) {
+          checkName(id, `an id that ${collection} has for position ${event.position}`);
+          documents.set(id, (await transaction.document(collection, id)) as Document | undefined);
+        }
+        documents.set(id, convert(id, evolve(documents.get(id), event, id)));
+      }
+    return documents;
+  }
+
+  /** The previous version stays, for the processes that still run it during a deployment, and for a rollback. */
+  async #removeOlder(transaction: Transaction): Promise<void> {
+    for (const { version } of (await this.#olderVersions(transaction)).slice(1)) {
+      await lock(transaction, this.#collection(version));
       await transaction.clear(this.#collection(version));
       await transaction.put(PROGRESS, this.#collection(version), undefined);
     }
   }
 
   /** The newest version that has caught up once; without one, this version. */
-  async #serving(): Promise<number> {
-    for (let version = this.#version; version > 0; version--) if ((await this.#progress(this.#engine, version)).caughtUp) return version;
-    return this.#version;
+  async #serving(): Promise<Version> {
+    // A process without this projection, or with another version of it, may have appended.
+    if (this.#definition.inline === true) await this.catchUp();
+    const own = { version: this.#version, progress: await this.#progress(this.#engine, this.#version) };
+    if (own.progress.caughtUp) return own;
+    return (await this.#olderVersions(this.#engine)).find(({ progress }) => progress.caughtUp) ?? own;
+  }
+
+  /** The newest first. */
+  async #olderVersions(reader: Reader): Promise<readonly Version[]> {
+    const older: Version[] = [];
+    for await (const [collection, progress] of documentsOf(reader, PROGRESS)) {
+      const version = Number(collection.slice(collection.lastIndexOf('@') + 1));
+      if (collection === this.#collection(version) && version < this.#version) older.push({ version, progress: progress as Progress });
+    }
+    return older.sort((a, b) => b.version - a.version);
+  }
+
+  async #countAfter(position: number): Promise<number> {
+    const count = await capabilitiesOf(this.#engine).countAfter?.(position, MAX_COUNTED);
+    if (count !== undefined && count < MAX_COUNTED) return count;
+    return Math.max(count ?? 0, (await this.#engine.head()) - position);
   }
 
   async #progress(reader: Pick<Engine, 'document'>, version: number): Promise<Progress> {

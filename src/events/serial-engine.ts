@@ -1,19 +1,19 @@
 /** An engine on one connection: transactions and reads take turns, so nobody sees what is not committed. */
+import type { EngineCapabilities, View } from './capabilities.ts';
 import type { Engine, Reader, Transaction } from './engine.ts';
+import { InFlight } from './in-flight.ts';
 import { Listeners } from './listeners.ts';
-import { Turns } from './turns.ts';
-
-/** How often a transaction begins anew because others were faster. */
-const ATTEMPTS = 100;
+import { Mutex } from './mutex.ts';
 
 /** One connection to a database. It is asked for one thing at a time. */
-export interface Connection extends Transaction {
-  begin(alone: boolean): Promise<void> | void;
+export interface Connection extends Transaction, Pick<EngineCapabilities, 'countAfter'> {
+  /** Waits for other writers. */
+  begin(): Promise<void> | void;
   commit(): Promise<void> | void;
   /** Does nothing if no transaction is open. */
   rollback(): Promise<void> | void;
-  /** Whether an error only says that another transaction was faster. */
-  lostRace(error: unknown): boolean;
+  view?(): Promise<View | undefined>;
+  checkComplete?(): Promise<void>;
   /** As in `Engine`, among processes. */
   claim(name: string): Promise<boolean>;
   release(name: string): Promise<void>;
@@ -22,40 +22,36 @@ export interface Connection extends Transaction {
   close(): Promise<void> | void;
 }
 
-export class SerialEngine implements Engine {
-  readonly #connection: Connection;
-  readonly #turns = new Turns();
+export class SerialEngine<C extends Connection = Connection> implements Engine {
+  readonly #connection: C;
+  readonly #mutex = new Mutex();
+  readonly #inFlight = new InFlight();
   readonly #listeners = new Listeners();
-  readonly #transaction: Transaction;
   readonly #claimed = new Set<string>();
-  #appended = false;
   #stopWatching: (() => void) | undefined;
 
-  constructor(connection: Connection) {
+  constructor(connection: C) {
     this.#connection = connection;
-    this.#transaction = {
-      read: (...asked) => connection.read(...asked),
-      version: (stream) => connection.version(stream),
-      head: () => connection.head(),
-      document: (...asked) => connection.document(...asked),
-      documents: (...asked) => connection.documents(...asked),
-      put: (...written) => connection.put(...written),
-      clear: (collection) => connection.clear(collection),
-      append: (...written) => {
-        this.#appended = true;
-        return connection.append(...written);
-      },
-    };
   }
 
-  read: Reader['read'] = (...asked) => this.#turns.take(() => this.#connection.read(...asked));
-  version: Reader['version'] = (stream) => this.#turns.take(() => this.#connection.version(stream));
-  head: Reader['head'] = () => this.#turns.take(() => this.#connection.head());
-  document: Reader['document'] = (...asked) => this.#turns.take(() => this.#connection.document(...asked));
-  documents: Reader['documents'] = (...asked) => this.#turns.take(() => this.#connection.documents(...asked));
+  read: Reader['read'] = (...asked) => this.#exclusive(() => this.#connection.read(...asked));
+  version: Reader['version'] = (stream) => this.#exclusive(() => this.#connection.version(stream));
+  head: Reader['head'] = () => this.#exclusive(() => this.#connection.head());
+  document: Reader['document'] = (...asked) => this.#exclusive(() => this.#connection.document(...asked));
+  documents: Reader['documents'] = (...asked) => this.#exclusive(() => this.#connection.documents(...asked));
+  countAfter: EngineCapabilities['countAfter'] = (...asked) => this.#exclusive(() => this.#connection.countAfter(...asked));
+  highestPosition: EngineCapabilities['highestPosition'] = () => this.head();
+
+  /** Without a second connection, the view is the store itself, and shows later writes. */
+  async view(): Promise<View> {
+    const { read, version, head, document, documents } = this;
+    const checkComplete = (): Promise<void> => this.#exclusive(async () => this.#connection.checkComplete?.());
+    const separate = await this.#exclusive(async () => this.#connection.view?.());
+    return separate ?? { read, version, head, document, documents, checkComplete, close: async () => {} };
+  }
 
   claim(name: string): Promise<boolean> {
-    return this.#turns.take(async () => {
+    return this.#exclusive(async () => {
       if (this.#claimed.has(name) || !(await this.#connection.claim(name))) return false;
       this.#claimed.add(name);
       return true;
@@ -63,24 +59,33 @@ export class SerialEngine implements Engine {
   }
 
   release(name: string): Promise<void> {
-    return this.#turns.take(async () => {
+    return this.#mutex.runExclusive(async () => {
       this.#claimed.delete(name);
       await this.#connection.release(name);
     });
   }
 
-  transact<T>(work: (transaction: Transaction) => Promise<T>, alone = false): Promise<T> {
-    return this.#turns.take(async () => {
-      for (let attempt = 1; ; attempt++)
-        try {
-          return await this.#attempt(work, alone);
-        } catch (error) {
-          if (attempt === ATTEMPTS || !this.#connection.lostRace(error)) throw error;
-        }
+  /** Every transaction is alone. */
+  transact<T>(work: (transaction: C) => Promise<T>, _alone?: boolean): Promise<T> {
+    const connection = this.#connection;
+    return this.#exclusive(async () => {
+      try {
+        await connection.begin();
+        const headBefore = this.#listeners.size > 0 ? await connection.head() : undefined;
+        const result = await work(connection);
+        const hasAppended = this.#listeners.size > 0 && (await connection.head()) !== headBefore;
+        await connection.commit();
+        if (hasAppended) this.#listeners.tell();
+        return result;
+      } catch (error) {
+        await connection.rollback();
+        throw error;
+      }
     });
   }
 
   onEvents(listener: () => void): () => void {
+    this.#inFlight.refuseIfClosed();
     const remove = this.#listeners.add(listener);
     this.#stopWatching ??= this.#connection.watch(() => this.#listeners.tell());
     return () => {
@@ -90,23 +95,14 @@ export class SerialEngine implements Engine {
   }
 
   /** Waits for what was asked before. */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#stopWatchingNow();
-    return this.#turns.take(async () => this.#connection.close());
+    await this.#inFlight.close();
+    await this.#connection.close();
   }
 
-  async #attempt<T>(work: (transaction: Transaction) => Promise<T>, alone: boolean): Promise<T> {
-    this.#appended = false;
-    try {
-      await this.#connection.begin(alone);
-      const done = await work(this.#transaction);
-      await this.#connection.commit();
-      if (this.#appended) this.#listeners.tell();
-      return done;
-    } catch (error) {
-      await this.#connection.rollback();
-      throw error;
-    }
+  #exclusive<T>(work: () => Promise<T>): Promise<T> {
+    return this.#inFlight.run(() => this.#mutex.runExclusive(work));
   }
 
   #stopWatchingNow(): void {

@@ -4,56 +4,45 @@
  * is faster does more, and what a dead worker left is taken over.
  */
 import { crc32 } from 'node:zlib';
-import { LightconeError } from '../core/index.ts';
 import { Alarm } from './alarm.ts';
 import { Checkpoint } from './checkpoint.ts';
-import { partsOf, SHARED, SUBSCRIPTIONS } from './collections.ts';
+import { aheadKey, HANDLED_AHEAD, partsOf, SHARED, SUBSCRIPTIONS } from './collections.ts';
 import type { Engine } from './engine.ts';
-import type { Event, Filter, Recorded } from './event.ts';
-import type { KnownTypes } from './event-types.ts';
+import type { Recorded } from './event.ts';
+import { Pacer } from './pacer.ts';
+import { comesAfter, PAGE, refuseUnknownCursor } from './pages.ts';
+import { CLAIM_MS, type Subscription } from './subscription.ts';
 
 /** It stays the same for ever: checkpoints belong to a part. */
 const PARTS = 16;
-const PAGE = 500;
-/** How often it asks for a part that another worker has. */
-const CLAIM_MS = 500;
+
 /** Where a part was looked for and nothing of it was found. */
 interface Looked {
   readonly from: number;
   readonly upTo: number;
 }
 
-interface Round {
-  readonly checkpoints: ReadonlyMap<string, number>;
-  readonly page: (after: number) => Promise<readonly Recorded[]>;
+interface Page {
+  readonly events: readonly Recorded[];
+  /** The store was searched up to this position. */
+  readonly scanned: number;
 }
 
-interface Asked<E extends Event> {
-  readonly name: string;
-  readonly filter: Filter;
-  readonly handler: (event: Recorded<E>) => Promise<void> | void;
-  readonly signal: AbortSignal | undefined;
+interface Round {
+  readonly checkpoints: ReadonlyMap<string, number>;
+  readonly page: (after: number) => Promise<Page>;
 }
 
 const partOf = (stream: string): number => crc32(stream) % PARTS;
 
-/** Throws if the checkpoint of a subscription says that it is shared. */
-export function refuseShared(name: string, checkpoint: unknown): void {
-  if (checkpoint !== SHARED) return;
-  throw new LightconeError('LC_CONFLICT', `the subscription ${name} is shared: subscribe with \`shared: true\`, or choose another name`, {
-    name,
-  });
-}
-
-export class SharedSubscription<E extends Event> {
+export class SharedSubscription {
   readonly #engine: Engine;
-  readonly #types: KnownTypes<E>;
-  readonly #asked: Asked<E>;
+  readonly #asked: Subscription;
   readonly #looked = new Map<number, Looked>();
+  readonly #pacer = new Pacer();
 
-  constructor(engine: Engine, types: KnownTypes<E>, asked: Asked<E>) {
+  constructor(engine: Engine, asked: Subscription) {
     this.#engine = engine;
-    this.#types = types;
     this.#asked = asked;
   }
 
@@ -63,18 +52,20 @@ export class SharedSubscription<E extends Event> {
     const alarm = new Alarm(this.#engine, signal);
     try {
       await this.#begin();
+      for (const [, position] of await this.#engine.documents(partsOf(this.#asked.name), '', PARTS))
+        await refuseUnknownCursor(this.#engine, position as number, `the subscription ${this.#asked.name}`);
       const first = Math.floor(Math.random() * PARTS);
       let idle = false;
       let taken = false;
       do {
         [idle, taken] = [true, false];
         const round = await this.#round();
-        for (let i = 0; i < PARTS && signal?.aborted !== true; i++) {
+        for (let i = 0; i < PARTS && !signal.aborted; i++) {
           const found = await this.#work((first + i) % PARTS, round);
           if (found === 'taken') taken = true;
           if (found === 'some') idle = false;
         }
-      } while (idle ? await alarm.next(taken ? CLAIM_MS : undefined) : signal?.aborted !== true);
+      } while (idle ? await alarm.next(taken ? CLAIM_MS : undefined) : !signal.aborted);
     } finally {
       alarm.close();
     }
@@ -87,32 +78,43 @@ export class SharedSubscription<E extends Event> {
       const before = await transaction.document(SUBSCRIPTIONS, name);
       if (before === SHARED) return;
       await transaction.put(SUBSCRIPTIONS, name, SHARED);
-      for (let part = 0; before !== undefined && part < PARTS; part++) await transaction.put(partsOf(name), String(part), before);
+      const handledAhead = await transaction.document(HANDLED_AHEAD, aheadKey(name));
+      for (let part = 0; before !== undefined && part < PARTS; part++) {
+        await transaction.put(partsOf(name), String(part), before);
+        await transaction.put(HANDLED_AHEAD, aheadKey(name, String(part)), handledAhead);
+      }
     });
   }
 
   /** Where all parts stand, and pages of events. Most parts go on from the same place, so they share the page behind it. */
   async #round(): Promise<Round> {
     const checkpoints = new Map(await this.#engine.documents(partsOf(this.#asked.name), '', PARTS)) as Round['checkpoints'];
-    const pages = new Map<number, readonly Recorded[]>();
-    const page = async (after: number): Promise<readonly Recorded[]> => {
-      const known = pages.get(after) ?? (await this.#engine.read(this.#asked.filter, { after }, PAGE));
+    const head = await this.#engine.head();
+    const pages = new Map<number, Page>();
+    const page = async (after: number): Promise<Page> => {
+      const known = pages.get(after) ?? (await this.#readPage(after, head));
       pages.set(after, known);
       return known;
     };
     return { checkpoints, page };
   }
 
+  async #readPage(after: number, head: number): Promise<Page> {
+    await this.#pacer.yieldIfDue();
+    if (!(await comesAfter(this.#engine, head, after))) return { events: [], scanned: after };
+    const events = await this.#engine.read(this.#asked.filter, { after, upTo: head }, PAGE);
+    return { events, scanned: events[PAGE - 1]?.position ?? head };
+  }
+
   /** Handles a page of one part. `none`: there is nothing to do; `taken`: another worker does it. */
   async #work(part: number, { checkpoints, page: pageBehind }: Round): Promise<'some' | 'none' | 'taken'> {
     const { name } = this.#asked;
-    const checkpoint = new Checkpoint(this.#engine, partsOf(name), String(part));
+    const checkpoint = new Checkpoint(this.#engine, name, String(part));
     const from = checkpoints.get(String(part)) ?? 0;
     const looked = this.#looked.get(part);
     const after = looked?.from === from ? looked.upTo : from;
-    const page = await pageBehind(after);
+    const { events: page, scanned: last } = await pageBehind(after);
     const own = page.filter(({ stream }) => partOf(stream) === part);
-    const last = page.at(-1)?.position ?? after;
     if (own.length === 0 && page.length < PAGE) {
       this.#looked.set(part, { from, upTo: last });
       return 'none';
@@ -122,7 +124,7 @@ export class SharedSubscription<E extends Event> {
     try {
       // Somebody may have handled them before it was claimed.
       if ((await checkpoint.position()) !== from) return 'some';
-      const position = await this.#handle(this.#types.lifted(own), checkpoint, from);
+      const position = await this.#handle(own, checkpoint, from);
       // What belongs to other parts is not read again after a restart.
       if (page.length === PAGE && position === (own.at(-1)?.position ?? from)) await checkpoint.move(position, last);
     } finally {
@@ -132,11 +134,13 @@ export class SharedSubscription<E extends Event> {
   }
 
   /** Returns the position of the last event that it handled. */
-  async #handle(events: readonly Recorded<E>[], checkpoint: Checkpoint, from: number): Promise<number> {
+  async #handle(events: readonly Recorded[], checkpoint: Checkpoint, from: number): Promise<number> {
+    const handled = await checkpoint.handledAhead();
     let position = from;
     for (const event of events) {
-      if (this.#asked.signal?.aborted === true) break;
-      await this.#asked.handler(event);
+      await this.#pacer.yieldIfDue();
+      if (this.#asked.signal.aborted) break;
+      if (!handled.has(event.position)) await this.#asked.handler(event);
       // After a lost connection another worker may have gone on.
       if (!(await checkpoint.move(position, event.position))) break;
       position = event.position;

@@ -12,78 +12,90 @@ export interface Statement {
   readonly parameters: readonly Parameter[];
 }
 
-/** The order in which events are read. */
-export interface Order {
-  /** The columns that it compares, which `events` and `tags` have. */
-  readonly columns: readonly string[];
-  /** Their values at the position behind which the page begins, and at the last one that it may contain. */
-  readonly after?: readonly number[];
-  readonly upTo?: readonly number[];
-  /** Events from here on may still get neighbours that come before them. */
-  readonly settledBefore?: number;
+/** What differs between databases. */
+export interface Dialect {
+  /** Stands before the names of tables. */
+  readonly schema: string;
+  /** The columns of a result: those of a `StoredRow`, then what checks it. */
+  readonly columns: string;
+  /** The columns that order all events, which `events` and `tags` have. */
+  readonly order: readonly string[];
+  /** The column that orders one stream. */
+  readonly streamOrder: string;
+  /** The conditions for `after` and `upTo` on a table. `stream`: the events are read from the index of that stream. */
+  range(table: string, span: Span, stream: string | undefined): readonly Statement[];
 }
 
-const eventColumns = ['position', 'stream', 'version', 'type', 'time', 'data', 'more'].map((name) => `events.${name}`).join(', ');
+export const rowColumns = ['position', 'stream', 'version', 'type', 'time', 'data', 'more', 'checksum']
+  .map((name) => `events.${name}`)
+  .join(', ');
 
-class Conditions {
-  readonly #texts: string[] = [];
-  readonly parameters: Parameter[] = [];
+export const sql = (text: string, ...parameters: readonly Parameter[]): Statement => ({ text, parameters });
 
-  add(text: string, ...values: readonly Parameter[]): void {
-    this.#texts.push(text);
-    this.parameters.push(...values);
-  }
-
-  compare(columns: readonly string[], operator: string, values: readonly number[] | undefined): void {
-    if (values !== undefined) this.add(`(${columns.join(', ')}) ${operator} (${values.map(() => '?').join(', ')})`, ...values);
-  }
-
-  get text(): string {
-    return this.#texts.length === 0 ? '' : ` WHERE ${this.#texts.join(' AND ')}`;
-  }
-}
-
-function selected(columns: string, { stream, types, tags = [] }: Selection, span: Span, order: Order, limit: number): Statement {
-  const where = new Conditions();
-  const [first, ...others] = tags;
-  // A stream is mostly shorter than what its tags select.
-  const byTag = first !== undefined && stream === undefined;
-  const table = byTag ? 'tags' : 'events';
-  const ordered = order.columns.map((name) => `${table}.${name}`);
-  if (byTag) where.add('tags.tag = ? AND events.position = tags.position', first);
-  for (const tag of byTag ? others : tags)
-    where.add('EXISTS (SELECT 1 FROM tags other WHERE other.tag = ? AND other.position = events.position)', tag);
-  if (stream !== undefined) where.add('events.stream = ?', stream);
-  if (types !== undefined) where.add(types.length === 0 ? 'FALSE' : `events.type IN (${types.map(() => '?').join(', ')})`, ...types);
-  where.compare(ordered, '>', order.after);
-  where.compare(ordered, '<=', order.upTo);
-  if (order.settledBefore !== undefined) where.add(`${ordered[0]} < ?`, order.settledBefore);
-  if (span.afterVersion !== undefined) where.add('events.version > ?', span.afterVersion);
-  if (span.upToVersion !== undefined) where.add('events.version <= ?', span.upToVersion);
-  if (span.until !== undefined) where.add('events.time <= ?', span.until.getTime());
-  const from = byTag ? 'tags CROSS JOIN events' : 'events';
-  return {
-    text: `SELECT ${columns} FROM ${from}${where.text} ORDER BY ${ordered.join(', ')} LIMIT ?`,
-    parameters: [...where.parameters, limit],
-  };
-}
-
-export function pageOf(filter: Filter, span: Span, order: Order, limit: number): Statement {
-  const selections = selectionsOf(filter);
-  const [only] = selections;
-  if (only === undefined) return selected(eventColumns, {}, span, order, 0);
-  if (selections.length === 1) return selected(eventColumns, only, span, order, limit);
-  const each = selections.map((selection) => selected('events.position', selection, span, order, limit));
-  const positions = each.map(({ text }, i) => `SELECT position FROM (${text}) AS selection${i}`).join(' UNION ');
-  return {
-    text: `SELECT ${eventColumns} FROM events WHERE position IN (${positions}) ORDER BY ${order.columns.join(', ')} LIMIT ?`,
-    parameters: [...each.flatMap(({ parameters }) => parameters), limit],
-  };
-}
-
-/** In order of position, as one writer after the other gives them. */
-export const byPosition = ({ after, upTo }: Span): Order => ({
-  columns: ['position'],
-  ...(after === undefined ? {} : { after: [after] }),
-  ...(upTo === undefined ? {} : { upTo: [upTo] }),
+const joined = (parts: readonly Statement[], operator: 'AND' | 'OR'): Statement => ({
+  text: parts.length === 0 ? String(operator === 'AND') : `(${parts.map(({ text }) => text).join(` ${operator} `)})`,
+  parameters: parts.flatMap(({ parameters }) => parameters),
 });
+
+const isSameEvent = ({ order }: Dialect, table: string): string => order.map((name) => `${table}.${name} = events.${name}`).join(' AND ');
+
+function matching({ stream, types, tags = [] }: Selection, dialect: Dialect): Statement {
+  const hasTag = `EXISTS (SELECT 1 FROM ${dialect.schema}tags other WHERE other.tag = ? AND ${isSameEvent(dialect, 'other')})`;
+  const conditions = tags.map((tag) => sql(hasTag, tag));
+  if (stream !== undefined) conditions.push(sql('events.stream = ?', stream));
+  if (types !== undefined)
+    conditions.push(sql(types.length === 0 ? 'FALSE' : `events.type IN (${types.map(() => '?').join(', ')})`, ...types));
+  return joined(conditions, 'AND');
+}
+
+function within({ afterVersion, upToVersion, until }: Span): Statement[] {
+  const conditions: Statement[] = [];
+  if (afterVersion !== undefined) conditions.push(sql('events.version > ?', afterVersion));
+  if (upToVersion !== undefined) conditions.push(sql('events.version <= ?', upToVersion));
+  if (until !== undefined) conditions.push(sql('events.time <= ?', until.getTime()));
+  return conditions;
+}
+
+function select(columns: string, from: string, conditions: readonly Statement[], order: readonly string[], limit: number): Statement {
+  const { text, parameters } = joined(conditions, 'AND');
+  return { text: `SELECT ${columns} FROM ${from} WHERE ${text} ORDER BY ${order.join(', ')} LIMIT ?`, parameters: [...parameters, limit] };
+}
+
+const orderOf = ({ order }: Dialect, table: string): readonly string[] => order.map((name) => `${table}.${name}`);
+
+/** A stream is mostly shorter than what its tags select, so its index comes first. */
+function fromIndex(columns: string, selection: Selection, span: Span, dialect: Dialect, limit: number): Statement {
+  const { schema, streamOrder } = dialect;
+  const { stream, tags: [first = '', ...others] = [] } = selection;
+  if (stream !== undefined) {
+    const conditions = [matching(selection, dialect), ...dialect.range('events', span, stream), ...within(span)];
+    return select(columns, `${schema}events`, conditions, [`events.${streamOrder}`], limit);
+  }
+  const conditions = [
+    sql('tags.tag = ? AND events.position = tags.position', first),
+    matching({ ...selection, tags: others }, dialect),
+    ...dialect.range('tags', span, undefined),
+    ...within(span),
+  ];
+  return select(columns, `${schema}tags CROSS JOIN ${schema}events`, conditions, orderOf(dialect, 'tags'), limit);
+}
+
+/** Whether the filter has a selection that no index serves. */
+export const needsScan = (filter: Filter): boolean =>
+  selectionsOf(filter).some(({ stream, tags = [] }) => stream === undefined && tags.length === 0);
+
+export function pageOf(filter: Filter, span: Span, dialect: Dialect, limit: number): Statement {
+  const { schema, columns } = dialect;
+  const selections = selectionsOf(filter);
+  const [first] = selections;
+  if (first === undefined || needsScan(filter)) {
+    const matches = selections.map((selection) => matching(selection, dialect));
+    const conditions = [joined(matches, 'OR'), ...dialect.range('events', span, undefined), ...within(span)];
+    return select(columns, `${schema}events`, conditions, orderOf(dialect, 'events'), limit);
+  }
+  if (selections.length === 1) return fromIndex(columns, first, span, dialect, limit);
+  const each = selections.map((selection) => fromIndex('events.position', selection, span, dialect, limit));
+  const positions = each.map(({ text }, i) => `SELECT position FROM (${text}) AS selection${i}`).join(' UNION ');
+  const found = { text: `events.position IN (${positions})`, parameters: each.flatMap(({ parameters }) => parameters) };
+  return select(columns, `${schema}events`, [found], orderOf(dialect, 'events'), limit);
+}

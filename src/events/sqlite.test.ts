@@ -1,11 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, openSync, readFileSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
+import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterAll, expect, it } from 'vitest';
-import { openEventStore } from './index.ts';
+import { openEventStore, verifyFile } from './index.ts';
 import { SqliteConnection } from './sqlite.ts';
+import { all } from './testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-sqlite-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -80,15 +81,92 @@ it('a file that was cut off or written over is called damaged, not read as if it
   await expect(read(path('torn.db'))).rejects.toMatchObject({ code: 'LC_STORE' });
 });
 
+function edit(file: string, sql: string): void {
+  const database = new DatabaseSync(file);
+  database.exec(sql);
+  database.close();
+}
+
+it('an empty file is refused and stays empty, unless its creation was interrupted', async () => {
+  writeFileSync(path('empty.db'), '');
+  expect(refusal(path('empty.db'))).toMatchObject({ code: 'LC_STORE', message: expect.stringContaining('empty.db is empty') });
+  expect(() => verifyFile(path('empty.db'))).toThrow('is empty');
+  expect(readFileSync(path('empty.db')).length).toBe(0);
+  writeFileSync(path('empty.db-creating'), '');
+  await filled(path('empty.db'));
+  expect([verifyFile(path('empty.db')), existsSync(path('empty.db-creating'))]).toEqual([{ events: 500, problem: null }, false]);
+});
+
+it('an empty name is refused, and verify creates no file', () => {
+  expect(refusal('')).toMatchObject({ code: 'LC_USAGE' });
+  expect(() => verifyFile(path('absent.db'))).toThrow('there is no such file');
+  expect(existsSync(path('absent.db'))).toBe(false);
+});
+
+it('lost events at the end fail verify and export, and their positions are not used again', async () => {
+  await filled(path('end.db'));
+  edit(path('end.db'), 'DELETE FROM events WHERE position > 496');
+  expect(verifyFile(path('end.db')).problem).toBe('the events after position 496 are missing: the store reached position 500');
+  const store = openEventStore(path('end.db'));
+  await expect(all(store.lines())).rejects.toMatchObject({ code: 'LC_STORE' });
+  expect((await store.append('t', [{ type: 'A', data: 1 }]))[0]?.position).toBe(501);
+  await store.close();
+  expect(verifyFile(path('end.db')).problem).not.toBeNull();
+});
+
+it('a read refuses an event with a flipped bit, until an operator accepts it', async () => {
+  await filled(path('flipped.db'));
+  edit(path('flipped.db'), `UPDATE events SET data = replace(data, '"i":6,', '"i":7,')`);
+  const store = openEventStore(path('flipped.db'));
+  for (const filter of [{}, { stream: 's' }])
+    await expect(all(store.read(filter))).rejects.toMatchObject({ code: 'LC_STORE', message: expect.stringContaining('position 7 ') });
+  edit(path('flipped.db'), 'UPDATE events SET checksum = -1 WHERE position = 7');
+  expect((await all(store.read())).length).toBe(500);
+  await store.close();
+});
+
+it('two stores of one process append to one file at the same time', async () => {
+  const stores = [openEventStore(path('two.db')), openEventStore(path('two.db'))];
+  const appended = await Promise.all(stores.map((store) => store.append('s', [{ type: 'A', data: 1 }])));
+  expect(appended.map(([event]) => event?.version).sort()).toEqual([1, 2]);
+  await Promise.all(stores.map((store) => store.close()));
+});
+
+it('the event loop runs while a subscription or a projection catches up', async () => {
+  await filled(path('busy.db'));
+  const store = openEventStore(path('busy.db'));
+  await store.append('s', [{ type: 'A', data: 'on the second page' }]);
+  for (const kind of ['subscription', 'shared', 'projection']) {
+    const stop = new AbortController();
+    let hasRun = false;
+    let hadRunAtEnd = false;
+    const handler = ({ position }: { position: number }): void => {
+      if (position === 1) {
+        setImmediate(() => {
+          hasRun = true;
+        });
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+      }
+      if (position < 501) return;
+      hadRunAtEnd = hasRun;
+      stop.abort();
+    };
+    if (kind === 'projection') await store.projection({ name: kind, ids: () => ['a'], evolve: (_, event) => handler(event) }).catchUp();
+    else await store.subscribe(kind, handler, { shared: kind === 'shared', signal: stop.signal });
+    expect([kind, hadRunAtEnd]).toEqual([kind, true]);
+  }
+  await store.close();
+});
+
 it('with an older SQLite, a file is open in one place only', async () => {
-  const first = new SqliteConnection(path('alone.db'), Date.now, true);
+  const first = new SqliteConnection(path('alone.db'), Date.now, { alone: true });
   const refused = {
     code: 'LC_OVERLOADED',
     message: expect.stringMatching(/alone\.db is open elsewhere, .*: close it there, or use Node\.js 24$/),
   };
-  expect(() => new SqliteConnection(path('alone.db'), Date.now, true)).toThrow(expect.objectContaining(refused));
+  expect(() => new SqliteConnection(path('alone.db'), Date.now, { alone: true })).toThrow(expect.objectContaining(refused));
   first.close();
-  new SqliteConnection(path('alone.db'), Date.now, true).close();
+  new SqliteConnection(path('alone.db'), Date.now, { alone: true }).close();
 });
 
 it('of two processes, one has a claim, until it gives it back or ends', async () => {

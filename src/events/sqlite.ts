@@ -1,183 +1,209 @@
 /**
- * Events in one file, by `node:sqlite`. A commit waits for the disk (WAL, `synchronous=FULL`). Until SQLite 3.51.3 two
- * connections could damage a file in WAL mode, so with older versions a store is open in one place only.
+ * Events in one SQLite file, in the order of their positions. Each checksum continues the one before it, and the last position
+ * is recorded apart from the events, so an event that was altered or removed is noticed, also at the end.
  */
-import { createRequire } from 'node:module';
-import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
-import { LightconeError } from '../core/index.ts';
+import type { Restoring, View } from './capabilities.ts';
+import { STORE } from './collections.ts';
 import type { Event, Filter, Recorded, Span } from './event.ts';
+import { encodeDocument } from './json-value.ts';
+import { Pacer } from './pacer.ts';
 import type { Connection } from './serial-engine.ts';
-import { byPosition, pageOf } from './sql-page.ts';
-import { checksum, encode, json, recorded, type StoredRow } from './stored-row.ts';
+import { type Dialect, needsScan, pageOf, rowColumns, sql } from './sql-page.ts';
+import { type FileOptions, SqliteFile } from './sqlite-file.ts';
+import { checksum, damaged, describeAltered, encode, recorded, type StoredRow, UNCHECKED } from './stored-row.ts';
 
-/** `LCEV`: what the file says it is. */
-const APPLICATION = 0x4c434556;
-const FORMAT = 1;
-const SAFE_TOGETHER = [3, 51, 3];
-const BUSY_MS = 5000;
-/** How long it waits for somebody who closes the file. */
-const CLOSING_MS = 500;
 /** How often it looks whether another process has written. */
 const LOOK_MS = 50;
+/** One statement scans at most this many positions, because it blocks the event loop. */
+const SCAN_WINDOW = 20_000;
+const RECHAIN_PAGE = 1000;
+const RECORDED_END = `SELECT CAST(document AS INTEGER) FROM documents WHERE collection = '${STORE}' AND name = 'end'`;
 
-const tables = `
-  CREATE TABLE events (
-    position INTEGER PRIMARY KEY, stream TEXT NOT NULL, version INTEGER NOT NULL, type TEXT NOT NULL, time INTEGER NOT NULL,
-    data TEXT NOT NULL, more TEXT, checksum INTEGER NOT NULL
-  ) STRICT;
-  CREATE INDEX events_of_stream ON events (stream);
-  CREATE TABLE tags (tag TEXT NOT NULL, position INTEGER NOT NULL, PRIMARY KEY (tag, position)) STRICT, WITHOUT ROWID;
-  CREATE TABLE documents (
-    collection TEXT NOT NULL, name TEXT NOT NULL, document TEXT NOT NULL, PRIMARY KEY (collection, name)
-  ) STRICT, WITHOUT ROWID;
-  PRAGMA application_id = ${APPLICATION};
-  PRAGMA user_version = ${FORMAT};`;
+export type CheckedRow = readonly [...StoredRow, checksum: number];
 
-function sqlite(): typeof import('node:sqlite') {
-  try {
-    return createRequire(import.meta.url)('node:sqlite');
-  } catch (error) {
-    throw new LightconeError('LC_RUNTIME', `an event store in a file needs Node.js 22.18 or newer, not ${process.version}`, {}, error);
-  }
+const dialect: Dialect = {
+  schema: '',
+  columns: rowColumns,
+  order: ['position'],
+  streamOrder: 'position',
+  range: (table, { after, upTo }) => [
+    ...(after === undefined ? [] : [sql(`${table}.position > ?`, after)]),
+    ...(upTo === undefined ? [] : [sql(`${table}.position <= ?`, upTo)]),
+  ],
+};
+
+/** `before`: the checksum of the previous event. */
+export function isIntact(row: CheckedRow, before: number): boolean {
+  const [position, stream, version, type, time, data, more, stored] = row;
+  if (stored === UNCHECKED || before === UNCHECKED || checksum(row, before >>> 0) === stored) return true;
+  // SQLite stores the number 42 as the text "42.0".
+  const asGiven = (name: string): string => name.replace(/^(-?\d+)\.0$/, '$1');
+  return checksum([position, asGiven(stream), version, type, time, data, more], before >>> 0) === stored;
 }
 
-const isOlder = (version: string): boolean => {
-  const numbers = version.split('.').map(Number);
-  const at = SAFE_TOGETHER.findIndex((part, i) => part !== numbers[i]);
-  return at >= 0 && (numbers[at] ?? 0) < (SAFE_TOGETHER[at] ?? 0);
-};
-
-/** SQLite's result code for a lock that somebody else has. */
-const BUSY = 5;
-
-/** SQLite's result codes that a user can do something about. */
-const causes: { readonly [code: number]: readonly [code: 'LC_OVERLOADED' | 'LC_DISK_FULL' | 'LC_STORE' | 'LC_FILE', words: string] } = {
-  [BUSY]: ['LC_OVERLOADED', 'is in use by another process'],
-  8: ['LC_FILE', 'cannot be written: it is read-only'],
-  11: ['LC_STORE', 'is damaged'],
-  13: ['LC_DISK_FULL', 'has no space left on its disk; nothing of the transaction was written'],
-  14: ['LC_FILE', 'cannot be opened: check the folder and its permissions'],
-  26: ['LC_STORE', 'is not an event store: it is not a SQLite database'],
-};
-
-export class SqliteConnection implements Connection {
-  readonly #path: string;
-  readonly #database: DatabaseSync;
+export class SqliteConnection implements Connection, Restoring {
+  readonly #file: SqliteFile;
   readonly #now: () => number;
-  readonly #alone: boolean;
-  readonly #statements = new Map<string, StatementSync>();
-  readonly #claims = new Map<string, DatabaseSync>();
+  readonly #claims = new Map<string, { close(): void }>();
+  /** The lowest position whose checksum an import has still to chain. */
+  #unchained = Number.POSITIVE_INFINITY;
 
-  /** `alone`: nobody else can open the file in the meantime. */
-  constructor(path: string, now: () => number, alone = isOlder(process.versions.sqlite ?? '0')) {
-    this.#path = path;
+  constructor(path: string, now: () => number, options?: FileOptions) {
+    this.#file = new SqliteFile(path, options);
     this.#now = now;
-    this.#alone = alone;
-    const { DatabaseSync } = sqlite();
-    this.#database = this.#explained(() => new DatabaseSync(path, { timeout: alone ? CLOSING_MS : BUSY_MS }));
-    try {
-      this.#explained(() => this.#prepareFile());
-    } catch (error) {
-      this.#database.close();
-      throw error;
-    }
   }
 
   async read(filter: Filter, span: Span, limit: number): Promise<readonly Recorded[]> {
-    const { text, parameters } = pageOf(filter, span, byPosition(span), limit);
-    return (this.#rows(text, ...parameters) as readonly StoredRow[]).map(recorded);
+    if (!needsScan(filter)) return this.#readPage(filter, span, limit);
+    const end = Math.min(span.upTo ?? Number.POSITIVE_INFINITY, await this.head());
+    const pacer = new Pacer();
+    let found: readonly Recorded[] = [];
+    for (let after = span.after ?? 0; after < end && found.length < limit; await pacer.yieldIfDue()) {
+      const upTo = Math.min(end, this.#file.number('SELECT min(position) FROM events WHERE position > ?', after) + SCAN_WINDOW);
+      found = found.concat(this.#readPage(filter, { ...span, after, upTo }, limit - found.length));
+      after = upTo;
+    }
+    return found;
   }
 
   async version(stream: string): Promise<number> {
-    return this.#number('SELECT version FROM events WHERE stream = ? ORDER BY position DESC LIMIT 1', stream);
+    return this.#file.number('SELECT version FROM events WHERE stream = ? ORDER BY position DESC LIMIT 1', stream);
   }
 
   async head(): Promise<number> {
-    return this.#number('SELECT max(position) FROM events');
+    return this.#file.number('SELECT max(position) FROM events');
+  }
+
+  async countAfter(position: number, limit: number): Promise<number> {
+    return this.#file.number('SELECT count(*) FROM (SELECT 1 FROM events WHERE position > ? LIMIT ?)', position, limit);
   }
 
   async document(collection: string, name: string): Promise<unknown> {
-    const [row] = this.#rows('SELECT document FROM documents WHERE collection = ? AND name = ?', collection, name);
-    return row === undefined ? undefined : JSON.parse(row[0] as string);
+    const [row] = this.#file.rows('SELECT document FROM documents WHERE collection = ? AND name = ?', collection, name);
+    return row === undefined ? undefined : this.#parseDocument(name, row[0] as string);
   }
 
   async documents(collection: string, after: string, limit: number): Promise<readonly (readonly [string, unknown])[]> {
     const text = 'SELECT name, document FROM documents WHERE collection = ? AND name > ? ORDER BY name LIMIT ?';
-    return (this.#rows(text, collection, after, limit) as readonly [string, string][]).map(([name, value]) => [name, JSON.parse(value)]);
+    const rows = this.#file.rows(text, collection, after, limit) as readonly [string, string][];
+    return rows.map(([name, value]) => [name, this.#parseDocument(name, value)]);
   }
 
   async append(stream: string, version: number, events: readonly Event[]): Promise<readonly Recorded[]> {
-    const [last] = this.#rows('SELECT position, time, checksum FROM events ORDER BY position DESC LIMIT 1');
-    const [before, lastTime, lastSum] = (last ?? [0, 0, 0]) as [number, number, number];
-    const time = Math.max(lastTime, this.#now());
-    const insert = this.#statement('INSERT INTO events VALUES (?, ?, ?, ?, ?, ?, ?, ?)');
-    const tagged = this.#statement('INSERT INTO tags VALUES (?, ?)');
-    let sum = lastSum;
-    return this.#explained(() =>
-      events.map((event, i) => {
-        const place = { position: before + i + 1, stream, version: version + i + 1, time };
-        const [data, more] = encode(event);
-        sum = checksum([place.position, stream, place.version, event.type, time, data, more], sum);
-        insert.run(place.position, stream, place.version, event.type, time, data, more, sum);
-        if (event.tags !== undefined) for (const tag of new Set(event.tags)) tagged.run(tag, place.position);
-        return { ...event, ...place };
-      }),
-    );
+    if (events.length === 0) return [];
+    const [[lastPosition, lastTime, lastSum, streamTime, end] = []] = this.#file.rows(
+      `SELECT position, time, checksum, (SELECT time FROM events WHERE stream = ? ORDER BY position DESC LIMIT 1), (${RECORDED_END})
+       FROM (SELECT 1) LEFT JOIN (SELECT position, time, checksum FROM events ORDER BY position DESC LIMIT 1)`,
+      stream,
+    ) as readonly (readonly (number | null)[])[];
+    const before = Math.max(lastPosition ?? 0, end ?? 0);
+    const time = Math.max(lastTime ?? 0, streamTime ?? 0, Math.floor(this.#now()));
+    // After lost events the chain stays broken, and their positions are not used again.
+    let sum = before > (lastPosition ?? 0) ? before : (lastSum ?? 0);
+    const appended = events.map((event, i) => {
+      const place = { position: before + i + 1, stream, version: version + i + 1, time };
+      sum = this.#insert(event, [place.position, stream, place.version, event.type, time, ...encode(event)], sum);
+      return { ...event, ...place };
+    });
+    this.#recordEnd(before + events.length);
+    return appended;
   }
 
   async put(collection: string, name: string, document: unknown): Promise<void> {
-    if (document === undefined) this.#run('DELETE FROM documents WHERE collection = ? AND name = ?', collection, name);
-    else this.#run('INSERT OR REPLACE INTO documents VALUES (?, ?, ?)', collection, name, json(document, `the document ${name}`));
+    if (document === undefined) this.#file.run('DELETE FROM documents WHERE collection = ? AND name = ?', collection, name);
+    else this.#file.run('INSERT OR REPLACE INTO documents VALUES (?, ?, ?)', collection, name, encodeDocument(name, document).text);
   }
 
   async clear(collection: string): Promise<void> {
-    this.#run('DELETE FROM documents WHERE collection = ?', collection);
+    this.#file.run('DELETE FROM documents WHERE collection = ?', collection);
   }
 
-  /** Events as they are stored, each with its checksum at the end. */
-  rows(after: number, limit: number): readonly (readonly unknown[])[] {
-    return this.#rows('SELECT * FROM events WHERE position > ? ORDER BY position LIMIT ?', after, limit);
+  async lastUsedPosition(): Promise<number> {
+    return Math.max(await this.head(), this.#file.number(RECORDED_END));
   }
 
-  /** What is wrong with the file apart from the events themselves, or null. */
-  structure(): string | null {
-    const [found] = this.#rows('PRAGMA integrity_check(1)')[0] ?? [];
-    if (found !== 'ok') return String(found);
-    const [untagged] = this.#rows(`SELECT position FROM events, json_each(more, '$.tags') AS own WHERE NOT EXISTS
-      (SELECT 1 FROM tags WHERE tags.tag = own.value AND tags.position = events.position) LIMIT 1`);
-    return untagged === undefined ? null : `the event at position ${untagged[0]} is not found by its tags`;
+  async positionBefore(position: number): Promise<number> {
+    return this.#file.number('SELECT max(position) FROM events WHERE position < ?', position);
   }
 
-  begin(): void {
-    this.#run('BEGIN IMMEDIATE');
+  async restore(events: readonly Recorded[]): Promise<void> {
+    let last = await this.head();
+    let sum = this.#checksumBefore(last + 1);
+    for (const event of events) {
+      const { position, stream, version, type, time } = event;
+      if (position < last) this.#unchained = Math.min(this.#unchained, position);
+      sum = this.#insert(event, [position, stream, version, type, time, ...encode(event)], sum);
+      last = Math.max(last, position);
+    }
+    this.#recordEnd(last);
   }
 
-  commit(): void {
-    this.#run('COMMIT');
-  }
-
-  rollback(): void {
-    if (this.#database.isTransaction) this.#run('ROLLBACK');
-  }
-
-  /** `BEGIN IMMEDIATE` waits for other writers, so there is no race. */
-  lostRace(): boolean {
+  async finishRestore(): Promise<boolean> {
+    const from = this.#unchained;
+    this.#unchained = Number.POSITIVE_INFINITY;
+    if (from === Number.POSITIVE_INFINITY) return true;
+    let sum = this.#checksumBefore(from);
+    for (let rows = this.rows(from - 1, RECHAIN_PAGE); rows.length > 0; rows = this.rows(Number(rows.at(-1)?.[0]), RECHAIN_PAGE))
+      for (const row of rows) {
+        sum = checksum(row, sum >>> 0);
+        this.#file.run('UPDATE events SET checksum = ? WHERE position = ?', sum, row[0]);
+      }
     return false;
   }
 
-  /** The lock of an empty file beside the store. It ends with the process, however that ends. */
+  /** Events as they are stored. */
+  rows(after: number, limit: number): readonly CheckedRow[] {
+    const text = `SELECT ${rowColumns} FROM events WHERE position > ? ORDER BY position LIMIT ?`;
+    return this.#file.rows(text, after, limit) as readonly CheckedRow[];
+  }
+
+  hasTag(tag: string, position: number): boolean {
+    return this.#file.number('SELECT 1 FROM tags WHERE tag = ? AND position = ?', tag, position) === 1;
+  }
+
+  /** What is wrong with the file apart from the events themselves, or null. */
+  structureProblem(): string | null {
+    const [found] = this.#file.rows('PRAGMA integrity_check(1)')[0] ?? [];
+    if (found !== 'ok') return String(found);
+    const [stray] = this.#file.rows('SELECT position, tag FROM tags WHERE position NOT IN (SELECT position FROM events) LIMIT 1');
+    return this.#lostEnd() ?? (stray === undefined ? null : `the event at position ${stray[0]} is missing, which had the tag ${stray[1]}`);
+  }
+
+  /** A second connection in a read transaction. Where only one may be open, there is none. */
+  async view(): Promise<View | undefined> {
+    if (this.#file.isAlone || this.#file.isPrivate) return undefined;
+    const other = new SqliteConnection(this.#file.path, this.#now, { mustExist: true });
+    other.beginReading();
+    return other;
+  }
+
+  async checkComplete(): Promise<void> {
+    const problem = this.#lostEnd();
+    if (problem !== null) throw damaged(this.#file.path, problem);
+  }
+
+  /** From here on, the connection sees the store as it is now. */
+  beginReading(): void {
+    this.#file.run('BEGIN');
+    this.#file.rows('SELECT 1 FROM events LIMIT 1');
+  }
+
+  begin(): Promise<void> {
+    return this.#file.beginWriting();
+  }
+
+  commit(): void {
+    this.#file.run('COMMIT');
+  }
+
+  rollback(): void {
+    if (this.#file.isInTransaction) this.#file.run('ROLLBACK');
+  }
+
   async claim(name: string): Promise<boolean> {
-    const { DatabaseSync } = sqlite();
-    const lock = new DatabaseSync(`${this.#path}-${encodeURIComponent(name)}.lock`);
-    try {
-      lock.exec('BEGIN EXCLUSIVE');
-      this.#claims.set(name, lock);
-      return true;
-    } catch (error) {
-      lock.close();
-      if ((error as { readonly errcode?: number }).errcode === BUSY) return false;
-      throw error;
-    }
+    const lock = this.#file.tryLock(name);
+    if (lock !== null) this.#claims.set(name, lock);
+    return lock !== null;
   }
 
   async release(name: string): Promise<void> {
@@ -186,7 +212,14 @@ export class SqliteConnection implements Connection {
   }
 
   watch(changed: () => void): () => void {
-    const current = (): unknown => this.#rows('PRAGMA data_version')[0]?.[0];
+    const current = (): unknown => {
+      try {
+        return this.#file.rows('PRAGMA data_version')[0]?.[0];
+      } catch (error) {
+        // Thrown from a timer, it would end the process. The readers that this wakes meet the error themselves.
+        return error;
+      }
+    };
     let last = current();
     const timer = setInterval(() => {
       const before = last;
@@ -196,77 +229,52 @@ export class SqliteConnection implements Connection {
     return () => clearInterval(timer);
   }
 
-  close(): void {
+  async close(): Promise<void> {
     for (const lock of this.#claims.values()) lock.close();
     this.#claims.clear();
-    if (this.#database.isOpen) this.#database.close();
+    this.#file.close();
   }
 
-  #prepareFile(): void {
-    if (this.#alone) this.#database.exec('PRAGMA locking_mode = EXCLUSIVE');
-    // What is not an event store stays as it is, its journal mode included.
-    this.#refuseOthers();
-    this.#database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; BEGIN IMMEDIATE');
-    if (this.#isEmpty) this.#database.exec(tables);
-    this.#database.exec('COMMIT');
+  #readPage(filter: Filter, span: Span, limit: number): readonly Recorded[] {
+    const { text, parameters } = pageOf(filter, span, dialect, limit);
+    let previous: CheckedRow | undefined;
+    return (this.#file.rows(text, ...parameters) as readonly CheckedRow[]).map((row) => {
+      const before = previous?.[0] === row[0] - 1 ? previous[7] : this.#checksumBefore(row[0]);
+      if (!isIntact(row, before)) throw damaged(this.#file.path, `${describeAltered(row)}, or one before it is missing`);
+      previous = row;
+      return recorded(row);
+    });
   }
 
-  get #isEmpty(): boolean {
-    return this.#rows('SELECT 1 FROM sqlite_schema').length === 0;
+  #checksumBefore(position: number): number {
+    return this.#file.number('SELECT checksum FROM events WHERE position < ? ORDER BY position DESC LIMIT 1', position);
   }
 
-  #refuseOthers(): void {
-    if (this.#isEmpty) return;
-    const format = this.#number('PRAGMA user_version');
-    if (this.#number('PRAGMA application_id') !== APPLICATION) throw this.#refusal('is a SQLite database, but no event store');
-    if (format > FORMAT) throw this.#refusal(`has format ${format}, and this version reads up to ${FORMAT}: update lightcone`);
+  /** Returns the checksum of the row. */
+  #insert({ tags }: Event, row: StoredRow, before: number): number {
+    const sum = checksum(row, before >>> 0);
+    this.#file.run('INSERT INTO events VALUES (?, ?, ?, ?, ?, ?, ?, ?)', ...row, sum);
+    if (tags != null) for (const tag of new Set(tags)) this.#file.run('INSERT INTO tags VALUES (?, ?)', tag, row[0]);
+    return sum;
   }
 
-  #statement(text: string): StatementSync {
-    let statement = this.#statements.get(text);
-    if (statement === undefined) {
-      statement = this.#database.prepare(text);
-      statement.setReturnArrays(true);
-      this.#statements.set(text, statement);
-    }
-    return statement;
+  #recordEnd(position: number): void {
+    this.#file.run(
+      `INSERT INTO documents VALUES ('${STORE}', 'end', ?) ON CONFLICT DO UPDATE SET document = excluded.document`,
+      String(position),
+    );
   }
 
-  #rows(text: string, ...parameters: SQLInputValue[]): readonly (readonly unknown[])[] {
-    return this.#explained(() => this.#statement(text).all(...parameters) as unknown as readonly (readonly unknown[])[]);
+  #lostEnd(): string | null {
+    const [head, end] = [this.#file.number('SELECT max(position) FROM events'), this.#file.number(RECORDED_END)];
+    return head < end ? `the events after position ${head} are missing: the store reached position ${end}` : null;
   }
 
-  /** The first value of the first row; 0 if there is none. */
-  #number(text: string, ...parameters: SQLInputValue[]): number {
-    return (this.#rows(text, ...parameters)[0]?.[0] as number | null | undefined) ?? 0;
-  }
-
-  #run(text: string, ...parameters: SQLInputValue[]): void {
-    this.#explained(() => this.#statement(text).run(...parameters));
-  }
-
-  #refusal(words: string): LightconeError {
-    return new LightconeError('LC_STORE', `${this.#path} ${words}`, { path: this.#path });
-  }
-
-  /** Turns an error of SQLite into one that says what to do. */
-  #explained<T>(work: () => T): T {
+  #parseDocument(name: string, text: string): unknown {
     try {
-      return work();
-    } catch (error) {
-      const { errcode, message } = error as { readonly errcode?: number; readonly message: string };
-      if (errcode === undefined) throw error;
-      if (this.#alone && (errcode & 0xff) === BUSY) {
-        const why = `SQLite ${process.versions.sqlite} can damage a file that two open at once`;
-        throw new LightconeError(
-          'LC_OVERLOADED',
-          `${this.#path} is open elsewhere, and ${why}: close it there, or use Node.js 24`,
-          {},
-          error,
-        );
-      }
-      const [code, words] = causes[errcode & 0xff] ?? ['LC_UNCERTAIN', `failed (${message}): what was being written may be there or not`];
-      throw new LightconeError(code, `${this.#path} ${words}`, { path: this.#path, errcode }, error);
+      return JSON.parse(text);
+    } catch {
+      throw damaged(this.#file.path, `the document ${name} is not JSON`);
     }
   }
 }

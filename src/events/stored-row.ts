@@ -1,7 +1,8 @@
-/** An event as a row of a database: its data as JSON, and a checksum that is continued from row to row. */
+/** An event as a row of a database: its data as JSON, and a checksum. */
 import { crc32 } from 'node:zlib';
 import { LightconeError } from '../core/index.ts';
 import type { Event, Recorded } from './event.ts';
+import { checkName, encodeJson } from './json-value.ts';
 
 export type StoredRow = readonly [
   position: number,
@@ -14,32 +15,58 @@ export type StoredRow = readonly [
   more: string | null,
 ];
 
-/** Throws LC_EVENT for what JSON cannot hold. */
-export function json(value: unknown, what: string): string {
-  try {
-    const text = JSON.stringify(value);
-    if (text !== undefined) return text;
-  } catch (error) {
-    throw new LightconeError('LC_EVENT', `${what} is not JSON: ${(error as Error).message.split('\n')[0]}`, {}, error);
-  }
-  throw new LightconeError('LC_EVENT', `${what} is not JSON: it is ${typeof value}`);
+/** An operator stores this checksum to accept an event that was edited on purpose. */
+export const UNCHECKED = -1;
+
+const ENCODED = Symbol('encoded');
+type Columns = readonly [data: string, more: string | null];
+
+function encodeMore({ type, tags, metadata, schema }: Event): string | null {
+  if (tags === undefined && metadata === undefined && schema === undefined) return null;
+  if (tags != null && !Array.isArray(tags))
+    throw new LightconeError('LC_EVENT', `the tags of ${type} are of type ${typeof tags}: use a list of texts`, { path: 'tags' });
+  for (const [i, tag] of (tags ?? []).entries()) checkName(tag, `tags[${i}] of ${type}`);
+  if (schema !== undefined && !(Number.isSafeInteger(schema) && schema >= 1))
+    throw new LightconeError('LC_EVENT', `the schema of ${type} is ${String(schema)}: use a whole number from 1`, { path: 'schema' });
+  return encodeJson({ tags, metadata, schema }, `the metadata of ${type}`, 'event').text;
 }
 
-export function encode({ type, data, tags, metadata, schema }: Event): [data: string, more: string | null] {
-  const isPlain = tags === undefined && metadata === undefined && schema === undefined;
-  const more = isPlain ? null : json({ tags, metadata, schema }, `the metadata of ${type}`);
-  return [json(data, `the data of ${type}`), more];
+/** Throws LC_EVENT for an event that would not be read back as it is. */
+export function encode(event: Event): Columns {
+  if (typeof event !== 'object' || event === null)
+    throw new LightconeError('LC_EVENT', `an event is ${String(event)}: use an object with type and data`);
+  const known = (event as { readonly [ENCODED]?: Columns })[ENCODED];
+  if (known !== undefined) return known;
+  checkName(event.type, 'the type of an event');
+  return [encodeJson(event.data, `the data of ${event.type}`, 'data').text, encodeMore(event)];
 }
 
-export function recorded([position, stream, version, type, time, data, more]: StoredRow): Recorded {
+/** A checked copy of the event, as readers will get it. The caller may change the original afterwards. */
+export function capture<E extends Event>(event: E): E {
+  const columns = encode(event);
+  const [data, more] = columns;
+  const copy = { type: event.type, data: JSON.parse(data) as unknown };
+  if (more !== null) Object.assign(copy, JSON.parse(more));
+  return Object.defineProperty(copy, ENCODED, { value: columns }) as E;
+}
+
+export function recorded([position, stream, version, type, time, data, more]: readonly [...StoredRow, ...unknown[]]): Recorded {
   const event = { position, stream, version, type, time, data: JSON.parse(data) as unknown };
   return more === null ? event : { ...event, ...(JSON.parse(more) as Partial<Event>) };
 }
 
 /** Also differs if an earlier event was changed, removed or added. It finds damage, not forgery. */
-export const checksum = ([position, stream, version, type, time, data, more]: StoredRow, before: number): number =>
-  crc32(`${position}\n${stream}\n${version}\n${type}\n${time}\n${data}\n${more ?? ''}`, before);
+export const checksum = (
+  [position, stream, version, type, time, data, more]: readonly [...StoredRow, ...unknown[]],
+  before: number,
+): number => crc32(`${position}\n${stream}\n${version}\n${type}\n${time}\n${data}\n${more ?? ''}`, before);
 
-/** Of one event, without what only the database knows when it is written: position and time. */
+/** Of one event, without its position and time. */
 export const ownChecksum = (stream: string, version: number, type: string, data: string, more: string | null): number =>
   checksum([0, stream, version, type, 0, data, more], 0);
+
+export const describeAltered = ([position, stream, , type]: readonly [...StoredRow, ...unknown[]]): string =>
+  `the event at position ${position} (${type} in ${stream}) was altered`;
+
+export const damaged = (store: string, problem: string): LightconeError =>
+  new LightconeError('LC_STORE', `${store} is damaged: ${problem}; restore it from a backup`, { problem });

@@ -4,14 +4,16 @@ import { LightconeError } from '../core/index.ts';
 import { Branch } from './branch.ts';
 import type { Decider } from './decider.ts';
 import type { Engine } from './engine.ts';
-import type { Event, Recorded } from './event.ts';
+import type { Event, Recorded, Span } from './event.ts';
 import { EventStore } from './event-store.ts';
 import { MemoryConnection } from './memory.ts';
-import { PostgresSession } from './postgres-session.ts';
+import { PostgresPool, type Queries } from './postgres-session.ts';
 import type { ProjectionDefinition } from './projection.ts';
 import { SerialEngine } from './serial-engine.ts';
 
 type Counted = Event<'Counted', { readonly by: number }>;
+
+type Store = EventStore<Counted>;
 
 const counted = (by: number, ...tags: readonly string[]): Counted => ({ type: 'Counted', data: { by }, tags });
 
@@ -30,7 +32,7 @@ const sums: ProjectionDefinition<{ sum: number }, Counted> = {
   evolve: (document, { data }) => ({ sum: (document?.sum ?? 0) + data.by }),
 };
 
-async function all<T>(events: AsyncIterable<T>): Promise<T[]> {
+export async function all<T>(events: AsyncIterable<T>): Promise<T[]> {
   const found: T[] = [];
   for await (const event of events) found.push(event);
   return found;
@@ -48,20 +50,57 @@ async function failure(work: Promise<unknown>): Promise<LightconeError> {
   return error;
 }
 
-const later = async (holds: () => boolean): Promise<void> => {
+export const later = async (holds: () => boolean): Promise<void> => {
   for (const end = performance.now() + 20_000; !holds(); await new Promise((resolve) => setTimeout(resolve, 5)))
     ok(performance.now() < end, 'it did not happen within 20 s');
 };
 
+/** The engine with another `read`, and only its public interface. */
+const intercept = (engine: Engine, read: Engine['read']): Engine => ({
+  read,
+  version: (...asked) => engine.version(...asked),
+  head: () => engine.head(),
+  document: (...asked) => engine.document(...asked),
+  documents: (...asked) => engine.documents(...asked),
+  transact: (...asked) => engine.transact(...asked),
+  claim: (name) => engine.claim(name),
+  release: (name) => engine.release(name),
+  onEvents: (listener) => engine.onEvents(listener),
+  close: () => engine.close(),
+});
+
+/** Lines for `importEvents`. */
+export async function* eachOf(lines: readonly string[]): AsyncGenerator<string, void, undefined> {
+  yield* lines;
+}
+
+/** The events that a subscription delivers until it has had `count`. */
+export async function delivered<E extends Event>(
+  store: EventStore<E>,
+  name: string,
+  count: number,
+  shared = false,
+): Promise<Recorded<E>[]> {
+  const stop = new AbortController();
+  const events: Recorded<E>[] = [];
+  const handler = (event: Recorded<E>): void => {
+    if (events.push(event) === count) stop.abort();
+  };
+  await store.subscribe(name, handler, { shared, signal: stop.signal });
+  return events;
+}
+
 /** A session with PostgreSQL, for what a store does not do. */
-export async function sqlSession(address: string): Promise<PostgresSession> {
-  const session = new PostgresSession(
-    address,
-    async () => {},
-    () => {},
-  );
-  await session.open();
-  return session;
+export async function sqlSession(address: string): Promise<Pick<Queries, 'query'> & { close(): Promise<void> }> {
+  const pool = new PostgresPool(address, 1);
+  const { session, release } = await pool.checkOut();
+  return {
+    query: (text, ...values) => session.query(text, ...values),
+    close() {
+      release();
+      return pool.close();
+    },
+  };
 }
 
 export const contract: { readonly [fact: string]: (engine: Engine) => Promise<void> } = {
@@ -421,5 +460,163 @@ export const contract: { readonly [fact: string]: (engine: Engine) => Promise<vo
       deepEqual([error.code, /^the data of B is not JSON: /.test(error.message)], ['LC_EVENT', true]);
     }
     deepEqual(await all(store.read()), []);
+  },
+
+  async 'the writer gets the events as readers do, also if it changes its objects afterwards'(engine) {
+    const store = new EventStore(engine);
+    const data = { at: new Date(0), note: undefined, text: '\ufeffa\0\ud83d', list: [1] };
+    const appending = store.append('s', [{ type: 'A', data, metadata: { agent: 'a\0b' } }]);
+    data.list.push(2);
+    const appended = await appending;
+    deepEqual(appended[0]?.data, { at: '1970-01-01T00:00:00.000Z', text: '\ufeffa\0\ud83d', list: [1] });
+    deepEqual(await all(store.read()), appended);
+    const error = await failure(store.append('s', [{ type: 'A', data: { rows: [{ price: Number.NaN }] } }]));
+    equal(error.message, 'the data of A is not JSON: data.rows[0].price is NaN: use null or a finite number');
+    match((await failure(store.append('\ud83d', [{ type: 'A', data: 1 }]))).message, /^the stream "\\ud83d" has a lone surrogate/);
+    match((await failure(store.append('s', [{ type: 'A', data: 1, tags: ['\ud83d'] }]))).message, /^tags\[0\] of A /);
+  },
+
+  async 'no events are read up to position 0, and an invalid limit is refused'(engine) {
+    const store = new EventStore<Counted>(engine);
+    await store.append('s', [counted(1, 'x')]);
+    for (const filter of [{}, { stream: 's' }, { tags: ['x'] }]) deepEqual(await amounts(store.read(filter, { upTo: 0 })), []);
+    for (const span of [{ until: new Date('noon') }, { after: Number.NaN }])
+      equal((await failure(store.state(counter, {}, span))).code, 'LC_USAGE');
+  },
+
+  async 'an id that comes with another stream, command or events is refused'(engine) {
+    const store = new EventStore<Counted>(engine);
+    await store.handle(counter, 20, 'ann', { id: '1' });
+    const reuses = [
+      () => store.handle(counter, 20, 'ben', { id: '1' }),
+      () => store.handle(counter, 5, 'ann', { id: '1' }),
+      () => store.append('ann', [counted(5)], { id: '1' }),
+    ];
+    for (const reuse of reuses) equal((await failure(reuse())).code, 'LC_ID_REUSED');
+    equal((await failure(store.append('ann', [counted(5)], { id: '' }))).code, 'LC_EVENT');
+    deepEqual(await amounts(store.read()), [20]);
+  },
+
+  async 'a repeated command gets the first answer if the first call ends while it reads the state'(engine) {
+    const store = new EventStore<Counted>(engine);
+    await store.append('s', [counted(10)]);
+    let first: Promise<readonly Recorded[]> | undefined;
+    const overtaken = intercept(engine, async (...asked) => {
+      first ??= store.handle(counter, -10, 's', { id: 'pay' });
+      await first;
+      return engine.read(...asked);
+    });
+    deepEqual(await new EventStore<Counted>(overtaken).handle(counter, -10, 's', { id: 'pay' }), await first);
+  },
+
+  async 'a snapshot keeps the Date, Map and shared references of a state'(engine) {
+    const store = new EventStore<Counted>(engine);
+    let steps = 0;
+    const fold = {
+      initial() {
+        const list: number[] = [];
+        return { expires: new Date(5), byName: new Map([['a', list]]), list };
+      },
+      evolve<S extends { list: number[] }>(state: S, { data }: Counted): S {
+        steps++;
+        state.list.push(data.by);
+        return state;
+      },
+      snapshot: { name: 'rich', every: 1 },
+    };
+    await store.append('s', [counted(1)]);
+    await store.state(fold);
+    await store.append('s', [counted(2)]);
+    deepEqual([(await store.state(fold)).state, steps], [{ expires: new Date(5), byName: new Map([['a', [1, 2]]]), list: [1, 2] }, 2]);
+  },
+
+  async 'a projection gets its documents as they are stored, also within one page'(engine) {
+    const store = new EventStore<Counted>(engine);
+    await store.append('s', [counted(1), counted(2)]);
+    const evolve = (before: { at: unknown } | undefined): { at: unknown; was: string } => ({ at: new Date(0), was: typeof before?.at });
+    const view = store.projection({ name: 'dates', ids: () => [''], evolve });
+    await view.catchUp();
+    deepEqual(await all(view.all()), [['', { at: '1970-01-01T00:00:00.000Z', was: 'string' }]]);
+    const broken = store.projection({ name: 'broken', ids: () => ['a'], evolve: () => ({ sum: Number.NaN }) });
+    match((await failure(broken.catchUp())).message, /^the document a is not JSON: document\.sum is NaN/);
+  },
+
+  async 'inline projections are current while processes with another version, or none, append'(engine) {
+    const [without, older, newer] = [0, 1, 2].map(() => new EventStore<Counted>(engine)) as [Store, Store, Store];
+    const views = [older.projection({ ...sums, inline: true }), newer.projection({ ...sums, inline: true, version: 20261225 })];
+    let sum = 0;
+    for (const [store, count] of [
+      [older, 1],
+      [without, 600],
+      [newer, 1],
+      [older, 1],
+      [without, 1],
+    ] as const) {
+      const events = await store.append(
+        's',
+        Array.from({ length: count }, () => counted(1)),
+      );
+      sum += count;
+      for (const view of views) deepEqual(await view.get('s'), { document: { sum }, position: events.at(-1)?.position, behind: 0 });
+    }
+  },
+
+  async 'a new version of a projection keeps the previous one and removes those before it'(engine) {
+    const store = new EventStore<Counted>(engine);
+    await store.append('s', [counted(1)]);
+    const views = [1, 2, 5].map((version) => store.projection({ ...sums, version }));
+    for (const view of views) await view.catchUp();
+    deepEqual(await Promise.all(views.map(async (view) => (await view.get('s')).document)), [undefined, { sum: 1 }, { sum: 1 }]);
+  },
+
+  async 'a subscription with a rare filter does not search the same events again'(engine) {
+    const store = new EventStore(engine);
+    const [first] = await store.append('s', [{ type: 'Often', data: 1 }]);
+    for (const shared of [false, true]) {
+      const searches: Span[] = [];
+      const watched = intercept(engine, (filter, span, limit) => {
+        if ('types' in filter) searches.push(span);
+        return engine.read(filter, span, limit);
+      });
+      const stop = new AbortController();
+      const running = new EventStore(watched).subscribe(`rare ${shared}`, () => {}, {
+        filter: { types: ['Rare'] },
+        shared,
+        signal: stop.signal,
+      });
+      await later(() => searches.length > 0);
+      await store.append('s', [{ type: 'Often', data: 1 }]);
+      await later(() => searches.length > 1);
+      stop.abort();
+      await running;
+      ok((searches[1]?.after ?? 0) >= (first?.position ?? 1));
+    }
+  },
+
+  async 'a cursor beyond the end of the store is refused'(engine) {
+    const store = new EventStore<Counted>(engine);
+    await store.append('s', [counted(1)]);
+    match(
+      (await failure(store.follow({}, { after: 7 }).next())).message,
+      /^the cursor of follow is at position 7, but the store ends at 1/,
+    );
+  },
+
+  async 'close waits for writes in progress, ends subscriptions, and later calls fail'(engine) {
+    const store = new EventStore<Counted>(engine);
+    const seen = new Set<boolean>();
+    const running = [
+      ...[false, true].map((shared) => store.subscribe(`mail ${shared}`, () => void seen.add(shared), { shared })),
+      store.projection(sums).run(new AbortController().signal),
+      all(store.follow()),
+    ];
+    await store.append('s', [counted(1)]);
+    await later(() => seen.size === 2);
+    const handling = store.handle(counter, 1, 's');
+    await store.close();
+    equal((await handling)[0]?.version, 2);
+    await Promise.all(running);
+    for (const call of [() => store.append('s', [counted(1)]), () => store.head(), () => store.subscribe('late', () => {})])
+      equal((await failure(call())).code, 'LC_CLOSED');
   },
 };

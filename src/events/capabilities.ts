@@ -1,0 +1,67 @@
+/**
+ * What the built-in engines can do beyond the public `Engine` interface. A user's own engine has none of it, so the store
+ * has a fallback for each.
+ */
+import type { Engine, Reader, Transaction } from './engine.ts';
+import type { CallerTransaction, Event, Filter, Recorded } from './event.ts';
+
+/** What a transaction is going to append, and what it depends on. */
+export interface WriteScope {
+  readonly stream: string;
+  readonly events: readonly Event[];
+  readonly id: string | undefined;
+  /** No other writer may append events that match it. */
+  readonly reads: Filter | undefined;
+  /** No other writer may append at all. */
+  readonly alone: boolean;
+  readonly caller: CallerTransaction | undefined;
+}
+
+export interface SimpleAppend {
+  readonly stream: string;
+  readonly events: readonly Event[];
+  readonly expectedVersion: number | undefined;
+  readonly id: string | undefined;
+  readonly digest: string | undefined;
+}
+
+/** The whole store at one moment. */
+export interface View extends Reader {
+  /** Throws LC_STORE if the store has recorded more events than the `count` that were read. */
+  checkComplete(count: number): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface EngineCapabilities {
+  /** Appends in one round trip. Null: nothing was written, because of the expected version or the id. */
+  appendAtOnce(append: SimpleAppend): Promise<readonly Recorded[] | null>;
+  /** Like `transact`, but it excludes only the writers that the scope conflicts with. */
+  write<T>(scope: WriteScope, work: (transaction: Transaction) => Promise<T>): Promise<T>;
+  /** The number of committed events after a position, up to `limit`. */
+  countAfter(position: number, limit: number): Promise<number>;
+  /** The highest position, which need not be the last one in the order of reading. */
+  highestPosition(): Promise<number>;
+  view(): Promise<View>;
+}
+
+export interface TransactionCapabilities {
+  /** Waits for other transactions that have locked this name. */
+  lock(name: string): Promise<void>;
+}
+
+/** A transaction that imports events. */
+export interface Restoring {
+  /** The highest position that was ever used. */
+  lastUsedPosition(): Promise<number>;
+  /** The highest position of an event below this one, or 0. */
+  positionBefore(position: number): Promise<number>;
+  /** Stores events with the given positions, versions and times. */
+  restore(events: readonly Recorded[]): Promise<void>;
+  /** Completes the import. Returns false if the events will be read in the order of their positions, not in the given one. */
+  finishRestore(): Promise<boolean>;
+}
+
+export const capabilitiesOf = (engine: Engine): Partial<EngineCapabilities> => engine as Partial<EngineCapabilities>;
+
+export const lock = async (transaction: Transaction, name: string): Promise<void> =>
+  (transaction as Partial<TransactionCapabilities>).lock?.(name);

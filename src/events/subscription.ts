@@ -1,0 +1,41 @@
+/** A subscription that one process handles at a time. Another process takes over when that one ends. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LightconeError } from '../core/index.ts';
+import { Checkpoint } from './checkpoint.ts';
+import { SHARED } from './collections.ts';
+import type { Engine } from './engine.ts';
+import type { Filter, Recorded } from './event.ts';
+import { followEvents, refuseUnknownCursor } from './pages.ts';
+
+/** How often a process asks for a subscription that another one handles. */
+export const CLAIM_MS = 500;
+
+export interface Subscription {
+  readonly name: string;
+  readonly filter: Filter;
+  readonly handler: (event: Recorded) => Promise<void> | void;
+  readonly signal: AbortSignal;
+}
+
+/** Handles events until the signal is aborted. */
+export async function runSubscription(engine: Engine, { name, filter, handler, signal }: Subscription): Promise<void> {
+  while (!(await engine.claim(name))) if (!(await sleep(CLAIM_MS, true, { signal }).catch(() => false))) return;
+  try {
+    const checkpoint = new Checkpoint(engine, name);
+    let position = await checkpoint.position();
+    if ((position as unknown) === SHARED) {
+      const message = `the subscription ${name} is shared: subscribe with \`shared: true\`, or choose another name`;
+      throw new LightconeError('LC_CONFLICT', message, { name });
+    }
+    await refuseUnknownCursor(engine, position, `the subscription ${name}`);
+    const handled = await checkpoint.handledAhead();
+    for await (const event of followEvents(engine, filter, position, signal)) {
+      if (!handled.has(event.position)) await handler(event);
+      if (!(await checkpoint.move(position, event.position)))
+        throw new LightconeError('LC_CONFLICT', `the subscription ${name} also runs elsewhere, and goes on there`, { name });
+      position = event.position;
+    }
+  } finally {
+    await engine.release(name);
+  }
+}

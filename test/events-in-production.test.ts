@@ -1,0 +1,362 @@
+/** The event store as production has PostgreSQL: restores, upgrades, open transactions, few privileges and a pooler. */
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import pg from 'pg';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { about, accountsOf, type BankCommand, type BankEvent, bank } from '../examples/bank/bank.ts';
+import {
+  type Event,
+  type EventStore,
+  importEvents,
+  type OpenOptions,
+  openEngine,
+  openEventStore,
+  type Recorded,
+  verifyDatabase,
+  verifyFile,
+} from '../src/events/index.ts';
+import { all, delivered, eachOf, later } from '../src/events/testing.ts';
+import { loopbackPorts, managedProcesses } from '../src/nemesis/index.ts';
+import { findBinary } from '../src/systems/index.ts';
+import { root } from '../tools/modules.ts';
+import { pgbouncer } from '../tools/servers.ts';
+import { hasPostgres, type OwnPostgres, ownPostgres, serves } from './own-postgres.ts';
+
+type Paid = Event<'Paid', { readonly cents: number }>;
+
+const folder = mkdtempSync(join(tmpdir(), 'lightcone-production-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const sample = (name: string) => readFileSync(join(root, 'test', 'released', name));
+
+const opened: (() => Promise<unknown>)[] = [];
+afterEach(async () => {
+  for (const close of opened.splice(0).reverse()) await close();
+});
+
+function open<E extends Event = Paid>(where: string, options?: OpenOptions<E>): EventStore<E> {
+  const store = openEventStore<E>(where, options);
+  opened.push(() => store.close());
+  return store;
+}
+
+async function connect(address: string): Promise<pg.Client> {
+  const client = new pg.Client(address);
+  await client.connect();
+  opened.push(() => client.end());
+  return client;
+}
+
+const paid = (cents: number, tag = 'shop'): Paid[] => [{ type: 'Paid', data: { cents }, tags: [tag] }];
+const cents = (events: readonly Recorded<Paid>[]) => events.map(({ data }) => data.cents);
+const sum = { initial: () => 0, evolve: (before: number, { data }: Paid) => before + data.cents };
+const total = {
+  name: 'total',
+  ids: ({ stream }: Recorded) => [stream],
+  evolve: (before: number | undefined, event: Paid) => sum.evolve(before ?? 0, event),
+};
+const grandTotal = { ...total, name: 'grand total', ids: () => ['all'] };
+
+/** The samples have the amounts 1, 2, 4, 8 and 16. The subscription mail has had 1, 2 and 4, and parcels all but 16. */
+async function expectShop(where: string, order: readonly number[]): Promise<void> {
+  const store = open(where);
+  const events = await all(store.read({ tags: ['shop'] }));
+  expect(cents(events)).toEqual(order);
+  expect(events[0]).toMatchObject({ data: { note: '\ufeffZoë \ud83d', at: '1970-01-01T00:00:00.000Z' }, metadata: { agent: 'a\0b' } });
+  // Its old snapshot has a text for the Date.
+  const card = { initial: () => ({ opened: new Date(0) }), evolve: <S>(state: S) => state, snapshot: { name: 'card', every: 1 } };
+  expect((await store.state(card, { stream: 'ann' })).state).toEqual({ opened: new Date(0) });
+  expect(await store.handle({ ...card, decide: (amount: number) => paid(amount) }, 2, 'ann', { id: 'second' })).toEqual([events[1]]);
+  await store.append('ann', paid(128));
+  const rest = [...order.filter((amount) => amount > 16), 128];
+  expect(cents(await delivered(store, 'mail', 2 + rest.length))).toEqual([8, 16, ...rest]);
+  expect(new Set(cents(await delivered(store, 'parcels', 1 + rest.length, true)))).toEqual(new Set([16, ...rest]));
+  const view = store.projection(total);
+  await view.catchUp();
+  expect((await all(view.all())).reduce((before, [, amount]) => before + amount, 0)).toBe(order.reduce((a, b) => a + b, 128));
+  expect(await (where.endsWith('.db') ? verifyFile : verifyDatabase)(where)).toEqual({ events: order.length + 1, problem: null });
+}
+
+describe('files that c06e937 wrote', () => {
+  it('a store opens whole and continues', async () => {
+    writeFileSync(join(folder, 'shop.db'), gunzipSync(sample('events-1-shop.db.gz')));
+    await expectShop(join(folder, 'shop.db'), [1, 2, 4, 8, 16]);
+  });
+
+  it('an export of PostgreSQL keeps its positions in a file, and through a second export no event is delivered twice', async () => {
+    const [first, second] = [join(folder, 'first.db'), join(folder, 'second.db')];
+    await importEvents(first, eachOf(sample('events-1-shop.jsonl').toString().split('\n')));
+    await importEvents(second, open(first).lines());
+    expect((await all(open(second).read())).map(({ position }) => position)).toEqual([1, 2, 4, 5, 6]);
+    for (const file of [first, second]) await expectShop(file, [1, 2, 8, 4, 16]);
+  });
+});
+
+describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone doctor)', () => {
+  let server: OwnPostgres;
+  let databases = 0;
+  beforeAll(async () => {
+    server = await ownPostgres();
+  });
+  afterAll(() => server.end());
+
+  async function database(sql = ''): Promise<string> {
+    const address = await server.database(`test${databases++}`);
+    await (await connect(address)).query(sql);
+    return address;
+  }
+
+  describe('restores and upgrades', () => {
+    it('a dump of c06e937 with higher transaction ids than the cluster has opens whole and continues', async () => {
+      await expectShop(await database(sample('events-1-shop.sql').toString()), [1, 2, 4, 8, 16]);
+    });
+
+    it('events that c06e937 appended after a restore move behind the older ones', async () => {
+      const address = await database(sample('events-1-shop-restored.sql').toString());
+      expect((await verifyDatabase(address)).problem).toMatch(/^the events after position 6 were appended after a restore/);
+      await expectShop(address, [1, 2, 4, 8, 16, 32, 64]);
+    });
+
+    it('an export of c06e937 keeps its order and positions', async () => {
+      const address = await database();
+      await importEvents(address, eachOf(sample('events-1-shop.jsonl').toString().split('\n')));
+      expect((await all(open(address).read())).map(({ position }) => position)).toEqual([1, 2, 5, 4, 6]);
+      await expectShop(address, [1, 2, 4, 8, 16]);
+    });
+
+    it('a store without checksums, or without the value of its sequence, continues', async () => {
+      const dump = sample('events-1-shop.sql')
+        .toString()
+        .replace(/^SELECT pg_catalog.setval.*$/m, '');
+      await expectShop(await database(`${dump}; ALTER TABLE lightcone.events DROP checksum`), [1, 2, 4, 8, 16]);
+    });
+
+    it('reading with mustExist neither creates nor upgrades a store', async () => {
+      await expect(open(await database(), { mustExist: true }).head()).rejects.toThrow('has no event store');
+      const address = await database(sample('events-1-shop.sql').toString());
+      const store = open(address, { mustExist: true });
+      expect(cents(await all(store.read()))).toEqual([1, 2, 4, 8, 16]);
+      expect(await importEvents(join(folder, 'from-format-1.db'), store.lines())).toBe(5);
+      expect((await (await connect(address)).query('TABLE lightcone.format')).rows).toEqual([{ version: 1 }]);
+    });
+
+    it('a writer of format 1 is refused after the upgrade, and every call refuses a newer format', async () => {
+      const address = await database(sample('events-1-shop.sql').toString());
+      await open(address).head();
+      const client = await connect(address);
+      const insert = `INSERT INTO lightcone.events (stream, version, type, time, data) VALUES ('s', 1, 'Paid', 0, '1')`;
+      await expect(client.query(insert)).rejects.toThrow('update lightcone');
+      await client.query('UPDATE lightcone.format SET version = 99');
+      const store = open(address);
+      for (const _ of [1, 2]) await expect(store.append('s', paid(1))).rejects.toThrow('has format 99');
+    });
+
+    it('a dump that is cut off is refused, and removed events fail verify and export', async () => {
+      const dump = sample('events-1-shop.sql').toString();
+      await expect(open(await database(dump.slice(0, dump.indexOf('INSERT INTO lightcone.events VALUES (5')))).head()).rejects.toThrow(
+        'is damaged',
+      );
+      const address = await database();
+      const store = open(address);
+      for (const amount of [1, 2]) await store.append('s', [{ type: 'Paid', data: { cents: amount } }]);
+      await store.head();
+      await (await connect(address)).query('DELETE FROM lightcone.events WHERE position = 2');
+      expect((await verifyDatabase(address)).problem).toBe('1 of 2 events are missing');
+      await expect(all(store.lines())).rejects.toMatchObject({ code: 'LC_STORE' });
+    });
+
+    it('the bank has the right totals after pg_dump and restore, and after a move to a file', async () => {
+      const accounts = ['\ufeffZoë', 'constructor', '__proto__', "O'Brien 😀"] as const;
+      const run = (store: EventStore<BankEvent>, command: BankCommand) =>
+        store.handle(bank, command, 'bank', { reads: about(accountsOf(command)) });
+      const address = await database();
+      const before = open<BankEvent>(address);
+      for (const account of accounts) {
+        await run(before, { do: 'open', account });
+        await run(before, { do: 'deposit', account, amount: 1000 });
+      }
+      const restored = await database(server.dump(address));
+      await importEvents(join(folder, 'bank.db'), before.lines());
+      for (const store of [open<BankEvent>(restored), open<BankEvent>(join(folder, 'bank.db'))]) {
+        await Promise.allSettled(accounts.slice(1).map((to) => run(store, { do: 'transfer', from: accounts[0], to, amount: 400 })));
+        expect(Object.values((await store.state(bank)).state).sort((a, b) => a - b)).toEqual([200, 1000, 1400, 1400]);
+      }
+    });
+  });
+
+  describe('open transactions', () => {
+    it('reads, exports and projections are complete while an unrelated transaction is open', async () => {
+      const address = await database();
+      const store = open(address);
+      const [inline, background] = [store.projection({ ...total, inline: true }), store.projection(grandTotal)];
+      await store.append('ann', paid(1));
+      await background.catchUp();
+      await (await connect(address)).query('BEGIN; CREATE TABLE unrelated (x int)');
+      await store.append('ann', paid(100));
+      await inline.catchUp();
+      await store.append('ann', paid(1));
+      expect(await inline.get('ann')).toMatchObject({ document: 102, behind: 0 });
+      expect(await background.get('all')).toMatchObject({ document: 1, behind: 2 });
+      expect([(await store.state(sum, { tags: ['shop'] })).state, (await all(store.lines())).length]).toEqual([102, 3]);
+    });
+
+    it("an event in the caller's transaction delays nobody, and is delivered when it is committed", async () => {
+      const address = await database();
+      const [store, transaction] = [open(address), await connect(address)];
+      const views = [store.projection(grandTotal), store.projection({ ...total, reads: { stream: 'late' } })];
+      await transaction.query('BEGIN');
+      await store.append('late', paid(1, 'late'), { transaction });
+      await store.append('quick', paid(2));
+      await store.handle({ ...sum, decide: () => paid(4) }, null, 'quick', { reads: { tags: ['shop'] } });
+      expect(cents(await delivered(store, 'mail', 2))).toEqual([2, 4]);
+      for (const view of views) await view.catchUp();
+      await transaction.query('COMMIT');
+      expect(await views[0]?.get('all')).toMatchObject({ document: 6, behind: 1 });
+      expect(await delivered(store, 'mail', 1)).toMatchObject([{ position: 1 }]);
+      for (const view of views) await view.catchUp();
+      expect([await views[0]?.get('all'), await views[1]?.get('late')]).toMatchObject([{ document: 7, behind: 0 }, { document: 1 }]);
+    });
+
+    it("events, ids and inline documents are rolled back with the caller's transaction, which survives a refusal", async () => {
+      const address = await database('CREATE TABLE orders (id int)');
+      const [store, transaction] = [open(address), await connect(address)];
+      const view = store.projection({ ...total, inline: true });
+      const doubling = { ...sum, decide: (_: null, before: number) => paid(before) };
+      for (const end of ['ROLLBACK', 'COMMIT']) {
+        await transaction.query('BEGIN; INSERT INTO orders VALUES (1)');
+        await store.append('ann', paid(5), { transaction, id: 'first', expectedVersion: 0 });
+        await expect(store.append('ann', paid(9), { transaction, expectedVersion: 0 })).rejects.toMatchObject({ code: 'LC_CONFLICT' });
+        await store.handle(doubling, null, 'ann', { transaction, reads: { tags: ['shop'] } });
+        expect(await all(store.read())).toEqual([]);
+        await transaction.query(end);
+      }
+      expect([cents(await all(store.read())), (await view.get('ann')).document]).toEqual([[5, 5], 10]);
+      expect((await transaction.query('TABLE orders')).rows).toEqual([{ id: 1 }]);
+    });
+
+    it('a condition waits for an open transaction whose events match, and then fails', async () => {
+      const address = await database();
+      const [store, transaction, observer] = [open(address), await connect(address), await connect(address)];
+      for (const failIfEventsMatch of [{ tags: ['shop'] }, { types: ['Paid'] }, { stream: 'a' }, {}]) {
+        const after = await store.head();
+        await transaction.query('BEGIN');
+        await store.append('a', paid(1), { transaction });
+        const outcome = store.append('b', paid(2), { condition: { failIfEventsMatch, after } }).catch((error) => error.code);
+        while ((await observer.query('SELECT 1 FROM pg_locks WHERE NOT granted')).rowCount === 0);
+        await transaction.query('COMMIT');
+        expect(await outcome).toBe('LC_CONFLICT');
+      }
+    });
+
+    it('a client without a transaction is refused, and so is a condition at REPEATABLE READ', async () => {
+      const address = await database();
+      const [store, transaction] = [open(address), await connect(address)];
+      await store.head();
+      await expect(store.append('a', paid(1), { transaction })).rejects.toThrow('has no open transaction');
+      await transaction.query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
+      await store.append('a', paid(1));
+      const condition = { failIfEventsMatch: {}, after: 0 };
+      await expect(store.append('b', paid(2), { transaction, condition })).rejects.toThrow('use READ COMMITTED');
+      await expect(store.append('a', paid(2), { transaction })).rejects.toMatchObject({ code: 'LC_CONFLICT' });
+    });
+
+    it('one transaction can append to more streams than PostgreSQL has locks', async () => {
+      const address = await database();
+      const [store, transaction] = [open(address), await connect(address)];
+      await transaction.query('BEGIN');
+      for (let i = 0; i < 6; i++)
+        await store.append(`s${i}`, Array.from({ length: 150 }, (_, j) => paid(1, `${i}-${j}`)).flat(), { transaction });
+      expect(
+        (await transaction.query(`SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()`)).rowCount,
+      ).toBeLessThan(210);
+    });
+  });
+
+  it('a role that may only insert events appends, and one that may only read sees them at once', async () => {
+    const address = await database();
+    await open(address).head();
+    await (await connect(address)).query(`CREATE ROLE reader LOGIN; CREATE ROLE writer LOGIN;
+      ALTER ROLE reader SET default_transaction_read_only = on; ALTER ROLE writer SET default_transaction_isolation = serializable;
+      GRANT USAGE ON SCHEMA lightcone TO reader, writer; GRANT SELECT ON ALL TABLES IN SCHEMA lightcone TO reader, writer;
+      GRANT INSERT ON lightcone.events, lightcone.tags TO writer; GRANT USAGE ON lightcone.events_position_seq TO writer;
+      GRANT INSERT, UPDATE, DELETE ON lightcone.documents TO writer`);
+    const as = (role: string) => address.replace('postgres@', `${role}@`);
+    const [reader, writer, transaction] = [open(as('reader')), open(as('writer')), await connect(as('writer'))];
+    await Promise.all([writer, open(as('writer'))].map((store) => store.append('s', paid(1))));
+    await transaction.query('BEGIN');
+    await writer.append('t', paid(2), { transaction });
+    await writer.close();
+    await transaction.query('COMMIT');
+    expect(cents(await all(reader.read({ tags: ['shop'] })))).toEqual([1, 1, 2]);
+    await expect(reader.append('s', paid(4))).rejects.toMatchObject({ definite: true });
+  });
+
+  it('appends that are not awaited keep their order in a stream', async () => {
+    const store = open(await database());
+    const appended = await Promise.all(Array.from({ length: 30 }, (_, i) => store.append('s', paid(i), { expectedVersion: i })));
+    expect(cents(appended.flat())).toEqual(Array.from({ length: 30 }, (_, i) => i));
+  });
+
+  it('a claim is taken over when the session that held it is gone', async () => {
+    const address = await database();
+    const [first, second] = [openEngine(address), openEngine(address)];
+    opened.push(
+      () => first.close(),
+      () => second.close(),
+    );
+    expect([await first.claim('mail'), await second.claim('mail')]).toEqual([true, false]);
+    const client = await connect(address);
+    await client.query(`UPDATE lightcone.documents SET document = '{"holder":"dead","session":1,"renewed":0}' WHERE collection = 'claims'`);
+    expect(await second.claim('mail')).toBe(true);
+  });
+
+  const pooler = findBinary(pgbouncer);
+  it.skipIf(pooler === null)('behind PgBouncer with one server connection, the store works and leaves no session state', async () => {
+    const direct = new URL(await database());
+    const directory = mkdtempSync(join(tmpdir(), 'lightcone-pooler-'));
+    chmodSync(directory, 0o777);
+    const [ports, processes] = [loopbackPorts(), managedProcesses({ directory })];
+    opened.push(() =>
+      processes
+        .stopAll(2000)
+        .then(() => ports.close())
+        .then(() => rmSync(directory, { recursive: true })),
+    );
+    const port = await ports.take();
+    const settings = `listen_addr = 127.0.0.1\nlisten_port = ${port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1`;
+    const target = `host=127.0.0.1 port=${direct.port} user=postgres dbname=${direct.pathname.slice(1)}`;
+    writeFileSync(join(directory, 'pooler.ini'), `[databases]\nshop = ${target}\n[pgbouncer]\n${settings}\n`);
+    await processes.spawn({
+      owner: 'pooler',
+      command: String(pooler),
+      args: ['pooler.ini'],
+      cwd: directory,
+      user: 'postgres',
+      logFile: join(directory, 'log'),
+    });
+    const address = `postgres://postgres@127.0.0.1:${port}/shop`;
+    await serves(address);
+
+    const [one, other, transaction] = [open(address), open(address), await connect(address)];
+    const seen: number[] = [];
+    const workers = [one, other].map((store) => store.subscribe('mail', ({ data }) => void seen.push(data.cents)));
+    await one.append('s', paid(1));
+    await transaction.query('BEGIN');
+    await open(address).append('s', paid(2), { transaction });
+    await transaction.query('COMMIT');
+    await later(() => seen.length === 2);
+    const state = `SELECT current_setting('search_path') AS path, (SELECT count(*) FROM pg_prepared_statements) + (SELECT count(*) FROM pg_listening_channels())
+      + (SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()) AS leftovers`;
+    expect((await transaction.query(state)).rows).toEqual([{ path: '"$user", public', leftovers: '0' }]);
+    await Promise.all([one.close(), other.close(), ...workers]);
+    expect(seen).toEqual([1, 2]);
+
+    const engine = openEngine(address);
+    const lease = (renewed: number) =>
+      transaction.query(`INSERT INTO lightcone.documents VALUES ('claims', '${renewed}', '{"holder":"dead","renewed":${renewed}}')`);
+    for (const renewed of [0, 9e12]) expect(await lease(renewed).then(() => engine.claim(String(renewed)))).toBe(true);
+    await engine.close();
+    expect(cents(await delivered(open(address), 'parcels', 2, true))).toEqual([1, 2]);
+  });
+});
