@@ -15,7 +15,7 @@ describe('the guide to checks in code', () => {
 
   it('shows two programs, and a workload that stands in the example', () => {
     expect(programs).toHaveLength(2);
-    const [, workload = 'none'] = /```ts\n(const accounts = .*?)```/s.exec(guide) ?? [];
+    const [, workload = 'none'] = /\n\n(const accounts = .*?)```/s.exec(guide) ?? [];
     expect(readFileSync(join(root, 'examples/accounts/system.ts'), 'utf8')).toContain(workload);
   });
 });
