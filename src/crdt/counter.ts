@@ -1,7 +1,7 @@
 /** A counter that goes up and down, or only up. Each replica counts its own steps; the value is the sum of all. */
 import { LightconeError } from '../core/index.ts';
 import { refuseOther, refuseTwin } from './dot-store.ts';
-import type { Replicated } from './replicated.ts';
+import type { MergeOptions, Replicated } from './replicated.ts';
 import { checkReplicaName, describe, overflows, refuseStep } from './values.ts';
 
 /** All steps of one replica so far, up and down. */
@@ -59,8 +59,8 @@ export class Counter implements Replicated<number, CounterChange> {
     return { type: this.#type, steps: [{ replica: this.replica, up, down }] };
   }
 
-  /** Throws LC_DELTA, and changes nothing, for an invalid change. */
-  merge({ type, steps }: CounterChange): boolean {
+  /** Throws LC_DELTA or LC_VALUE, and changes nothing, for an invalid change. */
+  merge({ type, steps }: CounterChange, _options?: MergeOptions): boolean {
     refuseOther(type, this.#type);
     for (const { replica, up, down } of steps) {
       checkReplicaName(replica);

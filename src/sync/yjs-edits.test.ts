@@ -97,6 +97,15 @@ it('a text keeps byte order marks and NUL, refuses half an emoji, and stays equa
   expect([a.value, b.value]).toEqual(['\ufeff\0\ufffd😀', '\ufeff\0\ufffd😀']);
 });
 
+it('a text loads its own saved data under the same client id, and goes on', () => {
+  const [before, other] = texts();
+  other.merge(before.insert(0, 'a'));
+  const after = new SharedText({ clientId: 1 });
+  expect(after.merge(before.state(), { saved: true })).toBe(true);
+  other.merge(after.insert(1, 'b'));
+  expect(other.value).toBe('ab');
+});
+
 it('edit names the field that Yjs would alter', () => {
   const a = board(1);
   expect(() => a.edit((doc) => doc.getMap('map').set('order', { rows: [{ at: new Date(0) }] }))).toThrow(

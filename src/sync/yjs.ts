@@ -4,7 +4,7 @@
  */
 import * as Y from 'yjs';
 import { copyValue, LightconeError } from '../core/index.ts';
-import { type DocumentChange, type Replicated, refuseOther } from '../crdt/index.ts';
+import { type DocumentChange, type MergeOptions, type Replicated, refuseOther } from '../crdt/index.ts';
 import { alignContent, detach } from './yjs-content.ts';
 import { type DecodedUpdate, decodeUpdate, hasNews } from './yjs-updates.ts';
 
@@ -118,12 +118,13 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
   }
 
   /** Throws LC_DELTA, and changes nothing, if Yjs cannot have written the update. */
-  merge({ type, update }: DocumentChange): boolean {
+  merge({ type, update }: DocumentChange, { saved = false }: MergeOptions = {}): boolean {
     refuseOther(type, 'yjs');
     // Yjs keeps views of binary content.
     const copy = new Uint8Array(update);
     const decoded = decodeUpdate(copy);
-    this.#refuseTwin(decoded);
+    // If its own saved data has this client id, Yjs goes on under a new one.
+    if (!saved) this.#refuseTwin(decoded);
     const isNew = hasNews(this.doc, decoded);
     try {
       Y.applyUpdate(this.doc, copy, this);
