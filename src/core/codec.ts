@@ -47,7 +47,7 @@ export class Writer {
   }
 
   u8(value: number): void {
-    if ((value & 255) !== value) refuseNumber(value, 'an integer from 0 to 255');
+    if (typeof value !== 'number' || (value & 255) !== value) refuseNumber(value, 'an integer from 0 to 255');
     if (this.length === this.bytes.length) this.reserve(1);
     this.bytes[this.length++] = value;
   }
@@ -58,6 +58,7 @@ export class Writer {
 
   /** An integer in [0, 2^53). @throws LC_VALUE for any other number */
   uint(value: number): void {
+    if (typeof value === 'number' && (value & 127) === value) return this.u8(value);
     if (!Number.isSafeInteger(value) || value < 0) refuseNumber(value, 'an integer from 0 to 2^53-1');
     this.reserve(8);
     let rest = value;

@@ -83,8 +83,13 @@ export const ILL_FORMED_KEY = 'has a lone surrogate (half of a character) in its
 export const CYCLE = 'refers to an object that contains it: remove the cycle';
 
 /** False if the text has a lone surrogate, which UTF-8 cannot represent. */
-// ES2024, and present on every supported engine.
-export const isWellFormed = (text: string): boolean => (text as string & { isWellFormed(): boolean }).isWellFormed();
+export function isWellFormed(text: string): boolean {
+  // For keys and other short texts, a loop is cheaper than the call.
+  let plain = 0;
+  if (text.length <= 12) while (plain < text.length && text.charCodeAt(plain) < 0xd800) plain++;
+  // ES2024, and present on every supported engine.
+  return plain === text.length || (text as string & { isWellFormed(): boolean }).isWellFormed();
+}
 
 const typeTag = (object: unknown): string => Object.prototype.toString.call(object).slice('[object '.length, -1);
 

@@ -1,4 +1,5 @@
 export { type BeliefKind, beliefKinds, beliefSource, moduleBelief } from './beliefs.ts';
+export { checkRequest } from './check-request.ts';
 export { decodeValue, encodeValue, Reader, Writer } from './codec.ts';
 export { type ComposedConfig, compose } from './compose.ts';
 export { ComposedNode } from './composed-node.ts';

@@ -4,8 +4,8 @@
  * that has crashed since are ignored.
  */
 import type { BeliefKind } from './beliefs.ts';
-import { copyValue } from './copy-value.ts';
-import { InvariantViolation, LightconeError } from './errors.ts';
+import { copyRequest } from './check-request.ts';
+import { InvariantViolation } from './errors.ts';
 import { Fifo } from './fifo.ts';
 import { Random } from './random.ts';
 import type { Effects, Input, Node, NodeId, Proof, Reply, Request, Token } from './step.ts';
@@ -142,16 +142,11 @@ export class NodeHost<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
   request(from: NodeId, request: Request): void {
     const life = this.#life;
     if (life === null) return;
-    let op: Value;
-    try {
-      op = copyValue(request.op, 'op');
-    } catch (error) {
-      if (!(error instanceof LightconeError)) throw error;
-      return life.reply(from, { id: request.id, session: request.session, outcome: 'fail', code: error.code, value: error.message });
-    }
+    const copy = copyRequest(from, request, life);
+    if (copy === null) return;
     const input = life.input(this.#reused.request);
     input.from = from;
-    input.request = { ...request, op };
+    input.request = copy;
     life.give(input);
   }
 

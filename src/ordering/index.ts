@@ -1,5 +1,4 @@
 export { type Asker, encodeAsker, refusal, success } from './asker.ts';
-export { checkRequest } from './check-request.ts';
 export { Client, type ClientConfig, oneAnswer, uniqueId } from './client.ts';
 export { ConfigurationHistory, type InForceFrom } from './history.ts';
 export { type Journal, saveRecord } from './journal.ts';

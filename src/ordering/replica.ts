@@ -23,8 +23,7 @@ import type {
   Value,
   Writer,
 } from '../core/index.ts';
-import { equalValues } from '../core/index.ts';
-import { checkRequest } from './check-request.ts';
+import { checkRequest, equalValues } from '../core/index.ts';
 import { callMachine, machineFailure } from './machine-call.ts';
 import { Sessions } from './sessions.ts';
 

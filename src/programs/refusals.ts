@@ -73,7 +73,7 @@ const watcher = createHook.bind(null, {
     if (!(/^[A-Z0-9]+$/.test(type) || type === 'Timeout' || type === 'Immediate'))
       return void refuse(
         life.name,
-        `asynchronous work of a native addon (${type})`,
+        `asynchronous work of a native addon${type === 'undefined' ? '' : ` (${type})`}`,
         'use its synchronous functions, such as bcrypt.hashSync',
       );
     if (HARMLESS.has(type) || CRYPTO.test(type)) return;

@@ -1,0 +1,38 @@
+/** Checks a client's request before it reaches a log, where a malformed one would harm every replica. */
+import { copyValue } from './copy-value.ts';
+import { LightconeError } from './errors.ts';
+import type { Effects, NodeId, Request } from './step.ts';
+
+type Replier = Pick<Effects<never, never, never>, 'reply'>;
+
+const MODES: readonly unknown[] = ['write', 'linearizable', 'stale', 'admin'];
+
+const isId = (id: number): boolean => Number.isSafeInteger(id) && id >= 0;
+
+/** The newest copy. A host hands it straight to its node, which need not copy it again. */
+let newestCopy: Request | null = null;
+
+function refuse(from: NodeId, { id, session }: Request, problem: string, out: Replier): null {
+  out.reply(from, { id, session, outcome: 'fail', code: 'LC_VALUE', value: problem });
+  return null;
+}
+
+/** Returns the request with a copy of its operation. If `copyValue` refuses that, it replies `fail` and returns null. */
+export function copyRequest(from: NodeId, request: Request, out: Replier): Request | null {
+  try {
+    newestCopy = { ...request, op: copyValue(request.op, 'op') };
+    return newestCopy;
+  } catch (error) {
+    if (!(error instanceof LightconeError)) throw error;
+    return refuse(from, request, error.message, out);
+  }
+}
+
+/** Returns a copy of the request that every replica will decode alike. Otherwise it replies `fail` with LC_VALUE, and returns null. */
+export function checkRequest(from: NodeId, request: Request, out: Replier): Request | null {
+  const { id, session, mode } = request;
+  if (!isId(id)) return refuse(from, request, `id is ${String(id)}: use an integer from 0 to 2^53-1`, out);
+  if (!isId(session)) return refuse(from, request, `session is ${String(session)}: use 0, or the number of an open session`, out);
+  if (!MODES.includes(mode)) return refuse(from, request, `mode is ${String(mode)}: use one of ${MODES.join(', ')}`, out);
+  return request === newestCopy ? request : copyRequest(from, request, out);
+}
