@@ -4,14 +4,16 @@
  * may end at any time; the next one goes on where it ended, after days if need be. Changes are numbered per session, so that a
  * restart or a restore never gives a number a second meaning (`cursors.ts`).
  */
-import { digest, LightconeError, Writer } from '../core/index.ts';
+import { digest, LightconeError, type Value, Writer } from '../core/index.ts';
 import { type Change, changeBytes, changeFrom } from './bytes.ts';
 import { ChangeLog, type LogEntry } from './change-log.ts';
 import { Cursors } from './cursors.ts';
+import type { Delta } from './dot-store.ts';
 import { Measures } from './measures.ts';
 import { type Heard, messageBytes, messageFrom, type ReplicationMessage } from './messages.ts';
 import type { Replicated } from './replicated.ts';
 import { recordBytes, recordFrom, type SavedRecord } from './saved-records.ts';
+import { type Dot, dotOf, numberOf, placeOf } from './seen.ts';
 
 export interface ReplicationOptions {
   /**
@@ -282,6 +284,22 @@ export class Replication<C extends Change> {
   }
 
   #stateBytes(): Uint8Array {
-    return changeBytes(this.#store.state());
+    const state: Change = this.#store.state();
+    return changeBytes('seen' in state ? withoutIdleWriters(state) : state);
   }
+}
+
+/** Leaves out writers that have made no change, so that a session which only reads adds nothing to the state. */
+function withoutIdleWriters(state: Delta<Value>): Delta<Value> {
+  const { names, upTo, cloud } = state.seen;
+  const inCloud = new Set(cloud.map(placeOf));
+  const active = [...names.keys()].filter((place) => (upTo[place] ?? 0) > 0 || inCloud.has(place));
+  if (active.length === names.length) return state;
+  const places = new Map(active.map((place, i) => [place, i]));
+  const move = (dot: Dot): Dot => dotOf(places.get(placeOf(dot)) as number, numberOf(dot));
+  return {
+    ...state,
+    seen: { names: active.map((place) => names[place] as string), upTo: active.map((place) => upTo[place] ?? 0), cloud: cloud.map(move) },
+    entries: new Map([...state.entries].map(([key, list]) => [key, list.map(({ dot, payload }) => ({ dot: move(dot), payload }))])),
+  };
 }
