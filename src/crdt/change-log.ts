@@ -50,11 +50,8 @@ export class ChangeLog {
     this.#entries.set(++this.#last, entry);
     this.#bytes += entry.change.length;
     this.#bytesSinceMeasure += entry.change.length;
-    // Measuring costs as much as the state is large, so it happens once per that many bytes.
-    if (this.#bytesSinceMeasure > this.#maxBytes) {
-      this.#maxBytes = Math.max(MIN_BYTES, this.#measureState());
-      this.#bytesSinceMeasure = 0;
-    }
+    // Measuring costs as much as the state is large, so it waits for twice that many bytes.
+    if (this.#bytesSinceMeasure > 2 * this.#maxBytes) this.setStateBytes(this.#measureState());
     while (this.#entries.size > 0 && (this.#entries.size > this.#maxCount || this.#bytes > this.#maxBytes)) {
       const first = this.#last - this.#entries.size + 1;
       this.#bytes -= (this.#entries.get(first) as LogEntry).change.length;
@@ -68,6 +65,11 @@ export class ChangeLog {
     for (const [i, entry] of entries.entries()) this.#entries.set(last - entries.length + 1 + i, entry);
     this.#last = last;
     this.#bytes = entries.reduce((sum, { change }) => sum + change.length, 0);
+    this.setStateBytes(stateBytes);
+  }
+
+  /** Takes the size of a state that was encoded anyway. */
+  setStateBytes(stateBytes: number): void {
     this.#maxBytes = Math.max(MIN_BYTES, stateBytes);
     this.#bytesSinceMeasure = 0;
   }

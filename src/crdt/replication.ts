@@ -285,7 +285,9 @@ export class Replication<C extends Change> {
 
   #stateBytes(): Uint8Array {
     const state: Change = this.#store.state();
-    return changeBytes('seen' in state ? withoutIdleWriters(state) : state);
+    const bytes = changeBytes('seen' in state ? withoutIdleWriters(state) : state);
+    this.#log.setStateBytes(bytes.length);
+    return bytes;
   }
 }
 
@@ -297,9 +299,16 @@ function withoutIdleWriters(state: Delta<Value>): Delta<Value> {
   if (active.length === names.length) return state;
   const places = new Map(active.map((place, i) => [place, i]));
   const move = (dot: Dot): Dot => dotOf(places.get(placeOf(dot)) as number, numberOf(dot));
+  // `changeBytes` only counts and iterates the entries. A second Map of a large state would be slow to collect.
+  const entries = {
+    size: state.entries.size,
+    *[Symbol.iterator]() {
+      for (const [key, list] of state.entries) yield [key, list.map(({ dot, payload }) => ({ dot: move(dot), payload }))];
+    },
+  };
   return {
     ...state,
     seen: { names: active.map((place) => names[place] as string), upTo: active.map((place) => upTo[place] ?? 0), cloud: cloud.map(move) },
-    entries: new Map([...state.entries].map(([key, list]) => [key, list.map(({ dot, payload }) => ({ dot: move(dot), payload }))])),
+    entries: entries as unknown as Delta<Value>['entries'],
   };
 }
