@@ -267,9 +267,9 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
       await transaction.query('BEGIN');
       for (let i = 0; i < 6; i++)
         await store.append(`s${i}`, Array.from({ length: 150 }, (_, j) => paid(1, `${i}-${j}`)).flat(), { transaction });
-      expect(
-        (await transaction.query(`SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()`)).rowCount,
-      ).toBeLessThan(210);
+      const { rowCount } = await transaction.query(`SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()`);
+      expect(rowCount).toBeGreaterThan(150);
+      expect(rowCount).toBeLessThan(210);
     });
   });
 
@@ -290,6 +290,41 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
     await transaction.query('COMMIT');
     expect(cents(await all(reader.read({ tags: ['shop'] })))).toEqual([1, 1, 2]);
     await expect(reader.append('s', paid(4))).rejects.toMatchObject({ definite: true });
+  });
+
+  it('without statistics, as after a restore, paging reads each row about once', async () => {
+    const address = await database();
+    const [writer, client] = [open(address), await connect(address)];
+    await writer.head();
+    await client.query(
+      'ALTER TABLE lightcone.events SET (autovacuum_enabled = off); ALTER TABLE lightcone.tags SET (autovacuum_enabled = off)',
+    );
+    await writer.append('s', Array.from({ length: 10_000 }, () => paid(1)).flat());
+    await writer.close();
+    const rowsRead = async () => {
+      // A session reports its statistics when it ends.
+      while (
+        (await client.query(`SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'lightcone'`))
+          .rowCount
+      );
+      return Number((await client.query(`SELECT sum(idx_tup_read) AS rows FROM pg_stat_user_indexes`)).rows[0].rows);
+    };
+    for (const filter of [{ stream: 's' }, { tags: ['shop'] }, [{ tags: ['shop'] }, { types: ['Rare'] }], about(['shop', 'other'])]) {
+      const [before, reader] = [await rowsRead(), open(address)];
+      expect((await reader.state(sum, filter)).state).toBe(10_000);
+      await reader.close();
+      expect((await rowsRead()) - before).toBeLessThan(60_000);
+    }
+  });
+
+  it('quotes, backslashes and question marks in names stay text', async () => {
+    const store = open(await database());
+    const name = "a?'; SELECT 1; --\\' $1 ?";
+    const appended = await store.append(name, paid(1, name), { id: name });
+    expect(await all(store.read({ stream: name, tags: [name] }))).toEqual(appended);
+    expect(await store.append(name, paid(1, name), { id: name })).toEqual(appended);
+    expect(await all(store.read({ stream: `${name}\0` }))).toEqual([]);
+    await expect(store.append('a\0', paid(1))).rejects.toThrow('has a NUL character');
   });
 
   it('appends that are not awaited keep their order in a stream', async () => {

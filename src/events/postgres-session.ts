@@ -6,11 +6,16 @@
 import type { ClientBase, ClientConfig, Pool, PoolClient, QueryArrayResult } from 'pg';
 import { LightconeError } from '../core/index.ts';
 import { Mutex } from './mutex.ts';
+import type { Statement } from './sql-page.ts';
 
 const CONNECT_MS = 10_000;
 const ANSWER_MS = 60_000;
 /** Classes of errors after which a commit may have happened although the server reported an error. */
 const uncertain = /^(08|57P|58|XX|40003)/;
+/** Without statistics, as after a restore, the planner would sort the rest of the history for each page. */
+const BY_INDEX = ['enable_sort', 'enable_seqscan', 'enable_bitmapscan', 'enable_hashjoin', 'enable_mergejoin', 'jit']
+  .map((setting) => `SET LOCAL ${setting} = off;`)
+  .join(' ');
 const raw = { getTypeParser: () => (text: string) => text };
 
 /** Every value is the text that the server sent. */
@@ -25,6 +30,8 @@ export interface Queries {
   /** The server and database, without the password. */
   readonly name: string;
   query(text: string, ...values: readonly unknown[]): Promise<readonly Row[]>;
+  /** Reads along the indexes, whatever the statistics say. */
+  select(statement: Statement): Promise<readonly Row[]>;
 }
 
 export const sqlStateOf = (error: unknown): string => (error instanceof LightconeError ? String(error.data.sqlState ?? '') : '');
@@ -67,6 +74,15 @@ export class PostgresSession implements Queries {
   /** Of several statements, the rows of the last one. */
   async query(text: string, ...values: readonly unknown[]): Promise<readonly Row[]> {
     return (await this.#send(text, values, false, ANSWER_MS)).rows;
+  }
+
+  async select({ text, parameters }: Statement): Promise<readonly Row[]> {
+    // PostgreSQL stores no text with NUL, so nothing equals it.
+    const literals = parameters.map(String).map((value) => (value.includes('\0') ? 'NULL' : this.#client.escapeLiteral(value)));
+    let count = 0;
+    // Settings and query travel in one message, which cannot have parameters. A caller's transaction keeps its own settings.
+    const settings = this.#disconnect === undefined ? '' : BY_INDEX;
+    return this.query(settings + text.replace(/\?/g, () => literals[count++] as string));
   }
 
   /** For statements that take as long as the store is large. */
@@ -193,6 +209,10 @@ export class PostgresPool implements Queries {
 
   query(text: string, ...values: readonly unknown[]): Promise<readonly Row[]> {
     return this.withSession((session) => session.query(text, ...values));
+  }
+
+  select(statement: Statement): Promise<readonly Row[]> {
+    return this.withSession((session) => session.select(statement));
   }
 
   /** Waits until all connections are released. */

@@ -122,7 +122,7 @@ export class PostgresReader implements Reader {
   }
 
   async read(filter: Filter, span: Span, limit: number): Promise<readonly Recorded[]> {
-    return (await this.#run(pageOf(filter, span, this.#dialect, limit))).map((row) => {
+    return (await this.#database.select(pageOf(filter, span, this.#dialect, limit))).map((row) => {
       const stored = storedRowOf(row);
       if (!isIntact(stored, row[7])) throw damaged(this.#database.name, describeAltered(stored));
       return recorded(stored);
@@ -130,8 +130,7 @@ export class PostgresReader implements Reader {
   }
 
   version(stream: string): Promise<number> {
-    refuseNul(stream, 'the stream');
-    return this.#number(sql('SELECT max(version) FROM lightcone.events WHERE stream = ?', stream));
+    return this.#number(sql('SELECT version FROM lightcone.events WHERE stream = ? ORDER BY version DESC LIMIT 1', stream));
   }
 
   head(): Promise<number> {
@@ -149,26 +148,22 @@ export class PostgresReader implements Reader {
   }
 
   async document(collection: string, name: string): Promise<unknown> {
-    refuseNul(name, 'the id');
-    const [row] = await this.#run(sql('SELECT document FROM lightcone.documents WHERE collection = ? AND name = ?', collection, name));
+    const [row] = await this.#database.select(
+      sql('SELECT document FROM lightcone.documents WHERE collection = ? AND name = ?', collection, name),
+    );
     return row === undefined ? undefined : JSON.parse(String(row[0]));
   }
 
   async documents(collection: string, after: string, limit: number): Promise<readonly (readonly [string, unknown])[]> {
     const text = 'SELECT name, document FROM lightcone.documents WHERE collection = ? AND name > ? ORDER BY name LIMIT ?';
-    return (await this.#run(sql(text, collection, after, limit))).map(([name, document]) => [String(name), JSON.parse(String(document))]);
+    return (await this.#database.select(sql(text, collection, after, limit))).map(([name, document]) => [
+      String(name),
+      JSON.parse(String(document)),
+    ]);
   }
 
   async #number(statement: Statement): Promise<number> {
-    return Number((await this.#run(statement))[0]?.[0] ?? 0);
-  }
-
-  #run({ text, parameters }: Statement): Promise<readonly Row[]> {
-    let count = 0;
-    return this.#database.query(
-      text.replace(/\?/g, () => `$${++count}`),
-      ...parameters,
-    );
+    return Number((await this.#database.select(statement))[0]?.[0] ?? 0);
   }
 }
 

@@ -40,7 +40,8 @@ const joined = (parts: readonly Statement[], operator: 'AND' | 'OR'): Statement 
 const isSameEvent = ({ order }: Dialect, table: string): string => order.map((name) => `${table}.${name} = events.${name}`).join(' AND ');
 
 function matching({ stream, types, tags = [] }: Selection, dialect: Dialect): Statement {
-  const hasTag = `EXISTS (SELECT 1 FROM ${dialect.schema}tags other WHERE other.tag = ? AND ${isSameEvent(dialect, 'other')})`;
+  // The offset keeps PostgreSQL from reading all events of the tag for each page.
+  const hasTag = `EXISTS (SELECT 1 FROM ${dialect.schema}tags other WHERE other.tag = ? AND ${isSameEvent(dialect, 'other')} LIMIT 1 OFFSET 0)`;
   const conditions = tags.map((tag) => sql(hasTag, tag));
   if (stream !== undefined) conditions.push(sql('events.stream = ?', stream));
   if (types !== undefined)
@@ -94,8 +95,9 @@ export function pageOf(filter: Filter, span: Span, dialect: Dialect, limit: numb
     return select(columns, `${schema}events`, conditions, orderOf(dialect, 'events'), limit);
   }
   if (selections.length === 1) return fromIndex(columns, first, span, dialect, limit);
-  const each = selections.map((selection) => fromIndex('events.position', selection, span, dialect, limit));
-  const positions = each.map(({ text }, i) => `SELECT position FROM (${text}) AS selection${i}`).join(' UNION ');
-  const found = { text: `events.position IN (${positions})`, parameters: each.flatMap(({ parameters }) => parameters) };
-  return select(columns, `${schema}events`, [found], orderOf(dialect, 'events'), limit);
+  const each = selections.map((selection) => fromIndex(orderOf(dialect, 'events').join(', '), selection, span, dialect, limit));
+  const found = each.map(({ text }, i) => `SELECT * FROM (${text}) AS selection${i}`).join(' UNION ');
+  const from = `(${found}) AS found CROSS JOIN ${schema}events`;
+  const { text, parameters } = select(columns, from, [sql('events.position = found.position')], orderOf(dialect, 'found'), limit);
+  return { text, parameters: [...each.flatMap((statement) => statement.parameters), ...parameters] };
 }
