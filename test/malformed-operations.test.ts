@@ -234,3 +234,10 @@ it('a checkpoint of PBFT restores a state that has no snapshot', () => {
   expect([restored.position, restored.machine.query({ f: 'read', key: 'n' })]).toEqual([3, 2]);
   expect(restored.checkpoint()).toEqual(service.checkpoint());
 });
+
+it('a malformed transaction that has changed a key is not answered as if nothing had happened', () => {
+  const transaction = (...value: Value[]) => ({ f: 'call', workload: 'rw-register', asked: { f: 'txn', value } });
+  const store = new KeyValue();
+  expect(store.apply(transaction(null))).toEqual(store.apply(null));
+  expect(() => store.apply(transaction(['w', 'x', 1], null))).toThrow(TypeError);
+});

@@ -43,15 +43,24 @@ export const isCall = (op: Value): boolean => (op as { readonly f?: Value } | nu
 
 /**
  * `change` is false where the state must stay as it is. Null: there is no such function, or it cannot read its argument. All
- * replicas find the same.
+ * replicas find the same. A function that fails after it has changed a key throws, so its client is not told that nothing happened.
  */
 export function call(store: Store, op: Value, change: boolean): Value {
   const { workload, asked } = op as unknown as Call;
+  let hasChanged = false;
+  const watched: Store = {
+    get: (key) => store.get(key),
+    put(key, value) {
+      hasChanged = true;
+      store.put(key, value);
+    },
+  };
   try {
     const { reads, changes } = workloads[workload] as Procedures;
     const procedure = (change ? changes[asked.f] : undefined) ?? reads[asked.f];
-    return (procedure?.(store, asked) ?? null) as Value;
-  } catch {
+    return (procedure?.(watched, asked) ?? null) as Value;
+  } catch (error) {
+    if (hasChanged) throw error;
     return null;
   }
 }
