@@ -1,6 +1,7 @@
 /** A map that the members of a group share. Each answers from its own copy, and changes reach the others by gossip. */
 import { randomInt } from 'node:crypto';
-import { copyValue, decodeValue, encodeValue, type HostJournal, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
+import { decodeValue, encodeValue, type HostJournal, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
+import { copyValue } from '../core/internal.ts';
 import { JournalFile, SystemClock } from '../host/index.ts';
 import {
   type Entry,

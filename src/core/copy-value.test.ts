@@ -1,6 +1,7 @@
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { copyValue, decodeValue, encodeValue, equalValues, type Value } from './index.ts';
+import { decodeValue, encodeValue, equalValues, type Value } from './index.ts';
+import { copyValue } from './internal.ts';
 
 const nested = (depth: number): Value => Array.from({ length: depth }).reduce<Value>((inner) => [inner], 1);
 const cyclic: { self?: unknown } = {};

@@ -1,11 +1,9 @@
 export { type BeliefKind, beliefKinds, beliefSource, moduleBelief } from './beliefs.ts';
-export { checkRequest } from './check-request.ts';
 export { decodeValue, encodeValue, Reader, Writer } from './codec.ts';
 export { type ComposedConfig, compose } from './compose.ts';
 export { ComposedNode } from './composed-node.ts';
 export type { ComposedRecord, ModuleMessage, ModuleRecord } from './composed-schema.ts';
 export { contentHash, hashBytes, type Sha256, useSha256 } from './content-hash.ts';
-export { copyValue, describeUnsupported, isRecord, valueError } from './copy-value.ts';
 export {
   type ErrorCode,
   type ErrorData,

@@ -4,7 +4,8 @@
  * its author had seen waits for it.
  */
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
-import { copyValue, LightconeError, type Value } from '../core/index.ts';
+import { LightconeError, type Value } from '../core/index.ts';
+import { copyValue } from '../core/internal.ts';
 import { admitAll, type Delta, DotStore, type Entry, type Key, refuseOther } from './dot-store.ts';
 import { isStamped, observeWith, type Stamped } from './registers.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';

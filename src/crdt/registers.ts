@@ -1,6 +1,7 @@
 /** A map whose values are written as a whole. Values that were written at the same time are siblings, until one of them, or another, is chosen. */
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
-import { copyValue, type Value } from '../core/index.ts';
+import type { Value } from '../core/index.ts';
+import { copyValue } from '../core/internal.ts';
 import { type Admit, type Delta, type Entries, type Entry, entriesAt, type Key, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { clone } from './values.ts';

@@ -2,7 +2,8 @@
  * What the replicated types accept as names, keys and amounts, and how they keep their payloads apart from the application's
  * objects. A store shares no list or object with a caller: a mutation would reach one replica only.
  */
-import { copyValue, decodeValue, encodeValue, LightconeError, type Value } from '../core/index.ts';
+import { decodeValue, encodeValue, LightconeError, type Value } from '../core/index.ts';
+import { copyValue } from '../core/internal.ts';
 
 /** A value of any type in an error message. */
 export function describe(value: unknown): string {

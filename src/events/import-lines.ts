@@ -1,5 +1,6 @@
 /** Parses the lines of an export, or lines that another program wrote. A line is read as it was meant, or refused. */
-import { LightconeError, valueError } from '../core/index.ts';
+import { LightconeError } from '../core/index.ts';
+import { valueError } from '../core/internal.ts';
 import type { Done } from './collections.ts';
 import type { Event } from './event.ts';
 import { type Fields, FrameChecker } from './export-frame.ts';

@@ -3,7 +3,8 @@
  * The exceptions are those of JSON that lose no information: `toJSON` is applied (a Date becomes ISO text), a field that
  * is `undefined` is left out, an instance of a class becomes a plain object, and -0 becomes 0.
  */
-import { describeUnsupported, isRecord, LightconeError, valueError } from '../core/index.ts';
+import { LightconeError } from '../core/index.ts';
+import { describeUnsupported, isRecord, valueError } from '../core/internal.ts';
 
 /** Far below what `JSON.stringify` and PostgreSQL can nest. */
 const MAX_DEPTH = 1000;

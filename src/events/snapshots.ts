@@ -4,7 +4,8 @@
  */
 import { deserialize, serialize } from 'node:v8';
 import { crc32 } from 'node:zlib';
-import { LightconeError, valueError } from '../core/index.ts';
+import { LightconeError } from '../core/index.ts';
+import { valueError } from '../core/internal.ts';
 import type { Engine, Reader } from './engine.ts';
 
 /** Not `snapshots`: the JSON that format 1 kept there may differ from the state, and is ignored. */

@@ -1,5 +1,6 @@
 /** Calls the application's state machine so that its errors fail one client, and do not stop the replica. */
-import { copyValue, decodeValue, encodeValue, InvariantViolation, LightconeError, type Value } from '../core/index.ts';
+import { decodeValue, encodeValue, InvariantViolation, LightconeError, type Value } from '../core/index.ts';
+import { copyValue } from '../core/internal.ts';
 
 export type MachineResult = { readonly value: Value; readonly problem: null } | { readonly value: null; readonly problem: string };
 

@@ -23,7 +23,8 @@ import type {
   Value,
   Writer,
 } from '../core/index.ts';
-import { checkRequest, equalValues } from '../core/index.ts';
+import { equalValues } from '../core/index.ts';
+import { checkRequest } from '../core/internal.ts';
 import { callMachine, machineFailure } from './machine-call.ts';
 import { Sessions } from './sessions.ts';
 

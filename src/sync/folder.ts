@@ -5,7 +5,8 @@
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { copyValue, digest, LightconeError, Reader, Writer } from '../core/index.ts';
+import { digest, LightconeError, Reader, Writer } from '../core/index.ts';
+import { copyValue } from '../core/internal.ts';
 import { messageBytes, messageFrom } from '../crdt/index.ts';
 import { type Connects, openLink, randomName } from './connects.ts';
 import { keepDamaged, replaceFile } from './durable-files.ts';

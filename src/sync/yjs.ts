@@ -3,7 +3,8 @@
  * editors for Yjs bind to `doc`. An update is read completely before it changes anything.
  */
 import * as Y from 'yjs';
-import { copyValue, LightconeError } from '../core/index.ts';
+import { LightconeError } from '../core/index.ts';
+import { copyValue } from '../core/internal.ts';
 import { type DocumentChange, type MergeOptions, type Replicated, refuseOther } from '../crdt/index.ts';
 import { alignContent, detach } from './yjs-content.ts';
 import { type DecodedUpdate, decodeUpdate, hasNews } from './yjs-updates.ts';

@@ -2,7 +2,8 @@
  * The requests of clients to a site, for every commit protocol: a read, a session, a transaction. A request within a
  * session is one transaction, however often it is repeated. The client gets its answer once the transaction is decided.
  */
-import { checkRequest, type NodeId, type Reply, type RequestInput, type Value, type Writer } from '../../core/index.ts';
+import type { NodeId, Reply, RequestInput, Value, Writer } from '../../core/index.ts';
+import { checkRequest } from '../../core/internal.ts';
 import { type OutOf, SiteNode } from './site.ts';
 import { keyOf, type TransactionId, transactionOf } from './transaction.ts';
 

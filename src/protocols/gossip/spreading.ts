@@ -18,7 +18,8 @@ import {
   type Token,
   type Value,
 } from '../../core/index.ts';
-import { callMachine, type Journal, saveRecord } from '../../ordering/index.ts';
+import { type Journal, saveRecord } from '../../ordering/index.ts';
+import { callMachine } from '../../ordering/internal.ts';
 import {
   allEntries,
   differing,

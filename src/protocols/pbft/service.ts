@@ -4,7 +4,7 @@
  * digest.
  */
 import type { NodeId, StateMachine, Value, Writer } from '../../core/index.ts';
-import { callMachine, machineFailure } from '../../ordering/index.ts';
+import { callMachine, machineFailure } from '../../ordering/internal.ts';
 import type { PbftRequest } from './batch.ts';
 
 export interface LastReply {
