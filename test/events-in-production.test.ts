@@ -41,8 +41,8 @@ function open<E extends Event = Paid>(where: string, options?: OpenOptions<E>): 
   return store;
 }
 
-async function connect(address: string): Promise<pg.Client> {
-  const client = new pg.Client(address);
+async function connect(address: string, options: object = {}): Promise<pg.Client> {
+  const client = new pg.Client({ connectionString: address, ...options });
   await client.connect();
   opened.push(() => client.end());
   return client;
@@ -166,6 +166,72 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
       await expect(all(store.lines())).rejects.toMatchObject({ code: 'LC_STORE' });
     });
 
+    it.each(['events', 'tags', 'documents'])('a store whose table %s was restored without rows is refused', async (table) => {
+      const address = await database();
+      const before = open(address);
+      await before.append('s', paid(1), { id: 'one' });
+      await before.close();
+      await (await connect(address)).query(`TRUNCATE lightcone.${table}`);
+      await expect(open(address).head()).rejects.toThrow(`the table lightcone.${table} has lost its rows`);
+      expect((await verifyDatabase(address)).problem).not.toBeNull();
+    });
+
+    it('a store is upgraded in a database that publishes all tables', async () => {
+      await expectShop(await database(`${sample('events-1-shop.sql')}; CREATE PUBLICATION everything FOR ALL TABLES`), [1, 2, 4, 8, 16]);
+    });
+
+    it('a reader of a logical replica does not order events itself', async () => {
+      const address = await database();
+      const [store, client] = [open(address), await connect(address)];
+      await store.head();
+      // A subscription that never receives anything, and a pending event as it would arrive.
+      await client.query(`INSERT INTO pg_subscription_rel VALUES (1, 'lightcone.events'::regclass, 'r', NULL);
+        INSERT INTO lightcone.events VALUES (1, 9223372036854775807, 's', 1, 'Paid', 0, '1')`);
+      await client.query(`CREATE SUBSCRIPTION copy CONNECTION '${address}' PUBLICATION everything WITH (connect = false);
+        UPDATE pg_subscription_rel SET srsubid = (SELECT oid FROM pg_subscription); UPDATE pg_subscription SET subenabled = true`);
+      await expect(store.head()).rejects.toMatchObject({ code: 'LC_BEHIND' });
+      await client.query('ALTER SUBSCRIPTION copy DISABLE');
+      expect(await store.head()).toBe(1);
+    });
+
+    it('when a failover takes events back, follow fails and subscriptions continue from their checkpoints', async () => {
+      const address = await database();
+      const [store, client] = [open(address), await connect(address)];
+      const seen: number[][] = [[], [], []];
+      const following = (async () => {
+        for await (const { data } of store.follow()) seen[2]?.push(data.cents);
+      })().catch((error) => error.code);
+      for (const shared of [0, 1])
+        void store.subscribe(`mail ${shared}`, ({ data }) => void seen[shared]?.push(data.cents), { shared: shared === 1 });
+      const checkpointsAt = (position: number) =>
+        expect
+          .poll(
+            async () =>
+              (
+                await client.query(
+                  `SELECT 1 FROM lightcone.documents WHERE collection LIKE 'subscription%' AND document::text = '${position}'`,
+                )
+              ).rowCount,
+            { timeout: 60_000 },
+          )
+          .toBe(2);
+      await store.append('s', [...paid(1), ...paid(2), ...paid(4)]);
+      await checkpointsAt(3);
+      await later(() => seen[2]?.length === 3);
+      await client.query(`DELETE FROM lightcone.events WHERE position > 1; DELETE FROM lightcone.tags WHERE position > 1;
+        UPDATE lightcone.documents SET document = '1' WHERE document::text = '3'; SELECT setval('lightcone.events_position_seq', 1)`);
+      await store.append('s', paid(8));
+      await checkpointsAt(2);
+      expect([await following, seen]).toEqual([
+        'LC_STORE',
+        [
+          [1, 2, 4, 8],
+          [1, 2, 4, 8],
+          [1, 2, 4],
+        ],
+      ]);
+    });
+
     it('the bank has the right totals after pg_dump and restore, and after a move to a file', async () => {
       const accounts = ['\ufeffZoë', 'constructor', '__proto__', "O'Brien 😀"] as const;
       const run = (store: EventStore<BankEvent>, command: BankCommand) =>
@@ -249,6 +315,87 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
       }
     });
 
+    it("a refusal keeps the caller's own statements, and a failure after the insert fails the transaction", async () => {
+      const address = await database('CREATE TABLE audit (id int)');
+      const [store, transaction] = [open(address), await connect(address)];
+      await store.append('a', paid(1));
+      await transaction.query('BEGIN');
+      const refused = store.append('a', paid(2), { transaction, expectedVersion: 0 }).catch((error) => error.code);
+      for (const id of [1, 2, 3]) await transaction.query('INSERT INTO audit VALUES ($1)', [id]);
+      expect([await refused, (await transaction.query('COMMIT')).command]).toEqual(['LC_CONFLICT', 'COMMIT']);
+      expect((await transaction.query('TABLE audit')).rowCount).toBe(3);
+      store.projection({ ...total, inline: true, evolve: () => Number.NaN });
+      await transaction.query('BEGIN');
+      await expect(store.append('b', paid(2), { transaction })).rejects.toThrow('is NaN');
+      expect([(await transaction.query('COMMIT')).command, cents(await all(store.read()))]).toEqual(['ROLLBACK', [1]]);
+    });
+
+    it("an append that the client's own time-out ends is not committed, and a binary client gets the places", async () => {
+      const address = await database();
+      const [store, other] = [open(address), await connect(address, { binary: true })];
+      await store.head();
+      await other.query('BEGIN');
+      const condition = { failIfEventsMatch: { tags: ['shop'] }, after: 0 };
+      expect(await store.append('a', paid(1), { transaction: other, condition })).toMatchObject([{ position: 1, version: 1 }]);
+      const client = await connect(address);
+      await client.query('BEGIN');
+      // The time-out applies to the statement that waits for the lock, so the speed of the others does not matter.
+      const query = (config: pg.QueryConfig) =>
+        client.query(config.text.includes('lightcone.append') ? ({ ...config, query_timeout: 1 } as pg.QueryConfig) : config);
+      await expect(store.handle({ ...sum, decide: () => paid(2) }, null, 'b', { transaction: { query } })).rejects.toThrow('timeout');
+      await other.query('COMMIT');
+      expect([(await client.query('COMMIT')).command, cents(await all(store.read()))]).toEqual(['ROLLBACK', [1]]);
+    });
+
+    it("a condition after the caller's own event sees what others committed since", async () => {
+      const address = await database();
+      const [store, transaction] = [open(address), await connect(address)];
+      await transaction.query('BEGIN');
+      const [own] = await store.append('a', paid(1), { transaction });
+      await store.append('b', paid(2, 'seat'));
+      await store.head();
+      const condition = { failIfEventsMatch: { tags: ['seat'] }, after: own?.position ?? 0 };
+      await expect(store.append('a', paid(4, 'seat'), { transaction, condition })).rejects.toMatchObject({ code: 'LC_CONFLICT' });
+      const doubling = { ...sum, decide: (_: null, before: number) => paid(before) };
+      expect(cents(await store.handle(doubling, null, 'a', { transaction, reads: about(['shop', 'seat']) }))).toEqual([3]);
+    });
+
+    it('appends that wait for an open transaction hold up neither the pool nor other writers', async () => {
+      const address = await database();
+      const [store, transaction, observer] = [open(address, { poolSize: 1 }), await connect(address), await connect(address)];
+      await transaction.query('BEGIN');
+      await store.append('a', paid(1), { transaction });
+      const condition = { failIfEventsMatch: {}, after: 0 };
+      const waiting = Promise.allSettled([store.append('b', paid(2), { condition }), store.append('a', paid(4))]);
+      while ((await observer.query('SELECT 1 FROM pg_locks WHERE NOT granted')).rowCount === 0);
+      await store.append('c', paid(8));
+      expect(cents(await all(store.read()))).toEqual([8]);
+      await transaction.query('COMMIT');
+      expect((await waiting).map(({ status }) => status)).toEqual(['rejected', 'fulfilled']);
+    });
+
+    it('an inline projection answers with all committed events while an open transaction updates it', async () => {
+      const address = await database();
+      const [store, transaction] = [open(address), await connect(address)];
+      const view = store.projection({ ...total, inline: true });
+      await store.append('ann', paid(1));
+      await open(address).append('ann', paid(2));
+      await transaction.query('BEGIN');
+      await store.append('ann', paid(4), { transaction });
+      expect(await view.get('ann')).toEqual({ document: 3, position: 2, behind: 0 });
+    });
+
+    it("the events of a caller's transaction get their order after its commit, without a reader", async () => {
+      const address = await database();
+      const [store, transaction] = [open(address), await connect(address)];
+      await transaction.query('BEGIN');
+      await store.append('ann', paid(1), { transaction });
+      await transaction.query('COMMIT');
+      await expect
+        .poll(async () => (await transaction.query('SELECT tx FROM lightcone.events')).rows, { timeout: 60_000 })
+        .toEqual([{ tx: '1' }]);
+    });
+
     it('a client without a transaction is refused, and so is a condition at REPEATABLE READ', async () => {
       const address = await database();
       const [store, transaction] = [open(address), await connect(address)];
@@ -275,13 +422,14 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
 
   it('a role that may only insert events appends, and one that may only read sees them at once', async () => {
     const address = await database();
-    await open(address).head();
+    const as = (role: string) => address.replace('postgres@', `${role}@`);
+    await (await connect(address)).query('CREATE ROLE owner LOGIN; CREATE SCHEMA lightcone AUTHORIZATION owner');
+    await open(as('owner')).head();
     await (await connect(address)).query(`CREATE ROLE reader LOGIN; CREATE ROLE writer LOGIN;
       ALTER ROLE reader SET default_transaction_read_only = on; ALTER ROLE writer SET default_transaction_isolation = serializable;
       GRANT USAGE ON SCHEMA lightcone TO reader, writer; GRANT SELECT ON ALL TABLES IN SCHEMA lightcone TO reader, writer;
       GRANT INSERT ON lightcone.events, lightcone.tags TO writer; GRANT USAGE ON lightcone.events_position_seq TO writer;
       GRANT INSERT, UPDATE, DELETE ON lightcone.documents TO writer`);
-    const as = (role: string) => address.replace('postgres@', `${role}@`);
     const [reader, writer, transaction] = [open(as('reader')), open(as('writer')), await connect(as('writer'))];
     await Promise.all([writer, open(as('writer'))].map((store) => store.append('s', paid(1))));
     await transaction.query('BEGIN');
@@ -289,6 +437,7 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
     await writer.close();
     await transaction.query('COMMIT');
     expect(cents(await all(reader.read({ tags: ['shop'] })))).toEqual([1, 1, 2]);
+    expect(await reader.projection({ ...total, inline: true }).get('s')).toMatchObject({ document: 2, behind: 0 });
     await expect(reader.append('s', paid(4))).rejects.toMatchObject({ definite: true });
   });
 

@@ -41,12 +41,17 @@ export interface EngineCapabilities {
   countAfter(position: number, limit: number): Promise<number>;
   /** The highest position, which need not be the last one in the order of reading. */
   highestPosition(): Promise<number>;
+  /** Identifies the event at a position, for engines whose history can be replaced while they are open. */
+  fingerprint(position: number): Promise<string>;
   view(): Promise<View>;
 }
 
 export interface TransactionCapabilities {
   /** Waits for other transactions that have locked this name. */
   lock(name: string): Promise<void>;
+  tryLock(name: string): Promise<boolean>;
+  /** The events that violate a condition. */
+  readSince(filter: Filter, after: number, limit: number): Promise<readonly Recorded[]>;
 }
 
 /** A transaction that imports events. */
@@ -63,5 +68,4 @@ export interface Restoring {
 
 export const capabilitiesOf = (engine: Engine): Partial<EngineCapabilities> => engine as Partial<EngineCapabilities>;
 
-export const lock = async (transaction: Transaction, name: string): Promise<void> =>
-  (transaction as Partial<TransactionCapabilities>).lock?.(name);
+export const extrasOf = (transaction: Transaction): Partial<TransactionCapabilities> => transaction as Partial<TransactionCapabilities>;

@@ -16,6 +16,9 @@ import { StateReader } from './state-reader.ts';
 import { runSubscription } from './subscription.ts';
 import { type AppendOptions, EventWriter, type HandleOptions } from './writer.ts';
 
+/** How long `close` waits for the handlers of subscriptions. A handler may hang, or wait for `close` itself. */
+const HANDLERS_MS = 10_000;
+
 export interface EventStoreOptions<E extends Event = Event> {
   /** The types of events, with the functions that convert old versions. Without it, every type is accepted and read as it was written. */
   readonly types?: EventTypes<E>;
@@ -40,6 +43,8 @@ export class EventStore<E extends Event = Event> {
   readonly #states: StateReader<E>;
   readonly #writer: EventWriter<E>;
   readonly #inFlight = new InFlight();
+  readonly #subscriptions = new InFlight();
+  #runningHandlers = 0;
   readonly #closing = new AbortController();
 
   constructor(engine: Engine, { types }: EventStoreOptions<E> = {}) {
@@ -88,12 +93,22 @@ export class EventStore<E extends Event = Event> {
     handler: (event: Recorded<E>) => Promise<void> | void,
     { filter = {}, signal, shared = false }: SubscribeOptions = {},
   ): Promise<void> {
-    this.#inFlight.refuseIfClosed();
+    this.#subscriptions.refuseIfClosed();
     checkName(name, 'the name of a subscription');
     const lifetime = new Lifetime(signal, this.#closing.signal);
-    const subscription = { name, filter, handler: (event: Recorded) => handler(this.#types.lift(event)), signal: lifetime.signal };
+    const deliver = async (event: Recorded): Promise<void> => {
+      this.#runningHandlers++;
+      try {
+        await handler(this.#types.lift(event));
+      } finally {
+        this.#runningHandlers--;
+      }
+    };
+    const subscription = { name, filter, handler: deliver, signal: lifetime.signal };
     try {
-      await (shared ? new SharedSubscription(this.#engine, subscription).run() : runSubscription(this.#engine, subscription));
+      await this.#subscriptions.run(() =>
+        shared ? new SharedSubscription(this.#engine, subscription).run() : runSubscription(this.#engine, subscription),
+      );
     } catch (error) {
       lifetime.rethrowUnlessClosed(error);
     } finally {
@@ -134,9 +149,12 @@ export class EventStore<E extends Event = Event> {
     return this.#engine.head();
   }
 
-  /** Ends subscriptions, and waits for the writes in progress. Later calls throw LC_CLOSED. */
+  /** Ends subscriptions, and waits for their handlers and for the writes in progress. Later calls throw LC_CLOSED. */
   async close(): Promise<void> {
     this.#closing.abort();
+    // A handler that still runs may need the store to finish.
+    if (this.#runningHandlers === 0) void this.#inFlight.close();
+    await this.#subscriptions.close(HANDLERS_MS);
     await this.#inFlight.close();
     await this.#engine.close();
   }

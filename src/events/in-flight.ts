@@ -20,8 +20,14 @@ export class InFlight {
     }
   }
 
-  async close(): Promise<void> {
+  /** Waits for the calls in progress, but not longer than `withinMs`. */
+  async close(withinMs?: number): Promise<void> {
     this.#isClosed = true;
-    await Promise.allSettled(this.#calls);
+    let timer: NodeJS.Timeout | undefined;
+    await new Promise((resolve) => {
+      void Promise.allSettled(this.#calls).then(resolve);
+      if (withinMs !== undefined && this.#calls.size > 0) timer = setTimeout(resolve, withinMs);
+    });
+    clearTimeout(timer);
   }
 }

@@ -50,6 +50,29 @@ export async function refuseUnknownCursor(engine: Engine, position: number, what
   });
 }
 
+/** Notices when the history is replaced under a running reader, as by a failover to a standby that lagged. */
+export class HistoryGuard {
+  readonly #engine: Engine;
+  #mark: { readonly position: number; readonly fingerprint: string | undefined } | undefined;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  /** Remembers the event at `position`. Returns false if the one that was remembered before has changed. */
+  async moveTo(position: number): Promise<boolean> {
+    const capabilities = capabilitiesOf(this.#engine);
+    const before = this.#mark;
+    this.#mark = { position, fingerprint: await capabilities.fingerprint?.(position) };
+    if (before === undefined || before.position === 0) return true;
+    return (
+      before.fingerprint === (before.position === position ? this.#mark.fingerprint : await capabilities.fingerprint?.(before.position))
+    );
+  }
+}
+
+export const isReplacedHistory = (error: unknown): boolean => error instanceof LightconeError && error.data.isReplaced === true;
+
 /** Yields the events after a position, then waits for more until the signal is aborted. It scans each event only once. */
 export async function* followEvents(
   engine: Engine,
@@ -61,8 +84,14 @@ export async function* followEvents(
   const pacer = new Pacer();
   try {
     let scanned = after;
+    const guard = new HistoryGuard(engine);
+    await guard.moveTo(after);
     do {
       const head = await engine.head();
+      if (!(await guard.moveTo(head))) {
+        const message = `the store has lost events up to position ${scanned}, as in a failover or a restore: start again from an event that it has`;
+        throw new LightconeError('LC_STORE', message, { position: scanned, isReplaced: true });
+      }
       if (head === scanned) continue;
       for await (const page of pagesOf(engine, filter, { after: scanned, upTo: head }))
         for (const event of page) {

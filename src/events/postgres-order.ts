@@ -6,8 +6,8 @@ import { type PostgresPool, type Queries, sqlStateOf } from './postgres-session.
 
 /** Events that are appended within this time are ordered together. */
 const BATCH_MS = 20;
-/** Nobody says when a caller commits, so its events are looked for after these times. Any later read finds them, too. */
-const CALLER_MS = [5, 20, 75, 400, 2000, 10_000];
+/** Nobody says when a caller commits, so its transaction is polled, with pauses that grow up to this. */
+const MAX_CALLER_POLL_MS = 500;
 /** How long a reader that cannot order events waits for them. */
 const WAIT_MS = 2000;
 /** PostgreSQL's errors for writing on a standby. */
@@ -43,6 +43,8 @@ export class EventOrder {
   #batchTimer: NodeJS.Timeout | undefined;
   #callerTimer: NodeJS.Timeout | undefined;
   #isBatchDue = false;
+  /** The ids of callers' transactions that have appended and were not seen to end. */
+  readonly #callers = new Set<string>();
 
   constructor(pool: PostgresPool, onOrdered: () => void) {
     this.#pool = pool;
@@ -67,22 +69,30 @@ export class EventOrder {
   }
 
   /** After an append in a caller's transaction. */
-  appendedByCaller(step = 0): void {
-    clearTimeout(this.#callerTimer);
-    this.#callerTimer = undefined;
-    if (step < CALLER_MS.length)
-      this.#callerTimer = setTimeout(() => {
-        this.appended();
-        this.appendedByCaller(step + 1);
-      }, CALLER_MS[step]).unref();
+  appendedByCaller(transactionId: string): void {
+    this.#callers.add(transactionId);
+    if (this.#callerTimer === undefined) this.#pollCallers(BATCH_MS / 4);
   }
 
   async close(): Promise<void> {
-    const isDue = this.#isBatchDue || this.#callerTimer !== undefined;
+    const isDue = this.#isBatchDue || this.#callers.size > 0;
+    this.#callers.clear();
     clearTimeout(this.#batchTimer);
     clearTimeout(this.#callerTimer);
     this.#isBatchDue = false;
     await (isDue ? this.settle() : this.#running).catch(() => {});
+  }
+
+  #pollCallers(pauseMs: number): void {
+    const poll = async (): Promise<void> => {
+      const ended = 'SELECT id FROM unnest($1::xid8[]) AS id WHERE pg_visible_in_snapshot(id, pg_current_snapshot())';
+      const rows = await this.#pool.query(ended, [...this.#callers]).catch(() => []);
+      const hasEnded = rows.filter(([id]) => this.#callers.delete(String(id))).length > 0;
+      if (hasEnded) this.appended();
+      this.#callerTimer = undefined;
+      if (this.#callers.size > 0) this.#pollCallers(hasEnded ? BATCH_MS : Math.min(2 * pauseMs, MAX_CALLER_POLL_MS));
+    };
+    this.#callerTimer = setTimeout(() => void poll(), pauseMs).unref();
   }
 
   #runBatch(): void {
@@ -110,7 +120,7 @@ export class EventOrder {
     const stillPending = `SELECT 1 FROM lightcone.events WHERE position = ANY ($1::bigint[]) AND tx = ${PENDING} LIMIT 1`;
     await waitFor(
       async () => (await this.#pool.query(stillPending, pending)).length === 0,
-      `${this.#pool.name} is a standby, and its newest events are not in order yet: read the store on the primary once, and try again`,
+      `${this.#pool.name} is a replica, and its newest events are not in order yet: read the store on the primary once, or end the replication`,
     );
   }
 }

@@ -53,12 +53,13 @@ const functions = `
 
   -- Returns no row if the stream has another version than the expected one, or the command was carried out before.
   CREATE FUNCTION lightcone.append(
-    keys int[], exclusive boolean[], to_stream text, expected bigint, now_ms bigint, command text, digest text,
+    keys int[], exclusive boolean[], lock_wait text, to_stream text, expected bigint, now_ms bigint, command text, digest text,
     types text[], datas text[], mores text[], sums bigint[], tag_names text[], tagged int[]
   ) RETURNS TABLE (version_before int, time_ms bigint, positions bigint[]) LANGUAGE plpgsql ${BY_INDEX} AS $$
   DECLARE
     highest bigint;
   BEGIN
+    IF lock_wait IS NOT NULL THEN PERFORM set_config('lock_timeout', lock_wait, true); END IF;
     PERFORM lightcone.take_locks(keys, exclusive);
     SELECT version, time INTO version_before, time_ms FROM lightcone.events WHERE stream = to_stream ORDER BY version DESC LIMIT 1;
     version_before := coalesce(version_before, 0);
@@ -89,6 +90,10 @@ const functions = `
     next_tx bigint;
     added bigint;
   BEGIN
+    IF EXISTS (SELECT 1 FROM pg_subscription_rel WHERE srrelid = 'lightcone.events'::regclass) THEN
+      PERFORM 1 FROM pg_subscription JOIN pg_database ON pg_database.oid = subdbid WHERE subenabled AND datname = current_database();
+      IF FOUND THEN RAISE read_only_sql_transaction USING MESSAGE = 'a logical replica gets the order of events from its publisher'; END IF;
+    END IF;
     PERFORM pg_advisory_xact_lock(${ORDER_LOCK});
     SELECT coalesce(max(tx), 0) + 1 INTO next_tx FROM lightcone.events WHERE tx < ${PENDING};
     WITH moved AS (UPDATE lightcone.events SET tx = next_tx WHERE tx = ${PENDING} RETURNING 1),
@@ -165,6 +170,18 @@ export async function readFormat(database: Queries): Promise<number> {
   return Number(format);
 }
 
+/** A table that a restore has left without its rows, or null. A dump of format 1 that was loaded into a new store has no count. */
+export async function describeEmptyTable(database: Queries): Promise<string | null> {
+  const [[table] = []] = await database.query(`SELECT CASE
+    WHEN NOT EXISTS (SELECT 1 FROM lightcone.events) AND (${RECORDED_COUNT}) > 0 THEN 'events'
+    WHEN (SELECT min(tx) FROM lightcone.events) < ${PENDING} AND (${RECORDED_COUNT}) IS NULL
+      AND (SELECT min(version) FROM lightcone.format) > 1 THEN 'documents'
+    WHEN NOT EXISTS (SELECT 1 FROM lightcone.tags) AND EXISTS (
+      SELECT 1 FROM (SELECT more FROM lightcone.events ORDER BY position DESC LIMIT 1000) AS newest WHERE more::text LIKE '{"tags":["%'
+    ) THEN 'tags' END`);
+  return table == null ? null : `the table lightcone.${table} has lost its rows`;
+}
+
 /** Creates the store or upgrades it, in one transaction. */
 export function setUp(session: PostgresSession): Promise<void> {
   const begin = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = 0`;
@@ -184,6 +201,8 @@ export function setUp(session: PostgresSession): Promise<void> {
       INSERT INTO lightcone.documents SELECT '${STORE}', 'events', to_json(count(*)) FROM lightcone.events WHERE tx < ${PENDING} HAVING count(*) > 0;
       ${functions}
       ${handOverFunctions};
+      -- Without it, a publication of all tables forbids the update.
+      ALTER TABLE lightcone.format REPLICA IDENTITY FULL;
       UPDATE lightcone.format SET version = ${FORMAT}`);
     // The first stores had no checksums. Their events are read as they are.
     await session.query('ALTER TABLE lightcone.events ADD IF NOT EXISTS checksum bigint');

@@ -18,6 +18,14 @@ const BY_INDEX = ['enable_sort', 'enable_seqscan', 'enable_bitmapscan', 'enable_
   .join(' ');
 const raw = { getTypeParser: () => (text: string) => text };
 
+let loading: Promise<typeof import('pg').default> | undefined;
+
+/** Only a program with a store in PostgreSQL loads the client. */
+function loadPg(): Promise<typeof import('pg').default> {
+  loading ??= import('pg').then((module) => module.default);
+  return loading;
+}
+
 /** Every value is the text that the server sent. */
 export type Row = readonly (string | null)[];
 
@@ -42,7 +50,7 @@ export function nameOf(url: string): string {
   const parsed = [url, url.replace('@/', '@localhost/')].find((form) => URL.canParse(form));
   const { host, pathname, hash, search } = new URL(parsed ?? 'unparsed:@');
   if (/@/.test(pathname + hash) || /^[^=]*@/.test(search)) {
-    const advice = 'percent-encode special characters in the password';
+    const advice = 'name one host, and percent-encode special characters in the password';
     throw new LightconeError('LC_USAGE', `the address of a PostgreSQL store looks like postgres://user@host:5432/database: ${advice}`);
   }
   return `PostgreSQL at ${host}${pathname}`;
@@ -77,8 +85,9 @@ export class PostgresSession implements Queries {
   }
 
   async select({ text, parameters }: Statement): Promise<readonly Row[]> {
+    const pg = await loadPg();
     // PostgreSQL stores no text with NUL, so nothing equals it.
-    const literals = parameters.map(String).map((value) => (value.includes('\0') ? 'NULL' : this.#client.escapeLiteral(value)));
+    const literals = parameters.map(String).map((value) => (value.includes('\0') ? 'NULL' : pg.escapeLiteral(value)));
     let count = 0;
     // Settings and query travel in one message, which cannot have parameters. A caller's transaction keeps its own settings.
     const settings = this.#disconnect === undefined ? '' : BY_INDEX;
@@ -155,6 +164,8 @@ export class PostgresSession implements Queries {
     const certain = severity !== undefined && !['FATAL', 'PANIC'].includes(severity) && !uncertain.test(code);
     if (!certain) this.markLost();
     if (commits && !certain) return this.#unknown(message, error);
+    if (code === '54000' && /index row/.test(message))
+      return new LightconeError('LC_EVENT', `a stream, tag or id is too long for ${this.name}: keep each below 2,000 bytes`, {}, error);
     const kind = code === '53100' ? 'LC_DISK_FULL' : 'LC_ENVIRONMENT';
     return new LightconeError(kind, `${this.name} did not write anything: ${message}`, { sqlState: code }, error);
   }
@@ -222,7 +233,7 @@ export class PostgresPool implements Queries {
   }
 
   async #createPool(): Promise<Pool> {
-    const { default: pg } = await import('pg');
+    const pg = await loadPg();
     const config: ClientConfig = {
       connectionString: this.#url,
       connectionTimeoutMillis: CONNECT_MS,

@@ -40,6 +40,8 @@ const dialectOf = (before: string | undefined): Dialect => ({
   },
 });
 
+const byPosition: Dialect = { ...dialectOf(undefined), range: (table, { after = 0 }) => [sql(`${table}.position > ?`, after)] };
+
 /** The server adds version and time to this sum, since only it knows them. */
 const contentSum = (stream: string, type: string, data: string, more: string | null): number => ownChecksum(stream, 0, type, data, more);
 
@@ -91,18 +93,20 @@ function columnsOf(events: readonly Event[], streamOf: (index: number) => string
   return { types, datas, mores, sums, tags, tagged };
 }
 
-/** Runs `lightcone.append`. Null: it wrote nothing. */
+/** Runs `lightcone.append`. Null: it wrote nothing. `lockWaitMs` limits the wait for a lock, for the rest of the transaction. */
 export async function callAppend(
   query: Queries['query'],
   { stream, events, expectedVersion, id, digest }: SimpleAppend,
   { keys, exclusive }: Locks,
   nowMs: number,
+  lockWaitMs?: number,
 ): Promise<readonly Recorded[] | null> {
   refuseNul(id, 'the id');
   const { types, datas, mores, sums, tags, tagged } = columnsOf(events, () => stream);
   const [row] = await query(
-    'SELECT * FROM lightcone.append($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)',
-    ...[keys, exclusive, stream, expectedVersion, Math.floor(nowMs), id, digest, types, datas, mores, sums, tags, tagged],
+    // Texts look the same to a client that asks for binary results.
+    'SELECT version_before::text, time_ms::text, positions::text FROM lightcone.append($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)',
+    ...[keys, exclusive, lockWaitMs, stream, expectedVersion, Math.floor(nowMs), id, digest, types, datas, mores, sums, tags, tagged],
   );
   if (row === undefined) return null;
   const [version, time, positions] = [Number(row[0]), Number(row[1]), String(row[2]).slice(1, -1).split(',')];
@@ -121,12 +125,20 @@ export class PostgresReader implements Reader {
     this.#dialect = dialectOf(before);
   }
 
-  async read(filter: Filter, span: Span, limit: number): Promise<readonly Recorded[]> {
-    return (await this.#database.select(pageOf(filter, span, this.#dialect, limit))).map((row) => {
-      const stored = storedRowOf(row);
-      if (!isIntact(stored, row[7])) throw damaged(this.#database.name, describeAltered(stored));
-      return recorded(stored);
-    });
+  read(filter: Filter, span: Span, limit: number): Promise<readonly Recorded[]> {
+    return this.#readPage(pageOf(filter, span, this.#dialect, limit));
+  }
+
+  /** A pending event, such as the caller's own, stands after all ordered ones. What came after it shows only by position. */
+  async readSince(filter: Filter, after: number, limit: number): Promise<readonly Recorded[]> {
+    const isPending = await this.#number(sql(`SELECT 1 FROM lightcone.events WHERE position = ? AND tx = ${PENDING}`, after));
+    return this.#readPage(pageOf(filter, { after }, isPending === 1 ? byPosition : this.#dialect, limit));
+  }
+
+  async fingerprint(position: number): Promise<string> {
+    return String(
+      await this.#database.select(sql('SELECT stream, version, time, checksum FROM lightcone.events WHERE position = ?', position)),
+    );
   }
 
   version(stream: string): Promise<number> {
@@ -160,6 +172,14 @@ export class PostgresReader implements Reader {
       String(name),
       JSON.parse(String(document)),
     ]);
+  }
+
+  async #readPage(statement: Statement): Promise<readonly Recorded[]> {
+    return (await this.#database.select(statement)).map((row) => {
+      const stored = storedRowOf(row);
+      if (!isIntact(stored, row[7])) throw damaged(this.#database.name, describeAltered(stored));
+      return recorded(stored);
+    });
   }
 
   async #number(statement: Statement): Promise<number> {
@@ -216,6 +236,10 @@ export class PostgresTransaction extends PostgresReader implements Transaction, 
 
   async lock(name: string): Promise<void> {
     await this.#session.query(`SELECT pg_advisory_xact_lock(${PROJECTION_CLASS}, ${keyOf(name)})`);
+  }
+
+  async tryLock(name: string): Promise<boolean> {
+    return (await this.#session.query(`SELECT pg_try_advisory_xact_lock(${PROJECTION_CLASS}, ${keyOf(name)})`))[0]?.[0] === 't';
   }
 
   lastUsedPosition(): Promise<number> {

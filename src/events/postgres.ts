@@ -2,6 +2,7 @@
  * The engine for PostgreSQL. Writers work side by side, and readers see every committed event, whatever transactions are
  * open. In one stream, positions are in order. Between streams, an event whose transaction ends late is read late.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../core/index.ts';
 import type { EngineCapabilities, SimpleAppend, View, WriteScope } from './capabilities.ts';
 import type { Engine, Reader } from './engine.ts';
@@ -14,14 +15,23 @@ import { PostgresClaims } from './postgres-claims.ts';
 import { PostgresListener } from './postgres-listener.ts';
 import { type Locks, locksFor, takeLocks, wholeStore } from './postgres-locks.ts';
 import { EventOrder, settleFormat1 } from './postgres-order.ts';
-import { FORMAT, PENDING, readFormat, setUp } from './postgres-schema.ts';
+import { describeEmptyTable, FORMAT, PENDING, readFormat, setUp } from './postgres-schema.ts';
 import { PostgresPool, type PostgresSession, sqlStateOf } from './postgres-session.ts';
 import { callAppend, PostgresReader, PostgresTransaction } from './postgres-statements.ts';
 import { openView } from './postgres-view.ts';
+import { damaged } from './stored-row.ts';
 
 const POOL_SIZE = 10;
 /** How often a transaction begins anew because others were faster. */
 const ATTEMPTS = 100;
+/**
+ * A writer waits for a lock in slices of this time, with pauses. During a long wait it must not keep a connection of the pool, or
+ * stand in the server's queue before writers that could go on.
+ */
+const LOCK_WAIT_MS = 200;
+const MAX_LOCK_PAUSE_MS = 1000;
+const MAX_LOCK_WAIT_MS = 60_000;
+const LOCK_TIMEOUT = '55P03';
 /** How often it looks for events without notifications, as behind a pooler. */
 const POLL_MS = 100;
 /** With notifications it looks at every tenth of these times: one may have been lost with a connection. */
@@ -75,6 +85,8 @@ export class PostgresEngine implements Engine, EngineCapabilities {
   countAfter: EngineCapabilities['countAfter'] = (...asked) => this.#reading(() => this.#committed.countAfter(...asked));
   highestPosition: EngineCapabilities['highestPosition'] = () => this.#reading(() => this.#committed.highestPosition());
 
+  fingerprint: EngineCapabilities['fingerprint'] = (position) => this.#reading(() => this.#committed.fingerprint(position));
+
   view(): Promise<View> {
     return this.#reading(async () => {
       // The view has pending events, too, so a store that cannot be written can still be exported.
@@ -88,7 +100,7 @@ export class PostgresEngine implements Engine, EngineCapabilities {
     if (events.length === 0 || !Number.isSafeInteger(expectedVersion)) return null;
     const locks = locksFor({ ...append, reads: undefined, alone: false });
     const appended = await this.#writing(stream, (session) =>
-      callAppend((...query) => session.commit(...query), append, locks, this.#now()),
+      callAppend((...query) => session.commit(...query), append, locks, this.#now(), LOCK_WAIT_MS),
     );
     if (appended !== null) this.#order.appended();
     return appended;
@@ -105,11 +117,8 @@ export class PostgresEngine implements Engine, EngineCapabilities {
       if (this.#format !== FORMAT && (await readFormat(session)) !== FORMAT) await this.#openForWriting();
       this.#format = FORMAT;
     };
-    return this.#inFlight.run(async () => {
-      const result = await writeAsCaller(caller, scope, { now: this.#now, prepare }, work);
-      this.#order.appendedByCaller();
-      return result;
-    });
+    const onAppended = (transactionId: string): void => this.#order.appendedByCaller(transactionId);
+    return this.#inFlight.run(() => writeAsCaller(caller, scope, { now: this.#now, prepare, onAppended }, work));
   }
 
   transact<T>(work: (transaction: PostgresTransaction) => Promise<T>, alone = false): Promise<T> {
@@ -194,11 +203,19 @@ export class PostgresEngine implements Engine, EngineCapabilities {
   }
 
   async #retrying<T>(work: (session: PostgresSession) => Promise<T>): Promise<T> {
-    for (let attempt = 1; ; attempt++)
+    for (let races = 0, waitedMs = 0; ; )
       try {
         return await this.#pool.withSession(work);
       } catch (error) {
-        if (attempt === ATTEMPTS || !LOST_RACE.includes(sqlStateOf(error))) throw error;
+        if (LOST_RACE.includes(sqlStateOf(error)) && ++races < ATTEMPTS) continue;
+        if (sqlStateOf(error) !== LOCK_TIMEOUT) throw error;
+        if (waitedMs >= MAX_LOCK_WAIT_MS) {
+          const message = `${this.#pool.name} did not write anything: another transaction has held a lock for a minute; end it, and try again`;
+          throw new LightconeError('LC_OVERLOADED', message, {}, error);
+        }
+        const pauseMs = Math.min(waitedMs / 2, MAX_LOCK_PAUSE_MS);
+        await sleep(pauseMs);
+        waitedMs += LOCK_WAIT_MS + pauseMs;
       }
   }
 
@@ -209,7 +226,9 @@ export class PostgresEngine implements Engine, EngineCapabilities {
     work: (transaction: PostgresTransaction) => Promise<T>,
   ): Promise<T> {
     const begin =
-      locks === undefined ? 'BEGIN ISOLATION LEVEL REPEATABLE READ' : `BEGIN ISOLATION LEVEL READ COMMITTED; ${takeLocks(locks)}`;
+      locks === undefined
+        ? 'BEGIN ISOLATION LEVEL REPEATABLE READ'
+        : `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = ${LOCK_WAIT_MS}; ${takeLocks(locks)}; SET LOCAL lock_timeout TO DEFAULT`;
     const transaction = new PostgresTransaction(session, {
       now: this.#now,
       seesPending: locks !== undefined,
@@ -236,6 +255,8 @@ export class PostgresEngine implements Engine, EngineCapabilities {
   async #prepare(session: PostgresSession): Promise<number> {
     const format = await readFormat(session);
     if (format === 0 && this.#mustExist) throw new LightconeError('LC_STORE', `${this.#pool.name} has no event store`);
+    const problem = format === 0 ? null : await describeEmptyTable(session);
+    if (problem !== null) throw damaged(this.#pool.name, problem);
     if (format === FORMAT || this.#mustExist) return format;
     try {
       await setUp(session);

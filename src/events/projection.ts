@@ -4,7 +4,7 @@
  */
 import { LightconeError } from '../core/index.ts';
 import { Alarm } from './alarm.ts';
-import { capabilitiesOf, lock } from './capabilities.ts';
+import { capabilitiesOf, extrasOf } from './capabilities.ts';
 import { documentsOf, PROGRESS } from './collections.ts';
 import type { Engine, Reader, Transaction } from './engine.ts';
 import type { Event, Filter, Recorded } from './event.ts';
@@ -12,7 +12,7 @@ import type { KnownTypes } from './event-types.ts';
 import { checkName, encodeDocument } from './json-value.ts';
 import { Lifetime } from './lifetime.ts';
 import { Pacer } from './pacer.ts';
-import { comesAfter, PAGE } from './pages.ts';
+import { comesAfter, PAGE, pagesOf } from './pages.ts';
 
 /** Beyond this many events, `behind` is estimated from positions. */
 const MAX_COUNTED = 10_000;
@@ -72,6 +72,9 @@ export class Projection<Document, E extends Event = Event> {
 
   /** One document, and how old it may be. */
   async get(id: string): Promise<Answer<Document>> {
+    // A process without this projection, or with another version of it, may have appended.
+    if (this.#definition.inline === true && !(await this.#tryCatchUp()))
+      return this.#engine.transact((reader) => this.#computeAnswer(reader, id));
     for (;;) {
       const { version, progress } = await this.#serving();
       const document = (await this.#engine.document(this.#collection(version), id)) as Document | undefined;
@@ -84,6 +87,7 @@ export class Projection<Document, E extends Event = Event> {
 
   /** All documents in the order of their ids. */
   async *all(): AsyncGenerator<readonly [id: string, document: Document], void, undefined> {
+    if (this.#definition.inline === true) await this.catchUp();
     const { version, progress } = await this.#serving();
     yield* documentsOf(this.#engine, this.#collection(version)) as AsyncGenerator<readonly [string, Document], void, undefined>;
     if (progress.caughtUp && !(await this.#progress(this.#engine, version)).caughtUp)
@@ -92,8 +96,7 @@ export class Projection<Document, E extends Event = Event> {
 
   /** Applies all events that are stored so far. */
   async catchUp(signal?: AbortSignal): Promise<void> {
-    const { position, caughtUp } = await this.#progress(this.#engine, this.#version);
-    if (caughtUp && position === (await this.#engine.head())) return;
+    if (await this.#isCurrent()) return;
     const pacer = new Pacer();
     while (signal?.aborted !== true && !(await this.#engine.transact((transaction) => this.advance(transaction)))) await pacer.yieldIfDue();
   }
@@ -116,7 +119,7 @@ export class Projection<Document, E extends Event = Event> {
   /** Applies one page of events. Returns true if no more events follow. */
   async advance(transaction: Transaction): Promise<boolean> {
     const collection = this.#collection(this.#version);
-    await lock(transaction, collection);
+    await extrasOf(transaction).lock?.(collection);
     const progress = await this.#progress(transaction, this.#version);
     const head = await transaction.head();
     const readPage = async (): Promise<readonly Recorded<E>[]> =>
@@ -134,6 +137,40 @@ export class Projection<Document, E extends Event = Event> {
     await transaction.put(PROGRESS, collection, { position, caughtUp: caughtUp || progress.caughtUp });
     if (caughtUp && !progress.caughtUp) await this.#removeOlder(transaction);
     return caughtUp;
+  }
+
+  async #isCurrent(): Promise<boolean> {
+    const { position, caughtUp } = await this.#progress(this.#engine, this.#version);
+    return caughtUp && position === (await this.#engine.head());
+  }
+
+  /** False if another transaction is updating the documents, or this process cannot write them. */
+  async #tryCatchUp(): Promise<boolean> {
+    if (await this.#isCurrent()) return true;
+    const step = async (transaction: Transaction): Promise<boolean | 'busy'> =>
+      (await extrasOf(transaction).tryLock?.(this.#collection(this.#version))) === false ? 'busy' : this.advance(transaction);
+    try {
+      for (const pacer = new Pacer(); ; await pacer.yieldIfDue()) {
+        const isDone = await this.#engine.transact(step);
+        if (isDone !== false) return isDone === true;
+      }
+    } catch (error) {
+      if (error instanceof LightconeError && ['LC_ENVIRONMENT', 'LC_DISK_FULL'].includes(error.code)) return false;
+      throw error;
+    }
+  }
+
+  /** The stored document with the later events applied. It writes nothing. */
+  async #computeAnswer(reader: Reader, id: string): Promise<Answer<Document>> {
+    const { reads = {}, ids, evolve } = this.#definition;
+    const { position: after } = await this.#progress(reader, this.#version);
+    const head = await reader.head();
+    let document = (await reader.document(this.#collection(this.#version), id)) as Document | undefined;
+    if (!(await comesAfter(reader, head, after))) return { document, position: after, behind: 0 };
+    for await (const page of pagesOf(reader, reads, { after, upTo: head }))
+      for (const event of this.#types.lifted(page))
+        for (const own of ids(event)) if (String(own) === String(id)) document = asStored(id, evolve(document, event, own));
+    return { document, position: head, behind: 0 };
   }
 
   /** The documents that the events change. Each passes through `convert` after each event. */
@@ -159,7 +196,7 @@ export class Projection<Document, E extends Event = Event> {
   /** The previous version stays, for the processes that still run it during a deployment, and for a rollback. */
   async #removeOlder(transaction: Transaction): Promise<void> {
     for (const { version } of (await this.#olderVersions(transaction)).slice(1)) {
-      await lock(transaction, this.#collection(version));
+      await extrasOf(transaction).lock?.(this.#collection(version));
       await transaction.clear(this.#collection(version));
       await transaction.put(PROGRESS, this.#collection(version), undefined);
     }
@@ -167,8 +204,6 @@ export class Projection<Document, E extends Event = Event> {
 
   /** The newest version that has caught up once; without one, this version. */
   async #serving(): Promise<Version> {
-    // A process without this projection, or with another version of it, may have appended.
-    if (this.#definition.inline === true) await this.catchUp();
     const own = { version: this.#version, progress: await this.#progress(this.#engine, this.#version) };
     if (own.progress.caughtUp) return own;
     return (await this.#olderVersions(this.#engine)).find(({ progress }) => progress.caughtUp) ?? own;

@@ -10,7 +10,7 @@ import { aheadKey, HANDLED_AHEAD, partsOf, SHARED, SUBSCRIPTIONS } from './colle
 import type { Engine } from './engine.ts';
 import type { Recorded } from './event.ts';
 import { Pacer } from './pacer.ts';
-import { comesAfter, PAGE, refuseUnknownCursor } from './pages.ts';
+import { comesAfter, HistoryGuard, PAGE, refuseUnknownCursor } from './pages.ts';
 import { CLAIM_MS, type Subscription } from './subscription.ts';
 
 /** It stays the same for ever: checkpoints belong to a part. */
@@ -40,10 +40,12 @@ export class SharedSubscription {
   readonly #asked: Subscription;
   readonly #looked = new Map<number, Looked>();
   readonly #pacer = new Pacer();
+  readonly #guard: HistoryGuard;
 
   constructor(engine: Engine, asked: Subscription) {
     this.#engine = engine;
     this.#asked = asked;
+    this.#guard = new HistoryGuard(engine);
   }
 
   /** Handles events until the signal is aborted. */
@@ -90,6 +92,7 @@ export class SharedSubscription {
   async #round(): Promise<Round> {
     const checkpoints = new Map(await this.#engine.documents(partsOf(this.#asked.name), '', PARTS)) as Round['checkpoints'];
     const head = await this.#engine.head();
+    if (!(await this.#guard.moveTo(head))) this.#looked.clear();
     const pages = new Map<number, Page>();
     const page = async (after: number): Promise<Page> => {
       const known = pages.get(after) ?? (await this.#readPage(after, head));

@@ -602,6 +602,18 @@ export const contract: { readonly [fact: string]: (engine: Engine) => Promise<vo
     );
   },
 
+  async 'close lets a running handler finish, and saves its checkpoint'(engine) {
+    const store = new EventStore<Counted>({ ...intercept(engine, (...asked) => engine.read(...asked)), close: async () => {} });
+    const [event] = await store.append('s', [counted(1)]);
+    const closing: Promise<unknown>[] = [];
+    await store.subscribe('mail', async () => {
+      closing.push(store.close().then(() => engine.document('subscriptions', 'mail')));
+      await new Promise((resolve) => setImmediate(resolve));
+      await store.append('t', [counted(2)]);
+    });
+    deepEqual([await Promise.all(closing), await engine.version('t')], [[event?.position], 1]);
+  },
+
   async 'close waits for writes in progress, ends subscriptions, and later calls fail'(engine) {
     const store = new EventStore<Counted>(engine);
     const seen = new Set<boolean>();

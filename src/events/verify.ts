@@ -1,7 +1,7 @@
 /** Checks a store event by event: nothing altered or removed since it was written, and every event found by its tags. */
 import { LightconeError } from '../core/index.ts';
 import { describeStore } from './open.ts';
-import { readFormat } from './postgres-schema.ts';
+import { describeEmptyTable, readFormat } from './postgres-schema.ts';
 import type { PostgresSession, Row } from './postgres-session.ts';
 import { isIntact as isIntactInDatabase, storedRowOf } from './postgres-statements.ts';
 import { describeDisorder, openSnapshot } from './postgres-view.ts';
@@ -105,7 +105,12 @@ export async function verifyDatabase(address: string, progress: (events: number)
     }
     return {
       events,
-      problem: lostTag ?? (await findStrayTag(session)) ?? (await describeMissing(events)) ?? (await describeDisorder(session)),
+      problem:
+        lostTag ??
+        (await findStrayTag(session)) ??
+        (await describeMissing(events)) ??
+        (await describeEmptyTable(session)) ??
+        (await describeDisorder(session)),
     };
   } finally {
     await close();

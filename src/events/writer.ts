@@ -1,6 +1,6 @@
 /** The writing side of a store: appends with their checks, and commands. */
 import { LightconeError } from '../core/index.ts';
-import { capabilitiesOf, type WriteScope } from './capabilities.ts';
+import { capabilitiesOf, extrasOf, type WriteScope } from './capabilities.ts';
 import { COMMANDS, type Done } from './collections.ts';
 import { checkId, contentOf, digestOf, type Earlier, findEarlier, refuseReuse } from './command-ids.ts';
 import type { Decider } from './decider.ts';
@@ -71,8 +71,9 @@ async function refuseConflict(
     throw conflict(`${stream} has version ${version}, not ${expectedVersion}`, since, { stream, expectedVersion, version });
   }
   if (condition === undefined) return;
-  const since = await transaction.read(condition.failIfEventsMatch, { after: condition.after }, PAGE);
-  if (since.length > 0) throw conflict(`what ${stream} depends on has changed`, since, { stream, after: condition.after });
+  const { failIfEventsMatch: filter, after } = condition;
+  const since = await (extrasOf(transaction).readSince?.(filter, after, PAGE) ?? transaction.read(filter, { after }, PAGE));
+  if (since.length > 0) throw conflict(`what ${stream} depends on has changed`, since, { stream, after });
 }
 
 export class EventWriter<E extends Event> {
@@ -115,7 +116,8 @@ export class EventWriter<E extends Event> {
       const { state, position, version } = await this.#states.read(decider, reads ?? { stream }, {}, transaction);
       try {
         const events = this.#capture(decider.decide(command, state));
-        const condition = reads === undefined ? undefined : { failIfEventsMatch: reads, after: position };
+        // In a caller's transaction, the locks have kept the state as it was read.
+        const condition = reads === undefined || transaction !== undefined ? undefined : { failIfEventsMatch: reads, after: position };
         return { stream, events, id, digest, condition, expectedVersion: reads === undefined ? version : undefined };
       } catch (error) {
         // The first call with this id may have finished meanwhile, and its own events made the decider refuse.
