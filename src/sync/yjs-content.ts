@@ -97,6 +97,8 @@ function pathOf({ parent, parentSub }: Y.Item): string {
 /** The fields of the item's content as other replicas will read them. */
 function copyContent({ content, parentSub }: Y.Item, report: Report): object {
   if (parentSub !== null) copyText(parentSub, '', report);
+  if (content instanceof Y.ContentDoc)
+    report('', 'is a subdocument, whose content is neither saved nor sent: use a Y.Map or another shared type');
   if (content instanceof Y.ContentString) return { str: copyText(content.str, '', report) };
   if (content instanceof Y.ContentBinary) return { content: new Uint8Array(content.content) };
   if (content instanceof Y.ContentAny) return { arr: content.arr.map((value) => new Copier(false, report).copy(value, '')) };

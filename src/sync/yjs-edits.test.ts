@@ -1,7 +1,7 @@
 /** Every edit of a shared document reaches the other replicas as its author sees it, or is refused. */
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import * as Y from 'yjs';
 import { Random } from '../core/index.ts';
 import { changeBytes, changeFrom, type DocumentChange } from '../crdt/index.ts';
@@ -77,15 +77,39 @@ describe('the next change includes', () => {
     b.merge(a.insert(1, 'y'));
     expect(b.value).toBe('xy');
   });
+});
 
-  it('a merged update whose observer threw', () => {
-    const [a, b] = texts();
-    a.text.observe(fail);
-    expect(() => a.merge(new SharedText({ clientId: 3 }).insert(0, 'x'))).toThrow('validation failed');
-    a.text.unobserve(fail);
-    b.merge(a.insert(1, 'y'));
-    expect(b.value).toBe('xy');
-  });
+it.each<[string, (text: SharedText, listener: () => void) => void]>([
+  ['an observer', ({ text }, listener) => text.observe(listener)],
+  ['a listener for updates', ({ doc }, listener) => doc.on('update', listener)],
+])('a merge is reported as new although %s throws, and later edits are sent', (_, listen) => {
+  const [a, b] = texts();
+  const log = vi.spyOn(console, 'error').mockImplementation(() => {});
+  listen(a, vi.fn().mockImplementationOnce(fail));
+  const change = b.insert(0, 'x');
+  expect([a.merge(change), a.merge(change)]).toEqual([true, false]);
+  expect(log.mock.calls).toEqual([['lightcone/sync: validation failed']]);
+  log.mockRestore();
+  b.merge(sent(a.insert(1, 'y')));
+  expect([a.value, b.value]).toEqual(['xy', 'xy']);
+});
+
+it.each<[string, () => unknown]>([
+  ['a subdocument', () => new Y.Doc()],
+  ['a Buffer', () => Buffer.from('ab')],
+  ['an object with a field named constructor', () => ({ constructor: 1 })],
+  ['an object without a prototype', () => Object.create(null)],
+])('%s is refused in maps and lists, and the edit is undone', (_, create) => {
+  const [a, b] = [board(1), board(2)];
+  for (const write of [(doc: Y.Doc) => doc.getMap('map').set('k', create()), (doc: Y.Doc) => doc.getArray('list').push([create()])]) {
+    const work = (doc: Y.Doc): void => {
+      doc.getMap('map').set('before', 1);
+      write(doc);
+    };
+    expect(() => a.edit(work)).toThrow(expect.objectContaining({ code: 'LC_VALUE' }));
+  }
+  b.merge(sent(a.edit((doc) => doc.getMap('map').set('after', 2))));
+  for (const { value } of [a, b]) expect(value).toEqual({ map: { after: 2 }, list: [], rich: [] });
 });
 
 it('a text keeps byte order marks and NUL, refuses half an emoji, and stays equal when an emoji is cut', () => {

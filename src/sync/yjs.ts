@@ -6,6 +6,7 @@ import * as Y from 'yjs';
 import { LightconeError } from '../core/index.ts';
 import { copyValue } from '../core/internal.ts';
 import { type DocumentChange, type MergeOptions, type Replicated, refuseOther } from '../crdt/index.ts';
+import { logError } from './errors.ts';
 import { alignContent, detach } from './yjs-content.ts';
 import { type DecodedUpdate, decodeUpdate, hasNews } from './yjs-updates.ts';
 
@@ -29,6 +30,14 @@ function checkOptions(doc: Y.Doc, clientId: number): void {
     );
   if (!Number.isSafeInteger(clientId) || clientId < 0)
     throw new LightconeError('LC_USAGE', `clientId is ${String(clientId)}: use a whole number from 0`, {});
+}
+
+/** Yjs chooses an encoding by a value's `constructor`, and throws before it stores a value for which it has none. */
+function explainRefusal(error: unknown): unknown {
+  if (!(error instanceof Error) || !error.message.startsWith('Unexpected content type')) return error;
+  const message =
+    'a value is of a type that Yjs cannot store, such as a Buffer, an instance of a class or an object with a field named constructor: use plain data or a Uint8Array';
+  return new LightconeError('LC_VALUE', message, {}, error);
 }
 
 /**
@@ -91,7 +100,7 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
     const { doc } = this;
     let undo: Y.UndoManager | undefined;
     try {
-      doc.transact((transaction) => {
+      this.#transact(true, (transaction) => {
         try {
           work(doc);
           const problem = alignContent(transaction, 'all');
@@ -99,15 +108,29 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
         } catch (error) {
           // It records the transaction when that ends. Created only now, it does not keep the deleted content of other edits.
           undo = new Y.UndoManager(doc, { trackedOrigins: new Set([this]) });
-          throw error;
+          throw explainRefusal(error);
         }
-      }, this);
+      });
     } catch (error) {
-      doc.transact(() => {
+      this.#transact(true, () => {
         undo?.undo();
         undo?.destroy();
-      }, this);
+      });
       throw error;
+    }
+  }
+
+  /** After an exception in a listener for 'update', Yjs leaves the transaction unfinished and would never report an update again. */
+  #transact(isLocal: boolean, work: (transaction: Y.Transaction) => void): void {
+    const { doc } = this;
+    const isOutermost = doc._transactionCleanups.length === 0;
+    try {
+      Y.transact(doc, work, this, isLocal);
+    } finally {
+      if (isOutermost && doc._transactionCleanups.length > 0) {
+        doc._transactionCleanups = [];
+        this.#unsent = 'everything';
+      }
     }
   }
 
@@ -118,7 +141,7 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Throws LC_DELTA, and changes nothing, if Yjs cannot have written the update. */
+  /** Throws LC_DELTA, and changes nothing, if Yjs cannot have written the update. What an observer throws is logged. */
   merge({ type, update }: DocumentChange, { saved = false }: MergeOptions = {}): boolean {
     refuseOther(type, 'yjs');
     // Yjs keeps views of binary content.
@@ -127,12 +150,21 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
     // If its own saved data has this client id, Yjs goes on under a new one.
     if (!saved) this.#refuseTwin(decoded);
     const isNew = hasNews(this.doc, decoded);
+    let isApplied = false;
     try {
-      Y.applyUpdate(this.doc, copy, this);
+      // Observers run when the transaction ends.
+      this.#transact(false, () => {
+        Y.applyUpdate(this.doc, copy, this);
+        isApplied = true;
+      });
     } catch (error) {
-      // An observer threw after the update was applied. The caller neither saves nor forwards it, and a retry finds nothing new.
-      this.#keep(copy);
-      throw error;
+      if (!isApplied) {
+        // Part of it may be in the document, and the caller neither saves nor forwards it.
+        this.#keep(copy);
+        throw error;
+      }
+      // The caller must save and forward the update now: a retry would find nothing new.
+      logError(error);
     }
     return isNew;
   }
