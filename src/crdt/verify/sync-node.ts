@@ -3,7 +3,7 @@
  * forward a change only if `merge` reports it. Each message also lists the operations that its receiver must know afterwards.
  * The protocol never sees this list. The invariants compare it with the value, so a change that was dropped on the way shows at once.
  */
-import type { Effects, Input, NodeId, Value } from '../../core/index.ts';
+import { digest, type Effects, encodeValue, type Input, type Node, type NodeId, type Value, type Writer } from '../../core/index.ts';
 import { authorOf, type Operation, operationId, operationName } from './history.ts';
 import type { Asked, ReplicatedKind } from './kinds.ts';
 import { aboutOf, believe, type ReplicaMessage, type Shown } from './replica-node.ts';
@@ -11,15 +11,31 @@ import { createProtocol, type SyncMode, type SyncProtocol } from './sync-protoco
 
 type Out = Effects<ReplicaMessage, ReplicaMessage, Shown>;
 
+/** An input, and the random choices that were made for it. */
+interface Step {
+  readonly input: Input<ReplicaMessage, ReplicaMessage>;
+  readonly choices: number[];
+  digest?: string;
+}
+
+/** Ignores all effects, and repeats the choices. */
+function replaying(choices: readonly number[]): Out {
+  const left = [...choices];
+  return new Proxy({} as Out, { get: (_, name) => () => (name === 'choose' ? left.shift() : undefined) });
+}
+
 /** Single changes are sent in groups of about this many, the newest first. */
 const GROUP = 8;
 
-export class SyncNode {
+export class SyncNode implements Node<ReplicaMessage, ReplicaMessage, Shown> {
   readonly id: NodeId;
   readonly #neighbours: readonly NodeId[];
   readonly #kind: ReplicatedKind;
   readonly #exchangeUs: number;
+  readonly #mode: SyncMode;
   readonly #protocol: SyncProtocol;
+  /** A `Replication` and its open links can be neither copied nor encoded, but they follow from these steps. */
+  readonly #steps: Step[] = [];
   readonly #known = new Set<number>();
   #seen: ReadonlySet<string> = new Set();
   /** Single changes that are not sent yet, by receiver. */
@@ -34,10 +50,12 @@ export class SyncNode {
     this.#neighbours = neighbours;
     this.#kind = kind;
     this.#exchangeUs = exchangeUs;
+    this.#mode = mode;
     this.#protocol = createProtocol(mode, id, neighbours, kind);
   }
 
   step(input: Input<ReplicaMessage, ReplicaMessage>, out: Out): void {
+    this.#steps.push({ input: input.kind === 'start' ? { ...input, records: [...input.records] } : { ...input }, choices: [] });
     switch (input.kind) {
       case 'start':
         this.#protocol.start(input.records.flatMap(({ change }) => change as readonly Value[]));
@@ -56,7 +74,7 @@ export class SyncNode {
       }
       case 'timer':
         out.timer(0, input.now + this.#exchangeUs);
-        if (this.#neighbours.length > 0) this.#protocol.contact(this.#neighbours[out.choose(this.#neighbours.length)] as NodeId);
+        if (this.#neighbours.length > 0) this.#protocol.contact(this.#neighbours[this.#choose(this.#neighbours.length, out)] as NodeId);
         return this.#flush([], 'timer', out);
       case 'persisted':
         while (this.#waiting.length > 0 && (this.#waiting[0]?.token as number) <= input.token) this.#waiting.shift()?.tell(out);
@@ -73,6 +91,28 @@ export class SyncNode {
         else tell(out);
       }
     }
+  }
+
+  clone(): SyncNode {
+    const copy = new SyncNode(this.id, this.#neighbours, this.#kind, this.#mode, this.#exchangeUs);
+    for (const { input, choices } of this.#steps) copy.step(input, replaying(choices));
+    return copy;
+  }
+
+  encode(w: Writer): void {
+    w.value(this.#protocol.copy.state());
+    w.value(this.#ids);
+    w.uint(this.#token);
+    for (const step of this.#steps) {
+      step.digest ??= digest(encodeValue([step.input as unknown as Value, step.choices]));
+      w.text(step.digest);
+    }
+  }
+
+  #choose(count: number, out: Out): number {
+    const choice = out.choose(count);
+    this.#steps.at(-1)?.choices.push(choice);
+    return choice;
   }
 
   #apply(asked: Asked, out: Out): void {
@@ -109,7 +149,7 @@ export class SyncNode {
     const held = this.#held.get(to) ?? [];
     this.#held.set(to, held);
     held.push(message);
-    if (held.length > GROUP / 2 + out.choose(GROUP)) for (const late of held.splice(0).reverse()) out.send(to, late, this.#token);
+    if (held.length > GROUP / 2 + this.#choose(GROUP, out)) for (const late of held.splice(0).reverse()) out.send(to, late, this.#token);
   }
 
   get #ids(): readonly number[] {
