@@ -24,6 +24,8 @@ export class HybridClock {
   readonly #maxDriftMs: number;
   #ms = 0;
   #count = 0;
+  /** Gives the timestamps of `tickNearNow` while this clock is too far ahead. */
+  #corrected: HybridClock | null = null;
 
   constructor({ now, maxDriftMs = 60_000 }: HybridClockOptions) {
     this.#now = now;
@@ -33,6 +35,23 @@ export class HybridClock {
   /** The timestamp of a new event. */
   tick(): Timestamp {
     return this.#advance(0, 0);
+  }
+
+  /**
+   * Like `tick`, but never too far ahead of the wall clock. After the wall clock was set back by more than `maxDriftMs`, the
+   * timestamp is therefore lower than earlier ones.
+   */
+  tickNearNow(): Timestamp {
+    const now = this.#now();
+    const timestamp = this.#advance(0, 0, now);
+    if (timestamp.ms - now <= this.#maxDriftMs) return timestamp;
+    if (this.#corrected === null || this.#corrected.#ms - now > this.#maxDriftMs) this.#corrected = new HybridClock({ now: this.#now });
+    return this.#corrected.#advance(0, 0, now);
+  }
+
+  /** Whether the timestamp is more than `maxDriftMs` ahead of the wall clock, so that other clocks refuse it. */
+  isAhead({ ms }: Timestamp): boolean {
+    return ms - this.#now() > this.#maxDriftMs;
   }
 
   /** Returns the timestamp for the arrival of a message with this timestamp. Throws LC_CLOCK if the message is too far ahead. */
@@ -63,8 +82,8 @@ export class HybridClock {
       );
   }
 
-  #advance(ms: number, count: number): Timestamp {
-    const wall = Math.floor(this.#now());
+  #advance(ms: number, count: number, now = this.#now()): Timestamp {
+    const wall = Math.floor(now);
     if (!Number.isFinite(wall)) throw new LightconeError('LC_CLOCK', `the wall clock returned ${wall}, not milliseconds`, {});
     let latest = Math.max(this.#ms, ms, wall);
     const counts = [latest === this.#ms ? this.#count : -1, latest === ms ? count : -1];

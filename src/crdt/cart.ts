@@ -5,9 +5,10 @@
  */
 import type { VersionVector } from '../clocks/index.ts';
 import { LightconeError } from '../core/index.ts';
-import { type Delta, type Entries, type Entry, entriesAt, newestOfEach, type Place } from './dot-store.ts';
+import { type Delta, type Entries, entriesAt, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
-import { describe, sumOf } from './values.ts';
+import { setShare, sharesOf } from './shares.ts';
+import { describe } from './values.ts';
 
 /** A quantity, or null: removed. */
 type Payload = number | null;
@@ -35,8 +36,8 @@ export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Paylo
   }
 
   quantity(item: string): number {
-    const entries = newestOfEach(this.#store.at(item));
-    return entries.some(({ payload }) => payload === null) ? 0 : sumOf(entries.map(({ payload }) => payload as number));
+    const shares = sharesOf(this.#store, item);
+    return shares.hasTombstone ? 0 : shares.sum(0);
   }
 
   /** Increases the quantity of an item, by at least 1. */
@@ -47,11 +48,9 @@ export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Paylo
       });
     if (!Number.isSafeInteger(this.quantity(item) + quantity))
       throw new LightconeError('LC_USAGE', `adding ${quantity} would take the quantity of ${describe(item)} beyond 2^53 - 1`, { quantity });
-    const entries = newestOfEach(this.#store.at(item));
+    const { own, hasTombstone } = sharesOf(this.#store, item);
     // What a removal hides must not come back with it.
-    const removed = entries.some(({ payload }) => payload === null);
-    const own = removed ? 0 : (entries.find((entry) => this.#store.isOwn(entry))?.payload ?? 0);
-    return this.#store.change(item, own + quantity, (entry: Entry<Payload>) => removed || this.#store.isOwn(entry));
+    return hasTombstone ? this.#store.change(item, quantity) : setShare(this.#store, item, own + quantity);
   }
 
   remove(item: string): Delta<Payload> {

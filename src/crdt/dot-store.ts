@@ -3,10 +3,11 @@
  * Shoker, Baquero 2018). An entry that one side lacks, although it has seen its dot, was removed there.
  */
 
-import { compareVectors, stableVector, type VersionVector } from '../clocks/index.ts';
+import { compareVectors, type HybridClock, stableVector, type VersionVector } from '../clocks/index.ts';
 import { LightconeError, type Value } from '../core/index.ts';
 import type { MergeOptions } from './replicated.ts';
 import { type Dot, dotOf, type Known, numberOf, placeOf, RemoteContext, Seen } from './seen.ts';
+import { EntryIndex, type Shares } from './shares.ts';
 import { adoptPayload, checkKey, checkReplicaName, clone, describe } from './values.ts';
 
 /** The key of an entry. Numbers and texts differ: 1 is not "1". */
@@ -41,6 +42,10 @@ export interface Entries<P extends Value> {
   authorOf(entry: Entry<P>): string;
   isOwn(entry: Entry<P>): boolean;
   change(key: Key, payload: P | undefined, replaces?: (entry: Entry<P>) => boolean): Delta<P>;
+  /** Like `change` for the entries of this replica, without visiting the others. */
+  changeOwn?(key: Key, payload: P): Delta<P>;
+  /** Undefined if the key has too few entries for an index. */
+  indexedShares?(key: Key): Shares | undefined;
   /** How many changes of each replica are known without a gap. */
   readonly vector: VersionVector;
   /**
@@ -52,8 +57,8 @@ export interface Entries<P extends Value> {
   state(): Delta<P>;
 }
 
-/** Receives the new payloads of a valid change before it is merged. It may throw to refuse the change. */
-export type Admit<P> = (payloads: readonly P[], options?: MergeOptions) => void;
+/** Receives the new payloads of a valid change before it is merged. It may throw to refuse the change. `clock` stamps the payloads. */
+export type Admit<P> = ((payloads: readonly P[], options?: MergeOptions) => void) & { readonly clock?: HybridClock };
 
 /** The storage of a type. `isPayload` rejects entries that are invalid for this type. */
 export interface Place {
@@ -115,16 +120,8 @@ export interface Watch<P> {
   readonly onBeside?: (key: Key, count: number) => void;
 }
 
-/**
- * The newest entry of each replica. Where changes in between are still missing, an earlier one may stand beside it, and quantities
- * would count twice.
- */
-export function newestOfEach<P>(entries: readonly Entry<P>[]): readonly Entry<P>[] {
-  if (entries.length < 2) return entries;
-  const newest = new Map<number, Entry<P>>();
-  for (const entry of entries) if (entry.dot > (newest.get(placeOf(entry.dot))?.dot ?? 0)) newest.set(placeOf(entry.dot), entry);
-  return [...newest.values()];
-}
+/** A key with more entries gets an index. */
+const MAX_LISTED = 16;
 
 const cloneEntry = <P extends Value>({ dot, payload }: Entry<P>): Entry<P> => ({ dot, payload: clone(payload) });
 
@@ -145,7 +142,7 @@ export class DotStore<P extends Value> implements Entries<P> {
   /** It has made changes since it was created. Before that, it takes its own from where they were saved. */
   #begun = false;
   readonly #seen = new Seen();
-  readonly #entries = new Map<Key, readonly Entry<P>[]>();
+  readonly #entries = new Map<Key, readonly Entry<P>[] | EntryIndex<P>>();
   /** The key of each entry. Built when the first state arrives that is much smaller than this one. */
   #keyByDot: Map<Dot, Key> | null = null;
 
@@ -171,7 +168,21 @@ export class DotStore<P extends Value> implements Entries<P> {
   }
 
   at(key: Key): readonly Entry<P>[] {
-    return this.#entries.get(key) ?? none;
+    const entries = this.#entries.get(key) ?? none;
+    return entries instanceof EntryIndex ? entries.list : entries;
+  }
+
+  indexedShares(key: Key): Shares | undefined {
+    return this.#indexOf(key);
+  }
+
+  #indexOf(key: Key): EntryIndex<P> | undefined {
+    const entries = this.#entries.get(key);
+    return entries instanceof EntryIndex ? entries : undefined;
+  }
+
+  #countAt(key: Key): number {
+    return this.#indexOf(key)?.size ?? this.at(key).length;
   }
 
   /** The name of the replica that made an entry. */
@@ -188,15 +199,21 @@ export class DotStore<P extends Value> implements Entries<P> {
    * changes nothing, if another replica would refuse or alter the key or the payload.
    */
   change(key: Key, payload: P | undefined, replaces: (entry: Entry<P>) => boolean = all): Delta<P> {
-    const before = this.at(key);
-    if (before.length === 0) checkKey(key);
+    return this.#change(key, payload, this.at(key).filter(replaces));
+  }
+
+  changeOwn(key: Key, payload: P): Delta<P> {
+    return this.#change(key, payload, this.#indexOf(key)?.ownEntries ?? this.at(key).filter((entry) => this.isOwn(entry)));
+  }
+
+  #change(key: Key, payload: P | undefined, gone: readonly Entry<P>[]): Delta<P> {
+    if (!this.#entries.has(key)) checkKey(key);
     const stored = payload === undefined ? undefined : adoptPayload(payload);
     if (stored !== undefined && !this.#isPayload(stored, key))
       throw new LightconeError('LC_VALUE', `value is ${describe(stored)}, which is not part of a ${this.type}`, { type: this.type });
-    const gone = before.filter(replaces);
     const made = stored === undefined ? [] : [{ dot: this.#seen.next(this.#own), payload: stored }];
     this.#begun = true;
-    this.#set(key, gone.length === before.length ? made : [...before.filter((entry) => !replaces(entry)), ...made]);
+    this.#replace(key, gone, made);
     return this.#told(gone, made, [key]);
   }
 
@@ -222,6 +239,21 @@ export class DotStore<P extends Value> implements Entries<P> {
     return { type: this.type, seen: { names, upTo: [], cloud }, entries: new Map(keys.map((key) => [key, entries])), whole: false };
   }
 
+  /** `gone` are entries of the key. */
+  #replace(key: Key, gone: readonly Entry<P>[], added: readonly Entry<P>[]): void {
+    if (gone.length === this.#countAt(key)) return this.#set(key, added);
+    const index = this.#indexOf(key);
+    if (index === undefined) return this.#set(key, [...this.at(key).filter((entry) => !gone.includes(entry)), ...added]);
+    for (const entry of gone) {
+      index.delete(entry);
+      this.#keyByDot?.delete(entry.dot);
+    }
+    for (const entry of added) {
+      index.add(entry);
+      this.#keyByDot?.set(entry.dot, key);
+    }
+  }
+
   #set(key: Key, entries: readonly Entry<P>[]): void {
     const { onKey } = this.#watch;
     if (onKey !== undefined && entries.length > 0 !== this.#entries.has(key)) onKey(key, entries.length > 0);
@@ -230,7 +262,7 @@ export class DotStore<P extends Value> implements Entries<P> {
       for (const { dot } of entries) this.#keyByDot.set(dot, key);
     }
     if (entries.length === 0) this.#entries.delete(key);
-    else this.#entries.set(key, entries);
+    else this.#entries.set(key, entries.length > MAX_LISTED ? new EntryIndex(this.#own, entries) : entries);
   }
 
   get vector(): VersionVector {
@@ -251,7 +283,7 @@ export class DotStore<P extends Value> implements Entries<P> {
   /** Everything. Later changes do not change it. */
   state(): Delta<P> {
     const entries = new Map<Key, readonly Entry<P>[]>();
-    for (const [key, list] of this.#entries) entries.set(key, list.map(cloneEntry));
+    for (const key of this.keys) entries.set(key, this.at(key).map(cloneEntry));
     return { type: this.type, seen: this.#seen.known, entries, whole: true };
   }
 
@@ -301,7 +333,7 @@ export class DotStore<P extends Value> implements Entries<P> {
   /** Includes all keys with an entry that the sender of a state has seen. The cost depends on the smaller of the two states. */
   #keysKnownTo(context: RemoteContext): Iterable<Key> {
     if (4 * context.size >= this.size) return this.keys;
-    this.#keyByDot ??= new Map([...this.#entries].flatMap(([key, list]) => list.map(({ dot }) => [dot, key] as const)));
+    this.#keyByDot ??= new Map([...this.keys].flatMap((key) => this.at(key).map(({ dot }) => [dot, key] as const)));
     const keys = new Set<Key>();
     for (const dot of context.dots()) if (this.#keyByDot.has(dot)) keys.add(this.#keyByDot.get(dot) as Key);
     return keys;
@@ -309,19 +341,20 @@ export class DotStore<P extends Value> implements Entries<P> {
 
   /** `list` has the sender's entries of the key, and `added` those of them that are new here. */
   #join(key: Key, list: readonly Entry<P>[], added: readonly Entry<P>[], context: RemoteContext): boolean {
-    const before = this.at(key);
-    let kept = before;
-    if (before.some(({ dot }) => context.has(dot))) {
+    const index = this.#indexOf(key);
+    const candidates = index !== undefined && context.size < index.size ? index.find(context.dots()) : this.at(key);
+    let gone: readonly Entry<P>[] = none;
+    if (candidates.some(({ dot }) => context.has(dot))) {
       const isListed = containsDot(list, (dot) => context.local(dot));
-      kept = before.filter(({ dot }) => !context.has(dot) || isListed(dot));
+      gone = candidates.filter(({ dot }) => context.has(dot) && !isListed(dot));
     }
-    if (added.length === 0 && kept.length === before.length) return false;
-    const besides = added.length - (kept.length === 0 ? 1 : 0);
+    if (added.length === 0 && gone.length === 0) return false;
+    const besides = added.length - (gone.length === this.#countAt(key) ? 1 : 0);
     if (besides > 0) {
       this.#besides += besides;
       this.#watch.onBeside?.(key, besides);
     }
-    this.#set(key, kept.length === 0 ? added : [...kept, ...added]);
+    this.#replace(key, gone, added);
     return true;
   }
 }

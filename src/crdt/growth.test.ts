@@ -1,11 +1,11 @@
-/** Ten times the data costs about ten times the work. Work is counted as look-ups and iteration steps in maps and sets. */
+/** Ten times the data costs about ten times the work. Work is counted as look-ups and iteration steps in maps and sets, and as dots that are taken apart. */
 import { expect, it } from 'vitest';
 import { HybridClock } from '../clocks/index.ts';
-import { AddWinsSet, MessageLog } from './index.ts';
+import { AddWinsSet, Cart, MapCounter, MessageLog, ReplicatedMap } from './index.ts';
 
 function countWork(work: () => void): number {
   const iterators = [new Map().keys(), new Set().keys()].map((iterator) => [Object.getPrototypeOf(iterator) as object, 'next'] as const);
-  const counted = [[Map.prototype, 'get'], [Map.prototype, 'has'], [Set.prototype, 'has'], ...iterators] as const;
+  const counted = [[Map.prototype, 'get'], [Map.prototype, 'has'], [Set.prototype, 'has'], [Math, 'floor'], ...iterators] as const;
   let count = 0;
   const restores = counted.map(([prototype, name]) => {
     const original = Reflect.get(prototype, name) as (...parameters: unknown[]) => unknown;
@@ -45,6 +45,29 @@ const cases: { readonly [name: string]: (size: number) => () => void } = {
     return () => {
       for (const state of states) server.merge(state);
       expect(server.size).toBe(size);
+    };
+  },
+  'many writers of one counter in a map'(size) {
+    const create = (name: string) => new ReplicatedMap<string, MapCounter>(name, (place) => new MapCounter(place));
+    const server = create('server');
+    const changes = range(size).map((i) => create(`writer ${i}`).at('likes').add(1));
+    return () => {
+      for (const change of changes) {
+        server.merge(change);
+        server.at('likes').add(1);
+      }
+      expect(server.at('likes').value).toBe(2 * size);
+    };
+  },
+  'many writers of one item in a cart'(size) {
+    const server = new Cart('server', { deletion: 'wins' });
+    const writers = range(size).map((i) => new Cart(`writer ${i}`, { deletion: 'wins' }));
+    return () => {
+      for (const writer of [...writers, ...writers]) {
+        server.merge(writer.add('milk'));
+        server.add('milk');
+      }
+      expect(server.quantity('milk')).toBe(4 * size);
     };
   },
   'a state of many replicas that closes as many gaps'(size) {

@@ -7,8 +7,8 @@ import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/i
 import { LightconeError, type Value } from '../core/index.ts';
 import { copyValue } from '../core/internal.ts';
 import { admitAll, type Delta, DotStore, type Entry, type Key, refuseOther } from './dot-store.ts';
-import { isStamped, observeWith, type Stamped } from './registers.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
+import { hasTimeAhead, isStamped, observeWith, restamp, type Stamped } from './times.ts';
 import { clone, describe } from './values.ts';
 
 export interface Message<V> {
@@ -34,6 +34,12 @@ const TYPE = 'message-log';
 
 const inOrder = (a: Message<unknown>, b: Message<unknown>): number => compareTimestamps(a.at, b.at) || (a.id < b.id ? -1 : 1);
 
+const MAX_COUNT = 2 ** 16 - 1;
+const successor = ({ ms, count }: Timestamp): Timestamp => (count < MAX_COUNT ? { ms, count: count + 1 } : { ms: ms + 1, count: 0 });
+
+/** `time`, or the first one after `earlier` if that is later. */
+const laterThan = (earlier: Timestamp, time: Timestamp): Timestamp => (compareTimestamps(time, earlier) > 0 ? time : successor(earlier));
+
 export class MessageLog<V extends Value> implements Replicated<readonly Message<V>[], Delta<Payload>> {
   readonly #store: DotStore<Payload>;
   readonly #clock: HybridClock;
@@ -54,14 +60,14 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
 
   /** Copies of the messages, oldest first. */
   get value(): readonly Message<V>[] {
-    const copy = ({ id, replica, at, value, after }: Message<V>): Message<V> => ({
+    const copy = ({ id, replica, value, after }: Message<V>): Message<V> => ({
       id,
       replica,
-      at: { ...at },
+      at: this.#timeOf(id),
       value: clone(value),
       after: [...after],
     });
-    return [...this.#shown.values()].sort(inOrder).map(copy);
+    return [...this.#shown.values()].map(copy).sort(inOrder);
   }
 
   get size(): number {
@@ -71,11 +77,38 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
   /** Stores a copy of the value. Throws LC_VALUE, and changes nothing, for a value that would not be read back equal. */
   add(value: V): Delta<Payload> {
     const copy = copyValue(value, 'value');
-    const { ms, count } = this.#clock.tick();
-    const id = `${this.#store.replica}/${ms}.${count}`;
-    const change = this.#store.change(id, [ms, count, copy, [...this.#latest]]);
+    const idAt = ({ ms, count }: Timestamp): string => `${this.#store.replica}/${ms}.${count}`;
+    let at = this.#clock.tickNearNow();
+    for (const earlier of this.#latest) at = laterThan(this.#timeOf(earlier), at);
+    // A message keeps its id when its time is corrected.
+    while (this.#store.at(idAt(at)).length > 0) at = successor(at);
+    const id = idAt(at);
+    const change = this.#store.change(id, [at.ms, at.count, copy, [...this.#latest]]);
     this.#arrived([id]);
     return change;
+  }
+
+  /** Whether a message of the change, or by default of the state, has a time so far ahead that other replicas refuse it. */
+  isAhead(change: Delta<Payload> = this.state()): boolean {
+    return hasTimeAhead(change, () => this.#clock);
+  }
+
+  /**
+   * Gives the present time to the messages whose time is too far ahead. They keep their ids, authors and order. Returns the whole
+   * state: publish it.
+   */
+  correctTimes(): Delta<Payload> {
+    let latest: Timestamp = { ms: 0, count: 0 };
+    for (const id of this.#shown.keys()) {
+      const at = this.#timeOf(id);
+      if (!this.#clock.isAhead(at) && compareTimestamps(at, latest) > 0) latest = at;
+    }
+    const next = (): Timestamp => {
+      latest = laterThan(latest, this.#clock.tickNearNow());
+      return latest;
+    };
+    restamp(this.#store, () => this.#clock, next);
+    return this.state();
   }
 
   /** Throws LC_CLOCK, and changes nothing, if a message comes from too far in the future. */
@@ -125,7 +158,15 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
   #message(id: string): Message<V> {
     const entry = this.#store.at(id)[0] as Entry<Payload>;
     const [ms, count, value, after] = entry.payload;
-    return { id, replica: this.#store.authorOf(entry), at: { ms, count }, value: value as V, after: after ?? [] };
+    // An entry with a corrected time may have another author than its message.
+    const replica = /^(.*)\/\d+\.\d+$/s.exec(id)?.[1] ?? this.#store.authorOf(entry);
+    return { id, replica, at: { ms, count }, value: value as V, after: after ?? [] };
+  }
+
+  /** The time of a shown message. If several replicas have corrected it, the earliest holds. */
+  #timeOf(id: string): Timestamp {
+    const times = this.#store.at(id).map(({ payload: [ms, count] }) => ({ ms, count }));
+    return times.sort(compareTimestamps)[0] ?? { ...(this.#shown.get(id) as Message<V>).at };
   }
 
   state(): Delta<Payload> {

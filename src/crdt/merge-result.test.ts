@@ -97,7 +97,7 @@ it('a message log loads its own data after the clock was set back, and new messa
   expect(after.merge(before.state())).toBe(false);
 });
 
-it('a nested register loads its own data after the clock was set back, and a new write wins over an older concurrent one', () => {
+it('a nested register loads its own data after the clock was set back, and a new write supersedes the saved one', () => {
   const notes = (name: string, clock: HybridClock) =>
     new ReplicatedMap(
       name,
@@ -109,15 +109,15 @@ it('a nested register loads its own data after the clock was set back, and a new
     );
   const before = notes('a', clockAt(NOW + HOUR));
   before.at(1).fields.title.set('old');
-  const concurrent = notes('b', clockAt(NOW + HOUR - 1))
-    .at(2)
-    .fields.title.set('older');
+  before.at(2).fields.title.set('older');
   const after = notes('a', clockAt(NOW));
   expect(() => after.merge(before.state())).toThrow('ahead of this clock');
   after.merge(before.state(), { saved: true });
   after.at(2).fields.title.set('new');
-  after.merge(concurrent);
   expect([1, 2].map((key) => after.at(key).value.title)).toEqual(['old', 'new']);
+  // It may be this clock that is wrong, so times up to the saved ones are still accepted.
+  const other = notes('b', clockAt(NOW + HOUR - 1));
+  expect(after.merge(other.at(3).fields.title.set('other'))).toBe(true);
 });
 
 it('a clock that is ahead of its wall clock gives more than 65,536 increasing timestamps', () => {

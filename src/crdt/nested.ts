@@ -3,22 +3,14 @@
  * so that one change, or one state, carries everything. A deletion removes what it knows of; what others changed at the same
  * time stays.
  */
-import type { VersionVector } from '../clocks/index.ts';
+import type { HybridClock, VersionVector } from '../clocks/index.ts';
 import { LightconeError, type Value } from '../core/index.ts';
-import {
-  type Admit,
-  type Arrivals,
-  type Delta,
-  DotStore,
-  type Entries,
-  type Entry,
-  type Key,
-  newestOfEach,
-  type Place,
-} from './dot-store.ts';
+import { type Admit, type Arrivals, type Delta, DotStore, type Entries, type Entry, type Key, type Place } from './dot-store.ts';
 import { REGISTERS } from './registers.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
-import { describe, overflows, refuseStep, sumOf } from './values.ts';
+import { type Shares, setShare, sharesOf } from './shares.ts';
+import { hasTimeAhead, restamp } from './times.ts';
+import { describe, overflows, refuseStep } from './values.ts';
 
 /** What stands under a key: further keys, and in the end nothing. */
 type Branch = Map<Key, Branch>;
@@ -107,6 +99,20 @@ class Tree {
     for (const [shape, payloads] of byShape) this.#admits.get(shape)?.(payloads, options);
   }
 
+  isAhead(change?: Delta<Value>): boolean {
+    return this.#admits.size > 0 && hasTimeAhead(change ?? this.store.state(), (key) => this.#clockOf(key));
+  }
+
+  correctTimes(): Delta<Value> {
+    restamp(this.store, (key) => this.#clockOf(key));
+    return this.store.state();
+  }
+
+  #clockOf(key: Key): HybridClock | undefined {
+    const path = pathOf(key);
+    return path === null ? undefined : this.#admits.get(this.#shapeOf(path.slice(0, -1)))?.clock;
+  }
+
   #note(path: Path, isThere: boolean): void {
     const above: Branch[] = [this.#top];
     for (const part of path) {
@@ -169,6 +175,14 @@ class Part<P extends Value> implements Entries<P> {
 
   at(key: Key): readonly Entry<P>[] {
     return isStep(key) && this.#path.every(isStep) ? this.#store.at(this.#key(key)) : [];
+  }
+
+  indexedShares(key: Key): Shares | undefined {
+    return isStep(key) && this.#path.every(isStep) ? this.#store.indexedShares(this.#key(key)) : undefined;
+  }
+
+  changeOwn(key: Key, payload: P): Delta<P> {
+    return this.#store.changeOwn(this.#key(key), payload);
   }
 
   authorOf(entry: Entry<P>): string {
@@ -283,6 +297,16 @@ export class ReplicatedMap<K extends Key, T extends { readonly value: unknown }>
     return this.#spot.under(key).clear();
   }
 
+  /** Whether a register in the change, or by default in the state, has a time so far ahead that other replicas refuse it. */
+  isAhead(change?: Delta<Value>): boolean {
+    return this.#spot.tree.isAhead(change);
+  }
+
+  /** Writes the registers whose time is too far ahead again, with the present time. Returns the whole state: publish it. */
+  correctTimes(): Delta<Value> {
+    return this.#spot.tree.correctTimes();
+  }
+
   merge(change: Delta<Value>, options?: MergeOptions): boolean {
     return this.#spot.tree.store.merge(change, options);
   }
@@ -317,6 +341,16 @@ export class ReplicatedRecord<F extends Fields>
     return this.#spot.tree.conflicts;
   }
 
+  /** Whether a register in the change, or by default in the state, has a time so far ahead that other replicas refuse it. */
+  isAhead(change?: Delta<Value>): boolean {
+    return this.#spot.tree.isAhead(change);
+  }
+
+  /** Writes the registers whose time is too far ahead again, with the present time. Returns the whole state: publish it. */
+  correctTimes(): Delta<Value> {
+    return this.#spot.tree.correctTimes();
+  }
+
   merge(change: Delta<Value>, options?: MergeOptions): boolean {
     return this.#spot.tree.store.merge(change, options);
   }
@@ -335,21 +369,16 @@ export class MapCounter implements Replicated<number, Delta<number>> {
   }
 
   get value(): number {
-    return sumOf(this.#steps);
-  }
-
-  /** The total of each replica. */
-  get #steps(): readonly number[] {
-    return newestOfEach(this.#entries.at(null)).map(({ payload }) => payload);
+    return sharesOf(this.#entries, null).sum(0);
   }
 
   /** `by` is a whole number, and may be negative. */
   add(by = 1): Delta<number> {
-    const isOwn = (entry: Entry<number>): boolean => this.#entries.isOwn(entry);
     if (!Number.isSafeInteger(by)) refuseStep(by);
-    const total = (newestOfEach(this.#entries.at(null)).find(isOwn)?.payload ?? 0) + by;
-    if (!Number.isSafeInteger(total) || overflows(sumOf([...this.#steps, by]), by)) refuseStep(by);
-    return this.#entries.change(null, total, isOwn);
+    const shares = sharesOf(this.#entries, null);
+    const total = shares.own + by;
+    if (!Number.isSafeInteger(total) || overflows(shares.sum(by), by)) refuseStep(by);
+    return setShare(this.#entries, null, total);
   }
 
   merge(change: Delta<number>, options?: MergeOptions): boolean {

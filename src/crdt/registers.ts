@@ -2,8 +2,9 @@
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
 import type { Value } from '../core/index.ts';
 import { copyValue } from '../core/internal.ts';
-import { type Admit, type Delta, type Entries, type Entry, entriesAt, type Key, type Place } from './dot-store.ts';
+import { type Delta, type Entries, type Entry, entriesAt, type Key, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
+import { hasTimeAhead, isStamped, observeWith, restamp, type Stamped } from './times.ts';
 import { clone } from './values.ts';
 
 export interface Sibling<V> {
@@ -23,22 +24,7 @@ export const keepAll = <V>(siblings: readonly Sibling<V>[]): readonly V[] => sib
 /** Keeps the value with the latest timestamp. `conflicts` counts the values that are lost. */
 export const lastWriter = <V>(siblings: readonly [Sibling<V>, ...Sibling<V>[]]): V => siblings[siblings.length - 1]?.value as V;
 
-/** A value with the time at which it was written. */
-export type Stamped = readonly [ms: number, count: number, value: Value];
-
-export const isStamped = (payload: unknown): boolean =>
-  Array.isArray(payload) && payload.length === 3 && payload.slice(0, 2).every((part) => Number.isSafeInteger(part) && part >= 0);
-
 export const REGISTERS = 'register-map';
-
-/** Advances the clock to the latest of the new values. Throws LC_CLOCK, with the clock unchanged, if that is too far in the future. */
-export const observeWith =
-  (clock: HybridClock): Admit<readonly [ms: number, count: number, ...rest: Value[]]> =>
-  (payloads, options) => {
-    let latest: Timestamp = { ms: 0, count: 0 };
-    for (const [ms, count] of payloads) if (compareTimestamps({ ms, count }, latest) > 0) latest = { ms, count };
-    clock.observe(latest, options);
-  };
 
 export interface RegisterOptions<V, R> {
   readonly resolve: Resolver<V, R>;
@@ -70,6 +56,16 @@ export class Register<V extends Value, R = V> implements Replicated<R | undefine
 
   set(value: V): Delta<Stamped> {
     return this.#only.set(null, value);
+  }
+
+  /** See `RegisterMap`. */
+  isAhead(change?: Delta<Stamped>): boolean {
+    return this.#only.isAhead(change);
+  }
+
+  /** See `RegisterMap`. */
+  correctTimes(): Delta<Stamped> {
+    return this.#only.correctTimes();
   }
 
   merge(change: Delta<Stamped>, options?: MergeOptions): boolean {
@@ -120,12 +116,26 @@ export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyM
   /** Stores a copy of the value. Throws LC_VALUE, and changes nothing, for a key or value that would not be read back equal. */
   set(key: Key, value: V): Delta<Stamped> {
     const copy = copyValue(value, 'value');
-    const { ms, count } = this.#options.clock?.tick() ?? { ms: 0, count: 0 };
+    const { ms, count } = this.#options.clock?.tickNearNow() ?? { ms: 0, count: 0 };
     return this.#store.change(key, [ms, count, copy]);
   }
 
   delete(key: Key): Delta<Stamped> {
     return this.#store.change(key, undefined);
+  }
+
+  /** Whether a value of the change, or by default of the state, has a time so far ahead that other replicas refuse it. */
+  isAhead(change?: Delta<Stamped>): boolean {
+    const { clock } = this.#options;
+    if (clock === undefined) return false;
+    if (change !== undefined) return hasTimeAhead(change, () => clock);
+    return [...this.#store.keys].some((key) => this.#store.at(key).some(({ payload: [ms, count] }) => clock.isAhead({ ms, count })));
+  }
+
+  /** Writes the values whose time is too far ahead again, with the present time. Returns the whole state: publish it. */
+  correctTimes(): Delta<Stamped> {
+    restamp(this.#store, () => this.#options.clock);
+    return this.state();
   }
 
   /** Throws LC_CLOCK, and changes nothing, if a value comes from too far in the future. */

@@ -212,7 +212,8 @@ export class Replication<C extends Change> {
   #sendMissing(peer: Peer): void {
     while (peer.name !== null && !peer.isPaused && peer.checked < this.#log.last && this.#peers.has(peer)) {
       const entry = this.#log.at(peer.checked + 1);
-      if (entry === undefined) {
+      // The peer would refuse a change that was made while the clock was ahead. The state may no longer have its time.
+      if (entry === undefined || this.#store.isAhead?.(changeFrom<C>(entry.change, entry.change.length))) {
         peer.told = 0;
         peer.checked = this.#log.last;
         this.#send(peer, peer.checked, { change: this.#stateBytes(), atMs: 0 });

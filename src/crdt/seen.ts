@@ -118,6 +118,7 @@ export class RemoteContext {
   readonly #places: readonly number[];
   readonly #upTo = new Map<number, number>();
   readonly #cloud: ReadonlySet<Dot>;
+  #size: number | undefined;
 
   /** Does not change `seen`. Throws LC_DELTA or LC_VALUE for a context that no replica can have. */
   constructor({ names, upTo, cloud }: Known, seen: Seen) {
@@ -151,7 +152,8 @@ export class RemoteContext {
 
   /** The number of dots. */
   get size(): number {
-    return [...this.#upTo.values()].reduce((sum, number) => sum + number, this.#cloud.size);
+    this.#size ??= [...this.#upTo.values()].reduce((sum, number) => sum + number, this.#cloud.size);
+    return this.#size;
   }
 
   *dots(): Iterable<Dot> {
