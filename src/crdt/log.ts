@@ -5,11 +5,10 @@
  */
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
 import { LightconeError, type Value } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
 import { admitAll, type Delta, DotStore, type Entry, type Key, refuseOther } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { hasTimeAhead, isStamped, observeWith, restamp, type Stamped } from './times.ts';
-import { clone, describe } from './values.ts';
+import { clone, copyWritten, describe } from './values.ts';
 
 export interface Message<V> {
   /** The unique id of the message. */
@@ -76,7 +75,7 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
 
   /** Stores a copy of the value. Throws LC_VALUE, and changes nothing, for a value that would not be read back equal. */
   add(value: V): Delta<Payload> {
-    const copy = copyValue(value, 'value');
+    const copy = copyWritten(value);
     const idAt = ({ ms, count }: Timestamp): string => `${this.#store.replica}/${ms}.${count}`;
     let at = this.#clock.tickNearNow();
     for (const earlier of this.#latest) at = laterThan(this.#timeOf(earlier), at);

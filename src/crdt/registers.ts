@@ -1,11 +1,10 @@
 /** A map whose values are written as a whole. Values that were written at the same time are siblings, until one of them, or another, is chosen. */
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
 import type { Value } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
 import { type Delta, type Entries, type Entry, entriesAt, type Key, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { hasTimeAhead, isStamped, observeWith, restamp, type Stamped } from './times.ts';
-import { clone } from './values.ts';
+import { clone, copyWritten } from './values.ts';
 
 export interface Sibling<V> {
   readonly value: V;
@@ -115,7 +114,7 @@ export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyM
 
   /** Stores a copy of the value. Throws LC_VALUE, and changes nothing, for a key or value that would not be read back equal. */
   set(key: Key, value: V): Delta<Stamped> {
-    const copy = copyValue(value, 'value');
+    const copy = copyWritten(value);
     const { ms, count } = this.#options.clock?.tickNearNow() ?? { ms: 0, count: 0 };
     return this.#store.change(key, [ms, count, copy]);
   }

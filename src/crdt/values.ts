@@ -27,6 +27,19 @@ export function checkKey(key: unknown): void {
   copyValue(key, 'key');
 }
 
+/** Replicas accept changes of 64 MiB. The rest is room for the key and the message around it. */
+const MAX_VALUE_BYTES = 64 * 1024 * 1024 - 128 * 1024;
+
+/** A copy of a value that the application writes. Throws LC_VALUE if other replicas would alter or refuse it. */
+export function copyWritten(value: unknown): Value {
+  const copy = copyValue(value, 'value');
+  const { length } = encodeValue(copy);
+  if (length <= MAX_VALUE_BYTES) return copy;
+  throw new LightconeError('LC_VALUE', `value has ${length} bytes, and the limit is ${MAX_VALUE_BYTES}: split it, or store it elsewhere`, {
+    length,
+  });
+}
+
 /**
  * A copy of a payload that equals what other replicas decode. Unlike `copyValue` it accepts NaN and deep nesting, which data of
  * earlier releases may contain. Throws LC_VALUE.
