@@ -1,3 +1,4 @@
 /** What other modules share with this one. It is no entry point of the package, and no promise to users. */
 export { checkRequest } from './check-request.ts';
 export { copyValue, describeUnsupported, isRecord, valueError } from './copy-value.ts';
+export { setField } from './value.ts';

@@ -2,7 +2,7 @@
 import { type Event, type Filter, type Recorded, type Selection, type Span, selectionsOf } from './event.ts';
 import { encodeDocument } from './json-value.ts';
 import type { Connection } from './serial-engine.ts';
-import { encode, recorded, type StoredRow } from './stored-row.ts';
+import { encode, placed, recorded, type StoredRow } from './stored-row.ts';
 
 interface Entry {
   readonly row: StoredRow;
@@ -79,7 +79,7 @@ export class MemoryConnection implements Connection {
       this.#entries.length = first;
       this.#versions.set(stream, version);
     });
-    return events.map((event, i) => ({ ...event, position: first + i + 1, stream, version: version + i + 1, time }));
+    return events.map((event, i) => placed(event, first + i + 1, stream, version + i + 1, time));
   }
 
   async put(collection: string, name: string, document: unknown): Promise<void> {

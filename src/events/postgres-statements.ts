@@ -9,7 +9,7 @@ import { keyOf, type Locks, locksFor, ORDER_LOCK, PROJECTION_CLASS } from './pos
 import { CHANNEL, PENDING } from './postgres-schema.ts';
 import type { Queries, Row } from './postgres-session.ts';
 import { type Dialect, pageOf, rowColumns, type Statement, sql } from './sql-page.ts';
-import { damaged, describeAltered, encode, ownChecksum, recorded, type StoredRow, UNCHECKED } from './stored-row.ts';
+import { damaged, describeAltered, encode, ownChecksum, placed, recorded, type StoredRow, UNCHECKED } from './stored-row.ts';
 
 /** Where a position stands in the order of reading. Positions have gaps where transactions failed. */
 const atOrBefore = (column: string): string =>
@@ -110,7 +110,7 @@ export async function callAppend(
   );
   if (row === undefined) return null;
   const [version, time, positions] = [Number(row[0]), Number(row[1]), String(row[2]).slice(1, -1).split(',')];
-  return events.map((event, i) => ({ ...event, position: Number(positions[i]), stream, version: version + i + 1, time }));
+  return events.map((event, i) => placed(event, Number(positions[i]), stream, version + i + 1, time));
 }
 
 export class PostgresReader implements Reader {

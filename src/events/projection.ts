@@ -51,7 +51,7 @@ interface Version {
 
 /** What `evolve` would get after a restart, such as a text for a Date. The result must not depend on where a page ends. */
 const asStored = <Document>(id: string, document: Document | undefined): Document | undefined =>
-  document === undefined ? undefined : (JSON.parse(encodeDocument(id, document).text) as Document);
+  document === undefined ? undefined : (encodeDocument(id, document).copy as Document);
 
 export class Projection<Document, E extends Event = Event> {
   readonly #engine: Engine;

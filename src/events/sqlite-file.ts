@@ -113,6 +113,7 @@ export class SqliteFile {
     this.#database = this.#explained(() => new DatabaseSync(path, { timeout: alone ? CLOSING_MS : BUSY_MS }));
     try {
       this.#explained(() => this.#prepare(mustExist));
+      this.#database.exec('PRAGMA busy_timeout = 0');
       if (existsSync(marker)) rmSync(marker, { force: true });
     } catch (error) {
       this.#database.close();
@@ -125,7 +126,20 @@ export class SqliteFile {
   }
 
   rows(text: string, ...parameters: readonly SQLInputValue[]): readonly (readonly unknown[])[] {
-    return this.#explained(() => this.#statement(text).all(...parameters) as unknown as readonly (readonly unknown[])[]);
+    const all = (): readonly (readonly unknown[])[] =>
+      this.#statement(text).all(...parameters) as unknown as readonly (readonly unknown[])[];
+    try {
+      return this.#explained(all);
+    } catch (error) {
+      // A read waits only while another process recovers the log or closes the file.
+      if (!isBusy(error) || this.isAlone) throw error;
+      this.#database.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
+      try {
+        return this.#explained(all);
+      } finally {
+        this.#database.exec('PRAGMA busy_timeout = 0');
+      }
+    }
   }
 
   /** The first value of the first row; 0 if there is none. */
@@ -134,7 +148,11 @@ export class SqliteFile {
   }
 
   run(text: string, ...parameters: readonly SQLInputValue[]): void {
-    this.#explained(() => this.#statement(text).run(...parameters));
+    try {
+      this.#statement(text).run(...parameters);
+    } catch (error) {
+      throw this.#explain(error);
+    }
   }
 
   /**
@@ -143,13 +161,10 @@ export class SqliteFile {
    */
   async beginWriting(): Promise<void> {
     for (let waited = 0, pause = 1; ; waited += pause, pause = Math.min(2 * pause, MAX_RETRY_MS)) {
-      this.#database.exec('PRAGMA busy_timeout = 0');
       try {
         return this.run('BEGIN IMMEDIATE');
       } catch (error) {
         if (!isBusy(error) || waited >= BUSY_MS) throw error;
-      } finally {
-        this.#database.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
       }
       await sleep(pause);
     }

@@ -2,6 +2,7 @@
  * Events in one SQLite file, in the order of their positions. Each checksum continues the one before it, and the last position
  * is recorded apart from the events, so an event that was altered or removed is noticed, also at the end.
  */
+import { crc32 } from 'node:zlib';
 import type { Restoring, View } from './capabilities.ts';
 import { STORE } from './collections.ts';
 import type { Event, Filter, Recorded, Span } from './event.ts';
@@ -10,7 +11,7 @@ import { Pacer } from './pacer.ts';
 import type { Connection } from './serial-engine.ts';
 import { type Dialect, needsScan, pageOf, rowColumns, sql } from './sql-page.ts';
 import { type FileOptions, SqliteFile } from './sqlite-file.ts';
-import { checksum, damaged, describeAltered, encode, recorded, type StoredRow, UNCHECKED } from './stored-row.ts';
+import { checkedText, checksum, damaged, describeAltered, encode, placed, recorded, type StoredRow, UNCHECKED } from './stored-row.ts';
 
 /** How often it looks whether another process has written. */
 const LOOK_MS = 50;
@@ -101,9 +102,9 @@ export class SqliteConnection implements Connection, Restoring {
     // After lost events the chain stays broken, and their positions are not used again.
     let sum = before > (lastPosition ?? 0) ? before : (lastSum ?? 0);
     const appended = events.map((event, i) => {
-      const place = { position: before + i + 1, stream, version: version + i + 1, time };
-      sum = this.#insert(event, [place.position, stream, place.version, event.type, time, ...encode(event)], sum);
-      return { ...event, ...place };
+      const [data, more] = encode(event);
+      sum = this.#insert(event, [before + i + 1, stream, version + i + 1, event.type, time, data, more], sum);
+      return placed(event, before + i + 1, stream, version + i + 1, time);
     });
     this.#recordEnd(before + events.length);
     return appended;
@@ -237,13 +238,23 @@ export class SqliteConnection implements Connection, Restoring {
 
   #readPage(filter: Filter, span: Span, limit: number): readonly Recorded[] {
     const { text, parameters } = pageOf(filter, span, dialect, limit);
-    let previous: CheckedRow | undefined;
-    return (this.#file.rows(text, ...parameters) as readonly CheckedRow[]).map((row) => {
-      const before = previous?.[0] === row[0] - 1 ? previous[7] : this.#checksumBefore(row[0]);
+    const rows = this.#file.rows(text, ...parameters) as readonly CheckedRow[];
+    for (let start = 0, end = 1; start < rows.length; end++) {
+      if (rows[end]?.[0] === (rows[end - 1] as CheckedRow)[0] + 1) continue;
+      this.#checkRun(rows.slice(start, end));
+      start = end;
+    }
+    return rows.map(recorded);
+  }
+
+  /** The checksums are chained, so one computation checks a run of neighbours. */
+  #checkRun(rows: readonly CheckedRow[]): void {
+    let before = this.#checksumBefore((rows[0] as CheckedRow)[0]);
+    if (crc32(rows.map(checkedText).join(''), before >>> 0) === rows.at(-1)?.[7]) return;
+    for (const row of rows) {
       if (!isIntact(row, before)) throw damaged(this.#file.path, `${describeAltered(row)}, or one before it is missing`);
-      previous = row;
-      return recorded(row);
-    });
+      before = row[7];
+    }
   }
 
   #checksumBefore(position: number): number {

@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { LightconeError } from '../core/index.ts';
 import type { Event, Recorded } from './event.ts';
-import { checkName, encodeJson } from './json-value.ts';
+import { checkName, type Encoded, encodeJson } from './json-value.ts';
 
 export type StoredRow = readonly [
   position: number,
@@ -18,48 +18,62 @@ export type StoredRow = readonly [
 /** An operator stores this checksum to accept an event that was edited on purpose. */
 export const UNCHECKED = -1;
 
-const ENCODED = Symbol('encoded');
 type Columns = readonly [data: string, more: string | null];
 
-function encodeMore({ type, tags, metadata, schema }: Event): string | null {
+function encodeMore({ type, tags, metadata, schema }: Event): Encoded | null {
   if (tags === undefined && metadata === undefined && schema === undefined) return null;
   if (tags != null && !Array.isArray(tags))
     throw new LightconeError('LC_EVENT', `the tags of ${type} are of type ${typeof tags}: use a list of texts`, { path: 'tags' });
   for (const [i, tag] of (tags ?? []).entries()) checkName(tag, `tags[${i}] of ${type}`);
   if (schema !== undefined && !(Number.isSafeInteger(schema) && schema >= 1))
     throw new LightconeError('LC_EVENT', `the schema of ${type} is ${String(schema)}: use a whole number from 1`, { path: 'schema' });
-  return encodeJson({ tags, metadata, schema }, `the metadata of ${type}`, 'event').text;
+  return encodeJson({ tags, metadata, schema }, `the metadata of ${type}`, 'event');
 }
 
-/** Throws LC_EVENT for an event that would not be read back as it is. */
-export function encode(event: Event): Columns {
-  if (typeof event !== 'object' || event === null)
-    throw new LightconeError('LC_EVENT', `an event is ${String(event)}: use an object with type and data`);
-  const known = (event as { readonly [ENCODED]?: Columns })[ENCODED];
-  if (known !== undefined) return known;
-  checkName(event.type, 'the type of an event');
-  return [encodeJson(event.data, `the data of ${event.type}`, 'data').text, encodeMore(event)];
+/** A checked copy of an event, as readers will get it, which remembers its columns. */
+class CapturedEvent implements Event {
+  readonly type: string;
+  readonly data: unknown;
+  readonly #columns: Columns;
+
+  constructor(event: Event) {
+    if (typeof event !== 'object' || event === null)
+      throw new LightconeError('LC_EVENT', `an event is ${String(event)}: use an object with type and data`);
+    checkName(event.type, 'the type of an event');
+    const data = encodeJson(event.data, `the data of ${event.type}`, 'data');
+    const more = encodeMore(event);
+    this.type = event.type;
+    this.data = data.copy;
+    if (more !== null) Object.assign(this, more.copy);
+    this.#columns = [data.text, more?.text ?? null];
+  }
+
+  static columnsOf(event: Event): Columns {
+    return (event instanceof CapturedEvent ? event : new CapturedEvent(event)).#columns;
+  }
 }
 
-/** A checked copy of the event, as readers will get it. The caller may change the original afterwards. */
-export function capture<E extends Event>(event: E): E {
-  const columns = encode(event);
-  const [data, more] = columns;
-  const copy = { type: event.type, data: JSON.parse(data) as unknown };
-  if (more !== null) Object.assign(copy, JSON.parse(more));
-  return Object.defineProperty(copy, ENCODED, { value: columns }) as E;
-}
+/** The caller may change the original afterwards. Throws LC_EVENT for an event that would not be read back as it is. */
+export const capture = <E extends Event>(event: E): E => new CapturedEvent(event) as Event as E;
+
+export const encode = CapturedEvent.columnsOf;
+
+/** An event that was appended. Most have only a type and data, and a literal is far cheaper than a spread. */
+export const placed = (event: Event, position: number, stream: string, version: number, time: number): Recorded =>
+  event.tags === undefined && event.metadata === undefined && event.schema === undefined
+    ? { type: event.type, data: event.data, position, stream, version, time }
+    : { ...event, position, stream, version, time };
 
 export function recorded([position, stream, version, type, time, data, more]: readonly [...StoredRow, ...unknown[]]): Recorded {
   const event = { position, stream, version, type, time, data: JSON.parse(data) as unknown };
   return more === null ? event : { ...event, ...(JSON.parse(more) as Partial<Event>) };
 }
 
+export const checkedText = ([position, stream, version, type, time, data, more]: readonly [...StoredRow, ...unknown[]]): string =>
+  `${position}\n${stream}\n${version}\n${type}\n${time}\n${data}\n${more ?? ''}`;
+
 /** Also differs if an earlier event was changed, removed or added. It finds damage, not forgery. */
-export const checksum = (
-  [position, stream, version, type, time, data, more]: readonly [...StoredRow, ...unknown[]],
-  before: number,
-): number => crc32(`${position}\n${stream}\n${version}\n${type}\n${time}\n${data}\n${more ?? ''}`, before);
+export const checksum = (row: readonly [...StoredRow, ...unknown[]], before: number): number => crc32(checkedText(row), before);
 
 /** Of one event, without its position and time. */
 export const ownChecksum = (stream: string, version: number, type: string, data: string, more: string | null): number =>
