@@ -36,13 +36,17 @@ export class SyncNode implements Node<ReplicaMessage, ReplicaMessage, Shown> {
   readonly #protocol: SyncProtocol;
   /** A `Replication` and its open links can be neither copied nor encoded, but they follow from these steps. */
   readonly #steps: Step[] = [];
+  /** Not state: follows from the steps. */
   readonly #known = new Set<number>();
+  /** Not state: follows from the steps. */
   #seen: ReadonlySet<string> = new Set();
-  /** Single changes that are not sent yet, by receiver. */
+  /** Single changes that are not sent yet, by receiver. Not state: follows from the steps. */
   readonly #held = new Map<NodeId, ReplicaMessage[]>();
+  /** Not state: follows from the steps. */
   #made = 0;
+  /** Not state: follows from the steps. */
   #token = 0;
-  /** Answers that wait until their change is durable. */
+  /** Answers that wait until their change is durable. Not state: follows from the steps. */
   readonly #waiting: { readonly token: number; readonly tell: (out: Out) => void }[] = [];
 
   constructor(id: NodeId, neighbours: readonly NodeId[], kind: ReplicatedKind, mode: SyncMode, exchangeUs: number) {
