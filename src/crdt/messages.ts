@@ -13,6 +13,9 @@ export type ReplicationMessage =
    */
   | { readonly kind: 'change'; readonly base: number; readonly number: number; readonly atMs: number; readonly change: Uint8Array };
 
+/** The largest change that a replica accepts from another, in every release. */
+export const MAX_CHANGE_BYTES = 64 * 1024 * 1024;
+
 const HELLO = 0;
 const CHANGE = 1;
 /** Ancestors are written among the cursors, with this prefix. Releases without sessions ignore them there. */

@@ -10,10 +10,11 @@ import { ChangeLog, type LogEntry } from './change-log.ts';
 import { Cursors } from './cursors.ts';
 import type { Delta } from './dot-store.ts';
 import { Measures } from './measures.ts';
-import { type Heard, messageBytes, messageFrom, type ReplicationMessage } from './messages.ts';
+import { type Heard, MAX_CHANGE_BYTES, messageBytes, messageFrom, type ReplicationMessage } from './messages.ts';
 import type { Replicated } from './replicated.ts';
 import { recordBytes, recordFrom, type SavedRecord } from './saved-records.ts';
 import { type Dot, dotOf, numberOf, placeOf } from './seen.ts';
+import { splitMessage } from './state-pieces.ts';
 
 export interface ReplicationOptions {
   /**
@@ -44,6 +45,9 @@ export interface Link {
 
 const RECEIPT_EVERY = 8;
 const RECEIPT_BYTES = 4096;
+/** A larger state is sent in pieces. The difference is room for the message and a greeting. */
+const MAX_WHOLE_BYTES = MAX_CHANGE_BYTES - 64 * 1024;
+const PIECE_BYTES = 8 * 1024 * 1024;
 
 interface Peer {
   readonly send: (bytes: Uint8Array) => void;
@@ -213,14 +217,16 @@ export class Replication<C extends Change> {
     while (peer.name !== null && !peer.isPaused && peer.checked < this.#log.last && this.#peers.has(peer)) {
       const entry = this.#log.at(peer.checked + 1);
       // The peer would refuse a change that was made while the clock was ahead. The state may no longer have its time.
-      if (entry === undefined || this.#store.isAhead?.(changeFrom<C>(entry.change, entry.change.length))) {
+      // The same goes for a change that is too large.
+      if (entry === undefined || entry.change.length > MAX_CHANGE_BYTES || this.#store.isAhead?.(changeFrom<C>(entry.change))) {
         peer.told = 0;
         peer.checked = this.#log.last;
         this.#send(peer, peer.checked, { change: this.#stateBytes(), atMs: 0 });
         continue;
       }
       peer.checked++;
-      const hasIt = entry.fromNumber <= (peer.sessions.get(entry.from) ?? -1);
+      // A piece of a state has no number, so only the session that sent it is sure to have it.
+      const hasIt = (entry.fromNumber || Number.POSITIVE_INFINITY) <= (peer.sessions.get(entry.from) ?? -1);
       // A peer that only writes gets one of its changes back now and then, or its cursor would fall out of the log.
       const isReceipt =
         peer.checked === this.#log.last && peer.checked - peer.told >= RECEIPT_EVERY && entry.change.length <= RECEIPT_BYTES;
@@ -231,7 +237,8 @@ export class Replication<C extends Change> {
   #send(peer: Peer, number: number, { change, atMs }: Pick<LogEntry, 'change' | 'atMs'>): void {
     const base = peer.told;
     peer.told = number;
-    peer.send(messageBytes({ kind: 'change', base, number, atMs, change }));
+    const message = { kind: 'change', base, number, atMs, change } as const;
+    for (const piece of change.length > MAX_WHOLE_BYTES ? splitMessage(message, PIECE_BYTES) : [message]) peer.send(messageBytes(piece));
   }
 
   #receive(peer: Peer, bytes: Uint8Array): void {
@@ -244,7 +251,7 @@ export class Replication<C extends Change> {
     peer.isCursorUnsaved = !isNew && (hasMoved || peer.isCursorUnsaved);
     this.#measures.received(isNew);
     if (!isNew) return;
-    this.#add({ change, from: peer.name, fromNumber: number, atMs });
+    this.#add({ change, from: peer.name, fromNumber: number === base ? 0 : number, atMs });
     this.#notify(atMs);
   }
 

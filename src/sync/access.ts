@@ -12,7 +12,7 @@ export interface ServerOptions {
   readonly authorize?: (request: IncomingMessage) => boolean | Promise<boolean>;
   /** The largest message. The default is 64 MiB. */
   readonly maxBytes?: number;
-  /** Called when `authorize` throws, or an HTTP request fails on the server's side. By default the error is logged. */
+  /** Called when `authorize` throws, a WebSocket message exceeds `maxBytes`, or an HTTP request fails on the server. By default it logs. */
   readonly onError?: (error: unknown) => void;
 }
 

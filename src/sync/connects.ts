@@ -15,3 +15,14 @@ export const randomName = (): string =>
 /** Connects with a random session name, which `Replication` cannot draw itself: its module is deterministic. */
 export const openLink = (store: Connects, send: (bytes: Uint8Array) => void, waits = false): Link =>
   store.connect(send, waits, randomName());
+
+const closedStores = new WeakSet<Connects>();
+const endListeners = new WeakMap<Link, () => void>();
+
+export const markClosed = (store: Connects): void => void closedStores.add(store);
+/** A closed store never connects again, so a channel need not retry. */
+export const isClosedStore = (store: Connects): boolean => closedStores.has(store);
+
+/** `listener` is called if the store ends the link. The channel must then end too, or its peer would wait for ever. */
+export const onLinkEnd = (link: Link, listener: () => void): void => void endListeners.set(link, listener);
+export const reportLinkEnd = (link: Link): void => endListeners.get(link)?.();

@@ -1,12 +1,55 @@
 /** Writes of whole files that leave either the old or the new content, also after a crash or on a full disk. */
-import { open, rename, rm, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { lstatSync, readlinkSync, realpathSync } from 'node:fs';
+import { open, rename, rm, stat } from 'node:fs/promises';
+import { basename, dirname, isAbsolute, join, sep } from 'node:path';
 import { digest } from '../core/index.ts';
 
-/** Writes `temporary`, and renames it to `path`. `beforeRename` may throw to keep the old file. */
-export async function replaceFile(path: string, temporary: string, bytes: Uint8Array, beforeRename?: () => Promise<void>): Promise<void> {
+/** The path without symbolic links, also if the file that a link names does not exist yet. Its folder must exist. */
+export function resolveLinks(path: string): string {
   try {
-    await writeFile(temporary, bytes, { flush: true });
+    return realpathSync.native(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+  }
+  const folder = realpathSync.native(dirname(path));
+  if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return join(folder, basename(path));
+  const target = readlinkSync(path);
+  // Not `join`: it would drop a `..` that follows a link.
+  return resolveLinks(isAbsolute(target) ? target : folder + sep + target);
+}
+
+/** Writes a new file with the permissions and owner of `model`, if that exists. */
+async function writeLike(model: string, path: string, bytes: Uint8Array): Promise<void> {
+  const like = await stat(model).catch(() => null);
+  // A crash may have left one with other permissions.
+  await rm(path, { force: true });
+  const file = await open(path, 'wx', like === null ? 0o666 : like.mode & 0o700);
+  try {
+    if (like !== null) {
+      // Only root may give a file away, and some file systems have neither owners nor modes.
+      await file
+        .chown(like.uid, like.gid)
+        .catch(() => file.chown(-1, like.gid))
+        .catch(() => {});
+      await file.chmod(like.mode & 0o777).catch(() => {});
+    }
+    await file.writeFile(bytes);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+/** Writes `temporary`, and renames it to `path`. `beforeRename` may throw to keep the old file. `model` gives the permissions. */
+export async function replaceFile(
+  path: string,
+  temporary: string,
+  bytes: Uint8Array,
+  beforeRename?: () => Promise<void>,
+  model = path,
+): Promise<void> {
+  try {
+    await writeLike(model, temporary, bytes);
     await beforeRename?.();
     await rename(temporary, path);
   } catch (error) {
@@ -25,6 +68,6 @@ export async function syncFolderOf(path: string): Promise<void> {
 /** Keeps the content of a damaged file beside it, before the file is replaced. Returns the path of the copy. */
 export async function keepDamaged(path: string, bytes: Uint8Array): Promise<string> {
   const copy = `${path}.damaged-${digest(bytes)}`;
-  await replaceFile(copy, `${copy}.new`, bytes);
+  await replaceFile(copy, `${copy}.new`, bytes, undefined, path);
   return copy;
 }

@@ -35,10 +35,22 @@ export function deliver(link: Link, message: Uint8Array): void {
   }
 }
 
+/** A write found no room and left the storage as it was, so its records may be appended again. */
+export const isCleanFailure = (error: unknown): boolean => error instanceof LightconeError && 'isUnchanged' in error.data;
+
+export function isDiskFull(cause: unknown): boolean {
+  const { code, name } = (cause ?? {}) as { readonly code?: unknown; readonly name?: string };
+  return code === 'ENOSPC' || code === 'EDQUOT' || name === 'QuotaExceededError';
+}
+
 /** An error of the platform, in one sentence. */
-export function storageError(what: string, cause: unknown): LightconeError {
+export function storageError(what: string, cause: unknown, data: { readonly isUnchanged?: true } = {}): LightconeError {
   if (cause instanceof LightconeError) return cause;
-  const { code, name, message } = (cause ?? {}) as { readonly code?: unknown; readonly name?: string; readonly message?: string };
-  const full = code === 'ENOSPC' || code === 'EDQUOT' || name === 'QuotaExceededError';
-  return new LightconeError(full ? 'LC_DISK_FULL' : 'LC_FILE', `${what}: ${typeof code === 'string' ? code : message}`, {}, cause);
+  const { code, message } = (cause ?? {}) as { readonly code?: unknown; readonly message?: string };
+  return new LightconeError(
+    isDiskFull(cause) ? 'LC_DISK_FULL' : 'LC_FILE',
+    `${what}: ${typeof code === 'string' ? code : message}`,
+    data,
+    cause,
+  );
 }

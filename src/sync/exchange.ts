@@ -3,13 +3,18 @@
  * is kept between two questions, so any server of many may answer.
  */
 import { LightconeError, Reader, Writer } from '../core/index.ts';
-import { messageBytes, messageFrom } from '../crdt/index.ts';
+import { type Heard, messageBytes, messageFrom } from '../crdt/index.ts';
 import { type Connects, openLink } from './connects.ts';
 import { deliver } from './errors.ts';
 import { forEachYielding } from './pacing.ts';
+import { fitMessage, MIN_PIECE_BYTES } from './sizes.ts';
 
 /** Behind a load balancer every answer may come from another server. One exchange sends changes to this many. */
 const MAX_SERVERS = 3;
+/** Changes per question. nginx accepts 1 MiB by default. */
+const BATCH_BYTES = 512 * 1024;
+/** Among the cursors of a question that continues a backlog: this prefix, and the server that has got all of it so far. */
+const CONTINUES = '\u0001continues ';
 
 function pack(messages: readonly Uint8Array[]): Uint8Array {
   const w = new Writer(64 + messages.reduce((sum, { length }) => sum + length + 8, 0));
@@ -19,7 +24,14 @@ function pack(messages: readonly Uint8Array[]): Uint8Array {
 }
 
 /** A greeting, and the changes after it. */
-function unpack(bytes: Uint8Array): { readonly name: string; readonly hello: Uint8Array; readonly changes: readonly Uint8Array[] } {
+interface Packet {
+  readonly name: string;
+  readonly heard: Heard;
+  readonly hello: Uint8Array;
+  readonly changes: readonly Uint8Array[];
+}
+
+function unpack(bytes: Uint8Array): Packet {
   const r = new Reader(bytes);
   const count = r.count(1);
   const hello = r.blob();
@@ -33,7 +45,7 @@ function unpack(bytes: Uint8Array): { readonly name: string; readonly hello: Uin
     changes.push(change);
   }
   r.done();
-  return { name: first.name, hello, changes };
+  return { name: first.name, heard: first.heard, hello, changes };
 }
 
 /** What a store says first: its name, and what it has heard. */
@@ -51,7 +63,12 @@ async function greeting(store: Connects): Promise<readonly Uint8Array[]> {
 /** A replica that has received nothing yet gets the whole state. */
 const newcomer = messageBytes({ kind: 'hello', name: 'a newcomer', heard: new Map() });
 
-/** The name of a store and all that it knows, as two messages. */
+function isNumberedChange(bytes: Uint8Array): boolean {
+  const message = messageFrom(bytes);
+  return message.kind === 'change' && message.number > 0;
+}
+
+/** The name of a store and all that it knows: a greeting, and the state in one or more messages. */
 export async function knowledgeOf(store: Connects): Promise<readonly Uint8Array[]> {
   const said: Uint8Array[] = [];
   const link = openLink(store, (bytes) => said.push(bytes));
@@ -59,47 +76,117 @@ export async function knowledgeOf(store: Connects): Promise<readonly Uint8Array[
     link.receive(newcomer);
     await store.settled?.();
     // Changes that were made meanwhile follow the state.
-    return said.slice(0, 2);
+    return said.slice(0, 1 + said.findIndex(isNumberedChange));
   } finally {
     link.close();
   }
 }
 
+/** How many messages from the start fit into `maxBytes`; at least one. */
+function countFitting(messages: readonly Uint8Array[], maxBytes: number): number {
+  let bytes = 0;
+  const count = messages.findIndex(({ length }) => {
+    bytes += length;
+    return bytes > maxBytes;
+  });
+  return count < 0 ? messages.length : Math.max(1, count);
+}
+
+/** A proxy that refuses a large body may reset the connection, and a browser hides its answer from a page of another origin. */
+function mayBeTooLarge(error: unknown, bytes: number): boolean {
+  if (!(error instanceof LightconeError)) return false;
+  const { status } = error.data as { readonly status?: unknown };
+  return status === 413 || (error.code === 'LC_ENVIRONMENT' && status === undefined && bytes > 2 * BATCH_BYTES);
+}
+
+function continuing(hello: Uint8Array, server: string): Uint8Array {
+  const message = messageFrom(hello);
+  return message.kind === 'hello' ? messageBytes({ ...message, heard: new Map(message.heard).set(CONTINUES + server, 0) }) : hello;
+}
+
+/** Changes that wait for a question. Questions get smaller while they are refused for their size. */
+class Backlog {
+  messages: Uint8Array[] = [];
+  /** The last question had no room for all messages. */
+  hasRest = false;
+  #maxBytes = BATCH_BYTES;
+
+  /** Asks one question with the next changes. */
+  async send(hello: Uint8Array, ask: (question: Uint8Array) => Promise<Uint8Array>): Promise<Packet> {
+    for (;;) {
+      const count = countFitting(this.messages, this.#maxBytes);
+      const batch = this.messages.splice(0, count).flatMap((message) => fitMessage(message, Number.POSITIVE_INFINITY));
+      this.hasRest = this.messages.length > 0;
+      const question = pack([hello, ...batch]);
+      try {
+        return unpack(await ask(question));
+      } catch (error) {
+        if (!mayBeTooLarge(error, question.length) || this.#maxBytes <= MIN_PIECE_BYTES) throw error;
+        this.#maxBytes = Math.min(BATCH_BYTES, question.length / 2);
+        const pieces = batch.flatMap((message) => fitMessage(message, this.#maxBytes));
+        if (pieces.length < 2) throw error;
+        this.messages = [...pieces, ...this.messages];
+      }
+    }
+  }
+}
+
 /** Exchanges changes until both sides have all. `ask` carries a question to `answerExchange` of the other side. */
 export async function exchange(store: Connects, ask: (question: Uint8Array) => Promise<Uint8Array>): Promise<void> {
-  const said: Uint8Array[] = [];
+  const backlog = new Backlog();
   // It waits, so that its only greeting is the reply to the server's, which is dropped: each question has a fresh one.
-  const connect = () => openLink(store, (bytes) => void (messageFrom(bytes).kind === 'change' && said.push(bytes)), true);
+  const connect = () => openLink(store, (bytes) => void (messageFrom(bytes).kind === 'change' && backlog.messages.push(bytes)), true);
   let link = connect();
   let server = '';
   let servers = 0;
+  /** The server that has got all earlier parts of the backlog. Empty if several shared them, and null before the first part. */
+  let receiver: string | null = null;
   try {
     do {
-      const { name, hello, changes } = unpack(await ask(pack([...(await greeting(store)), ...said.splice(0)])));
+      const own = (await greeting(store))[0] as Uint8Array;
+      const { name, hello, changes }: Packet = await backlog.send(receiver === null ? own : continuing(own, receiver), ask);
+      if (!backlog.hasRest) receiver = null;
+      else receiver = receiver === null || receiver === name ? name : '';
       // A second greeting of the same server is older than the question. Another server has other numbers.
       if (name !== server) {
+        // Each change reaches some server first, even if they answer by turns.
+        if (receiver !== null) continue;
         server = name;
         link.close();
-        said.length = 0;
+        backlog.messages = [];
         link = connect();
         link.receive(hello);
         servers++;
       }
       await forEachYielding(changes, (change) => deliver(link, change));
       await store.settled?.();
-    } while (said.length > 0 && servers <= MAX_SERVERS);
+    } while (backlog.messages.length > 0 && servers <= MAX_SERVERS);
   } finally {
     link.close();
   }
 }
 
+/** Whether earlier parts of the question's backlog went to another server. */
+async function hasMissedParts(store: Connects, { heard }: Packet): Promise<boolean> {
+  if (![...heard.keys()].some((key) => key.startsWith(CONTINUES))) return false;
+  const own = messageFrom((await greeting(store))[0] as Uint8Array);
+  return own.kind !== 'hello' || !heard.has(CONTINUES + own.name);
+}
+
+/** The last piece of a state says that the receiver has all of it. */
+function withoutStateNumber(bytes: Uint8Array): Uint8Array {
+  const message = messageFrom(bytes);
+  return message.kind === 'change' ? messageBytes({ ...message, number: message.base }) : bytes;
+}
+
 /** The answer to a question of `exchange`, once all that came with it is merged and saved. Throws LC_CODEC and LC_DELTA. */
 export async function answerExchange(store: Connects, question: Uint8Array): Promise<Uint8Array> {
-  const { hello, changes } = unpack(question);
+  const packet = unpack(question);
+  const changes = (await hasMissedParts(store, packet)) ? packet.changes.map(withoutStateNumber) : packet.changes;
   const said: Uint8Array[] = [];
   const link = openLink(store, (bytes) => said.push(bytes), true);
   try {
-    await forEachYielding([hello, ...changes], (message) => deliver(link, message));
+    await forEachYielding([packet.hello, ...changes], (message) => deliver(link, message));
     await store.settled?.();
     return pack(said);
   } finally {

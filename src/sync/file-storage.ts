@@ -2,12 +2,12 @@
  * Records of a replica in one file (`file-format.ts`). A snapshot is written beside the file and then takes its place. A damaged
  * file is refused and left as it is. A second process that opens the file is refused (`file-lock.ts`).
  */
-import { existsSync, realpathSync, writeSync } from 'node:fs';
+import { existsSync, statSync, writeSync } from 'node:fs';
 import { type FileHandle, open, readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { LightconeError } from '../core/index.ts';
-import { keepDamaged, replaceFile, syncFolderOf } from './durable-files.ts';
-import { logError, storageError } from './errors.ts';
+import { keepDamaged, replaceFile, resolveLinks, syncFolderOf } from './durable-files.ts';
+import { isDiskFull, logError, storageError } from './errors.ts';
 import { frame, HEADER, header, parseFile } from './file-format.ts';
 import { FileLock } from './file-lock.ts';
 import type { Storage } from './saved-replica.ts';
@@ -35,6 +35,12 @@ async function writeAt(file: FileHandle, bytes: Buffer, position: number): Promi
   for (let done = 0; done < bytes.length; ) done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten;
 }
 
+/** It changes with every write to the file. */
+function versionOf(path: string): string {
+  const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
+  return `${stats?.ino} ${stats?.size} ${stats?.mtimeNs}`;
+}
+
 class FileStorage implements Storage {
   readonly name: string;
   readonly #salvage: boolean;
@@ -46,6 +52,10 @@ class FileStorage implements Storage {
   #length = 0;
   /** The header does not say yet that the file was closed at `#length`. */
   #isDirty = false;
+  /** The version that was read, if the disk had no room for the lock. The first write takes the lock then. */
+  #unlockedVersion: string | null = null;
+  /** The running write has changed the file. */
+  #isChanged = false;
 
   constructor(path: string, { salvage = false }: FileOptions) {
     this.name = path;
@@ -56,8 +66,13 @@ class FileStorage implements Storage {
   async read(): Promise<{ readonly records: readonly Uint8Array[]; readonly isWhole: boolean }> {
     try {
       // Two names of one file share a lock, and a snapshot must not replace a symbolic link.
-      if (existsSync(this.#path)) this.#path = realpathSync(this.#path);
-      this.#lock = await FileLock.acquire(this.#path);
+      this.#path = resolveLinks(this.#path);
+      try {
+        this.#lock = await FileLock.acquire(this.#path);
+      } catch (error) {
+        if (!isDiskFull(error) || !existsSync(this.#path)) throw error;
+        this.#unlockedVersion = versionOf(this.#path);
+      }
       watchExit(this.#exit);
       if (!existsSync(this.#path)) return { records: [], isWhole: true };
       const bytes = await readFile(this.#path);
@@ -69,10 +84,10 @@ class FileStorage implements Storage {
       }
       this.#length = bytes.length;
       // After a takeover the old holder may still have the file open. Rewriting it leaves that holder an unlinked file.
-      if (status === 'whole' && !this.#lock.wasTakenOver) this.#file = await open(this.#path, 'r+');
+      if (status === 'whole' && this.#lock?.wasTakenOver !== true) this.#file = await open(this.#path, 'r+');
       return { records, isWhole: this.#file !== null };
     } catch (error) {
-      throw storageError(`${this.#path} cannot be read`, error);
+      throw storageError(`${this.#path} cannot be ${isDiskFull(error) ? 'opened on a full disk' : 'read'}`, error);
     }
   }
 
@@ -92,7 +107,12 @@ class FileStorage implements Storage {
       }
       const bytes = Buffer.concat(records.map(frame));
       const start = this.#length;
-      await writeAt(file, bytes, start);
+      this.#isChanged = true;
+      await writeAt(file, bytes, start).catch(async (error: unknown) => {
+        await file.truncate(start);
+        this.#isChanged = false;
+        throw error;
+      });
       await file.datasync();
       // Written after the sync, the header never claims more than is on disk. The next sync makes it durable.
       this.#length += bytes.length;
@@ -112,25 +132,41 @@ class FileStorage implements Storage {
       await this.#closeFile();
       this.#lock?.check();
     });
+    this.#isChanged = true;
     await syncFolderOf(this.#path);
     this.#file = await open(this.#path, 'r+');
     this.#length = length;
   }
 
   async #write(work: () => Promise<void>): Promise<void> {
-    const lock = this.#lock;
-    if (lock === null) throw new LightconeError('LC_CLOSED', `${this.#path} is not open, and nothing was written: open it again`);
+    this.#isChanged = false;
     try {
+      const lock = this.#lock ?? (await this.#lockLate());
       lock.check();
       await work();
       lock.check();
     } catch (error) {
+      if (isDiskFull(error) && !this.#isChanged) throw storageError(`${this.#path} cannot be written`, error, { isUnchanged: true });
       await this.#closeFile().catch(() => {});
       throw storageError(`${this.#path} cannot be written`, error);
     }
   }
 
+  async #lockLate(): Promise<FileLock> {
+    if (this.#unlockedVersion === null)
+      throw new LightconeError('LC_CLOSED', `${this.#path} is not open, and nothing was written: open it again`);
+    const lock = await FileLock.acquire(this.#path);
+    if (versionOf(this.#path) !== this.#unlockedVersion) {
+      lock.release();
+      throw new LightconeError('LC_FILE', `${this.#path} was written by another process: close the replica and open it again`);
+    }
+    this.#lock = lock;
+    if (lock.wasTakenOver) await this.#closeFile();
+    return lock;
+  }
+
   async close(): Promise<void> {
+    this.#unlockedVersion = null;
     try {
       this.#markClosed();
       await this.#closeFile();

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { digest, LightconeError, Reader, Writer } from '../core/index.ts';
 import { copyValue } from '../core/internal.ts';
 import { messageBytes, messageFrom } from '../crdt/index.ts';
+import { MAX_CHANGE_BYTES } from '../crdt/internal.ts';
 import { type Connects, openLink, randomName } from './connects.ts';
 import { keepDamaged, replaceFile } from './durable-files.ts';
 import { deliver, storageError } from './errors.ts';
@@ -19,6 +20,13 @@ const CHECKSUM_BYTES = 17;
 
 /** For each store, the checksums of the files that it merged or wrote last, by path. */
 const merged = new WeakMap<Connects, Map<string, string>>();
+
+/** A file holds one message, so a state in pieces does not fit. */
+function checkSize([, ...state]: readonly Uint8Array[], path: string): void {
+  if (state.length === 1 && (state[0] as Uint8Array).length <= MAX_CHANGE_BYTES) return;
+  const advice = 'delete data, or use another channel';
+  throw new LightconeError('LC_FILE', `${path} was not written, because a folder holds states of up to 64 MiB: ${advice}`, { path });
+}
 
 function encodeFile([hello, state]: readonly Uint8Array[]): Uint8Array {
   const w = new Writer();
@@ -60,7 +68,7 @@ function mergeFile(store: Connects, bytes: Uint8Array, lastChecksum: string | un
 
 /**
  * Merges the files in a folder, and writes this replica's state under the name `own`. Returns an error for each file that is damaged,
- * incomplete or unreadable, and still reads the others. Throws LC_FILE if the folder cannot be used.
+ * incomplete or unreadable, and still reads the others. Throws LC_FILE if the folder cannot be used, or the state is too large.
  */
 export async function exchangeInFolder(folder: string, store: Connects, own: string): Promise<readonly LightconeError[]> {
   const refused: LightconeError[] = [];
@@ -85,7 +93,9 @@ export async function exchangeInFolder(folder: string, store: Connects, own: str
         refused.push(new LightconeError(error.code, `${name}: ${error.message}${kept}`, { name }, error));
       }
     }
-    const bytes = encodeFile(await knowledgeOf(store));
+    const knowledge = await knowledgeOf(store);
+    checkSize(knowledge, ownPath);
+    const bytes = encodeFile(knowledge);
     const { checksum } = decodeFile(bytes);
     // Copies of one replica may use the same name at the same time.
     if (checksum !== ownChecksum) await replaceFile(ownPath, `${ownPath}.${randomName()}.new`, bytes);

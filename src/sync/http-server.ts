@@ -5,8 +5,17 @@ import { checkAuthorization, checkOrigin, isListedOrigin, reportError, type Serv
 import type { Connects } from './connects.ts';
 import { answerExchange } from './exchange.ts';
 
+/** The body that a parser such as `express.raw()` has read. */
+function parsedBody(request: IncomingMessage, maxBytes: number): Uint8Array | null {
+  const body = 'body' in request ? request.body : undefined;
+  if (body instanceof Uint8Array) return body.length > maxBytes ? null : new Uint8Array(body);
+  const advice = 'turn off the body parser for this route, or put the bytes into request.body';
+  throw new LightconeError('LC_USAGE', `the request's body was read before answerHttp: ${advice}`, { isBodyRead: true });
+}
+
 /** Null if the body is too long. */
 async function bodyOf(request: IncomingMessage, maxBytes: number): Promise<Uint8Array | null> {
+  if (request.readableDidRead) return parsedBody(request, maxBytes);
   const pieces: Buffer[] = [];
   let length = 0;
   // The connection must stay open for the answer.
@@ -23,6 +32,9 @@ function allowOrigin({ headers }: IncomingMessage, response: ServerResponse, opt
   if (headers.origin === undefined || !isListedOrigin(headers.origin, options)) return false;
   response.setHeader('access-control-allow-origin', headers.origin);
   response.setHeader('access-control-allow-headers', headers['access-control-request-headers'] ?? 'content-type');
+  // `*` must not let every page read answers with the user's cookies.
+  const named = (options.origins ?? []).filter((origin) => origin !== '*');
+  if (isListedOrigin(headers.origin, { origins: named })) response.setHeader('access-control-allow-credentials', 'true');
   response.setHeader('vary', 'origin');
   return true;
 }
@@ -52,14 +64,14 @@ export async function answerHttp(
     if (refusal !== null) return end(refusal.status, refusal.reason);
     if (request.method !== 'POST') return end(405, 'replicated data is exchanged by POST');
     const question = await bodyOf(request, settings.maxBytes);
-    if (question === null) end(413, `more than ${settings.maxBytes} bytes`);
+    if (question === null) end(413, `more than ${settings.maxBytes} bytes, the server's option maxBytes`);
     else end(200, await answerExchange(store, question));
   } catch (error) {
     // The device hung up.
     if (request.errored !== null || request.readableAborted) return;
     if (error instanceof LightconeError && ['LC_CODEC', 'LC_DELTA', 'LC_CLOCK', 'LC_VALUE'].includes(error.code))
       return end(422, `${error.code}: ${error.message}`);
-    end(500, 'this replica cannot save changes');
+    end(500, error instanceof LightconeError && 'isBodyRead' in error.data ? error.message : 'this replica cannot save changes');
     reportError(settings, error);
   }
 }

@@ -22,16 +22,25 @@ export async function exchangeOverHttp(url: string, store: Connects, { headers =
   const shown = /^https?:$/.test(address.protocol) ? `${address.origin}${address.pathname}` : 'the address';
   const login = basicLogin(address);
   const redact = redactor(address, [...Object.values(headers), ...Object.values(login)]);
+  let credentials: 'same-origin' | 'include' = 'same-origin';
+  const post = (question: Uint8Array): Promise<Response> =>
+    fetch('authorization' in login ? withoutLogin(address) : url, {
+      method: 'POST',
+      body: question as Uint8Array<ArrayBuffer>,
+      headers: { ...login, ...headers, 'content-type': 'application/octet-stream' },
+      signal: signal ?? null,
+      credentials,
+    });
   await exchange(store, async (question) => {
     let status: number;
     let body: Uint8Array;
     try {
-      const answer = await fetch('authorization' in login ? withoutLogin(address) : url, {
-        method: 'POST',
-        body: question as Uint8Array<ArrayBuffer>,
-        headers: { ...login, ...headers, 'content-type': 'application/octet-stream' },
-        signal: signal ?? null,
-      });
+      let answer = await post(question);
+      // Cookies go to another origin only on demand: with them, a browser hides the answers of a server that allows all origins.
+      if (answer.type === 'cors' && credentials !== 'include' && [401, 403].includes(answer.status)) {
+        credentials = 'include';
+        answer = await post(question).catch(() => answer);
+      }
       status = answer.status;
       body = new Uint8Array(await answer.arrayBuffer());
     } catch (error) {

@@ -2,17 +2,20 @@
 import type { ConsumerMessages, JsMsg } from '@nats-io/jetstream';
 import { LightconeError } from '../core/index.ts';
 import { type Heard, type Link, messageBytes, messageFrom, type ReplicationMessage } from '../crdt/index.ts';
-import { type Connects, openLink } from './connects.ts';
+import { type Connects, onLinkEnd, openLink } from './connects.ts';
 import { isCallbackError } from './errors.ts';
 import { knowledgeOf } from './exchange.ts';
 import { ABANDONED_MS, type Assembled, Assembler, pieceFrom, split } from './nats-pieces.ts';
 import { cursorOf, type Generation, type ReplicaStream, sequenceOf } from './nats-stream.ts';
 import { unref } from './pacing.ts';
+import { sizeError } from './sizes.ts';
 
 /** A purge or an expiry sends no message, so the stream is inspected this often. */
 const INSPECT_MS = 2000;
 /** With more than this waiting to be published, the link is paused. */
 const MAX_PENDING_BYTES = 1024 * 1024;
+/** After a change that is too large, a session only reads for this long. The next one tries again. */
+const OVERSIZE_RETRY_MS = 30_000;
 
 export interface SessionOptions {
   readonly everyMessages: number;
@@ -35,6 +38,10 @@ export class NatsSession {
   #messages: ConsumerMessages | null = null;
   #published: Promise<unknown> = Promise.resolve();
   #pendingBytes = 0;
+  /** A change was too large. The number of a later one would claim that the stream has it. */
+  #isReadOnly = false;
+  /** The unread messages of compactions. They must not start another one, or a large state would be published for ever. */
+  readonly #stateSeqs = new Set<number>();
   #isStopped = false;
   #failure: unknown = null;
 
@@ -53,6 +60,7 @@ export class NatsSession {
       this.#ownSubject === '' ? said.push(messageFrom(bytes)) : this.#publish(messageFrom(bytes)),
     );
     this.#link = link;
+    onLinkEnd(link, () => this.#stop());
     try {
       await this.#store.settled?.();
       const [hello] = said;
@@ -108,14 +116,20 @@ export class NatsSession {
     return false;
   }
 
-  #publish(message: ReplicationMessage): void {
-    if (message.kind !== 'change') return;
+  #publish(message: ReplicationMessage, isCompaction = false): void {
+    if (message.kind !== 'change' || this.#isReadOnly) return;
+    const error = sizeError(message.change);
+    if (error !== null) {
+      this.#isReadOnly = true;
+      this.#options.onTrouble(error);
+      return void unref(setTimeout(() => this.#stop(), OVERSIZE_RETRY_MS));
+    }
     const { length } = message.change;
     this.#pendingBytes += length;
     if (this.#pendingBytes > MAX_PENDING_BYTES) this.#link?.setPaused?.(true);
     this.#published = this.#published.then(async () => {
       const pieces = split(message, this.#options.pieceBytes);
-      while (!(await this.#publishInTime(pieces)));
+      while (!(await this.#publishInTime(pieces, isCompaction)));
       this.#pendingBytes -= length;
       if (this.#pendingBytes === 0) this.#link?.setPaused?.(false);
     });
@@ -124,11 +138,12 @@ export class NatsSession {
   }
 
   /** False if the process stood still between two pieces for so long that readers may have dropped the earlier ones. */
-  async #publishInTime(pieces: readonly Uint8Array[]): Promise<boolean> {
+  async #publishInTime(pieces: readonly Uint8Array[], isCompaction: boolean): Promise<boolean> {
     let previousMs = Number.POSITIVE_INFINITY;
     for (const piece of pieces) {
       const startMs = Date.now();
-      await this.#stream.client.publish(this.#ownSubject, piece);
+      const { seq } = await this.#stream.client.publish(this.#ownSubject, piece);
+      if (isCompaction) this.#stateSeqs.add(seq);
       if (Date.now() - previousMs > ABANDONED_MS / 2) return false;
       previousMs = startMs;
     }
@@ -150,7 +165,8 @@ export class NatsSession {
       if ((isSuspect || message.subject === this.#stream.markerSubject) && !(await this.#isCurrent())) break;
       consumerName = message.info.consumer;
       this.#read(message);
-      if (message.subject === this.#ownSubject && message.seq % this.#options.everyMessages === 0) await this.#compact();
+      const isDue = !this.#stateSeqs.delete(message.seq) && message.seq % this.#options.everyMessages === 0;
+      if (message.subject === this.#ownSubject && isDue) await this.#compact();
     }
   }
 
@@ -200,9 +216,12 @@ export class NatsSession {
   /** Publishes the state, which has all changes that were merged here, and purges these. */
   async #compact(): Promise<void> {
     const seq = sequenceOf(this.#mergedUpTo());
-    const [, state] = (await knowledgeOf(this.#store)).map(messageFrom);
-    if (state === undefined) return;
-    this.#publish(state);
+    const state = (await knowledgeOf(this.#store)).map(messageFrom).filter((message) => message.kind === 'change');
+    const error = state.map(({ change }) => sizeError(change)).find((found) => found !== null);
+    if (error !== undefined)
+      return this.#options.onTrouble(new LightconeError(error.code, `${this.#stream.name} is not compacted: ${error.message}`, {}, error));
+    if (state.length === 0 || this.#isReadOnly) return;
+    for (const piece of state) this.#publish(piece, true);
     await this.#published;
     const current = await this.#stream.inspect();
     if (current.name === this.#generation && !current.hasLoss) await this.#stream.purge(current, seq);

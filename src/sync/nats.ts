@@ -4,7 +4,7 @@
  * takes the place of the changes before it.
  */
 import type { NatsConnection } from '@nats-io/transport-node';
-import type { Connects } from './connects.ts';
+import { type Connects, isClosedStore } from './connects.ts';
 import { callSafely } from './errors.ts';
 import { NatsSession } from './nats-session.ts';
 import { ReplicaStream } from './nats-stream.ts';
@@ -52,9 +52,11 @@ export function replicateOverNats(connection: NatsConnection, subject: string, s
     return pauseMs;
   };
   const run = async (): Promise<void> => {
+    const isOver = (): boolean => isClosed || connection.isClosed() || isClosedStore(store);
+    // With a store that is closed from the start, one session runs and reports it.
     while (!isClosed && !connection.isClosed()) {
       const waitMs = await runSession();
-      if (isClosed || connection.isClosed()) return;
+      if (isOver()) return;
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, waitMs);
         wake = () => {

@@ -5,8 +5,8 @@
  */
 import { LightconeError } from '../core/index.ts';
 import { type Change, type Link, type Replicated, Replication, type ReplicationOptions } from '../crdt/index.ts';
-import { type Connects, randomName } from './connects.ts';
-import { isCallbackError, logError } from './errors.ts';
+import { type Connects, markClosed, randomName, reportLinkEnd } from './connects.ts';
+import { isCallbackError, isCleanFailure, logError } from './errors.ts';
 import { forEachYielding, unref } from './pacing.ts';
 
 /** Records in the order in which they were written, for example `fileStorage` and `indexedDbStorage`. */
@@ -44,6 +44,8 @@ const MAX_RETRY_MS = 30_000;
 interface Connection {
   readonly send: (bytes: Uint8Array) => void;
   link: Link | null;
+  /** Tells the channel that the replica has ended the connection. */
+  readonly onEnd: () => void;
   /** The channel has paused it. */
   isPaused: boolean;
 }
@@ -65,8 +67,10 @@ export class SavedReplica<T extends AnyData> implements Connects {
   #isWriteOpen = false;
   #bytesSinceSnapshot = 0;
   #snapshotBytes = 0;
-  /** Failed writes in a row. After one, the storage may lack records or hold half of one, so the next write is a snapshot. */
+  /** Failed writes in a row. */
   #failures = 0;
+  /** The storage may lack records or hold half of one. */
+  #needsSnapshot = false;
   #retry: ReturnType<typeof setTimeout> | undefined;
   #closing: Promise<void> | null = null;
 
@@ -96,7 +100,8 @@ export class SavedReplica<T extends AnyData> implements Connects {
       const snapshot = replica.#replication.snapshot();
       replica.#snapshotBytes = snapshot.length;
       replica.#bytesSinceSnapshot = Math.max(0, byteCount(records) - snapshot.length);
-      if (!isWhole || records.length === 0 || replica.#isSnapshotDue()) await replica.#replace(snapshot);
+      if (records.length === 0) await replica.#replace(snapshot);
+      else if (!isWhole || replica.#isSnapshotDue()) await replica.#replaceIfRoom(snapshot);
       storage.watch?.((record) => replica.#load(record, true));
       return replica;
     } catch (error) {
@@ -127,12 +132,12 @@ export class SavedReplica<T extends AnyData> implements Connects {
 
   connect(send: (bytes: Uint8Array) => void, waits = false): Link {
     if (this.#closing !== null) throw this.#closedError();
-    const connection: Connection = { send, link: null, isPaused: false };
+    const connection: Connection = { send, link: null, isPaused: false, onEnd: () => reportLinkEnd(outer) };
     this.#connections.add(connection);
     const link = this.#replication.connect((bytes) => this.#enqueue(connection, bytes), waits, this.#name);
     connection.link = link;
     this.#updatePause(connection);
-    return {
+    const outer: Link = {
       receive: (bytes) => {
         if (this.#closing !== null) throw this.#closedError();
         link.receive(bytes);
@@ -143,6 +148,7 @@ export class SavedReplica<T extends AnyData> implements Connects {
         this.#updatePause(connection);
       },
     };
+    return outer;
   }
 
   /** Resolves once all changes so far are durable and sent. After a failed write it tries again. */
@@ -150,11 +156,13 @@ export class SavedReplica<T extends AnyData> implements Connects {
     return this.#flush();
   }
 
+  /** Saves and sends what is pending, and ends the replica's WebSockets and NATS links. */
   close(): Promise<void> {
     if (this.#closing !== null) return this.#closing.catch(() => {});
+    markClosed(this);
     this.#closing = this.#flush().finally(() => {
       clearTimeout(this.#retry);
-      for (const connection of this.#connections) this.#disconnect(connection);
+      for (const connection of this.#connections) this.#end(connection);
       return this.#storage.close();
     });
     return this.#closing;
@@ -190,6 +198,11 @@ export class SavedReplica<T extends AnyData> implements Connects {
     this.#outbox.delete(connection);
   }
 
+  #end(connection: Connection): void {
+    this.#disconnect(connection);
+    connection.onEnd();
+  }
+
   /** While nothing can be saved, nothing is sent, and messages must not pile up. */
   #updatePause({ link, isPaused }: Connection): void {
     link?.setPaused?.(isPaused || this.#failures > 0);
@@ -215,9 +228,9 @@ export class SavedReplica<T extends AnyData> implements Connects {
     this.#outbox = new Map();
     this.#bytesSinceSnapshot += byteCount(records);
     try {
-      if (this.#failures > 0 || (records.length > 0 && this.#isSnapshotDue())) await this.#replace(this.#replication.snapshot());
-      else if (records.length > 0) await this.#storage.append(records);
+      await this.#save(records);
     } catch (error) {
+      this.#keepUnsaved(records, error);
       this.#failed(outbox);
       throw error;
     }
@@ -228,6 +241,24 @@ export class SavedReplica<T extends AnyData> implements Connects {
     for (const connection of this.#connections) this.#updatePause(connection);
     // Sends what the paused connections missed.
     await this.#write();
+  }
+
+  async #save(records: readonly Uint8Array[]): Promise<void> {
+    if (this.#needsSnapshot) {
+      await this.#replace(this.#replication.snapshot());
+      this.#needsSnapshot = false;
+    } else if (records.length > 0) {
+      const isReplaced = this.#isSnapshotDue() && (await this.#replaceIfRoom(this.#replication.snapshot()));
+      if (!isReplaced) await this.#storage.append(records);
+    }
+  }
+
+  /** Keeps the records of a failed write for the next one, unless a snapshot is needed or smaller. */
+  #keepUnsaved(records: readonly Uint8Array[], error: unknown): void {
+    const bytes = byteCount(records);
+    this.#needsSnapshot ||= !isCleanFailure(error) || bytes > Math.max(LEAST_BYTES, 2 * this.#snapshotBytes);
+    this.#bytesSinceSnapshot = Math.max(0, this.#bytesSinceSnapshot - bytes);
+    if (!this.#needsSnapshot) this.#records = [...records, ...this.#records];
   }
 
   #failed(unsent: ReadonlyMap<Connection, readonly Uint8Array[]>): void {
@@ -246,13 +277,24 @@ export class SavedReplica<T extends AnyData> implements Connects {
         connection.send(message);
       } catch (error) {
         logError(error);
-        this.#disconnect(connection);
+        this.#end(connection);
       }
     }
   }
 
   #isSnapshotDue(): boolean {
     return this.#bytesSinceSnapshot > Math.max(LEAST_BYTES, 2 * this.#snapshotBytes);
+  }
+
+  /** False if there is no room for it. An append may still fit. */
+  async #replaceIfRoom(snapshot: Uint8Array): Promise<boolean> {
+    try {
+      await this.#replace(snapshot);
+      return true;
+    } catch (error) {
+      if (isCleanFailure(error)) return false;
+      throw error;
+    }
   }
 
   async #replace(snapshot: Uint8Array): Promise<void> {

@@ -232,3 +232,31 @@ it('timers run while a long catch-up is merged', async () => {
   expect([...sizes].filter((size) => size > 1 && size < 3001)).not.toEqual([]);
   expect(phone.data.size).toBe(3001);
 });
+
+it('a body that a parser has read is used, or the error says that it is gone', async () => {
+  const [server, device] = [replica('server'), replica('device')];
+  const onError = vi.fn();
+  const { host } = await serve(server.link, {}, async (request, response) => {
+    const body = Buffer.concat(await request.toArray());
+    await answerHttp(server.link, Object.assign(request, request.url === '/kept' ? { body } : {}), response, { onError });
+  });
+  device.add('milk');
+  await expect(exchangeOverHttp(`http://${host}/gone`, device.link)).rejects.toThrow('body was read before answerHttp');
+  await exchangeOverHttp(`http://${host}/kept`, device.link);
+  expect([server.data.size, onError.mock.calls.length]).toEqual([1, 1]);
+});
+
+it('a page of an origin that is listed by name may send cookies, and does so once it is refused', async () => {
+  const origin = 'https://app.example.org';
+  const { host } = await serve(replica('server').link, { origins: [origin, '*'], authorize: ({ headers }) => headers.cookie === 'good' });
+  const { fetch } = globalThis;
+  const allows = async (from: string) =>
+    (await fetch(`http://${host}`, { method: 'OPTIONS', headers: { origin: from } })).headers.get('access-control-allow-credentials');
+  expect([await allows(origin), await allows('https://other.example.org')]).toEqual(['true', null]);
+  // As a browser does it.
+  vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
+    const headers = { origin, cookie: init?.credentials === 'include' ? 'good' : '' };
+    return Object.defineProperty(await fetch(url, { ...init, headers }), 'type', { value: 'cors' });
+  });
+  await expect(exchangeOverHttp(`http://${host}`, replica('device').link)).resolves.toBeUndefined();
+});

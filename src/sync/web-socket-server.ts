@@ -2,7 +2,16 @@
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { checkAuthorization, checkOrigin, type Refusal, type ServerOptions, settingsOf } from './access.ts';
+import { LightconeError } from '../core/index.ts';
+import {
+  checkAuthorization,
+  checkOrigin,
+  type Refusal,
+  reportError,
+  type ServerOptions,
+  type ServerSettings,
+  settingsOf,
+} from './access.ts';
 import { callSafely } from './errors.ts';
 import type { SocketLike } from './web-socket.ts';
 
@@ -23,6 +32,8 @@ class ServerSocket implements SocketLike {
   /** By event, with whether each listens only once. */
   readonly #listeners = new Map<string, Map<Listener, boolean>>();
   #webSocket: WebSocket | null = null;
+  /** Messages that came before the first listener; null afterwards. Reading is paused meanwhile, so they are few. */
+  #early: Event[] | null = [];
 
   constructor(socket: Duplex) {
     this.#socket = socket;
@@ -41,6 +52,16 @@ class ServerSocket implements SocketLike {
 
   addEventListener(type: string, listener: Listener, { once = false }: { readonly once?: boolean } = {}): void {
     this.#listeners.set(type, (this.#listeners.get(type) ?? new Map()).set(listener, once));
+    if (type !== 'message' || this.#early === null) return;
+    if (this.#early.length === 0) this.#early = null;
+    else queueMicrotask(() => this.#emitEarly());
+  }
+
+  #emitEarly(): void {
+    const early = this.#early ?? [];
+    this.#early = null;
+    for (const event of early) if (this.readyState === OPEN) this.#emit(event);
+    this.#webSocket?.resume();
   }
 
   removeEventListener(type: string, listener: Listener): void {
@@ -56,17 +77,25 @@ class ServerSocket implements SocketLike {
   }
 
   /** Answers the request. `ws` refuses an invalid one itself, and then the socket stays closed. */
-  upgrade(request: IncomingMessage, head: Buffer, maxPayload: number): void {
-    const server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload });
+  upgrade(request: IncomingMessage, head: Buffer, settings: ServerSettings): void {
+    const server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload: settings.maxBytes });
     server.handleUpgrade(request, this.#socket, head, (webSocket) => {
       this.#webSocket = webSocket;
       webSocket.binaryType = 'arraybuffer';
       webSocket.on('message', (data, isBinary) => {
         // As in a browser, nothing arrives after `close`.
-        if (webSocket.readyState === OPEN) this.#emit(new MessageEvent('message', { data: isBinary ? data : String(data) }));
+        if (webSocket.readyState !== OPEN) return;
+        const event = new MessageEvent('message', { data: isBinary ? data : String(data) });
+        if (this.#early === null) return this.#emit(event);
+        this.#early.push(event);
+        webSocket.pause();
       });
       // `close` follows.
-      webSocket.on('error', () => this.#emit(new Event('error')));
+      webSocket.on('error', (error: NodeJS.ErrnoException) => {
+        const problem = `a device sent a message of more than ${settings.maxBytes} bytes: raise the option maxBytes if this goes on`;
+        if (error.code === 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH') reportError(settings, new LightconeError('LC_DELTA', problem));
+        this.#emit(new Event('error'));
+      });
       webSocket.on('close', () => this.#emit(new Event('close')));
       this.#keepAlive(webSocket);
       this.#emit(new Event('open'));
@@ -98,6 +127,8 @@ class ServerSocket implements SocketLike {
   close(code = NORMAL, reason = ''): void {
     if (this.#webSocket === null) this.#socket.destroy();
     else this.#webSocket.close(code, reason);
+    // The answer to the close frame must be read.
+    this.#webSocket?.resume();
   }
 }
 
@@ -129,10 +160,10 @@ export function acceptWebSocket(
     return null;
   }
   const accepted = new ServerSocket(socket);
-  if (settings.authorize === undefined) accepted.upgrade(request, head, settings.maxBytes);
+  if (settings.authorize === undefined) accepted.upgrade(request, head, settings);
   else
     void checkAuthorization(request, settings).then((denial) =>
-      denial === null ? accepted.upgrade(request, head, settings.maxBytes) : refuse(socket, denial),
+      denial === null ? accepted.upgrade(request, head, settings) : refuse(socket, denial),
     );
   return accepted.readyState === CLOSED ? null : accepted;
 }

@@ -1,9 +1,11 @@
 /** Replication over a WebSocket: the browser's, that of Node.js, or one of the package `ws`. Each message is one frame. */
 import { LightconeError } from '../core/index.ts';
-import { type Link, messageFrom } from '../crdt/index.ts';
-import { type Connects, openLink } from './connects.ts';
+import type { Link } from '../crdt/index.ts';
+import { type Connects, isClosedStore, onLinkEnd, openLink } from './connects.ts';
 import { callSafely, deliver, describeError, logError } from './errors.ts';
 import { unref } from './pacing.ts';
+import { fitMessage, MIN_PIECE_BYTES } from './sizes.ts';
+import { SocketProtocol } from './socket-protocol.ts';
 
 /** The part of the WebSocket interface that replication uses. */
 export interface SocketLike {
@@ -23,17 +25,33 @@ const OPEN = 1;
 const REFUSED = 1007;
 /** The same in the range for applications: a browser's `close` throws for codes below 3000, except 1000. */
 const REFUSED_BY_BROWSER = 4007;
+/** "Message too big". */
+const TOO_BIG = 1009;
 /** With more than this in its send buffer, a peer gets no further changes until it has caught up. */
 const MAX_BUFFERED_BYTES = 1024 * 1024;
 const DRAIN_POLL_MS = 20;
+
+type OnRefused = (error: LightconeError) => void;
+
+/** What `keepReplicating` needs of one socket's exchange. */
+interface Session {
+  readonly protocol: SocketProtocol;
+  ping(): void;
+  end(): void;
+}
 
 /**
  * Exchanges changes until the socket closes. An invalid message closes it, and `onRefused` is told why. To go on later, call it
  * with a new socket, or use `keepReplicating`: only what is missing is sent.
  */
-export function replicateOver(socket: SocketLike, replication: Connects, onRefused: (error: LightconeError) => void = () => {}): void {
+export function replicateOver(socket: SocketLike, replication: Connects, onRefused?: (error: LightconeError) => void): void {
+  startSession(socket, replication, onRefused, { pieceBytes: Number.POSITIVE_INFINITY });
+}
+
+/** A larger state than `limit.pieceBytes` is sent in pieces. The limit is lowered if the other end refuses a message for its size. */
+function startSession(socket: SocketLike, replication: Connects, onRefused: OnRefused | undefined, limit: { pieceBytes: number }): Session {
   let link: Link | null = null;
-  let received = 0;
+  let largestSent = 0;
   let drainPoll: ReturnType<typeof setInterval> | undefined;
   const end = (): void => {
     clearInterval(drainPoll);
@@ -48,7 +66,8 @@ export function replicateOver(socket: SocketLike, replication: Connects, onRefus
       const error = isExpected ? cause : new LightconeError('LC_BUG', `replication failed: ${describeError(cause)}`, {}, cause);
       if (!isExpected) logError(error);
       end();
-      callSafely(onRefused, error);
+      // A size that no retry can change must not go unnoticed.
+      callSafely(onRefused ?? ('length' in error.data ? logError : undefined), error);
       closeRefused(socket, error.code);
     }
   };
@@ -61,30 +80,45 @@ export function replicateOver(socket: SocketLike, replication: Connects, onRefus
   };
   const send = (bytes: Uint8Array): void => {
     if (socket.readyState !== OPEN) return;
+    largestSent = Math.max(largestSent, bytes.length);
     socket.send(bytes as Uint8Array<ArrayBuffer>);
     if (drainPoll !== undefined || !isCongested()) return;
     link?.setPaused?.(true);
     drainPoll = unref(setInterval(() => guarded(resumeIfDrained), DRAIN_POLL_MS));
   };
+  const protocol = new SocketProtocol(send);
+  const sendFitted = (bytes: Uint8Array): void => {
+    for (const piece of fitMessage(bytes, limit.pieceBytes)) protocol.send(piece);
+  };
   const open = (): void => {
-    link = openLink(replication, (bytes) => guarded(() => send(bytes)), socket.isAccepted);
+    link = openLink(replication, (bytes) => guarded(() => sendFitted(bytes)), socket.isAccepted);
+    onLinkEnd(link, () => {
+      end();
+      callSafely(() => socket.close(), undefined);
+    });
+  };
+  const closed = (event: object): void => {
+    end();
+    if (!('code' in event) || event.code !== TOO_BIG) return;
+    limit.pieceBytes = Math.max(MIN_PIECE_BYTES, Math.min(limit.pieceBytes, largestSent) / 2);
+    const problem = `the other side refuses a message of ${largestSent} bytes: raise its limit (maxBytes) if this goes on`;
+    callSafely(onRefused ?? logError, new LightconeError('LC_DELTA', problem, { length: largestSent }));
   };
   const receive = (event: object): void => {
     if (link === null) return;
     const data = 'data' in event ? event.data : null;
     if (!(data instanceof ArrayBuffer)) throw new LightconeError('LC_CODEC', 'a message is a text, not a change of replicated data');
     const message = new Uint8Array(data);
-    // Each further greeting would be answered with a whole state.
-    if (received++ > 0 && messageFrom(message).kind === 'hello') throw new LightconeError('LC_DELTA', 'a store greets twice');
-    deliver(link, message);
+    if (protocol.receive(message)) deliver(link, message);
   };
   socket.binaryType = 'arraybuffer';
   socket.addEventListener('message', (event) => guarded(() => receive(event)));
-  socket.addEventListener('close', end);
+  socket.addEventListener('close', closed);
   // `close` comes after it. Without a listener, the package `ws` ends the process.
   socket.addEventListener('error', () => {});
   if (socket.readyState === OPEN) guarded(open);
   else socket.addEventListener('open', () => guarded(open));
+  return { protocol, ping: () => guarded(() => protocol.ping()), end };
 }
 
 function closeRefused(socket: SocketLike, reason: string): void {
@@ -104,8 +138,30 @@ export interface KeepOptions {
 }
 
 const FIRST_PAUSE_MS = 250;
+const PING_MS = 15_000;
+/** A socket is lost after this many intervals in a row without a sign of life. */
+const SILENT_PINGS = 3;
 
-/** Opens a socket, and reconnects whenever it is lost. Returns a function that stops it. */
+/** Pings while nothing arrives, and calls `onDead` if that goes on. Intervals are counted, so a sleeping tab does no harm. */
+function watchSilence(socket: SocketLike, session: Session, maxSilent: () => number, onDead: () => void): () => void {
+  let silent = 0;
+  let buffered = 0;
+  socket.addEventListener('message', () => {
+    silent = 0;
+  });
+  const timer = setInterval(() => {
+    if (session.protocol.isPlain) return;
+    // The ping may wait behind a long upload.
+    if ((socket.bufferedAmount ?? 0) < buffered) silent = 0;
+    buffered = socket.bufferedAmount ?? 0;
+    if (++silent > maxSilent()) onDead();
+    else session.ping();
+  }, PING_MS);
+  unref(timer);
+  return () => clearInterval(timer);
+}
+
+/** Opens a socket, and reconnects whenever it is lost or stays silent, until the replica is closed. Returns a function that stops it. */
 export function keepReplicating(
   open: () => SocketLike,
   replication: Connects,
@@ -115,13 +171,18 @@ export function keepReplicating(
   let pauseMs = Math.min(mostMs, FIRST_PAUSE_MS);
   let timer: ReturnType<typeof setTimeout>;
   let isEnded = false;
+  let stopWatching = (): void => {};
+  /** It grows with each silent socket: a long download looks like silence, and must get through in the end. */
+  let maxSilent = SILENT_PINGS;
+  const limit = { pieceBytes: Number.POSITIVE_INFINITY };
   const retry = (): void => {
-    if (isEnded) return;
+    if (isEnded || isClosedStore(replication)) return;
     // Many devices that lost the same server do not all come back at once.
     timer = setTimeout(reconnect, pauseMs * (0.5 + Math.random() / 2));
     pauseMs = Math.min(mostMs, 2 * pauseMs);
   };
   const reconnect = (): void => {
+    if (isClosedStore(replication)) return;
     try {
       attempt();
     } catch (error) {
@@ -135,12 +196,14 @@ export function keepReplicating(
     const lost = (): void => {
       if (isLost) return;
       isLost = true;
+      stopWatching();
       if (openedMs !== null) callSafely(onOnline, false);
       // A server that refuses us again and again is not asked all the time.
       if (openedMs !== null && Date.now() - openedMs > mostMs) pauseMs = Math.min(mostMs, FIRST_PAUSE_MS);
       retry();
     };
-    socket = open();
+    const current = open();
+    socket = current;
     socket.addEventListener('open', () => {
       openedMs = Date.now();
       callSafely(onOnline, true);
@@ -148,12 +211,21 @@ export function keepReplicating(
     socket.addEventListener('close', lost);
     // A connection that fails to open is lost, whether or not `close` follows.
     socket.addEventListener('error', () => void (openedMs === null && lost()));
-    replicateOver(socket, replication, onRefused);
+    const session = startSession(current, replication, onRefused, limit);
+    const patience = (): number => (session.protocol.hasAnsweredPing ? SILENT_PINGS : maxSilent);
+    stopWatching = watchSilence(current, session, patience, () => {
+      maxSilent = current.readyState === OPEN ? 2 * patience() : maxSilent;
+      session.end();
+      // On a dead connection the event `close` may take minutes.
+      lost();
+      callSafely(() => current.close(), undefined);
+    });
   };
   attempt();
   return () => {
     isEnded = true;
     clearTimeout(timer);
+    stopWatching();
     socket.close();
   };
 }
