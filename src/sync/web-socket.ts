@@ -106,9 +106,7 @@ function startSession(socket: SocketLike, replication: Connects, onRefused: OnRe
   };
   const receive = (event: object): void => {
     if (link === null) return;
-    const data = 'data' in event ? event.data : null;
-    if (!(data instanceof ArrayBuffer)) throw new LightconeError('LC_CODEC', 'a message is a text, not a change of replicated data');
-    const message = new Uint8Array(data);
+    const message = bytesOf(event);
     if (protocol.receive(message)) deliver(link, message);
   };
   socket.binaryType = 'arraybuffer';
@@ -119,6 +117,12 @@ function startSession(socket: SocketLike, replication: Connects, onRefused: OnRe
   if (socket.readyState === OPEN) guarded(open);
   else socket.addEventListener('open', () => guarded(open));
   return { protocol, ping: () => guarded(() => protocol.ping()), end };
+}
+
+function bytesOf(event: object): Uint8Array {
+  const data = 'data' in event ? event.data : null;
+  if (!(data instanceof ArrayBuffer)) throw new LightconeError('LC_CODEC', 'a message is a text, not a change of replicated data');
+  return new Uint8Array(data);
 }
 
 function closeRefused(socket: SocketLike, reason: string): void {
