@@ -43,7 +43,8 @@ it('an instance whose check hangs is withdrawn, one that moves is found at its n
   await until(() => places().join() === 'http://a,http://new');
   await until(() => places()[0] === undefined);
   member.setTags({ name: 'one' });
-  await until(() => places()[1] !== undefined);
+  for (const tags of [{ note: 'x'.repeat(1980) }, 'text'])
+    expect(() => member.setTags(tags)).toThrow(expect.objectContaining({ code: 'LC_USAGE' }));
   expect(member.tags).toEqual({ name: 'one', offers: { mail: 'http://new' } });
   expect(() => services.offer('long', 'x'.repeat(3000))).toThrow('keep them within 2000');
   services.close();

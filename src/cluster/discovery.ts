@@ -3,8 +3,9 @@
  * process answers from what it knows, so an answer may be old, but never older than `staleMs`.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LightconeError, type Value } from '../core/index.ts';
-import { checkedTags, type Membership } from './membership.ts';
+import { equalValues, LightconeError, type Value } from '../core/index.ts';
+import type { Membership } from './membership.ts';
+import { type MemberOffers, type Offers, offersOf, withOffers } from './tags.ts';
 
 export interface Instance {
   /** The address of the service, as its process announced it. */
@@ -13,16 +14,15 @@ export interface Instance {
   readonly member: string;
 }
 
-type Offers = { readonly [service: string]: string };
-
 const CHECK_MS = 1000;
 
 const offersIn = (tags: Value): Offers => (tags as { readonly offers?: Offers } | null)?.offers ?? {};
 
+const without = (offers: Offers, services: readonly string[]): Offers =>
+  Object.fromEntries(Object.entries(offers).filter(([service]) => !services.includes(service)));
+
 export class Discovery {
   readonly #membership: Membership;
-  /** All services of this process, healthy or not. */
-  #offers: Offers = {};
   readonly #checks = new Map<string, NodeJS.Timeout>();
 
   constructor(membership: Membership) {
@@ -50,7 +50,10 @@ export class Discovery {
    * @throws LC_USAGE if the offers do not fit into the tags
    */
   offer(service: string, at: string, healthy: () => boolean | Promise<boolean> = () => true): void {
-    this.#offers = offersIn(checkedTags(this.#tagsWith({ ...this.#offers, [service]: at })));
+    const { all, announced } = this.#offers;
+    // A service that moves is announced at its new address at once.
+    const moved = Object.hasOwn(announced, service) ? { [service]: at } : {};
+    this.#change({ all: { ...all, [service]: at }, announced: { ...announced, ...moved } });
     const check = async (): Promise<void> => {
       const answer = Promise.resolve().then(healthy);
       const isHealthy = await Promise.race([answer, sleep(CHECK_MS, false, { ref: false })]).catch(() => false);
@@ -67,21 +70,33 @@ export class Discovery {
     void check();
   }
 
-  #tagsWith(offers: Offers): Value {
-    return { ...(this.#membership.tags as object | null), offers };
+  get #offers(): MemberOffers {
+    return offersOf.get(this.#membership) ?? { all: {}, announced: offersIn(this.#membership.tags) };
+  }
+
+  #change(offers: MemberOffers): void {
+    const { tags } = this.#membership;
+    const next = withOffers(this.#membership, tags, offers);
+    offersOf.set(this.#membership, offers);
+    if (!equalValues(offersIn(tags), offers.announced)) this.#membership.setTags(next);
   }
 
   #say(service: string, at: string | undefined): void {
-    const { [service]: before, ...others } = offersIn(this.#membership.tags);
-    if (at !== before) this.#membership.setTags(this.#tagsWith(at === undefined ? others : { ...others, [service]: at }));
+    const { all, announced } = this.#offers;
+    this.#change({ all, announced: at === undefined ? without(announced, [service]) : { ...announced, [service]: at } });
   }
 
   /** Withdraws all offers and stops their health checks. */
   close(): void {
-    for (const [service, timer] of this.#checks) {
-      clearInterval(timer);
-      this.#say(service, undefined);
-    }
+    const services = [...this.#checks.keys()];
+    for (const timer of this.#checks.values()) clearInterval(timer);
     this.#checks.clear();
+    if (services.length === 0) return;
+    const { all, announced } = this.#offers;
+    const left = { all: without(all, services), announced: without(announced, services) };
+    // Without tags nothing is announced, as after the member has left.
+    if (this.#membership.tags === null) offersOf.set(this.#membership, left);
+    else this.#change(left);
+    if (Object.keys(this.#offers.all).length === 0) offersOf.delete(this.#membership);
   }
 }

@@ -20,6 +20,7 @@ import { type GroupMessage, groupMessages, namedIn } from './group-message.ts';
 import { Links } from './links.ts';
 import type { Refusal } from './packet.ts';
 import { SharedMap, type SharedMapOptions } from './shared-map.ts';
+import { checkedTags, withOffers } from './tags.ts';
 
 export interface GroupMember {
   /** `HOST:PORT` */
@@ -56,19 +57,7 @@ export interface JoinOptions {
 const shown = ({ id, status, tags }: Member): GroupMember => ({ address: addressText(id), status, tags: decodeValue(encodeValue(tags)) });
 
 const LEAVE_MS = 2000;
-/** The tags of all members travel in one message. */
-const MOST_TAG_BYTES = 2000;
-
-/** Returns a copy, which later changes of `tags` leave alone. @throws LC_VALUE, LC_USAGE */
-export function checkedTags(tags: Value): Value {
-  // Checked at the depth that they have in a request.
-  const { tags: copy = copyValue(tags, 'tags') } = copyValue({ tags }, 'member') as { readonly tags?: Value };
-  const bytes = encodeValue(copy).length;
-  if (bytes <= MOST_TAG_BYTES) return copy;
-  throw new LightconeError('LC_USAGE', `the tags have ${bytes} bytes: keep them within ${MOST_TAG_BYTES}, and put more into a map`, {
-    bytes,
-  });
-}
+const TICK_MS = 10;
 
 /** Resolves the own address and those of the seeds. @throws LC_USAGE, LC_ENVIRONMENT */
 async function addressesOf({ seeds = [], host = '127.0.0.1', port = 0, key }: JoinOptions): Promise<{ host: string; seeds: NodeId[] }> {
@@ -92,6 +81,8 @@ export class Membership {
   readonly #links: Links<GroupMessage>;
   readonly #maps = new Map<string, SharedMap>();
   #membersChanged = false;
+  /** True while this member has seeds and has not heard of another member. */
+  #awaitsSeeds: boolean;
   #requests = 0;
   #leaving: Promise<void> | null = null;
   #closed: Promise<void> | null = null;
@@ -100,6 +91,7 @@ export class Membership {
 
   private constructor(links: Links<GroupMessage>, config: SwimConfig, onChange: JoinOptions['onChange']) {
     this.#links = links;
+    this.#awaitsSeeds = config.seeds.some((seed) => seed !== links.id);
     this.#host = new NodeHost<SwimMessage, never, SwimIndication, Swim>(links.id, {
       create: () => new Swim(links.id, config),
       clock: new SystemClock(),
@@ -107,6 +99,7 @@ export class Membership {
       send: (to, message) => links.send(to, { type: 'member', message }),
       reply: (_to, { id }) => this.#open.delete(id),
       indicate: ({ member }) => {
+        if (member.id !== links.id) this.#awaitsSeeds = false;
         this.#tellMaps();
         // Outside of the step, so that a listener that throws does not end the member.
         if (onChange !== undefined) queueMicrotask(() => onChange(shown(member)));
@@ -196,10 +189,10 @@ export class Membership {
     return early === 0 ? this.#links.refused : new Map(this.#links.refused).set('from the future', early);
   }
 
-  /** Announces new tags. @throws LC_VALUE, LC_USAGE, LC_CLOSED */
+  /** Announces new tags. The offers of a `Discovery` stay in their field `offers`. @throws LC_VALUE, LC_USAGE, LC_CLOSED */
   setTags(tags: Value): void {
     this.#assertOpen();
-    this.#ask({ f: 'tags', tags: checkedTags(tags) });
+    this.#ask({ f: 'tags', tags: withOffers(this, checkedTags(tags)) });
   }
 
   #assertOpen(): void {
@@ -212,21 +205,44 @@ export class Membership {
     this.#host.request(0, { id: this.#requests, session: 0, op, mode: 'admin' });
   }
 
-  /** Tells the other members that this one leaves, and closes it. */
+  /**
+   * Hands the maps over to a member that stays, tells the others that this one leaves, and closes it. If a handover makes no progress
+   * for two seconds, the process gets a warning, and `unconfirmedKeys` of the map lists what is missing.
+   */
   leave(): Promise<void> {
     this.#leaving ??= this.#closed ?? this.#tellAndClose();
     return this.#leaving;
   }
 
+  get #others(): readonly NodeId[] {
+    return this.#present.map(({ id }) => id).filter((id) => id !== this.#links.id);
+  }
+
   async #tellAndClose(): Promise<void> {
+    // A member that has just joined hears from its seeds first.
+    while (this.#handOver() && this.#awaitsSeeds) await sleep(TICK_MS);
     this.#ask({ f: 'leave' });
-    // A change of a map that was made just now may be known here alone.
-    const isDone = (): boolean => this.#open.size === 0 && [...this.#maps.values()].every((map) => !map.isTelling);
-    for (const endMs = performance.now() + LEAVE_MS; performance.now() < endMs; ) {
-      await sleep(10);
-      if (isDone()) break;
-    }
+    const endMs = performance.now() + LEAVE_MS;
+    const isTelling = (): boolean => this.#open.size > 0 || [...this.#maps.values()].some((map) => map.isTelling);
+    do await sleep(TICK_MS);
+    while ((this.#handOver() && this.#others.length > 0) || (isTelling() && performance.now() < endMs));
+    // The last member of a group has nobody to hand over to.
+    if (this.#awaitsSeeds || this.#others.length > 0) this.#warnOfUnconfirmed();
     await this.close();
+  }
+
+  /** Returns true while the handover of some map goes on. */
+  #handOver(): boolean {
+    const others = this.#others;
+    return this.#closed === null && [...this.#maps.values()].filter((map) => map.handOver(others)).length > 0;
+  }
+
+  #warnOfUnconfirmed(): void {
+    for (const [name, { unconfirmedKeys }] of this.#maps) {
+      if (unconfirmedKeys.length === 0) continue;
+      const problem = `no other member confirmed ${unconfirmedKeys.length} of the keys of the map ${JSON.stringify(name)} before this one left`;
+      process.emitWarning(`${problem}: they are lost unless the map has a file (see unconfirmedKeys)`, { code: 'LC_ENVIRONMENT' });
+    }
   }
 
   /** Closes this member without a message. The others detect it as failed. */

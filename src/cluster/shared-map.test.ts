@@ -1,7 +1,7 @@
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, expect, it } from 'vitest';
+import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { Random, type Value } from '../core/index.ts';
 import { Counter, latticeOf } from '../crdt/index.ts';
 import { withFailingDisk } from '../host/testing.ts';
@@ -145,4 +145,43 @@ it('messages that nobody can have sent honestly change nothing', () => {
   expect(map.keys).toEqual([]);
   expect(answers).toBeGreaterThan(0);
   map.close();
+});
+
+it('members that leave right after they joined hand all their keys to one that stays', async () => {
+  const first = await enter();
+  const kept = first.map('jobs');
+  const work = async (name: string): Promise<readonly string[]> => {
+    const member = await enter({ seeds: [first.address] });
+    const map = member.map('jobs');
+    for (let i = 0; i < 1100; i++) await map.set(`${name} ${i}`, i);
+    await member.leave();
+    return map.unconfirmedKeys;
+  };
+  expect(await Promise.all(['a', 'b'].map(work))).toEqual([[], []]);
+  expect(kept.keys).toHaveLength(2200);
+});
+
+it('a handover survives lost messages, and confirms a key that the heir has replaced', async () => {
+  const random = new Random(3, 'loss');
+  const queue: (() => void)[] = [];
+  const linkTo = (id: number, other: () => SharedMap) =>
+    new SharedMap({ id, send: (_to, message) => random.below(4) > 0 && queue.push(() => other().receive(id, message)) }, {});
+  const leaver: SharedMap = linkTo(1, () => heir);
+  const heir: SharedMap = linkTo(2, () => leaver);
+  for (let i = 0; i < 300; i++) await leaver.set(`${i}`, i);
+  await heir.set('0', 'newer');
+  while (leaver.handOver([2])) while (queue.length > 0) queue.shift()?.();
+  expect([leaver.unconfirmedKeys, heir.keys.length, heir.get('0')]).toEqual([[], 300, 'newer']);
+  for (const map of [leaver, heir]) map.close();
+});
+
+it('a member says which keys nobody took over', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  const member = await enter({ seeds: [(await enter()).address] });
+  const map = member.map('only here');
+  await map.set('key', 1);
+  await member.leave();
+  expect(map.unconfirmedKeys).toEqual(['key']);
+  expect(warn.mock.calls[0]?.[0]).toContain('1 of the keys of the map "only here"');
+  warn.mockRestore();
 });

@@ -12,6 +12,7 @@ import {
   type SpreadingMessage,
   spreadingRecords,
 } from '../protocols/gossip/index.ts';
+import { Handover } from '../protocols/gossip/internal.ts';
 
 export interface SharedMapOptions {
   /** How changes of one key are merged. The default keeps the newest write. `latticeOf` of `lightcone/crdt` creates other lattices. */
@@ -50,6 +51,9 @@ function copyOut(value: Value): Value {
 }
 
 export class SharedMap {
+  readonly #links: MapLinks;
+  /** Null until the member begins to leave. */
+  #handover: Handover | null = null;
   readonly #host: NodeHost<SpreadingMessage, readonly Entry[], SpreadingIndication, Spreading>;
   readonly #file: JournalFile | null;
   readonly #journal: HostJournal<readonly Entry[]> | undefined;
@@ -68,8 +72,9 @@ export class SharedMap {
 
   /** `Membership.map` makes one. @throws LC_FILE */
   constructor(links: MapLinks, { lattice = newestWriteBy(Date.now), file, onChange }: SharedMapOptions) {
+    this.#links = links;
     this.#lattice = lattice;
-    this.#file = file === undefined ? null : new JournalFile(file, (error) => this.#writeFailed(error));
+    this.#file = file === undefined ? null : new JournalFile(file, (error) => this.#writeFailed(error), { allowLiveCopies: true });
     const journal = this.#file?.journal('map', spreadingRecords);
     this.#journal = journal;
     this.#host = new NodeHost<SpreadingMessage, readonly Entry[], SpreadingIndication, Spreading>(links.id, {
@@ -84,6 +89,7 @@ export class SharedMap {
         this.#writes.delete(id);
       },
       indicate: ({ key, state, own }) => {
+        if (own) this.#handover?.add({ key, state: this.#host.node?.stateOf(key) ?? state });
         if (!own && onChange !== undefined) queueMicrotask(() => onChange(key, copyOut(lattice.read(state))));
       },
     });
@@ -163,8 +169,21 @@ export class SharedMap {
     return this.#host.node?.isTelling ?? false;
   }
 
+  /** After `leave()`: the keys whose state no remaining member has confirmed. They may be lost, unless the map has a file. */
+  get unconfirmedKeys(): readonly string[] {
+    return this.#handover?.keys.toSorted() ?? [];
+  }
+
+  /** Called by the group every 10 ms while this member leaves. Returns true while the handover goes on. */
+  handOver(others: readonly NodeId[]): boolean {
+    this.#handover ??= new Handover(this.#host.node?.entries ?? [], this.#lattice, (to, message) => this.#links.send(to, message));
+    return this.#handover.tick(others);
+  }
+
   /** Called by the group. */
   receive(from: NodeId, message: SpreadingMessage): void {
+    // A member that leaves answers no comparison, so that nobody hands a map over to it.
+    if (this.#handover !== null && message.type !== 'rumour') return this.#handover.receive(from, message);
     if (this.#ended !== null || performance.now() < this.#retryAtMs) return;
     if (this.#needsReload) this.#tryReload();
     if (!this.#needsReload) this.#host.message(from, message);

@@ -21,14 +21,14 @@ export interface Tree {
   [bucket: string]: Bucket;
 }
 
-const BRANCHES = 16;
+export const BRANCHES = 16;
 
 /** The path to a bucket: no step for the root, one for a branch, two for the bucket itself. */
 export type Path = readonly number[];
 
 export const isBucket = (path: Path): boolean => path.length === 2;
 
-const bucketOf = (key: string): number => hashText(key) % (BRANCHES * BRANCHES);
+export const bucketOf = (key: string): number => hashText(key) % (BRANCHES * BRANCHES);
 
 const digestOf = ({ key, state }: Entry): number => {
   const bytes = encodeValue([key, state]);

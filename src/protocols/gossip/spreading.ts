@@ -291,7 +291,7 @@ export class Spreading extends StateNode<SpreadingState, SpreadingMessage, reado
 }
 
 /** Divides entries into messages. There is always one. Lazy, because a round of rumours needs only the first. */
-function* parts(all: readonly Entry[]): Generator<readonly Entry[]> {
+export function* parts(all: readonly Entry[]): Generator<readonly Entry[]> {
   let part: Entry[] = [];
   let bytes = 0;
   for (const entry of all) {
