@@ -109,7 +109,34 @@ test('a copy of a journal without records can be restored, and an empty journal 
 });
 
 test('a file that is no journal is not emptied', () => {
-  expectRefused(join(folder, 'other'), Buffer.from('{"theme":"dark"}'), 'is damaged');
+  for (const text of ['{"theme":"dark"}', '\0'.repeat(100), '\0\0\0\x18ftypmp42 data', 'TODO add more'])
+    expectRefused(join(folder, 'other'), Buffer.from(text), 'is damaged');
+});
+
+test('a live copy that is shorter than its header opens, and the same bytes in the original are refused', async () => {
+  const [path, copy] = [join(folder, 'live'), join(folder, 'live-copy')];
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  const file = new JournalFile(path, never, { allowLiveCopies: true });
+  const journal = file.journal('a', schema.text);
+  const sizes: number[] = [];
+  for (const record of ['one', 'two', 'three', 'four']) {
+    if (sizes.length < 3) now.mockReturnValue(sizes.length * 5000);
+    await write(journal, record);
+    sizes.push(statSync(path).size);
+  }
+  now.mockRestore();
+  const [old, two = 0] = sizes;
+  const live = readFileSync(path);
+  expectRefused(copy, live.subarray(0, old), 'is cut off');
+  expectRefused(copy, live.subarray(0, two + 1), 'is cut off');
+  writeFileSync(copy, live.subarray(0, two));
+  const restored = open(copy);
+  restored.close();
+  expect(readFileSync(copy).equals(live.subarray(0, two))).toBe(false);
+  expect(recordsIn(copy)[0]).toEqual(['one', 'two']);
+  file.close();
+  expectRefused(copy, readFileSync(path).subarray(0, two), 'is cut off');
+  expectRefused(path, live.subarray(0, two), 'is cut off');
 });
 
 test('a write after close fails', () => {

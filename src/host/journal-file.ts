@@ -22,11 +22,12 @@ import {
 import { dirname } from 'node:path';
 import { type HostJournal, LightconeError, Reader, type Schema, Writer } from '../core/index.ts';
 import { headerOf, type JournalDamage, lineOf, parseJournal } from './journal-format.ts';
+import { EarlierLength, isNoted, noteHeader } from './live-copies.ts';
 
 /** A file is not shortened before it has so many bytes. */
 const SMALL_BYTES = 1 << 20;
 /**
- * An empty file next to a journal that has a header. Earlier releases left a journal empty until its first record, so only
+ * A small file next to a journal that has a header. Earlier releases left a journal empty until its first record, so only
  * this marker tells a new journal from one that has lost everything.
  */
 const USED_SUFFIX = '.used';
@@ -61,13 +62,21 @@ export class JournalFile {
   /** Why the file is never used again. */
   #ended: LightconeError | null = null;
   #closed = false;
+  readonly #allowLiveCopies: boolean;
+  #earlier = new EarlierLength(0);
 
   /**
    * `failed` is called if the disk cannot be written. No record of a node becomes durable after that, until the node is started
-   * again and reads what the file really has.
+   * again and reads what the file really has. With `allowLiveCopies`, a copy that is made while the file is written opens with the
+   * records that it has. That is only for nodes that may safely go back to an earlier state.
    * @throws LC_FILE
    */
-  constructor(path: string, failed: (error: LightconeError) => void) {
+  constructor(
+    path: string,
+    failed: (error: LightconeError) => void,
+    { allowLiveCopies = false }: { readonly allowLiveCopies?: boolean } = {},
+  ) {
+    this.#allowLiveCopies = allowLiveCopies;
     this.#path = path;
     this.#failed = failed;
     this.#open();
@@ -92,7 +101,7 @@ export class JournalFile {
   }
 
   #restore(content: Buffer, wasUsed: boolean): void {
-    const parsed = parseJournal(content);
+    const parsed = parseJournal(content, !wasUsed || !isNoted(this.#path + USED_SUFFIX, this.#file, content));
     if ('problem' in parsed) throw this.#damaged(parsed);
     if (wasUsed && parsed.bytes === 0) throw this.#damaged({ line: 1, problem: 'cut off' });
     if (parsed.bytes < content.length) ftruncateSync(this.#file, parsed.bytes);
@@ -102,6 +111,8 @@ export class JournalFile {
     this.#durableBytes = parsed.bytes;
     this.#upgradeDue = !parsed.hasHeader;
     if (parsed.hasHeader) this.#header = openSync(this.#path, 'r+');
+    if (parsed.isShortCopy) writeSync(this.#header, headerOf(parsed.bytes), 0);
+    this.#earlier = new EarlierLength(parsed.bytes);
   }
 
   #unusable(error: unknown): LightconeError {
@@ -219,12 +230,19 @@ export class JournalFile {
       if (syncError !== null) throw syncError;
       this.#durableBytes = Math.max(this.#durableBytes, bytes);
       // Needs no fsync of its own: after a power cut an older header is true as well.
-      if (this.#header >= 0) writeSync(this.#header, headerOf(this.#durableBytes), 0);
+      if (this.#header >= 0) this.#writeHeader();
     } catch (error) {
       return this.#failed(this.#abandon(error));
     }
     for (const { done } of group) done();
     this.#sync();
+  }
+
+  #writeHeader(): void {
+    const bytes = this.#durableBytes;
+    const header = headerOf(bytes, this.#allowLiveCopies ? this.#earlier.update(bytes) : bytes);
+    writeSync(this.#header, header, 0);
+    if (this.#allowLiveCopies) noteHeader(this.#path + USED_SUFFIX, this.#header, header);
   }
 
   /** Gives up the records that are not durable. The next read of a journal opens the file again. */
@@ -271,6 +289,7 @@ export class JournalFile {
     this.#closeDescriptors();
     this.#bytes = bytes;
     this.#durableBytes = bytes;
+    this.#earlier = new EarlierLength(bytes);
     this.#file = openSync(path, 'a+');
     this.#header = openSync(path, 'r+');
     syncFolder(path);
@@ -280,6 +299,12 @@ export class JournalFile {
   close(): void {
     this.#closed = true;
     this.#ended = new LightconeError('LC_CLOSED', `the journal ${this.#path} is closed`, { path: this.#path });
+    try {
+      // No later copy can be short.
+      if (this.#allowLiveCopies && this.#header >= 0) writeSync(this.#header, headerOf(this.#durableBytes), 0);
+    } catch {
+      // The header that is there stays true.
+    }
     this.#closeFile();
   }
 
