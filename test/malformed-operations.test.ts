@@ -235,9 +235,45 @@ it('a checkpoint of PBFT restores a state that has no snapshot', () => {
   expect(restored.checkpoint()).toEqual(service.checkpoint());
 });
 
-it('a malformed transaction that has changed a key is not answered as if nothing had happened', () => {
+it('a malformed call of a procedure changes nothing', () => {
   const transaction = (...value: Value[]) => ({ f: 'call', workload: 'rw-register', asked: { f: 'txn', value } });
   const store = new KeyValue();
-  expect(store.apply(transaction(null))).toEqual(store.apply(null));
-  expect(() => store.apply(transaction(['w', 'x', 1], null))).toThrow(TypeError);
+  const call = (workload: string, f: string, value: Value = null) => ({ f: 'call', workload, asked: { f, key: 'a', value } });
+  store.apply(call('bank', 'open', 100));
+  store.apply({ f: 'write', key: 'next', value: 1_000_000 });
+  const before = store.snapshot();
+  const malformed = [
+    ...[null, ['x', 'x', 1], ['w', 'x'], ['append', 'next', 1]].map((step) => transaction(['w', 'x', 1], step)),
+    ...[{}, { amount: -1 }, { amount: '1' }, { amount: 1, to: null }].map((more) =>
+      call('bank', 'transfer', { from: 'a', to: 'b', ...more } as Value),
+    ),
+    call('bank', 'open', 'much'),
+    call('counter', 'increment', 'one'),
+    call('kv', 'constructor'),
+    call('set', 'read'),
+  ];
+  for (const op of malformed) expect(store.apply(op), JSON.stringify(op)).toEqual(store.apply(null));
+  expect(store.snapshot()).toEqual(before);
+});
+
+it('the PBFT service gives its machine a copy of the operation', () => {
+  const machine = new KeyValue();
+  machine.apply = (op) => (op as Value[]).push('more');
+  const op = ['one'];
+  new Service(machine, 1).execute({ client: 9, timestamp: 1, op, bundle: false, proof: null });
+  expect(op).toEqual(['one']);
+});
+
+it.each(['raft', 'paxos'])('%s answers a null operation, and keeps its state after a compact without a snapshot', (name) => {
+  const cluster = new Cluster(name);
+  const revision = cluster.ask({ f: 'write', key: 'a', value: 1 })?.revision ?? 0;
+  cluster.run(1_000_000);
+  cluster.replies.length = 0;
+  for (const id of cluster.servers) cluster.hosts.get(id)?.request(0, { id, session: 0, op: null, mode: 'write' });
+  cluster.run(1_000_000);
+  expect(cluster.replies).toHaveLength(cluster.servers.length);
+  const op = { type: 'compact', index: revision };
+  for (const id of cluster.servers) cluster.hosts.get(id)?.request(0, { id: 9, session: 0, op, mode: 'admin' });
+  cluster.restart();
+  for (const state of cluster.states()) expect(state).toEqual([['a', 1]]);
 });

@@ -9,6 +9,9 @@ const MODES: readonly unknown[] = ['write', 'linearizable', 'stale', 'admin'];
 
 const isId = (id: number): boolean => Number.isSafeInteger(id) && id >= 0;
 
+/** `String` throws for some objects. */
+const shown = (value: unknown): string => (typeof value === 'object' && value !== null ? 'an object' : String(value).slice(0, 60));
+
 /** The newest copy. A host hands it straight to its node, which need not copy it again. */
 let newestCopy: Request | null = null;
 
@@ -30,9 +33,11 @@ export function copyRequest(from: NodeId, request: Request, out: Replier): Reque
 
 /** Returns a copy of the request that every replica will decode alike. Otherwise it replies `fail` with LC_VALUE, and returns null. */
 export function checkRequest(from: NodeId, request: Request, out: Replier): Request | null {
-  const { id, session, mode } = request;
-  if (!isId(id)) return refuse(from, request, `id is ${String(id)}: use an integer from 0 to 2^53-1`, out);
-  if (!isId(session)) return refuse(from, request, `session is ${String(session)}: use 0, or the number of an open session`, out);
-  if (!MODES.includes(mode)) return refuse(from, request, `mode is ${String(mode)}: use one of ${MODES.join(', ')}`, out);
+  const { id, session, mode, minRevision } = request;
+  if (!isId(id)) return refuse(from, request, `id is ${shown(id)}: use an integer from 0 to 2^53-1`, out);
+  if (!isId(session)) return refuse(from, request, `session is ${shown(session)}: use 0, or the number of an open session`, out);
+  if (!MODES.includes(mode)) return refuse(from, request, `mode is ${shown(mode)}: use one of ${MODES.join(', ')}`, out);
+  if (!isId(minRevision ?? 0))
+    return refuse(from, request, `minRevision is ${shown(minRevision)}: use the revision of an earlier reply`, out);
   return request === newestCopy ? request : copyRequest(from, request, out);
 }

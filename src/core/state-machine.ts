@@ -12,6 +12,7 @@ export interface StateMachine {
   /**
    * Applies the next agreed operation and returns the answer for its client. A refusal should be a return value. If it throws,
    * it must do so on every replica alike: the client gets LC_STATE_MACHINE, and the changes made so far stay.
+   * The machine may keep and change `op`, and likewise the snapshot that it restores: both are its own copies.
    */
   apply(op: Value): Value;
   /** Answers a read without changing the state. */

@@ -53,7 +53,7 @@ export class KeyValue implements StateMachine, Store {
 
   apply(op: Value): Value {
     const { f, key, value = null, expected = null } = (op ?? {}) as LooseOp;
-    if (!isKey(key)) return isCall(op) ? (call(this, op, true) ?? notAnOperation) : notAnOperation;
+    if (!isKey(key)) return isCall(op) ? (call(this, this.#map.size, op, true) ?? notAnOperation) : notAnOperation;
     switch (f) {
       case 'read':
         return this.get(key);
@@ -89,7 +89,7 @@ export class KeyValue implements StateMachine, Store {
   query(op: Value): Value {
     const { f, key } = (op ?? {}) as LooseOp;
     if (f === 'read' && isKey(key)) return this.get(key);
-    return isCall(op) ? (call(this, op, false) ?? notAnOperation) : notAnOperation;
+    return isCall(op) ? (call(this, this.#map.size, op, false) ?? notAnOperation) : notAnOperation;
   }
 
   /** Null: nothing was written there. */

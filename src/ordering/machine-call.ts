@@ -32,5 +32,12 @@ function copyStored(value: Value, what: string): Value {
   }
 }
 
+/**
+ * A copy of an operation or snapshot that the machine may keep and change. It is decoded, so that its fields are in the same order on
+ * the replica that took the request as on those that received it.
+ */
+export const machineInput = (value: Value): Value =>
+  typeof value === 'object' && value !== null ? decodeValue(encodeValue(value)) : value;
+
 /** What a session remembers of a failed operation. It has no message, because messages differ between engines. */
 export const machineFailure: Value = Object.freeze({ lightconeError: 'LC_STATE_MACHINE' });

@@ -103,3 +103,52 @@ test('a clone goes its own way, a restored snapshot goes the same way, byte for 
     }),
   );
 });
+
+test('a machine gets copies of operations and snapshots, with fields in the order that every replica decodes', () => {
+  const [op, machine] = [{ b: 1, a: 2 }, ['old']];
+  const seen: string[] = [];
+  const changing = new KeyValue();
+  changing.apply = (given) => seen.push(...Object.keys(Object.assign(given as object, { c: 3 })));
+  changing.restore = (given) => void (given as Value[]).push('new');
+  const replica = new Replica(new SoloOrder(), changing);
+  replica.ordering.step = (_input, effects) => {
+    effects.indicate({ kind: 'restore', index: 1, snapshot: { machine, sessions: [] } });
+    effects.indicate({ kind: 'apply', first: 2, commands: [{ session: 0, id: 1, op }] });
+  };
+  replica.step({ kind: 'timer', now: 0, timer: 0 }, new EffectLog());
+  expect([op, machine, seen]).toEqual([{ b: 1, a: 2 }, ['old'], ['a', 'b', 'c']]);
+});
+
+test('a compact of a client uses the snapshot of the replica', () => {
+  const { ask, order, replica } = setUp();
+  ask({ op: { f: 'write', key: 'x', value: 1 } });
+  expect(ask({ mode: 'admin', op: { type: 'compact', index: 2 } })[0]).toMatchObject({ outcome: 'fail', code: 'LC_USAGE' });
+  ask({ mode: 'admin', op: { type: 'compact', index: 1, snapshot: 'nonsense' } });
+  expect(order.compacted).toEqual({ index: 1, snapshot: replica.takeSnapshot() });
+});
+
+test.each(['id', 'session', 'mode', 'minRevision'])('a malformed %s is refused', (field) => {
+  for (const value of [Number.NaN, -1, 1.5, 'x', { toString: 1 }])
+    expect(setUp().ask({ mode: 'stale', [field]: value })[0]).toMatchObject({ code: 'LC_VALUE', value: expect.stringContaining(field) });
+});
+
+test('reads that wait for a revision that never comes make room for others', () => {
+  const { ask } = setUp();
+  const op = { f: 'read', key: 'x' };
+  for (let id = 1; id <= 10; id++) ask({ id, op, mode: 'stale', minRevision: 1e9 + id });
+  expect(ask({ id: 11, op, mode: 'linearizable' })).toMatchObject([
+    { id: 10, code: 'LC_OVERLOADED' },
+    { id: 11, outcome: 'ok' },
+  ]);
+});
+
+test('the snapshots of a growing state have a total size in proportion to the operations', () => {
+  const { ask, order } = setUp(10);
+  const indexes = new Set<number>();
+  for (let key = 1; key <= 2000; key++) {
+    ask({ op: { f: 'write', key, value: 'x'.repeat(1000) } });
+    indexes.add(order.compacted?.index ?? 0);
+  }
+  expect([...indexes].reduce((sum, keys) => sum + keys)).toBeLessThan(4 * 2000);
+  expect(order.compacted?.index).toBeGreaterThan(1000);
+});

@@ -25,15 +25,16 @@ import type {
 } from '../core/index.ts';
 import { equalValues } from '../core/index.ts';
 import { checkRequest } from '../core/internal.ts';
-import { callMachine, machineFailure } from './machine-call.ts';
+import { callMachine, machineFailure, machineInput } from './machine-call.ts';
 import { Sessions } from './sessions.ts';
+import { valueBytes } from './value-bytes.ts';
 
 export interface ReplicaConfig {
-  /** Positions applied between two snapshots; 0: never compact. */
+  /** Positions applied between two snapshots; 0: never compact. A state above 128 KB also waits until the log has half its size. */
   readonly snapshotEvery: number;
   /** Sessions kept at most. */
   readonly maxSessions: number;
-  /** Reads that wait for a position at most; more are refused with LC_OVERLOADED. */
+  /** Reads that wait for a position at most. Beyond that, the one that waits for the highest revision gets LC_OVERLOADED. */
   readonly maxWaitingReads: number;
 }
 
@@ -43,6 +44,18 @@ export const defaultReplicaConfig: ReplicaConfig = { snapshotEvery: 1000, maxSes
 export const openSession: Value = { f: 'open-session' };
 
 const isOpenSession = (op: Value): boolean => op !== null && typeof op === 'object' && (op as { f?: Value }).f === 'open-session';
+
+const isCompact = ({ mode, op }: Request): boolean => mode === 'admin' && (op as { readonly type?: Value } | null)?.type === 'compact';
+
+/** Above this size, snapshots at a fixed interval would make each command cost time in proportion to the state. */
+const LARGE_SNAPSHOT_BYTES = 128_000;
+/** What a log entry takes besides its operation. */
+const ENTRY_BYTES = 16;
+
+function logBytesAfter(snapshot: Value): number {
+  const bytes = valueBytes(snapshot);
+  return bytes > LARGE_SNAPSHOT_BYTES ? Math.ceil(bytes / 2) : 0;
+}
 
 interface Waiting {
   readonly from: NodeId;
@@ -77,6 +90,8 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
    */
   snapshotProblem: string | null = null;
   #snapshotIndex = 0;
+  /** By how many bytes the log must still grow before the next snapshot. */
+  #logBytesLeft = 0;
   /** Writes and admin requests under way here, by session; those of session 0 by -id. */
   #pending = new Map<number, { readonly from: NodeId; readonly id: number }>();
   #reads: Waiting[] = [];
@@ -105,7 +120,8 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
 
   /** Decision: is it time for a snapshot? */
   snapshotDue(): boolean {
-    return this.config.snapshotEvery > 0 && this.applied - this.#snapshotIndex >= this.config.snapshotEvery;
+    const { snapshotEvery } = this.config;
+    return snapshotEvery > 0 && this.applied - this.#snapshotIndex >= snapshotEvery && this.#logBytesLeft === 0;
   }
 
   /** Decision: what a snapshot holds. Sessions belong in it: without them a retry is applied twice after a restore. */
@@ -118,13 +134,27 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
     return this.sessions.standing(command.session, command.id) === 'fresh';
   }
 
-  #compact(now: number): void {
+  #compact(now: number, id = 0, session = 0): void {
     this.#snapshotIndex = this.applied;
     const { value: snapshot, problem } = callMachine('snapshot', () => this.takeSnapshot());
     this.snapshotProblem = problem;
     if (problem !== null) return;
+    this.#logBytesLeft = logBytesAfter(snapshot);
     const op = { type: 'compact', index: this.applied, snapshot };
-    this.ordering.step({ kind: 'request', now, from: 0, request: { id: 0, session: 0, mode: 'admin', op } }, this);
+    this.ordering.step({ kind: 'request', now, from: 0, request: { id, session, mode: 'admin', op } }, this);
+  }
+
+  /** A client's `compact` gets a snapshot of this replica. The client's own could be anything, and would replace the log for good. */
+  #compactOnRequest({ id, session, op }: Request, now: number): void {
+    const { index } = op as { readonly index?: Value };
+    if (typeof index !== 'number' || !Number.isInteger(index) || index < 1 || index > this.applied) {
+      const value = `op.index is not an applied position: use an integer from 1 to ${this.applied}`;
+      this.reply(0, { id, session, outcome: 'fail', code: 'LC_USAGE', value });
+      return;
+    }
+    this.#compact(now, id, session);
+    if (this.snapshotProblem !== null)
+      this.reply(0, { id, session, outcome: 'fail', code: 'LC_STATE_MACHINE', value: this.snapshotProblem });
   }
 
   #request(input: RequestInput): void {
@@ -144,7 +174,8 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
     } else {
       this.#pending.set(request.session === 0 ? -request.id : request.session, { from, id: request.id });
     }
-    this.ordering.step({ kind: 'request', now, from: 0, request }, this);
+    if (isCompact(request)) this.#compactOnRequest(request, now);
+    else this.ordering.step({ kind: 'request', now, from: 0, request }, this);
   }
 
   /** Queue a read, or answer it at once where its position is applied. False when it was refused. */
@@ -153,12 +184,14 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
       this.#serve(read);
       return true;
     }
-    if (this.#reads.length >= this.config.maxWaitingReads) {
-      this.#host().reply(read.from, { id: read.request.id, session: read.request.session, outcome: 'fail', code: 'LC_OVERLOADED' });
-      return false;
-    }
     this.#reads.push(read);
-    return true;
+    if (this.#reads.length <= this.config.maxWaitingReads) return true;
+    // Reads that wait for a revision that never comes must not keep others out.
+    const wanted = ({ request, index }: Waiting): number => (request.mode === 'stale' ? index : 0);
+    const refused = this.#reads.reduce((furthest, other) => (wanted(other) > wanted(furthest) ? other : furthest), read);
+    this.#reads.splice(this.#reads.lastIndexOf(refused), 1);
+    this.#host().reply(refused.from, { id: refused.request.id, session: refused.request.session, outcome: 'fail', code: 'LC_OVERLOADED' });
+    return refused !== read;
   }
 
   #serve(read: Waiting): void {
@@ -199,6 +232,7 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
     for (let i = 0; i < commands.length; i++) {
       const command = commands[i] as Command | null;
       this.applied = first + i;
+      if (this.#logBytesLeft > 0) this.#logBytesLeft = Math.max(0, this.#logBytesLeft - ENTRY_BYTES - valueBytes(command?.op ?? null));
       if (command !== null) this.#applyCommand(command, first + i);
     }
     this.#serveReady();
@@ -212,7 +246,7 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
       return;
     }
     if (session === 0 || this.isFresh(command)) {
-      const { value, problem } = callMachine('result', () => this.machine.apply(command.op));
+      const { value, problem } = callMachine('result', () => this.machine.apply(machineInput(command.op)));
       const answer = problem === null ? value : machineFailure;
       if (session !== 0) this.sessions.record(session, id, index, answer);
       if (this.#pending.has(key)) this.#answer(key, writeReply(command, answer, index, problem));
@@ -244,10 +278,11 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
 
   #restore({ index, snapshot }: RestoreIndication): void {
     const { machine, sessions } = snapshot as unknown as ReplicaSnapshot;
-    this.machine.restore(machine);
+    this.machine.restore(machineInput(machine));
     this.sessions.restore(sessions);
     this.applied = index;
     this.#snapshotIndex = index;
+    this.#logBytesLeft = logBytesAfter(snapshot);
     this.#serveReady();
   }
 
@@ -306,6 +341,7 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
     copy.applied = this.applied;
     copy.snapshotProblem = this.snapshotProblem;
     copy.#snapshotIndex = this.#snapshotIndex;
+    copy.#logBytesLeft = this.#logBytesLeft;
     copy.#pending = new Map(this.#pending);
     copy.#reads = this.#reads.map((read) => ({ ...read }));
     return copy;
@@ -338,5 +374,6 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
       w.text(request.mode);
       w.uint(index === Number.POSITIVE_INFINITY ? 0 : index + 1);
     }
+    if (this.#logBytesLeft > 0) w.uint(this.#logBytesLeft);
   }
 }

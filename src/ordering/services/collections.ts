@@ -3,11 +3,11 @@
  * copies nothing. They keep the number of the next element, and a queue that of its first one.
  */
 import type { Value } from '../../core/index.ts';
-import { done, type Procedures, type Store } from './service.ts';
+import { done, expectForm, numberOf, type Procedures, type Store } from './service.ts';
 
 const NEXT = 'next';
 const FIRST = 'first';
-const numberAt = (store: Pick<Store, 'get'>, key: string): number => Number(store.get(key) ?? 0);
+const numberAt = (store: Pick<Store, 'get'>, key: string): number => numberOf(store.get(key));
 const item = (number: number): string => `item-${number}`;
 
 function add(store: Store, value: Value): void {
@@ -17,7 +17,14 @@ function add(store: Store, value: Value): void {
 }
 
 export const set: Procedures = {
-  reads: { read: (store) => ['ok', Array.from({ length: numberAt(store, NEXT) }, (_, number) => store.get(item(number)))] },
+  reads: {
+    read(store) {
+      const length = numberAt(store, NEXT);
+      // Each element has a key. A larger number was written by something else, and could exhaust the memory.
+      expectForm(length <= (store.size ?? length));
+      return ['ok', Array.from({ length }, (_, number) => store.get(item(number)))];
+    },
+  },
   changes: {
     add(store, { value = null }) {
       add(store, value);
@@ -36,7 +43,7 @@ export const queue: Procedures = {
     /** Null: it is empty. */
     dequeue(store) {
       const first = numberAt(store, FIRST);
-      if (first === numberAt(store, NEXT)) return ['ok', null];
+      if (first >= numberAt(store, NEXT)) return ['ok', null];
       store.put(FIRST, first + 1);
       return ['ok', store.get(item(first))];
     },
@@ -53,7 +60,7 @@ export const counter: Procedures = {
   reads: { read: (store) => ['ok', numberAt(store, NEXT)] },
   changes: {
     increment(store, { value }) {
-      increase(store, Number(value ?? 1));
+      increase(store, numberOf(value ?? 1));
       return done;
     },
   },

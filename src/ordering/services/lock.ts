@@ -1,5 +1,5 @@
 /** Locks with fencing tokens: each holder gets a larger number, with which alone the lock can be released. */
-import { done, type Procedures } from './service.ts';
+import { done, numberOf, type Procedures } from './service.ts';
 
 const TOKENS = 'tokens';
 const holder = (key: unknown): string => `lock-${String(key)}`;
@@ -9,7 +9,7 @@ export const lock: Procedures = {
   changes: {
     acquire(store, { key }) {
       if (store.get(holder(key)) !== null) return ['fail', 'HELD'];
-      const token = Number(store.get(TOKENS) ?? 0) + 1;
+      const token = numberOf(store.get(TOKENS)) + 1;
       store.put(TOKENS, token);
       store.put(holder(key), token);
       return ['ok', token];

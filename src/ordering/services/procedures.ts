@@ -41,28 +41,30 @@ interface Call {
 
 export const isCall = (op: Value): boolean => (op as { readonly f?: Value } | null)?.f === 'call';
 
+const own = <T>(table: { readonly [name: string]: T }, name: string): T | undefined =>
+  Object.hasOwn(table, name) ? table[name] : undefined;
+
 /**
- * `change` is false where the state must stay as it is. Null: there is no such function, or it cannot read its argument. All
- * replicas find the same. A function that fails after it has changed a key throws, so its client is not told that nothing happened.
+ * `size`: the number of keys in the store. `change` is false where the state must stay as it is. Null: there is no such function, or
+ * it cannot read its argument or its keys. Nothing is changed then, and all replicas find the same.
  */
-export function call(store: Store, op: Value, change: boolean): Value {
+export function call(store: Store, size: number, op: Value, change: boolean): Value {
   const { workload, asked } = op as unknown as Call;
-  let hasChanged = false;
-  const watched: Store = {
-    get: (key) => store.get(key),
-    put(key, value) {
-      hasChanged = true;
-      store.put(key, value);
-    },
+  const written = new Map<string, Value>();
+  const draft: Store = {
+    size,
+    get: (key) => (written.has(key) ? (written.get(key) ?? null) : store.get(key)),
+    put: (key, value) => void written.set(key, value),
   };
+  let returned: Returned | undefined;
   try {
-    const { reads, changes } = workloads[workload] as Procedures;
-    const procedure = (change ? changes[asked.f] : undefined) ?? reads[asked.f];
-    return (procedure?.(watched, asked) ?? null) as Value;
-  } catch (error) {
-    if (hasChanged) throw error;
+    const { reads, changes } = own(workloads, workload) as Procedures;
+    returned = ((change ? own(changes, asked.f) : undefined) ?? own(reads, asked.f))?.(draft, asked);
+  } catch {
     return null;
   }
+  for (const [key, value] of written) store.put(key, value);
+  return (returned ?? null) as Value;
 }
 
 /** The service of `KeyValue`. */

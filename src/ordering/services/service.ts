@@ -27,6 +27,8 @@ export interface Service {
 
 /** The state that procedures read and change. */
 export interface Store {
+  /** The number of keys, if known. */
+  readonly size?: number;
   /** Null: nothing was written there. */
   get(key: string): Value;
   put(key: string, value: Value): void;
@@ -37,8 +39,20 @@ export type Returned = readonly ['ok' | 'fail', Value?];
 
 /** The functions of one workload. Those in `reads` change nothing, so they need no place in the agreed order. */
 export interface Procedures {
-  readonly reads: { readonly [f: string]: (store: Pick<Store, 'get'>, asked: Asked) => Returned };
+  readonly reads: { readonly [f: string]: (store: Pick<Store, 'get' | 'size'>, asked: Asked) => Returned };
   readonly changes: { readonly [f: string]: (store: Store, asked: Asked) => Returned };
 }
 
 export const done: Returned = ['ok'];
+
+/** Ends a procedure without effect unless its argument and its keys have the form that it needs. */
+export function expectForm(holds: boolean): asserts holds {
+  if (!holds) throw new TypeError('malformed call');
+}
+
+/** A missing number counts as 0. */
+export function numberOf(value: Value | undefined): number {
+  const number = Number(value ?? 0);
+  expectForm(Number.isFinite(number));
+  return number;
+}

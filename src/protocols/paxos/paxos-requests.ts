@@ -83,11 +83,12 @@ export abstract class PaxosRequests extends PaxosTimers {
   }
 
   #compact(asker: Asker, order: Order): void {
-    const { index } = order;
+    const { index, snapshot } = order;
     const oldest = this.slots.snapshot?.index ?? 0;
     if (typeof index !== 'number' || !Number.isSafeInteger(index) || index <= oldest || index > this.slots.applied)
       return this.refuse(asker, 'LC_USAGE');
-    this.compact({ index, configuration: this.configurationAt(index), data: order.snapshot ?? null });
+    if (snapshot === undefined) return this.refuse(asker, 'LC_USAGE');
+    this.compact({ index, configuration: this.configurationAt(index), data: snapshot });
     this.forgetTrimmed();
     this.done(asker);
   }

@@ -4,7 +4,7 @@
  * digest.
  */
 import type { NodeId, StateMachine, Value, Writer } from '../../core/index.ts';
-import { callMachine, machineFailure } from '../../ordering/internal.ts';
+import { callMachine, machineFailure, machineInput } from '../../ordering/internal.ts';
 import type { PbftRequest } from './batch.ts';
 
 export interface LastReply {
@@ -56,7 +56,7 @@ export class Service {
   #applyOne(op: Value): Value {
     this.#base ??= { machine: callMachine('snapshot', () => this.machine.snapshot()).value };
     this.#sinceBase.push(op);
-    const { value, problem } = callMachine('result', () => this.machine.apply(op));
+    const { value, problem } = callMachine('result', () => this.machine.apply(machineInput(op)));
     return problem === null ? value : machineFailure;
   }
 
@@ -94,7 +94,7 @@ export class Service {
     };
     this.position = position;
     // The machine may change what it is given, and the checkpoint must keep its digest.
-    this.machine.restore(callMachine('snapshot', () => machine).value);
+    this.machine.restore(machineInput(machine));
     this.#base = { machine };
     this.#sinceBase = [];
     for (const op of replay ?? []) this.#applyOne(op);

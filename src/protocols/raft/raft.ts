@@ -1112,6 +1112,9 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   private propose(asker: Asker, op: Value): void {
+    // In the log it would look like a new leader's empty entry, which is never applied or answered.
+    if (op === null && asker.session === 0)
+      return this.refuse(asker, 'LC_USAGE', 'fail', 'op is null: give an operation, or use a session');
     const leads = this.role === 'leader';
     const entry = makeEntry(leads ? this.term : 0, entryKinds.normal, asker.session, asker.id, op, valueBytes(op));
     if (leads) {
@@ -1323,8 +1326,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
       return this.refuse(asker, 'LC_USAGE');
     }
     const term = this.log.term(index);
-    if (term < 0) return this.refuse(asker, 'LC_USAGE');
-    this.compact({ index, term, configuration: this.group.configurationAt(index), data: snapshot ?? null });
+    if (term < 0 || snapshot === undefined) return this.refuse(asker, 'LC_USAGE');
+    this.compact({ index, term, configuration: this.group.configurationAt(index), data: snapshot });
     this.succeed(asker);
   }
 

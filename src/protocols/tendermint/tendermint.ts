@@ -116,7 +116,7 @@ export class Tendermint extends TendermintGossip implements Node<TendermintMessa
     if (mode === 'stale') {
       this.out.indicate({ kind: 'readReady', session, id, index: this.chain.position });
     } else if (mode === 'admin' && isCompact(op)) {
-      const done = this.compact(op.index, op.snapshot);
+      const done = op.snapshot !== undefined && this.compact(op.index, op.snapshot);
       this.out.reply(from, done ? { id, session, outcome: 'ok', value: null } : { id, session, outcome: 'fail', code: 'LC_USAGE' });
     } else if (mode === 'linearizable') {
       // What one node says of a state proves nothing where nodes lie: a read is a command, and is answered by many.
