@@ -75,11 +75,22 @@ function checked(options: DecideOptions): Required<Omit<DecideOptions, 'clock'>>
   }
   copyValue({ id: question.id, subject: question.subject }, 'question');
   for (const { url } of voters) {
-    if (!/^https?:$/.test(URL.parse(url)?.protocol ?? ''))
-      throw new LightconeError('LC_USAGE', `${JSON.stringify(url)} is not the address of a voter, such as http://127.0.0.1:4001`, { url });
+    const parsed = URL.parse(url);
+    const hasLogin = parsed !== null && parsed.username + parsed.password !== '';
+    if (!hasLogin && /^https?:$/.test(parsed?.protocol ?? '')) continue;
+    const problem = hasLogin
+      ? 'has a user name or password, which cannot be sent: leave it out'
+      : 'is not the address of a voter, such as http://127.0.0.1:4001';
+    throw new LightconeError('LC_USAGE', `${JSON.stringify(withoutSecrets(url))} ${problem}`, { url: withoutSecrets(url) });
   }
   return { voters, strategy, timeoutMs, lifetimeMs, question, patienceMs, f: options.f ?? Math.floor((voters.length - 1) / 3) };
 }
+
+/** Also for a text that is no valid URL. */
+const withoutSecrets = (url: string): string =>
+  String(url)
+    .replace(/^(\w+:\/\/)?.*@/s, '$1***@')
+    .replace(/\?.*/s, '');
 
 class AskingOverHttp {
   readonly #options: ReturnType<typeof checked>;
@@ -147,7 +158,7 @@ class AskingOverHttp {
 
   #name(voter: NodeId): string {
     const address = this.#addresses[voter - 1];
-    return address?.name ?? address?.url ?? `voter ${voter}`;
+    return address === undefined ? `voter ${voter}` : (address.name ?? withoutSecrets(address.url));
   }
 
   async #post(to: NodeId, message: VoteMessage): Promise<void> {

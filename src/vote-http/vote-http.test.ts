@@ -408,3 +408,13 @@ console.log(voter.url);`,
     expect((await decideTogether({ voters: [running] })).decision).toBe('go');
   });
 });
+
+test('a password in the address of a voter is refused and not shown', async () => {
+  const { url, key } = await voter(true);
+  for (const start of ['http://u:hunter2@', 'u:hunter2@', 'http://u:hunter2/@']) {
+    const voters = [{ url: url.replace('http://', start), key }];
+    const error: unknown = await decideTogether({ voters, timeoutMs: 100 }).catch((thrown: unknown) => thrown);
+    expect(error).toMatchObject({ code: 'LC_USAGE', message: expect.stringContaining('***@127.0.0.1') });
+    expect(`${String(error)} ${JSON.stringify(error)}`).not.toContain('hunter2');
+  }
+});
