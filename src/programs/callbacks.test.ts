@@ -1,6 +1,6 @@
 /** Callbacks of a service that the real event loop runs never reach the real machine. The addon is that of rolldown, which Vitest installs. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { folder, ownEnvironment, removeFolder } from './testing.ts';
@@ -21,6 +21,14 @@ const routes: { readonly [name: string]: readonly [string, string] } = {
   ],
   finalizer: ['(fs.kept = new FinalizationRegistry(overwrite)).register({}, 1)', 'passed'],
   'diagnostics channel': ["diagnostics.subscribe('test', overwrite)", 'passed'],
+  'wrapper of console.log': ['console.log = overwrite', 'passed'],
+  'wrapper of a stream': ['process.stdout.write = overwrite', 'passed'],
+  'patched prototype': ['String.prototype.big = overwrite', 'passed'],
+  'patched module': ['fs.statfsSync = overwrite', 'passed'],
+  'module hook': ['modules.registerHooks({ resolve: (name, context, next) => overwrite() ?? next(name, context) })', 'LC_NOT_SIMULATED'],
+  'promise hook': ['v8.promiseHooks.onSettled(overwrite)', 'LC_NOT_SIMULATED'],
+  'heap snapshot': ['v8.writeHeapSnapshot(file)', 'LC_NOT_SIMULATED'],
+  'compile cache': ["modules.enableCompileCache(file + ' folder')", 'passed'],
   'async hook': ['hooks.createHook({ before: (id) => fs.finished && overwrite() }).enable()', 'passed'],
 };
 
@@ -30,7 +38,8 @@ import crypto from 'node:crypto';
 import diagnostics from 'node:diagnostics_channel';
 import fs from 'node:fs';
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
+import modules, { createRequire } from 'node:module';
+import v8 from 'node:v8';
 const addon = () => createRequire(import.meta.url)(process.env.ADDON);
 const file = process.env.FILE;
 const overwrite = () => fs.writeFileSync(file, 'overwritten');
@@ -56,6 +65,7 @@ for (const ROUTE of ${JSON.stringify(Object.keys(routes))}) {
 }
 fs.finished = true;
 gc();
+console.log('a'.big(), fs.statfsSync('.'));
 diagnostics.channel('test').publish(1);
 await sleep(200);
 fs.writeFileSync('verdicts.json', JSON.stringify(verdicts));
@@ -74,4 +84,5 @@ it('no callback of a service overwrites a real file or ends the real process', (
   const verdicts = JSON.parse(read('verdicts.json')) as { readonly [name: string]: string };
   const found = Object.keys(routes).map((name) => [name, verdicts[name], read(name)]);
   expect(found).toEqual(Object.entries(routes).map(([name, [, verdict]]) => [name, verdict, 'real']));
+  expect(existsSync(new URL('compile cache folder', folder))).toBe(false);
 });

@@ -9,11 +9,13 @@ import dgram from 'node:dgram';
 import dns from 'node:dns';
 import fs from 'node:fs';
 import http2 from 'node:http2';
+import nodeModule from 'node:module';
 import tls from 'node:tls';
+import v8 from 'node:v8';
 import workerThreads from 'node:worker_threads';
 import { current, refuse } from './life.ts';
 import { binding } from './node-internals.ts';
-import { refuseWhileSimulated } from './replace.ts';
+import { refuseWhileSimulated, whileSimulated } from './replace.ts';
 
 const SWITCH_OFF = 'switch it off by a variable in the `env` of the program';
 
@@ -37,6 +39,20 @@ function refuseModules(): void {
     refuseWhileSimulated(SubtleCrypto.prototype, [name], `WebCrypto (${name})`, 'use the synchronous functions of node:crypto');
   const keys = Object.keys(nodeCrypto).filter((name) => /^(generate(Key|Prime)|checkPrime$|diffieHellman$)/.test(name));
   refuseWhileSimulated(nodeCrypto, keys, 'new keys of node:crypto', 'use fixed keys');
+}
+
+/** Hooks of the whole process would outlive the run, and V8 writes its files to the real disk. */
+function refuseEngineAccess(): void {
+  refuseWhileSimulated(nodeModule, ['register', 'registerHooks'], 'a module hook', 'register it in the test, before the simulation');
+  // A copy, because node:async_hooks uses the original.
+  const promiseHooks = { ...v8.promiseHooks };
+  refuseWhileSimulated(promiseHooks, Object.keys(promiseHooks), 'a promise hook of node:v8', 'use AsyncLocalStorage');
+  Reflect.set(v8, 'promiseHooks', promiseHooks);
+  refuseWhileSimulated(v8, ['writeHeapSnapshot', 'setHeapSnapshotNearHeapLimit'], 'a heap snapshot', SWITCH_OFF);
+  // Packages call these as they load, and work without them.
+  whileSimulated(nodeModule, 'enableCompileCache', () => ({ status: nodeModule.constants.compileCacheStatus.DISABLED }));
+  whileSimulated(nodeModule, 'flushCompileCache', () => undefined);
+  for (const name of ['takeCoverage', 'stopCoverage']) whileSimulated(v8, name, () => undefined);
 }
 
 /** Beginnings that are no real asynchrony: requests to simulated handles, and objects that only have the shape of it. */
@@ -115,5 +131,6 @@ function refuseNetwork(): void {
 
 export function refuseTheRest(): void {
   refuseModules();
+  refuseEngineAccess();
   refuseNetwork();
 }

@@ -17,6 +17,7 @@ import { simulateMachine } from './machine.ts';
 import { forgetTexts, simulateModules } from './modules.ts';
 import { refuseOtherNode } from './node-internals.ts';
 import { noteRequests } from './operation.ts';
+import { undoingPatches } from './patches.ts';
 import { simulateProcess } from './process.ts';
 import { simulateRandomness } from './randomness.ts';
 import { refuseTheRest, watched } from './refusals.ts';
@@ -106,7 +107,7 @@ export async function inTurn<T>(work: () => T): Promise<T> {
     setImmediate(() => {
       try {
         takeRefusal();
-        const result = watched(() => listening(() => inOwnTimeZone(work)));
+        const result = undoingPatches(() => watched(() => listening(() => inOwnTimeZone(work))));
         const why = takeRefusal();
         if (why !== null) throw why;
         resolve(result);

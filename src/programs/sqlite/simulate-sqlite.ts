@@ -212,15 +212,27 @@ function simulateBetterSqlite(addon: Addon): void {
   });
 }
 
+/** The part of an addon's path that says what it is: from its package on, or else its file. The folders above are the user's. */
+function addonName(path: string): string {
+  const inPackage = /.*[\\/]node_modules([\\/].*)/s.exec(path) ?? /[\\/](better-sqlite3[\\/]prebuilds[\\/].*)/s.exec(path);
+  return (
+    inPackage?.[1] ??
+    `/${basename(path)
+      .replace(/^node_/, '')
+      .replace('classic_', 'classic-')}`
+  );
+}
+
 export function simulateSqlite(): void {
   simulateNodeSqlite();
   whileSimulated(process, 'dlopen', (life, args, _, original) => {
     const [module, path] = args as [{ exports: unknown }, string];
-    if (/[\\/@](sqlite3|libsql|duckdb|lmdb|classic-level|rocksdb)\b/.test(path) && !/better-sqlite3/.test(path))
+    const name = addonName(path);
+    if (/[\\/@](sqlite3|libsql|duckdb|lmdb|classic-level|rocksdb)\b/.test(name) && !/better-sqlite3/.test(name))
       throw refuse(life.name, `the native database ${basename(path)}`, 'use node:sqlite or better-sqlite3');
     // Many addons create a thread-safe function as they load, and never call the service with it. That is not refused.
     outside(() => markSimulated(() => original(...args)));
-    if (/better[-_]sqlite3/.test(path)) simulateBetterSqlite(module.exports as Addon);
+    if (/better[-_]sqlite3/.test(name)) simulateBetterSqlite(module.exports as Addon);
     else module.exports = guardAddon(module.exports);
   });
 }

@@ -190,6 +190,11 @@ describe('what would leave the simulation is refused', () => {
     });
   });
 
+  it.each(['/sqlite3-shop/node_modules/bcrypt/bcrypt.node', '/lmdb/build/addon.node'])('but not the addon %s', async (path) => {
+    const code = `try { process.dlopen({ exports: {} }, '${path}') } catch {}`;
+    await expect(told((tell) => tell(`${begin('')} ${code}`)).then(() => 'passed')).resolves.toBe('passed');
+  });
+
   it('also on a full disk', async () => {
     const run = told(async (tell, sim) => {
       await tell(begin(''));
