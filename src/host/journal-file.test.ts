@@ -109,7 +109,7 @@ test('a copy of a journal without records can be restored, and an empty journal 
 });
 
 test('a file that is no journal is not emptied', () => {
-  for (const text of ['{"theme":"dark"}', '\0'.repeat(100), '\0\0\0\x18ftypmp42 data', 'TODO add more'])
+  for (const text of ['{"theme":"dark"}', '\0'.repeat(100), '\0\0\0\x18ftypmp42 data', 'please add more'])
     expectRefused(join(folder, 'other'), Buffer.from(text), 'is damaged');
 });
 
