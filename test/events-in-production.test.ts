@@ -176,6 +176,37 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
       expect((await verifyDatabase(address)).problem).not.toBeNull();
     });
 
+    it('a store of format 1 that was restored over an upgraded one is upgraded again', async () => {
+      const address = await database();
+      await open(address).head();
+      const dump = sample('events-1-shop.sql').toString().replace('CREATE SCHEMA lightcone;', '');
+      await (await connect(address)).query(`DROP TABLE lightcone.events, lightcone.tags, lightcone.documents, lightcone.format; ${dump}`);
+      await expectShop(address, [1, 2, 4, 8, 16]);
+    });
+
+    it('an upgrade gives way to a long transaction, and the store is read meanwhile', async () => {
+      const address = await database(sample('events-1-shop.sql').toString());
+      const [store, client] = [open(address), await connect(address)];
+      await client.query('BEGIN; TABLE lightcone.events');
+      expect(cents(await all(store.read()))).toEqual([1, 2, 4, 8, 16]);
+      await client.query('COMMIT');
+      expect(await store.append('ann', paid(1))).toMatchObject([{ version: 4 }]);
+    });
+
+    it('a limit beyond the end includes late events, and a stream with a missing event is refused', async () => {
+      const address = await database(sample('events-1-shop.sql').toString());
+      const [store, client] = [open(address), await connect(address)];
+      await store.head();
+      await client.query('BEGIN');
+      await store.append('late', paid(32), { transaction: client });
+      await store.append('ann', paid(64));
+      await store.head();
+      await client.query('COMMIT');
+      expect(cents(await all(store.read({}, { after: 6, upTo: 1e6 })))).toEqual([64, 32]);
+      await client.query('DELETE FROM lightcone.events WHERE position = 2');
+      await expect(store.state(sum, { stream: 'ann' })).rejects.toThrow('ann has no event 2');
+    });
+
     it('a store is upgraded in a database that publishes all tables', async () => {
       await expectShop(await database(`${sample('events-1-shop.sql')}; CREATE PUBLICATION everything FOR ALL TABLES`), [1, 2, 4, 8, 16]);
     });
@@ -383,6 +414,7 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
       await transaction.query('BEGIN');
       await store.append('ann', paid(4), { transaction });
       expect(await view.get('ann')).toEqual({ document: 3, position: 2, behind: 0 });
+      expect(await all(view.all())).toEqual([['ann', 3]]);
     });
 
     it("the events of a caller's transaction get their order after its commit, without a reader", async () => {

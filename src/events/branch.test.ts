@@ -132,3 +132,26 @@ it('branches merge whatever their names, also after the clock was set back', asy
   now = 0;
   expect(await odd.merge(other)).toBe(0);
 });
+
+it('branches with different versions of a type merge without changing an event', async () => {
+  const toCents = ({ euros }: { euros: number }) => ({ cents: 100 * euros });
+  const older = new Branch<Event>(memoryEventStore({ types: { Paid: [] } }), 'older');
+  const newer = new Branch<Event>(memoryEventStore({ types: { Paid: [toCents] } }), 'newer');
+  await older.append([{ type: 'Paid', data: { euros: 5 } }]);
+  expect([await newer.merge(older), await newer.merge(older)]).toEqual([1, 0]);
+  expect((await newer.log()).map(({ data }) => data)).toEqual([{ cents: 500 }]);
+  await newer.append([{ type: 'Paid', data: { cents: 1 } }]);
+  await expect(older.merge(newer)).rejects.toThrow('Paid comes with version 2, and this program knows 1: update the program');
+  expect(await older.log()).toHaveLength(1);
+});
+
+it('a restored branch knows the ids of the events that it gets back, and a log with a gap is refused', async () => {
+  const [lost, other, restored] = ['till', 'other', 'till'].map((name) => new Branch(memoryEventStore(), name)) as [Branch, Branch, Branch];
+  for (const data of [1, 2]) await lost.append([{ type: 'A', data }], { id: `sale ${data}` });
+  await other.merge(lost);
+  await expect(restored.merge({ log: async () => (await other.log()).slice(1) })).rejects.toThrow('the log lacks event 1 of till');
+  await restored.merge(other);
+  expect(await restored.append([{ type: 'A', data: 2 }], { id: 'sale 2' })).toMatchObject([{ version: 2 }]);
+  await expect(restored.append([{ type: 'A', data: 3 }], { id: 'sale 2' })).rejects.toMatchObject({ code: 'LC_ID_REUSED' });
+  expect(await restored.log()).toHaveLength(2);
+});

@@ -5,14 +5,17 @@
  */
 import { compareTimestamps, HybridClock, type Timestamp } from '../clocks/index.ts';
 import { LightconeError } from '../core/index.ts';
-import { contentOf } from './command-ids.ts';
+import { contentOf, digestOf, refuseReuse } from './command-ids.ts';
 import type { Decider } from './decider.ts';
 import type { Event, Recorded } from './event.ts';
 import type { EventStore } from './event-store.ts';
+import { asCopy } from './event-types.ts';
 import { inOneOrder, type Merged, type MergeRules, mergedState, type Stamp, stampOf } from './merged.ts';
 import { capture } from './stored-row.ts';
 
 const PAGE = 500;
+/** Ends a decision about a command whose events came back by a merge. */
+const REPEATED = new Error('the command was carried out before');
 
 export interface BranchOptions {
   /** The wall clock in milliseconds. */
@@ -56,20 +59,34 @@ export class Branch<E extends Event = Event> {
   }
 
   /** Decides on a command, using the events that this branch has. */
-  handle<C, S>(
+  async handle<C, S>(
     rules: Decider<C, S, E> & MergeRules<S, E>,
     command: C,
     options: { readonly id?: string } = {},
   ): Promise<readonly Recorded<E>[]> {
+    const { id } = options;
+    const own: Stamp['command'] = id === undefined ? undefined : [id, digestOf(command)];
+    let earlier: readonly Recorded<E>[] = [];
     const decider: Decider<C, Recorded<E>[], E> = {
       initial: () => [],
       evolve(events, event) {
         events.push(event);
         return events;
       },
-      decide: (asked, events) => this.#stamped(rules.decide(asked, mergedState(rules, events).state), events),
+      decide: (asked, events) => {
+        earlier = id === undefined ? [] : events.filter((event) => event.stream === this.name && stampOf(event)?.command?.[0] === id);
+        const [first] = earlier;
+        if (first === undefined) return this.#stamped(rules.decide(asked, mergedState(rules, events).state), events, own);
+        refuseReuse({ id: String(id), stream: this.name }, this.name, stampOf(first).command?.[1] === own?.[1]);
+        throw REPEATED;
+      },
     };
-    return this.#store.handle(decider, command, this.name, { ...options, reads: {} });
+    try {
+      return await this.#store.handle(decider, command, this.name, { ...options, reads: {} });
+    } catch (error) {
+      if (error === REPEATED) return earlier;
+      throw error;
+    }
   }
 
   /** The state after all known events, and the events that `resolve` replaced. */
@@ -91,10 +108,15 @@ export class Branch<E extends Event = Event> {
     let copied = 0;
     for (const branch of Object.keys(versionsIn(theirs))) {
       const missing = theirs.filter(({ stream, version }) => stream === branch && version > (versions[branch] ?? 0));
+      const gap = missing.findIndex(({ version }, i) => version !== (versions[branch] ?? 0) + i + 1);
+      if (gap >= 0) {
+        const version = (versions[branch] ?? 0) + gap + 1;
+        throw new LightconeError('LC_EVENT', `the log lacks event ${version} of ${branch}: merge a complete log`, { branch, version });
+      }
       for (let i = 0; i < missing.length; i += PAGE) {
         const page = missing.slice(i, i + PAGE);
-        const plain = page.map(
-          ({ position: _position, stream: _stream, version: _version, time: _time, ...event }) => event as unknown as E,
+        const plain = page.map(({ position: _position, stream: _stream, version: _version, time: _time, ...event }) =>
+          asCopy(event as unknown as E),
         );
         await this.#store.append(branch, plain, { expectedVersion: (versions[branch] ?? 0) + i });
         copied += page.length;
@@ -120,7 +142,7 @@ export class Branch<E extends Event = Event> {
     return events;
   }
 
-  #stamped(events: readonly E[], known: readonly Recorded<E>[]): readonly E[] {
+  #stamped(events: readonly E[], known: readonly Recorded<E>[], command: Stamp['command']): readonly E[] {
     const clock = new HybridClock({ now: this.#options.now, maxDriftMs: Number.POSITIVE_INFINITY });
     const saw = versionsIn(known);
     let at = latest(known);
@@ -130,6 +152,7 @@ export class Branch<E extends Event = Event> {
       const metadata: Stamp = {
         at,
         saw: { ...saw, [this.name]: own },
+        ...(command === undefined ? {} : { command }),
         ...(event.metadata === undefined ? {} : { metadata: event.metadata }),
       };
       return { ...event, metadata };
@@ -143,7 +166,9 @@ export class Branch<E extends Event = Event> {
       const common = Math.min(versions[branch] ?? 0, others[branch] ?? 0);
       const [mine, other] = [own, theirs].map((events) => events.find(({ stream, version }) => stream === branch && version === common));
       if (mine === undefined || other === undefined) continue;
-      if (JSON.stringify([mine.data, mine.metadata]) === JSON.stringify([other.data, other.metadata])) continue;
+      // Programs with different versions of a type read different data.
+      const content = ({ data, metadata }: Event): string => digestOf([(mine.schema ?? 1) === (other.schema ?? 1) ? data : null, metadata]);
+      if (content(mine) === content(other)) continue;
       const words = `two stores write as ${branch}: their events number ${common} differ, so give each store a name of its own`;
       throw new LightconeError('LC_CONFLICT', words, { branch, version: common });
     }

@@ -48,7 +48,7 @@ export async function findEarlier(reader: Pick<Reader, 'document' | 'read'>, id:
   return { ...done, id, events };
 }
 
-export function refuseReuse(earlier: Earlier, stream: string, isSameContent: boolean): void {
+export function refuseReuse(earlier: Pick<Earlier, 'id' | 'stream'>, stream: string, isSameContent: boolean): void {
   const isSameStream = String(earlier.stream) === String(stream);
   if (isSameStream && isSameContent) return;
   const use = isSameStream ? `other content in ${stream}` : `a command in ${earlier.stream}, not in ${stream}`;

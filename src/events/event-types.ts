@@ -8,6 +8,14 @@ export type Lift = (data: never) => unknown;
 /** For each type, the functions that convert data of version 1 to 2, of 2 to 3, and so on. `[]`: the data never changed. */
 export type EventTypes<E extends Event = Event> = { readonly [Type in E['type']]: readonly Lift[] };
 
+const copies = new WeakSet<Event>();
+
+/** Marks an event that comes from another store. It keeps the version that its data has. */
+export function asCopy<E extends Event>(event: E): E {
+  copies.add(event);
+  return event;
+}
+
 export class KnownTypes<E extends Event> {
   readonly #types: ReadonlyMap<string, readonly Lift[]> | null;
 
@@ -21,6 +29,11 @@ export class KnownTypes<E extends Event> {
     if (this.#types === null) return events;
     return events.map((event) => {
       const versions = this.#lifts(event.type, 'cannot be appended').length;
+      if (copies.has(event)) {
+        if ((event.schema ?? 1) <= versions + 1) return event;
+        const words = `${event.type} comes with version ${event.schema}, and this program knows ${versions + 1}: update the program`;
+        throw new LightconeError('LC_EVENT', words, { type: event.type, schema: event.schema });
+      }
       return versions === 0 ? event : { ...event, schema: versions + 1 };
     });
   }

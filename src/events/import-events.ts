@@ -35,6 +35,9 @@ class Importer {
   #last = 0;
   #highest: number;
   #keepsPositions = true;
+  /** The first line whose event could not keep a position, and whether any event that had one got another. */
+  #firstRenumbered = 0;
+  #hasLostPositions = false;
 
   constructor(transaction: Transaction & Restoring, store: string, base: number, progress: (count: number) => void) {
     this.#transaction = transaction;
@@ -56,6 +59,8 @@ class Importer {
     }
     this.#keepsPositions &&= wanted !== undefined && wanted > before.position && (await this.#isFree(wanted));
     const position = this.#keepsPositions ? (wanted as number) : this.#highest + 1;
+    if (!this.#keepsPositions) this.#firstRenumbered ||= number;
+    this.#hasLostPositions ||= wanted !== undefined && wanted !== position;
     if (position < this.#highest) for (const { highest, late } of this.#checkpoints) if (position < highest) late.add(position);
     this.#highest = Math.max(this.#highest, position);
     this.#last = position;
@@ -69,6 +74,11 @@ class Importer {
   }
 
   async addCommand({ id, done }: CommandLine): Promise<void> {
+    if (this.#hasLostPositions && this.#base === 0) {
+      const why = 'so later events would get new positions, and ids of commands may contain the old ones';
+      const message = `line ${this.#firstRenumbered} has no free position, ${why}: give it one, or move it behind the other events`;
+      throw new LightconeError('LC_EVENT', message, { line: this.#firstRenumbered });
+    }
     // Events that came after the export had begun may be missing, and with them what the command did.
     if ((await this.#endOf(done.stream)).version >= done.upToVersion) await this.#putIfAbsent(COMMANDS, id, done);
   }
@@ -78,7 +88,7 @@ class Importer {
     const keepsOrder = await this.#transaction.finishRestore();
     for (const checkpoint of this.#checkpoints) {
       const { subscription, part } = checkpoint;
-      const { position, handled } = keepsOrder ? { position: checkpoint.last, handled: [] } : await this.#inOrderOfPositions(checkpoint);
+      const { position, handled } = await this.#translate(checkpoint, keepsOrder);
       if (part !== undefined) await this.#putIfAbsent(SUBSCRIPTIONS, subscription, SHARED);
       const isNew = await this.#putIfAbsent(part === undefined ? SUBSCRIPTIONS : partsOf(subscription), part ?? subscription, position);
       const ahead = [...handled, ...(this.#keepsPositions ? checkpoint.handled : [])];
@@ -87,13 +97,18 @@ class Importer {
   }
 
   /** The checkpoint stands before the first event that was not handled, and lists the handled ones after that. */
-  async #inOrderOfPositions({ highest, late }: ImportedCheckpoint): Promise<{ position: number; handled: readonly number[] }> {
-    if (late.size === 0) return { position: highest, handled: [] };
-    const firstLate = [...late].reduce((a, b) => Math.min(a, b));
+  async #translate(
+    { last, highest, late }: ImportedCheckpoint,
+    keepsOrder: boolean,
+  ): Promise<{ position: number; handled: readonly number[] }> {
+    // The subscription of the export has handled none of the events that the store had before.
+    const hadEvents = this.#base > 0;
+    if (!hadEvents && (keepsOrder || late.size === 0)) return { position: keepsOrder ? last : highest, handled: [] };
+    const position = hadEvents ? 0 : await this.#transaction.positionBefore([...late].reduce((a, b) => Math.min(a, b)));
     const handled: number[] = [];
-    for await (const page of pagesOf(this.#transaction, {}, { after: firstLate, upTo: highest }))
-      for (const { position } of page) if (!late.has(position)) handled.push(position);
-    return { position: await this.#transaction.positionBefore(firstLate), handled };
+    for await (const page of pagesOf(this.#transaction, {}, { after: position }))
+      for (const { position: own } of page) if (own > this.#base && own <= highest && !late.has(own)) handled.push(own);
+    return { position, handled };
   }
 
   async #isFree(position: number): Promise<boolean> {

@@ -6,7 +6,7 @@ import type { Event } from './event.ts';
 import { type Fields, FrameChecker } from './export-frame.ts';
 import { checkName } from './json-value.ts';
 import { parseTime } from './parse-time.ts';
-import { capture } from './stored-row.ts';
+import { captureParsed } from './stored-row.ts';
 
 export interface EventLine {
   readonly kind: 'event';
@@ -34,6 +34,8 @@ export interface CommandLine {
 
 export type Line = EventLine | CheckpointLine | CommandLine;
 
+/** It leaves room for later events below 2^53. */
+const MAX_POSITION = 2 ** 52;
 /** A double keeps this many decimal digits at most. */
 const MAX_DIGITS = 17;
 
@@ -99,11 +101,14 @@ function eventOf(fields: Fields, number: number): EventLine {
   if (tags !== null && !Array.isArray(tags)) throw new Error('its tags are not a list of texts');
   if (!Object.hasOwn(fields, 'data')) throw new Error('it has no data');
   checkName(stream, 'the stream');
-  const wanted = Number.isSafeInteger(position) && (position as number) > 0 ? (position as number) : undefined;
+  checkName(type, 'the type');
+  const wanted = position === undefined || position === null ? undefined : Number(position);
+  if (wanted !== undefined && !(Number.isInteger(wanted) && wanted >= 0 && wanted <= MAX_POSITION))
+    throw new Error(`position is ${JSON.stringify(position)}: use a whole number up to 2^52, or leave it out`);
   return {
     kind: 'event',
     number,
-    event: capture(fields as unknown as Event),
+    event: captureParsed(fields as unknown as Event),
     position: wanted,
     stream,
     version: version as number,

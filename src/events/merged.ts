@@ -12,6 +12,8 @@ export interface Stamp {
   readonly at: Timestamp;
   /** The number of events of each branch that the author knew, including those of its own branch. */
   readonly saw: { readonly [branch: string]: number };
+  /** The id of the command and a digest of it. With them, a restored branch knows the commands whose events it gets back. */
+  readonly command?: readonly [id: string, digest: string];
   /** The metadata that the author gave. */
   readonly metadata?: unknown;
 }

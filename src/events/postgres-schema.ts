@@ -34,7 +34,7 @@ const BY_INDEX = 'SET enable_seqscan = off SET enable_bitmapscan = off SET jit =
 const AS_OWNER = 'SECURITY DEFINER SET search_path = pg_catalog, pg_temp';
 
 const functions = `
-  CREATE FUNCTION lightcone.take_locks(keys int[], exclusive boolean[]) RETURNS void LANGUAGE plpgsql AS $$
+  CREATE OR REPLACE FUNCTION lightcone.take_locks(keys int[], exclusive boolean[]) RETURNS void LANGUAGE plpgsql AS $$
   BEGIN
     FOR i IN 1 .. cardinality(keys) LOOP
       IF exclusive[i] THEN PERFORM pg_advisory_xact_lock(${LOCK_CLASS}, keys[i]);
@@ -44,7 +44,7 @@ const functions = `
   END $$;
 
   -- Logical replication and some restores copy the rows without the sequence.
-  CREATE FUNCTION lightcone.advance_sequence() RETURNS void LANGUAGE plpgsql ${AS_OWNER} AS $$
+  CREATE OR REPLACE FUNCTION lightcone.advance_sequence() RETURNS void LANGUAGE plpgsql ${AS_OWNER} AS $$
   BEGIN
     PERFORM pg_advisory_xact_lock(${SET_UP_LOCK});
     PERFORM setval('lightcone.events_position_seq', max(position)) FROM lightcone.events
@@ -52,7 +52,7 @@ const functions = `
   END $$;
 
   -- Returns no row if the stream has another version than the expected one, or the command was carried out before.
-  CREATE FUNCTION lightcone.append(
+  CREATE OR REPLACE FUNCTION lightcone.append(
     keys int[], exclusive boolean[], lock_wait text, to_stream text, expected bigint, now_ms bigint, command text, digest text,
     types text[], datas text[], mores text[], sums bigint[], tag_names text[], tagged int[]
   ) RETURNS TABLE (version_before int, time_ms bigint, positions bigint[]) LANGUAGE plpgsql ${BY_INDEX} AS $$
@@ -85,7 +85,7 @@ const functions = `
   END $$;
 
   -- It needs READ COMMITTED, to see what was ordered while it waited for the lock.
-  CREATE FUNCTION lightcone.order_events() RETURNS void LANGUAGE plpgsql ${AS_OWNER} ${BY_INDEX} AS $$
+  CREATE OR REPLACE FUNCTION lightcone.order_events() RETURNS void LANGUAGE plpgsql ${AS_OWNER} ${BY_INDEX} AS $$
   DECLARE
     next_tx bigint;
     added bigint;
@@ -106,7 +106,7 @@ const functions = `
   END $$;
 
   -- A writer of format 1 that is still connected takes none of the locks.
-  CREATE FUNCTION lightcone.refuse_old_writer() RETURNS bigint LANGUAGE plpgsql AS $$
+  CREATE OR REPLACE FUNCTION lightcone.refuse_old_writer() RETURNS bigint LANGUAGE plpgsql AS $$
   BEGIN
     RAISE EXCEPTION 'the event store has format ${FORMAT} now: update lightcone';
   END $$;
@@ -189,6 +189,8 @@ export function setUp(session: PostgresSession): Promise<void> {
     await session.queryWithoutTimeout(`SELECT pg_advisory_xact_lock(${SET_UP_LOCK})`);
     const format = await readFormat(session);
     if (format === FORMAT) return;
+    // While it waits for a table, all other users of the table queue behind it.
+    await session.query(`SET LOCAL lock_timeout = '2s'`);
     // Even with IF NOT EXISTS, creating a schema needs a right on the database.
     if ((await session.query(`SELECT 1 FROM pg_namespace WHERE nspname = 'lightcone'`)).length === 0)
       await session.query('CREATE SCHEMA lightcone');
@@ -197,8 +199,9 @@ export function setUp(session: PostgresSession): Promise<void> {
     const [[lastBefore] = []] = await session.queryWithoutTimeout(RESTORE_POINT);
     if (lastBefore != null) await session.queryWithoutTimeout(repairOrder(lastBefore));
     await session.queryWithoutTimeout(`
-      CREATE INDEX tags_pending ON lightcone.tags (position) WHERE tx = ${PENDING};
-      INSERT INTO lightcone.documents SELECT '${STORE}', 'events', to_json(count(*)) FROM lightcone.events WHERE tx < ${PENDING} HAVING count(*) > 0;
+      CREATE INDEX IF NOT EXISTS tags_pending ON lightcone.tags (position) WHERE tx = ${PENDING};
+      INSERT INTO lightcone.documents SELECT '${STORE}', 'events', to_json(count(*)) FROM lightcone.events WHERE tx < ${PENDING} HAVING count(*) > 0
+        ON CONFLICT (collection, name) DO UPDATE SET document = excluded.document;
       ${functions}
       ${handOverFunctions};
       -- Without it, a publication of all tables forbids the update.

@@ -3,7 +3,7 @@ import { LightconeError } from '../core/index.ts';
 import type { Restoring, SimpleAppend, TransactionCapabilities } from './capabilities.ts';
 import { STORE } from './collections.ts';
 import type { Reader, Transaction } from './engine.ts';
-import type { Event, Filter, Recorded, Span } from './event.ts';
+import { type Event, type Filter, type Recorded, type Span, selectionsOf } from './event.ts';
 import { encodeDocument } from './json-value.ts';
 import { keyOf, type Locks, locksFor, ORDER_LOCK, PROJECTION_CLASS } from './postgres-locks.ts';
 import { CHANNEL, PENDING } from './postgres-schema.ts';
@@ -11,15 +11,31 @@ import type { Queries, Row } from './postgres-session.ts';
 import { type Dialect, pageOf, rowColumns, type Statement, sql } from './sql-page.ts';
 import { damaged, describeAltered, encode, ownChecksum, placed, recorded, type StoredRow, UNCHECKED } from './stored-row.ts';
 
-/** Where a position stands in the order of reading. Positions have gaps where transactions failed. */
-const atOrBefore = (column: string): string =>
-  `coalesce((SELECT ${column} FROM lightcone.events WHERE position <= ? ORDER BY position DESC LIMIT 1), 0)`;
-const PLACE = `(${atOrBefore('tx')}, ${atOrBefore('position')})`;
+/**
+ * Where a position stands in the order of reading, as a row of `tx` and `position`. One in a gap stands at the event before it, and
+ * one beyond the highest after all events.
+ */
+function placeOf(position: number): string {
+  const at = Math.floor(Math.max(0, Math.min(position, Number.MAX_SAFE_INTEGER)));
+  const column = (name: string): string => `CASE WHEN ${at} > (SELECT max(position) FROM lightcone.events) THEN ${PENDING}
+    ELSE coalesce((SELECT ${name} FROM lightcone.events WHERE position <= ${at} ORDER BY position DESC LIMIT 1), 0) END`;
+  return `(${column('tx')}, ${column('position')})`;
+}
 
-/** The version that a stream had at a position. It is found at once for a position in that stream, or near the end. */
-const VERSION_AT = `coalesce(
-  (SELECT version FROM lightcone.events WHERE position = ? AND stream = ?),
-  (SELECT version FROM lightcone.events WHERE stream = ? AND (tx + 0, position) <= ${PLACE} ORDER BY version DESC LIMIT 1), 0)`;
+/** The condition for the events of a stream after a position. For a position in another stream, the version is found by bisection. */
+const afterInStream = (stream: string, position: number): Statement =>
+  sql(
+    `events.version > coalesce((SELECT version FROM lightcone.events WHERE position = ? AND stream = ?), (
+      WITH RECURSIVE bounds (low, high) AS (
+        SELECT 0, (SELECT version FROM lightcone.events WHERE stream = ? ORDER BY version DESC LIMIT 1)
+        UNION ALL
+        SELECT CASE WHEN is_before THEN middle ELSE low END, CASE WHEN is_before THEN high ELSE middle - 1 END
+        FROM bounds, LATERAL (SELECT high - (high - low) / 2 AS middle) AS halved, LATERAL (
+          SELECT (tx, position) <= ${placeOf(position)} AS is_before FROM lightcone.events WHERE stream = ? AND version >= middle ORDER BY version LIMIT 1
+        ) AS probed WHERE low < high
+      ) SELECT max(low) FROM bounds))`,
+    ...[Math.floor(Math.min(position, Number.MAX_SAFE_INTEGER)), stream, stream, stream],
+  );
 
 /** `before`: only events whose `tx` is lower. */
 const dialectOf = (before: string | undefined): Dialect => ({
@@ -31,10 +47,9 @@ const dialectOf = (before: string | undefined): Dialect => ({
     // The addition keeps the planner from reading a stream by the index of the whole order.
     const tx = stream === undefined ? `${table}.tx` : 'events.tx + 0';
     const conditions: Statement[] = [];
-    const [from, to] = [after, upTo].map((position = 0) => Math.floor(Math.min(position, Number.MAX_SAFE_INTEGER))) as [number, number];
-    if (from > 0 && stream !== undefined) conditions.push(sql(`events.version > ${VERSION_AT}`, from, stream, stream, from, from));
-    else if (from > 0) conditions.push(sql(`(${tx}, ${table}.position) > ${PLACE}`, from, from));
-    if (upTo !== undefined) conditions.push(sql(`(${tx}, ${table}.position) <= ${PLACE}`, to, to));
+    if (after > 0)
+      conditions.push(stream === undefined ? sql(`(${tx}, ${table}.position) > ${placeOf(after)}`) : afterInStream(stream, after));
+    if (upTo !== undefined) conditions.push(sql(`(${tx}, ${table}.position) <= ${placeOf(upTo)}`));
     if (before !== undefined) conditions.push(sql(`${tx} < ${before}`));
     return conditions;
   },
@@ -126,7 +141,10 @@ export class PostgresReader implements Reader {
   }
 
   read(filter: Filter, span: Span, limit: number): Promise<readonly Recorded[]> {
-    return this.#readPage(pageOf(filter, span, this.#dialect, limit));
+    const [selection, ...others] = selectionsOf(filter);
+    const isWholeStream =
+      others.length === 0 && selection?.stream !== undefined && selection.types === undefined && !selection.tags?.length;
+    return this.#readPage(pageOf(filter, span, this.#dialect, limit), isWholeStream);
   }
 
   /** A pending event, such as the caller's own, stands after all ordered ones. What came after it shows only by position. */
@@ -155,8 +173,8 @@ export class PostgresReader implements Reader {
   }
 
   countAfter(position: number, limit: number): Promise<number> {
-    const later = `SELECT 1 FROM lightcone.events WHERE (tx, position) > ${PLACE} ORDER BY tx, position LIMIT ?`;
-    return this.#number(sql(`SELECT count(*) FROM (${later}) AS later`, position, position, limit));
+    const later = `SELECT 1 FROM lightcone.events WHERE (tx, position) > ${placeOf(position)} ORDER BY tx, position LIMIT ?`;
+    return this.#number(sql(`SELECT count(*) FROM (${later}) AS later`, limit));
   }
 
   async document(collection: string, name: string): Promise<unknown> {
@@ -174,9 +192,12 @@ export class PostgresReader implements Reader {
     ]);
   }
 
-  async #readPage(statement: Statement): Promise<readonly Recorded[]> {
-    return (await this.#database.select(statement)).map((row) => {
+  async #readPage(statement: Statement, isWholeStream = false): Promise<readonly Recorded[]> {
+    return (await this.#database.select(statement)).map((row, i, rows) => {
       const stored = storedRowOf(row);
+      const expected = Number(rows[i - 1]?.[2]) + 1;
+      if (isWholeStream && stored[2] > expected && Number(row[7]) !== UNCHECKED)
+        throw damaged(this.#database.name, `${stored[1]} has no event ${expected}`);
       if (!isIntact(stored, row[7])) throw damaged(this.#database.name, describeAltered(stored));
       return recorded(stored);
     });

@@ -194,28 +194,28 @@ export class PostgresEngine implements Engine, EngineCapabilities {
   }
 
   #writing<T>(key: string | Locks, work: (session: PostgresSession) => Promise<T>): Promise<T> {
+    const calledMs = performance.now();
     return this.#inFlight.run(() =>
       this.#writers.runExclusive(key, async () => {
         if (this.#format !== FORMAT) await this.#openForWriting();
-        return this.#retrying(work);
+        return this.#retrying(work, calledMs);
       }),
     );
   }
 
-  async #retrying<T>(work: (session: PostgresSession) => Promise<T>): Promise<T> {
-    for (let races = 0, waitedMs = 0; ; )
+  async #retrying<T>(work: (session: PostgresSession) => Promise<T>, calledMs = performance.now()): Promise<T> {
+    for (let races = 0; ; )
       try {
         return await this.#pool.withSession(work);
       } catch (error) {
         if (LOST_RACE.includes(sqlStateOf(error)) && ++races < ATTEMPTS) continue;
         if (sqlStateOf(error) !== LOCK_TIMEOUT) throw error;
+        const waitedMs = performance.now() - calledMs;
         if (waitedMs >= MAX_LOCK_WAIT_MS) {
           const message = `${this.#pool.name} did not write anything: another transaction has held a lock for a minute; end it, and try again`;
           throw new LightconeError('LC_OVERLOADED', message, {}, error);
         }
-        const pauseMs = Math.min(waitedMs / 2, MAX_LOCK_PAUSE_MS);
-        await sleep(pauseMs);
-        waitedMs += LOCK_WAIT_MS + pauseMs;
+        await sleep(Math.min(waitedMs / 4, MAX_LOCK_PAUSE_MS));
       }
   }
 
@@ -251,7 +251,7 @@ export class PostgresEngine implements Engine, EngineCapabilities {
     return this.#opening;
   }
 
-  /** Returns the format of the store. One of format 1 that this role may not upgrade can still be read. */
+  /** Returns the format of the store. One of format 1 that cannot be upgraded now can still be read. */
   async #prepare(session: PostgresSession): Promise<number> {
     const format = await readFormat(session);
     if (format === 0 && this.#mustExist) throw new LightconeError('LC_STORE', `${this.#pool.name} has no event store`);
@@ -262,8 +262,8 @@ export class PostgresEngine implements Engine, EngineCapabilities {
       await setUp(session);
       return FORMAT;
     } catch (error) {
+      if (format > 0 && [...NOT_ALLOWED, LOCK_TIMEOUT].includes(sqlStateOf(error))) return format;
       if (!NOT_ALLOWED.includes(sqlStateOf(error))) throw error;
-      if (format > 0) return format;
       const message = `${this.#pool.name} has no event store, and this role may not create one: open it once as a role that may`;
       throw new LightconeError('LC_ENVIRONMENT', message, {}, error);
     }
@@ -272,7 +272,7 @@ export class PostgresEngine implements Engine, EngineCapabilities {
   async #openForWriting(): Promise<void> {
     if (this.#format !== FORMAT) await this.#open();
     if (this.#format === FORMAT) return;
-    const message = `${this.#pool.name} has a store of format 1, and this role may not upgrade it: open it once as the owner of its tables`;
+    const message = `${this.#pool.name} has a store of format 1, which could not be upgraded: open it as the owner of its tables, while no long transaction uses them`;
     throw new LightconeError('LC_STORE', message);
   }
 }

@@ -73,8 +73,10 @@ export class Projection<Document, E extends Event = Event> {
   /** One document, and how old it may be. */
   async get(id: string): Promise<Answer<Document>> {
     // A process without this projection, or with another version of it, may have appended.
-    if (this.#definition.inline === true && !(await this.#tryCatchUp()))
-      return this.#engine.transact((reader) => this.#computeAnswer(reader, id));
+    if (this.#definition.inline === true && !(await this.#tryCatchUp())) {
+      const { documents, position } = await this.#engine.transact((reader) => this.#compute(reader, id));
+      return { document: documents.get(String(id)), position, behind: 0 };
+    }
     for (;;) {
       const { version, progress } = await this.#serving();
       const document = (await this.#engine.document(this.#collection(version), id)) as Document | undefined;
@@ -87,7 +89,11 @@ export class Projection<Document, E extends Event = Event> {
 
   /** All documents in the order of their ids. */
   async *all(): AsyncGenerator<readonly [id: string, document: Document], void, undefined> {
-    if (this.#definition.inline === true) await this.catchUp();
+    if (this.#definition.inline === true && !(await this.#tryCatchUp())) {
+      const { documents } = await this.#engine.transact((reader) => this.#compute(reader));
+      for (const id of [...documents.keys()].sort()) if (documents.get(id) !== undefined) yield [id, documents.get(id) as Document];
+      return;
+    }
     const { version, progress } = await this.#serving();
     yield* documentsOf(this.#engine, this.#collection(version)) as AsyncGenerator<readonly [string, Document], void, undefined>;
     if (progress.caughtUp && !(await this.#progress(this.#engine, version)).caughtUp)
@@ -160,17 +166,22 @@ export class Projection<Document, E extends Event = Event> {
     }
   }
 
-  /** The stored document with the later events applied. It writes nothing. */
-  async #computeAnswer(reader: Reader, id: string): Promise<Answer<Document>> {
+  /** The stored documents, or `only` one, with the later events applied. It writes nothing. */
+  async #compute(reader: Reader, only?: string): Promise<{ documents: ReadonlyMap<string, Document | undefined>; position: number }> {
     const { reads = {}, ids, evolve } = this.#definition;
+    const collection = this.#collection(this.#version);
     const { position: after } = await this.#progress(reader, this.#version);
     const head = await reader.head();
-    let document = (await reader.document(this.#collection(this.#version), id)) as Document | undefined;
-    if (!(await comesAfter(reader, head, after))) return { document, position: after, behind: 0 };
+    const documents = new Map<string, Document | undefined>();
+    if (only !== undefined) documents.set(String(only), (await reader.document(collection, only)) as Document | undefined);
+    else for await (const [id, document] of documentsOf(reader, collection)) documents.set(id, document as Document);
+    if (!(await comesAfter(reader, head, after))) return { documents, position: after };
     for await (const page of pagesOf(reader, reads, { after, upTo: head }))
       for (const event of this.#types.lifted(page))
-        for (const own of ids(event)) if (String(own) === String(id)) document = asStored(id, evolve(document, event, own));
-    return { document, position: head, behind: 0 };
+        for (const id of new Set(ids(event)))
+          if (only === undefined || documents.has(String(id)))
+            documents.set(String(id), asStored(id, evolve(documents.get(String(id)), event, id)));
+    return { documents, position: head };
   }
 
   /** The documents that the events change. Each passes through `convert` after each event. */
@@ -183,7 +194,7 @@ export class Projection<Document, E extends Event = Event> {
     const collection = this.#collection(this.#version);
     const documents = new Map<string, Document | undefined>();
     for (const event of events)
-      for (const id of ids(event)) {
+      for (const id of new Set(ids(event))) {
         if (!documents.has(id)) {
           checkName(id, `an id that ${collection} has for position ${event.position}`);
           documents.set(id, (await transaction.document(collection, id)) as Document | undefined);

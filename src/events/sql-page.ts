@@ -12,6 +12,8 @@ export interface Statement {
   readonly parameters: readonly Parameter[];
 }
 
+const MAX_VERSION = 2 ** 31 - 1;
+
 /** What differs between databases. */
 export interface Dialect {
   /** Stands before the names of tables. */
@@ -49,10 +51,13 @@ function matching({ stream, types, tags = [] }: Selection, dialect: Dialect): St
   return joined(conditions, 'AND');
 }
 
+/** A limit such as `Infinity` does not fit the column. */
+const asVersion = (limit: number): number => Math.floor(Math.max(0, Math.min(limit, MAX_VERSION)));
+
 function within({ afterVersion, upToVersion, until }: Span): Statement[] {
   const conditions: Statement[] = [];
-  if (afterVersion !== undefined) conditions.push(sql('events.version > ?', afterVersion));
-  if (upToVersion !== undefined) conditions.push(sql('events.version <= ?', upToVersion));
+  if (afterVersion !== undefined) conditions.push(sql('events.version > ?', asVersion(afterVersion)));
+  if (upToVersion !== undefined) conditions.push(sql('events.version <= ?', asVersion(upToVersion)));
   if (until !== undefined) conditions.push(sql('events.time <= ?', until.getTime()));
   return conditions;
 }

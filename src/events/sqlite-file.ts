@@ -3,6 +3,7 @@
  * `synchronous=FULL`). Until SQLite 3.51.3 two connections could damage a file in WAL mode, so with older versions a store is
  * open in one place only.
  */
+import { createHash } from 'node:crypto';
 import { closeSync, existsSync, fsyncSync, openSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
@@ -19,6 +20,8 @@ const BUSY_MS = 5000;
 const CLOSING_MS = 500;
 const MAX_RETRY_MS = 8;
 const MAX_STATEMENTS = 200;
+/** File systems allow 255 bytes in a name. */
+const MAX_LOCK_NAME = 120;
 
 const tables = `
   CREATE TABLE events (
@@ -176,7 +179,9 @@ export class SqliteFile {
     const { DatabaseSync } = sqlite();
     // Two paths to one store must lead to one lock.
     const store = existsSync(this.path) ? realpathSync(this.path) : this.path;
-    const lock = this.#explained(() => new DatabaseSync(`${store}-${encodeURIComponent(name)}.lock`));
+    const encoded = encodeURIComponent(name);
+    const short = encoded.length <= MAX_LOCK_NAME ? encoded : createHash('sha256').update(name).digest('hex');
+    const lock = this.#explained(() => new DatabaseSync(`${store}-${short}.lock`));
     try {
       lock.exec('BEGIN EXCLUSIVE');
       return lock;

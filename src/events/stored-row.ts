@@ -36,12 +36,12 @@ class CapturedEvent implements Event {
   readonly data: unknown;
   readonly #columns: Columns;
 
-  constructor(event: Event) {
+  constructor(event: Event, encoders = { data: encodeJson, more: encodeMore }) {
     if (typeof event !== 'object' || event === null)
       throw new LightconeError('LC_EVENT', `an event is ${String(event)}: use an object with type and data`);
     checkName(event.type, 'the type of an event');
-    const data = encodeJson(event.data, `the data of ${event.type}`, 'data');
-    const more = encodeMore(event);
+    const data = encoders.data(event.data, `the data of ${event.type}`, 'data');
+    const more = encoders.more(event);
     this.type = event.type;
     this.data = data.copy;
     if (more !== null) Object.assign(this, more.copy);
@@ -55,6 +55,16 @@ class CapturedEvent implements Event {
 
 /** The caller may change the original afterwards. Throws LC_EVENT for an event that would not be read back as it is. */
 export const capture = <E extends Event>(event: E): E => new CapturedEvent(event) as Event as E;
+
+const asParsed = (value: unknown): Encoded => ({ text: JSON.stringify(value), copy: value, isExact: true });
+
+function moreAsParsed({ tags, metadata, schema }: Event): Encoded | null {
+  const more = Object.entries({ tags, metadata, schema }).filter(([, value]) => value !== undefined);
+  return more.length === 0 ? null : asParsed(Object.fromEntries(more));
+}
+
+/** For an event that was parsed from JSON. It may have what earlier releases accepted, such as deeper nesting. */
+export const captureParsed = (event: Event): Event => new CapturedEvent(event, { data: asParsed, more: moreAsParsed });
 
 export const encode = CapturedEvent.columnsOf;
 

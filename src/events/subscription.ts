@@ -37,14 +37,16 @@ async function deliverFromCheckpoint(engine: Engine, { name, filter, handler, si
 /** Handles events until the signal is aborted. After a failover it continues from the checkpoint that the new server has. */
 export async function runSubscription(engine: Engine, subscription: Subscription): Promise<void> {
   const { name, signal } = subscription;
+  // The parts of a shared subscription are claimed as NAME/NUMBER.
+  const claim = /\/\d+$/.test(name) ? `${name}/` : name;
   for (;;) {
-    while (!(await engine.claim(name))) if (!(await sleep(CLAIM_MS, true, { signal }).catch(() => false))) return;
+    while (!(await engine.claim(claim))) if (!(await sleep(CLAIM_MS, true, { signal }).catch(() => false))) return;
     try {
       return await deliverFromCheckpoint(engine, subscription);
     } catch (error) {
       if (!isReplacedHistory(error)) throw error;
     } finally {
-      await engine.release(name);
+      await engine.release(claim);
     }
   }
 }

@@ -593,6 +593,41 @@ export const contract: { readonly [fact: string]: (engine: Engine) => Promise<vo
     }
   },
 
+  async 'a projection counts an event once, however often `ids` names the document'(engine) {
+    const store = new EventStore<Counted>(engine);
+    await store.append('s', [counted(5, 'ann', 'ann')]);
+    const view = store.projection({ ...sums, ids: ({ tags }) => tags ?? [] });
+    await view.catchUp();
+    deepEqual((await view.get('ann')).document, { sum: 5 });
+  },
+
+  async 'a stream is read after any position of the store, and limits may be infinite'(engine) {
+    const store = new EventStore<Counted>(engine);
+    const events: Recorded<Counted>[] = [];
+    for (const stream of 'abaabbbabaaab') events.push(...(await store.append(stream, [counted(events.length)])));
+    for (const [i, { position }] of events.entries()) {
+      const span = { after: position, upTo: Number.POSITIVE_INFINITY, upToVersion: Number.POSITIVE_INFINITY };
+      deepEqual(
+        await all(store.read({ stream: 'a' }, span)),
+        events.slice(i + 1).filter(({ stream }) => stream === 'a'),
+      );
+      deepEqual(await all(store.read([{ stream: 'a' }, { stream: 'b' }, { stream: 'none' }], span)), events.slice(i + 1));
+    }
+  },
+
+  async 'subscriptions run whatever their names, also beside the parts of a shared one'(engine) {
+    const store = new EventStore<Counted>(engine);
+    await store.append('s', [counted(1)]);
+    const stop = new AbortController();
+    const names = [...Array.from({ length: 16 }, (_, part) => `mail/${part}`), '郵'.repeat(40)];
+    let count = 0;
+    const running = names.map((name) => store.subscribe(name, () => void count++, { signal: stop.signal }));
+    await Promise.race([...running, later(() => count === names.length)]);
+    equal((await delivered(store, 'mail', 1, true)).length, 1);
+    stop.abort();
+    await Promise.all(running);
+  },
+
   async 'a cursor beyond the end of the store is refused'(engine) {
     const store = new EventStore<Counted>(engine);
     await store.append('s', [counted(1)]);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it, vi } from 'vitest';
 import { importEvents, memoryEventStore, openEventStore, parseTime } from './index.ts';
-import { all, eachOf } from './testing.ts';
+import { all, delivered, eachOf } from './testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-values-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -152,6 +152,36 @@ it('import reads JSON with any spacing as JSON.parse does', async () => {
     (await all(store.read())).map(({ time, data }) => [time, data]),
     values.map((data) => [Date.UTC(2026, 2, 4, 12), JSON.parse(data)]),
   );
+  await store.close();
+});
+
+it('import accepts what earlier releases exported, and refuses to renumber the events of a store with ids', async () => {
+  const event = (fields: object) => JSON.stringify({ time: '2026-03-04T12:00:00Z', version: 1, type: 'T', data: 1, ...fields });
+  const odd = event({
+    stream: 'a',
+    position: '1',
+    tags: ['\ud83d'],
+    schema: 0,
+    data: JSON.parse(`${'['.repeat(1200)}${']'.repeat(1200)}`),
+  });
+  const [added, last] = [event({ stream: 'b' }), event({ stream: 'c', position: 2 })];
+  const command = JSON.stringify({ command: 'delivery-2', stream: 'c', afterVersion: 0, upToVersion: 1 });
+  await expect(importEvents(newFile(), eachOf([odd, added, last, command]))).rejects.toThrow('line 2 has no free position');
+  expect(await importEvents(newFile(), eachOf([odd, last, added, command]))).toBe(3);
+});
+
+it("an imported checkpoint does not skip the store's own events", async () => {
+  const [file, source] = [newFile(), memoryEventStore()];
+  await source.append(
+    'theirs',
+    ['handled', 'open'].map((data) => ({ type: 'A', data })),
+  );
+  await delivered(source, 'mail', 1);
+  const store = openEventStore(file);
+  await store.append('own', [{ type: 'A', data: 'own' }]);
+  await importEvents(file, source.lines());
+  await store.append('own', [{ type: 'A', data: 'new' }]);
+  expect((await delivered(store, 'mail', 2)).map(({ data }) => data)).toEqual(['own', 'open']);
   await store.close();
 });
 

@@ -141,7 +141,7 @@ export class EventWriter<E extends Event> {
 
   #capture(events: readonly E[]): readonly Event[] {
     if (!Array.isArray(events)) throw new LightconeError('LC_EVENT', `the events are of type ${typeof events}: use a list of events`);
-    return Array.from(this.#types.stamped(events), capture);
+    return Array.from(this.#types.stamped(events), (event) => capture(event));
   }
 
   async #append(append: Append, caller?: CallerTransaction): Promise<readonly Recorded<E>[]> {
