@@ -29,6 +29,13 @@ const routes: { readonly [name: string]: readonly [string, string] } = {
   'promise hook': ['v8.promiseHooks.onSettled(overwrite)', 'LC_NOT_SIMULATED'],
   'heap snapshot': ['v8.writeHeapSnapshot(file)', 'LC_NOT_SIMULATED'],
   'compile cache': ["modules.enableCompileCache(file + ' folder')", 'passed'],
+  'async hook of a class': ['hooks.createHook(new (class { before() { if (fs.finished) overwrite(); } })()).enable()', 'passed'],
+  'store of a channel': ["diagnostics.channel('test').bindStore(new hooks.AsyncLocalStorage(), overwrite)", 'passed'],
+  'function of a function': ['fs.realpathSync.native = overwrite', 'passed'],
+  'fixed property': ["Object.defineProperty(Error.prototype, 'toJSON', { value: overwrite })", 'passed'],
+  'fixed properties': ['Object.defineProperties(Map.prototype, { toJSON: { value: overwrite } })', 'passed'],
+  'patch with a flag': ['if (!process.patched) process.patched = Array.prototype.one = () => 1; [].one()', 'passed'],
+  domain: ["const emitter = new EventEmitter(); domain().create().on('error', overwrite).add(emitter); emitter.emit('error', 1)", 'passed'],
   'async hook': ['hooks.createHook({ before: (id) => fs.finished && overwrite() }).enable()', 'passed'],
 };
 
@@ -36,11 +43,13 @@ const service = `
 import hooks from 'node:async_hooks';
 import crypto from 'node:crypto';
 import diagnostics from 'node:diagnostics_channel';
+import { EventEmitter } from 'node:events';
 import fs from 'node:fs';
 import { createServer } from 'node:http';
 import modules, { createRequire } from 'node:module';
 import v8 from 'node:v8';
 const addon = () => createRequire(import.meta.url)(process.env.ADDON);
+const domain = () => createRequire(import.meta.url)('node:domain');
 const file = process.env.FILE;
 const overwrite = () => fs.writeFileSync(file, 'overwritten');
 const routes = { ${Object.entries(routes).map(([name, [code]]) => `${JSON.stringify(name)}() { ${code}; }`)} };
@@ -60,13 +69,13 @@ const verdicts = {};
 for (const ROUTE of ${JSON.stringify(Object.keys(routes))}) {
   const FILE = process.cwd() + '/' + ROUTE;
   fs.writeFileSync(FILE, 'real');
-  const program = { entry: new URL('./service.mjs', import.meta.url), nodes: 1, env: { ROUTE, FILE, ADDON, KEY } };
+  const program = { entry: new URL('./service.mjs', import.meta.url), nodes: 1, seeds: 2, env: { ROUTE, FILE, ADDON, KEY } };
   verdicts[ROUTE] = await simulateProgram(program, async (sim) => void (await fetch(sim.url('n1')))).then(() => 'passed', (error) => error.code ?? error.message);
 }
 fs.finished = true;
 gc();
 console.log('a'.big(), fs.statfsSync('.'));
-diagnostics.channel('test').publish(1);
+diagnostics.channel('test').runStores(1, () => JSON.stringify([new Error(), new Map(), fs.realpathSync.native('.')]));
 await sleep(200);
 fs.writeFileSync('verdicts.json', JSON.stringify(verdicts));
 `;

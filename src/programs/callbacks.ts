@@ -75,11 +75,19 @@ function activeChannelPrototype(): object {
   return prototype;
 }
 
+/** Node.js also takes the hooks that an object inherits, such as the methods of its class. */
+function confinedHooks(hooks: unknown): unknown {
+  if (typeof hooks !== 'object' || hooks === null) return hooks;
+  const names = ['init', 'before', 'after', 'destroy', 'promiseResolve'];
+  return Object.create(hooks, Object.fromEntries(names.map((name) => [name, { value: confined(Reflect.get(hooks, name)) }])));
+}
+
 export function confineCallbacks(): void {
+  whileSimulated(asyncHooks, 'createHook', (_life, [hooks], _self, original) => original(confinedHooks(hooks)));
   const channels = activeChannelPrototype();
   const takers: readonly (readonly [object, string])[] = [
     [globalThis, 'FinalizationRegistry'],
-    [asyncHooks, 'createHook'],
+    [channels, 'bindStore'],
     [channels, 'subscribe'],
     [channels, 'unsubscribe'],
   ];

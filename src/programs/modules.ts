@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { transformSync } from 'amaro';
 import { fileSystemOf } from './file-system.ts';
 import { current, onSwitch, outside, perLife } from './life.ts';
+import { keepingPatches } from './patches.ts';
 
 const LIFE = '?lightcone-life=';
 
@@ -79,6 +80,8 @@ export function simulateModules(): void {
       const found = next(specifier, context);
       const life = current();
       if (life === null || found.url.includes(LIFE)) return found;
+      // Node.js loads it once, and it patches EventEmitter as it does.
+      if (found.url === 'node:domain') keepingPatches(() => process.getBuiltinModule('domain'));
       if (found.url === PROCESS && context.conditions.includes('import'))
         return { url: `${PROCESS}${LIFE}${numberOf(life)}`, format: 'module', shortCircuit: true };
       if (!found.url.startsWith('file:')) return found;

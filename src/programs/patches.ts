@@ -14,7 +14,7 @@ const MODULES =
 
 const isObject = (value: unknown): value is object => typeof value === 'function' || (typeof value === 'object' && value !== null);
 
-/** Objects with state of their own, to which Node.js adds fields. Only their functions are taken back. */
+/** Objects with state of their own, to which Node.js adds fields. Changed values are not taken back. */
 const stateful = (): readonly object[] => [process, process.stdout, process.stderr];
 
 /** Globals, modules, their classes, and the prototypes of all these. */
@@ -34,10 +34,23 @@ function findBuiltIns(): readonly object[] {
     for (const name of Object.getOwnPropertyNames(module).filter(isClassName)) add(getOwnPropertyDescriptor(module, name)?.value);
   }
   for (const owner of [...stateful(), Reflect.get(nodeModule, '_extensions')]) add(owner);
+  // Members with functions of their own, such as `fs.realpathSync.native` and `util.types`.
+  for (const owner of [process, ...MODULES.map((name) => process.getBuiltinModule(name) as object)])
+    for (const name of Object.keys(owner).filter((key) => !key.startsWith('_'))) {
+      const member: unknown = getOwnPropertyDescriptor(owner, name)?.value;
+      if (isObject(member) && ownKeys(member).some((key) => hasCode(getOwnPropertyDescriptor(member, key)))) found.add(member);
+    }
   return [...found];
 }
 
+type Properties = Map<PropertyKey, PropertyDescriptor | undefined>;
+
 let builtIns: readonly object[] | null = null;
+/** What the current run restores at its end, by owner. */
+let originals: ReadonlyMap<object, Properties> = new Map();
+
+const saveAll = (owners: Iterable<object>): Map<object, Properties> =>
+  new Map([...owners].map((owner) => [owner, new Map(ownKeys(owner).map((key) => [key, getOwnPropertyDescriptor(owner, key)]))]));
 
 const hasCode = (property: PropertyDescriptor | undefined): boolean =>
   typeof (property?.value ?? property?.get ?? property?.set) === 'function';
@@ -46,7 +59,7 @@ const isSame = (a: PropertyDescriptor | undefined, b: PropertyDescriptor | undef
   a !== undefined && b !== undefined && Object.is(a.value, b.value) && a.get === b.get && a.set === b.set;
 
 /** Returns whether anything was changed. */
-function restore(owner: object, saved: ReadonlyMap<PropertyKey, PropertyDescriptor | undefined>): boolean {
+function restore(owner: object, saved: Properties): boolean {
   let changed = false;
   for (const key of new Set([...saved.keys(), ...ownKeys(owner)])) {
     const [before, now] = [saved.get(key), getOwnPropertyDescriptor(owner, key)];
@@ -59,16 +72,63 @@ function restore(owner: object, saved: ReadonlyMap<PropertyKey, PropertyDescript
   return changed;
 }
 
+function restoreAll(): void {
+  if ([...originals].filter(([owner, properties]) => restore(owner, properties)).length === 0) return;
+  // A note that stayed would keep the service from patching again in the next run.
+  for (const owner of stateful())
+    for (const key of ownKeys(owner)) if (originals.get(owner)?.has(key) === false) deleteProperty(owner, key);
+  syncBuiltinESMExports();
+}
+
+/** By default, a defined property can never be taken back. On built-in objects it is made configurable. */
+function removable(owner: object, key: PropertyKey, property: PropertyDescriptor): PropertyDescriptor {
+  if (!originals.has(owner) || !isObject(property) || getOwnPropertyDescriptor(owner, key)?.configurable === false) return property;
+  return Object.create(property, { configurable: { value: true } }) as PropertyDescriptor;
+}
+
+/** Returns the function that ends it. */
+function keepDefinitionsRemovable(): () => void {
+  const real = { one: Object.defineProperty, many: Object.defineProperties, reflected: Reflect.defineProperty };
+  const place = ({ one, many, reflected }: typeof real): void => {
+    Reflect.set(Object, 'defineProperty', one);
+    Reflect.set(Object, 'defineProperties', many);
+    Reflect.set(Reflect, 'defineProperty', reflected);
+  };
+  type One = [object, PropertyKey, PropertyDescriptor];
+  const apply = (define: (...args: One) => unknown, _: unknown, [owner, key, property]: One): unknown =>
+    define(owner, key, removable(owner, key, property));
+  const applyMany = (define: typeof real.many, _: unknown, [owner, all]: [object, PropertyDescriptorMap]): unknown => {
+    if (!originals.has(owner)) return define(owner, all);
+    const properties = { ...all };
+    for (const key of ownKeys(properties)) properties[key] = removable(owner, key, properties[key] as PropertyDescriptor);
+    return define(owner, properties);
+  };
+  place({
+    one: new Proxy<typeof real.one>(real.one, { apply }),
+    many: new Proxy(real.many, { apply: applyMany }),
+    reflected: new Proxy<typeof real.reflected>(real.reflected, { apply }),
+  });
+  return () => place(real);
+}
+
+/** Runs `work`, whose patches stay after the run. */
+export function keepingPatches(work: () => void): void {
+  const before = saveAll(originals.keys());
+  work();
+  for (const [owner, properties] of saveAll(originals.keys()))
+    for (const [key, now] of properties) if (!isSame(before.get(owner)?.get(key), now)) originals.get(owner)?.set(key, now);
+}
+
 /** Runs `work`, and then takes back what it did to the functions of built-in objects. */
 export function undoingPatches<T>(work: () => T): T {
   builtIns ??= findBuiltIns();
-  const saved = builtIns.map((owner) => ({
-    owner,
-    properties: new Map(ownKeys(owner).map((key) => [key, getOwnPropertyDescriptor(owner, key)])),
-  }));
+  const endDefinitions = keepDefinitionsRemovable();
+  originals = saveAll(builtIns);
   try {
     return work();
   } finally {
-    if (saved.filter(({ owner, properties }) => restore(owner, properties)).length > 0) syncBuiltinESMExports();
+    restoreAll();
+    originals = new Map();
+    endDefinitions();
   }
 }
