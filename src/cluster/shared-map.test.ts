@@ -175,6 +175,14 @@ it('a handover survives lost messages, and confirms a key that the heir has repl
   for (const map of [leaver, heir]) map.close();
 });
 
+it('a member that leaves takes no more changes', async () => {
+  const member = await enter();
+  const map = member.map('jobs');
+  const left = member.leave();
+  await expect(map.set('late', 1)).rejects.toThrow('this member is leaving its group');
+  await left;
+});
+
 it('a member says which keys nobody took over', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   const member = await enter({ seeds: [(await enter()).address] });

@@ -146,6 +146,8 @@ export class SharedMap {
    */
   async set(key: string, value: Value): Promise<void> {
     if (this.#ended !== null) throw this.#ended;
+    if (this.#handover !== null)
+      throw new LightconeError('LC_USAGE', 'this member is leaving its group: change its maps before `leave()`', {});
     if (typeof key !== 'string') throw new LightconeError('LC_USAGE', `a key is a text, not ${String(key)}`, {});
     const shown = JSON.stringify(key.slice(0, 100));
     const op = { f: 'write', key: copyValue(key, 'key'), value: copyValue(value, 'value') };
