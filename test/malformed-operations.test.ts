@@ -115,6 +115,7 @@ class Cluster {
 /** A store with bugs that its operations trigger. */
 class Buggy extends KeyValue {
   override apply(op: Value): Value {
+    if (op instanceof Uint8Array) return op.toString();
     if (op === 'throw') throw new TypeError('no such account');
     return op === 'date' ? ({ at: new Date(0) } as never) : super.apply(op);
   }
@@ -159,9 +160,19 @@ describe.each(['raft', 'paxos', 'pbft', 'tendermint'])('%s', (name) => {
     for (const state of cluster.states()) expect(state).toEqual([['k', [1]]]);
   });
 
+  it('returns a stored value that looks like the mark of a failure', () => {
+    const cluster = new Cluster(name);
+    for (const value of [{ lightconeError: 'LC_STATE_MACHINE' }, { lightconeError: 'none', result: 1 }]) {
+      cluster.ask({ f: 'write', key: 'k', value });
+      expect(cluster.ask({ f: 'read', key: 'k' })).toMatchObject({ outcome: 'ok', value });
+    }
+  });
+
   it('goes on after a state machine threw, or gave a result or a snapshot without an encoding', () => {
     const cluster = new Cluster(name, withBuggyMachine);
-    for (const op of ['throw', 'date']) expect(cluster.ask(op)).toMatchObject({ outcome: 'info', code: 'LC_STATE_MACHINE' });
+    const failure = { outcome: 'info', code: 'LC_STATE_MACHINE' };
+    expect(cluster.ask('throw')).toMatchObject(failure);
+    expect(cluster.ask('date')).toMatchObject(name === 'pbft' ? failure : { outcome: 'ok', value: { at: new Date(0) } });
     expect(cluster.ask('throw', 'linearizable')?.code).toBe('LC_STATE_MACHINE');
     cluster.ask({ f: 'write', key: 'broken', value: true });
     for (let sum = 1; sum <= 80; sum++) expect(cluster.ask({ f: 'add', key: 'n', value: 1 })?.value).toBe(sum);
@@ -206,7 +217,7 @@ const servers = [
 it.each(servers)('no server of %s stops because of a malformed request', (name) => {
   const cluster = new Cluster(name);
   let id = 0;
-  const odd = [null, [], { toString: 1 }, openSession, ...samples.slice(0, 12)].flatMap(shapes);
+  const odd = [undefined, null, [], { toString: 1 }, openSession, ...samples.slice(0, 12)].flatMap(shapes);
   for (const op of odd) {
     for (const mode of ['write', 'linearizable', 'admin'] as const)
       for (const server of cluster.servers) cluster.hosts.get(server)?.request(CLIENT + 1, { id: ++id, session: 0, op: op as Value, mode });
@@ -220,6 +231,22 @@ it.each(['raft', 'paxos', 'pbft', 'tendermint', 'chain', '2pc'])('%s refuses a r
   const cluster = new Cluster(name);
   for (const id of [1.5, -1, Number.NaN, 2 ** 53]) cluster.hosts.get(2)?.request(0, { id, session: 0, op: openSession, mode: 'write' });
   expect(cluster.replies.map(({ outcome, code }) => `${outcome} ${code}`)).toEqual(Array(4).fill('fail LC_VALUE'));
+});
+
+it.each(['raft', 'paxos'])('%s answers a read without an operation or session, and with a text as its id', (name) => {
+  const cluster = new Cluster(name);
+  for (const mode of ['stale', 'linearizable']) {
+    cluster.replies.length = 0;
+    for (const server of cluster.servers) cluster.hosts.get(server)?.request(0, { id: `${mode} ${server}`, mode } as never);
+    cluster.run(1_000_000);
+    expect(cluster.replies.map(({ id }) => id).sort()).toEqual(cluster.servers.map((server) => `${mode} ${server}`));
+    expect(cluster.replies.map(({ outcome }) => outcome)).toContain('ok');
+  }
+});
+
+it('a machine gets a Buffer as a Buffer', () => {
+  const service = new Service(new Buggy(), 1);
+  expect(service.execute({ client: 9, timestamp: 1, op: Buffer.from('hi'), bundle: false, proof: null })).toBe('hi');
 });
 
 it('a checkpoint of PBFT restores a state that has no snapshot', () => {

@@ -41,11 +41,16 @@ export const anyValue: fc.Arbitrary<unknown> = fc.oneof(
   }),
 );
 
-/** The value with only the documented changes: -0 is 0, undefined fields are left out, objects are plain, a Buffer is a Uint8Array. */
-export function expectedOf(value: unknown): unknown {
+/**
+ * The value with only the documented changes: -0 is 0, undefined fields are left out, and objects are plain.
+ * `ofKind` gives bytes the kind that the reader returns, Uint8Array or Buffer.
+ */
+export function expectedOf(value: unknown, ofKind = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes)): unknown {
   if (Object.is(value, -0)) return 0;
-  if (value instanceof Uint8Array) return new Uint8Array(value);
-  if (Array.isArray(value)) return value.map(expectedOf);
+  if (value instanceof Uint8Array) return ofKind(value);
+  if (Array.isArray(value)) return value.map((item) => expectedOf(item, ofKind));
   if (typeof value !== 'object' || value === null || ![null, Object.prototype].includes(Object.getPrototypeOf(value))) return value;
-  return Object.fromEntries(Object.entries(value).flatMap(([key, inner]) => (inner === undefined ? [] : [[key, expectedOf(inner)]])));
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([key, inner]) => (inner === undefined ? [] : [[key, expectedOf(inner, ofKind)]])),
+  );
 }

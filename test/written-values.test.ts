@@ -49,7 +49,10 @@ it.each(['value', 'text', 'uint', 'int', 'bytes'] as const)('the schema %s reads
 it('copyValue returns an equal value with the same hash', async () => {
   const property = fc.asyncProperty(anyValue, async (value) => {
     if (!(await accepts('row', () => copyValue(value, 'row')))) return;
-    deepStrictEqual(copyValue(value, 'row'), expectedOf(value));
+    deepStrictEqual(
+      copyValue(value, 'row'),
+      expectedOf(value, (bytes) => bytes),
+    );
     expect(contentHash(copyValue(value, 'row'))).toBe(contentHash(value as Value));
   });
   await fc.assert(property, { seed, numRuns: 1000 });
@@ -61,7 +64,8 @@ it('a journal file has exactly the records that it accepted', async () => {
   const journal = file.journal('größe', schema.value);
   const accepted: unknown[] = [];
   for (const value of samples)
-    if (await accepts('value', () => journal.write(value, false, () => undefined))) accepted.push(expectedOf(value));
+    if (await accepts('value', () => journal.write(value, false, () => undefined)))
+      accepted.push(expectedOf(value, (bytes) => Buffer.from(bytes)));
   deepStrictEqual(journal.records(), accepted);
   file.close();
   const again = open();

@@ -3,7 +3,17 @@
  * 2^53-1), zig-zag for signed, IEEE doubles big-endian, UTF-8 strings, objects with sorted keys.
  * The reader takes bytes from the network: every length is checked before anything is allocated.
  */
-import { CYCLE, describeUnsupported, ILL_FORMED_KEY, ILL_FORMED_TEXT, isBytes, isRecord, isWellFormed, valueError } from './copy-value.ts';
+import {
+  CYCLE,
+  copyBytes,
+  describeUnsupported,
+  ILL_FORMED_KEY,
+  ILL_FORMED_TEXT,
+  isBytes,
+  isRecord,
+  isWellFormed,
+  valueError,
+} from './copy-value.ts';
 import { LightconeError } from './errors.ts';
 import { setField, type Value } from './value.ts';
 
@@ -47,7 +57,7 @@ export class Writer {
   }
 
   u8(value: number): void {
-    if (typeof value !== 'number' || (value & 255) !== value) refuseNumber(value, 'an integer from 0 to 255');
+    if (typeof value === 'number' ? (value & 255) !== value : typeof value !== 'boolean') refuseNumber(value, 'an integer from 0 to 255');
     if (this.length === this.bytes.length) this.reserve(1);
     this.bytes[this.length++] = value;
   }
@@ -432,8 +442,7 @@ function readScalar(r: Reader, tag: number): Value {
     case TAG.text:
       return r.text();
     case TAG.bytes:
-      // Not `slice`: on a Buffer it returns a view.
-      return new Uint8Array(r.blob());
+      return copyBytes(r.blob());
   }
   return r.fail(`${tag} is not a value tag`);
 }

@@ -51,7 +51,6 @@ test.each<[unknown, Value]>([
   ],
   [{ a: undefined, b: 1 }, { b: 1 }],
   [new Point(), { x: 1 }],
-  [Buffer.from([1]), Uint8Array.of(1)],
   [runInNewContext('({ a: [new Uint8Array([1])], b: {} })'), { a: [Uint8Array.of(1)], b: {} }],
   [JSON.parse('{"__proto__":{"a":1}}'), JSON.parse('{"__proto__":{"a":1}}')],
   [nested(64), nested(64)],
@@ -60,11 +59,11 @@ test.each<[unknown, Value]>([
   expect(decodeValue(encodeValue(value as Value))).toStrictEqual(expected);
 });
 
-test('copies and decoded values share no memory with a Buffer', () => {
+test('copies and decoded values of a Buffer are Buffers that share no memory with it', () => {
   const buffer = Buffer.from(encodeValue(Uint8Array.of(1)));
   const [copy, decoded] = [copyValue(buffer, 'value'), decodeValue(buffer)];
   buffer.fill(0);
-  expect([copy, decoded]).toEqual([Uint8Array.of(7, 1, 1), Uint8Array.of(1)]);
+  expect([copy, decoded]).toStrictEqual([Buffer.of(7, 1, 1), Buffer.of(1)]);
 });
 
 test('NaN and deep nesting, which earlier releases wrote, are read, compared and written again', () => {

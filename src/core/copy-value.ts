@@ -16,7 +16,7 @@ const MAX_SHOWN_KEY = 60;
 
 /**
  * A deep copy of `value` that equals what every reader of its encoding gets. Instances of classes become plain objects,
- * and a Buffer becomes a Uint8Array.
+ * and a Buffer stays a Buffer.
  * @param what the name of the value, which starts the path in an error
  * @throws LC_VALUE for NaN, undefined, BigInt, functions, symbols, lone surrogates, cycles, nesting deeper than 64, and
  *   objects whose content is not in their fields (Date, Map, Set, classes with private fields)
@@ -57,7 +57,7 @@ function copy(item: unknown, depth: number): Value {
   if (typeof item === 'string') return isWellFormed(item) ? item : refuse(ILL_FORMED_TEXT);
   if (item === null || typeof item === 'boolean') return item;
   if (typeof item !== 'object') return refuse(describeUnsupported(item));
-  if (isBytes(item)) return new Uint8Array(item);
+  if (isBytes(item)) return copyBytes(item);
   if (!Array.isArray(item) && !isRecord(item)) return refuse(describeUnsupported(item));
   let step: string | number = 0;
   try {
@@ -96,6 +96,10 @@ const typeTag = (object: unknown): string => Object.prototype.toString.call(obje
 /** Also true for a Buffer, and for a Uint8Array of another realm. */
 export const isBytes = (object: object): object is Uint8Array =>
   object instanceof Uint8Array || (ArrayBuffer.isView(object) && typeTag(object) === 'Uint8Array');
+
+/** A copy of the same kind: a Buffer for a Buffer, or else a Uint8Array. The `slice` of a Buffer would return a view. */
+export const copyBytes = (bytes: Uint8Array): Uint8Array =>
+  'readUInt8' in bytes ? Uint8Array.prototype.slice.call(bytes) : new Uint8Array(bytes);
 
 /** Whether the object's own fields are all of its content. */
 export function isRecord(object: object): boolean {

@@ -1,5 +1,6 @@
 /** The messages between replicas. A channel need not decode them, but a broker that represents many replicas does. */
 import { LightconeError, Reader, Writer } from '../core/index.ts';
+import { copyBytes } from '../core/internal.ts';
 
 /** For each other replica, by name, the number up to which its changes were received. */
 export type Heard = ReadonlyMap<string, number>;
@@ -64,7 +65,7 @@ export function messageFrom(bytes: Uint8Array): ReplicationMessage {
   const kind = r.u8();
   if (kind > CHANGE) throw new LightconeError('LC_DELTA', `a message of kind ${kind} cannot be read here: update lightcone`, { kind });
   const message: ReplicationMessage =
-    kind === HELLO ? readHello(r) : { kind: 'change', base: r.uint(), number: r.uint(), atMs: r.uint(), change: new Uint8Array(r.blob()) };
+    kind === HELLO ? readHello(r) : { kind: 'change', base: r.uint(), number: r.uint(), atMs: r.uint(), change: copyBytes(r.blob()) };
   r.done();
   if (message.kind === 'hello' && message.name === '') r.fail('a store has no name');
   return message;

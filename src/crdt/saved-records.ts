@@ -3,6 +3,7 @@
  * copy from the original, so such a replica exchanges one whole state with each peer.
  */
 import { LightconeError, Reader, Writer } from '../core/index.ts';
+import { copyBytes } from '../core/internal.ts';
 import type { LogEntry } from './change-log.ts';
 import { type Heard, readHeard, writeHeard } from './messages.ts';
 
@@ -113,4 +114,4 @@ function writeEntry(w: Writer, { from, fromNumber, atMs, change }: LogEntry): vo
   w.blob(change);
 }
 
-const readEntry = (r: Reader): LogEntry => ({ from: r.text(), fromNumber: r.uint(), atMs: r.uint(), change: new Uint8Array(r.blob()) });
+const readEntry = (r: Reader): LogEntry => ({ from: r.text(), fromNumber: r.uint(), atMs: r.uint(), change: copyBytes(r.blob()) });

@@ -3,7 +3,7 @@
  * objects. A store shares no list or object with a caller: a mutation would reach one replica only.
  */
 import { decodeValue, encodeValue, LightconeError, type Value } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
+import { copyBytes, copyValue } from '../core/internal.ts';
 
 /** A value of any type in an error message. */
 export function describe(value: unknown): string {
@@ -60,7 +60,7 @@ const MAX_RECURSION = 100;
 export function clone<V extends Value>(value: V, depth = 0): V {
   if (typeof value !== 'object' || value === null) return value;
   if (depth > MAX_RECURSION) return decodeValue(encodeValue(value)) as V;
-  if (value instanceof Uint8Array) return value.slice() as Value as V;
+  if (value instanceof Uint8Array) return copyBytes(value) as Value as V;
   if (Array.isArray(value)) return value.map((item: Value) => clone(item, depth + 1)) as Value as V;
   // Spreading defines a field named __proto__ as an own one, so assigning to it does not set the prototype.
   const copy = { ...(value as { readonly [key: string]: Value }) };

@@ -1,2 +1,2 @@
 /** What other modules share with this one. It is no entry point of the package, and no promise to users. */
-export { callMachine, machineFailure, machineInput } from './machine-call.ts';
+export { callMachine, type MachineResult, machineFailure, machineInput, recalledResult, rememberedAnswer } from './machine-call.ts';

@@ -1,6 +1,8 @@
 /** Calls the application's state machine so that its errors fail one client, and do not stop the replica. */
-import { decodeValue, encodeValue, InvariantViolation, LightconeError, type Value } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
+import { decodeValue, encodeValue, equalValues, InvariantViolation, LightconeError, type Value } from '../core/index.ts';
+import { copyBytes, copyValue, setField } from '../core/internal.ts';
+
+type Fields = { [key: string]: Value };
 
 export type MachineResult = { readonly value: Value; readonly problem: null } | { readonly value: null; readonly problem: string };
 
@@ -32,12 +34,47 @@ function copyStored(value: Value, what: string): Value {
   }
 }
 
+/** Like `callMachine`, but a result without an encoding, such as a Date, is returned as it is, in `uncopied`. */
+export function callForResult(call: () => Value): MachineResult & { readonly uncopied?: Value } {
+  let uncopied: Value | undefined;
+  const result = callMachine('result', () => {
+    uncopied = call();
+    return uncopied;
+  });
+  return result.problem === null || uncopied === undefined ? result : { ...result, uncopied };
+}
+
+/** Deeper levels are copied through the codec, which needs no call stack. */
+const MAX_RECURSION = 100;
+
 /**
- * A copy of an operation or snapshot that the machine may keep and change. It is decoded, so that its fields are in the same order on
- * the replica that took the request as on those that received it.
+ * A copy of an operation or snapshot that the machine may keep and change. Its fields are sorted, so that they are in the same order on
+ * the replica that took the request as on those that decoded it.
  */
-export const machineInput = (value: Value): Value =>
-  typeof value === 'object' && value !== null ? decodeValue(encodeValue(value)) : value;
+export function machineInput(value: Value, depth = 0): Value {
+  if (typeof value !== 'object' || value === null) return value;
+  if (value instanceof Uint8Array) return copyBytes(value);
+  if (depth > MAX_RECURSION) return decodeValue(encodeValue(value));
+  if (Array.isArray(value)) return value.map((item: Value) => machineInput(item, depth + 1));
+  const copy: Fields = {};
+  for (const key of Object.keys(value).sort()) setField(copy, key, machineInput((value as Fields)[key] as Value, depth + 1));
+  return copy;
+}
 
 /** What a session remembers of a failed operation. It has no message, because messages differ between engines. */
 export const machineFailure: Value = Object.freeze({ lightconeError: 'LC_STATE_MACHINE' });
+
+const markOf = (value: Value): Value | undefined => (value as Fields | null)?.lightconeError;
+
+/** What a session remembers of a call. A result that could be taken for `machineFailure` is wrapped. */
+export function rememberedAnswer({ value, problem }: MachineResult): Value {
+  if (problem !== null) return machineFailure;
+  return markOf(value) === undefined ? value : { lightconeError: 'none', result: value };
+}
+
+/** A copy of the result in a remembered answer, or undefined if the call failed. */
+export function recalledResult(answer: Value): Value | undefined {
+  if (equalValues(answer, machineFailure)) return undefined;
+  const result = markOf(answer) === 'none' ? ((answer as Fields).result ?? null) : answer;
+  return callMachine('result', () => result).value;
+}

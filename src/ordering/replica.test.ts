@@ -129,7 +129,7 @@ test('a compact of a client uses the snapshot of the replica', () => {
 
 test.each(['id', 'session', 'mode', 'minRevision'])('a malformed %s is refused', (field) => {
   for (const value of [Number.NaN, -1, 1.5, 'x', { toString: 1 }])
-    expect(setUp().ask({ mode: 'stale', [field]: value })[0]).toMatchObject({ code: 'LC_VALUE', value: expect.stringContaining(field) });
+    expect(setUp().ask({ [field]: value })[0]).toMatchObject({ code: 'LC_VALUE', value: expect.stringContaining(field) });
 });
 
 test('reads that wait for a revision that never comes make room for others', () => {

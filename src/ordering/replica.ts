@@ -23,9 +23,9 @@ import type {
   Value,
   Writer,
 } from '../core/index.ts';
-import { equalValues } from '../core/index.ts';
-import { checkRequest } from '../core/internal.ts';
-import { callMachine, machineFailure, machineInput } from './machine-call.ts';
+import { contentHash } from '../core/index.ts';
+import { checkRequestOrRead, isId } from '../core/internal.ts';
+import { callForResult, callMachine, machineInput, recalledResult, rememberedAnswer } from './machine-call.ts';
 import { Sessions } from './sessions.ts';
 import { valueBytes } from './value-bytes.ts';
 
@@ -57,9 +57,25 @@ function logBytesAfter(snapshot: Value): number {
   return bytes > LARGE_SNAPSHOT_BYTES ? Math.ceil(bytes / 2) : 0;
 }
 
+/** Hexadecimal digits that make a safe integer. */
+const ID_DIGITS = 13;
+
+const numberFor = (id: number): number =>
+  isId(id) ? id : Number.parseInt(contentHash(JSON.stringify(String(id))).slice(0, ID_DIGITS), 16);
+
+/** A read as the ordering protocol gets it: its messages carry id and session as numbers. */
+function numbered(read: Request): Request {
+  const { id, session, op } = read;
+  return isId(id) && isId(session) && op !== undefined
+    ? read
+    : { ...read, id: numberFor(id), session: numberFor(session ?? 0), op: op ?? null };
+}
+
 interface Waiting {
   readonly from: NodeId;
   readonly request: Request;
+  /** The request under the id and session that the ordering protocol knows. */
+  readonly ordered: Request;
   /** Answer once this position is applied; Infinity until the ordering protocol says which. */
   index: number;
 }
@@ -72,8 +88,8 @@ interface ReplicaSnapshot {
 
 /** The reply to an applied write. It has its own copy of `answer`, which the session keeps. */
 function writeReply({ id, session }: Command, answer: Value, revision: number, problem: string | null = null): Reply {
-  if (equalValues(answer, machineFailure)) return { id, session, outcome: 'info', code: 'LC_STATE_MACHINE', value: problem, revision };
-  const value = typeof answer === 'object' && answer !== null ? callMachine('result', () => answer).value : answer;
+  const value = recalledResult(answer);
+  if (value === undefined) return { id, session, outcome: 'info', code: 'LC_STATE_MACHINE', value: problem, revision };
   return { id, session, outcome: 'ok', value, revision, mode: 'write' };
 }
 
@@ -159,14 +175,15 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
 
   #request(input: RequestInput): void {
     const { from, now } = input;
-    const request = checkRequest(from, input.request, this.#host());
+    const request = checkRequestOrRead(from, input.request, this.#host());
     if (request === null) return;
+    const ordered = request.mode === 'linearizable' ? numbered(request) : request;
     if (request.mode === 'stale') {
-      this.#wait({ from, request, index: request.minRevision ?? 0 });
+      this.#wait({ from, request, ordered, index: request.minRevision ?? 0 });
       return;
     }
     if (request.mode === 'linearizable') {
-      if (!this.#wait({ from, request, index: Number.POSITIVE_INFINITY })) return;
+      if (!this.#wait({ from, request, ordered, index: Number.POSITIVE_INFINITY })) return;
     } else if (request.mode === 'write' && request.session !== 0 && this.sessions.standing(request.session, request.id) === 'duplicate') {
       const { value, index } = this.sessions.answer(request.session);
       this.#host().reply(from, writeReply(request, value, index));
@@ -175,7 +192,7 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
       this.#pending.set(request.session === 0 ? -request.id : request.session, { from, id: request.id });
     }
     if (isCompact(request)) this.#compactOnRequest(request, now);
-    else this.ordering.step({ kind: 'request', now, from: 0, request }, this);
+    else this.ordering.step({ kind: 'request', now, from: 0, request: ordered }, this);
   }
 
   /** Queue a read, or answer it at once where its position is applied. False when it was refused. */
@@ -196,8 +213,9 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
 
   #serve(read: Waiting): void {
     const { id, session, op, mode } = read.request;
-    const { value, problem } = callMachine('result', () => this.machine.query(op));
-    if (problem === null) this.#host().reply(read.from, { id, session, outcome: 'ok', value, revision: this.applied, mode });
+    const { value, problem, uncopied } = callForResult(() => this.machine.query(op));
+    if (problem === null || uncopied !== undefined)
+      this.#host().reply(read.from, { id, session, outcome: 'ok', value: uncopied ?? value, revision: this.applied, mode });
     else this.#host().reply(read.from, { id, session, outcome: 'fail', code: 'LC_STATE_MACHINE', value: problem });
   }
 
@@ -246,10 +264,12 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
       return;
     }
     if (session === 0 || this.isFresh(command)) {
-      const { value, problem } = callMachine('result', () => this.machine.apply(machineInput(command.op)));
-      const answer = problem === null ? value : machineFailure;
+      const result = callForResult(() => this.machine.apply(machineInput(command.op)));
+      const answer = rememberedAnswer(result);
       if (session !== 0) this.sessions.record(session, id, index, answer);
-      if (this.#pending.has(key)) this.#answer(key, writeReply(command, answer, index, problem));
+      if (result.uncopied !== undefined)
+        this.#answer(key, { id, session, outcome: 'ok', value: result.uncopied, revision: index, mode: 'write' });
+      else if (this.#pending.has(key)) this.#answer(key, writeReply(command, answer, index, result.problem));
       return;
     }
     const standing = this.sessions.standing(session, id);
@@ -271,7 +291,7 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
 
   #readReady({ session, id, index }: ReadReadyIndication): void {
     for (const read of this.#reads) {
-      if (read.request.id === id && read.request.session === session && read.request.mode === 'linearizable') read.index = index;
+      if (read.ordered.id === id && read.ordered.session === session && read.request.mode === 'linearizable') read.index = index;
     }
     if (index <= this.applied) this.#serveReady();
   }
@@ -292,10 +312,10 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
       this.#host().reply(to, reply);
       return;
     }
-    const at = this.#reads.findIndex((read) => read.request.id === reply.id && read.request.session === reply.session);
+    const at = this.#reads.findIndex((read) => read.ordered.id === reply.id && read.ordered.session === reply.session);
     if (at >= 0) {
-      const [read] = this.#reads.splice(at, 1);
-      this.#host().reply((read as Waiting).from, reply);
+      const { from, request } = this.#reads.splice(at, 1)[0] as Waiting;
+      this.#host().reply(from, { ...reply, id: request.id, session: request.session });
       return;
     }
     this.#answer(reply.session === 0 ? -reply.id : reply.session, reply);

@@ -2,7 +2,8 @@
  * Compares the states of all honest servers at the end of a run. Servers at equal positions must have equal states. The
  * state of the server that applied most must be the result of the agreed order, with each command applied once.
  */
-import { hashText, InvariantViolation, type NodeId, Writer } from '../core/index.ts';
+import { hashText, InvariantViolation, type NodeId } from '../core/index.ts';
+import { ComparisonWriter } from '../core/internal.ts';
 import type { AgreedOrder } from './agreed-order.ts';
 import type { Disk } from './disk.ts';
 import type { AnyNode } from './subject.ts';
@@ -12,7 +13,7 @@ import type { World } from './world.ts';
 export function compareStates(world: World, order: AgreedOrder): void {
   const { subject, plan } = world;
   const digests = new Map<number, { readonly node: NodeId; readonly digest: string }>();
-  const writer = new Writer();
+  const writer = new ComparisonWriter();
   for (const id of world.servers) {
     const node = world.nodes[id - 1] as AnyNode | null;
     if (node === null) continue;

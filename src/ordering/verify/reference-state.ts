@@ -2,16 +2,8 @@
  * The state that follows from the agreed order: one replica that receives only the commands. All other replicas must
  * reach the same state.
  */
-import {
-  type Command,
-  digest,
-  type Effects,
-  type Node,
-  type OrderingIndication,
-  type RequestInput,
-  type Value,
-  Writer,
-} from '../../core/index.ts';
+import { type Command, digest, type Effects, type Node, type OrderingIndication, type RequestInput, type Value } from '../../core/index.ts';
+import { ComparisonWriter } from '../../core/internal.ts';
 import { KeyValue, Replica, type ReplicaConfig } from '../index.ts';
 
 const nothing = (): void => {};
@@ -42,7 +34,7 @@ function orderedBefore(commands: readonly (Command | null)[]): Node<never, never
 
 /** Returns the state of a replica in a comparable form. */
 export function replicaDigest<M, R>(replica: Replica<M, R>): string {
-  const w = new Writer();
+  const w = new ComparisonWriter();
   replica.machine.encode(w);
   replica.sessions.encode(w);
   return `${replica.applied}:${digest(w.bytes, w.length)}`;

@@ -66,7 +66,7 @@ export class CausalBroadcast
 
   request(asker: Asker, _now: number, out: CausalOut<Item>): void {
     const { client, request } = asker;
-    const { id, session, op } = request;
+    const { id, session, op = null } = request;
     const open = this.order.nextNumber - this.hadByAll(this.place);
     if (open <= this.config.window) return this.order.make({ origin: this.place, number: this.order.nextNumber, value: op }, asker, out);
     const value = `some node may lack the last ${open - 1} messages of node ${this.nodes[this.place]}: send again once it has them`;

@@ -4,8 +4,8 @@
  * starts a view change alone.
  */
 import { equalValues, type NodeId, type Reply, type Request, type Value } from '../../core/index.ts';
-import { checkRequest } from '../../core/internal.ts';
-import { callMachine, machineFailure } from '../../ordering/internal.ts';
+import { checkRequestOrRead } from '../../core/internal.ts';
+import { callMachine, recalledResult } from '../../ordering/internal.ts';
 import { KnownRequest, type PbftRequest, requestDigest, sameRequest } from './batch.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
 import type { Received } from './pbft-base.ts';
@@ -94,7 +94,7 @@ export abstract class PbftRequests extends PbftProofs {
   // From clients.
 
   protected asked(from: NodeId, unchecked: Request): void {
-    const request = checkRequest(from, unchecked, this.out);
+    const request = checkRequestOrRead(from, unchecked, this.out);
     if (request === null) return;
     switch (request.mode) {
       case 'linearizable':
@@ -153,15 +153,15 @@ export abstract class PbftRequests extends PbftProofs {
     return true;
   }
 
-  protected answer(client: NodeId, timestamp: number, value: Value, position: number): void {
-    if (equalValues(value, machineFailure))
+  protected answer(client: NodeId, timestamp: number, remembered: Value, position: number): void {
+    const value = recalledResult(remembered);
+    if (value === undefined)
       return this.out.reply(client, { id: timestamp, session: client, outcome: 'info', code: 'LC_STATE_MACHINE', revision: position });
     const reply: Reply = {
       id: timestamp,
       session: client,
       outcome: 'ok',
-      // The table of clients keeps the original.
-      value: callMachine('result', () => value).value,
+      value,
       revision: position,
       mode: 'write',
       leader: this.primaryOf(this.view),

@@ -4,7 +4,7 @@
  * digest.
  */
 import type { NodeId, StateMachine, Value, Writer } from '../../core/index.ts';
-import { callMachine, machineFailure, machineInput } from '../../ordering/internal.ts';
+import { callMachine, type MachineResult, machineFailure, machineInput, rememberedAnswer } from '../../ordering/internal.ts';
 import type { PbftRequest } from './batch.ts';
 
 export interface LastReply {
@@ -49,15 +49,16 @@ export class Service {
   }
 
   #apply({ op, bundle }: PbftRequest): Value {
-    if (!bundle || !Array.isArray(op)) return this.#applyOne(op);
-    return (op as readonly Value[]).map((one) => this.#applyOne(one));
+    if (!bundle || !Array.isArray(op)) return rememberedAnswer(this.#applyOne(op));
+    return (op as readonly Value[])
+      .map((one) => this.#applyOne(one))
+      .map(({ value, problem }) => (problem === null ? value : machineFailure));
   }
 
-  #applyOne(op: Value): Value {
+  #applyOne(op: Value): MachineResult {
     this.#base ??= { machine: callMachine('snapshot', () => this.machine.snapshot()).value };
     this.#sinceBase.push(op);
-    const { value, problem } = callMachine('result', () => this.machine.apply(machineInput(op)));
-    return problem === null ? value : machineFailure;
+    return callMachine('result', () => this.machine.apply(machineInput(op)));
   }
 
   /**

@@ -3,7 +3,8 @@
  * deterministic, a transition is computed once for each (state, input) and then remembered. `choose` creates branches:
  * the step is repeated for each sequence of choices.
  */
-import { InvariantViolation, type NodeId, type Value, Writer } from '../../core/index.ts';
+import { InvariantViolation, type NodeId, type Value } from '../../core/index.ts';
+import { ComparisonWriter } from '../../core/internal.ts';
 import { ByteTable, ListTable, TupleTable } from './interning.ts';
 import type { AnyNode, LocalState, Outcome, Parcel, Registry } from './local-state.ts';
 import { Transition } from './transition.ts';
@@ -28,7 +29,7 @@ export class LocalStates implements Registry {
   readonly #records: unknown[] = [];
   readonly #memo = new TupleTable(2);
   readonly #outcomes: (readonly Outcome[])[] = [];
-  readonly #writer = new Writer(4096);
+  readonly #writer = new ComparisonWriter(4096);
   readonly #peers: readonly NodeId[];
 
   constructor(options: WorldOptions) {
