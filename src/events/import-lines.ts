@@ -98,7 +98,9 @@ function eventOf(fields: Fields, number: number): EventLine {
   if (!Number.isSafeInteger(version) || typeof time !== 'string') throw new Error('it needs a version and a time');
   const moment = parseTime(time, 'invalid');
   if (Number.isNaN(moment)) throw new Error(`time is ${JSON.stringify(time)}: use a real date with a zone, such as 2026-03-04T12:00:00Z`);
-  if (tags !== null && !Array.isArray(tags)) throw new Error('its tags are not a list of texts');
+  // Earlier releases stored a text as tags, and their exports have positions.
+  const isOldText = typeof tags === 'string' && position !== undefined;
+  if (tags !== null && !Array.isArray(tags) && !isOldText) throw new Error('its tags are not a list of texts');
   if (!Object.hasOwn(fields, 'data')) throw new Error('it has no data');
   checkName(stream, 'the stream');
   checkName(type, 'the type');

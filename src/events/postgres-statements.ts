@@ -99,7 +99,7 @@ function columnsOf(events: readonly Event[], streamOf: (index: number) => string
     datas.push(data);
     mores.push(more);
     sums.push(contentSum(streamOf(i), event.type, data, more));
-    for (const tag of new Set(event.tags?.map(String))) {
+    for (const tag of new Set(Array.from(event.tags ?? [], String))) {
       refuseNul(tag, 'the tag');
       tags.push(tag);
       tagged.push(i + 1);

@@ -164,7 +164,7 @@ it('import accepts what earlier releases exported, and refuses to renumber the e
     schema: 0,
     data: JSON.parse(`${'['.repeat(1200)}${']'.repeat(1200)}`),
   });
-  const [added, last] = [event({ stream: 'b' }), event({ stream: 'c', position: 2 })];
+  const [added, last] = [event({ stream: 'b' }), event({ stream: 'c', position: 2, tags: 'abc' })];
   const command = JSON.stringify({ command: 'delivery-2', stream: 'c', afterVersion: 0, upToVersion: 1 });
   await expect(importEvents(newFile(), eachOf([odd, added, last, command]))).rejects.toThrow('line 2 has no free position');
   expect(await importEvents(newFile(), eachOf([odd, last, added, command]))).toBe(3);
