@@ -1,12 +1,15 @@
 /**
  * Splits a state that is too large for one message into changes that every release can merge. The entries come first, each with
- * only its own dot as context. The dots of removed entries follow, as states without entries.
+ * only its own dot as context, so that an overwritten key is never empty. The dots of removed entries follow, as states without
+ * entries. Entries that a tombstone would hide come last: the transfer may stop after any piece, and beside a tombstone that they
+ * have replaced, they would be dropped with it.
  */
 import { encodeValue, type Value } from '../core/index.ts';
 import { type Change, changeBytes, changeFrom } from './bytes.ts';
 import type { Delta, Entry, Key } from './dot-store.ts';
 import type { ReplicationMessage } from './messages.ts';
 import { type Dot, dotOf, numberOf, placeOf } from './seen.ts';
+import { tombstoneAt } from './tombstones.ts';
 
 export type ChangeMessage = Extract<ReplicationMessage, { kind: 'change' }>;
 
@@ -84,7 +87,13 @@ function splitState(state: Delta<Value>, maxBytes: number): readonly Uint8Array[
   for (const dot of live) removedUpTo[placeOf(dot)] = Math.min(removedUpTo[placeOf(dot)] ?? 0, numberOf(dot) - 1);
   if (upTo.reduce((sum, last, place) => sum + last - (removedUpTo[place] ?? 0), -live.size) > MAX_REMOVED) return [];
   const pieces = new Pieces(state, maxBytes);
-  for (const [key, list] of state.entries) for (const entry of list) pieces.addEntry(key, entry);
+  const afterRemovals: [Key, Entry<Value>][] = [];
+  for (const [key, list] of state.entries) {
+    const tombstone = state.whole ? tombstoneAt(state.type, key) : undefined;
+    for (const entry of list)
+      if (tombstone === undefined || entry.payload === tombstone) pieces.addEntry(key, entry);
+      else afterRemovals.push([key, entry]);
+  }
   pieces.finishPiece();
   for (const [place, last] of upTo.entries()) {
     const first = removedUpTo[place] ?? 0;
@@ -92,6 +101,8 @@ function splitState(state: Delta<Value>, maxBytes: number): readonly Uint8Array[
     for (let number = first + 1; number <= last; number++) if (!live.has(dotOf(place, number))) pieces.addRemoved(dotOf(place, number));
   }
   for (const dot of cloud) if (!live.has(dot)) pieces.addRemoved(dot);
+  pieces.finishPiece();
+  for (const [key, entry] of afterRemovals) pieces.addEntry(key, entry);
   pieces.finishPiece();
   return pieces.done;
 }
