@@ -216,22 +216,28 @@ export class Replication<C extends Change> {
   #sendMissing(peer: Peer): void {
     while (peer.name !== null && !peer.isPaused && peer.checked < this.#log.last && this.#peers.has(peer)) {
       const entry = this.#log.at(peer.checked + 1);
-      // The peer would refuse a change that was made while the clock was ahead. The state may no longer have its time.
-      // The same goes for a change that is too large.
-      if (entry === undefined || entry.change.length > MAX_CHANGE_BYTES || this.#store.isAhead?.(changeFrom<C>(entry.change))) {
+      if (entry !== undefined && !this.#isWanted(peer, entry)) peer.checked++;
+      else if (entry !== undefined && !this.#isRefused(entry)) this.#send(peer, ++peer.checked, entry);
+      else {
         peer.told = 0;
         peer.checked = this.#log.last;
         this.#send(peer, peer.checked, { change: this.#stateBytes(), atMs: 0 });
-        continue;
       }
-      peer.checked++;
-      // A piece of a state has no number, so only the session that sent it is sure to have it.
-      const hasIt = (entry.fromNumber || Number.POSITIVE_INFINITY) <= (peer.sessions.get(entry.from) ?? -1);
-      // A peer that only writes gets one of its changes back now and then, or its cursor would fall out of the log.
-      const isReceipt =
-        peer.checked === this.#log.last && peer.checked - peer.told >= RECEIPT_EVERY && entry.change.length <= RECEIPT_BYTES;
-      if (!hasIt || isReceipt) this.#send(peer, peer.checked, entry);
     }
+  }
+
+  /** Whether to send the entry that follows `peer.checked`. */
+  #isWanted(peer: Peer, entry: LogEntry): boolean {
+    const number = peer.checked + 1;
+    // A piece of a state has no number, so only the session that sent it is sure to have it.
+    const hasIt = (entry.fromNumber || Number.POSITIVE_INFINITY) <= (peer.sessions.get(entry.from) ?? -1);
+    // A peer that only writes gets one of its changes back now and then, or its cursor would fall out of the log.
+    return !hasIt || (number === this.#log.last && number - peer.told >= RECEIPT_EVERY && entry.change.length <= RECEIPT_BYTES);
+  }
+
+  /** Peers refuse a change that is too large, or was made while the clock was ahead. The state may no longer have that fault. */
+  #isRefused({ change }: LogEntry): boolean {
+    return change.length > MAX_CHANGE_BYTES || this.#store.isAhead?.(changeFrom<C>(change)) === true;
   }
 
   #send(peer: Peer, number: number, { change, atMs }: Pick<LogEntry, 'change' | 'atMs'>): void {

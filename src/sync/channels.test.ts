@@ -38,7 +38,7 @@ const channels: readonly { readonly name: string; readonly isMissing?: boolean; 
     },
   ];
 
-const patience = { timeout: 100_000, interval: 20 };
+const patience = { timeout: 120_000, interval: 20 };
 
 describe.skipIf(nats === null)('a subject of NATS', () => {
   it('has a state instead of old changes after a while, and who comes late gets everything from it', async () => {

@@ -13,6 +13,8 @@ import { fitMessage, MIN_PIECE_BYTES } from './sizes.ts';
 const MAX_SERVERS = 3;
 /** Changes per question. nginx accepts 1 MiB by default. */
 const BATCH_BYTES = 512 * 1024;
+/** A request up to this size that fails without an answer has failed for another reason than its size. */
+const MIN_HIDDEN_LIMIT = 16 * 1024;
 /** Among the cursors of a question that continues a backlog: this prefix, and the server that has got all of it so far. */
 const CONTINUES = '\u0001continues ';
 
@@ -96,7 +98,7 @@ function countFitting(messages: readonly Uint8Array[], maxBytes: number): number
 function mayBeTooLarge(error: unknown, bytes: number): boolean {
   if (!(error instanceof LightconeError)) return false;
   const { status } = error.data as { readonly status?: unknown };
-  return status === 413 || (error.code === 'LC_ENVIRONMENT' && status === undefined && bytes > 2 * BATCH_BYTES);
+  return status === 413 || (error.code === 'LC_ENVIRONMENT' && status === undefined && bytes > MIN_HIDDEN_LIMIT);
 }
 
 function continuing(hello: Uint8Array, server: string): Uint8Array {
@@ -104,36 +106,72 @@ function continuing(hello: Uint8Array, server: string): Uint8Array {
   return message.kind === 'hello' ? messageBytes({ ...message, heard: new Map(message.heard).set(CONTINUES + server, 0) }) : hello;
 }
 
+const byteCount = (messages: readonly Uint8Array[]): number => messages.reduce((sum, { length }) => sum + length, 0);
+
+function numbersOf(bytes: Uint8Array): { readonly base: number; readonly number: number } {
+  const message = messageFrom(bytes);
+  return message.kind === 'change' ? message : { base: 0, number: 0 };
+}
+
 /** Changes that wait for a question. Questions get smaller while they are refused for their size. */
 class Backlog {
   messages: Uint8Array[] = [];
   /** The last question had no room for all messages. */
   hasRest = false;
-  #maxBytes = BATCH_BYTES;
+  readonly #store: Connects;
+  /** The bytes of changes per question, without the greeting. Infinite until a question is refused; it never grows. */
+  #limit = Number.POSITIVE_INFINITY;
+
+  constructor(store: Connects) {
+    this.#store = store;
+  }
 
   /** Asks one question with the next changes. */
   async send(hello: Uint8Array, ask: (question: Uint8Array) => Promise<Uint8Array>): Promise<Packet> {
     for (;;) {
-      const count = countFitting(this.messages, this.#maxBytes);
-      const batch = this.messages.splice(0, count).flatMap((message) => fitMessage(message, Number.POSITIVE_INFINITY));
+      const batch = this.#takeBatch();
       this.hasRest = this.messages.length > 0;
-      const question = pack([hello, ...batch]);
       try {
-        return unpack(await ask(question));
+        return unpack(await ask(pack([hello, ...batch])));
       } catch (error) {
-        if (!mayBeTooLarge(error, question.length) || this.#maxBytes <= MIN_PIECE_BYTES) throw error;
-        this.#maxBytes = Math.min(BATCH_BYTES, question.length / 2);
-        const pieces = batch.flatMap((message) => fitMessage(message, this.#maxBytes));
-        if (pieces.length < 2) throw error;
-        this.messages = [...pieces, ...this.messages];
+        if (!mayBeTooLarge(error, byteCount(batch)) || !(await this.#putBackSmaller(batch))) throw error;
       }
     }
+  }
+
+  #takeBatch(): readonly Uint8Array[] {
+    // Only the first message of a batch can exceed a limit.
+    const pieces = this.messages.slice(0, 1).flatMap((first) => fitMessage(first, this.#limit));
+    if (pieces.length > 1) this.messages = [...pieces, ...this.messages.slice(1)];
+    return this.messages.splice(0, countFitting(this.messages, Math.min(BATCH_BYTES, this.#limit)));
+  }
+
+  /** False if a refused batch cannot be sent in smaller questions. */
+  async #putBackSmaller(batch: readonly Uint8Array[]): Promise<boolean> {
+    const [first] = batch;
+    const bytes = byteCount(batch);
+    if (first === undefined || bytes <= MIN_PIECE_BYTES) return false;
+    this.#limit = Math.min(this.#limit, BATCH_BYTES, bytes / 2);
+    const pieces = batch.flatMap((message) => fitMessage(message, this.#limit));
+    if (pieces.length === 1) return numbersOf(first).base > 0 && this.#replaceByState(bytes);
+    this.messages = [...pieces, ...this.messages];
+    return true;
+  }
+
+  /** A change that cannot be split, such as a large removal, is part of the state. False if that has a piece of about its size. */
+  async #replaceByState(refusedBytes: number): Promise<boolean> {
+    const pieces = (await knowledgeOf(this.#store)).slice(1).flatMap((message) => fitMessage(message, this.#limit));
+    const last = pieces.at(-1);
+    if (last === undefined || pieces.some(({ length }) => length > 0.9 * refusedBytes)) return false;
+    const { number } = numbersOf(last);
+    this.messages = [...pieces, ...this.messages.filter((message) => numbersOf(message).number > number)];
+    return true;
   }
 }
 
 /** Exchanges changes until both sides have all. `ask` carries a question to `answerExchange` of the other side. */
 export async function exchange(store: Connects, ask: (question: Uint8Array) => Promise<Uint8Array>): Promise<void> {
-  const backlog = new Backlog();
+  const backlog = new Backlog(store);
   // It waits, so that its only greeting is the reply to the server's, which is dropped: each question has a fresh one.
   const connect = () => openLink(store, (bytes) => void (messageFrom(bytes).kind === 'change' && backlog.messages.push(bytes)), true);
   let link = connect();

@@ -1,7 +1,7 @@
 /** One connection of a replica to one generation of a stream. It ends when something fails, or the generation does. */
 import type { ConsumerMessages, JsMsg } from '@nats-io/jetstream';
 import { LightconeError } from '../core/index.ts';
-import { type Heard, type Link, messageBytes, messageFrom, type ReplicationMessage } from '../crdt/index.ts';
+import { changeFrom, type Heard, type Link, messageBytes, messageFrom, type ReplicationMessage } from '../crdt/index.ts';
 import { type Connects, onLinkEnd, openLink } from './connects.ts';
 import { isCallbackError } from './errors.ts';
 import { knowledgeOf } from './exchange.ts';
@@ -16,6 +16,25 @@ const INSPECT_MS = 2000;
 const MAX_PENDING_BYTES = 1024 * 1024;
 /** After a change that is too large, a session only reads for this long. The next one tries again. */
 const OVERSIZE_RETRY_MS = 30_000;
+/** Messages that the server may send ahead, each of up to 900 kB. It drops a connection for which 64 MiB are waiting. */
+const READ_AHEAD_MESSAGES = 32;
+/** How far ahead a time may be for readers whose `HybridClock` has the default `maxDriftMs`. */
+const MAX_DRIFT_MS = 60_000;
+
+/** The error for a state with a time that readers refuse if their clocks agree with the server's, or null. */
+function clockError(change: Uint8Array, serverMs: number): LightconeError | null {
+  const state = changeFrom(change);
+  if (!('entries' in state)) return null;
+  for (const list of state.entries.values())
+    for (const { payload } of list) {
+      // Registers and messages are stored as [ms, count, ...].
+      const ms = Array.isArray(payload) && payload.length > 2 ? payload[0] : null;
+      if (typeof ms !== 'number' || ms <= serverMs + MAX_DRIFT_MS) continue;
+      const problem = `a value's time is ${Math.round((ms - serverMs) / 1000)} s ahead of the NATS server`;
+      return new LightconeError('LC_CLOCK', `${problem}: correct the clock that is wrong, then call correctTimes`);
+    }
+  return null;
+}
 
 export interface SessionOptions {
   readonly everyMessages: number;
@@ -154,7 +173,7 @@ export class NatsSession {
     const { DeliverPolicy } = await import('@nats-io/jetstream');
     const from = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: sequenceOf(this.#cursor) + 1 };
     const consumer = await this.#stream.client.consumers.get(this.#stream.name, from);
-    this.#messages = await consumer.consume();
+    this.#messages = await consumer.consume({ max_messages: READ_AHEAD_MESSAGES });
     if (this.#isStopped) this.#messages.stop();
     this.#inspectLater();
     let consumerName = '';
@@ -215,9 +234,12 @@ export class NatsSession {
 
   /** Publishes the state, which has all changes that were merged here, and purges these. */
   async #compact(): Promise<void> {
+    // The last message is then about as new as the state.
+    await this.#published;
+    const { lastMs } = await this.#stream.inspect();
     const seq = sequenceOf(this.#mergedUpTo());
     const state = (await knowledgeOf(this.#store)).map(messageFrom).filter((message) => message.kind === 'change');
-    const error = state.map(({ change }) => sizeError(change)).find((found) => found !== null);
+    const error = state.map(({ change }) => sizeError(change) ?? clockError(change, lastMs)).find((found) => found !== null);
     if (error !== undefined)
       return this.#options.onTrouble(new LightconeError(error.code, `${this.#stream.name} is not compacted: ${error.message}`, {}, error));
     if (state.length === 0 || this.#isReadOnly) return;

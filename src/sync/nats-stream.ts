@@ -29,6 +29,8 @@ export interface Generation {
   /** The sequence number of the last marker; 0 if there is none. */
   readonly markerSeq: number;
   readonly lastSeq: number;
+  /** The time of the last message, by the server's clock. */
+  readonly lastMs: number;
   /** Messages up to this one may be gone. */
   readonly covered: number;
   /** Messages are gone that no state replaces. */
@@ -75,7 +77,8 @@ export class ReplicaStream {
       state.messages === 0 ? state.last_seq : state.first_seq - 1,
     );
     const lastSeq = Math.max(state.last_seq, stored?.seq ?? 0);
-    return { name: `${this.name}/${id}`, id, markerSeq: stored?.seq ?? 0, lastSeq, covered, hasLoss: lastGone > covered };
+    const lastMs = Date.parse(state.last_ts);
+    return { name: `${this.name}/${id}`, id, markerSeq: stored?.seq ?? 0, lastSeq, lastMs, covered, hasLoss: lastGone > covered };
   }
 
   /** Whether the cursor's sequence number now belongs to another message, because the stream was set back. */

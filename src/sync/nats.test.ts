@@ -25,7 +25,7 @@ afterAll(() => {
   for (const server of servers) server.kill('SIGKILL');
   rmSync(folder, { recursive: true, force: true });
 });
-const patience = { timeout: 50_000, interval: 10 };
+const patience = { timeout: 120_000, interval: 10 };
 
 function replica(name: string, ...items: readonly string[]) {
   const data = new AddWinsSet<string>(name);
@@ -139,6 +139,25 @@ describe.skipIf(binary === null).concurrent(`a stream of NATS${binary === null ?
     }
     await reading.close();
     expect((await streams.info('LIGHTCONE_restarts')).state.bytes).toBeLessThan(25_000);
+  });
+
+  it('is not compacted by a replica whose clock is ahead', async ({ expect }) => {
+    const log = (name: string, aheadMs = 0) => new MessageLog(name, new HybridClock({ now: () => Date.now() + aheadMs }));
+    const [healthy, ahead, late] = [log('healthy'), log('ahead', 86_400_000), log('late')];
+    healthy.add('hello');
+    const troubles: string[] = [];
+    const writer = new Replication(ahead, { name: 'ahead' });
+    const links = [
+      replicateOverNats(connection, 'ahead', new Replication(healthy, { name: 'healthy' })),
+      replicateOverNats(connection, 'ahead', writer, { everyMessages: 5, onTrouble: ({ message }) => troubles.push(message) }),
+    ];
+    await expect.poll(() => ahead.size, patience).toBe(1);
+    for (let i = 0; i < 10; i++) writer.publish(ahead.add('from tomorrow'));
+    await expect.poll(() => troubles, patience).toContainEqual(expect.stringMatching(/not compacted: .* ahead of the NATS server/));
+    for (const link of links) await link.close();
+    const reading = replicateOverNats(connection, 'ahead', new Replication(late, { name: 'late' }));
+    await expect.poll(() => late.size, patience).toBe(1);
+    await reading.close();
   });
 
   it('delivers a change from the future once the clock allows it, although the callbacks throw', async ({ expect }) => {

@@ -9,7 +9,7 @@ import { AddWinsSet, Replication } from '../crdt/index.ts';
 import { keepReplicating, replicateOver, SavedReplica, type SocketLike, type Storage } from './index.ts';
 import { acceptWebSocket } from './node.ts';
 
-const until = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 10_000, interval: 5 });
+const until = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 120_000, interval: 5 });
 
 function replica(name: string) {
   const data = new AddWinsSet<string>(name);

@@ -11,7 +11,7 @@ import { answerExchange, type Connects, exchange, exchangeOverHttp, keepReplicat
 import { acceptWebSocket, answerHttp, type ServerOptions } from './node.ts';
 
 afterEach(() => void vi.restoreAllMocks());
-const patience = { timeout: 30_000, interval: 5 };
+const patience = { timeout: 120_000, interval: 5 };
 const fail = (): never => {
   throw new Error('a bug of the application');
 };

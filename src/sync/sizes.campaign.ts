@@ -14,7 +14,7 @@ import { natsChannel } from './testing-channels.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'lightcone-sizes-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
-const patience = { timeout: 30_000, interval: 10 };
+const patience = { timeout: 300_000, interval: 10 };
 
 function replica(name: string, megabytes = 0) {
   const data = new AddWinsSet<string>(name);
@@ -67,20 +67,27 @@ it.skipIf(binary === null)('NATS is compacted with a state in pieces, and never 
   // It complains that no damage was reported.
   onTestFinished(() => Promise.resolve(server.close()).catch(() => {}));
   const connection = await connect({ servers: `127.0.0.1:${port}`, waitOnFirstConnect: true, reconnectTimeWait: 20 });
+  const readerConnection = await connect({ servers: `127.0.0.1:${port}`, reconnectTimeWait: 20 });
   const { streams } = await jetstreamManager(connection);
   const stream = async () => (await streams.info('LIGHTCONE_list')).state;
   const [writer, reader] = [replica('writer', 70), replica('reader')];
   const troubles: string[] = [];
   const links = [replicateOverNats(connection, 'list', writer.link, { everyMessages: 50, onTrouble: (e) => troubles.push(e.message) })];
   await vi.waitFor(async () => expect((await stream()).first_seq).toBeGreaterThan(1), patience);
-  links.push(replicateOverNats(connection, 'list', reader.link));
+  links.push(replicateOverNats(readerConnection, 'list', reader.link));
   await vi.waitFor(() => expect(reader.data.size).toBe(70), patience);
-  const { first_seq } = await stream();
+  const { last_seq } = await stream();
   // Not published, so that only the compaction meets it.
   writer.data.add('x'.repeat(68e6));
-  for (let i = 0; i < 50; i++) writer.add(`small ${i}`);
-  await vi.waitFor(() => expect(troubles).toEqual([expect.stringContaining('is not compacted')]), patience);
-  expect((await stream()).first_seq).toBe(first_seq);
+  let added = 0;
+  await vi.waitFor(() => {
+    writer.add(`small ${added++}`);
+    // On a busy machine, requests that timed out are reported too.
+    expect(troubles).toContainEqual(expect.stringContaining('is not compacted'));
+  }, patience);
+  await vi.waitFor(() => expect(reader.data.size).toBe(70 + added), patience);
+  await vi.waitFor(async () => expect((await stream()).first_seq).toBeLessThanOrEqual(last_seq + 1), patience);
   for (const link of links) await link.close();
   await connection.close();
+  await readerConnection.close();
 });

@@ -1,7 +1,7 @@
 /** Keeps a channel from sending or storing what its readers would refuse. */
 import { LightconeError } from '../core/index.ts';
-import { messageBytes, messageFrom } from '../crdt/index.ts';
-import { MAX_CHANGE_BYTES, splitMessage } from '../crdt/internal.ts';
+import { changeBytes, changeFrom, messageBytes, messageFrom } from '../crdt/index.ts';
+import { type ChangeMessage, MAX_CHANGE_BYTES, splitMessage } from '../crdt/internal.ts';
 
 /** Pieces get no smaller than this, whatever a server refuses. */
 export const MIN_PIECE_BYTES = 4096;
@@ -13,6 +13,17 @@ export function sizeError({ length }: Uint8Array): LightconeError | null {
   return new LightconeError('LC_DELTA', `${problem}: delete it or make it smaller`, { length });
 }
 
+/** Halves a counter's list of writers until the pieces fit. Only the last one moves the receiver's cursor. */
+function splitCounter(message: ChangeMessage, maxBytes: number): readonly ChangeMessage[] {
+  const state = message.change.length > maxBytes ? changeFrom(message.change) : null;
+  if (state === null || !('steps' in state) || state.steps.length < 2) return [message];
+  const half = Math.ceil(state.steps.length / 2);
+  return [
+    { ...message, number: message.base, change: changeBytes({ ...state, steps: state.steps.slice(0, half) }) },
+    { ...message, change: changeBytes({ ...state, steps: state.steps.slice(half) }) },
+  ].flatMap((piece) => splitCounter(piece, maxBytes));
+}
+
 /** The message, or pieces of it if it is a larger state. Throws LC_DELTA if no replica accepts it. */
 export function fitMessage(bytes: Uint8Array, maxBytes: number): readonly Uint8Array[] {
   if (bytes.length <= Math.min(maxBytes, MAX_CHANGE_BYTES)) return [bytes];
@@ -20,5 +31,6 @@ export function fitMessage(bytes: Uint8Array, maxBytes: number): readonly Uint8A
   if (message.kind !== 'change') return [bytes];
   const error = sizeError(message.change);
   if (error !== null) throw error;
-  return splitMessage(message, maxBytes).map(messageBytes);
+  const pieces = splitMessage(message, maxBytes);
+  return (pieces.length > 1 ? pieces : splitCounter(message, maxBytes)).map(messageBytes);
 }

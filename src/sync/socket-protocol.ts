@@ -4,8 +4,11 @@
  */
 import { LightconeError } from '../core/index.ts';
 import { messageBytes, messageFrom } from '../crdt/index.ts';
+import { MIN_PIECE_BYTES } from './sizes.ts';
 
 const EXTENSIONS = '\u0001socket';
+/** The size of the pieces in which the sender of a greeting wants a state. */
+const PIECE_BYTES = '\u0001piece bytes';
 /** Whether the sender of a greeting had received that of the other end. */
 const [GREETED, NOT_GREETED] = [1, 2];
 const [PING, PONG] = [0xfe, 0xff];
@@ -16,9 +19,17 @@ export class SocketProtocol {
   #peer: 'unknown' | 'plain' | 'extended' = 'unknown';
   #mayRepeat = false;
   #hasAnsweredPing = false;
+  #pieceBytes: number;
 
-  constructor(send: (bytes: Uint8Array) => void) {
+  /** `pieceBytes` is infinite unless an earlier connection was closed for the size of a message. */
+  constructor(send: (bytes: Uint8Array) => void, pieceBytes = Number.POSITIVE_INFINITY) {
     this.#send = send;
+    this.#pieceBytes = pieceBytes;
+  }
+
+  /** A larger state is sent in pieces. It is the lower of the limits of both ends. */
+  get pieceBytes(): number {
+    return this.#pieceBytes;
   }
 
   /** The other end is of a release that does not answer pings. */
@@ -38,6 +49,7 @@ export class SocketProtocol {
     const first = this.#greeting === null ? messageFrom(bytes) : null;
     if (first?.kind !== 'hello') return this.#send(bytes);
     const heard = new Map(first.heard).set(EXTENSIONS, this.#peer === 'unknown' ? NOT_GREETED : GREETED);
+    if (Number.isFinite(this.#pieceBytes)) heard.set(PIECE_BYTES, Math.floor(this.#pieceBytes));
     this.#greeting = messageBytes({ ...first, heard });
     this.#send(this.#greeting);
   }
@@ -57,6 +69,7 @@ export class SocketProtocol {
       this.#mayRepeat = false;
       return false;
     }
+    this.#pieceBytes = Math.min(this.#pieceBytes, Math.max(MIN_PIECE_BYTES, message.heard.get(PIECE_BYTES) ?? Number.POSITIVE_INFINITY));
     const extensions = message.heard.get(EXTENSIONS);
     this.#peer = extensions === undefined ? 'plain' : 'extended';
     this.#mayRepeat = extensions !== undefined;

@@ -48,7 +48,7 @@ export function replicateOver(socket: SocketLike, replication: Connects, onRefus
   startSession(socket, replication, onRefused, { pieceBytes: Number.POSITIVE_INFINITY });
 }
 
-/** A larger state than `limit.pieceBytes` is sent in pieces. The limit is lowered if the other end refuses a message for its size. */
+/** A larger state than `limit.pieceBytes` travels in pieces, both ways. The limit is lowered if a message is refused for its size. */
 function startSession(socket: SocketLike, replication: Connects, onRefused: OnRefused | undefined, limit: { pieceBytes: number }): Session {
   let link: Link | null = null;
   let largestSent = 0;
@@ -86,9 +86,9 @@ function startSession(socket: SocketLike, replication: Connects, onRefused: OnRe
     link?.setPaused?.(true);
     drainPoll = unref(setInterval(() => guarded(resumeIfDrained), DRAIN_POLL_MS));
   };
-  const protocol = new SocketProtocol(send);
+  const protocol = new SocketProtocol(send, limit.pieceBytes);
   const sendFitted = (bytes: Uint8Array): void => {
-    for (const piece of fitMessage(bytes, limit.pieceBytes)) protocol.send(piece);
+    for (const piece of fitMessage(bytes, protocol.pieceBytes)) protocol.send(piece);
   };
   const open = (): void => {
     link = openLink(replication, (bytes) => guarded(() => sendFitted(bytes)), socket.isAccepted);
@@ -101,7 +101,9 @@ function startSession(socket: SocketLike, replication: Connects, onRefused: OnRe
     end();
     if (!('code' in event) || event.code !== TOO_BIG) return;
     limit.pieceBytes = Math.max(MIN_PIECE_BYTES, Math.min(limit.pieceBytes, largestSent) / 2);
-    const problem = `the other side refuses a message of ${largestSent} bytes: raise its limit (maxBytes) if this goes on`;
+    const what =
+      largestSent > MIN_PIECE_BYTES ? `a message of ${largestSent} bytes, or one for this replica` : 'a message for this replica';
+    const problem = `the other side or a proxy refuses ${what}: raise the size limit of the server (maxBytes) or proxy if this goes on`;
     callSafely(onRefused ?? logError, new LightconeError('LC_DELTA', problem, { length: largestSent }));
   };
   const receive = (event: object): void => {
