@@ -101,10 +101,7 @@ function startSession(socket: SocketLike, replication: Connects, onRefused: OnRe
     end();
     if (!('code' in event) || event.code !== TOO_BIG) return;
     limit.pieceBytes = Math.max(MIN_PIECE_BYTES, Math.min(limit.pieceBytes, largestSent) / 2);
-    const what =
-      largestSent > MIN_PIECE_BYTES ? `a message of ${largestSent} bytes, or one for this replica` : 'a message for this replica';
-    const problem = `the other side or a proxy refuses ${what}: raise the size limit of the server (maxBytes) or proxy if this goes on`;
-    callSafely(onRefused ?? logError, new LightconeError('LC_DELTA', problem, { length: largestSent }));
+    callSafely(onRefused ?? logError, tooBigError(largestSent));
   };
   const receive = (event: object): void => {
     if (link === null) return;
@@ -119,6 +116,13 @@ function startSession(socket: SocketLike, replication: Connects, onRefused: OnRe
   if (socket.readyState === OPEN) guarded(open);
   else socket.addEventListener('open', () => guarded(open));
   return { protocol, ping: () => guarded(() => protocol.ping()), end };
+}
+
+/** The close code does not say in which direction the message went. */
+function tooBigError(largestSent: number): LightconeError {
+  const what = largestSent > MIN_PIECE_BYTES ? `a message of ${largestSent} bytes, or one for this replica` : 'a message for this replica';
+  const advice = 'raise the size limit of the server (maxBytes) or proxy if this goes on';
+  return new LightconeError('LC_DELTA', `the other side or a proxy refuses ${what}: ${advice}`, { length: largestSent });
 }
 
 function bytesOf(event: object): Uint8Array {
