@@ -135,7 +135,11 @@ function readKey(r: Reader): Key {
   const key = r.value();
   if (typeof key !== 'object' || key === null) return key;
   try {
-    return JSON.stringify(key, (_, part: unknown) => (part instanceof Uint8Array ? [...part] : part));
+    // The replacer reads from the parent, because a Buffer has been through its `toJSON` by then.
+    return JSON.stringify(key, function (this: { readonly [name: string]: unknown }, name: string, part: unknown) {
+      const original = this[name];
+      return original instanceof Uint8Array ? [...original] : part;
+    });
   } catch {
     return r.fail('a key is nested too deeply');
   }
