@@ -29,7 +29,7 @@ interface Data {
 const samples = JSON.parse(readFileSync(join(import.meta.dirname, '../../test/released/replicated-values-1.json'), 'utf8')) as {
   readonly [name: string]: { readonly state: string; readonly changes: readonly string[] };
 };
-const decode = (base64: string): never => changeFrom(Buffer.from(base64, 'base64')) as never;
+const decode = (base64: string): never => changeFrom(new Uint8Array(Buffer.from(base64, 'base64'))) as never;
 
 const clock = () => new HybridClock({ now: () => Date.UTC(2026, 11, 22) });
 const nest = (depth: number): unknown => (depth === 0 ? 1 : [nest(depth - 1)]);
@@ -99,6 +99,14 @@ it.each(cases)('%s opens from its state and from its changes, and is written aga
   again.merge(changeFrom(changeBytes(fromState.state())) as never);
   for (const data of [fromState, fromChanges, again]) expect(data.value).toEqual(value);
   expect(fromChanges.merge(decode(state))).toBe(false);
+});
+
+it('a key with bytes becomes the same text when it is read from a Buffer', () => {
+  const { state = '' } = samples['object-members'] ?? {};
+  const [fromBuffer, fromBytes] = [set(), set()];
+  fromBuffer.merge(changeFrom(Buffer.from(state, 'base64')));
+  fromBytes.merge(decode(state));
+  expect(fromBuffer.value).toEqual(fromBytes.value);
 });
 
 it('a text that was saved with a gap shows everything once the gap closes', () => {
