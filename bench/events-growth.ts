@@ -28,7 +28,8 @@ const cases: { readonly [name: string]: Case } = {
         .catchUp();
   },
   async 'one large event'(store, size) {
-    await store.append('large', [{ type: 'Large', data: 'x'.repeat(100 * size) }]);
+    // 5 and 50 MB: SQLite copies its log into the file from 4 MB on, and both sizes must pay for that.
+    await store.append('large', [{ type: 'Large', data: 'x'.repeat(250 * size) }]);
     await store.read({ stream: 'large' }).next();
   },
 };

@@ -4,8 +4,9 @@ import { LightconeError } from '../core/index.ts';
 import { PENDING } from './postgres-schema.ts';
 import { type PostgresPool, type Queries, sqlStateOf } from './postgres-session.ts';
 
-/** Events that are appended within this time are ordered together. */
+/** Events that are appended within this time are ordered together. It doubles while appends go on, which keeps their cost low. */
 const BATCH_MS = 20;
+const MAX_BATCH_MS = 160;
 /** Nobody says when a caller commits, so its transaction is polled, with pauses that grow up to this. */
 const MAX_CALLER_POLL_MS = 500;
 /** How long a reader that cannot order events waits for them. */
@@ -95,11 +96,11 @@ export class EventOrder {
     this.#callerTimer = setTimeout(() => void poll(), pauseMs).unref();
   }
 
-  #runBatch(): void {
+  #runBatch(pauseMs = BATCH_MS): void {
     this.#batchTimer = undefined;
     if (!this.#isBatchDue) return;
     this.#isBatchDue = false;
-    this.#batchTimer = setTimeout(() => this.#runBatch(), BATCH_MS);
+    this.#batchTimer = setTimeout(() => this.#runBatch(Math.min(2 * pauseMs, MAX_BATCH_MS)), pauseMs);
     // If it fails, the next reader orders the events, and reports the error.
     this.settle().catch(() => {});
   }
