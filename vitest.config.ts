@@ -1,31 +1,46 @@
+import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { defineConfig } from 'vitest/config';
-import { pureModules } from './tools/modules.ts';
+import { join } from 'node:path';
+import { defineConfig, type ViteUserConfig } from 'vitest/config';
+import { isPure, moduleOf, root } from './tools/modules.ts';
 
-/** Modules without I/O, time or state of their own: their tests share workers, which saves the start of one for each file. */
-const pure = [...pureModules].map((name) => `src/${name}/**/*.test.ts`);
+/**
+ * Starting a process and loading the sources costs more than most test files do, so files share workers. A file gets a
+ * process of its own if it may change that process: with mocks or fake timers, by simulating programs, or by being long.
+ */
+function workersOf(path: string): 'own process' | 'shared' | 'shared, pure' {
+  if (!path.endsWith('.test.ts')) return 'own process';
+  const module = moduleOf(path);
+  if (module === null || module === 'programs' || module === 'cli') return 'own process';
+  if (/\bvi\.\w/.test(readFileSync(join(root, path), 'utf8'))) return 'own process';
+  return isPure(module) ? 'shared, pure' : 'shared';
+}
 
-export default defineConfig({
-  test: {
-    // A hang ends here; a slow or busy machine does not.
-    testTimeout: 300_000,
-    hookTimeout: 300_000,
-    // Tests with real servers wait more than they work: half as many files again at a time as there are processors. Vitest
-    // takes a share of more than 100 % for 100 %.
-    maxWorkers: Math.ceil(1.5 * availableParallelism()),
-    // Node.js runs the sources itself, as it does for users. Vite's module runner makes every call between files slower.
-    experimental: { viteModuleRunner: false, nodeLoader: false },
-    reporters: ['default', './tools/module-reporter.ts'],
-    projects: [
-      { extends: true, test: { name: 'pure', include: pure, isolate: false } },
-      {
-        extends: true,
-        test: {
-          name: 'all others',
-          include: ['src/**/*.test.ts', 'test/**/*.test.ts', 'web/**/*.test.ts'],
-          exclude: [...pure, '**/node_modules/**'],
-        },
+/** The configuration that runs the files `*.SUFFIX.ts`. `timeoutMinutes` ends a hang, but not a test on a busy machine. */
+export function configFor(suffixes: readonly string[], timeoutMinutes: number, env: { [name: string]: string } = {}): ViteUserConfig {
+  const patterns = suffixes.map((suffix) => `{src,test,web}/**/*.${suffix}.ts`);
+  const files = globSync(patterns, { cwd: root }).map((path) => path.replaceAll('\\', '/'));
+  return defineConfig({
+    test: {
+      env,
+      testTimeout: timeoutMinutes * 60_000,
+      hookTimeout: timeoutMinutes * 60_000,
+      // Tests with real servers wait more than they work. Vitest would take a share of more than 100 % for 100 %.
+      maxWorkers: Math.ceil(1.5 * availableParallelism()),
+      experimental: {
+        // Node.js runs the sources itself, as it does for users. Vite's module runner makes every call between files slower.
+        viteModuleRunner: false,
+        nodeLoader: false,
+        diagnostics: false,
       },
-    ],
-  },
-});
+      reporters: ['minimal', './tools/summary-reporter.ts'],
+      // Vitest starts projects in the order of their names: the files that wait come first, the short pure ones last.
+      projects: [...new Set(files.map(workersOf))].map((name) => ({
+        extends: true,
+        test: { name, include: files.filter((path) => workersOf(path) === name), isolate: name === 'own process' },
+      })),
+    },
+  });
+}
+
+export default configFor(['test'], 5);

@@ -1,4 +1,3 @@
-import { defineConfig } from 'vitest/config';
-import campaigns from './vitest.campaign.config.ts';
+import { configFor } from './vitest.config.ts';
 
-export default defineConfig({ test: { ...campaigns.test, include: ['src/**/*.soak.ts', 'test/**/*.soak.ts'] } });
+export default configFor(['soak'], 30);

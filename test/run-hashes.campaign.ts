@@ -1,6 +1,6 @@
 /**
  * The first 200 runs of each simulated protocol, as one hash. A change that alters no behaviour keeps it. `npm run
- * test:campaign -- test/run-hashes -t raft` compares one protocol, and `-u` records new hashes.
+ * test:all -- test/run-hashes -t raft` compares one protocol, and `-u` records new hashes.
  */
 import { expect, it } from 'vitest';
 import { protocolNamed, protocolNames } from '../src/cli/testing.ts';

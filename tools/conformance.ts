@@ -53,7 +53,7 @@ function testsOn(node: string, env: NodeJS.ProcessEnv): Results {
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-conformance-'));
   const file = join(folder, 'results.json');
   try {
-    command('vitest', ['run', '--reporter=dot', '--reporter=json', `--outputFile=${file}`, ...TESTS], env, undefined, node);
+    command('vitest', ['run', '--reporter=dot', '--reporter=json', `--outputFile=${file}`, ...TESTS], env, node);
     return JSON.parse(readFileSync(file, 'utf8')) as Results;
   } finally {
     rmSync(folder, { recursive: true, force: true });

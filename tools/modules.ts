@@ -76,9 +76,6 @@ export function moduleOf(path: string): string | null {
   return parts.slice(1, parts[depth] === 'verify' && parts.length > depth + 1 ? depth + 1 : depth).join('/');
 }
 
-/** The module that a test belongs to, or else its top folder (`test`). */
-export const partOf = (path: string): string => moduleOf(path) ?? path.split(sep).join('/').split('/')[0] ?? path;
-
 /** The modules that exist, by layer and name. */
 export function builtModules(): string[] {
   const folders = (path: string): string[] =>

@@ -1,5 +1,6 @@
-/** Running a suite of tests and adding up what came of it, for `npm test`, `npm run test:campaign` and `.ci/run`. */
-import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
+/** Running a suite of tests and adding up what came of it, for `npm test`, `test:ci`, `test:all` and `.ci/run`. */
+import { type SpawnSyncReturns, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isContinuous } from './continuous.ts';
@@ -15,16 +16,16 @@ export function command(
   program: keyof typeof programs,
   args: readonly string[],
   environment: NodeJS.ProcessEnv = {},
-  timeoutMs?: number,
   node = process.execPath,
 ): SpawnSyncReturns<Buffer> {
   return spawnSync(node, [join(root, 'node_modules', programs[program]), ...args], {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
     env: { ...process.env, ...compiled, ...environment },
-    ...(timeoutMs === undefined ? {} : { timeout: timeoutMs }),
   });
 }
+
+export type Level = 'test' | 'ci' | 'all';
 
 export interface Step {
   readonly name: string;
@@ -32,45 +33,63 @@ export interface Step {
   readonly passed: number;
   readonly failed: number;
   readonly skipped: number;
+  /** What a failed step printed, unless it was shown at once. */
+  readonly output: string;
 }
 
-export function timed(name: string, run: () => boolean): Step {
-  console.log(`== ${name}`);
-  const start = performance.now();
-  const good = run();
-  return { name, seconds: (performance.now() - start) / 1000, passed: good ? 1 : 0, failed: good ? 0 : 1, skipped: 0 };
+/** Runs development dependencies one after the other, and keeps the output of those that fail. */
+export async function check(name: string, commands: readonly (readonly [keyof typeof programs, ...string[]])[]): Promise<Step> {
+  const startMs = performance.now();
+  let [output, failed] = ['', 0];
+  for (const [program, ...args] of commands) {
+    const child = spawn(process.execPath, [join(root, 'node_modules', programs[program]), ...args], {
+      cwd: root,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    let printed = '';
+    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => (printed += text));
+    const [status] = await once(child, 'close');
+    if (status === 0) continue;
+    failed = 1;
+    output += `\n== ${program} ${args.join(' ')}\n${printed}`;
+  }
+  return { name, seconds: (performance.now() - startMs) / 1000, passed: 1 - failed, failed, skipped: 0, output };
 }
 
-/** Machines differ: only CI, whose machine is known, holds tests to a time. */
-const limitSeconds = { test: 1200, campaign: 3600 } as const;
-const suiteConfig = { test: 'vitest.config.ts', campaign: 'vitest.campaign.config.ts' } as const;
+/** In CI a level that hangs is ended, so that the summary is still printed. */
+const limitMinutes = { test: 20, ci: 30, all: 240 } as const;
+const configs = { test: 'vitest.config.ts', ci: 'vitest.ci.config.ts', all: 'vitest.campaign.config.ts' } as const;
 
 /** Vitest's own counts, which its reporter wrote; a run that died without them is one failure. */
-export function runSuite(suite: keyof typeof suiteConfig, args: readonly string[]): Step {
-  console.log(`== vitest (${suite})`);
-  const file = join(results, `${suite}-vitest`);
+export async function runSuite(level: Level, args: readonly string[]): Promise<Step> {
+  const file = join(results, `${level}-vitest`);
   rmSync(file, { force: true });
-  const limitMs = isContinuous(process.env) ? limitSeconds[suite] * 1000 : undefined;
-  const start = performance.now();
-  const ended = command('vitest', ['run', '--config', suiteConfig[suite], ...args], { LIGHTCONE_SUITE: suite }, limitMs);
-  const seconds = (performance.now() - start) / 1000;
-  if (ended.error !== undefined)
-    console.log(`vitest did not end${limitMs === undefined ? '' : ` within ${limitMs / 1000} s`}: ${ended.error.message}`);
+  const startMs = performance.now();
+  const child = spawn(process.execPath, [join(root, 'node_modules', programs.vitest), 'run', '--config', configs[level], ...args], {
+    cwd: root,
+    stdio: ['ignore', 'inherit', 'inherit'],
+    env: { ...process.env, ...compiled, LIGHTCONE_LEVEL: level, LIGHTCONE_SUITE: level },
+    ...(isContinuous(process.env) ? { timeout: limitMinutes[level] * 60_000 } : {}),
+  });
+  const [status] = await once(child, 'exit');
+  const seconds = (performance.now() - startMs) / 1000;
+  const output = child.killed ? `vitest did not end within ${limitMinutes[level]} minutes` : '';
   const [passed = 0, failed = 0, skipped = 0] = existsSync(file) ? readFileSync(file, 'utf8').split(' ').map(Number) : [0, 1, 0];
-  return { name: 'vitest', seconds, passed, failed: Math.max(failed, ended.status === 0 ? 0 : 1), skipped };
+  return { name: 'vitest', seconds, passed, failed: Math.max(failed, status === 0 ? 0 : 1), skipped, output };
 }
 
-/** Writes the sums for `.ci/run` and ends the process. */
-export function close(suite: string, steps: readonly Step[]): void {
+/** Prints the summary, writes the sums for `.ci/run` and sets the exit code. */
+export function close(level: Level, steps: readonly Step[]): void {
   const sum = (of: 'passed' | 'failed' | 'skipped'): number => steps.reduce((total, step) => total + step[of], 0);
+  for (const { output } of steps) if (output !== '') console.log(output);
   console.log(`\n== summary`);
   for (const step of steps) {
     const state = step.failed > 0 ? 'FAILED' : 'ok';
     console.log(`  ${step.name.padEnd(10)} ${state.padEnd(7)} ${step.seconds.toFixed(1).padStart(7)} s`);
   }
   mkdirSync(results, { recursive: true });
-  writeFileSync(join(results, suite), `${sum('passed')} ${sum('failed')}\n`);
+  writeFileSync(join(results, level), `${sum('passed')} ${sum('failed')}\n`);
   const skipped = sum('skipped') === 0 ? '' : `, ${sum('skipped')} skipped`;
-  console.log(`${suite}: ${sum('passed')} passed, ${sum('failed')} failed${skipped}`);
+  console.log(`${level}: ${sum('passed')} passed, ${sum('failed')} failed${skipped}`);
   process.exitCode = sum('failed') === 0 ? 0 : 1;
 }

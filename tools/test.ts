@@ -1,6 +1,7 @@
 /**
- * The test command: is everything installed, does it compile, is it formatted, do the tests pass, within their time?
- * All four are run whatever the others say; the last lines sum up. With arguments: only the tests that they name.
+ * The test commands: `test.ts LEVEL [arguments of vitest]`, where LEVEL is `test`, `ci` or `all` (see CONTRIBUTING.md).
+ * Without arguments, `test` and `all` also check types and format. Every step runs whatever the others say, and the last
+ * lines sum up.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import { LightconeError } from '../src/core/index.ts';
 import { isContinuous } from './continuous.ts';
 import { root } from './modules.ts';
 import { describeMissing, prepareServers } from './servers.ts';
-import { close, command, runSuite, timed } from './suite.ts';
+import { check, close, type Level, runSuite, type Step } from './suite.ts';
 
 /** Every development dependency is there in exactly the version that package.json names. */
 function checkInstalled(): string[] {
@@ -24,33 +25,31 @@ function checkInstalled(): string[] {
   return complaints;
 }
 
-function main(args: readonly string[]): void {
+async function main(level: Level, args: readonly string[]): Promise<void> {
   const missing = checkInstalled();
-  if (missing.length > 0) {
-    const error = new LightconeError('LC_ENVIRONMENT', `${missing.join('; ')}: run \`npm ci\``);
-    console.error(`${error.code}: ${error.message}`);
-    process.exitCode = error.exit;
-    return;
-  }
-  if (args.length > 0) {
-    process.exitCode = command('vitest', ['run', ...args]).status ?? 1;
-    return;
-  }
-  const lacking = prepareServers(process.env);
-  console.log(describeMissing(lacking));
-  const steps = [
-    timed(
-      'build',
-      () =>
-        command('tsc', ['-b']).status === 0 &&
-        ['tsconfig.tests.json', 'web/tsconfig.tests.json'].every((config) => command('tsc', ['-p', config]).status === 0),
-    ),
-    timed('biome', () => command('biome', ['check', '.']).status === 0),
-    runSuite('test', []),
-    ...(isContinuous(process.env) ? [timed('servers', () => lacking.length === 0)] : []),
+  if (missing.length > 0) throw new LightconeError('LC_ENVIRONMENT', `${missing.join('; ')}: run \`npm ci\``);
+  const isWhole = args.length === 0;
+  const lacking = isWhole ? prepareServers(process.env) : [];
+  // Some tests and the other type checks read `dist`, so it is built first.
+  const steps: Step[] = [await check('build', [['tsc', '-b']])];
+  const checks = async (): Promise<Step[]> => [
+    await check('types', [
+      ['tsc', '-p', 'tsconfig.tests.json'],
+      ['tsc', '-p', 'web/tsconfig.tests.json'],
+    ]),
+    await check('biome', [['biome', 'check', '.']]),
   ];
-  close('test', steps);
+  const [checked, tested] = await Promise.all([isWhole && level !== 'ci' ? checks() : [], runSuite(level, args)]);
+  steps.push(...checked, tested);
+  if (isWhole && isContinuous(process.env)) {
+    const failed = lacking.length === 0 ? 0 : 1;
+    steps.push({ name: 'servers', seconds: 0, passed: 1 - failed, failed, skipped: 0, output: '' });
+  }
+  close(level, steps);
   if (lacking.length > 0) console.log(describeMissing(lacking));
 }
 
-main(process.argv.slice(2));
+const [level, ...args] = process.argv.slice(2);
+if (level !== 'test' && level !== 'ci' && level !== 'all')
+  throw new LightconeError('LC_USAGE', `the level is ${level}: use test, ci or all`);
+await main(level, args);

@@ -1,0 +1,89 @@
+/**
+ * A vitest reporter: the slowest files, why tests were skipped, and the counts that `.ci/run` adds up. It is active where
+ * LIGHTCONE_SUITE names a level, and writes to `.lightcone/results`.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Reporter, TestCase, TestModule, TestRunEndReason, Vitest } from 'vitest/node';
+import { root } from './modules.ts';
+
+/** One line for each file, the slowest first. Files run side by side, so the sum exceeds the time of the run. */
+function fileTimes(modules: readonly TestModule[]): string[] {
+  return modules
+    .map((module) => ({ path: module.relativeModuleId, ms: module.diagnostic().duration + module.diagnostic().collectDuration }))
+    .sort((a, b) => b.ms - a.ms)
+    .map(({ path, ms }) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${path}`);
+}
+
+/** The note of `skip(note)`, or else the title of the outermost suite or test that `skipIf` switched off. */
+function skipReason(test: TestCase): string {
+  const result = test.result();
+  if (result.state === 'skipped' && result.note !== undefined) return result.note;
+  let title = test.name;
+  for (let suite = test.parent; suite.type === 'suite'; suite = suite.parent) if (suite.options.mode === 'skip') title = suite.name;
+  return title;
+}
+
+/** One line for each file and reason, with the number of tests. A file whose set-up failed is a failure, and is left out. */
+function skipped(modules: readonly TestModule[]): string[] {
+  const counted = new Map<string, number>();
+  for (const module of modules.filter((each) => each.state() !== 'failed'))
+    for (const test of module.children.allTests('skipped')) {
+      const line = `${module.relativeModuleId}: ${skipReason(test)}`;
+      counted.set(line, (counted.get(line) ?? 0) + 1);
+    }
+  return [...counted].map(([line, count]) => `${String(count).padStart(7)}    ${line}`);
+}
+
+/** Failed files that never got to their tests count as one failure each, and so does each error outside any test. */
+function counts(modules: readonly TestModule[], unhandled: number): { passed: number; failed: number; skipped: number } {
+  let [passed, failed, skipped] = [0, unhandled, 0];
+  for (const module of modules) {
+    let failedHere = 0;
+    for (const test of module.children.allTests()) {
+      const { state } = test.result();
+      if (state === 'passed') passed++;
+      else if (state === 'skipped') skipped++;
+      else failedHere++;
+    }
+    failed += failedHere === 0 && module.state() === 'failed' ? 1 : failedHere;
+  }
+  return { passed, failed, skipped };
+}
+
+/** Files that never got to their tests stand for themselves. */
+function failedNames(modules: readonly TestModule[]): string[] {
+  return modules.flatMap((module) => {
+    const tests = [...module.children.allTests('failed')].map(({ fullName }) => `${module.relativeModuleId}: ${fullName}`);
+    return tests.length === 0 && module.state() === 'failed' ? [module.relativeModuleId] : tests;
+  });
+}
+
+export default class SummaryReporter implements Reporter {
+  #isFilteredByTitle = false;
+
+  onInit(vitest: Vitest): void {
+    this.#isFilteredByTitle = vitest.config.testNamePattern !== undefined;
+  }
+
+  onTestRunEnd(modules: readonly TestModule[], unhandled: readonly unknown[], reason: TestRunEndReason): void {
+    const level = process.env.LIGHTCONE_SUITE;
+    if (level === undefined) return;
+    const result = counts(modules, unhandled.length);
+    if (reason === 'interrupted') result.failed++;
+    const times = fileTimes(modules);
+    console.log([`== slowest files (all are in .lightcone/results/${level}-times)`, ...times.slice(0, 5)].join('\n'));
+    const skips = this.#isFilteredByTitle ? [] : skipped(modules);
+    if (skips.length > 0) console.log(['\n== skipped', ...skips].join('\n'));
+    const folder = join(root, '.lightcone', 'results');
+    const write = (name: string, lines: readonly string[]): void =>
+      writeFileSync(join(folder, `${level}-${name}`), lines.map((line) => `${line}\n`).join(''));
+    mkdirSync(folder, { recursive: true });
+    write('times', times);
+    write(
+      'failed',
+      failedNames(modules).map((name) => `failed: ${name}`),
+    );
+    write('vitest', [`${result.passed} ${result.failed} ${result.skipped}`]);
+  }
+}
