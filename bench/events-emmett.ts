@@ -8,7 +8,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Event, openEventStore } from '../src/events/index.ts';
-import type { OwnPostgres } from '../test/own-postgres.ts';
+import type { OwnPostgres } from '../test/support/own-postgres.ts';
 import { type Figure, median } from './measure.ts';
 
 const VERSION = '0.42.0';

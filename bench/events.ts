@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import pg from 'pg';
 import { type Event, type EventStore, openEventStore } from '../src/events/index.ts';
-import { hasPostgres, ownPostgres } from '../test/own-postgres.ts';
+import { hasPostgres, ownPostgres } from '../test/support/own-postgres.ts';
 import { besideEmmett } from './events-emmett.ts';
 import { growth } from './events-growth.ts';
 import { type Figure, median } from './measure.ts';

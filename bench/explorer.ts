@@ -12,7 +12,7 @@ import {
   synodWorld,
   TwoPhaseSpecification,
   WorldModel,
-} from '../src/simulator/index.ts';
+} from '../src/catalog/index.ts';
 
 export const name = 'explorer';
 

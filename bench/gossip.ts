@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type JoinOptions, Membership } from '../src/cluster/index.ts';
+import { type JoinOptions, Membership } from '../src/membership/index.ts';
 import { gossipRounds } from '../src/planner/index.ts';
 import { spread } from '../src/protocols/gossip/index.ts';
 import { allKnowAll, closeGroup, startGroup, until } from '../tools/soaks/gossip-group.ts';

@@ -19,7 +19,7 @@ import {
 } from '../src/core/index.ts';
 import { digestOf, MAC_BYTES, SessionKey, useNativeHash } from '../src/crypto/index.ts';
 import { type Authentication, defaultPbftConfig, messageSchema, Pbft, PbftClient, type PbftConfig } from '../src/protocols/pbft/index.ts';
-import { drawPlan, pbftSubject, simulate } from '../src/simulator/index.ts';
+import { drawPlan, pbftSubject, simulate } from '../src/catalog/index.ts';
 import { cpuSeconds, type Figure, median } from './measure.ts';
 
 export const name = 'pbft';

@@ -3,7 +3,7 @@
  * (symbolic) and without. An event is one `step` on a live node. And the exploration of its rounds, every state.
  */
 import { defaultTendermintConfig } from '../src/protocols/tendermint/index.ts';
-import { drawPlan, explore, HearsayModel, simulate, TendermintRounds, tendermintSubject } from '../src/simulator/index.ts';
+import { drawPlan, explore, HearsayModel, simulate, TendermintRounds, tendermintSubject } from '../src/catalog/index.ts';
 import { cpuSeconds, type Figure, median } from './measure.ts';
 
 export const name = 'tendermint';

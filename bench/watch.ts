@@ -73,7 +73,7 @@ async function member(cluster: number, own: number, servers: Server[]): Promise<
 }
 
 /** The command as the package has it (`npm run check` builds it): from the sources, it needs more memory for their types. */
-const PACKAGED = `import(${JSON.stringify(new URL('../dist/cli/process-io.js', import.meta.url).href)}).then(({ main }) => main(process.argv.slice(1)))`;
+const PACKAGED = `import(${JSON.stringify(new URL('../dist/cli/shell/process-io.js', import.meta.url).href)}).then(({ main }) => main(process.argv.slice(1)))`;
 
 /** Does the work once the watch sees one truth and has settled. */
 async function watching<T>(words: readonly string[], work: (watch: ChildProcess & { readonly pid: number }) => Promise<T>): Promise<T> {

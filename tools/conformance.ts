@@ -34,7 +34,7 @@ const NAMES = [
   'simulate-program',
   'check-program',
 ];
-const TESTS = [...NAMES.map((name) => `src/programs/${name}.test.ts`), 'test/frameworks.test.ts'];
+const TESTS = [...NAMES.map((name) => `src/programs/${name}.test.ts`), 'test/examples/frameworks.test.ts'];
 /** Each seed has to repeat, slowed down at random. */
 const EXAMPLE = 'bin/lightcone.js simulate ./examples/notes-service/program.ts --faults none --seeds 10 --jitter'.split(' ');
 

@@ -1,4 +1,4 @@
-/** Writes src/cli/init-files.ts, the files of `lightcone init`, from examples: what is tested is what is written. */
+/** Writes src/cli/init/init-files.ts, the files of `lightcone init`, from examples: what is tested is what is written. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './modules.ts';
@@ -63,4 +63,4 @@ export function initModule(): string {
   ].join('');
 }
 
-if (process.argv[1] === import.meta.filename) writeFileSync(join(root, 'src', 'cli', 'init-files.ts'), initModule());
+if (process.argv[1] === import.meta.filename) writeFileSync(join(root, 'src', 'cli', 'init', 'init-files.ts'), initModule());

@@ -35,12 +35,13 @@ const layers: { readonly [module: string]: number } = {
   systems: 4,
   verify: 5,
   'vote-http': 5,
-  cluster: 5,
-  simulator: 6,
+  membership: 5,
+  catalog: 6,
   runner: 7,
   monitor: 7,
   programs: 8,
   cli: 9,
+  api: 9,
 };
 
 /** Modules without I/O, a clock or randomness. They run in a browser, and their runs can be repeated exactly. */
@@ -56,7 +57,7 @@ export const pureModules: ReadonlySet<string> = new Set([
   'checkers',
   'workloads',
   'simulation',
-  'simulator',
+  'catalog',
 ]);
 
 export const isPure = (module: string): boolean => pureModules.has(module.split('/')[0] ?? module);

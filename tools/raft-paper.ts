@@ -5,7 +5,7 @@
 
 import { KeyValue } from '../src/ordering/index.ts';
 import { type Implementation, Lab, type PaperCase, themes } from '../src/protocols/raft/testing.ts';
-import { type Mutant, raftMutants } from '../src/simulator/index.ts';
+import { type Mutant, raftMutants } from '../src/catalog/index.ts';
 
 export interface PaperRow {
   readonly theme: string;

@@ -9,7 +9,7 @@ const args = process.argv.slice(2);
 
 /** `lightcone/...` is this checkout, whether it was built or not. */
 async function run(script) {
-  const hooks = await import('../src/cli/module-hooks.ts');
+  const hooks = await import('../src/cli/shell/module-hooks.ts');
   nodeModule.registerHooks({ resolve: hooks.resolve });
   await import(pathToFileURL(script).href);
 }

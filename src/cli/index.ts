@@ -1,9 +1,9 @@
-export { Arguments, parseArguments, usageError } from './arguments.ts';
-export { parseTime } from './duration.ts';
-export { verbHelp } from './help.ts';
-export { run } from './main.ts';
-export { main } from './process-io.ts';
-export { protocolNamed, protocolNames } from './protocols.ts';
-export { defaultExportOf } from './user-module.ts';
-export type { Io, Option, Positional, Verb } from './verb.ts';
-export { loaded, verbs } from './verbs.ts';
+export { Arguments, parseArguments, usageError } from './shell/arguments.ts';
+export { parseTime } from './shell/duration.ts';
+export { verbHelp } from './shell/help.ts';
+export { run } from './shell/main.ts';
+export { main } from './shell/process-io.ts';
+export { protocolNamed, protocolNames } from './simulate/protocols.ts';
+export { defaultExportOf } from './shell/user-module.ts';
+export type { Io, Option, Positional, Verb } from './shell/verb.ts';
+export { loaded, verbs } from './shell/verbs.ts';

@@ -4,10 +4,10 @@ import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LightconeError } from '../core/index.ts';
-import type { Io } from './verb.ts';
+import type { Io } from './shell/verb.ts';
 
-export { loadLinearSolver } from './linear-solver.ts';
-export { protocolNamed, protocolNames } from './protocols.ts';
+export { loadLinearSolver } from './plan/linear-solver.ts';
+export { protocolNamed, protocolNames } from './simulate/protocols.ts';
 
 export interface RecordingIo extends Io {
   outText(): string;
@@ -45,7 +45,7 @@ export function recordingIo(environment: Io['environment'] = {}): RecordingIo {
 /** `my-system.ts` and its service in a folder, on the sources instead of an installed package. */
 export function writeExampleSystem(folder: string): void {
   const example = fileURLToPath(new URL('../../examples/my-service/', import.meta.url));
-  const entry = (name: string): string => new URL(`../${name}/index.ts`, import.meta.url).href;
+  const entry = (name: string): string => new URL(`../api/${name}.ts`, import.meta.url).href;
   const text = readFileSync(join(example, 'my-system.ts'), 'utf8');
   writeFileSync(
     join(folder, 'my-system.ts'),

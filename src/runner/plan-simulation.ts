@@ -13,7 +13,7 @@ import {
   type Settings,
   type Subject,
   simulate,
-} from '../simulator/index.ts';
+} from '../catalog/index.ts';
 import { planOf } from './simulated-scenario.ts';
 
 export interface SimulatedPlacement {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { defineScenario } from '../scenario/index.ts';
-import { paxosSubject, pbftSubject, raftSubject, type Subject, tendermintSubject } from '../simulator/index.ts';
+import { paxosSubject, pbftSubject, raftSubject, type Subject, tendermintSubject } from '../catalog/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { judgeScenario } from './scenario-checks.ts';
 import { smallerScenario } from './smaller-scenario.ts';

@@ -86,7 +86,7 @@ export const importRules: readonly Rule[] = [
     check(file, complain) {
       if (file.kind !== 'source' && file.kind !== 'api') return;
       for (const { from, at } of importsOf(file)) {
-        if (/\.(test|campaign|soak|bench)\.ts$|\/testing(\.ts$|\/)/.test(from)) complain(at, `import of ${from}`);
+        if (/\.(test|ci|campaign|soak|bench)\.ts$|\/testing(\.ts$|\/)/.test(from)) complain(at, `import of ${from}`);
       }
     },
   },

@@ -42,7 +42,7 @@ export function allFiles(folder = root): string[] {
 
 function kindOfFile(path: string): Kind {
   const name = path.slice(path.lastIndexOf('/') + 1);
-  if (!/^(src|web)\//.test(path) || /\.(test|campaign|soak|bench)\.ts$/.test(name)) return 'test';
+  if (!/^(src|web)\//.test(path) || /\.(test|ci|campaign|soak|bench)\.ts$/.test(name)) return 'test';
   if (/^testing(-.*)?\.ts$/.test(name) || path.includes('/testing/')) return 'testing';
   return name === 'index.ts' && moduleOf(path) !== null && dirname(path) === `src/${moduleOf(path)}` ? 'api' : 'source';
 }

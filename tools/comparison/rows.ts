@@ -1,5 +1,5 @@
 /** The protocols that are compared, with how each is simulated. */
-import { type ComparedProtocol, protocols, type Subject } from '../../src/simulator/index.ts';
+import { type ComparedProtocol, protocols, type Subject } from '../../src/catalog/index.ts';
 
 export interface ComparedSubject extends ComparedProtocol {
   readonly subject: Subject;

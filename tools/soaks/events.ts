@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { exitCodes, LightconeError } from '../../src/core/index.ts';
 import { type EventStore, openEventStore } from '../../src/events/index.ts';
 import { sqlSession } from '../../src/events/testing.ts';
-import { hasPostgres, type OwnPostgres, ownPostgres } from '../../test/own-postgres.ts';
+import { hasPostgres, type OwnPostgres, ownPostgres } from '../../test/support/own-postgres.ts';
 import { parcels, type Soaked, streams, tally } from './event-roles.ts';
 
 const worker = fileURLToPath(new URL('event-worker.ts', import.meta.url));

@@ -1,0 +1,55 @@
+/**
+ * `lightcone doctor` lists the systems that can be tested on this machine, the faults that are not possible, and the
+ * commands that install what is missing.
+ */
+import { exitCodes } from '../../core/index.ts';
+import { faultTools } from '../../nemesis/index.ts';
+import { doctor, systems } from '../../systems/index.ts';
+import type { Arguments } from '../shell/arguments.ts';
+import { suggestion, usageError } from '../shell/arguments.ts';
+import { listed } from '../shell/listed.ts';
+import { wrapped } from '../shell/report.ts';
+import type { Io, Verb } from '../shell/verb.ts';
+
+export const doctorVerb: Verb = {
+  ...listed.doctor,
+  positionals: [{ name: 'system', required: false, summary: 'check only this system' }],
+  options: [{ name: 'json', kind: 'flag', summary: 'print the result as JSON' }],
+  examples: [['doctor', 'checks every built-in system; the exit code is 5 if something is missing']],
+  run: async (args, io) => diagnose(args, io),
+};
+
+function diagnose(args: Arguments, io: Io): number {
+  const [only] = args.positionals;
+  if (only !== undefined && !Object.hasOwn(systems, only))
+    throw usageError(`there is no system ${JSON.stringify(only)}; ${suggestion(only, Object.keys(systems))}`, { system: only });
+  const found = doctor(Object.values(systems).filter(({ name }) => only === undefined || name === only));
+  const missing = found.flatMap(({ missing: lacks }) => lacks);
+  const packages = [...new Set(missing.map((requirement) => requirement.package))];
+  const install = packages.length === 0 ? null : `apt-get install -y --no-install-recommends ${packages.join(' ')}`;
+  const faults = faultTools();
+  if (args.has('json'))
+    io.out(
+      JSON.stringify({ node: process.version, platform: `${process.platform}-${process.arch}`, systems: found, install, faults }, null, 2),
+    );
+  else {
+    const width = Math.max(...found.map(({ system }) => system.length)) + 2;
+    io.out(`Node.js ${process.version} on ${process.platform}-${process.arch}`);
+    for (const { system, found: there, missing: lacks } of found) {
+      const what =
+        lacks.length === 0
+          ? `ready: ${there.map(({ path }) => path).join(', ')}`
+          : `missing: ${lacks.map(({ binary }) => binary).join(', ')}`;
+      io.out(`  ${system.padEnd(width)}${wrapped(what, ' '.repeat(width + 2), io.width).trimStart()}`);
+    }
+    const names = faults.map(({ fault }) => fault);
+    const cannot = faults.filter(({ lacks }) => lacks !== null);
+    if (cannot.length === 0) io.out(`These faults are possible, too: ${names.join(', ')}.`);
+    else io.out('Not possible on this machine:');
+    const wide = Math.max(...names.map((name) => name.length)) + 2;
+    for (const { fault, lacks } of cannot) io.out(`  ${fault.padEnd(wide)}${lacks}`);
+    if (install !== null)
+      io.out(`To install what is missing (Debian, Ubuntu): ${install}\nSome of these packages start a server: stop and disable it.`);
+  }
+  return missing.length === 0 ? exitCodes.pass : exitCodes.environment;
+}

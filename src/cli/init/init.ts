@@ -1,0 +1,133 @@
+/**
+ * `lightcone init` creates an example for the user to change: a service, its system, a scenario and a nightly workflow.
+ * `lightcone init program` creates what simulates a Node.js service, the user's own where there is one. `lightcone init
+ * protocol` creates an example protocol. No file is ever overwritten.
+ */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join, posix } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { LightconeError } from '../../core/index.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { PROGRAM } from '../shell/help.ts';
+import { initFiles, programFiles, protocolFiles } from './init-files.ts';
+import { listed } from '../shell/listed.ts';
+import { refuseExisting, writeOutput } from '../shell/output-file.ts';
+import { isCode } from '../shell/user-module.ts';
+import type { Io, Verb } from '../shell/verb.ts';
+
+export const initVerb: Verb = {
+  ...listed.init,
+  positionals: [
+    {
+      name: 'folder',
+      required: false,
+      summary: 'folder of your project, `program` for a Node.js service, or `protocol`; default: this folder',
+    },
+    { name: 'service', required: false, summary: 'after `program`: the file that starts your service; default: the one in package.json' },
+  ],
+  options: [],
+  examples: [
+    ['init', 'writes lightcone/my-system.ts, an example system, and its tests; existing files are kept'],
+    ['init program', 'writes lightcone/program.mjs and a test for your Node.js service, or for an example'],
+    ['init program src/server.js', 'the same for the service in src/server.js'],
+    ['init protocol', 'writes lightcone/my-protocol.ts, an example protocol with a bug, and a test'],
+  ],
+  run: async (args, io) => (kinds[args.positionals[0] ?? ''] ?? initSystem)(args, io),
+};
+
+const kinds: { readonly [name: string]: (args: Arguments, io: Io) => number } = { program: initProgram, protocol: initProtocol };
+
+const NEWER_NODE = 'After `npm install --save-dev node@24`, type `npx node` for `node`.';
+
+type Files = { readonly [path: string]: readonly string[] };
+
+function initSystem(args: Arguments, io: Io): number {
+  const [folder = '.', more] = args.positionals;
+  if (more !== undefined) throw usageError(`init takes one folder: what is ${JSON.stringify(more)}?`, { given: more });
+  write(folder, initFiles, io);
+  io.out(`Next: ${PROGRAM} check ./lightcone/my-system.ts`);
+  return 0;
+}
+
+/** All or none. What is there already, word for word, stays. */
+function write(folder: string, texts: Files, io: Io): void {
+  const files = Object.entries(texts)
+    .map(([path, lines]) => ({ path, full: join(folder, path), text: `${lines.join('\n')}\n` }))
+    .filter(({ full, text }) => !existsSync(full) || readFileSync(full, 'utf8') !== text);
+  for (const { full } of files) refuseExisting(full);
+  for (const { full, text, path } of files) {
+    mkdirSync(dirname(full), { recursive: true });
+    writeOutput(full, text);
+    io.out(`wrote ${path}`);
+  }
+}
+
+function initProtocol(args: Arguments, io: Io): number {
+  const [, more] = args.positionals;
+  if (more !== undefined) throw usageError(`init protocol takes nothing more: what is ${JSON.stringify(more)}?`, { given: more });
+  write('.', protocolFiles, io);
+  io.out(`Next: ${PROGRAM} simulate ./lightcone/my-protocol.ts (finds the bug in the example)`);
+  io.out('As a test: node --test lightcone/my-protocol.test.ts');
+  if (!process.features.typescript) io.out(`The test needs Node.js 22.18 or newer. ${NEWER_NODE}`);
+  return 0;
+}
+
+const EXAMPLE = 'lightcone/settings.mjs';
+const DEFINITION = 'lightcone/program.mjs';
+const TEST = 'lightcone/program.test.mjs';
+
+function initProgram(args: Arguments, io: Io): number {
+  const [, given] = args.positionals;
+  if (given !== undefined && !existsSync(given))
+    throw new LightconeError('LC_FILE', `${given} cannot be read: there is no such file`, { given });
+  const project = projectHere();
+  const service = given ?? serviceOf(project);
+  const runsVitest = { ...project.dependencies, ...project.devDependencies }.vitest !== undefined;
+  write('.', filesFor(service, runsVitest), io);
+  if (service !== null)
+    io.out(`It starts ${service}. Change \`env\`, \`write\` and \`read\` in ${DEFINITION} to what that service expects.`);
+  io.out(`Next: ${PROGRAM} simulate ./${DEFINITION}${service === null ? ' (finds the bug in the example)' : ''}`);
+  io.out(`As a test: ${runsVitest ? 'npx vitest run' : 'node --test'} ${TEST}`);
+  return 0;
+}
+
+/** The example, or its definition and test for a service that is there. */
+function filesFor(service: string | null, runsVitest: boolean): Files {
+  const { [EXAMPLE]: example = [], [DEFINITION]: definition = [], [TEST]: test = [] } = programFiles;
+  return {
+    ...(service === null ? { [EXAMPLE]: example } : {}),
+    [DEFINITION]: service === null ? definition : definition.map((line) => line.replace('./settings.mjs', () => fromDefinition(service))),
+    [TEST]: runsVitest ? test.map((line) => line.replace("'node:test'", "'vitest'")) : test,
+  };
+}
+
+/** As a relative URL, which has no quotes and no spaces. */
+function fromDefinition(service: string): string {
+  const [from, to] = [DEFINITION, service].map((path) => pathToFileURL(path).pathname) as [string, string];
+  return posix.relative(posix.dirname(from), to).replaceAll("'", '%27');
+}
+
+interface Project {
+  readonly main?: string;
+  readonly scripts?: { readonly start?: string; readonly dev?: string };
+  readonly dependencies?: { readonly [name: string]: string };
+  readonly devDependencies?: { readonly [name: string]: string };
+}
+
+function projectHere(): Project {
+  try {
+    return JSON.parse(readFileSync('package.json', 'utf8')) as Project;
+  } catch {
+    return {};
+  }
+}
+
+const usual = ['src/server', 'src/index', 'src/main', 'src/app', 'server', 'index', 'main', 'app'].flatMap((name) =>
+  ['ts', 'js', 'mts', 'mjs', 'cjs'].map((ending) => `${name}.${ending}`),
+);
+
+/** What `npm start` or `npm run dev` starts, or else the package's main file, or one with a usual name. Null: there is no service yet. */
+function serviceOf({ main, scripts: { start = '', dev = '' } = {} }: Project): string | null {
+  const started = `${start} ${dev}`.split(/\s+/).filter(isCode);
+  return [...started, ...(main === undefined ? [] : [main]), ...usual].find((path) => existsSync(path)) ?? null;
+}

@@ -1,0 +1,39 @@
+/** What a change of a plan does: figures before and after, side by side. */
+import type { Answer } from '../../planner/index.ts';
+import { msText, upText, waits } from './plan-sections.ts';
+import type { Section } from '../shell/sections.ts';
+
+export interface Difference {
+  readonly headline: string;
+  readonly sections: readonly Section[];
+}
+
+const arrow = (before: string, after: string): string => (before === after ? before : `${before} → ${after}`);
+const ms = (before: number | null, after: number | null): string =>
+  before === null || after === null ? 'none' : arrow(msText(before), msText(after));
+
+export function planDifference(now: Answer, then: Answer, what: string): Difference {
+  const rows = now.latency.clients.map(({ region, median }, i) => {
+    const other = then.latency.clients[i]?.median ?? median;
+    return [region, ms(median.write, other.write), ms(median.newestRead, other.newestRead), ms(median.anyRead, other.anyRead)];
+  });
+  const lost = now.needs.filter(({ need, met }) => met && then.needs.some((one) => one.need === need && !one.met));
+  const won = now.needs.filter(({ need, met }) => !met && then.needs.some((one) => one.need === need && one.met));
+  const stops = then.latency.clients.every(({ median }) => median.write === Number.POSITIVE_INFINITY);
+  const leader = now.leader === then.leader || then.leader === null || stops ? '' : ` ${then.leader} leads instead of ${now.leader}.`;
+  return {
+    headline: `${now.plan.name} ${what}: ${stops ? 'nothing can be written.' : `writes go on.${leader}`}`,
+    sections: [
+      { title: 'How long clients wait, in ms (median)', table: { head: ['clients in', ...waits], rows } },
+      {
+        title: 'What else changes',
+        lines: [
+          `Writes succeed ${arrow(upText(now.outages.writes.unavailable), upText(then.outages.writes.unavailable))} of the time.`,
+          `A write takes ${arrow(String(now.cost.messages), String(then.cost.messages))} messages between nodes.`,
+          ...lost.map(({ wanted }) => `Then not met: ${wanted}.`),
+          ...won.map(({ wanted }) => `Then met: ${wanted}.`),
+        ],
+      },
+    ],
+  };
+}

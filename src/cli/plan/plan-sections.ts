@@ -1,0 +1,197 @@
+/** The answer to a plan, in words: what holds first, tables after, and each time why not the next best. */
+import { type Answer, agreementCosts, type Clash, type Placement, type StoreAdvice } from '../../planner/index.ts';
+import { counted, figure } from '../shell/report.ts';
+import type { Section } from '../shell/sections.ts';
+
+const protocolNames = {
+  raft: 'Raft',
+  paxos: 'Multi-Paxos',
+  pbft: 'PBFT',
+  tendermint: 'Tendermint',
+  '2pc': 'two-phase commit',
+  quorum: 'quorums without a leader',
+  causal: 'causal replication',
+  eventual: 'eventual replication',
+} as const;
+
+/** With as many digits as mean something. */
+export const msText = (ms: number): string =>
+  ms === Number.POSITIVE_INFINITY ? 'never' : ms < 10 ? ms.toFixed(1) : Math.round(ms).toString();
+/** Rounded down: 99.995 % are not 100 %. */
+export const upText = (unavailable: number): string => {
+  if (unavailable === 0 || unavailable === 1) return `${100 * (1 - unavailable)} %`;
+  const digits = Math.max(0, Math.ceil(-Math.log10(unavailable)) - 2);
+  return `${(Math.floor((1 - unavailable) * 10 ** (digits + 2)) / 10 ** digits).toFixed(digits)} %`;
+};
+const chanceText = (chance: number): string => (chance < 0.0001 ? chance.toExponential(0) : `${Number((100 * chance).toPrecision(2))} %`);
+
+/** A share of the time, as time in a year. */
+const perYear = (share: number): string => {
+  const minutes = share * 365.25 * 24 * 60;
+  if (minutes < 1 / 60) return '< 1 s';
+  if (minutes < 1) return `${Math.ceil(minutes * 60)} s`;
+  return minutes < 120 ? `${Math.round(minutes)} min` : `${Math.round(minutes / 60)} h`;
+};
+
+/** `2 nodes in paris`, not `a node in paris and a node in paris`. */
+const lostText = (lost: readonly string[]): string =>
+  [...new Set(lost)]
+    .map((what) => {
+      const count = lost.filter((other) => other === what).length;
+      return count === 1 ? what : what.replace(/^a (zone|node)/, `${count} $1s`);
+    })
+    .join(' and ');
+
+export function summary({ plan, leader }: Answer): string {
+  const regions = new Set(plan.nodes.map((node) => node.region)).size;
+  const led = leader === null ? '' : `, led from ${leader}`;
+  return `${plan.name}: ${counted(plan.nodes.length, 'node')} in ${counted(regions, 'region')}, ${protocolNames[plan.protocol]}${led}.`;
+}
+
+function needs({ needs: judged }: Answer): Section[] {
+  if (judged.length === 0) return [];
+  return [{ title: 'Needs', lines: judged.map(({ met, wanted, is }) => (met ? `met: ${wanted}` : `NOT MET: ${wanted}; ${is}`)) }];
+}
+
+/** What clients wait for. Any value: the nearest replica answers, which may be behind. */
+export const waits = ['write', 'read newest', 'read any'];
+
+function latency({ latency: { clients, meanWriteMs, leader }, nextLeader }: Answer): Section {
+  const both = (median: number | null, p99: number | null): string =>
+    median === null || p99 === null ? 'none' : `${msText(median)} (${msText(p99)})`;
+  const rows = clients.map(({ region, share, median, p99 }) => [
+    region,
+    `${Math.round(100 * share)} %`,
+    both(median.write, p99.write),
+    both(median.newestRead, p99.newestRead),
+    both(median.anyRead, p99.anyRead),
+  ]);
+  const why =
+    nextLeader === null
+      ? []
+      : [
+          `Why not a leader in ${nextLeader.leader.region}: a write would take ${msText(nextLeader.meanWriteMs)} ms on average, from ${leader.region} ${msText(meanWriteMs)} ms.`,
+        ];
+  return {
+    title: 'How long clients wait, in ms: median (p99)',
+    table: { head: ['clients in', 'share', ...waits], rows },
+    lines: why,
+  };
+}
+
+/** The likeliest; all are in the JSON. */
+const MOST_LOSSES = 6;
+
+function outages({ outages: { writes, reads }, liars }: Answer): Section {
+  const rows = writes.losses.slice(0, MOST_LOSSES).map(({ lost, chance }) => [lostText(lost), perYear(chance)]);
+  const independent =
+    writes.unavailableIfIndependent === writes.unavailable
+      ? ''
+      : ` Independent failures would give ${upText(writes.unavailableIfIndependent)}, but zones and regions fail as a whole.`;
+  return {
+    title: 'What stops writes, the likeliest first',
+    table: { head: ['without', 'time a year'], rows },
+    lines: [
+      ...(liars === null ? [] : [`${liars === 0 ? 'None' : liars} of the nodes may lie${liars === 0 ? ': that takes 4 nodes' : ''}.`]),
+      `Writes succeed ${upText(writes.unavailable)} of the time: all but ${perYear(writes.unavailable)} a year. Reads: ${upText(reads.unavailable)}.${independent}`,
+    ],
+  };
+}
+
+function changeText(
+  { plan: { nodes }, moved, meanWriteMs, needs: judged }: Placement,
+  { plan, latency: now, needs: judgedNow }: Answer,
+): string {
+  const gone = plan.nodes.filter((node) => !nodes.includes(node));
+  const places = [...new Set(moved.map((node) => node.region))]
+    .map((region) => {
+      const count = moved.filter((node) => node.region === region).length;
+      return count === 1 ? region : `${count} nodes in ${region}`;
+    })
+    .join(', ');
+  const what =
+    gone.length === 0
+      ? `Add ${moved.length === 1 ? 'a node in ' : ''}${places}`
+      : `Put ${places} in place of ${gone.map((node) => node.name).join(', ')}`;
+  const met = judged.filter((one) => one.met && judgedNow.some(({ need, met: before }) => need === one.need && !before));
+  const too =
+    met.length === 0
+      ? ''
+      : ` It then ${met.length === 1 ? 'meets this need' : 'meets these needs'} too: ${met.map(({ wanted }) => wanted).join('; ')}.`;
+  return `${what}: a write takes ${msText(meanWriteMs)} ms on average, not ${msText(now.meanWriteMs)} ms.${too}`;
+}
+
+const clashText = ({ need, other, nearest }: Clash): string => {
+  const places = nearest.plan.nodes.map((node) => node.region).join(', ');
+  const is = `Nearest: ${places}, where ${nearest.needs.find((one) => one.need === need.need)?.is}.`;
+  return other === null
+    ? `No placement in these regions does this: ${need.wanted}. ${is}`
+    : `These needs exclude each other here: ${need.wanted}; ${other.wanted}. ${is}`;
+};
+
+function changes(answer: Answer): Section[] {
+  const { better, clashes } = answer.placement;
+  const { nodes, clients, regions } = answer.plan;
+  const unknown = [...new Set([...nodes.map((node) => node.region), ...clients.keys()])].filter((region) => !regions.has(region));
+  const lines = [...better.slice(0, 2).map((one, i) => `${i + 1}. ${changeText(one, answer)}`), ...clashes.map(clashText)];
+  return [
+    {
+      title: 'What to change',
+      lines: [
+        ...(lines.length > 0 ? lines : ['Nothing: no other placement is much faster and meets the same needs.']),
+        ...(unknown.length === 0
+          ? []
+          : [`No new regions were tried: ${unknown.join(', ')} is not a known city or cloud region. Give its place under \`regions\`.`]),
+      ],
+    },
+  ];
+}
+
+function cost({ plan: { protocol, nodes }, cost: { messages, delays, withMore }, capacity, missShare }: Answer): Section {
+  const { text } = agreementCosts[protocol].messages;
+  return {
+    title: 'What a write costs',
+    lines: [
+      `${counted(messages, 'message')} between ${nodes.length} nodes (${text}); the client waits for ${delays} in a row. With one or two nodes more: ${withMore.join(' or ')} messages.`,
+      ...(capacity === null ? [] : [`All nodes together serve ${figure(Math.floor(capacity))} operations a second.`]),
+      ...(missShare === 0 ? [] : [`Right after a write, ${chanceText(missShare)} of the reads miss it: R + W is not more than N.`]),
+    ],
+  };
+}
+
+/** The commands that simulate them. */
+const simulated: { readonly [protocol in StoreAdvice['protocol']]?: string } = { raft: 'raft', causal: 'causal', eventual: 'gossip' };
+
+function storeText({ plan, latency }: Answer, { protocol, because, meanWriteMs, everywhereMs }: StoreAdvice): string {
+  const begun = (name: string): string => `${name[0]?.toUpperCase()}${name.slice(1)}`;
+  const [now, name] = [protocolNames[plan.protocol], protocolNames[protocol]];
+  const write = `a write takes ${msText(meanWriteMs)} ms on average`;
+  const later = everywhereMs === 0 ? '' : `, and every node has it ${msText(everywhereMs)} ms later`;
+  const what =
+    because === 'stronger'
+      ? `${begun(now)} does not give this. With ${name} on these nodes ${write}${later}`
+      : `${begun(name)} is enough: ${write}, not ${msText(latency.meanWriteMs)} ms${later}`;
+  return ` ${what} (\`simulate ${simulated[protocol]}\`).`;
+}
+
+function data(answer: Answer): Section[] {
+  const { data: items } = answer;
+  if (items.length === 0) return [];
+  const lines = items.map(({ name, model, because, next, whyNot, oversold, store }) => {
+    const cost =
+      oversold === null
+        ? ''
+        : ` Sold from data that is ${msText(oversold.windowMs)} ms old, ${chanceText(oversold.share)} of the purchases would be sold twice: ${Math.round(oversold.perDay).toLocaleString('en-US')} a day.`;
+    return `${name}: ${model}, because ${because}. Why not ${next}: ${whyNot}.${store === null ? '' : storeText(answer, store)}${cost}`;
+  });
+  return [{ title: 'Consistency by kind of data', lines }];
+}
+
+export const planSections = (answer: Answer): Section[] => [
+  ...needs(answer),
+  latency(answer),
+  outages(answer),
+  ...changes(answer),
+  cost(answer),
+  ...data(answer),
+];

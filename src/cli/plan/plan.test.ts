@@ -1,0 +1,112 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { run } from '../shell/main.ts';
+import { recordingIo } from '../testing.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'lightcone-plan-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const example = new URL('../../../examples/plans/shop.yaml', import.meta.url).pathname;
+
+async function plan(...args: string[]): Promise<{ code: number; out: string; err: string }> {
+  const io = recordingIo();
+  const code = await run(['plan', ...args], io);
+  return { code, out: io.outText(), err: io.errText() };
+}
+const written = (text: string, name = 'plan.yaml'): string => {
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+};
+
+describe('lightcone plan FILE', () => {
+  it('says how long clients wait, what stops writes, and what to change', async () => {
+    const { code, out } = await plan(example);
+    expect(code).toBe(4);
+    expect(out).toMatch(/^shop: 5 nodes in 3 regions, Raft, led from frankfurt-1\.$/m);
+    expect(out).toMatch(/NOT MET: writes within 250 ms; from singapore they take 296 ms/);
+    expect(out).toMatch(/^ {2}virginia +30 % +231 \(\d+\)/m);
+    expect(out).toMatch(/^ {2}frankfurt and a node in virginia +\d s$/m);
+    expect(out).toMatch(/1\. Put zurich in place of virginia-2: a write takes 59 ms/);
+    for (const line of out.split('\n')) expect(line.length).toBeLessThanOrEqual(recordingIo().width);
+  });
+
+  it('meets its needs after the change that it names', async () => {
+    const changed = readFileSync(example, 'utf8').replace('virginia: 2,', 'virginia: 1, zurich: 1,');
+    const { code, out } = await plan(written(changed, 'changed.yaml'));
+    expect([code, out]).toEqual([0, expect.not.stringContaining('NOT MET')]);
+  });
+
+  it('as JSON and as Markdown, in which names stay text', async () => {
+    const file = written('{"plan": 1, "name": "a|b <i>", "nodes": {"paris": 3}}', 'plan.json');
+    const json = JSON.parse((await plan(file, '--json')).out) as { leader: string; latency: { clients: unknown[] } };
+    expect([json.leader, json.latency.clients.length]).toEqual(['paris-1', 1]);
+    expect((await plan(file, '--markdown')).out).toMatch(/^a\\\|b \\<i\\>: 3 nodes.*\n(?:.*\n)*\| paris \| 100 % \|/);
+  });
+
+  it('--html writes one page with a map, in which names stay text, and overwrites nothing', async () => {
+    const file = written('plan: 1\nname: <script>x</script>\nnodes: { paris: 2, sydney: 1 }', 'named.yaml');
+    const page = join(folder, 'plan.html');
+    expect((await plan(file, '--html', page)).code).toBe(0);
+    const html = readFileSync(page, 'utf8');
+    expect(html).not.toContain('<script>');
+    expect(html).toMatch(/<text x="\d+(\.\d+)?" y="[\d.]+" text-anchor="end">sydney: \d+ ms<\/text>/);
+    expect((await plan(file, '--html', page)).err).toMatch(/^LC_FILE_EXISTS/);
+  });
+
+  it('how much a quorum store bears, and how often it reads old values', async () => {
+    const store = (quorum: string) =>
+      written(`plan: 1\nname: a\nprotocol: quorum\nnodes: { paris: 5 }\nquorum: ${quorum}\nload: { perNode: 1000 }`, 'load.yaml');
+    expect((await plan(store('{ reads: 3, writes: 3 }'))).out).toMatch(/^ {2}All nodes together serve 1,66[67] operations a second\.$/m);
+    expect((await plan(store('{ reads: 1, writes: 1 }'))).out).toMatch(/Right after a write, 80 % of the reads miss it/);
+  });
+
+  it('--simulate prints both figures', async () => {
+    expect((await plan(example, '--simulate')).out).toMatch(/^ {2}singapore +296 +296$/m);
+    const store = written('plan: 1\nname: a\nprotocol: eventual\nnodes: { paris: 2, sydney: 1 }', 'store.yaml');
+    expect((await plan(store, '--simulate')).err).toMatch(/^LC_PLAN: a cannot be simulated: eventual is none of raft, paxos, pbft$/m);
+  });
+
+  it('--lose, --add-region and --move-leader print what changes', async () => {
+    const lost = await plan(example, '--lose', 'frankfurt');
+    expect(lost.out).toMatch(/^shop without frankfurt: writes go on\. virginia-1 leads instead of frankfurt-1\.$/m);
+    expect(lost.out).toMatch(/^ {2}frankfurt +116 → 389/m);
+    expect((await plan(example, '--lose', 'frankfurt', '--lose', 'virginia/a')).out).toMatch(/nothing can be written/);
+    expect((await plan(example, '--add-region', 'zurich', '--add-region', 'dublin')).out).toMatch(/16 → 24 messages/);
+    expect((await plan(example, '--move-leader', 'virginia')).out).toMatch(/^ {2}virginia +231 → 116/m);
+    expect((await plan(example, '--lose', 'frankfrt')).err).toMatch(/did you mean frankfurt\?/);
+  });
+
+  it('audit: exit code 1 after an error', async () => {
+    expect((await plan('audit', example)).code).toBe(0);
+    const unsafe = written('plan: 1\nname: a\nprotocol: quorum\nnodes: { paris: 3 }\nquorum: { reads: 1, writes: 1 }', 'unsafe.yaml');
+    const { code, out } = await plan('audit', unsafe);
+    expect([code, out]).toEqual([
+      1,
+      expect.stringMatching(/^Now \(error\)\n {2}1\. quorums-do-not-meet: R \+ W = 2 is not more than the 3 votes/m),
+    ]);
+  });
+
+  it('init asks five questions and writes a plan that can be read', () => {
+    const command = new URL('../../../bin/lightcone.js', import.meta.url).pathname;
+    const ask = (input: string) => spawnSync(process.execPath, [command, 'plan', 'init'], { cwd: folder, input, encoding: 'utf8' });
+    const { status, stdout } = ask('store\nparis 2, dublin: 1\nparis 70 %, tokyo 30\n300 ms\nregion\n');
+    expect([status, stdout.match(/\?/g)?.length, stdout]).toEqual([0, 5, expect.stringContaining('Next: npx lightcone plan plan.yaml')]);
+    expect(readFileSync(join(folder, 'plan.yaml'), 'utf8')).toMatch(
+      /clients:\n {2}paris: 70\n {2}tokyo: 30\nneeds:\n {2}writeMs: 300\n {2}survives: region/,
+    );
+    expect(ask('').status).toBe(2);
+  });
+
+  it.each([
+    ['plan: 1\nname: a\nnodes: { paris: 3, atlantis: 1 }', 'bad.yaml:3: "atlantis" is not a known city or cloud region'],
+    ['plan: 1\nname: a\nnodes: [', 'not YAML'],
+    ['plan: 1\nname: a\nnodes: { paris: 3 }\nroundTrips: none.csv', 'none.csv cannot be used: there is no such file'],
+    ['plan: 2', '`plan` must be 1, not 2'],
+  ])('%j: one sentence, exit 2', async (text, sentence) => {
+    const { code, out, err } = await plan(written(text, 'bad.yaml'));
+    expect([code, out, err.trim().split('\n').length]).toEqual([2, '', 1]);
+    expect(err).toContain(sentence);
+  });
+});

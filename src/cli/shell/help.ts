@@ -1,0 +1,80 @@
+/** The help texts, generated from the definitions of the commands. */
+import { exitCodes } from '../../core/index.ts';
+import { inColumns, wrapped } from './report.ts';
+import type { ListedVerb, Option, Verb } from './verb.ts';
+
+export const PROGRAM = 'npx lightcone';
+
+/** The first steps, shown by `lightcone` without arguments. */
+export const nextCommands = (width: number): string =>
+  [
+    wrapped(
+      'Lightcone tests replicated systems: it simulates them, breaks them on purpose, and checks their answers. Begin with:',
+      '',
+      width,
+    ),
+    '',
+    inColumns(
+      [
+        [`${PROGRAM} demo`, 'finds a known bug and explains it (10 s)'],
+        [`${PROGRAM} validate`, 'tests a cluster of five nodes in network partitions'],
+        [`${PROGRAM} --help`, 'lists all commands'],
+      ],
+      width,
+    ),
+  ].join('\n');
+
+const exitText = [
+  `${exitCodes.pass} pass`,
+  `${exitCodes.violation} violation found`,
+  `${exitCodes.badInput} wrong usage or bad input`,
+  `${exitCodes.unknown} unknown (not enough was tested)`,
+  `${exitCodes.thresholdMissed} threshold missed`,
+  `${exitCodes.environment} something is missing on this machine`,
+  `${exitCodes.interrupted} interrupted`,
+].join(', ');
+
+export const generalHelp = (verbs: readonly ListedVerb[], width: number): string =>
+  [
+    `Usage: ${PROGRAM} <command> [options]`,
+    '',
+    inColumns(
+      [...verbs.map(({ name, summary }): [string, string] => [name, summary]), ['help COMMAND', 'Options and examples of a command.']],
+      width,
+    ),
+    '',
+    wrapped(`Exit codes: ${exitText}.`, '', width),
+    'Every run prints its seed and the command that repeats it.',
+  ].join('\n');
+
+function optionRow(option: Option): [string, string] {
+  const { name, kind, value, choices, min, max, summary } = option;
+  const bounds = kind === 'integer' && max !== undefined ? ` (${min ?? 0} to ${max})` : '';
+  const listed = choices === undefined || choices.length > 8 ? '' : ` (${choices.join(', ')})`;
+  const [what, preset = option.default] = summary.split('; default: ');
+  const otherwise = preset === undefined ? '' : `; default: ${preset}`;
+  return [`--${name}${kind === 'flag' ? '' : ` ${value ?? 'VALUE'}`}`, `${what}${bounds}${listed}${otherwise}`];
+}
+
+export function verbHelp(verb: Verb, width: number): string {
+  const places = verb.positionals.map(
+    ({ name, required, repeats }) => `${required ? `<${name}>` : `[${name}]`}${repeats === true ? '...' : ''}`,
+  );
+  const lines = [`Usage: ${[PROGRAM, verb.name, ...places, '[options]'].join(' ')}`, '', wrapped(verb.summary, '', width)];
+  const arguments_ = verb.positionals.map(({ name, summary, choices }): [string, string] => [
+    name,
+    `${summary}${choices === undefined ? '' : `: ${choices.join(', ')}`}`,
+  ]);
+  if (arguments_.length > 0) lines.push('', inColumns(arguments_, width));
+  lines.push('', inColumns([...verb.options.map(optionRow), ['--help', 'show this text']], width));
+  if (verb.examples.length > 0)
+    lines.push(
+      '',
+      'Examples:',
+      inColumns(
+        verb.examples.map(([command, what]) => [`${PROGRAM} ${command}`, what]),
+        width,
+      ),
+    );
+  return lines.join('\n');
+}

@@ -1,0 +1,228 @@
+/**
+ * The main thread of the command line. It handles output streams that close early, the progress line and Ctrl-C. The
+ * command itself runs in another thread (worker-io.ts), so the main thread always responds quickly.
+ */
+import { fstatSync } from 'node:fs';
+import { SHARE_ENV, Worker } from 'node:worker_threads';
+import { errorKinds, exitCodes } from '../../core/index.ts';
+import { run } from './main.ts';
+import type { WorkerMessage, WorkerStart } from './worker-io.ts';
+
+const REDRAW_MS = 100;
+const PLAIN_LINE_MS = 10_000;
+/** The exit code of a process ended by SIGPIPE. */
+const READER_GONE = 141;
+/**
+ * The wrapper process and the terminal may both deliver the same Ctrl-C. Only a signal later than this counts as a
+ * second one.
+ */
+const SAME_MS = 1000;
+/**
+ * A command that shows no sign of life for this long after Ctrl-C is ended, because it cannot react in the middle of its
+ * work.
+ */
+const GRACE_MS = 5000;
+/** How long the other thread may go on after the command has ended. */
+const LEFTOVER_MS = 1000;
+
+/** The progress on the terminal's last line. It disappears before any other output. */
+export class ProgressLine {
+  readonly #stream: Pick<NodeJS.WriteStream, 'isTTY' | 'columns' | 'write'>;
+  readonly #now: () => number;
+  #shown = false;
+  #lastMs: number;
+
+  constructor(stream: Pick<NodeJS.WriteStream, 'isTTY' | 'columns' | 'write'>, now: () => number = () => performance.now()) {
+    this.#stream = stream;
+    this.#now = now;
+    this.#lastMs = now();
+  }
+
+  show(text: string): void {
+    const terminal = this.#stream.isTTY === true;
+    const nowMs = this.#now();
+    if (nowMs - this.#lastMs < (terminal ? REDRAW_MS : PLAIN_LINE_MS)) return;
+    this.#lastMs = nowMs;
+    if (!terminal) {
+      this.#stream.write(`${text}\n`);
+      return;
+    }
+    this.#stream.write(`\r${text.slice(0, Math.max(20, (this.#stream.columns || 80) - 1))}\u001b[K`);
+    this.#shown = true;
+  }
+
+  clear(): void {
+    if (!this.#shown) return;
+    this.#stream.write('\r\u001b[K');
+    this.#shown = false;
+  }
+}
+
+/** Ends quietly if the reader has gone away (`| head`). Reports output that cannot be written only once. */
+function guard(stream: NodeJS.WriteStream): void {
+  stream.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code === 'EPIPE') process.exit(process.exitCode ?? READER_GONE);
+    if (stream !== process.stderr) process.stderr.write(`LC_DISK_FULL: the output cannot be written (${error.code ?? error.message})\n`);
+    process.exit(exitCodes.environment);
+  });
+}
+
+/**
+ * Ends the process by a signal. `process.exit` would wait for a thread, which may be blocked for ever (by opening a pipe
+ * without a writer).
+ */
+function endNow(): void {
+  process.removeAllListeners('SIGINT');
+  process.kill(process.pid, 'SIGINT');
+}
+
+/** Reads standard input in the main thread. A blocking read in the other thread could not be interrupted. */
+function passInput(worker: Worker, fail: (text: string, code: number) => void): void {
+  const { stdin } = process;
+  if (fstatSync(0).isDirectory()) return fail('LC_FILE: standard input cannot be read: it is a folder', errorKinds.LC_FILE.exit);
+  stdin.on('error', ({ code, message }: NodeJS.ErrnoException) => {
+    fail(`LC_FILE: standard input cannot be read: ${code ?? message}`, errorKinds.LC_FILE.exit);
+  });
+  if (worker.stdin !== null) stdin.pipe(worker.stdin);
+}
+
+interface Interruption {
+  interrupt(): void;
+  /** The command printed something, so it is still cleaning up (stopping servers, for example). Its time starts again. */
+  heard(): void;
+}
+
+/** The first Ctrl-C asks the command for a summary. A second one, or no response, ends it at once. */
+function interruption(tellThread: () => void, line: ProgressLine): Interruption {
+  let askedMs = Number.NaN;
+  let patience: NodeJS.Timeout | undefined;
+  const wait = (): void => {
+    clearTimeout(patience);
+    patience = setTimeout(() => {
+      line.clear();
+      process.stderr.write('interrupted: there is no result yet\n');
+      endNow();
+    }, GRACE_MS);
+    patience.unref();
+  };
+  return {
+    interrupt() {
+      const nowMs = performance.now();
+      if (nowMs - askedMs > SAME_MS) endNow();
+      if (!Number.isNaN(askedMs)) return;
+      askedMs = nowMs;
+      tellThread();
+      wait();
+    },
+    heard() {
+      if (!Number.isNaN(askedMs)) wait();
+    },
+  };
+}
+
+/** The reason why the command's thread ended unexpectedly: a lack of memory, or a bug in Lightcone. */
+function failure(error: Error & { readonly code?: string }): readonly [text: string, exit: number] {
+  const code = error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? 'LC_MEMORY' : 'LC_BUG';
+  const said = code === 'LC_MEMORY' ? 'memory ran out before anything was decided' : error.message.split('\n')[0];
+  return [`${code}: ${said} (${errorKinds[code].advice})`, errorKinds[code].exit];
+}
+
+/** Commands that run for days beside other services: they collect garbage early, and so need less memory. */
+const thrifty: ReadonlySet<string> = new Set(['watch']);
+const THRIFTY = { maxYoungGenerationSizeMb: 6 };
+
+/** Commands that run as services. A service manager ends them with SIGTERM, which they take as Ctrl-C. */
+const services: ReadonlySet<string> = new Set(['watch', 'gossip']);
+
+const entryPoint = (): URL => new URL(`./worker${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
+
+const NARROWEST = 60;
+const WIDEST = 200;
+
+/** The width of the terminal. Without a terminal: COLUMNS, or 80. */
+function terminalWidth(): number {
+  const columns = process.stdout.columns ?? Number(process.env.COLUMNS);
+  return columns > 0 ? Math.min(WIDEST, Math.max(NARROWEST, Math.floor(columns))) : 80;
+}
+
+const reportWidth = (): number => (process.stdout.isTTY ? terminalWidth() : Number.POSITIVE_INFINITY);
+
+/** True for arguments that run no command. They do not need a second thread. */
+function isShort([name, ...rest]: readonly string[]): boolean {
+  return name === undefined || ['--version', '-v', '--help', '-h'].includes(name) || (name === 'help' && rest.length === 0);
+}
+
+async function answer(args: readonly string[]): Promise<void> {
+  const line = (stream: NodeJS.WriteStream) => (text: string) => void stream.write(`${text}\n`);
+  const io = {
+    out: line(process.stdout),
+    err: line(process.stderr),
+    progress: () => undefined,
+    signal: { aborted: false },
+    interruption: new AbortController().signal,
+    breathe: () => undefined,
+    nowMs: () => performance.now(),
+    environment: process.env,
+    width: terminalWidth(),
+    reportWidth: reportWidth(),
+  };
+  process.exitCode = await run(args, io);
+}
+
+/** Runs the process; `bin/lightcone.js` calls this function. `entry` is the script of the second thread. */
+export function main(args: readonly string[], entry: URL = entryPoint()): Promise<void> {
+  const { stdout, stderr } = process;
+  guard(stdout);
+  guard(stderr);
+  if (isShort(args)) return answer(args);
+  const line = new ProgressLine(stderr);
+  const start: WorkerStart = { args, width: terminalWidth(), reportWidth: reportWidth(), flag: new SharedArrayBuffer(4) };
+  const tellThread = (): void => {
+    Atomics.store(new Int32Array(start.flag), 0, 1);
+    worker.postMessage('interrupted');
+  };
+  const { interrupt: interrupted, heard } = interruption(tellThread, line);
+  const signals = services.has(args[0] ?? '') ? ['SIGINT', 'SIGTERM'] : ['SIGINT'];
+  for (const signal of signals) process.on(signal, interrupted);
+  const reads = args.some((word) => word === '-' || word === '--history=-') || (args[0] === 'plan' && args[1] === 'init');
+  // The time zone of simulated services is one of the environment.
+  const worker = new Worker(entry, {
+    workerData: start,
+    stdin: true,
+    env: SHARE_ENV,
+    resourceLimits: thrifty.has(args[0] ?? '') ? THRIFTY : {},
+  });
+  const write = (stream: NodeJS.WriteStream, text: string): void => {
+    line.clear();
+    stream.write(`${text}\n`);
+  };
+  return new Promise((resolve) => {
+    const end = (code: number): void => {
+      line.clear();
+      process.exitCode = code;
+      for (const signal of signals) process.removeListener(signal, interrupted);
+      if (reads) process.stdin.destroy();
+      // What a user's module left behind, such as a timer, keeps nobody waiting for long.
+      const late = setTimeout(() => void worker.terminate(), LEFTOVER_MS);
+      worker.once('exit', () => clearTimeout(late));
+      resolve();
+    };
+    worker.on('message', (message: WorkerMessage) => {
+      heard();
+      if (message.kind === 'exit') end(message.code);
+      else if (message.kind === 'progress') line.show(message.text);
+      else write(message.kind === 'out' ? stdout : stderr, message.text);
+    });
+    if (reads)
+      passInput(worker, (text, code) => {
+        write(stderr, text);
+        end(code);
+        void worker.terminate();
+      });
+    worker.on('error', (error) => {
+      const [text, code] = failure(error);
+      write(stderr, text);
+      end(code);
+    });
+  });
+}

@@ -1,0 +1,20 @@
+/** The commands, in the order of the help. Each has its own file, which is loaded only when the command is used. */
+import { listed } from './listed.ts';
+import type { Verb, VerbEntry } from './verb.ts';
+
+export const verbs: readonly VerbEntry[] = [
+  { ...listed.simulate, load: async () => (await import('../simulate/simulate.ts')).simulateVerb },
+  { ...listed.check, load: async () => (await import('../check/check.ts')).check },
+  { ...listed.validate, load: async () => (await import('../validate/validate.ts')).validateVerb },
+  { ...listed.plan, load: async () => (await import('../plan/plan.ts')).planVerb },
+  { ...listed.watch, load: async () => (await import('../watch/watch.ts')).watchVerb },
+  { ...listed.gossip, load: async () => (await import('../gossip/gossip.ts')).gossipVerb },
+  { ...listed.events, load: async () => (await import('../events/events.ts')).eventsVerb },
+  { ...listed.demo, load: async () => (await import('../demo/demo.ts')).demoVerb },
+  { ...listed.doctor, load: async () => (await import('../doctor/doctor.ts')).doctorVerb },
+  { ...listed.init, load: async () => (await import('../init/init.ts')).initVerb },
+  { ...listed.worker, load: async () => (await import('../worker/queue-worker.ts')).workerVerb },
+];
+
+/** Loads a command with its arguments and options. */
+export const loaded = (verb: VerbEntry | Verb): Promise<Verb> => ('load' in verb ? verb.load() : Promise.resolve(verb));

@@ -1,0 +1,63 @@
+/**
+ * The `Io` of a running command. The command has its own thread, so that the main thread can handle Ctrl-C and redraw
+ * the progress line during a long search. Ctrl-C sets a flag in memory that both threads share, and sends a message to
+ * whoever waits.
+ */
+import * as nodeModule from 'node:module';
+import { isMainThread, type MessagePort, parentPort, workerData } from 'node:worker_threads';
+import { LightconeError } from '../../core/index.ts';
+import { useNativeHash } from '../../crypto/index.ts';
+import { run } from './main.ts';
+import type { Io, Verb } from './verb.ts';
+
+/** Messages from the command's thread to the main thread. */
+export type WorkerMessage =
+  | { readonly kind: 'out' | 'err' | 'progress'; readonly text: string }
+  | { readonly kind: 'exit'; readonly code: number };
+
+/** The data with which the thread starts. */
+export interface WorkerStart {
+  readonly args: readonly string[];
+  readonly width: number;
+  readonly reportWidth: number;
+  /** One 32-bit word. It is not 0 once the user has pressed Ctrl-C. */
+  readonly flag: SharedArrayBuffer;
+}
+
+function workerIo(port: MessagePort, { flag: shared, width, reportWidth }: WorkerStart): Io {
+  const flag = new Int32Array(shared);
+  const tell = (message: WorkerMessage): void => port.postMessage(message);
+  const controller = new AbortController();
+  port.once('message', () => controller.abort());
+  // A command that only listens for Ctrl-C has nothing left to do.
+  port.unref();
+  const signal = {
+    get aborted(): boolean {
+      return Atomics.load(flag, 0) !== 0;
+    },
+  };
+  return {
+    out: (text) => tell({ kind: 'out', text }),
+    err: (text) => tell({ kind: 'err', text }),
+    progress: (text) => tell({ kind: 'progress', text }),
+    signal,
+    interruption: controller.signal,
+    breathe(sofar) {
+      if (signal.aborted) throw new LightconeError('LC_INTERRUPTED', `interrupted: ${sofar()}`);
+    },
+    nowMs: () => performance.now(),
+    environment: process.env,
+    width,
+    reportWidth,
+  };
+}
+
+/** Runs the command in this thread, and reports its exit code. */
+export async function work(verbs?: readonly Verb[]): Promise<void> {
+  if (isMainThread || parentPort === null) throw new LightconeError('LC_BUG', 'the working thread was started as a process');
+  const start = workerData as WorkerStart;
+  nodeModule.enableCompileCache?.();
+  useNativeHash();
+  const code = await run(start.args, workerIo(parentPort, start), verbs);
+  parentPort.postMessage({ kind: 'exit', code } satisfies WorkerMessage);
+}

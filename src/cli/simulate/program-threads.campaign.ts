@@ -1,0 +1,45 @@
+import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { afterAll, expect, it } from 'vitest';
+import { searchProgram, simulatedProgram } from '../../programs/index.ts';
+import { folder, removeFolder, store } from '../../programs/testing.ts';
+import { seedsInThreads } from './program-threads.ts';
+import { defaultExportOf } from '../shell/user-module.ts';
+
+afterAll(removeFolder);
+
+const program = (entry: string): string => `export default {
+  entry: './${entry}',
+  nodes: 1,
+  faults: [],
+  model: 'kv',
+  write: (url, key, value) => fetch(url + '/' + key, { method: 'PUT', body: String(value) }),
+  read: async (url, key) => Number(await (await fetch(url + '/' + key)).text()) || null,
+};`;
+
+it('threads find what one thread finds, up to the same seed', { timeout: 240_000 }, async () => {
+  // It forgets so rarely that none of the first seeds shows it.
+  writeFileSync(new URL('forgets.mjs', folder), store('if (Math.random() < 0.00003) values.clear();'));
+  writeFileSync(new URL('program.mjs', folder), program('forgets.mjs'));
+  const file = fileURLToPath(new URL('program.mjs', folder));
+  const simulated = simulatedProgram(await defaultExportOf(file), file, folder);
+  const range = { firstSeed: 1, seeds: 200 };
+  const alone = await searchProgram(simulated, range);
+  expect(alone.verdict).toBe('violation');
+  expect(alone.result.runs).toBeGreaterThan(10);
+  expect(await searchProgram(simulated, { ...range, runSeeds: seedsInThreads(file, simulated, {}) })).toEqual(alone);
+});
+
+it('the command runs services in UTC, wherever it is run itself', () => {
+  const leaves =
+    "if (new Date().getTimezoneOffset() !== 0 || new Intl.DateTimeFormat().resolvedOptions().timeZone !== 'UTC') process.exit(1);";
+  writeFileSync(new URL('stands.mjs', folder), store(leaves));
+  const file = fileURLToPath(new URL('stands-program.mjs', folder));
+  writeFileSync(file, program('stands.mjs'));
+  const command = fileURLToPath(new URL('../../../bin/lightcone.js', import.meta.url));
+  const options = { encoding: 'utf8', env: { ...process.env, TZ: 'America/New_York' } } as const;
+  // Threads take over after ten seeds.
+  const { stdout, stderr } = spawnSync(process.execPath, [command, 'simulate', file, '--seeds', '12'], options);
+  expect(stdout + stderr).toMatch(/^PASS {4}no violation in 12 seeds/m);
+});

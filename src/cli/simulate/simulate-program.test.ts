@@ -1,0 +1,53 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it } from 'vitest';
+import { commandIn } from '../testing.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'lightcone-program-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const root = fileURLToPath(new URL('../../../', import.meta.url));
+const example = './examples/notes-service/program.ts';
+const { lightcone } = commandIn(root);
+
+describe('lightcone simulate FILE', () => {
+  const saved = join(folder, 'saved.json');
+
+  it('finds the stale read of the notes service in a partition, makes it small and tells it in HTTP requests', async () => {
+    const { code, out } = await lightcone(`simulate ${example} --save ${saved}`);
+    expect(code).toBe(1);
+    expect(out).toMatch(/^VIOLATION {2}linearizability at seed \d+/m);
+    expect(out).toMatch(/^Shrunk to \d of 3 nodes, 1 of \d+ faults, [2-4] of \d+ operations/m);
+    expect(out).toMatch(/^ {2}\d+\.\d ms {2}partition \{n\d\}/m);
+    expect(out).toMatch(/● PUT \/notes\/\d \d+/);
+    expect(out).toMatch(/● GET \/notes\/\d/);
+    expect(out).toMatch(/=> linearizability: n\d read \d=/);
+    expect(out).toMatch(/again: npx lightcone simulate \.\/examples\/notes-service\/program\.ts --seed \d+$/m);
+  });
+
+  it('repeats what was saved in another process, to the byte', async () => {
+    const { code, out } = await lightcone(`simulate ${example} --scenario ${saved}`);
+    expect([code, out]).toEqual([1, expect.stringMatching(/^The run is the one that was saved, to the byte\.$/m)]);
+  });
+
+  it('a service that nobody reaches has passed nothing', async () => {
+    writeFileSync(join(folder, 'silent.mjs'), '');
+    const definition = "export default { entry: './silent.mjs', model: 'kv', write: (url) => fetch(url), read: (url) => fetch(url) };";
+    writeFileSync(join(folder, 'silent-program.mjs'), definition);
+    const { code, out } = await lightcone(`simulate ${join(folder, 'silent-program.mjs')}`);
+    const why = 'UNKNOWN no write was acknowledged, but ended with ECONNREFUSED: does the service listen on process.env.PORT?';
+    expect([code, out]).toEqual([3, expect.stringContaining(why)]);
+  });
+
+  it.each([
+    [`${example} --mutant list`, `--mutant is for protocols, not for ${example}: leave it out`],
+    [`${example} --faults clock-jump`, '--faults clock-jump cannot be done to a program; there are: partition, loss'],
+    [`${example} --scenario package.json`, 'package.json'],
+    ['./package.json', './package.json is not a module'],
+  ])('simulate %s: one sentence, exit 2', async (line, sentence) => {
+    const { code, out, err } = await lightcone(`simulate ${line}`);
+    expect([code, out, err.split('\n').length]).toEqual([2, '', 2]);
+    expect(err).toContain(sentence);
+  });
+});

@@ -1,0 +1,107 @@
+/** `lightcone simulate FILE` runs a Node.js program of the user on the nodes of a simulated cluster. */
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { exitCodes } from '../../core/index.ts';
+import { inTurn, programFaults, type SimulatedProgram, searchProgram, simulatedProgram, smallFailure } from '../../programs/index.ts';
+import { failureDocument, htmlReport, readReplayFile } from '../../runner/index.ts';
+import type { FaultKind } from '../../scenario/index.ts';
+import type { CampaignResult, Failure } from '../../catalog/index.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
+import { seedsInThreads } from './program-threads.ts';
+import { annotate, counted } from '../shell/report.ts';
+import { rerunCommand } from '../shell/rerun.ts';
+import { runReplay } from './simulate-replay.ts';
+import { announceSearch, failureJson, searchJson, showFailure, showSearched } from './simulate-report.ts';
+import type { Io } from '../shell/verb.ts';
+
+export interface SeedsAsked {
+  readonly firstSeed: number;
+  readonly seeds: number;
+  /** The seeds in words. */
+  readonly which: string;
+  readonly limitMs: number;
+  /** undefined: the faults that the program itself names. */
+  readonly faults: readonly FaultKind[] | undefined;
+}
+
+interface Search {
+  readonly file: string;
+  readonly simulated: SimulatedProgram;
+  readonly asked: SeedsAsked;
+  readonly args: Arguments;
+  readonly io: Io;
+  again(options: { readonly seed?: number | undefined; readonly seeds?: number | undefined }): string;
+}
+
+export async function simulateProgram(file: string, exported: unknown, asked: SeedsAsked, args: Arguments, io: Io): Promise<number> {
+  for (const option of ['mutant', 'liars', 'black-box', 'explore'])
+    if (args.has(option)) throw usageError(`--${option} is for protocols, not for ${file}: leave it out`, { option });
+  for (const output of ['save', 'html']) refuseUnwritable(args.text(output));
+  const strange = asked.faults?.find((kind) => !programFaults.includes(kind));
+  if (strange !== undefined)
+    throw usageError(`--faults ${strange} cannot be done to a program; there are: ${programFaults.join(', ')}`, { kind: strange });
+  const simulated = simulatedProgram(exported, file, pathToFileURL(resolve(file)));
+  if (args.has('scenario')) return repeatSaved(file, simulated, args, io);
+  const same = { nodes: args.integer('nodes'), faults: args.text('faults'), jitter: args.has('jitter') };
+  return searchSeeds({ file, simulated, asked, args, io, again: (options) => rerunCommand(['simulate', file], { ...options, ...same }) });
+}
+
+async function searchSeeds(run: Search): Promise<number> {
+  const { file, simulated, asked, args, io } = run;
+  const { firstSeed, seeds, which, limitMs, faults } = asked;
+  const json = args.has('json');
+  if (!json) announceSearch(io, simulated.program.name, which);
+  const startMs = io.nowMs();
+  const options = { faults, nodes: args.integer('nodes'), jitter: args.has('jitter') };
+  const searched = await searchProgram(simulated, {
+    ...{ ...options, firstSeed, seeds, runSeeds: seedsInThreads(file, simulated, options) },
+    onSeed: ({ runs, acknowledged }) => {
+      io.progress(`${counted(runs, 'seed')}, ${counted(acknowledged, 'operation')} acknowledged`);
+      return !io.signal.aborted && io.nowMs() - startMs < limitMs;
+    },
+  });
+  const seconds = (io.nowMs() - startMs) / 1000;
+  const { result } = searched;
+  if (searched.verdict === 'unknown') return undecided(run, result, searched.reason);
+  if (searched.verdict === 'violation') return failed(run, searched.failure, result.runs);
+  const interrupted = io.signal.aborted && result.runs < seeds;
+  const again = run.again({ seed: args.has('seed') ? firstSeed : undefined, seeds: result.runs });
+  if (json) io.out(JSON.stringify(searchJson(result, again, interrupted), null, 2));
+  else showSearched(io, result, { seconds, again, firstSeed, interrupted });
+  for (const output of ['save', 'html']) if (args.has(output)) io.err(`No violation: ${args.text(output)} was not written.`);
+  return interrupted ? exitCodes.interrupted : exitCodes.pass;
+}
+
+function undecided({ args, io, again }: Search, result: CampaignResult, reason: string): number {
+  const repeat = again({ seeds: result.runs });
+  if (args.has('json')) io.out(JSON.stringify({ ...searchJson(result, repeat, false), verdict: 'unknown', reason }, null, 2));
+  else io.out(`UNKNOWN ${reason}\nAgain: ${repeat}`);
+  return exitCodes.unknown;
+}
+
+async function failed({ file, simulated, args, io, again }: Search, failure: Failure, seeds: number): Promise<number> {
+  const { subject } = simulated;
+  io.progress(`shrinking the failure of seed ${failure.seed}`);
+  const startMs = io.nowMs();
+  const small = await smallFailure(simulated, failure);
+  const seconds = (io.nowMs() - startMs) / 1000;
+  const repeat = again({ seed: failure.seed });
+  const [save, html] = [args.text('save'), args.text('html')];
+  if (args.has('json')) io.out(JSON.stringify(failureJson(failure, small, repeat, seeds), null, 2));
+  else await inTurn(() => showFailure(io, subject, { failure, small, again: repeat, seeds, seconds }));
+  annotate(io, `lightcone simulate ${file}`, failure.result.violation?.message ?? 'violation');
+  if (save !== undefined) writeOutput(save, `${JSON.stringify(small.replay, null, 2)}\n`);
+  if (html !== undefined) writeOutput(html, await inTurn(() => htmlReport(failureDocument(subject, small, subject.name, repeat))));
+  return exitCodes.violation;
+}
+
+/** Repeats a run that `--save` wrote, for `--scenario`. */
+async function repeatSaved(file: string, { subject }: SimulatedProgram, args: Arguments, io: Io): Promise<number> {
+  const path = args.text('scenario') as string;
+  const saved = await readReplayFile(path);
+  if (saved === null) throw usageError(`${path} was not written by --save: a program takes no other scenario`, { path });
+  if (saved.subject !== subject.name) throw usageError(`${path} is a run of ${saved.subject}, not of ${subject.name}`, { path });
+  const asProtocol = { name: file, called: file, subject: () => subject };
+  return inTurn(() => runReplay(asProtocol, path, { ...saved, subject: file }, args, io));
+}

@@ -1,0 +1,54 @@
+/** `lightcone simulate --scenario FILE` for a file that `--save` wrote: repeats that run step by step. */
+import { exitCodes } from '../../core/index.ts';
+import { type ReplayFile, simulate } from '../../catalog/index.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import type { CalledProtocol } from './protocols.ts';
+import { annotate, counted, figure } from '../shell/report.ts';
+import { rerunCommand } from '../shell/rerun.ts';
+import { tellSmall } from './simulate-report.ts';
+import type { Io } from '../shell/verb.ts';
+
+export function runReplay(
+  protocol: Pick<CalledProtocol, 'name' | 'called' | 'subject'>,
+  path: string,
+  saved: ReplayFile,
+  args: Arguments,
+  io: Io,
+): number {
+  if (saved.subject !== protocol.name)
+    throw usageError(`${path} is a run of ${saved.subject}, not of ${protocol.name}`, { subject: saved.subject });
+  for (const other of ['seed', 'html'])
+    if (args.has(other)) throw usageError(`${path} is a run that was saved: --${other} does not go with it`, { option: other });
+  const mutant = args.text('mutant') ?? saved.mutant;
+  // Where only what clients saw was judged, the protocol's own invariants could speak first.
+  let subject = protocol.subject(mutant);
+  let result = simulate(subject, saved.plan);
+  if (result.hash !== saved.hash) {
+    const blackBox = protocol.subject(mutant, true);
+    const other = simulate(blackBox, saved.plan);
+    if (other.hash === saved.hash) [subject, result] = [blackBox, other];
+  }
+  const same = result.hash === saved.hash;
+  const verdict = result.violation === null ? 'pass' : 'violation';
+  const again = rerunCommand(['simulate', protocol.called], { scenario: path, mutant: args.text('mutant') });
+  if (args.has('json')) {
+    const { violation, hash } = result;
+    io.out(
+      JSON.stringify({ verdict, violation, hash, as_saved: same, saved: saved.violation, steps: result.steps, rerun: again }, null, 2),
+    );
+  } else {
+    const what = `${protocol.name}${mutant === undefined ? '' : `, mutant ${mutant}`}`;
+    io.out(`A saved run of ${what}: ${counted(saved.plan.nodes, 'node')}, ${counted(saved.plan.faults.length, 'fault')}.`);
+    if (result.violation === null) io.out(`PASS    no violation in ${counted(result.steps, 'step')}`);
+    else {
+      io.out(`VIOLATION  ${result.violation.invariant} at step ${figure(result.violation.step)}`);
+      tellSmall(io, subject, { replay: { ...saved, violation: result.violation } });
+    }
+    io.out(same ? 'The run is the one that was saved, to the byte.' : `The run differs from the saved one, which ${was(saved)}.`);
+    io.out(`Again: ${again}`);
+  }
+  if (result.violation !== null) annotate(io, `lightcone simulate ${protocol.called}`, result.violation.message);
+  return exitCodes[verdict];
+}
+
+const was = ({ violation }: ReplayFile): string => (violation === null ? 'had no violation' : `broke ${violation.invariant}`);

@@ -1,0 +1,122 @@
+/** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
+import { failureStory, type SmallFailure } from '../../runner/index.ts';
+import { leaderGoals } from '../../simulation/index.ts';
+import type { CampaignResult, Failure, Subject } from '../../catalog/index.ts';
+import { counted, figure, wrapped } from '../shell/report.ts';
+import type { Io } from '../shell/verb.ts';
+
+const OPERATIONS_SHOWN = 12;
+
+export interface Searched {
+  readonly seconds: number;
+  readonly again: string;
+  readonly firstSeed: number;
+  /** True if the user pressed Ctrl-C before all seeds were done. */
+  readonly interrupted: boolean;
+}
+
+export const announceSearch = (io: Io, name: string, seeds: string): void =>
+  io.out(wrapped(`Simulating ${name}: ${seeds}. Each seed chooses the faults and the operations.`, '', io.width));
+
+/** A protocol without a leader misses all goals that need one. They are then named together. */
+function neverReached({ coverage }: CampaignResult): readonly string[] {
+  const never = [...coverage.keys()].filter((name) => coverage.get(name) === 0);
+  const others = never.filter((name) => !leaderGoals.some((goal) => goal.name === name));
+  return never.length - others.length === leaderGoals.length ? [...others, 'any goal that needs a leader'] : never;
+}
+
+/** Reports that there was no violation in all seeds, or in those that were done. */
+export function showSearched(io: Io, result: CampaignResult, { seconds, again, firstSeed, interrupted }: Searched): void {
+  const hours = result.simulatedUs / 3.6e9;
+  const simulated =
+    hours >= 1 ? `${figure(Number(hours.toPrecision(3)))} hours` : `${figure(Math.round(result.simulatedUs / 1e6))} seconds`;
+  io.out(
+    interrupted
+      ? `UNKNOWN interrupted; no violation in the ${counted(result.runs, 'seed')} done (from ${firstSeed})`
+      : `PASS    no violation in ${counted(result.runs, 'seed')} (from ${firstSeed})`,
+  );
+  const did = `${figure(result.steps)} steps, ${figure(result.acknowledged)} operations acknowledged, ${simulated} simulated, in ${seconds.toFixed(1)} s`;
+  io.out(wrapped(did, '        ', io.width));
+  const reached = [...result.coverage].filter(([, count]) => count > 0);
+  const never = neverReached(result);
+  if (reached.length > 0)
+    io.out(wrapped(`reached: ${reached.map(([name, count]) => `${name} ${count}`).join(', ')}`, '        ', io.width));
+  if (never.length > 0) io.out(wrapped(`never reached: ${never.join(', ')}`, '        ', io.width));
+  for (const [reason, count] of result.stalled)
+    io.out(wrapped(`progress was not checked in ${counted(count, 'run')}: ${reason}`, '        ', io.width));
+  io.out(`Again: ${again}`);
+}
+
+export interface ShownFailure {
+  readonly failure: Failure;
+  readonly small: SmallFailure;
+  readonly again: string;
+  readonly seeds: number;
+  /** The time that shrinking took. */
+  readonly seconds: number;
+}
+
+function section(io: Io, title: string, lines: readonly string[], most: number): void {
+  if (lines.length === 0) return;
+  io.out(title);
+  const hidden = lines.length - most;
+  for (const line of hidden > 0 ? lines.slice(-most) : lines) io.out(`  ${line}`);
+  if (hidden > 0) io.out(`  (${hidden} earlier ones left out)`);
+}
+
+export function showFailure(io: Io, subject: Subject, { failure, small, again, seeds, seconds }: ShownFailure): void {
+  const violation = failure.result.violation;
+  io.out(
+    `VIOLATION  ${violation?.invariant} at seed ${failure.seed}, step ${figure(violation?.step ?? 0)} (${counted(seeds, 'seed')} tried)`,
+  );
+  io.out(wrapped(violation?.message ?? '', '  ', io.width));
+  io.out('');
+  const { before, after } = small;
+  const parts = [
+    `${after.nodes} of ${before.nodes} nodes`,
+    `${after.faults} of ${before.faults} faults`,
+    `${after.operations} of ${before.operations} operations`,
+    `${figure(after.steps)} of ${figure(before.steps)} steps`,
+  ];
+  io.out(wrapped(`Shrunk to ${parts.join(', ')}, in ${seconds.toFixed(1)} s`, '', io.width));
+  tellSmall(io, subject, small);
+  io.out(`Seed ${failure.seed}; again: ${again}`);
+}
+
+/** Describes the shrunk run: faults, operations, the last messages, and the violation. */
+export function tellSmall(io: Io, subject: Subject, small: Pick<SmallFailure, 'replay'>): void {
+  const story = failureStory(subject, small.replay, { width: io.width - 2 });
+  section(io, 'Faults:', story.faults, OPERATIONS_SHOWN);
+  section(io, 'Operations:', story.operations, OPERATIONS_SHOWN);
+  if (story.operations.length === 0) io.out('Operations: none. The violation needs no client.');
+  io.out(story.leftOut === 0 ? 'Messages:' : `The last messages (${figure(story.leftOut)} others left out):`);
+  for (const line of story.diagram) io.out(`  ${line}`);
+  io.out(wrapped(`=> ${small.replay.violation?.message ?? ''}`, '  ', io.width));
+}
+
+export function failureJson(failure: Failure, small: SmallFailure, rerun: string, seeds: number): object {
+  return {
+    verdict: 'violation',
+    seed: failure.seed,
+    seeds,
+    violation: failure.result.violation,
+    before: small.before,
+    after: small.after,
+    replay: small.replay,
+    rerun,
+  };
+}
+
+export function searchJson(result: CampaignResult, rerun: string, interrupted: boolean): object {
+  return {
+    verdict: interrupted ? 'unknown' : 'pass',
+    interrupted,
+    seeds: result.runs,
+    steps: result.steps,
+    operations_acknowledged: result.acknowledged,
+    simulated_seconds: result.simulatedUs / 1e6,
+    coverage: Object.fromEntries(result.coverage),
+    not_held_to_progress: Object.fromEntries(result.stalled),
+    rerun,
+  };
+}

@@ -1,0 +1,273 @@
+/**
+ * `lightcone simulate` checks whether a protocol holds under faults, by many seeds, one seed, a scenario, or an
+ * exploration.
+ */
+import { exitCodes } from '../../core/index.ts';
+import { isProgram, PROGRAM_SEEDS } from '../../programs/index.ts';
+import { failureDocument, htmlReport, makeSmall, search } from '../../runner/index.ts';
+import { type FaultKind, faultKinds } from '../../scenario/index.ts';
+import { isProtocol, simulate } from '../../simulation/index.ts';
+import { type CampaignResult, type Failure, huntBudget } from '../../catalog/index.ts';
+import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
+import { PROGRAM } from '../shell/help.ts';
+import { listed } from '../shell/listed.ts';
+import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
+import { type CalledProtocol, protocolNamed, protocolNames } from './protocols.ts';
+import { annotate, counted, inColumns, wrapped } from '../shell/report.ts';
+import { rerunCommand } from '../shell/rerun.ts';
+import { exploreProtocolOnce } from './simulate-explore.ts';
+import { simulateProgram } from './simulate-program.ts';
+import { announceSearch, failureJson, searchJson, showFailure, showSearched } from './simulate-report.ts';
+import { runScenarioFile } from './simulate-scenario.ts';
+import { defaultExportOf, isModule } from '../shell/user-module.ts';
+import type { Io, Verb } from '../shell/verb.ts';
+
+const DEFAULT_SEEDS = huntBudget.seeds;
+const LAST_SEED = 4_294_967_295;
+
+/** The value of `--faults`: all, none, or kinds joined by commas. */
+function faultsAsked(text: string | undefined): readonly FaultKind[] | undefined {
+  if (text === undefined || text === 'all') return undefined;
+  if (text === 'none') return [];
+  return text.split(',').map((kind) => {
+    const found = faultKinds.find((name) => name === kind.trim());
+    if (found === undefined)
+      throw usageError(`--faults does not know ${JSON.stringify(kind)}; ${suggestion(kind, ['all', 'none', ...faultKinds], Infinity)}`, {
+        kind,
+      });
+    return found;
+  });
+}
+
+/** `90s`, `10m`, `2h`, or a number of seconds. `violation` gives Infinity. */
+export function untilMs(text: string): number {
+  if (text === 'violation') return Number.POSITIVE_INFINITY;
+  const [, number = '', unit = 's'] = /^([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)?$/.exec(text) ?? [];
+  const value = Number(number) * { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit as 'ms' | 's' | 'm' | 'h'];
+  if (number === '' || value <= 0)
+    throw usageError(`--until takes a time such as 90s or 10m, or \`violation\`, not ${JSON.stringify(text)}`, { given: text });
+  return value;
+}
+
+function listMutants(protocol: CalledProtocol, io: Io, json: boolean): number {
+  if (json)
+    io.out(
+      JSON.stringify(
+        protocol.mutants.map(({ id, about, harmless }) => ({ id, about, ...(harmless === undefined ? {} : { harmless }) })),
+        null,
+        2,
+      ),
+    );
+  else if (protocol.mutants.length === 0) io.out(`${protocol.name} has no mutants: its definition can name some`);
+  else {
+    io.out(wrapped(`Known bugs of ${protocol.name}. To find one: ${PROGRAM} simulate ${protocol.called} --mutant ID`, '', io.width));
+    io.out(
+      inColumns(
+        protocol.mutants.map(({ id, about, harmless }) => [id, `${about}${harmless === undefined ? '' : ' (harmless)'}`]),
+        io.width,
+      ),
+    );
+    if (protocol.mutants.some(({ harmless }) => harmless !== undefined))
+      io.out(wrapped('Those marked harmless break no promise that a client can see.', '', io.width));
+  }
+  return exitCodes.pass;
+}
+
+/** The seeds to run. `--seed` is the first one, and the only one unless `--seeds` or `--until` ask for more. */
+function seedsAsked(
+  args: Arguments,
+  preset = DEFAULT_SEEDS,
+): { readonly firstSeed: number; readonly seeds: number; readonly which: string } {
+  const firstSeed = args.integer('seed') ?? 1;
+  const left = LAST_SEED - firstSeed + 1;
+  const asked = args.integer('seeds') ?? (args.has('until') ? left : args.has('seed') ? 1 : preset);
+  if (asked > left)
+    throw usageError(`--seeds ${asked} from --seed ${firstSeed} on go beyond the last seed, ${LAST_SEED}: take fewer`, { asked });
+  if (asked === 1) return { firstSeed, seeds: 1, which: `seed ${firstSeed}` };
+  const open = args.has('until') && !args.has('seeds');
+  return { firstSeed, seeds: asked, which: `seeds ${open ? `from ${firstSeed} on` : `${firstSeed} to ${firstSeed + asked - 1}`}` };
+}
+
+async function searchSeeds(protocol: CalledProtocol, args: Arguments, io: Io): Promise<number> {
+  const { firstSeed, seeds, which } = seedsAsked(args);
+  const until = args.text('until');
+  const limitMs = until === undefined ? Number.POSITIVE_INFINITY : untilMs(until);
+  const mutant = args.text('mutant');
+  const nodes = args.integer('nodes');
+  const liars = args.integer('liars');
+  if (liars !== undefined && nodes !== undefined && liars >= nodes && liars > 0)
+    throw usageError(`--liars ${liars} of --nodes ${nodes} leaves no honest node to check: take fewer`, { liars, nodes });
+  const faults = faultsAsked(args.text('faults'));
+  const blackBox = args.has('black-box');
+  const subject = protocol.subject(mutant, blackBox);
+  const promised = subject.tolerates(protocol.defaultSettings);
+  // Liars are drawn by number where some are survived.
+  const own = (kind: FaultKind): boolean => promised.includes(kind) || (kind === 'adversary' && subject.survivesLiars !== undefined);
+  const extraFaults = faults?.filter((kind) => !own(kind)) ?? [];
+  const same = { nodes, liars, faults: args.text('faults'), mutant, 'black-box': blackBox };
+  const again = (one: number): string => rerunCommand(['simulate', protocol.called], { seed: one, ...same });
+  for (const file of ['save', 'html']) refuseUnwritable(args.text(file));
+  const json = args.has('json');
+  if (!json) {
+    announceSearch(io, `${protocol.name}${mutant === undefined ? '' : `, mutant ${mutant}`}`, which);
+    for (const kind of extraFaults) io.out(`Beyond what ${protocol.name} promises to survive: ${kind}.`);
+  }
+  const startMs = io.nowMs();
+  const told = (sofar: CampaignResult): string =>
+    `${counted(sofar.runs, 'seed')}, ${counted(sofar.steps, 'step')}, ${sofar.failures.length === 0 ? 'no violation' : 'a violation'}`;
+  const result = await search({
+    subject,
+    seeds,
+    firstSeed,
+    ...(mutant === undefined ? {} : { mutant }),
+    ...(nodes === undefined ? {} : { nodes }),
+    ...(liars === undefined ? {} : { liars }),
+    ...(faults === undefined ? {} : { faults }),
+    ...(extraFaults.length === 0 ? {} : { extraFaults }),
+    onSeed: (sofar) => {
+      io.progress(told(sofar));
+      return !io.signal.aborted && io.nowMs() - startMs < limitMs;
+    },
+  });
+  const seconds = (io.nowMs() - startMs) / 1000;
+  const [failure] = result.failures;
+  if (failure !== undefined) return failed(protocol, failure, { io, args, again: again(failure.seed), seeds: result.runs });
+  const interrupted = io.signal.aborted && result.runs < seeds;
+  const ran = { seed: args.has('seed') ? firstSeed : undefined, seeds: args.has('seed') && result.runs === 1 ? undefined : result.runs };
+  const all = rerunCommand(['simulate', protocol.called], { ...ran, ...same });
+  if (json) io.out(JSON.stringify(searchJson(result, all, interrupted), null, 2));
+  else showSearched(io, result, { seconds, again: all, firstSeed, interrupted });
+  for (const file of ['save', 'html']) if (args.has(file)) io.err(`No violation: ${args.text(file)} was not written.`);
+  if (interrupted) return exitCodes.interrupted;
+  // The whole default budget of a hunt ends with small worlds.
+  const isWhole =
+    mutant !== undefined && !json && ['seed', 'seeds', 'until', 'nodes', 'liars', 'faults', 'black-box'].every((name) => !args.has(name));
+  return isWhole && exploreProtocolOnce(protocol, args, io, Number.POSITIVE_INFINITY, huntBudget) === exitCodes.violation
+    ? exitCodes.violation
+    : exitCodes.pass;
+}
+
+interface FailureContext {
+  readonly io: Io;
+  readonly args: Arguments;
+  readonly again: string;
+  readonly seeds: number;
+}
+
+function failed(protocol: CalledProtocol, failure: Failure, { io, args, again, seeds }: FailureContext): number {
+  const subject = protocol.subject(args.text('mutant'), args.has('black-box'));
+  io.progress(`shrinking the failure of seed ${failure.seed}`);
+  const startMs = io.nowMs();
+  const small = makeSmall(subject, failure);
+  const seconds = (io.nowMs() - startMs) / 1000;
+  const [save, html] = [args.text('save'), args.text('html')];
+  if (args.has('json')) io.out(JSON.stringify(failureJson(failure, small, again, seeds), null, 2));
+  else showFailure(io, subject, { failure, small, again, seeds, seconds });
+  annotate(io, `lightcone simulate ${protocol.called}`, failure.result.violation?.message ?? 'violation');
+  if (isModule(protocol.called) && simulate(subject, failure.plan).hash !== failure.result.hash)
+    io.err(`Seed ${failure.seed} ran differently the second time: nodes must not use Math.random, Date or variables outside their state.`);
+  if (save !== undefined) writeOutput(save, `${JSON.stringify(small.replay, null, 2)}\n`);
+  if (html !== undefined) writeOutput(html, htmlReport(failureDocument(subject, small, protocol.name, again)));
+  return exitCodes.violation;
+}
+
+function checkModes(args: Arguments): void {
+  for (const [mode, others] of [
+    ['scenario', ['nodes', 'liars', 'seeds', 'faults', 'explore', 'until', 'save', 'black-box']],
+    ['explore', ['liars', 'seeds', 'faults', 'save', 'html', 'black-box']],
+  ] as const) {
+    if (!args.has(mode)) continue;
+    for (const other of others) if (args.has(other)) throw usageError(`--${mode} and --${other} do not go together: leave one out`);
+  }
+}
+
+async function run(args: Arguments, io: Io): Promise<number> {
+  const [name = ''] = args.positionals;
+  if (!isModule(name)) return simulateProtocol(protocolNamed(name), args, io);
+  const exported = await defaultExportOf(name);
+  if (isProtocol(exported)) return simulateProtocol({ ...exported, called: name }, args, io);
+  if (!isProgram(exported))
+    throw usageError(`${name} needs \`export default defineProtocol({ ... })\` or \`export default defineProgram({ ... })\``);
+  const until = args.text('until');
+  const limitMs = until === undefined ? Number.POSITIVE_INFINITY : untilMs(until);
+  return simulateProgram(
+    name,
+    exported,
+    { ...seedsAsked(args, PROGRAM_SEEDS), faults: faultsAsked(args.text('faults')), limitMs },
+    args,
+    io,
+  );
+}
+
+async function simulateProtocol(protocol: CalledProtocol, args: Arguments, io: Io): Promise<number> {
+  if (args.has('jitter'))
+    throw usageError(`--jitter is for programs, not for ${protocol.called}, which has no clock of its own: leave it out`);
+  if (args.text('mutant') === 'list') return listMutants(protocol, io, args.has('json'));
+  await protocol.load?.();
+  checkModes(args);
+  if (args.has('scenario')) return runScenarioFile(protocol, args, io);
+  if (args.has('explore')) return exploreProtocolOnce(protocol, args, io, untilMs(args.text('until') ?? '30s'));
+  return searchSeeds(protocol, args, io);
+}
+
+export const simulateVerb: Verb = {
+  ...listed.simulate,
+  positionals: [
+    {
+      name: 'protocol',
+      required: true,
+      choices: protocolNames,
+      orModule: true,
+      summary: 'the file of your program or protocol (./program.mjs), or the name of a protocol',
+    },
+  ],
+  options: [
+    { name: 'nodes', kind: 'integer', value: 'N', min: 1, max: 15, summary: 'number of servers; default: chosen by each seed' },
+    {
+      name: 'liars',
+      kind: 'integer',
+      value: 'N',
+      min: 0,
+      max: 15,
+      summary: 'number of Byzantine servers; default: up to as many as the protocol tolerates',
+    },
+    {
+      name: 'seeds',
+      kind: 'integer',
+      value: 'N',
+      min: 1,
+      max: 1_000_000_000,
+      summary: 'number of seeds to run, from --seed or 1 upwards',
+      default: String(DEFAULT_SEEDS),
+    },
+    { name: 'seed', kind: 'integer', value: 'S', max: LAST_SEED, summary: 'first seed; the only one, unless --seeds or --until is given' },
+    {
+      name: 'faults',
+      kind: 'text',
+      value: 'KINDS',
+      summary: `all, none, or a list joined by commas: ${faultKinds.join(', ')}`,
+      default: 'all',
+    },
+    { name: 'mutant', kind: 'text', value: 'ID', summary: 'add a known bug to the protocol; `list` shows the bugs' },
+    { name: 'black-box', kind: 'flag', summary: "check only what clients see, not the protocol's invariants" },
+    { name: 'until', kind: 'text', value: 'WHEN', summary: 'run for a time, e.g. 10m, or until a `violation`' },
+    { name: 'jitter', kind: 'flag', summary: 'for programs: run each seed twice, once slowed down, and compare the results' },
+    { name: 'explore', kind: 'flag', summary: 'search all runs of small clusters, then random ones; stops after --until, or 30s' },
+    { name: 'scenario', kind: 'text', value: 'FILE', summary: 'run a scenario (YAML or JSON), or repeat a run from --save' },
+    { name: 'save', kind: 'text', value: 'FILE', summary: 'write the shrunk failing run; --scenario repeats it' },
+    { name: 'html', kind: 'text', value: 'FILE', summary: 'write the shrunk failing run, or the scenario, as an HTML page' },
+    { name: 'json', kind: 'flag', summary: 'print the result as JSON' },
+  ],
+  examples: [
+    ['simulate raft --seeds 1000', 'runs a thousand seeds'],
+    ['simulate raft --seed 5000 --until 10m', 'runs new seeds for ten minutes'],
+    ['simulate raft --mutant list', 'lists the known bugs'],
+    ['simulate raft --mutant ack-before-persist', 'finds one of them'],
+    ['simulate raft --explore --nodes 3', 'searches all runs of a small cluster'],
+    ['simulate raft --nodes 3 --liars 1', 'adds a Byzantine node, which Raft does not tolerate'],
+    ['simulate ./program.mjs', 'tests your Node.js service; `lightcone init program` writes the file'],
+    ['simulate ./my-protocol.ts', 'tests a protocol of your own; `lightcone init protocol` writes the file'],
+    ['simulate 2pc --faults kill,partition', 'tests two-phase commit with crashes and partitions'],
+  ],
+  run,
+};

@@ -1,0 +1,20 @@
+import { beforeAll, expect, it } from 'vitest';
+import { campaign, crdtMutantsOf } from '../../catalog/index.ts';
+import { text } from './text-protocol.ts';
+
+beforeAll(async () => text.load?.());
+
+it('a shared text keeps every line under all faults, and a run repeats exactly', () => {
+  const run = () => {
+    const hashes: string[] = [];
+    const { failures, acknowledged } = campaign({ subject: text.subject(), seeds: 6, onRun: (_, { hash }) => void hashes.push(hash) });
+    expect(failures).toEqual([]);
+    expect(acknowledged).toBeGreaterThan(100);
+    return hashes;
+  };
+  expect(run()).toEqual(run());
+});
+
+it.each(crdtMutantsOf('text'))('mutant $id is found', ({ id }) => {
+  expect(campaign({ subject: text.subject(id), seeds: 20 }).failures).toHaveLength(1);
+});

@@ -1,0 +1,106 @@
+/** Describes the result of the validation suite: one sentence about all tests, then a few lines for each. */
+import { type TestResult, type TestVerdict, worstTestVerdict } from '../../runner/index.ts';
+import { fieldsInWords, figure, wrapped } from '../shell/report.ts';
+
+/** The tested properties in three forms: as a fact, as a violation, and as something that was not tested. */
+const properties = {
+  leader: ['kept one working leader through network partitions', 'keep one working leader through network partitions', 'partitions'],
+  convergence: ['brought all replicas up to date afterwards', 'bring all replicas up to date in time', 'replication'],
+  linearizability: ['never gave a client a stale or lost value', 'give clients linearizable answers', 'answers to clients'],
+  lies: ['kept working correctly while nodes lied', 'withstand nodes that lie', 'nodes that lie'],
+} as const;
+type Property = keyof typeof properties;
+
+interface Told {
+  readonly property: Property;
+  readonly title: string;
+  /** `{field}` stands for a field of the result. If a field is unknown, the sentence is omitted. */
+  readonly says: string;
+}
+
+const tests: { readonly [test: string]: Told } = {
+  network_partition_split_brain: {
+    property: 'leader',
+    title: 'A long partition with heavy message loss',
+    says: 'leaders in any one term or view: at most {leadersElected}',
+  },
+  split_brain_prevention: {
+    property: 'leader',
+    title: 'Every kind of partition',
+    says: '{scenariosPassed} of {scenariosTested} partitions: the majority elected a leader and worked on, the others acknowledged nothing',
+  },
+  network_partition_convergence: {
+    property: 'convergence',
+    title: 'Updates during a partition',
+    says: 'all nodes had the {updatesAcknowledged} acknowledged updates {convergenceTimeSeconds} s after it ended (limit {boundSeconds} s)',
+  },
+  eventual_consistency_bounds: {
+    property: 'convergence',
+    title: 'Many writes at once',
+    says: 'all nodes had {writesPerformed} writes {actualConvergenceMs} ms after the last one (limit {consistencySlaMs} ms), and {convergenceAfterHealMs} ms after a partition (limit {boundMs} ms)',
+  },
+  linearizability_violations: {
+    property: 'linearizability',
+    title: 'Reads and writes through partitions, crashes and message loss',
+    says: '{concurrentOperations} operations by {processes} clients, {operationsAcknowledged} of them acknowledged; violations of linearizability: {linearizabilityViolations}',
+  },
+  network_partition_byzantine: {
+    property: 'lies',
+    title: 'Nodes that lie during a partition',
+    says: '{actualNodes} nodes; this many liars need at least {requiredNodes}',
+  },
+  byzantine_fault_tolerance: {
+    property: 'lies',
+    title: 'Nodes that lie',
+    says: '{successfulConsensus} of {consensusAttempts} runs with {byzantineNodes} of {totalNodes} nodes lying went on correctly',
+  },
+};
+
+/** Rounds to three digits. */
+const rounded = (value: number): string => figure(Number.isInteger(value) ? value : Number(value.toPrecision(3)));
+
+function says({ test, fields }: TestResult): string {
+  const template = tests[test]?.says;
+  const names = [...(template ?? '').matchAll(/\{(\w+)\}/g)].map(([, name]) => name as string);
+  if (template === undefined || names.some((name) => typeof fields[name] !== 'number')) return fieldsInWords(fields);
+  return template.replace(/\{(\w+)\}/g, (_whole, name: string) => rounded(fields[name] as number));
+}
+
+export const titleOf = (test: string): string => tests[test]?.title ?? test;
+
+const INDENT = ' '.repeat(11);
+
+/** Describes a test that ran: its verdict, the reason if it did not pass, and the measurements. */
+export function resultInWords(result: TestResult, width: number): string {
+  const lines = [`  ${result.verdict.padEnd(9)}${titleOf(result.test)}`];
+  if (result.reason !== undefined) lines.push(wrapped(result.reason, INDENT, width));
+  lines.push(wrapped(says(result), INDENT, width));
+  return lines.join('\n');
+}
+
+/** Describes the tests that do not apply, all for the same reason. */
+export function skippedInWords(results: readonly TestResult[], reason: string, width: number): string {
+  const titles = results.map(({ test }) => `  ${'SKIP'.padEnd(9)}${titleOf(test)}`);
+  return [...titles, wrapped(reason, INDENT, width)].join('\n');
+}
+
+const joined = (parts: readonly string[], last: string): string =>
+  parts.length < 2 ? parts.join('') : `${parts.slice(0, -1).join(', ')} ${last} ${parts.at(-1)}`;
+
+/** States in one sentence what held, what failed and what was not tested. */
+export function summaryInWords(name: string, results: readonly TestResult[]): string {
+  const by = new Map<TestVerdict, Property[]>();
+  for (const property of Object.keys(properties) as Property[]) {
+    const verdicts = results.filter(({ test }) => tests[test]?.property === property).map(({ verdict }) => verdict);
+    if (verdicts.length > 0) by.set(worstTestVerdict(verdicts), [...(by.get(worstTestVerdict(verdicts)) ?? []), property]);
+  }
+  const list = (verdict: TestVerdict, form: 0 | 1 | 2): string[] => (by.get(verdict) ?? []).map((property) => properties[property][form]);
+  const [failed, open, held, skipped] = [list('FAIL', 1), list('UNKNOWN', 2), list('PASS', 0), list('SKIP', 2)];
+  const parts = [
+    ...(failed.length > 0 ? [`did not ${joined(failed, 'or')}`] : []),
+    ...(held.length > 0 ? [joined(held, 'and')] : []),
+    ...(open.length > 0 ? [`not decided: ${joined(open, 'and')}`] : []),
+    ...(skipped.length > 0 ? [`not tested: ${joined(skipped, 'and')}`] : []),
+  ];
+  return `${worstTestVerdict(results.map(({ verdict }) => verdict))}: ${name} ${parts.join('; ')}.`;
+}

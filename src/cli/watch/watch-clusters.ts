@@ -1,0 +1,62 @@
+/** What `lightcone watch` is to watch: servers on the command line, or the clusters of a configuration. */
+import { readFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { type DocumentKind, readDocument, textOf } from '../../documents/index.ts';
+import { EVERY_MS, parseWatch, TIMEOUT_MS, type TlsSettings, type WatchConfiguration, watchedSystem } from '../../monitor/index.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { parseTime } from '../shell/duration.ts';
+import { fileError } from '../shell/output-file.ts';
+import type { Io, Option } from '../shell/verb.ts';
+
+const watchDocument: DocumentKind = { code: 'LC_WATCH', name: 'configuration' };
+
+const tlsFile = (name: string, summary: string): Option => ({ name, kind: 'text', value: 'FILE', summary, excludes: ['config'] });
+
+export const tlsOptions: readonly Option[] = [
+  { name: 'tls', kind: 'flag', summary: "encrypt every connection, and verify the servers' certificates", excludes: ['config'] },
+  tlsFile('tls-ca', 'like --tls, but trust the authorities in this PEM file'),
+  tlsFile('tls-cert', 'like --tls, with this client certificate'),
+  tlsFile('tls-key', 'the private key of --tls-cert'),
+];
+
+function tlsSettings(args: Arguments): TlsSettings | undefined {
+  if (!tlsOptions.some(({ name }) => args.has(name))) return undefined;
+  return { caFile: args.text('tls-ca'), certificateFile: args.text('tls-cert'), keyFile: args.text('tls-key') };
+}
+
+function fileText(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    throw fileError(error, path);
+  }
+}
+
+/** Throws LC_WATCH and LC_FILE. */
+export async function configurationIn(path: string, environment: Io['environment']): Promise<WatchConfiguration> {
+  const secrets = { environment, textOf: (file: string) => fileText(resolve(dirname(path), file)) };
+  const text = await textOf(path, watchDocument);
+  const configuration = readDocument(text, path, watchDocument, (value, source) => parseWatch(value, source, secrets));
+  const { recording } = configuration;
+  return recording === undefined
+    ? configuration
+    : { ...configuration, recording: { ...recording, folder: resolve(dirname(path), recording.folder) } };
+}
+
+/** Throws LC_USAGE, LC_WATCH and LC_FILE. */
+export async function clustersOf(args: Arguments, { environment }: Io): Promise<WatchConfiguration> {
+  const { positionals } = args;
+  const path = args.text('config');
+  const given = args.text('timeout');
+  const timeoutMs = given === undefined ? undefined : parseTime('timeout', given);
+  if (path !== undefined) {
+    if (positionals.length > 0) throw usageError('--config names the servers: leave out those of the command line');
+    const configuration = await configurationIn(path, environment);
+    return { ...configuration, timeoutMs: timeoutMs ?? configuration.timeoutMs };
+  }
+  if (positionals.length === 0) throw usageError('watch needs a SERVER, or --config FILE');
+  const system = watchedSystem(positionals);
+  const { look } = system.asking(positionals, { environment, tls: tlsSettings(args), textOf: fileText });
+  const cluster = { name: system.name, system, look, canary: null };
+  return { everyMs: EVERY_MS, timeoutMs: timeoutMs ?? TIMEOUT_MS, clusters: [cluster] };
+}

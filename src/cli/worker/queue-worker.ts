@@ -1,0 +1,121 @@
+/**
+ * `lightcone worker` carries out runs for campaigns on other machines, which publish them with `lightcone check SYSTEM
+ * --runs N --queue URL`.
+ */
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { exitCodes, LightconeError } from '../../core/index.ts';
+import {
+  moduleHash,
+  ownVersions,
+  queueAddress,
+  type RunOrder,
+  sameModule,
+  scenarioYaml,
+  systemToken,
+  type WorkerSystem,
+  workAtQueue,
+} from '../../runner/index.ts';
+import { doctor, systems } from '../../systems/index.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { parseTime } from '../shell/duration.ts';
+import { listed } from '../shell/listed.ts';
+import { counted, wrapped } from '../shell/report.ts';
+import { type EndedRun, runProcess } from './run-process.ts';
+import { systemOf } from '../check/system-module.ts';
+import { isModule } from '../shell/user-module.ts';
+import type { Io, Verb } from '../shell/verb.ts';
+
+export const workerVerb: Verb = {
+  ...listed.worker,
+  positionals: [],
+  options: [
+    {
+      name: 'queue',
+      kind: 'text',
+      value: 'URL',
+      summary:
+        'address of the NATS server, e.g. nats://host:4222; for a login use nats://user:password@host, or the variables NATS_USER and NATS_PASSWORD, or NATS_CREDS',
+    },
+    { name: 'parallel', kind: 'integer', value: 'K', min: 1, max: 64, summary: 'number of runs at the same time; default: 1' },
+    {
+      name: 'allow-module',
+      kind: 'text',
+      value: 'FILE',
+      repeats: true,
+      summary: 'allow this worker to run the system in FILE; give the same path as the campaign',
+    },
+    { name: 'idle', kind: 'text', value: 'TIME', summary: 'stop after this time without work, e.g. 10m; default: never' },
+  ],
+  examples: [
+    ['worker --queue nats://10.0.0.5:4222', 'runs tests of every system that is installed on this machine'],
+    ['worker --queue nats://10.0.0.5:4222 --allow-module ./my-system.ts --parallel 4', 'runs tests of your own system, too'],
+  ],
+  run: async (args, io) => await work(args, io),
+};
+
+const TICK_MS = 1000;
+
+/**
+ * The systems that are installed here, and the modules that the user named. The worker runs nothing else. Throws
+ * LC_USAGE or LC_FILE.
+ */
+async function systemsHere(args: Arguments): Promise<ReadonlyMap<WorkerSystem, string>> {
+  const here = new Map<WorkerSystem, string>();
+  for (const { system: name, missing } of doctor(Object.values(systems)))
+    if (missing.length === 0) here.set({ name, token: systemToken(name, false), module: null }, name);
+  for (const path of args.texts('allow-module')) {
+    if (!isModule(path))
+      throw usageError(`--allow-module takes the file of a system such as ./my-system.ts, not ${JSON.stringify(path)}`, { path });
+    await systemOf(path);
+    here.set({ name: sameModule(path), token: systemToken(path, true), module: moduleHash(resolve(path)) }, path);
+  }
+  if (here.size === 0)
+    throw new LightconeError(
+      'LC_ENVIRONMENT',
+      'no system can be run here: no servers are installed (`lightcone doctor`), and no --allow-module was given',
+    );
+  return here;
+}
+
+async function work(args: Arguments, io: Io): Promise<number> {
+  const url = args.text('queue');
+  if (url === undefined) throw usageError('worker needs a queue: --queue nats://host:4222');
+  const address = queueAddress(url, io.environment);
+  const here = await systemsHere(args);
+  const idle = args.text('idle');
+  const stopped = (): boolean => io.signal.aborted;
+  const slots = args.integer('parallel') ?? 1;
+  const names = [...here.keys()].map(({ name }) => name).join(', ');
+  io.out(wrapped(`Waiting for runs from ${address.shown}; systems: ${names}; ${counted(slots, 'run')} at a time`, '', io.width));
+  const ticking = setInterval(() => {
+    if (stopped()) io.progress('stopping the current runs');
+  }, TICK_MS);
+  try {
+    const done = await workAtQueue({
+      ...{ address, systems: [...here.keys()], slots, version: ownVersions().lightcone as string, worker: `${hostname()}-${process.pid}` },
+      ...{ stopped, nowMs: () => io.nowMs(), log: (text: string) => io.out(text) },
+      ...(idle === undefined ? {} : { idleMs: parseTime('idle', idle) }),
+      run: (order, system) => runOrder(order, here.get(system) as string, stopped),
+    });
+    io.out(`${counted(done, 'run')} done`);
+    return stopped() ? exitCodes.interrupted : exitCodes.pass;
+  } finally {
+    clearInterval(ticking);
+  }
+}
+
+async function runOrder(order: RunOrder, system: string, stopped: () => boolean): Promise<EndedRun> {
+  const file = join(resolve('.lightcone', 'queue'), `${order.campaign}-${order.name}-${process.pid}.yaml`);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, scenarioYaml(order.scenario));
+  try {
+    const ended = await runProcess({ system, budget: order.budget, links: null, stopped }, file, order.scenario);
+    if ((ended.outcome.verdict === 'pass' || !order.keeps) && ended.directory !== null)
+      rmSync(ended.directory, { recursive: true, force: true });
+    return ended;
+  } finally {
+    rmSync(file, { force: true });
+  }
+}

@@ -1,0 +1,13 @@
+import { describe, expect, it } from 'vitest';
+import { loaded, parseArguments, verbs } from '../../src/cli/index.ts';
+import { shownCommands } from './shown-commands.ts';
+
+describe('every command that the README, the guides and the examples show', () => {
+  it.each(shownCommands)('$page: $words is understood', async ({ words: [name = '', ...rest] }) => {
+    const verb = verbs.find((each) => each.name === name);
+    if (verb === undefined) throw new Error(`there is no verb ${name}`);
+    expect(parseArguments(await loaded(verb), rest)).toBeDefined();
+  });
+
+  it('are more than a few', () => expect(shownCommands.length).toBeGreaterThan(15));
+});

@@ -1,0 +1,69 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { builtModules, root } from '../../tools/modules.ts';
+import { command, dependencies, installedPackage, systemNode } from '../support/installed-package.ts';
+
+const { home, installed } = installedPackage();
+
+describe('the published package', () => {
+  it('installs offline into an empty folder, with nothing but its dependencies', () => {
+    const folders = readdirSync(join(home, 'node_modules')).filter((name) => !name.startsWith('.'));
+    const packages = folders.flatMap((name) =>
+      name.startsWith('@') ? readdirSync(join(home, 'node_modules', name)).map((inner) => `${name}/${inner}`) : [name],
+    );
+    expect(packages.sort()).toEqual(['lightcone', ...dependencies].sort());
+  });
+
+  it('holds what runs and what must come with it, no sources and no tests', () => {
+    const files = readdirSync(installed, { recursive: true, encoding: 'utf8' }).map((path) => path.split('\\').join('/'));
+    expect(files).toEqual(
+      expect.arrayContaining([
+        'LICENSE',
+        'README.md',
+        'CHANGELOG.md',
+        'package.json',
+        'bin/lightcone.js',
+        'dist/cli/shell/process-io.js',
+        'dist/cli/shell/worker.js',
+        'dist/report/dashboard.html',
+        'dist/report/template.html',
+      ]),
+    );
+    const program = files.filter((path) => !/^(docs|examples)\/|^bench\/README\.md$/.test(path));
+    expect(program.filter((path) => /^(src|test|bench|tools)\/|\.test\.|testing|\.map$|tsbuildinfo|(?<!\.d)\.ts$/.test(path))).toEqual([]);
+    const links = [...readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g)].map(
+      ([, path]) => path as string,
+    );
+    expect(links.filter((path) => !existsSync(join(installed, path)))).toEqual([]);
+  });
+
+  it('could be published', () => {
+    const { code, out } = command('npm', ['publish', '--dry-run', '--ignore-scripts'], root);
+    expect([code, out]).toEqual([0, expect.stringMatching(/^\+ lightcone@/)]);
+  });
+
+  it("runs on the system's own Node.js, which may be 20", () => {
+    const lightcone = (...words: string[]) => command(systemNode, [join(installed, 'bin', 'lightcone.js'), ...words], home);
+    const { code, out, err } = lightcone('validate', '--nodes', '3');
+    expect([code, err.includes('LC_'), out]).toEqual([0, false, expect.stringContaining('0 FAIL')]);
+    expect(lightcone('simulate', 'raft', '--seeds', '1')).toMatchObject({ code: 0, err: '' });
+  });
+
+  it('opens every module, with types', () => {
+    const modules = builtModules().filter((name) => name !== 'cli');
+    const program = `for (const name of ${JSON.stringify(modules)}) if (Object.keys(await import('lightcone/' + name)).length > 0) console.log(name)`;
+    expect(command('node', ['--input-type=module', '-e', program], home)).toEqual({ code: 0, out: `${modules.join('\n')}\n`, err: '' });
+    expect(modules.filter((name) => !existsSync(join(installed, 'dist', name, 'index.d.ts')))).toEqual([]);
+  });
+
+  it('runs `npx lightcone --version`', () => {
+    const { code, out, err } = command('npx', ['--no', 'lightcone', '--version'], home);
+    expect([code, out, err.replace(/^npm warn .*\n/gm, '')]).toEqual([0, expect.stringMatching(/^\d+\.\d+\.\d+\n$/), '']);
+  });
+
+  it('runs `npx lightcone demo`, which finds its bug (exit code 0)', () => {
+    const { code, out } = command('npx', ['--no', 'lightcone', 'demo'], home);
+    expect([code, out]).toEqual([0, expect.stringContaining('Found at seed')]);
+  });
+});

@@ -1,0 +1,69 @@
+/** For tests: the package as npm publishes it, installed into an empty project without a network. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, expect } from 'vitest';
+import { root } from '../../tools/modules.ts';
+
+/** Without what `npm test` itself put into the environment (its npm_config_local_prefix would lead back here). */
+export const environment = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) => !/^(npm_|INIT_CWD|VITEST|LIGHTCONE_|NODE_ENV)/.test(name)),
+);
+
+export const systemNode =
+  (environment.PATH ?? '')
+    .split(':')
+    .filter((path) => !path.includes('node_modules'))
+    .map((path) => join(path, 'node'))
+    .find((file) => existsSync(file)) ?? process.execPath;
+
+export interface Ended {
+  readonly code: number | null;
+  readonly out: string;
+  readonly err: string;
+}
+
+export function command(program: string, args: readonly string[], cwd: string, more: object = {}): Ended {
+  const path = `${dirname(process.execPath)}:${environment.PATH ?? ''}`;
+  const env = { ...environment, PATH: path, ...more };
+  const { status, stdout, stderr } = spawnSync(program, args, { cwd, encoding: 'utf8', env, stdio: ['ignore', 'pipe', 'pipe'] });
+  return { code: status, out: stdout, err: stderr };
+}
+
+/** Optional ones too: npm installs them where it can. */
+const dependenciesOf = (folder: string): string[] => {
+  const manifest: { readonly dependencies?: object; readonly optionalDependencies?: object } = JSON.parse(
+    readFileSync(join(folder, 'package.json'), 'utf8'),
+  );
+  return Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
+};
+
+/** The packages that come with it: its dependencies, theirs, and so on. */
+export const dependencies: string[] = dependenciesOf(root);
+for (const name of dependencies)
+  for (const inner of dependenciesOf(join(root, 'node_modules', name))) if (!dependencies.includes(inner)) dependencies.push(inner);
+
+/** Installed before the first test of the file, and removed after the last. */
+export function installedPackage(): { readonly folder: string; readonly home: string; readonly installed: string } {
+  const folder = mkdtempSync(join(tmpdir(), 'lightcone-pack-'));
+  const home = join(folder, 'home');
+  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  beforeAll(() => {
+    const pack = (...what: string[]): void => {
+      const { code, err } = command('npm', ['pack', ...what, '--loglevel=error', '--pack-destination', folder], root);
+      expect([code, err]).toEqual([0, '']);
+    };
+    pack('.');
+    // Dependencies are packed from node_modules, so that the installation needs no network.
+    pack('--ignore-scripts', ...dependencies.map((name) => `./node_modules/${name}`));
+    mkdirSync(home);
+    // As `npm init` of npm 11 writes it.
+    writeFileSync(join(home, 'package.json'), '{ "private": true, "type": "commonjs" }');
+    const tarballs = readdirSync(folder).filter((name) => name.endsWith('.tgz'));
+    const paths = tarballs.map((name) => join(folder, name));
+    const ended = command('npm', ['install', '--offline', '--no-audit', '--no-fund', '--loglevel=error', ...paths], home);
+    expect([ended.code, ended.err]).toEqual([0, '']);
+  });
+  return { folder, home, installed: join(home, 'node_modules', 'lightcone') };
+}
