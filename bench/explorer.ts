@@ -3,16 +3,8 @@
  * time to find a bug that random runs hardly ever meet. CPU time of this process, medians of several runs after one to
  * warm up.
  */
-import {
-  explore,
-  exploreProtocol,
-  mutantNamed,
-  OrderObserver,
-  raftWorld,
-  synodWorld,
-  TwoPhaseSpecification,
-  WorldModel,
-} from '../src/catalog/index.ts';
+import { mutantNamed, raftWorld, synodWorld, TwoPhaseSpecification } from '../src/catalog/index.ts';
+import { explore, exploreProtocol, OrderObserver, WorldModel } from '../src/simulation/index.ts';
 
 export const name = 'explorer';
 

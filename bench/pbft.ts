@@ -4,6 +4,7 @@
  * request under way; an operation counts once its client believes the answer (f + 1 equal replies).
  */
 import { generateKeyPairSync, type KeyObject, randomBytes, sign, timingSafeEqual, verify } from 'node:crypto';
+import { pbftSubject } from '../src/catalog/index.ts';
 import {
   type Effects,
   encodeValue,
@@ -19,7 +20,7 @@ import {
 } from '../src/core/index.ts';
 import { digestOf, MAC_BYTES, SessionKey, useNativeHash } from '../src/crypto/index.ts';
 import { type Authentication, defaultPbftConfig, messageSchema, Pbft, PbftClient, type PbftConfig } from '../src/protocols/pbft/index.ts';
-import { drawPlan, pbftSubject, simulate } from '../src/catalog/index.ts';
+import { drawPlan, simulate } from '../src/simulation/index.ts';
 import { cpuSeconds, type Figure, median } from './measure.ts';
 
 export const name = 'pbft';

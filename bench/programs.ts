@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { defaultExportOf } from '../src/cli/index.ts';
 import { drawProgramPlan, inTurn, simulatedProgram } from '../src/programs/index.ts';
-import { simulate } from '../src/catalog/index.ts';
+import { simulate } from '../src/simulation/index.ts';
 import { root } from '../tools/modules.ts';
 import { type Figure, median } from './measure.ts';
 

@@ -2,7 +2,8 @@
  * The simulator on full Raft: Replica, key-value machine, clients, protocol invariants, histories judged; the first
  * seeds of the default portfolio as `lightcone simulate raft` runs them. An event is one `step` on a live node.
  */
-import { drawPlan, type Plan, type RunResult, raftSubject, simulate } from '../src/catalog/index.ts';
+import { raftSubject } from '../src/catalog/index.ts';
+import { drawPlan, type Plan, type RunResult, simulate } from '../src/simulation/index.ts';
 import { cpuSeconds, type Figure, median } from './measure.ts';
 
 export const name = 'simulator';

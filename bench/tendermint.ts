@@ -2,8 +2,10 @@
  * The simulator on full Tendermint: Replica, key-value machine, signing clients, liars, protocol invariants; with signatures
  * (symbolic) and without. An event is one `step` on a live node. And the exploration of its rounds, every state.
  */
+
+import { TendermintRounds, tendermintSubject } from '../src/catalog/index.ts';
 import { defaultTendermintConfig } from '../src/protocols/tendermint/index.ts';
-import { drawPlan, explore, HearsayModel, simulate, TendermintRounds, tendermintSubject } from '../src/catalog/index.ts';
+import { drawPlan, explore, HearsayModel, simulate } from '../src/simulation/index.ts';
 import { cpuSeconds, type Figure, median } from './measure.ts';
 
 export const name = 'tendermint';

@@ -3,9 +3,9 @@
  * The page docs/reference/raft-paper.md is made from the result.
  */
 
+import { type Mutant, raftMutants } from '../src/catalog/index.ts';
 import { KeyValue } from '../src/ordering/index.ts';
 import { type Implementation, Lab, type PaperCase, themes } from '../src/protocols/raft/testing.ts';
-import { type Mutant, raftMutants } from '../src/catalog/index.ts';
 
 export interface PaperRow {
   readonly theme: string;

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { Writer } from './index.ts';
-import { ComparisonWriter } from './internal.ts';
+import { ComparisonWriter, Writer } from './index.ts';
 
 function written(w: Writer, method: 'u8' | 'uint' | 'int' | 'text' | 'value', value: unknown): string {
   w[method](value as never);

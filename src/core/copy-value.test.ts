@@ -1,7 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { decodeValue, encodeValue, equalValues, type Value } from './index.ts';
-import { copyValue } from './internal.ts';
+import { copyValue, decodeValue, encodeValue, equalValues, type Value } from './index.ts';
 
 const nested = (depth: number): Value => Array.from({ length: depth }).reduce<Value>((inner) => [inner], 1);
 const cyclic: { self?: unknown } = {};

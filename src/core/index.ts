@@ -1,9 +1,12 @@
 export { type BeliefKind, beliefKinds, beliefSource, moduleBelief } from './beliefs.ts';
+export { checkRequest, checkRequestOrRead, isId } from './check-request.ts';
 export { decodeValue, encodeValue, Reader, Writer } from './codec.ts';
+export { ComparisonWriter } from './comparison-writer.ts';
 export { type ComposedConfig, compose } from './compose.ts';
 export { ComposedNode } from './composed-node.ts';
 export type { ComposedRecord, ModuleMessage, ModuleRecord } from './composed-schema.ts';
 export { contentHash, hashBytes, type Sha256, useSha256 } from './content-hash.ts';
+export { copyBytes, copyValue, describeUnsupported, isRecord, valueError } from './copy-value.ts';
 export {
   type ErrorCode,
   type ErrorData,
@@ -57,4 +60,4 @@ export type {
   Token,
   VerifiedInput,
 } from './step.ts';
-export { equalValues, type Value } from './value.ts';
+export { equalValues, setField, type Value } from './value.ts';

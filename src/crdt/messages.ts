@@ -1,6 +1,5 @@
 /** The messages between replicas. A channel need not decode them, but a broker that represents many replicas does. */
-import { LightconeError, Reader, Writer } from '../core/index.ts';
-import { copyBytes } from '../core/internal.ts';
+import { copyBytes, LightconeError, Reader, Writer } from '../core/index.ts';
 
 /** For each other replica, by name, the number up to which its changes were received. */
 export type Heard = ReadonlyMap<string, number>;

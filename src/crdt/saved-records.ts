@@ -2,8 +2,7 @@
  * The binary form of what `Replication` saves, version 2. Version 1 is read for its data only: its numbers cannot tell a restored
  * copy from the original, so such a replica exchanges one whole state with each peer.
  */
-import { LightconeError, Reader, Writer } from '../core/index.ts';
-import { copyBytes } from '../core/internal.ts';
+import { copyBytes, LightconeError, Reader, Writer } from '../core/index.ts';
 import type { LogEntry } from './change-log.ts';
 import { type Heard, readHeard, writeHeard } from './messages.ts';
 

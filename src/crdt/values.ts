@@ -2,8 +2,7 @@
  * What the replicated types accept as names, keys and amounts, and how they keep their payloads apart from the application's
  * objects. A store shares no list or object with a caller: a mutation would reach one replica only.
  */
-import { decodeValue, encodeValue, LightconeError, type Value } from '../core/index.ts';
-import { copyBytes, copyValue } from '../core/internal.ts';
+import { copyBytes, copyValue, decodeValue, encodeValue, LightconeError, type Value } from '../core/index.ts';
 
 /** A value of any type in an error message. */
 export function describe(value: unknown): string {

@@ -1,6 +1,5 @@
 /** Parses the lines of an export, or lines that another program wrote. A line is read as it was meant, or refused. */
-import { LightconeError } from '../core/index.ts';
-import { valueError } from '../core/internal.ts';
+import { LightconeError, valueError } from '../core/index.ts';
 import type { Done } from './collections.ts';
 import type { Event } from './event.ts';
 import { type Fields, FrameChecker } from './export-frame.ts';

@@ -3,8 +3,7 @@
  * The exceptions are those of JSON that lose no information: `toJSON` is applied (a Date becomes ISO text), a field that
  * is `undefined` is left out, an instance of a class becomes a plain object, and -0 becomes 0.
  */
-import { LightconeError, type Value } from '../core/index.ts';
-import { describeUnsupported, isRecord, setField, valueError } from '../core/internal.ts';
+import { describeUnsupported, isRecord, LightconeError, setField, type Value, valueError } from '../core/index.ts';
 
 /** Far below what `JSON.stringify` and PostgreSQL can nest. */
 const MAX_DEPTH = 1000;

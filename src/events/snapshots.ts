@@ -4,8 +4,7 @@
  */
 import { deserialize, serialize } from 'node:v8';
 import { crc32 } from 'node:zlib';
-import { LightconeError } from '../core/index.ts';
-import { valueError } from '../core/internal.ts';
+import { LightconeError, valueError } from '../core/index.ts';
 import type { Engine, Reader } from './engine.ts';
 
 /** Not `snapshots`: the JSON that format 1 kept there may differ from the state, and is ignored. */

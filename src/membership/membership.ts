@@ -1,8 +1,7 @@
 /** A member of a group of processes that find each other by gossip, and notice who is gone (`protocols/gossip`). */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { decodeValue, encodeValue, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
+import { copyValue, decodeValue, encodeValue, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
 import { SystemClock } from '../host/index.ts';
 import {
   defaultSwimConfig,

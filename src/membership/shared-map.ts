@@ -1,10 +1,10 @@
 /** A map that the members of a group share. Each answers from its own copy, and changes reach the others by gossip. */
 import { randomInt } from 'node:crypto';
-import { decodeValue, encodeValue, type HostJournal, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
+import { copyValue, decodeValue, encodeValue, type HostJournal, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
 import { JournalFile, SystemClock } from '../host/index.ts';
 import {
   type Entry,
+  Handover,
   type Lattice,
   newestWriteBy,
   Spreading,
@@ -12,7 +12,6 @@ import {
   type SpreadingMessage,
   spreadingRecords,
 } from '../protocols/gossip/index.ts';
-import { Handover } from '../protocols/gossip/internal.ts';
 
 export interface SharedMapOptions {
   /** How changes of one key are merged. The default keeps the newest write. `latticeOf` of `lightcone/crdt` creates other lattices. */

@@ -1,6 +1,5 @@
 /** The tags of a member: their size limit, and the field `offers`, which the application and `Discovery` must not take from each other. */
-import { encodeValue, LightconeError, type Value } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
+import { copyValue, encodeValue, LightconeError, type Value } from '../core/index.ts';
 
 /** The tags of all members travel in one message. */
 const MOST_TAG_BYTES = 2000;

@@ -3,6 +3,7 @@ export { Client, type ClientConfig, oneAnswer, uniqueId } from './client.ts';
 export { ConfigurationHistory, type InForceFrom } from './history.ts';
 export { type Journal, saveRecord } from './journal.ts';
 export { type Key, KeyValue, type KeyValueOp } from './key-value.ts';
+export { callMachine, type MachineResult, machineFailure, machineInput, recalledResult, rememberedAnswer } from './machine-call.ts';
 export { Outbox, type PendingWrite } from './outbox.ts';
 export { equalAnswers, QuorumClient, type QuorumClientConfig } from './quorum-client.ts';
 export { encodeReads, type PendingRead, ReadQueue } from './read-queue.ts';

@@ -1,6 +1,15 @@
 /** Calls the application's state machine so that its errors fail one client, and do not stop the replica. */
-import { decodeValue, encodeValue, equalValues, InvariantViolation, LightconeError, type Value } from '../core/index.ts';
-import { copyBytes, copyValue, setField } from '../core/internal.ts';
+import {
+  copyBytes,
+  copyValue,
+  decodeValue,
+  encodeValue,
+  equalValues,
+  InvariantViolation,
+  LightconeError,
+  setField,
+  type Value,
+} from '../core/index.ts';
 
 type Fields = { [key: string]: Value };
 

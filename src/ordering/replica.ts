@@ -23,8 +23,7 @@ import type {
   Value,
   Writer,
 } from '../core/index.ts';
-import { contentHash } from '../core/index.ts';
-import { checkRequestOrRead, isId } from '../core/internal.ts';
+import { checkRequestOrRead, contentHash, isId } from '../core/index.ts';
 import { callForResult, callMachine, machineInput, recalledResult, rememberedAnswer } from './machine-call.ts';
 import { Sessions } from './sessions.ts';
 import { valueBytes } from './value-bytes.ts';

@@ -4,7 +4,7 @@
  */
 import { makeSmall, type SearchOptions, type SmallFailure, search } from '../runner/index.ts';
 import type { FaultKind } from '../scenario/index.ts';
-import { type CampaignResult, type Failure, failsAlike, type Plan, type RunResult, type Subject, simulate } from '../catalog/index.ts';
+import { type CampaignResult, type Failure, failsAlike, type Plan, type RunResult, type Subject, simulate } from '../simulation/index.ts';
 import { NONE, OK } from '../trace/index.ts';
 import { takeComplaint } from './complaints.ts';
 import { disturbed } from './disturbance.ts';

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { LightconeError, type NodeId, Random } from '../core/index.ts';
 import { callersOf } from '../runner/index.ts';
 import type { FaultAction } from '../scenario/index.ts';
-import { type Plan, type RunControls, type Subject, simulate } from '../catalog/index.ts';
+import { type Plan, type RunControls, type Subject, simulate } from '../simulation/index.ts';
 import { type CheckedService, checkedService, programFaults, type ServiceDefinition } from './definition.ts';
 import type { Life } from './life.ts';
 import { NodeOfProgram } from './node-of-program.ts';

@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { LightconeError } from '../core/index.ts';
-import { simulate } from '../catalog/index.ts';
+import { simulate } from '../simulation/index.ts';
 import { defineProgram, drawProgramPlan, inTurn, simulatedProgram } from './index.ts';
 import { refuseOtherNode } from './node-internals.ts';
 import { clients, folder, removeFolder, run, store } from './testing.ts';

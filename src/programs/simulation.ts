@@ -1,7 +1,7 @@
 /** The way into a simulation of programs: installs what they see of Node.js, once, and gives each run a turn of the event loop. */
 
 import { syncBuiltinESMExports } from 'node:module';
-import type { Subject } from '../catalog/index.ts';
+import type { Subject } from '../simulation/index.ts';
 import { confineCallbacks } from './callbacks.ts';
 import { simulateClock } from './clock.ts';
 import { databasesReady } from './databases.ts';

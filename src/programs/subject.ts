@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import vm from 'node:vm';
 import { LightconeError, type NodeId, Random, type Reply, type Request, schema } from '../core/index.ts';
 import { type Fault, type FaultKind, resolveFault, targetResolver } from '../scenario/index.ts';
-import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../catalog/index.ts';
+import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../simulation/index.ts';
 import { type DatabaseName, databaseNames, databases, needDatabases } from './databases.ts';
 import { type CheckedProgram, type CheckedService, type DatabaseAddresses, type NodeAddress, programFaults } from './definition.ts';
 import { DATA_FOLDER } from './disk.ts';

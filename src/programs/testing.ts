@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { FaultKind } from '../scenario/index.ts';
-import { type Plan, type RunResult, simulate } from '../catalog/index.ts';
+import { type Plan, type RunResult, simulate } from '../simulation/index.ts';
 import type { ProgramDefinition } from './definition.ts';
 import { TRIED } from './node-internals.ts';
 import { inTurn, simulatedProgram } from './simulation.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { defineScenario, type Fault } from '../scenario/index.ts';
 import { raftSubject } from '../catalog/index.ts';
+import { defineScenario, type Fault } from '../scenario/index.ts';
 import { effectsInWords } from './evidence.ts';
 import { judgeScenario } from './scenario-checks.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { Value } from '../core/index.ts';
 import type { Fault } from '../scenario/index.ts';
-import { Recorder, type ReplayFile, type Subject, simulate } from '../catalog/index.ts';
+import { Recorder, type ReplayFile, type Subject, simulate } from '../simulation/index.ts';
 import { epochInWords, type FaultRecord, type Header, type MessageRecord, type OperationRecord, type TraceRecord } from '../trace/index.ts';
 import { type DiagramEvent, messageDiagram } from './message-diagram.ts';
 

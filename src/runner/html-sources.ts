@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism, release } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import type { Scenario } from '../scenario/index.ts';
-import type { Subject } from '../catalog/index.ts';
+import type { Subject } from '../simulation/index.ts';
 import { buildView, type TraceRecord } from '../trace/index.ts';
 import { failureStory } from './failure-story.ts';
 import type { LogLine, NodeLog } from './html-logs.ts';

@@ -1,19 +1,17 @@
 /** Runs the placement of a plan in the simulator, to hold the plan's figures against what a protocol does there. */
-import { LightconeError } from '../core/index.ts';
-import { type Plan, type PlannedNode, roundTripsOf } from '../planner/index.ts';
-import { defineScenario } from '../scenario/index.ts';
+
 import {
   defaultPaxosSettings,
   defaultPbftSettings,
   defaultRaftSettings,
-  type Observer,
   paxosSubject,
   pbftSubject,
   raftSubject,
-  type Settings,
-  type Subject,
-  simulate,
 } from '../catalog/index.ts';
+import { LightconeError } from '../core/index.ts';
+import { type Plan, type PlannedNode, roundTripsOf } from '../planner/index.ts';
+import { defineScenario } from '../scenario/index.ts';
+import { type Observer, type Settings, type Subject, simulate } from '../simulation/index.ts';
 import { planOf } from './simulated-scenario.ts';
 
 export interface SimulatedPlacement {

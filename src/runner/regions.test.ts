@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { defineScenario } from '../scenario/index.ts';
 import { raftSubject } from '../catalog/index.ts';
+import { defineScenario } from '../scenario/index.ts';
 import { runScenario } from './simulated-scenario.ts';
 
 test('no answer is faster than the way between the regions of client and leader', () => {

@@ -4,7 +4,7 @@
  */
 import type { CheckResult, Verdict } from '../checkers/index.ts';
 import type { CheckSpec, Scenario } from '../scenario/index.ts';
-import type { RunResult, Subject } from '../catalog/index.ts';
+import type { RunResult, Subject } from '../simulation/index.ts';
 import type { TraceView } from '../trace/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { validateSpec } from './check-spec.ts';

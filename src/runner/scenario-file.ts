@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 import { LightconeError } from '../core/index.ts';
 import { type DocumentKind, placeInText, readDocument, textOf } from '../documents/index.ts';
 import { parseScenario, type Scenario } from '../scenario/index.ts';
-import { parseReplay, type ReplayFile } from '../catalog/index.ts';
+import { parseReplay, type ReplayFile } from '../simulation/index.ts';
 
 const scenarioDocument: DocumentKind = { code: 'LC_SCENARIO', name: 'scenario' };
 

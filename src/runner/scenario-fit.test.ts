@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { type Fault, parseScenario } from '../scenario/index.ts';
 import { raftSubject } from '../catalog/index.ts';
+import { type Fault, parseScenario } from '../scenario/index.ts';
 import { judgeScenario } from './scenario-checks.ts';
 
 const scenario = (faults: readonly Fault[]) =>

@@ -13,7 +13,7 @@ import {
   type ShrinkOptions,
   type Subject,
   shrink,
-} from '../catalog/index.ts';
+} from '../simulation/index.ts';
 
 export interface SearchOptions extends Omit<CampaignOptions, 'keepGoing'> {
   /** Starts each run, if a run cannot start at any time: programs need a turn of the event loop. */

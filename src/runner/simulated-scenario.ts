@@ -15,7 +15,7 @@ import {
   type Settings,
   type Subject,
   simulate,
-} from '../catalog/index.ts';
+} from '../simulation/index.ts';
 import { type BeliefRecord, type Header, TRACE_VERSION, type TraceRecord, type TraceView, ViewBuilder } from '../trace/index.ts';
 import { FINAL_QUESTIONS, workloads } from '../workloads/index.ts';
 import { type FaultBite, NO_TARGET, RUN_OVER } from './evidence.ts';

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { paxosSubject, pbftSubject, raftSubject, tendermintSubject } from '../catalog/index.ts';
 import { defineScenario } from '../scenario/index.ts';
-import { paxosSubject, pbftSubject, raftSubject, type Subject, tendermintSubject } from '../catalog/index.ts';
+import type { Subject } from '../simulation/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { judgeScenario } from './scenario-checks.ts';
 import { smallerScenario } from './smaller-scenario.ts';

@@ -1,6 +1,6 @@
 /** Lets the validation suite test a simulated cluster. */
 import { defaultRaftConfig } from '../protocols/raft/index.ts';
-import type { Subject } from '../catalog/index.ts';
+import type { Subject } from '../simulation/index.ts';
 import { delayMs, runScenario, syncMs } from './simulated-scenario.ts';
 import type { Timing, ValidationTarget } from './validate/index.ts';
 

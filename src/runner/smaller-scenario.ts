@@ -1,6 +1,6 @@
 /** Reduces the faults of a simulated scenario that breaks a check. Equal scenarios give equal runs, so one run decides each. */
 import { type Scenario, smallerSchedules } from '../scenario/index.ts';
-import type { Subject } from '../catalog/index.ts';
+import type { Subject } from '../simulation/index.ts';
 import { judgeScenario } from './scenario-checks.ts';
 
 /** Returns the smallest scenario so far when `mayRun` returns false. */

@@ -2,8 +2,7 @@
  * Compares the states of all honest servers at the end of a run. Servers at equal positions must have equal states. The
  * state of the server that applied most must be the result of the agreed order, with each command applied once.
  */
-import { hashText, InvariantViolation, type NodeId } from '../core/index.ts';
-import { ComparisonWriter } from '../core/internal.ts';
+import { ComparisonWriter, hashText, InvariantViolation, type NodeId } from '../core/index.ts';
 import type { AgreedOrder } from './agreed-order.ts';
 import type { Disk } from './disk.ts';
 import type { AnyNode } from './subject.ts';

@@ -5,10 +5,8 @@
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { digest, LightconeError, Reader, Writer } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
-import { messageBytes, messageFrom } from '../crdt/index.ts';
-import { MAX_CHANGE_BYTES } from '../crdt/internal.ts';
+import { copyValue, digest, LightconeError, Reader, Writer } from '../core/index.ts';
+import { MAX_CHANGE_BYTES, messageBytes, messageFrom } from '../crdt/index.ts';
 import { type Connects, openLink, randomName } from './connects.ts';
 import { keepDamaged, replaceFile } from './durable-files.ts';
 import { deliver, storageError } from './errors.ts';

@@ -1,7 +1,6 @@
 /** Keeps a channel from sending or storing what its readers would refuse. */
 import { LightconeError } from '../core/index.ts';
-import { changeBytes, changeFrom, messageBytes, messageFrom } from '../crdt/index.ts';
-import { type ChangeMessage, MAX_CHANGE_BYTES, splitMessage } from '../crdt/internal.ts';
+import { type ChangeMessage, changeBytes, changeFrom, MAX_CHANGE_BYTES, messageBytes, messageFrom, splitMessage } from '../crdt/index.ts';
 
 /** Pieces get no smaller than this, whatever a server refuses. */
 export const MIN_PIECE_BYTES = 4096;

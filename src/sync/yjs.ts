@@ -3,8 +3,7 @@
  * editors for Yjs bind to `doc`. An update is read completely before it changes anything.
  */
 import * as Y from 'yjs';
-import { LightconeError } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
+import { copyValue, LightconeError } from '../core/index.ts';
 import { type DocumentChange, type MergeOptions, type Replicated, refuseOther } from '../crdt/index.ts';
 import { logError } from './errors.ts';
 import { alignContent, detach } from './yjs-content.ts';

@@ -3,8 +3,7 @@
  * nobody longer than it was told to, reads no more than a message can be, and believes nothing that is not signed.
  */
 import { randomUUID } from 'node:crypto';
-import { LightconeError, NodeHost, type NodeId } from '../core/index.ts';
-import { copyValue } from '../core/internal.ts';
+import { copyValue, LightconeError, NodeHost, type NodeId } from '../core/index.ts';
 import { generateNodeKey, Keyring, NodeEngine } from '../crypto/index.ts';
 import { engineKeys, SystemClock } from '../host/index.ts';
 import {

@@ -8,7 +8,7 @@ import {
   simulatedProgram,
   simulateProgram,
 } from '../../src/programs/index.ts';
-import { type RunResult, simulate } from '../../src/catalog/index.ts';
+import { type RunResult, simulate } from '../../src/simulation/index.ts';
 import { folder, installFrameworks } from '../frameworks/install.ts';
 import { careful, careless, firstLoss, libraries, runOfNotes } from './sqlite-notes.ts';
 

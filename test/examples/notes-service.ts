@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url';
 import definition from '../../examples/notes-service/program.ts';
 import { drawProgramPlan, inTurn, seedsInThisThread, simulatedProgram } from '../../src/programs/index.ts';
-import { simulate } from '../../src/catalog/index.ts';
+import { simulate } from '../../src/simulation/index.ts';
 import { root } from '../../tools/modules.ts';
 
 const simulated = simulatedProgram(definition, 'program.ts', pathToFileURL(`${root}/examples/notes-service/`));

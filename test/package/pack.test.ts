@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { builtModules, root } from '../../tools/modules.ts';
+import { root } from '../../tools/modules.ts';
 import { command, dependencies, installedPackage, systemNode } from '../support/installed-package.ts';
 
 const { home, installed } = installedPackage();
@@ -51,10 +51,12 @@ describe('the published package', () => {
   });
 
   it('opens every module, with types', () => {
-    const modules = builtModules().filter((name) => name !== 'cli');
+    const modules = Object.keys(JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')).exports)
+      .map((entry) => entry.slice(2))
+      .filter((name) => !['', 'yjs', 'package.json'].includes(name));
     const program = `for (const name of ${JSON.stringify(modules)}) if (Object.keys(await import('lightcone/' + name)).length > 0) console.log(name)`;
     expect(command('node', ['--input-type=module', '-e', program], home)).toEqual({ code: 0, out: `${modules.join('\n')}\n`, err: '' });
-    expect(modules.filter((name) => !existsSync(join(installed, 'dist', name, 'index.d.ts')))).toEqual([]);
+    expect(modules.filter((name) => !existsSync(join(installed, 'dist', 'api', `${name}.d.ts`)))).toEqual([]);
   });
 
   it('runs `npx lightcone --version`', () => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { type NodeId, type Proof, Random, type Value } from '../../src/core/index.ts';
 import type { Engine } from '../../src/crypto/index.ts';
 import { type EngineGroup, engineCases } from '../../src/crypto/testing.ts';
-import { SymbolicCrypto } from '../../src/catalog/index.ts';
+import { SymbolicCrypto } from '../../src/simulation/index.ts';
 
 /** One table is one cluster; each node may sign in its own name only. */
 function symbolic(table: SymbolicCrypto, id: NodeId): Engine {

@@ -16,7 +16,7 @@ import {
 } from '../../src/core/index.ts';
 import { KeyValue, openSession, Replica } from '../../src/ordering/index.ts';
 import { defaultPbftConfig, Pbft, Service } from '../../src/protocols/pbft/index.ts';
-import { drawPlan } from '../../src/catalog/index.ts';
+import { drawPlan } from '../../src/simulation/index.ts';
 import { anyValue, expectedOf } from '../support/odd-values.ts';
 
 type AnyNode = Node<unknown, unknown, unknown>;

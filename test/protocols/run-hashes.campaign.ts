@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { protocolNamed, protocolNames } from '../../src/cli/testing.ts';
 import { RollingHash } from '../../src/core/index.ts';
-import { drawPlan, simulate } from '../../src/catalog/index.ts';
+import { drawPlan, simulate } from '../../src/simulation/index.ts';
 
 const SEEDS = 200;
 

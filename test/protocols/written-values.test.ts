@@ -5,11 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it, vi } from 'vitest';
-import { Membership, SharedMap } from '../../src/membership/index.ts';
-import { contentHash, Reader, type Schema, schema, type Value, Writer } from '../../src/core/index.ts';
-import { copyValue } from '../../src/core/internal.ts';
+import { contentHash, copyValue, Reader, type Schema, schema, type Value, Writer } from '../../src/core/index.ts';
 import { generateNodeKey } from '../../src/crypto/index.ts';
 import { JournalFile } from '../../src/host/index.ts';
+import { Membership, SharedMap } from '../../src/membership/index.ts';
 import { decideTogether, serveVoter } from '../../src/vote-http/index.ts';
 import { anyValue, expectedOf } from '../support/odd-values.ts';
 

@@ -46,14 +46,14 @@ export const importRules: readonly Rule[] = [
   },
   {
     name: 'public-api',
-    instead: "import from the module's index.ts or internal.ts (tests: or its testing.ts)",
+    instead: "import from the module's index.ts (tests: or its testing.ts)",
     check(file, complain) {
       for (const { from, at } of importsOf(file)) {
         const path = resolveImport(file, from);
         const other = moduleOf(path ?? '');
-        if (path === null || other === null || other === file.module) continue;
+        if (path === null || other === null || other === file.module || other === 'api') continue;
         // Public APIs of their own: not everybody has Yjs, or Node.js.
-        const allowed = [`src/${other}/index.ts`, `src/${other}/internal.ts`, 'src/sync/yjs.ts', 'src/sync/node.ts'];
+        const allowed = [`src/${other}/index.ts`, 'src/sync/yjs.ts', 'src/sync/node.ts', 'src/runner/vitest.ts'];
         if (file.kind === 'test' || file.kind === 'testing') allowed.push(`src/${other}/testing.ts`, `src/${other}/main.ts`);
         if (!allowed.includes(path)) complain(at, `import of ${path}`);
       }
@@ -105,8 +105,7 @@ export function neverImported(files: readonly SourceFile[]): string[] {
     const [, name = ''] = /^declare module '([^']+)'/m.exec(file.text) ?? [];
     if (file.path.endsWith('.d.ts') && packages.has(name)) imported.add(file.path);
   }
-  const entry = (file: SourceFile): boolean =>
-    file.kind === 'api' || file.kind === 'test' || /^src\/(cli\/worker|runner\/vitest|sync\/(node|yjs))\.ts$/.test(file.path);
+  const entry = (file: SourceFile): boolean => file.kind === 'api' || file.kind === 'test' || file.path === 'src/cli/shell/worker.ts';
   return files.filter((file) => file.module !== null && !entry(file) && !imported.has(file.path)).map((file) => file.path);
 }
 

@@ -26,7 +26,8 @@ export const shapeRules: readonly Rule[] = [
     instead: 'kebab-case, and the name of the thing',
     check(file, complain) {
       const name = file.path.slice(file.path.lastIndexOf('/') + 1);
-      if (!/^[a-z0-9]+(-[a-z0-9]+)*(\.(test|ci|campaign|soak|bench|config|(ci|all|campaign|soak)\.config|d))?\.tsx?$/.test(name)) complain(0, name);
+      if (!/^[a-z0-9]+(-[a-z0-9]+)*(\.(test|ci|campaign|soak|bench|config|(ci|all|campaign|soak)\.config|d))?\.tsx?$/.test(name))
+        complain(0, name);
     },
   },
   {

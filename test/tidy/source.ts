@@ -12,7 +12,7 @@ export interface Tree {
   readonly [field: string]: unknown;
 }
 
-/** `api`: the index.ts of a module. `testing`: the exports of a module for tests. `test`: tests, campaigns, benchmarks and tools. */
+/** `api`: an entry point, or the index.ts of a module. `testing`: the exports of a module for tests. `test`: tests, campaigns, benchmarks and tools. */
 export type Kind = 'source' | 'api' | 'testing' | 'test';
 
 export interface SourceFile {
@@ -44,6 +44,7 @@ function kindOfFile(path: string): Kind {
   const name = path.slice(path.lastIndexOf('/') + 1);
   if (!/^(src|web)\//.test(path) || /\.(test|ci|campaign|soak|bench)\.ts$/.test(name)) return 'test';
   if (/^testing(-.*)?\.ts$/.test(name) || path.includes('/testing/')) return 'testing';
+  if (path.startsWith('src/api/')) return 'api';
   return name === 'index.ts' && moduleOf(path) !== null && dirname(path) === `src/${moduleOf(path)}` ? 'api' : 'source';
 }
 

@@ -7,7 +7,7 @@ import { forgottenFields } from './copies.ts';
 import { importRings, importRules, neverImported } from './imports.ts';
 import { apply, describeComplaint } from './rule.ts';
 import { shapeRules } from './shape.ts';
-import { allFiles, readSources } from './source.ts';
+import { allFiles, isTree, readSources, type Tree } from './source.ts';
 
 const files = readSources();
 const modules = builtModules();
@@ -47,14 +47,14 @@ describe('every rule holds in the whole project', () => {
 });
 
 describe('every module', () => {
-  const { exports } = json('package.json') as { exports: { [name: string]: unknown } };
-
   it('is in a layer', () => {
     expect(modules.filter((module) => layerOf(module) < 0)).toEqual([]);
   });
 
-  it('has a public API and a README', () => {
-    const wanted = modules.flatMap((module) => ['index.ts', 'README.md'].map((name) => `src/${module}/${name}`));
+  it('has an index.ts and a README', () => {
+    const wanted = modules
+      .filter((module) => module !== 'api')
+      .flatMap((module) => ['index.ts', 'README.md'].map((name) => `src/${module}/${name}`));
     expect(wanted.filter((path) => !existsSync(join(root, path)))).toEqual([]);
   });
 
@@ -68,17 +68,22 @@ describe('every module', () => {
     expect(compiled('src/tsconfig.pure.json')).toEqual({ include: pure.map((name) => `${name}/**/*.ts`), exclude: tests });
     expect(compiled('src/tsconfig.json')).toEqual({ include: ['**/*.ts'], exclude: [...tests, ...pure] });
   });
+});
 
-  it('is exported by the package, the command line aside', () => {
-    const wanted = Object.fromEntries(
-      modules
-        .filter((module) => module !== 'cli')
-        .map((module) => [`./${module}`, { types: `./dist/${module}/index.d.ts`, default: `./dist/${module}/index.js` }]),
-    );
-    // Entries of their own: for tests, for what no browser has, and for a package that not everybody has.
-    const vitest = { types: './dist/runner/vitest.d.ts', default: './dist/runner/vitest.js' };
-    const yjs = { types: './dist/sync/yjs.d.ts', default: './dist/sync/yjs.js' };
-    const node = { types: './dist/sync/node.d.ts', default: './dist/sync/node.js' };
-    expect(exports).toEqual({ ...wanted, './vitest': vitest, './sync/node': node, './yjs': yjs, './package.json': './package.json' });
+describe('src/api', () => {
+  const entries = files.filter((file) => file.module === 'api');
+
+  it('has one file for each entry point of the package', () => {
+    const { exports } = json('package.json') as { exports: unknown };
+    const wanted = entries.map(({ path }) => {
+      const name = path.slice('src/api/'.length, -'.ts'.length);
+      return [name === 'index' ? '.' : `./${name}`, { types: `./dist/api/${name}.d.ts`, default: `./dist/api/${name}.js` }];
+    });
+    expect(exports).toEqual({ ...Object.fromEntries(wanted), './package.json': './package.json' });
+  });
+
+  it('only re-exports names, and lists each of them', () => {
+    const isReExport = (statement: Tree) => statement.type === 'ExportNamedDeclaration' && isTree(statement.source);
+    expect(entries.filter(({ tree }) => !(tree.body as Tree[]).every(isReExport)).map(({ path }) => path)).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@
  */
 import { Writer } from '../../src/core/index.ts';
 import type { Fault } from '../../src/scenario/index.ts';
-import { type Observer, type Plan, type Settings, type Subject, simulate } from '../../src/catalog/index.ts';
+import { type Observer, type Plan, type Settings, type Subject, simulate } from '../../src/simulation/index.ts';
 
 /** One message delay. */
 export const DELAY_US = 10_000;

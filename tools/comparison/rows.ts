@@ -1,5 +1,6 @@
 /** The protocols that are compared, with how each is simulated. */
-import { type ComparedProtocol, protocols, type Subject } from '../../src/catalog/index.ts';
+import { protocols } from '../../src/catalog/index.ts';
+import type { ComparedProtocol, Subject } from '../../src/simulation/index.ts';
 
 export interface ComparedSubject extends ComparedProtocol {
   readonly subject: Subject;

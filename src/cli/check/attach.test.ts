@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { check } from './check.ts';
 import { run } from '../shell/main.ts';
 import { recordingIo } from '../testing.ts';
+import { check } from './check.ts';
 
 const three = '127.0.0.1:1,127.0.0.1:2,127.0.0.1:3';
 

@@ -5,11 +5,11 @@ import type { Scenario } from '../../scenario/index.ts';
 import type { System } from '../../systems/index.ts';
 import { workloadNamed } from '../../workloads/index.ts';
 import { Arguments, usageError } from '../shell/arguments.ts';
-import { scenarioOf } from './check-system.ts';
 import { parseTime } from '../shell/duration.ts';
-import { nemesisOf } from './own-network.ts';
 import { isModule } from '../shell/user-module.ts';
 import type { Option } from '../shell/verb.ts';
+import { scenarioOf } from './check-system.ts';
+import { nemesisOf } from './own-network.ts';
 
 export const campaignOptions: readonly Option[] = [
   {

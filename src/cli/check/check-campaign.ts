@@ -25,13 +25,13 @@ import {
 } from '../../runner/index.ts';
 import { binariesOf, type System } from '../../systems/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
-import { campaignState, type ShrinkChoice, shrinkChoice } from './campaign-options.ts';
 import { timeLeft } from '../shell/duration.ts';
 import { annotate, counted, fitted, summarise } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
-import { localLauncher } from '../worker/run-process.ts';
 import { isModule } from '../shell/user-module.ts';
 import type { Io } from '../shell/verb.ts';
+import { localLauncher } from '../worker/run-process.ts';
+import { campaignState, type ShrinkChoice, shrinkChoice } from './campaign-options.ts';
 
 const TICK_MS = 1000;
 /**

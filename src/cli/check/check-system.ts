@@ -19,14 +19,14 @@ import type { Scenario } from '../../scenario/index.ts';
 import type { System } from '../../systems/index.ts';
 import { workloadNamed, workloads } from '../../workloads/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
-import { attachmentOf, calmScenario, shownEndpoints } from './attach.ts';
 import { parseTime, timeLeft } from '../shell/duration.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
-import { nemesisOf } from './own-network.ts';
-import { protocolNames } from '../simulate/protocols.ts';
 import { annotate, fitted, inColumns, summarise, verbatim, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
+import { protocolNames } from '../simulate/protocols.ts';
+import { attachmentOf, calmScenario, shownEndpoints } from './attach.ts';
+import { nemesisOf } from './own-network.ts';
 
 const DEFAULT_TIME_MS = 20_000;
 const DEFAULT_NODES = 3;

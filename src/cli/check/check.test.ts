@@ -2,10 +2,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { check } from './check.ts';
 import { run } from '../shell/main.ts';
 import { annotate } from '../shell/report.ts';
 import { recordingIo } from '../testing.ts';
+import { check } from './check.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-check-'));
 afterAll(() => rmSync(folder, { recursive: true }));

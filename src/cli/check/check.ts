@@ -2,15 +2,15 @@
 import { isolationLevels, modelCheckers, models } from '../../checkers/index.ts';
 import { timeUnits, traceFormats } from '../../trace/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
+import { listed } from '../shell/listed.ts';
+import type { Io, Option, Verb } from '../shell/verb.ts';
 import { attachOptions } from './attach.ts';
 import { campaignOptions, isCampaign } from './campaign-options.ts';
 import { checkCampaign } from './check-campaign.ts';
 import { checkRecorded } from './check-history.ts';
 import { checkOnce, listScenarios } from './check-system.ts';
-import { listed } from '../shell/listed.ts';
 import { inOwnNetwork, needsOwnNetwork } from './own-network.ts';
 import { isHistory, systemOf, systemsInWords } from './system-module.ts';
-import type { Io, Option, Verb } from '../shell/verb.ts';
 
 const ofSystem: readonly Option[] = [
   { name: 'scenario', kind: 'text', value: 'NAME|FILE', summary: 'a scenario of the system, or a YAML file; `list` shows the scenarios' },

@@ -1,15 +1,15 @@
 /** `lightcone demo` finds a known bug, shrinks the failure and explains it. It then shows the same run without the bug. */
 import { exitCodes, LightconeError } from '../../core/index.ts';
 import { makeSmall, search } from '../../runner/index.ts';
-import { simulate } from '../../catalog/index.ts';
+import { simulate } from '../../simulation/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';
-import { protocolNamed } from '../simulate/protocols.ts';
 import { counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
-import { tellSmall } from '../simulate/simulate-report.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { protocolNamed } from '../simulate/protocols.ts';
+import { tellSmall } from '../simulate/simulate-report.ts';
 
 const MUTANT = 'follower-reads-alone';
 const NODES = 3;

@@ -19,9 +19,9 @@ import {
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { fileError, refuseUnwritable, writeOutputPieces } from '../shell/output-file.ts';
-import { textLines } from './text-lines.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { textLines } from './text-lines.ts';
 
 /** Events that are printed or written in one piece. */
 const PIECE = 500;

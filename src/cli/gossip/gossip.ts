@@ -1,14 +1,14 @@
 /** `lightcone gossip join` is a member of a group of processes, and says who else comes and goes. */
 import { once } from 'node:events';
-import { type GroupMember, Membership, type Refusal } from '../../membership/index.ts';
 import { exitCodes, LightconeError, type Value } from '../../core/index.ts';
+import { type GroupMember, Membership, type Refusal } from '../../membership/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
-import { spreadNews } from './gossip-spread.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';
 import { counted } from '../shell/report.ts';
 import { secretText } from '../shell/secret.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { spreadNews } from './gossip-spread.ts';
 
 /** Where the first member on a machine listens. */
 const FIRST_PORT = 7946;

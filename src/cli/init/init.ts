@@ -9,11 +9,11 @@ import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
-import { initFiles, programFiles, protocolFiles } from './init-files.ts';
 import { listed } from '../shell/listed.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';
 import { isCode } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { initFiles, programFiles, protocolFiles } from './init-files.ts';
 
 export const initVerb: Verb = {
   ...listed.init,

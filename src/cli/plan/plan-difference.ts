@@ -1,7 +1,7 @@
 /** What a change of a plan does: figures before and after, side by side. */
 import type { Answer } from '../../planner/index.ts';
-import { msText, upText, waits } from './plan-sections.ts';
 import type { Section } from '../shell/sections.ts';
+import { msText, upText, waits } from './plan-sections.ts';
 
 export interface Difference {
   readonly headline: string;

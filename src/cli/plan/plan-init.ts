@@ -4,10 +4,10 @@ import { LightconeError } from '../../core/index.ts';
 import { type PlanInput, parsePlan } from '../../planner/index.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';
-import { planFrom } from './plan-from.ts';
-import { questions } from './questions.ts';
 import { wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
+import { planFrom } from './plan-from.ts';
+import { questions } from './questions.ts';
 
 /** `frankfurt 2, virginia 2`, with or without colons. */
 function numbersByRegion(answer: string): { readonly [region: string]: number } {

@@ -5,15 +5,15 @@ import { exitCodes } from '../../core/index.ts';
 import { type DocumentKind, readDocument, textOf } from '../../documents/index.ts';
 import { type Answer, answer, ledFrom, type Plan, parsePlan, without, withRegion } from '../../planner/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
-import { loadLinearSolver } from './linear-solver.ts';
 import { listed } from '../shell/listed.ts';
 import { fileError, refuseExisting, writeOutput } from '../shell/output-file.ts';
+import { type Report, type Section, sectionsAsMarkdown, sectionsAsText } from '../shell/sections.ts';
+import type { Io, Verb } from '../shell/verb.ts';
+import { loadLinearSolver } from './linear-solver.ts';
 import { audited } from './plan-audit.ts';
 import { planDifference } from './plan-difference.ts';
 import { initPlan } from './plan-init.ts';
 import { msText, planSections, summary } from './plan-sections.ts';
-import { type Report, type Section, sectionsAsMarkdown, sectionsAsText } from '../shell/sections.ts';
-import type { Io, Verb } from '../shell/verb.ts';
 
 const planDocument: DocumentKind = { code: 'LC_PLAN', name: 'plan' };
 

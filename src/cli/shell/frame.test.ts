@@ -3,11 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { InvariantViolation, LightconeError, nearest } from '../../core/index.ts';
+import { recordingIo } from '../testing.ts';
 import { Arguments } from './arguments.ts';
 import { run } from './main.ts';
-
 import { writeOutput } from './output-file.ts';
-import { recordingIo } from '../testing.ts';
 import type { Verb } from './verb.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-cli-'));

@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { parseReplay, simulate } from '../../catalog/index.ts';
-import { run } from './main.ts';
+import { parseReplay, simulate } from '../../simulation/index.ts';
 import { protocolNamed } from '../simulate/protocols.ts';
-import { rerunCommand } from './rerun.ts';
 import { untilMs } from '../simulate/simulate.ts';
 import { recordingIo } from '../testing.ts';
+import { run } from './main.ts';
+import { rerunCommand } from './rerun.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-verbs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

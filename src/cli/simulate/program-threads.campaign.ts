@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { searchProgram, simulatedProgram } from '../../programs/index.ts';
 import { folder, removeFolder, store } from '../../programs/testing.ts';
-import { seedsInThreads } from './program-threads.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
+import { seedsInThreads } from './program-threads.ts';
 
 afterAll(removeFolder);
 

@@ -1,11 +1,11 @@
 /** `lightcone simulate --explore` explores small clusters exhaustively, then takes random walks through larger ones. */
 import { exitCodes } from '../../core/index.ts';
-import type { ExploredPart, ProtocolExploration, Truncation } from '../../catalog/index.ts';
+import type { ExploredPart, ProtocolExploration, Truncation } from '../../simulation/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
-import type { CalledProtocol } from './protocols.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
+import type { CalledProtocol } from './protocols.ts';
 
 const STEPS_SHOWN = 40;
 const PROGRESS_MS = 200;

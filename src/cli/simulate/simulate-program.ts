@@ -5,15 +5,15 @@ import { exitCodes } from '../../core/index.ts';
 import { inTurn, programFaults, type SimulatedProgram, searchProgram, simulatedProgram, smallFailure } from '../../programs/index.ts';
 import { failureDocument, htmlReport, readReplayFile } from '../../runner/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
-import type { CampaignResult, Failure } from '../../catalog/index.ts';
+import type { CampaignResult, Failure } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
-import { seedsInThreads } from './program-threads.ts';
 import { annotate, counted } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
+import type { Io } from '../shell/verb.ts';
+import { seedsInThreads } from './program-threads.ts';
 import { runReplay } from './simulate-replay.ts';
 import { announceSearch, failureJson, searchJson, showFailure, showSearched } from './simulate-report.ts';
-import type { Io } from '../shell/verb.ts';
 
 export interface SeedsAsked {
   readonly firstSeed: number;

@@ -1,12 +1,12 @@
 /** `lightcone simulate --scenario FILE` for a file that `--save` wrote: repeats that run step by step. */
 import { exitCodes } from '../../core/index.ts';
-import { type ReplayFile, simulate } from '../../catalog/index.ts';
+import { type ReplayFile, simulate } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
-import type { CalledProtocol } from './protocols.ts';
 import { annotate, counted, figure } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
-import { tellSmall } from './simulate-report.ts';
 import type { Io } from '../shell/verb.ts';
+import type { CalledProtocol } from './protocols.ts';
+import { tellSmall } from './simulate-report.ts';
 
 export function runReplay(
   protocol: Pick<CalledProtocol, 'name' | 'called' | 'subject'>,

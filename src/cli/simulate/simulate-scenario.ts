@@ -13,14 +13,14 @@ import {
   smallerScenario,
 } from '../../runner/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
-import type { Subject } from '../../catalog/index.ts';
+import type { Subject } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
-import { type CalledProtocol, protocolNames } from './protocols.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
-import { runReplay } from './simulate-replay.ts';
 import type { Io } from '../shell/verb.ts';
+import { type CalledProtocol, protocolNames } from './protocols.ts';
+import { runReplay } from './simulate-replay.ts';
 
 /** The mutant that the scenario names. */
 function mutantIn(named: Value | undefined): string | undefined {

@@ -1,5 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
-import { campaign, crdtMutantsOf } from '../../catalog/index.ts';
+import { crdtMutantsOf } from '../../catalog/index.ts';
+import { campaign } from '../../simulation/index.ts';
 import { text } from './text-protocol.ts';
 
 beforeAll(async () => text.load?.());

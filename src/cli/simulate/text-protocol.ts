@@ -1,7 +1,9 @@
 /** A shared text on the command line: `text`. It needs the package `yjs`. */
+
+import { type Edit, type ReplicatedText, replicatedType, textKind } from '../../catalog/index.ts';
 import { LightconeError } from '../../core/index.ts';
 import type { DocumentChange } from '../../crdt/index.ts';
-import { type Edit, type ProtocolDefinition, type ReplicatedText, replicatedType, textKind } from '../../catalog/index.ts';
+import type { ProtocolDefinition } from '../../simulation/index.ts';
 import type * as Yjs from '../../sync/yjs.ts';
 
 /** Yjs is loaded only for those who simulate a text. */

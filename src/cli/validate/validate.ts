@@ -2,11 +2,11 @@
 import { simulatorTarget, type TestResult, validate, validationExit, validationJson } from '../../runner/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
-import { protocolNamed, validatedNames } from '../simulate/protocols.ts';
 import { annotate, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
-import { resultInWords, skippedInWords, summaryInWords, titleOf } from './validate-words.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { protocolNamed, validatedNames } from '../simulate/protocols.ts';
+import { resultInWords, skippedInWords, summaryInWords, titleOf } from './validate-words.ts';
 
 const TESTS = 7;
 

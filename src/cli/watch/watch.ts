@@ -1,6 +1,13 @@
 /** `lightcone watch` asks the servers of running clusters who leads, once or every second, and only reads. */
 import { exitCodes } from '../../core/index.ts';
-import { addressForms, clusterCollector, createMonitor, type Observation, TIMEOUT_MS, type WatchConfiguration } from '../../monitor/index.ts';
+import {
+  addressForms,
+  clusterCollector,
+  createMonitor,
+  type Observation,
+  TIMEOUT_MS,
+  type WatchConfiguration,
+} from '../../monitor/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import type { Io, Verb } from '../shell/verb.ts';

@@ -18,14 +18,14 @@ import {
   workAtQueue,
 } from '../../runner/index.ts';
 import { doctor, systems } from '../../systems/index.ts';
+import { systemOf } from '../check/system-module.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
 import { listed } from '../shell/listed.ts';
 import { counted, wrapped } from '../shell/report.ts';
-import { type EndedRun, runProcess } from './run-process.ts';
-import { systemOf } from '../check/system-module.ts';
 import { isModule } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { type EndedRun, runProcess } from './run-process.ts';
 
 export const workerVerb: Verb = {
   ...listed.worker,

@@ -2,8 +2,16 @@
  * The state that follows from the agreed order: one replica that receives only the commands. All other replicas must
  * reach the same state.
  */
-import { type Command, digest, type Effects, type Node, type OrderingIndication, type RequestInput, type Value } from '../../core/index.ts';
-import { ComparisonWriter } from '../../core/internal.ts';
+import {
+  type Command,
+  ComparisonWriter,
+  digest,
+  type Effects,
+  type Node,
+  type OrderingIndication,
+  type RequestInput,
+  type Value,
+} from '../../core/index.ts';
 import { KeyValue, Replica, type ReplicaConfig } from '../index.ts';
 
 const nothing = (): void => {};

@@ -3,7 +3,7 @@
  * session is one transaction, however often it is repeated. The client gets its answer once the transaction is decided.
  */
 import type { NodeId, Reply, RequestInput, Value, Writer } from '../../core/index.ts';
-import { checkRequest } from '../../core/internal.ts';
+import { checkRequest } from '../../core/index.ts';
 import { type OutOf, SiteNode } from './site.ts';
 import { keyOf, type TransactionId, transactionOf } from './transaction.ts';
 

@@ -1,3 +1,4 @@
+export { Handover } from './handover.ts';
 export { isPresent, type Member, memberSchema, replaces, type Status } from './member.ts';
 export type { Entry } from './merkle.ts';
 export type { News } from './news.ts';

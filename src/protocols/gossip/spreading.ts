@@ -18,8 +18,7 @@ import {
   type Token,
   type Value,
 } from '../../core/index.ts';
-import { type Journal, saveRecord } from '../../ordering/index.ts';
-import { callMachine } from '../../ordering/internal.ts';
+import { callMachine, type Journal, saveRecord } from '../../ordering/index.ts';
 import {
   allEntries,
   differing,

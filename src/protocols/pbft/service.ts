@@ -4,7 +4,7 @@
  * digest.
  */
 import type { NodeId, StateMachine, Value, Writer } from '../../core/index.ts';
-import { callMachine, type MachineResult, machineFailure, machineInput, rememberedAnswer } from '../../ordering/internal.ts';
+import { callMachine, type MachineResult, machineFailure, machineInput, rememberedAnswer } from '../../ordering/index.ts';
 import type { PbftRequest } from './batch.ts';
 
 export interface LastReply {

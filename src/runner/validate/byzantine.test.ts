@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { paxosSubject, raftSubject } from '../../catalog/index.ts';
 import { SCENARIO_VERSION, type Scenario } from '../../scenario/index.ts';
 import { toyAgreement } from '../../simulation/testing.ts';
-import { paxosSubject, raftSubject } from '../../catalog/index.ts';
 import { simulatorTarget } from '../simulator-target.ts';
 import { byzantineFaultTolerance, networkPartitionByzantine } from './byzantine.ts';
 import type { ValidationTarget } from './index.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Raft } from '../../protocols/raft/index.ts';
 import { raftSubject } from '../../catalog/index.ts';
+import { Raft } from '../../protocols/raft/index.ts';
 import { OK, type TraceView } from '../../trace/index.ts';
 import { simulatorTarget } from '../simulator-target.ts';
 import { type TestResult, type ValidationTarget, validate, validationExit, validationJson } from './index.ts';

@@ -3,8 +3,7 @@
  * deterministic, a transition is computed once for each (state, input) and then remembered. `choose` creates branches:
  * the step is repeated for each sequence of choices.
  */
-import { InvariantViolation, type NodeId, type Value } from '../../core/index.ts';
-import { ComparisonWriter } from '../../core/internal.ts';
+import { ComparisonWriter, InvariantViolation, type NodeId, type Value } from '../../core/index.ts';
 import { ByteTable, ListTable, TupleTable } from './interning.ts';
 import type { AnyNode, LocalState, Outcome, Parcel, Registry } from './local-state.ts';
 import { Transition } from './transition.ts';

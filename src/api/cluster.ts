@@ -1,0 +1,13 @@
+/** The entry point `lightcone/cluster`. */
+export {
+  Discovery,
+  type GroupMember,
+  type Instance,
+  type JoinOptions,
+  type LinkOptions,
+  Links,
+  Membership,
+  type Refusal,
+  SharedMap,
+  type SharedMapOptions,
+} from '../membership/index.ts';

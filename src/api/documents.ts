@@ -1,0 +1,2 @@
+/** The entry point `lightcone/documents`. */
+export { type DocumentKind, placeInText, readDocument, textOf } from '../documents/index.ts';

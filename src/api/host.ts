@@ -1,0 +1,2 @@
+/** The entry point `lightcone/host`. */
+export { engineKeys, JournalFile, SystemClock } from '../host/index.ts';

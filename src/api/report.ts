@@ -1,0 +1,2 @@
+/** The entry point `lightcone/report`. */
+export { type PageName, pageTemplate } from '../report/index.ts';

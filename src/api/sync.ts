@@ -1,0 +1,17 @@
+/** The entry point `lightcone/sync`. */
+export {
+  type AnyData,
+  answerExchange,
+  type Connects,
+  exchange,
+  exchangeOverHttp,
+  type HttpOptions,
+  indexedDbStorage,
+  type KeepOptions,
+  keepReplicating,
+  replicateOver,
+  type SavedOptions,
+  SavedReplica,
+  type SocketLike,
+  type Storage,
+} from '../sync/index.ts';

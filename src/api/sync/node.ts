@@ -1,0 +1,11 @@
+/** The entry point `lightcone/sync/node`. */
+export {
+  acceptWebSocket,
+  answerHttp,
+  exchangeInFolder,
+  fileStorage,
+  type NatsLink,
+  type NatsOptions,
+  replicateOverNats,
+  type ServerOptions,
+} from '../../sync/node.ts';

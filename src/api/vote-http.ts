@@ -1,0 +1,22 @@
+/** The entry point `lightcone/vote-http`. */
+export {
+  type DecideOptions,
+  type Decision,
+  decideTogether,
+  generateKeyFile,
+  generateNodeKey,
+  liarsIn,
+  loadNodeKey,
+  type NodeKey,
+  publicKeyText,
+  type RunningVoter,
+  type SignedDecision,
+  type Strategy,
+  saveNodeKey,
+  serveVoter,
+  type Verification,
+  type VerifyOptions,
+  type VoterAddress,
+  type VoterOptions,
+  verifyDecision,
+} from '../vote-http/index.ts';
