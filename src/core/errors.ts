@@ -128,3 +128,8 @@ export class InvariantViolation extends Error {
 export function invariant(holds: boolean, name: string, message: string): asserts holds {
   if (!holds) throw new InvariantViolation(name, message);
 }
+
+/** Reports that the invariant `name` does not hold. */
+export function fail(name: string, message: string): never {
+  throw new InvariantViolation(name, message);
+}

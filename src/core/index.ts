@@ -13,6 +13,7 @@ export {
   type ErrorKind,
   errorKinds,
   exitCodes,
+  fail,
   InvariantViolation,
   invariant,
   LightconeError,

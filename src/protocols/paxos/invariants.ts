@@ -4,17 +4,13 @@
  * new leader proposes what phase 1 found (Lamport 2001, P1a, P2c; Flexible Paxos 3). The checks see everything and
  * change nothing.
  */
-import { equalValues, InvariantViolation, type NodeId } from '../../core/index.ts';
+import { equalValues, fail, type NodeId } from '../../core/index.ts';
 import { type Ballot, showBallot } from './ballot.ts';
 import { type Configuration, quorumProblem, type Reconfiguration } from './configuration.ts';
 import { Disk, Seen } from './invariants-memory.ts';
 import { type Entry, entryKinds, messageTypes, type PaxosMessage } from './message.ts';
 import type { Paxos } from './paxos.ts';
 import type { PaxosRecord } from './record.ts';
-
-function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
-}
 
 const same = (a: Entry, b: Entry): boolean =>
   a === b || (a.session === b.session && a.id === b.id && a.kind === b.kind && equalValues(a.op, b.op));

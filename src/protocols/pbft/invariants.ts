@@ -3,7 +3,7 @@
  * their messages, certificates and executions. The checks see everything, change nothing, and do not apply to Byzantine
  * replicas.
  */
-import { contentHash, equalValues, InvariantViolation, type NodeId, type Value } from '../../core/index.ts';
+import { contentHash, equalValues, fail, type NodeId, type Value } from '../../core/index.ts';
 import { batchDigest, type Digest } from './batch.ts';
 import { quorumOf, weakOf } from './config.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
@@ -14,10 +14,6 @@ import { referenceDecision } from './reference.ts';
 import { MOST_PRE_PREPARED } from './slot.ts';
 import { type Known, Truth } from './truth.ts';
 import { type NewView, newViewContent, type StableProof, type ViewChange, viewChangeContent } from './view-change.ts';
-
-function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
-}
 
 /** What was last seen of one replica, in one life. */
 class Seen {

@@ -3,16 +3,12 @@
  * each node is compared with what was seen of it before, so the work is proportional to the changes. The checks see
  * everything and change nothing.
  */
-import { equalValues, InvariantViolation, type NodeId } from '../../core/index.ts';
+import { equalValues, fail, type NodeId } from '../../core/index.ts';
 import { type Configuration, isJoint } from './confchange.ts';
 import type { ConfigurationAt } from './log.ts';
 import { type Entry, entryKinds, messageTypes, type RaftMessage } from './message.ts';
 import type { Raft } from './raft.ts';
 import type { RaftRecord } from './record.ts';
-
-function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
-}
 
 /** What was last seen of one node, in one life. */
 class Seen {

@@ -3,14 +3,10 @@
  * agreement. AC2: stability. AC3: commit only if all voted yes. AC4: abort only for a reason. Each protocol adds the
  * promises of its own messages.
  */
-import { InvariantViolation, type NodeId, type Value } from '../../../core/index.ts';
+import { fail, type NodeId, type Value } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
 import { type CommitIndication, type CommitRecord, DecisionWatch, keyOf, Ledger, type TransactionId } from '../index.ts';
-
-export function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
-}
 
 interface Begun {
   readonly atUs: number;

@@ -4,7 +4,7 @@
  * AC4: abort only for a reason. After a crash these promises rely on the disk, so a node must write before it speaks,
  * as far as its presumption requires that (Mohan, Lindsay, Obermarck 1986, 3).
  */
-import { InvariantViolation, type NodeId, type Value } from '../../../core/index.ts';
+import { fail, type NodeId, type Value } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
 import {
@@ -17,10 +17,6 @@ import {
   type TransactionId,
 } from '../index.ts';
 import type { CommitSettings } from './commit-settings.ts';
-
-function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
-}
 
 const at = (tx: string, id: NodeId): string => `${tx}@${id}`;
 const word = (commit: boolean): string => (commit ? 'commit' : 'abort');

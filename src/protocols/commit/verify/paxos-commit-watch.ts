@@ -3,9 +3,10 @@
  * their disks. A decision needs a quorum of acceptors in one ballot for every resource manager.
  */
 import type { NodeId } from '../../../core/index.ts';
+import { fail } from '../../../core/index.ts';
 import type { AnyNode } from '../../../simulation/index.ts';
 import { type InstanceVote, keyOf, type PaxosCommitMessage, type PaxosCommitRecord, type TransactionId } from '../index.ts';
-import { AtomicWatch, fail } from './atomic-watch.ts';
+import { AtomicWatch } from './atomic-watch.ts';
 import { acceptorsAmong } from './paxos-commit-settings.ts';
 
 /** The records on one acceptor's disk about one transaction. */

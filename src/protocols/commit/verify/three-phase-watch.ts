@@ -4,8 +4,9 @@
  * condition: no committable state next to a non-committable one).
  */
 import type { NodeId } from '../../../core/index.ts';
+import { fail } from '../../../core/index.ts';
 import { keyOf, type ThreePhaseMessage, type ThreePhaseRecord, type TransactionId } from '../index.ts';
-import { AtomicWatch, fail } from './atomic-watch.ts';
+import { AtomicWatch } from './atomic-watch.ts';
 
 export class ThreePhaseWatch extends AtomicWatch {
   /** By transaction: the sites that are prepared and have not failed since, and those that are precommitted. */

@@ -4,7 +4,7 @@
  * The paper allows reversals after slow blocks (partition, pause, private mining), so they are counted but are no
  * violation.
  */
-import { InvariantViolation, type NodeId } from '../../../core/index.ts';
+import { fail, type NodeId } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
 import {
@@ -19,10 +19,6 @@ import {
 } from '../index.ts';
 import { ChainJudge, short } from './chain-judge.ts';
 import { Hearing } from './hearing.ts';
-
-function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
-}
 
 interface Confirmed {
   readonly transaction: Transaction;

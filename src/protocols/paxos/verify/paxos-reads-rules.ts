@@ -3,12 +3,8 @@
  * arrived, enough members must have acknowledged its ballot to intersect every quorum of phase 1. Alternatively, the
  * read has a slot of its own.
  */
-import { InvariantViolation, type NodeId, type OrderingIndication, type Request } from '../../../core/index.ts';
+import { fail, type NodeId, type OrderingIndication, type Request } from '../../../core/index.ts';
 import { entryKinds, messageTypes, type Paxos, type PaxosMessage, showBallot } from '../index.ts';
-
-function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
-}
 
 /** The newest acknowledgement of a server. */
 interface Acknowledged {

@@ -3,10 +3,11 @@
  * leader that a quorum answers does not step down on its own. All times are on the leader's own clock.
  */
 import type { NodeId } from '../../../core/index.ts';
+import { fail } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import type { Raft } from '../index.ts';
 import { isQuorum } from './raft-quorums.ts';
-import { type BeforeStep, fail } from './raft-receiver-rules.ts';
+import type { BeforeStep } from './raft-receiver-rules.ts';
 
 const NEVER = Number.NEGATIVE_INFINITY;
 

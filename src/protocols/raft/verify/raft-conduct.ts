@@ -4,9 +4,10 @@
  * src/protocols/raft/README.md).
  */
 import type { NodeId } from '../../../core/index.ts';
+import { fail } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { type Entry, entryKinds, isChange, isJoint, messageTypes, type Raft, type RaftMessage } from '../index.ts';
-import { type BeforeStep, fail, type RaftReceiverRules } from './raft-receiver-rules.ts';
+import type { BeforeStep, RaftReceiverRules } from './raft-receiver-rules.ts';
 
 /** The limits in the settings. The server's own configuration is not trusted. */
 export interface RaftLimits {

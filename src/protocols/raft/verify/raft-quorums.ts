@@ -4,7 +4,7 @@
  * on their configuration, and change it one step at a time (thesis 4). These checks show a bug long before two nodes
  * differ.
  */
-import { InvariantViolation, type NodeId, type OrderingIndication } from '../../../core/index.ts';
+import { fail, type NodeId, type OrderingIndication } from '../../../core/index.ts';
 import {
   type Configuration,
   type ConfigurationAt,
@@ -58,10 +58,6 @@ class Seen {
   commit = 0;
   last = 0;
   configuration: Configuration | null = null;
-}
-
-function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
 }
 
 /**

@@ -3,7 +3,7 @@
  * 3.10, 4.2.3, 6.4.1). Each step is checked when it ends, so a wrong decision shows before two servers differ. The
  * checks change nothing.
  */
-import { InvariantViolation, type NodeId } from '../../../core/index.ts';
+import { fail, type NodeId } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { isChange, messageTypes, type Raft, type RaftMessage } from '../index.ts';
 
@@ -23,10 +23,6 @@ export interface BeforeStep {
 const BY_ORDER = 1;
 
 const NEVER = Number.NEGATIVE_INFINITY;
-
-export function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
-}
 
 /** The time at which a server last heard from a leader, on its own clock. A jump of that clock deletes it. */
 class Contact {

@@ -3,10 +3,12 @@
  * state on its disk, applies only entries that it could apply again, deletes only conflicting entries, and delivers no
  * more than its limit.
  */
+
+import { fail } from '../../../core/index.ts';
 import type { Raft } from '../index.ts';
 import type { RaftLimits } from './raft-conduct.ts';
 import type { DiskLog } from './raft-quorums.ts';
-import { type BeforeStep, fail } from './raft-receiver-rules.ts';
+import type { BeforeStep } from './raft-receiver-rules.ts';
 
 /** The first step of a server's life. */
 export function restartedAsWritten({ id, term, vote, log }: Raft, disk: DiskLog): void {

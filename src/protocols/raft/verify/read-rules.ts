@@ -5,10 +5,10 @@
  * to campaign.
  */
 import type { NodeId, OrderingIndication, Request } from '../../../core/index.ts';
+import { fail } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { type Configuration, messageTypes, type Raft, type RaftMessage } from '../index.ts';
 import { isQuorum } from './raft-quorums.ts';
-import { fail } from './raft-receiver-rules.ts';
 
 /** The newest answer of a server to the heartbeats of another. */
 class Answer {

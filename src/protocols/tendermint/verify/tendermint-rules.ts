@@ -2,7 +2,7 @@
  * Checks the statements of honest validators against all earlier ones: written before sent, one value for each round,
  * the lock rule, a polka behind each precommit and proposal, and a certificate for each decision.
  */
-import { InvariantViolation, type NodeId } from '../../../core/index.ts';
+import { fail, type NodeId } from '../../../core/index.ts';
 import {
   type Block,
   blockId,
@@ -18,10 +18,6 @@ import {
   type VoteType,
 } from '../index.ts';
 import type { Testimony } from './testimony.ts';
-
-export function fail(invariant: string, message: string): never {
-  throw new InvariantViolation(invariant, message);
-}
 
 export const show = ({ type, height, round, value, validRound }: Statement): string =>
   `${type} ${value === null ? 'nil' : value.slice(0, 6)}${validRound < 0 ? '' : ` (valid round ${validRound})`} in round ${round} of height ${height}`;

@@ -1,5 +1,6 @@
 /** Tendermint's own invariants in the simulator, and the goals that a run reached. */
 import type { NodeId } from '../../../core/index.ts';
+import { fail } from '../../../core/index.ts';
 import type { Replica } from '../../../ordering/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
@@ -20,7 +21,7 @@ import {
 } from '../index.ts';
 import { wrongDecision } from './decision-table.ts';
 import { overdueRule } from './overdue.ts';
-import { fail, TendermintRules } from './tendermint-rules.ts';
+import { TendermintRules } from './tendermint-rules.ts';
 import { powersOf, type TendermintSettings } from './tendermint-settings.ts';
 import { Testimony } from './testimony.ts';
 

@@ -4,7 +4,7 @@
  * shown. Certificates consist of votes, and no two possible ones contradict each other. The decision is go only if
  * enough honest services were ready. No honest voter is convicted. The rules for askers are in vote-conduct.ts.
  */
-import { InvariantViolation, type NodeId } from '../../../core/index.ts';
+import { fail, type NodeId } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
 import {
@@ -22,10 +22,6 @@ import {
   type VoteRecord,
 } from '../index.ts';
 import { AskerConduct } from './vote-conduct.ts';
-
-function fail(name: string, message: string): never {
-  throw new InvariantViolation(name, message);
-}
 
 type Said = Extract<VoteMessage, { readonly type: 'answer' | 'vote' }>;
 type Step = Said['type'];
