@@ -57,8 +57,17 @@ async function work(file: string, operations: number, client: () => Promise<Syst
   const recorder = new Recorder(file, { type: 'header', trace: 1, model: 'register', processNodes: NODES });
   const generator = workloadNamed('register').generator({ seed: 1, clients: CONNECTIONS, keys: 16, readShare: 0.5 });
   const clients = new Clients({
-    ...{ running, workload: 'register', generator, recorder, nodes: NODES, clients: CONNECTIONS, placement: 'pinned' as const },
-    ...{ timeoutMs: 5000, operations, ratePerSecond: undefined, chance: new Random(1) },
+    running,
+    workload: 'register',
+    generator,
+    recorder,
+    nodes: NODES,
+    clients: CONNECTIONS,
+    placement: 'pinned' as const,
+    timeoutMs: 5000,
+    operations,
+    ratePerSecond: undefined,
+    chance: new Random(1),
   });
   const before = process.cpuUsage();
   await clients.work(new AbortController().signal);

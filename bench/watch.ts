@@ -156,11 +156,17 @@ async function watchedEtcd(): Promise<readonly Figure[]> {
     const turns = (pairs: number, ms: number): string => `median of ${pairs} pairs of turns of ${ms / 1000} s, with and without`;
     return [
       {
-        ...{ metric: 'watching one etcd, of one core', value: median(used.map(({ alone, watched }) => watched - alone)), unit: '%' },
-        ...{ bar: '<= 1', note: `the watch and what three members do for it; ${turns(CPU_PAIRS, CPU_TURN_MS)}` },
+        metric: 'watching one etcd, of one core',
+        value: median(used.map(({ alone, watched }) => watched - alone)),
+        unit: '%',
+        bar: '<= 1',
+        note: `the watch and what three members do for it; ${turns(CPU_PAIRS, CPU_TURN_MS)}`,
       },
       {
-        ...{ metric: 'writes that a watched etcd loses', value: median(lost), unit: '%', bar: '<= 1' },
+        metric: 'writes that a watched etcd loses',
+        value: median(lost),
+        unit: '%',
+        bar: '<= 1',
         note: `${median(written.map(({ alone }) => alone)).toFixed(0)} a second by ${CLIENTS} clients, in memory; ${turns(LOAD_PAIRS, LOAD_TURN_MS)}; half of them between ${low.toFixed(1)} and ${high.toFixed(1)} %`,
       },
     ];

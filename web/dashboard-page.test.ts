@@ -6,8 +6,16 @@ import { Browser, browserMissing } from './browser.ts';
 
 const MARKUP = '<img src=x onerror="window.hacked=1">';
 const alert: FiringAlert = {
-  ...{ name: 'split-brain', cluster: 'orders', severity: 'page', labels: {}, endsMs: null, startsMs: Date.now() },
-  ...{ sentence: `a and b lead ${MARKUP}`, evidence: ['a says: primary'], link: 'http://127.0.0.1/alerts/split-brain', isSilenced: true },
+  name: 'split-brain',
+  cluster: 'orders',
+  severity: 'page',
+  labels: {},
+  endsMs: null,
+  startsMs: Date.now(),
+  sentence: `a and b lead ${MARKUP}`,
+  evidence: ['a says: primary'],
+  link: 'http://127.0.0.1/alerts/split-brain',
+  isSilenced: true,
 };
 
 describe.skipIf(browserMissing)('the status page in Chromium (skipped where /usr/bin/chromium is missing)', () => {

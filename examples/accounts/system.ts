@@ -28,7 +28,12 @@ const accounts = defineWorkload({
 
 const scenario = (name: string, mode: string) => (options: ScenarioOptions) =>
   defineScenario({
-    ...{ name, target: 'accounts', nodes: options.nodes, seed: options.seed, durationMs: options.durationMs, faults: [] },
+    name,
+    target: 'accounts',
+    nodes: options.nodes,
+    seed: options.seed,
+    durationMs: options.durationMs,
+    faults: [],
     workload: { kind: 'accounts', clients: 4, operations: 100_000, ratePerSecond: 200, readShare: 0.3 },
     settings: { mode },
   });

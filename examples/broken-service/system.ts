@@ -46,10 +46,19 @@ const scenario =
   (name: string, about: string, { workload, readShare = 0.5, timeoutMs = 1500, faults }: Design, bug: Bug | null) =>
   (options: ScenarioOptions) =>
     defineScenario({
-      ...{ name, about, target: 'broken-service', nodes: options.nodes },
+      name,
+      about,
+      target: 'broken-service',
+      nodes: options.nodes,
       workload: {
-        ...{ kind: workload, clients: 3 * options.nodes, operations: 1_000_000, keys: 3, readShare },
-        ...{ placement: 'pinned', ratePerSecond: 200, timeoutMs },
+        kind: workload,
+        clients: 3 * options.nodes,
+        operations: 1_000_000,
+        keys: 3,
+        readShare,
+        placement: 'pinned',
+        ratePerSecond: 200,
+        timeoutMs,
       },
       faults: faults((of) => Math.round(of * options.durationMs)),
       seed: options.seed,

@@ -145,7 +145,15 @@ test('convergence is timed from the last heal or acknowledgement to the last cha
 
 test('what a node said before it fell silent is not what it ended with', () => {
   const says = (seq: number, node: string, value: string | boolean, kind: 'digest' | 'x-answers' = 'digest') => ({
-    ...{ type: 'belief' as const, seq, timeNs: seq, clock: 'poll' as const, uncertaintyNs: 1, node, subject: 'cluster', kind, value },
+    type: 'belief' as const,
+    seq,
+    timeNs: seq,
+    clock: 'poll' as const,
+    uncertaintyNs: 1,
+    node,
+    subject: 'cluster',
+    kind,
+    value,
   });
   const verdict = (...records: readonly ReturnType<typeof says>[]): string =>
     checkers.convergence.check(viewOf([], { records }), unlimitedBudget).verdict;

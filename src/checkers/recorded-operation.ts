@@ -67,9 +67,19 @@ const asking: ReadonlySet<string> = new Set([
 /** The fields that an answered operation of a built-in model must have. Without them nothing would be tested. */
 const found = 'what it found, or null for nothing';
 const needed: { readonly [f: string]: string } = {
-  ...{ read: found, get: found, dequeue: found, pop: found, 'extract-min': found, drain: 'the list of what it found' },
-  ...{ write: 'what was written', put: 'what was written', append: 'what was appended', enqueue: 'what was enqueued' },
-  ...{ push: 'what was pushed', generate: 'the id that it gave', txn: 'a list of [f, key, value]' },
+  read: found,
+  get: found,
+  dequeue: found,
+  pop: found,
+  'extract-min': found,
+  drain: 'the list of what it found',
+  write: 'what was written',
+  put: 'what was written',
+  append: 'what was appended',
+  enqueue: 'what was enqueued',
+  push: 'what was pushed',
+  generate: 'the id that it gave',
+  txn: 'a list of [f, key, value]',
 };
 
 /** Throws the refusal `operations[3]: sentence`. */
@@ -97,8 +107,16 @@ export function readOperation(given: unknown, index: number, known: boolean): Re
   if (f === 'cas' && !(Array.isArray(said.value) && said.value.length === 2)) bad('value', '[expected, new] for a cas');
   if (known && outcome === 'ok') refuseSilent(f, said, index);
   return {
-    ...{ index, client: client as number | string, f, key: raw.key as Value | undefined, ...askedAndAnswered(f, said) },
-    ...{ from, to, outcome, node: node as string | undefined, final: final === true },
+    index,
+    client: client as number | string,
+    f,
+    key: raw.key as Value | undefined,
+    ...askedAndAnswered(f, said),
+    from,
+    to,
+    outcome,
+    node: node as string | undefined,
+    final: final === true,
   };
 }
 

@@ -113,7 +113,13 @@ export class Membership {
     const { host, seeds } = await addressesOf(options);
     let member: Membership | null = null;
     const links = await Links.open<GroupMessage>({
-      ...{ host, port, schema: groupMessages, named: namedIn, group, key: key ?? null, lossPercent },
+      host,
+      port,
+      schema: groupMessages,
+      named: namedIn,
+      group,
+      key: key ?? null,
+      lossPercent,
       receive: (from, message) => member?.receive(from, message),
     });
     try {

@@ -24,7 +24,10 @@ async function lookAt(member: EtcdAddress, timeoutMs: number, ask: Ask): Promise
   if (typeof cluster !== 'string' || typeof id !== 'string') return { node, silence: silenceOf('NOT_ETCD') };
   const { leader = '0', raftTerm, raftAppliedIndex, raftIndex } = status;
   return {
-    ...{ node, cluster, instance: `${cluster} ${id}`, heldBack: null },
+    node,
+    cluster,
+    instance: `${cluster} ${id}`,
+    heldBack: null,
     role: leader === id ? 'primary' : 'standby',
     epoch: Number(raftTerm),
     position: Number(raftAppliedIndex ?? raftIndex),

@@ -21,8 +21,13 @@ export interface JsonFields {
 }
 
 export const patroniFields: JsonFields = {
-  ...{ path: '/patroni', role: 'role', leads: ['primary', 'master'], epoch: 'timeline', cluster: 'database_system_identifier' },
-  ...{ position: ['xlog.location', 'xlog.replayed_location'], instance: 'patroni.name' },
+  path: '/patroni',
+  role: 'role',
+  leads: ['primary', 'master'],
+  epoch: 'timeline',
+  cluster: 'database_system_identifier',
+  position: ['xlog.location', 'xlog.replayed_location'],
+  instance: 'patroni.name',
 };
 
 const at = (json: Json, path: string | undefined): unknown =>
@@ -40,9 +45,14 @@ export function jsonView(node: string, json: Json, fields: JsonFields): View {
   const epoch = at(json, fields.epoch);
   const positions = (fields.position ?? []).map((path) => at(json, path)).filter((position) => position !== null);
   return {
-    ...{ node, cluster: String(at(json, fields.cluster) ?? ''), instance: String(at(json, fields.instance) ?? node) },
-    ...{ role: fields.leads.includes(role) ? 'primary' : 'standby', heldBack: null, receives: true },
-    ...{ epoch: epoch === null ? null : Number(epoch), position: Number(positions[0] ?? 0) },
+    node,
+    cluster: String(at(json, fields.cluster) ?? ''),
+    instance: String(at(json, fields.instance) ?? node),
+    role: fields.leads.includes(role) ? 'primary' : 'standby',
+    heldBack: null,
+    receives: true,
+    epoch: epoch === null ? null : Number(epoch),
+    position: Number(positions[0] ?? 0),
   };
 }
 

@@ -29,9 +29,15 @@ function told(node: string, server: Json, stream: Json, clock: Pick<Answer, 'clo
   const heard = leads ? replicas.map((replica) => [String(replica.name), Number(replica.active) < HEARD_NS] as const) : [];
   const votes = 1 + heard.filter(([, isHeard]) => isHeard).length;
   return {
-    ...{ node, name, heard },
+    node,
+    name,
+    heard,
     view: {
-      ...{ node, cluster: String(object(server.cluster).name ?? ''), instance: String(server.server_id), epoch: null, position: 0 },
+      node,
+      cluster: String(object(server.cluster).name ?? ''),
+      instance: String(server.server_id),
+      epoch: null,
+      position: 0,
       role: leads ? 'primary' : 'standby',
       heldBack: leads && votes <= Number(meta.cluster_size ?? 1) / 2 ? 'deposed' : null,
       receives: leads || typeof meta.leader === 'string',

@@ -30,16 +30,14 @@ async function lookAt(server: ServerAddress, timeoutMs: number): Promise<Told | 
   return {
     name,
     view: {
-      ...{
-        node,
-        cluster: '',
-        instance: name,
-        role: 'standby',
-        epoch: null,
-        position: 0,
-        heldBack: null,
-        receives: true,
-      },
+      node,
+      cluster: '',
+      instance: name,
+      role: 'standby',
+      epoch: null,
+      position: 0,
+      heldBack: null,
+      receives: true,
     },
     sees: all
       .filter((one) => one.name !== name)

@@ -30,7 +30,10 @@ async function lookAt({ node, ...server }: ServerAddress, timeoutMs: number): Pr
   if (info.role === undefined || info.run_id === undefined) return { node, silence: silenceOf('NOT_REDIS') };
   const leads = info.role === 'master';
   return {
-    ...{ node, cluster: '', instance: info.run_id, role: leads ? 'primary' : 'standby' },
+    node,
+    cluster: '',
+    instance: info.run_id,
+    role: leads ? 'primary' : 'standby',
     epoch: leads ? Math.max(0, Number(info.second_repl_offset)) : null,
     position: Number((leads ? info.master_repl_offset : info.slave_repl_offset) ?? 0),
     // The field is there only if writes wait for replicas.

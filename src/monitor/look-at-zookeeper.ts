@@ -13,7 +13,12 @@ async function lookAt({ node, ...server }: ServerAddress, timeoutMs: number): Pr
   if (mode === null) return { node, silence: 'serves no clients: it is looking for a leader' };
   const leads = mode === 'leader' || mode === 'standalone';
   return {
-    ...{ node, cluster: '', instance: node, role: leads ? 'primary' : 'standby', heldBack: null, receives: true },
+    node,
+    cluster: '',
+    instance: node,
+    role: leads ? 'primary' : 'standby',
+    heldBack: null,
+    receives: true,
     // A follower says the epoch of its last transaction, which may be older than that of the leader whom it follows.
     epoch: leads ? Math.floor(zxid / EPOCH) : null,
     position: zxid,

@@ -81,7 +81,10 @@ export class Monitor {
     const views = told.flatMap((one) => one.views ?? []);
     const operations = told.flatMap((one) => one.operations ?? []);
     this.#history.add({
-      ...{ cluster, atMs, views, troubles: [] },
+      cluster,
+      atMs,
+      views,
+      troubles: [],
       finding: findTruth(views, words),
       measures: [
         ...stalenessMeasures(this.#staleness.after(views, atMs)),

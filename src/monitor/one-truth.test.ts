@@ -3,12 +3,20 @@ import { etcdWords, findTruth } from './one-truth.ts';
 import type { Answer, View } from './view.ts';
 
 const primary = (node: string, epoch: number, more: Partial<Answer> = {}): Answer => ({
-  ...{ node, epoch, role: 'primary', cluster: '7', instance: node, position: 100, heldBack: null, receives: true },
+  node,
+  epoch,
+  role: 'primary',
+  cluster: '7',
+  instance: node,
+  position: 100,
+  heldBack: null,
+  receives: true,
   ...more,
 });
 const standby = (node: string, epoch: number | null, more: Partial<Answer> = {}): Answer => ({
   ...primary(node, 0, more),
-  ...{ epoch, role: 'standby' },
+  epoch,
+  role: 'standby',
 });
 const silent = (node: string): View => ({ node, silence: 'did not answer in time' });
 

@@ -47,7 +47,9 @@ export function parseServerAddress(
   const [, user, password] = /^([^:]*)(?::(.*))?$/s.exec(rest.slice(0, Math.max(0, at))) ?? [];
   const [name, secret] = [decoded(user), decoded(password)];
   return {
-    ...{ node: `${host}:${port}`, host: host.replace(/^\[|\]$/g, ''), port: Number(port) },
+    node: `${host}:${port}`,
+    host: host.replace(/^\[|\]$/g, ''),
+    port: Number(port),
     ...(name === undefined ? {} : { user: name }),
     ...(secret === undefined ? {} : { password: secret }),
     ...(written === tlsScheme ? { tls: {} } : {}),

@@ -4,7 +4,14 @@ import { server as inRole } from './testing.ts';
 import type { Answer } from './view.ts';
 
 const answer = (role: Answer['role'], position: number): Answer => ({
-  ...{ node: role, role, position, epoch: 1, cluster: '7', instance: role, heldBack: null, receives: true },
+  node: role,
+  role,
+  position,
+  epoch: 1,
+  cluster: '7',
+  instance: role,
+  heldBack: null,
+  receives: true,
 });
 
 /** The ages after one look a second, at which the primary and its standby had written and replayed so much. */

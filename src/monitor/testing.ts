@@ -4,7 +4,14 @@ import { findTruth } from './one-truth.ts';
 import type { Answer, View } from './view.ts';
 
 export const server = (node: string, role: Answer['role'], epoch = 1, more: Partial<Answer> = {}): Answer => ({
-  ...{ node, role, epoch, cluster: '7', instance: node, position: 100, heldBack: null, receives: true },
+  node,
+  role,
+  epoch,
+  cluster: '7',
+  instance: node,
+  position: 100,
+  heldBack: null,
+  receives: true,
   ...more,
 });
 

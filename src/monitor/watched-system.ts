@@ -59,7 +59,11 @@ const walPosition = (bytes: number): string =>
   [Math.floor(bytes / WORD), bytes % WORD].map((part) => part.toString(16).toUpperCase()).join('/');
 
 const postgres: WatchedSystem = {
-  ...{ name: 'postgres', words: postgresWords, needsMajority: false, unit: 'bytes', position: walPosition },
+  name: 'postgres',
+  words: postgresWords,
+  needsMajority: false,
+  unit: 'bytes',
+  position: walPosition,
   form: 'postgres://USER@HOST:PORT/DATABASE',
   asking(addresses, { environment, password = environment.PGPASSWORD, ...encryption }) {
     const servers = distinctServers(
@@ -73,7 +77,12 @@ const postgres: WatchedSystem = {
 };
 
 const etcd: WatchedSystem = {
-  ...{ name: 'etcd', words: etcdWords, needsMajority: true, unit: 'entries', position: String, form: 'http://HOST:PORT' },
+  name: 'etcd',
+  words: etcdWords,
+  needsMajority: true,
+  unit: 'entries',
+  position: String,
+  form: 'http://HOST:PORT',
   asking(addresses, { compareEveryMs, ...access }) {
     const members = serversAt(addresses, etcdForm, access);
     const peers = new EtcdPeers(members);
@@ -104,34 +113,59 @@ function askedBy(
 }
 
 const redis: WatchedSystem = {
-  ...{ name: 'redis', words: redisWords, needsMajority: false, unit: 'bytes', position: String },
+  name: 'redis',
+  words: redisWords,
+  needsMajority: false,
+  unit: 'bytes',
+  position: String,
   ...askedBy({ system: 'Redis', scheme: 'redis', tlsScheme: 'rediss', port: 6379, login: true }, lookAtRedis, 'REDISCLI_AUTH'),
 };
 
 const zookeeper: WatchedSystem = {
-  ...{ name: 'zookeeper', words: usualWords, needsMajority: true, unit: 'transactions', position: (zxid) => `0x${zxid.toString(16)}` },
+  name: 'zookeeper',
+  words: usualWords,
+  needsMajority: true,
+  unit: 'transactions',
+  position: (zxid) => `0x${zxid.toString(16)}`,
   ...askedBy({ system: 'ZooKeeper', scheme: 'zookeeper', port: 2181 }, lookAtZooKeeper),
 };
 
 const nats: WatchedSystem = {
-  ...{ name: 'nats', words: usualWords, needsMajority: true, unit: null, position: () => '' },
+  name: 'nats',
+  words: usualWords,
+  needsMajority: true,
+  unit: null,
+  position: () => '',
   ...askedBy({ system: "NATS' monitoring", scheme: 'nats', port: 8222 }, lookAtNats),
 };
 
 const rabbitmq: WatchedSystem = {
-  ...{ name: 'rabbitmq', words: rabbitmqWords, needsMajority: true, unit: null, position: () => '' },
+  name: 'rabbitmq',
+  words: rabbitmqWords,
+  needsMajority: true,
+  unit: null,
+  position: () => '',
   ...askedBy({ system: "RabbitMQ's management", scheme: 'rabbitmq', port: 15_672, login: true }, lookAtRabbitmq),
 };
 
 const patroni: WatchedSystem = {
-  ...{ name: 'patroni', words: postgresWords, needsMajority: false, unit: 'bytes', position: walPosition },
+  name: 'patroni',
+  words: postgresWords,
+  needsMajority: false,
+  unit: 'bytes',
+  position: walPosition,
   ...askedBy({ system: "Patroni's REST API", scheme: 'patroni', port: 8008, login: true }, lookAtPatroni),
 };
 
 const jsonForm: AddressForm = { system: 'JSON over HTTP', scheme: 'json', port: 80, login: true };
 
 const json: WatchedSystem = {
-  ...{ name: 'json', words: usualWords, needsMajority: false, unit: 'entries', position: String, form: 'json://USER@HOST:PORT' },
+  name: 'json',
+  words: usualWords,
+  needsMajority: false,
+  unit: 'entries',
+  position: String,
+  form: 'json://USER@HOST:PORT',
   asking(addresses, { answer, ...access }) {
     const servers = serversAt(addresses, access.tls === undefined ? jsonForm : { ...jsonForm, port: 443 }, access);
     if (answer === undefined)
@@ -145,7 +179,17 @@ const json: WatchedSystem = {
 
 /** By the scheme of an address. */
 const schemes: { readonly [scheme: string]: WatchedSystem } = {
-  ...{ postgres, postgresql: postgres, http: etcd, https: etcd, redis, rediss: redis, zookeeper, nats, rabbitmq, patroni, json },
+  postgres,
+  postgresql: postgres,
+  http: etcd,
+  https: etcd,
+  redis,
+  rediss: redis,
+  zookeeper,
+  nats,
+  rabbitmq,
+  patroni,
+  json,
 };
 
 /** One line for each system, for the help. */

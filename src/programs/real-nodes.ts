@@ -50,10 +50,20 @@ export function programSystem(definition: unknown, source: string, base: URL): S
     (about: string, kinds: readonly FaultKind[]) =>
     (options: ScenarioOptions): Scenario =>
       defineScenario({
-        ...{ name, about, target: name, nodes: options.nodes, seed: options.seed, durationMs: options.durationMs },
+        name,
+        about,
+        target: name,
+        nodes: options.nodes,
+        seed: options.seed,
+        durationMs: options.durationMs,
         workload: {
-          ...{ kind: 'register', clients: 2 * options.nodes, operations: OPERATIONS, keys: KEYS, placement: 'pinned' },
-          ...{ ratePerSecond: 200, timeoutMs: PATIENCE_MS },
+          kind: 'register',
+          clients: 2 * options.nodes,
+          operations: OPERATIONS,
+          keys: KEYS,
+          placement: 'pinned',
+          ratePerSecond: 200,
+          timeoutMs: PATIENCE_MS,
         },
         faults: schedule(kinds, options),
       });

@@ -64,7 +64,10 @@ export function seedsInThisThread(simulated: SimulatedProgram, options: RunOptio
     const repeats = async (seed: number): Promise<boolean> =>
       options.jitter !== true || (await inTurn(() => disturbed(() => simulate(subject, plan(seed))))).hash === hash;
     const result = await search({
-      ...{ subject, firstSeed, seeds, turn: inTurn },
+      subject,
+      firstSeed,
+      seeds,
+      turn: inTurn,
       draw: (_, seed) => plan(seed),
       onRun: (_, run) => {
         hash = run.hash;

@@ -7,7 +7,10 @@ const spans = (faults: readonly FaultRecord[]) =>
 
 it('a fault on a real system ends with its end record, although each record has its own measurements', () => {
   const record = (seq: number, phase: 'start' | 'end', fault: string, node: string): FaultRecord => ({
-    ...{ type: 'fault', seq, phase, fault },
+    type: 'fault',
+    seq,
+    phase,
+    fault,
     detail: { fault, node, atMs: 0, carriedOut: { beganMs: seq } },
   });
   const faults = [

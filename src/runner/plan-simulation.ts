@@ -116,8 +116,12 @@ function runOnce(plan: Plan, { subject, settings }: Simulated, nodes: readonly P
   });
   const drawn = planOf(scenario, new Map());
   const planned = Array.from({ length: operations }, (_, i) => ({
-    ...{ atUs: Math.round(1000 * calmMs * (SETTLE + i * GAP)), client: i % count, f: 'write' as const },
-    ...{ key: i % count, value: i + 1, expected: null },
+    atUs: Math.round(1000 * calmMs * (SETTLE + i * GAP)),
+    client: i % count,
+    f: 'write' as const,
+    key: i % count,
+    value: i + 1,
+    expected: null,
   }));
   const quiet = {
     ...drawn,
@@ -142,7 +146,13 @@ function runOnce(plan: Plan, { subject, settings }: Simulated, nodes: readonly P
       waits[key]?.push((now() - (asked.get(key) ?? 0)) / 1000);
       answering.add(nodes[server - 1]?.name);
     },
-    ...{ sent: nothing, dropped: nothing, delivered: nothing, believed: nothing, indicated: nothing, fault: nothing, note: nothing },
+    sent: nothing,
+    dropped: nothing,
+    delivered: nothing,
+    believed: nothing,
+    indicated: nothing,
+    fault: nothing,
+    note: nothing,
   };
   const { violation } = simulate(subject, quiet, { observer, skipHistory: true });
   if (violation !== null)

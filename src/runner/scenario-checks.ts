@@ -35,7 +35,10 @@ function invariants({ violation, steps }: RunResult): CheckResult {
 
 /** A run ends at the first broken invariant, before nodes can agree. */
 const endedEarly: CheckResult = {
-  ...{ verdict: 'unknown', anomalies: [], counterexample: null, stats: {} },
+  verdict: 'unknown',
+  anomalies: [],
+  counterexample: null,
+  stats: {},
   reason: 'the run ended at the violation',
 };
 

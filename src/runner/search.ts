@@ -30,7 +30,11 @@ function add(into: ReadonlyMap<string, number>, more: ReadonlyMap<string, number
 
 /** What no run has found out yet. */
 const nothingYet = (subject: Subject): CampaignResult => ({
-  ...{ runs: 0, steps: 0, acknowledged: 0, simulatedUs: 0, failures: [] },
+  runs: 0,
+  steps: 0,
+  acknowledged: 0,
+  simulatedUs: 0,
+  failures: [],
   coverage: new Map(goalsOf(subject).map(({ name }) => [name, 0])),
   stalled: new Map(),
 });

@@ -280,7 +280,12 @@ export function runScenario(scenario: Scenario, subject: Subject, generated = is
   const plan = planOf({ ...scenario, settings: { ...pinned, ...scenario.settings } }, names, generated);
   const { model = 'kv', initial = null } = generated ? (workloads[scenario.workload.kind] ?? {}) : {};
   const header: Header = {
-    ...{ type: 'header', trace: TRACE_VERSION, seed: scenario.seed, model, nodes: own, initial },
+    type: 'header',
+    trace: TRACE_VERSION,
+    seed: scenario.seed,
+    model,
+    nodes: own,
+    initial,
     ...(subject.epochs === undefined ? {} : { epochs: subject.epochs }),
   };
   const observer = new ScenarioObserver(header, back);

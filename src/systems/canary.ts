@@ -58,7 +58,9 @@ function redisClient(server: CanaryServer, { timeoutMs }: ClientOptions): System
 }
 
 const postgresLogin = ({ user = 'postgres', database = 'postgres', password }: CanaryServer) => ({
-  ...{ user, database, schema: NAME },
+  user,
+  database,
+  schema: NAME,
   ...(password === undefined ? {} : { password }),
 });
 

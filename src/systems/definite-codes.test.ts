@@ -29,8 +29,15 @@ async function asked(system: System, workload: string, operation: Operation, ans
 const add: Operation = { f: 'add', value: 1 };
 
 const zookeeperErrors: { readonly [code: string]: number } = {
-  ...{ NO_NODE: -101, NO_AUTH: -102, BAD_VERSION: -103, NODE_EXISTS: -110, QUOTA_EXCEEDED: -125 },
-  ...{ ZOOKEEPER_5: -5, CONNECTION_LOSS: -4, SESSION_EXPIRED: -112, ZOOKEEPER_999: -999 },
+  NO_NODE: -101,
+  NO_AUTH: -102,
+  BAD_VERSION: -103,
+  NODE_EXISTS: -110,
+  QUOTA_EXCEEDED: -125,
+  ZOOKEEPER_5: -5,
+  CONNECTION_LOSS: -4,
+  SESSION_EXPIRED: -112,
+  ZOOKEEPER_999: -999,
 };
 const confirmed = new MethodWriter(METHOD.ack).long(0).long(1).frame(1);
 

@@ -52,9 +52,25 @@ const NOTHING_THERE = /^err_?no_?key$|not[ _-]?found|no[ _-]?such[ _-]?key/i;
 
 /** Operations by other names. */
 const renamed: { readonly [f: string]: string } = {
-  ...{ set: 'put', store: 'put', update: 'put', upsert: 'put', fetch: 'get', load: 'get', lookup: 'get', del: 'delete' },
-  ...{ compareandswap: 'cas', compareandset: 'cas', compareandexchange: 'cas', compareexchange: 'cas', cswap: 'cas', incr: 'increment' },
-  ...{ inc: 'increment', decr: 'decrement', dec: 'decrement', lock: 'acquire', unlock: 'release' },
+  set: 'put',
+  store: 'put',
+  update: 'put',
+  upsert: 'put',
+  fetch: 'get',
+  load: 'get',
+  lookup: 'get',
+  del: 'delete',
+  compareandswap: 'cas',
+  compareandset: 'cas',
+  compareandexchange: 'cas',
+  compareexchange: 'cas',
+  cswap: 'cas',
+  incr: 'increment',
+  inc: 'increment',
+  decr: 'decrement',
+  dec: 'decrement',
+  lock: 'acquire',
+  unlock: 'release',
 };
 /** The numbers of the operations in Porcupine's key-value example, and in the courses that use it. */
 const numbered = ['get', 'put', 'append'];

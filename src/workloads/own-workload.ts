@@ -76,7 +76,11 @@ export function defineWorkload(definition: WorkloadDefinition): WorkloadKind {
       'a workload needs a `name`, a `model` (a name, or one made with defineModel) and `ask`, which gives the next operation',
     );
   return {
-    ...{ name, about, initial, checks: [], functions: [] },
+    name,
+    about,
+    initial,
+    checks: [],
+    functions: [],
     ...(typeof model === 'string' ? { model } : { model: model.name, specification: model }),
     generator: (options) => new OwnQuestions(definition, options),
   };

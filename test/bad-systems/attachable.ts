@@ -49,7 +49,12 @@ export default defineSystem({
   scenarios: {
     default: ({ nodes, durationMs, seed }) =>
       defineScenario({
-        ...{ name: 'default', target: 'lines', nodes, durationMs, seed, faults: [] },
+        name: 'default',
+        target: 'lines',
+        nodes,
+        durationMs,
+        seed,
+        faults: [],
         workload: { kind: 'register', clients: 3, operations: 100_000, keys: 2, ratePerSecond: 100, placement: 'pinned', timeoutMs: 1000 },
       }),
   },

@@ -58,9 +58,19 @@ export function memorySystem(name: string, { program = listens, client = (right)
     scenarios: {
       default: ({ nodes, durationMs, seed }) =>
         defineScenario({
-          ...{ name: 'default', target: name, nodes, durationMs, seed, faults: [] },
+          name: 'default',
+          target: name,
+          nodes,
+          durationMs,
+          seed,
+          faults: [],
           workload: {
-            ...{ kind: 'register', clients: 4, operations: 10_000_000, keys: 2, placement: 'pinned', timeoutMs: 300 },
+            kind: 'register',
+            clients: 4,
+            operations: 10_000_000,
+            keys: 2,
+            placement: 'pinned',
+            timeoutMs: 300,
             ...(ratePerSecond === undefined ? {} : { ratePerSecond }),
           },
         }),

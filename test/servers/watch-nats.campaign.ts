@@ -30,7 +30,9 @@ async function started(nodes: readonly string[], monitoring: 'http' | 'https'): 
     await start(node);
   }
   const cluster = {
-    ...{ canary: true, passwordFile: own.write('password', 'hidden'), tls: { ...tls, plainMonitoring: monitoring === 'http' } },
+    canary: true,
+    passwordFile: own.write('password', 'hidden'),
+    tls: { ...tls, plainMonitoring: monitoring === 'http' },
     servers: places.map(({ monitor }) => `nats://${monitor}`),
     clientServers: places.map(({ client }) => `nats://watcher@${client}`),
   };

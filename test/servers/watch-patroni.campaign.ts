@@ -25,12 +25,18 @@ async function startMember(own: OwnServers, name: string, etcd: string): Promise
   const [api, sql] = [await free(own), await free(own)];
   const files = { certfile: 'server.pem', keyfile: 'server.key', cafile: 'ca.pem' };
   const settings = {
-    ...{ name, scope: 'c', etcd3: { host: etcd }, watchdog: { mode: 'off' } },
+    name,
+    scope: 'c',
+    etcd3: { host: etcd },
+    watchdog: { mode: 'off' },
     restapi: { listen: api, connect_address: api, verify_client: 'required', ...files },
     ctl: { certfile: 'client.pem', keyfile: 'client.key', cacert: 'ca.pem' },
     bootstrap: { dcs: { loop_wait: 1 }, initdb: ['no-sync', { locale: 'C' }, { auth: 'trust' }] },
     postgresql: {
-      ...{ listen: sql, connect_address: sql, data_dir: own.path(name), pgpass: own.path(`${name}.pgpass`) },
+      listen: sql,
+      connect_address: sql,
+      data_dir: own.path(name),
+      pgpass: own.path(`${name}.pgpass`),
       bin_dir: dirname(binary('postgres', 'postgres')),
       authentication: { superuser: { username: user }, replication: { username: 'replicator' } },
       basebackup: ['no-sync', { checkpoint: 'fast' }],

@@ -58,7 +58,9 @@ export async function ownEtcd(folder: string): Promise<OwnEtcd> {
     await sleep(100);
   }
   return {
-    ...{ ports, processes, ask },
+    ports,
+    processes,
+    ask,
     addresses: ports.map(url).join(','),
     pids: processes.map(({ pid }, i) => `n${i + 1}=${pid}`).join(','),
     async restart(member) {

@@ -37,7 +37,10 @@ const WORD = 'truth';
 export const troubleDrills: { readonly [name: string]: Drill } = {
   'redis-lost-writes': troubleDrill({
     about: 'a primary of Redis acknowledges writes that no replica gets, and is killed',
-    ...{ withinMs: 10_000, system: 'redis-sentinel', cluster: { canary: true }, finds: 'lost-write' },
+    withinMs: 10_000,
+    system: 'redis-sentinel',
+    cluster: { canary: true },
+    finds: 'lost-write',
     async prepare(scene) {
       await cutOff(scene.run, 'n1', scene.run.nodes);
       await scene.until(async () => (await canaryAt(scene, 'n1')) > (await canaryAt(scene, 'n2')));
@@ -46,19 +49,26 @@ export const troubleDrills: { readonly [name: string]: Drill } = {
   }),
   'etcd-minority': troubleDrill({
     about: 'two of three members of etcd are paused: the one that is left can decide nothing',
-    ...{ withinMs: 6000, system: 'etcd', finds: 'quorum-lost' },
+    withinMs: 6000,
+    system: 'etcd',
+    finds: 'quorum-lost',
     async fault({ run }) {
       for (const node of ['n1', 'n2']) run.processes.pause(node);
     },
   }),
   'etcd-one-way-cut': troubleDrill({
     about: 'what one member of etcd sends to another is lost, and nothing in the other direction',
-    ...{ withinMs: 30_000, system: 'etcd', finds: 'partition' },
+    withinMs: 30_000,
+    system: 'etcd',
+    finds: 'partition',
     fault: ({ run }) => run.links.set('n1', 'n2', { cut: true }),
   }),
   'etcd-altered-data': troubleDrill({
     about: 'a word in the data file of one member of etcd is changed',
-    ...{ withinMs: 10_000, system: 'etcd', cluster: { compareEveryMs: 1000 }, finds: 'contradiction' },
+    withinMs: 10_000,
+    system: 'etcd',
+    cluster: { compareEveryMs: 1000 },
+    finds: 'contradiction',
     async prepare({ run }) {
       const client = await run.system.client({ node: 'n1', name: 'writer', workload: 'register', timeoutMs: CALL_MS });
       await client.invoke({ f: 'write', key: 'word', value: WORD });
@@ -72,7 +82,9 @@ export const troubleDrills: { readonly [name: string]: Drill } = {
   }),
   'etcd-flapping-leader': troubleDrill({
     about: 'whichever member of etcd leads is paused, until another one leads, four times',
-    ...{ withinMs: 30_000, system: 'etcd', finds: 'agreement-fails' },
+    withinMs: 30_000,
+    system: 'etcd',
+    finds: 'agreement-fails',
     async fault(scene) {
       for (let times = 0; times < 4; times++) {
         const leader = await leaderOf(scene);
@@ -87,7 +99,10 @@ export const troubleDrills: { readonly [name: string]: Drill } = {
   }),
   'postgres-paused-replica': troubleDrill({
     about: 'a standby of PostgreSQL replays nothing for 15 s',
-    ...{ withinMs: 14_000, system: 'postgres', cluster: { canary: true }, finds: 'stale-information' },
+    withinMs: 14_000,
+    system: 'postgres',
+    cluster: { canary: true },
+    finds: 'stale-information',
     async fault({ address }) {
       const standby = await sqlSession(`${address('n2')}/postgres`);
       await standby.query('SELECT pg_wal_replay_pause()');
@@ -98,7 +113,11 @@ export const troubleDrills: { readonly [name: string]: Drill } = {
   }),
   'zookeeper-stale-reads': troubleDrill({
     about: 'a follower of ZooKeeper that is cut off, and may be for 30 s, goes on answering reads',
-    ...{ withinMs: 14_000, system: 'zookeeper', settings: { syncLimit: 60 }, cluster: { canary: true }, finds: 'stale-information' },
+    withinMs: 14_000,
+    system: 'zookeeper',
+    settings: { syncLimit: 60 },
+    cluster: { canary: true },
+    finds: 'stale-information',
     async fault(scene) {
       const leader = await leaderOf(scene);
       const [follower = ''] = scene.run.nodes.filter((node) => node !== leader);

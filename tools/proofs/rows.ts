@@ -23,10 +23,19 @@ export interface ProofRow {
 }
 
 const found = (system: string, scenario: string, seconds: number, about: string): ProofRow => ({
-  ...{ system, scenario, seconds, about, expect: 'violation' },
+  system,
+  scenario,
+  seconds,
+  about,
+  expect: 'violation',
 });
 const clean = (system: string, scenario: string, seconds: number, about: string, more: Partial<ProofRow> = {}): ProofRow => ({
-  ...{ system, scenario, seconds, about, expect: 'pass', ...more },
+  system,
+  scenario,
+  seconds,
+  about,
+  expect: 'pass',
+  ...more,
 });
 
 const CLASH = ['SQL_40001', 'SQL_40P01'];

@@ -70,7 +70,12 @@ function asRun(row: ProofRow, seed: number, seconds: number, report: Report): Pr
   const expected = verdict === (row.expect === 'sometimes' ? 'pass' : row.expect);
   const epochGrowth = checks.find(({ check }) => check === 'elections')?.stats.epochGrowth;
   return {
-    ...{ seed, commit: commit(), verdict, seconds, acknowledged, updates },
+    seed,
+    commit: commit(),
+    verdict,
+    seconds,
+    acknowledged,
+    updates,
     ...(lost === undefined ? {} : { lost }),
     ...(divergent === undefined ? {} : { divergent }),
     ...(stale === undefined ? {} : { stale }),

@@ -86,6 +86,10 @@ export function drawSteps(seed: number): readonly TestStep[] {
 
 export const recordsOf = (steps: readonly TestStep[]): readonly BeliefRecord[] =>
   steps.map(({ replica, step }, seq) => ({
-    ...{ type: 'belief', seq, node: replica, subject: 'data', kind: 'x-changes' },
+    type: 'belief',
+    seq,
+    node: replica,
+    subject: 'data',
+    kind: 'x-changes',
     value: { ...step } as Value,
   }));

@@ -64,13 +64,18 @@ async function crewOf(name: string, system: System, state: CampaignState, args: 
   const address = queueAddress(url, io.environment);
   const module = isModule(name) ? moduleHash(resolve(name)) : null;
   const launcher = await QueueLauncher.open({
-    ...{ address, systemToken: systemToken(plan.system, module !== null), stopped, nowMs: () => io.nowMs() },
+    address,
+    systemToken: systemToken(plan.system, module !== null),
+    stopped,
+    nowMs: () => io.nowMs(),
     done: state.done.map(({ run }) => runName(run)),
     orders: { lightcone: ownVersions().lightcone as string, campaign: plan.id, system: plan.system, module, budget },
   });
   const join = rerunCommand(['worker'], { queue: address.shown, ...(module === null ? {} : { 'allow-module': name }) });
   return {
-    ...{ slots: launcher.slots, remote: true, queue: address.shown },
+    slots: launcher.slots,
+    remote: true,
+    queue: address.shown,
     launch: (run) => launcher.launch(run),
     inWords: () => `; ${launcher.workersInWords}${launcher.hasWorkers ? '' : `: ${join}`}`,
     close: (done) => launcher.close(done),
@@ -113,7 +118,11 @@ async function carryOut(state: CampaignState, crew: Crew, shrink: ShrinkChoice |
     await campaign.run();
     if (shrink === null || stopped() || campaign.hopeless) return [];
     return await makeRegressions({
-      ...{ state, launcher: { ...crew, slots: Math.min(crew.slots, shrink.tries) }, ...shrink, nowMs, stopped },
+      state,
+      launcher: { ...crew, slots: Math.min(crew.slots, shrink.tries) },
+      ...shrink,
+      nowMs,
+      stopped,
       progress: ({ check, runs, faults, deadlineMs }) => {
         making = () =>
           `shrinking the faults that break ${check}: run ${runs}, ${faults.best} of ${counted(faults.before, 'fault')}, trying ${faults.tried}; at most ${timeLeft(Math.max(0, deadlineMs - nowMs()))} left${crew.inWords()}`;

@@ -114,8 +114,15 @@ export function rerunOf(name: string, args: Arguments, seed: number): string {
   const given = (option: string): string | undefined => args.text(option);
   const attachment = attachmentOf(args);
   return rerunCommand(['check', name], {
-    ...{ scenario: given('scenario'), time: given('time'), nodes: given('nodes'), clients: given('clients') },
-    ...{ links: given('links'), rate: given('rate'), workload: given('workload'), budget: given('budget'), seed },
+    scenario: given('scenario'),
+    time: given('time'),
+    nodes: given('nodes'),
+    clients: given('clients'),
+    links: given('links'),
+    rate: given('rate'),
+    workload: given('workload'),
+    budget: given('budget'),
+    seed,
     ...(attachment === undefined ? {} : { attach: shownEndpoints(attachment.endpoints), allow: given('allow'), pids: given('pids') }),
   });
 }

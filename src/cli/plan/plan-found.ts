@@ -13,7 +13,10 @@ export const PATIENCE_MS = 5000;
 type PlannedNodes = Extract<PlanInput['nodes'], readonly unknown[]>;
 
 export const planOf = (name: string, nodes: PlannedNodes, roundTrips: PlanInput['roundTrips'] = []): PlanInput => ({
-  ...{ plan: 1, name, protocol: 'raft', nodes },
+  plan: 1,
+  name,
+  protocol: 'raft',
+  nodes,
   ...(roundTrips.length === 0 ? {} : { roundTrips }),
 });
 

@@ -77,7 +77,9 @@ async function statusOf(endpoint: string): Promise<Status> {
     readonly raftAppliedIndex?: string;
   }>(`${endpoint}/v3/maintenance/status`, 'header');
   return {
-    ...{ endpoint, id: hexadecimal(header.member_id), leads: leader === header.member_id },
+    endpoint,
+    id: hexadecimal(header.member_id),
+    leads: leader === header.member_id,
     decided: Number(raftIndex ?? 0),
     applied: Number(raftAppliedIndex ?? raftIndex ?? 0),
     peers: peerRoundTrips(await ask(`${endpoint}/metrics`)),

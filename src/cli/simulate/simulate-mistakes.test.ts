@@ -78,7 +78,13 @@ const scenarioFor = (target: string): string =>
   saved(
     'json',
     JSON.stringify({
-      ...{ scenario: 1, name: 'cut', target, nodes: 3, durationMs: 3000, seed: 1, checks: [] },
+      scenario: 1,
+      name: 'cut',
+      target,
+      nodes: 3,
+      durationMs: 3000,
+      seed: 1,
+      checks: [],
       workload: { kind: 'register', clients: 3, operations: 300, ratePerSecond: 100 },
       faults: [{ fault: 'partition', shape: 'isolate', node: 'n2', atMs: 1000, forMs: 1000 }],
     }),

@@ -55,7 +55,10 @@ async function searchSeeds(run: Search): Promise<number> {
   const startMs = io.nowMs();
   const options = { faults, nodes: args.integer('nodes'), jitter: args.has('jitter') };
   const searched = await searchProgram(simulated, {
-    ...{ ...options, firstSeed, seeds, runSeeds: seedsInThreads(file, simulated, options) },
+    ...options,
+    firstSeed,
+    seeds,
+    runSeeds: seedsInThreads(file, simulated, options),
     onSeed: ({ runs, acknowledged }) => {
       io.progress(`${counted(runs, 'seed')}, ${counted(acknowledged, 'operation')} acknowledged`);
       return !io.signal.aborted && io.nowMs() - startMs < limitMs;

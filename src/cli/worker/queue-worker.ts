@@ -94,8 +94,14 @@ async function work(args: Arguments, io: Io): Promise<number> {
   }, TICK_MS);
   try {
     const done = await workAtQueue({
-      ...{ address, systems: [...here.keys()], slots, version: ownVersions().lightcone as string, worker: `${hostname()}-${process.pid}` },
-      ...{ stopped, nowMs: () => io.nowMs(), log: (text: string) => io.out(text) },
+      address,
+      systems: [...here.keys()],
+      slots,
+      version: ownVersions().lightcone as string,
+      worker: `${hostname()}-${process.pid}`,
+      stopped,
+      nowMs: () => io.nowMs(),
+      log: (text: string) => io.out(text),
       ...(idle === undefined ? {} : { idleMs: parseTime('idle', idle) }),
       run: (order, system) => runOrder(order, here.get(system) as string, stopped),
     });

@@ -72,7 +72,8 @@ const items = ['milk', 'beer', 'bread', 'eggs'];
 const operationOf =
   ({ keys = items, mostAmount = 3 }: ReplicatedKind) =>
   ({ f, key, value }: PlannedOperation): Value => ({
-    ...{ key: keys[key % keys.length] as string, action: f === 'read' ? 'read' : value % 4 === 0 ? 'remove' : 'add' },
+    key: keys[key % keys.length] as string,
+    action: f === 'read' ? 'read' : value % 4 === 0 ? 'remove' : 'add',
     amount: 1 + ((value * 7) % mostAmount),
   });
 

@@ -8,7 +8,13 @@ import type { AlertGroup } from './formats.ts';
 const START_MS = 1_800_000_000_000;
 
 const trouble = (sinceMs: number, more: Partial<Trouble> = {}): Trouble => ({
-  ...{ kind: 'split-brain', nodes: ['a', 'b'], severity: 'page', sinceMs, certainty: 1, sentence: 'a and b lead.', evidence: [] },
+  kind: 'split-brain',
+  nodes: ['a', 'b'],
+  severity: 'page',
+  sinceMs,
+  certainty: 1,
+  sentence: 'a and b lead.',
+  evidence: [],
   ...more,
 });
 
@@ -19,7 +25,9 @@ interface Told extends Receiver {
 }
 
 const told = (more: Partial<Receiver> = {}): Told => ({
-  ...{ name: 'test', messages: [], fails: false },
+  name: 'test',
+  messages: [],
+  fails: false,
   async send({ alerts }: AlertGroup, nowMs: number) {
     if (this.fails) throw new Error('nobody there');
     this.messages.push(

@@ -18,7 +18,9 @@ const NEVER = '0001-01-01T00:00:00Z';
 
 const labelsOf = ({ name, cluster, severity, labels }: Alert): { readonly [label: string]: string } => ({
   ...labels,
-  ...{ alertname: alertName(name), cluster, severity },
+  alertname: alertName(name),
+  cluster,
+  severity,
 });
 
 /** Null for a page of the documentation: others need a whole address. */
@@ -29,7 +31,8 @@ const generatorOf = (alert: Alert): { readonly generatorURL?: string } => {
 };
 
 const annotationsOf = ({ sentence, evidence, link }: Alert): { readonly [name: string]: string } => ({
-  ...{ summary: sentence, runbook_url: link },
+  summary: sentence,
+  runbook_url: link,
   ...(evidence.length === 0 ? {} : { description: evidence.join('\n') }),
 });
 
@@ -91,8 +94,12 @@ export const logLines = ({ alerts }: AlertGroup, nowMs: number): readonly string
 export const jsonLines = ({ alerts }: AlertGroup, nowMs: number): readonly string[] =>
   alerts.map(({ name, startsMs, endsMs, ...more }) =>
     JSON.stringify({
-      ...{ time: time(nowMs), event: endsMs === null ? 'alert' : 'alert-over', alert: name, ...more },
-      ...{ startsAt: time(startsMs), endsAt: endsMs === null ? null : time(endsMs) },
+      time: time(nowMs),
+      event: endsMs === null ? 'alert' : 'alert-over',
+      alert: name,
+      ...more,
+      startsAt: time(startsMs),
+      endsAt: endsMs === null ? null : time(endsMs),
     }),
   );
 

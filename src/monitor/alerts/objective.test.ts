@@ -5,7 +5,12 @@ import { ObjectiveWatch } from './objective.ts';
 import { Visibility } from './visibility.ts';
 
 const operation = (f: 'write' | 'read', value: number | null, calledMs: number, more: Partial<CanaryOperation> = {}): CanaryOperation => ({
-  ...{ f, value, calledMs, node: 'a', outcome: 'ok', answeredMs: calledMs + 10 },
+  f,
+  value,
+  calledMs,
+  node: 'a',
+  outcome: 'ok',
+  answeredMs: calledMs + 10,
   ...more,
 });
 

@@ -44,7 +44,11 @@ const runbook: Runbook = {
 };
 
 export const burnRules: readonly AlertRule[] = burns.map(({ window, over, severity }) => ({
-  ...{ name: 'late-writes', when: { measure: 'error_budget_burn', labels: { window }, over }, forMs: 0, severity, runbook },
+  name: 'late-writes',
+  when: { measure: 'error_budget_burn', labels: { window }, over },
+  forMs: 0,
+  severity,
+  runbook,
 }));
 
 /** Writes of one cluster, counted by the minute. */

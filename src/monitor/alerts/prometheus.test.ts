@@ -48,7 +48,8 @@ it.skipIf(promtool === null)('promtool (Debian: prometheus) finds no fault in me
   expect(asked(['check', 'rules', file])).toEqual([0, expect.stringContaining(`SUCCESS: ${rules.length + 1} rules found`)]);
   const series = (name: string, values: string): unknown => ({ series: name, values });
   const firing = (at: string, alertname: string, exp_labels?: unknown, name = ''): unknown => ({
-    ...{ eval_time: at, alertname },
+    eval_time: at,
+    alertname,
     exp_alerts: exp_labels === undefined ? [] : [{ exp_labels, exp_annotations: annotationsOf(name) }],
   });
   const labels = { cluster: 'orders', kind: 'split-brain', nodes: 'a,b', severity: 'page' };

@@ -71,7 +71,10 @@ const source = { type: 'prometheus', uid: '$datasource' };
 
 function panelJson({ title, type, expr, legend, unit }: Panel, i: number): unknown {
   return {
-    ...{ id: i + 1, title, type, datasource: source },
+    id: i + 1,
+    title,
+    type,
+    datasource: source,
     gridPos: { x: (i % 2) * WIDTH, y: Math.floor(i / 2) * HEIGHT, w: WIDTH, h: HEIGHT },
     targets: [{ refId: 'A', datasource: source, expr, legendFormat: legend }],
     fieldConfig: { defaults: unit === undefined ? {} : { unit }, overrides: [] },
@@ -83,13 +86,25 @@ export function grafanaDashboard(): unknown {
   const list = [
     { name: 'datasource', label: 'Prometheus', type: 'datasource', query: 'prometheus' },
     {
-      ...{ name: 'cluster', label: 'Cluster', type: 'query', datasource: source, multi: true, includeAll: true, refresh: 2 },
+      name: 'cluster',
+      label: 'Cluster',
+      type: 'query',
+      datasource: source,
+      multi: true,
+      includeAll: true,
+      refresh: 2,
       query: { query: `label_values(${PREFIX}state, cluster)`, refId: 'cluster' },
     },
   ];
   return {
-    ...{ uid: 'lightcone-watch', title: 'Lightcone: one truth?', tags: ['lightcone'], schemaVersion: 39, version: 1 },
-    ...{ time: { from: 'now-1h', to: 'now' }, refresh: '10s', templating: { list } },
+    uid: 'lightcone-watch',
+    title: 'Lightcone: one truth?',
+    tags: ['lightcone'],
+    schemaVersion: 39,
+    version: 1,
+    time: { from: 'now-1h', to: 'now' },
+    refresh: '10s',
+    templating: { list },
     panels: panels.map(panelJson),
   };
 }

@@ -7,8 +7,15 @@ import { httpReceiver } from './receivers.ts';
 
 const NOW_MS = Date.parse('2026-12-22T05:00:00Z');
 const begun: Alert = {
-  ...{ name: 'split-brain', cluster: 'orders', severity: 'page', labels: { nodes: 'a,b' }, endsMs: null },
-  ...{ sentence: 'a & b <lead>.', evidence: ['a says: primary'], startsMs: NOW_MS - 1000, link: 'http://watch/alerts/split-brain' },
+  name: 'split-brain',
+  cluster: 'orders',
+  severity: 'page',
+  labels: { nodes: 'a,b' },
+  endsMs: null,
+  sentence: 'a & b <lead>.',
+  evidence: ['a says: primary'],
+  startsMs: NOW_MS - 1000,
+  link: 'http://watch/alerts/split-brain',
 };
 const over: Alert = { ...begun, name: 'partition', startsMs: NOW_MS - 300_000, endsMs: NOW_MS };
 const group = { cluster: 'orders', alerts: [begun, over] };
@@ -55,7 +62,8 @@ it('Alertmanager: alerts that end by themselves if nobody repeats them', async (
     {
       labels: { alertname: 'LightconeSplitBrain', cluster: 'orders', severity: 'page', nodes: 'a,b' },
       annotations: { summary: 'a & b <lead>.', description: 'a says: primary', runbook_url: 'http://watch/alerts/split-brain' },
-      ...{ startsAt: '2026-12-22T04:59:59.000Z', endsAt: '2026-12-22T05:04:00.000Z' },
+      startsAt: '2026-12-22T04:59:59.000Z',
+      endsAt: '2026-12-22T05:04:00.000Z',
     },
     { labels: { alertname: 'LightconePartition' }, endsAt: '2026-12-22T05:00:00.000Z' },
   ]);
@@ -64,7 +72,10 @@ it('Alertmanager: alerts that end by themselves if nobody repeats them', async (
 it('a webhook gets what Alertmanager sends to one', async () => {
   const { body } = await received('webhook', `http://${address}/hook?key=1`);
   expect(body).toMatchObject({
-    ...{ version: '4', status: 'firing', groupLabels: { cluster: 'orders' }, externalURL: 'http://watch' },
+    version: '4',
+    status: 'firing',
+    groupLabels: { cluster: 'orders' },
+    externalURL: 'http://watch',
     commonLabels: { cluster: 'orders', severity: 'page', nodes: 'a,b' },
     alerts: [
       { status: 'firing', endsAt: '0001-01-01T00:00:00Z', fingerprint: expect.stringMatching(/^[0-9a-f]{16}$/) },

@@ -32,7 +32,10 @@ async function post({ url, authorization }: Target, body: unknown): Promise<void
   let status: number;
   try {
     const response = await fetch(url, {
-      ...{ method: 'POST', redirect: 'manual', body: JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT_MS) },
+      method: 'POST',
+      redirect: 'manual',
+      body: JSON.stringify(body),
+      signal: AbortSignal.timeout(TIMEOUT_MS),
       headers: { 'content-type': 'application/json', ...authorization },
     });
     await response.body?.cancel();

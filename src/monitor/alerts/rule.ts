@@ -67,7 +67,10 @@ export function matches({ when, severity }: AlertRule, observation: Observation,
     return troubles
       .filter(({ kind }) => kind === when.trouble)
       .map(({ nodes, severity: own, sentence, evidence, sinceMs }) => ({
-        ...{ sentence, evidence, sinceMs, severity: own },
+        sentence,
+        evidence,
+        sinceMs,
+        severity: own,
         labels: nodes.length === 0 ? {} : { nodes: nodes.join(',') },
       }));
   if ('measure' in when) return thresholdMatches(when, severity, observation, measures);

@@ -76,7 +76,10 @@ const troubles: { readonly [kind in TroubleKind]: Runbook } = {
 };
 
 const ofTrouble = ([kind, runbook]: [string, Runbook]): AlertRule => ({
-  ...{ name: kind, when: { trouble: kind as TroubleKind }, runbook, forMs: 0 },
+  name: kind,
+  when: { trouble: kind as TroubleKind },
+  runbook,
+  forMs: 0,
   severity: 'page',
 });
 

@@ -89,7 +89,11 @@ export class CanaryMeasures {
     const window = this.#window.filter((operation, i) => i === first || operation.calledMs >= firstMs);
     const { verdict } = checkOperations(
       window.map(({ f, value, outcome, calledMs, answeredMs }, i) => ({
-        ...{ client: i, f, key: 'canary', value, from: calledMs },
+        client: i,
+        f,
+        key: 'canary',
+        value,
+        from: calledMs,
         ...(outcome === 'info' ? {} : { to: answeredMs }),
         ...(outcome === 'fail' ? { outcome } : {}),
       })),

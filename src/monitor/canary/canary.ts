@@ -93,7 +93,11 @@ export class Canary {
     const calledMs = this.#nowMs();
     const { outcome, value, code } = await work();
     const operation: CanaryOperation = {
-      ...{ node, f, outcome, calledMs, answeredMs: this.#nowMs() },
+      node,
+      f,
+      outcome,
+      calledMs,
+      answeredMs: this.#nowMs(),
       value: f === 'read' && typeof value === 'number' ? value : given,
       ...(code === undefined ? {} : { code }),
     };

@@ -59,11 +59,9 @@ export const alertsSchema: JsonSchema = {
   description: 'where alerts are sent, besides standard output',
   properties: {
     to: {
-      ...{
-        type: 'object',
-        description: `who is told: ${receiverKinds.join(', ')}, each by \`url\`, \`urlFile\` or \`urlVariable\``,
-        additionalProperties: false,
-      },
+      type: 'object',
+      description: `who is told: ${receiverKinds.join(', ')}, each by \`url\`, \`urlFile\` or \`urlVariable\``,
+      additionalProperties: false,
       properties: Object.fromEntries(receiverKinds.map((kind) => [kind, receiverSchema])),
     },
     silences: {
@@ -73,12 +71,14 @@ export const alertsSchema: JsonSchema = {
       description: 'alerts that are not sent, by `alert`, `cluster`, `node` and `until`',
     },
     rules: {
-      ...{ type: 'object', additionalProperties: ruleSchema },
+      type: 'object',
+      additionalProperties: ruleSchema,
       description:
         'alerts of your own by name, each a `measure` that is `over` or `below` a limit (also `labels`, `forMs`, `severity`, `link`)',
     },
     objective: {
-      ...{ type: 'object', additionalProperties: false },
+      type: 'object',
+      additionalProperties: false,
       description: 'the `share` of writes that must be visible everywhere `withinMs`; needs canaries',
       properties: {
         share: { type: 'number', minimum: 0.5, maximum: 0.999_999, description: 'a share', default: usualObjective.share },

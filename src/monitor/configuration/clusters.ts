@@ -63,7 +63,9 @@ export const clustersSchema: JsonSchema = {
       ...secretFields('password', 'the password'),
       tls: tlsSchema,
       compareEveryMs: {
-        ...{ type: 'integer', minimum: 1000, maximum: 86_400_000 },
+        type: 'integer',
+        minimum: 1000,
+        maximum: 86_400_000,
         description: 'etcd: the interval at which the data of the members are compared; each comparison reads all data; default: never',
       },
       answer: answerSchema,

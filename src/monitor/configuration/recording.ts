@@ -36,5 +36,7 @@ export interface RecordingConfiguration {
 }
 
 export const recordingOf = ({ folder, hours = 24, megabytes = 256 }: RecordingInput): RecordingConfiguration => ({
-  ...{ folder, keepMs: hours * HOUR_MS, mostBytes: megabytes * MEGABYTE },
+  folder,
+  keepMs: hours * HOUR_MS,
+  mostBytes: megabytes * MEGABYTE,
 });

@@ -25,7 +25,9 @@ function leaderless(history: readonly Observation[]): Found | null {
   const [first, newest] = [looks[0], looks.at(-1)];
   if (first === undefined || newest === undefined || newest.atMs - first.atMs < LEADERLESS_MS) return null;
   return {
-    ...{ severity: 'page', certainty: 1, sinceMs: first.atMs },
+    severity: 'page',
+    certainty: 1,
+    sinceMs: first.atMs,
     sentence: 'Nobody leads: the servers do not agree on one.',
     evidence: newest.views.map(shownView),
   };
@@ -39,7 +41,9 @@ function undecided(history: readonly Observation[]): Found | null {
   const shown = ({ node, calledMs, answeredMs, code = 'no reason given' }: CanaryOperation): string =>
     `${node} did not acknowledge a write: ${code} after ${Math.round(answeredMs - calledMs)} ms`;
   return {
-    ...{ severity: 'page', certainty: 0.9, sinceMs: failed[0]?.calledMs as number },
+    severity: 'page',
+    certainty: 0.9,
+    sinceMs: failed[0]?.calledMs as number,
     sentence: `No write is decided: the last ${SURE_LOOKS} or more were not acknowledged.`,
     evidence: failed.slice(-SURE_LOOKS).map(shown),
   };
@@ -57,7 +61,9 @@ function flapping(history: readonly Observation[]): Found | null {
   }
   if (changes.length < MANY_CHANGES) return null;
   return {
-    ...{ severity: 'ticket', certainty: 0.9, sinceMs: changes[0]?.atMs as number },
+    severity: 'ticket',
+    certainty: 0.9,
+    sinceMs: changes[0]?.atMs as number,
     sentence: `The leader is unstable: it changed ${MANY_CHANGES} times or more within five minutes.`,
     evidence: changes.map(({ leader, atMs }) => `${new Date(atMs).toISOString()}: ${leader.node} leads in epoch ${leader.epoch}`),
   };
@@ -67,7 +73,8 @@ function slow({ measures }: Observation): Found | null {
   const p99 = measures.find(({ name, labels }) => name === 'consensus_latency_seconds' && labels.quantile === '0.99')?.value ?? 0;
   if (p99 <= SLOW_SECONDS) return null;
   return {
-    ...{ severity: 'ticket', certainty: 0.9 },
+    severity: 'ticket',
+    certainty: 0.9,
     sentence: `Agreement is slow: 1 of 100 decisions takes more than ${SLOW_SECONDS} s.`,
     evidence: [`the 99th percentile is ${p99.toFixed(2)} s`],
   };

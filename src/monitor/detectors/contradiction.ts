@@ -26,7 +26,9 @@ function judge(revision: number, answers: readonly Compared[], { views }: Observ
   const skipped = views.map(({ node }) => node).filter((node) => !names(answers).includes(node));
   return [
     {
-      ...{ kind: 'contradiction', severity: 'page', certainty: isMajority ? most.length / views.length : 0.5 },
+      kind: 'contradiction',
+      severity: 'page',
+      certainty: isMajority ? most.length / views.length : 0.5,
       nodes: names(isMajority ? odd : answers),
       sentence: isMajority
         ? `${listed(names(odd))} ${odd.length === 1 ? 'has' : 'have'} other data than the majority at the same revision.`

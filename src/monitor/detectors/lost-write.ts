@@ -45,7 +45,11 @@ export const lostWrite: Detector = (history) => {
   const nodes = [...new Set(lost.map(({ write }) => write.node))];
   return [
     {
-      ...{ kind: 'lost-write', nodes, severity: 'page', certainty: 1, sinceMs: first.read.answeredMs },
+      kind: 'lost-write',
+      nodes,
+      severity: 'page',
+      certainty: 1,
+      sinceMs: first.read.answeredMs,
       sentence: `Acknowledged writes were lost: the leader does not have what ${nodes.join(' and ')} acknowledged.`,
       evidence: lost.map(
         ({ write, read }) =>

@@ -87,7 +87,10 @@ export const partition: Detector = (history) => {
   if (shape === null) return [];
   return [
     {
-      ...{ kind: 'partition', severity: 'ticket', certainty: 0.9, ...shape },
+      kind: 'partition',
+      severity: 'ticket',
+      certainty: 0.9,
+      ...shape,
       sinceMs: looks[0]?.atMs as number,
       evidence: [
         ...opinions.deaf.map(([a, b]) => `${a} says that it does not hear ${b}`),

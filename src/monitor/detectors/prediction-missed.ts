@@ -23,7 +23,10 @@ export const predictionMissed: Detector = (history) => {
   const ms = (name: string): string => `${(1000 * (measured(newest, name) ?? 0)).toFixed(1)} ms`;
   return [
     {
-      ...{ kind: 'prediction-missed', nodes: newest.views.map(({ node }) => node), severity: 'ticket', certainty: 0.8 },
+      kind: 'prediction-missed',
+      nodes: newest.views.map(({ node }) => node),
+      severity: 'ticket',
+      certainty: 0.8,
       sinceMs: looks[0]?.atMs as number,
       sentence: `Writes take more than ${TIMES} times as long as planned.`,
       evidence: [`planned: ${ms('predicted_write_seconds')}; measured: ${ms('write_seconds')} (medians)`],

@@ -13,7 +13,10 @@ export const quorumLost: Detector = (history, { needsMajority }) => {
   const { responsiveNodes, requiredQuorum } = quorumHealthOf(newest.views);
   return [
     {
-      ...{ kind: 'quorum-lost', nodes: nodesOf(newest), severity: 'page', certainty: 0.9 },
+      kind: 'quorum-lost',
+      nodes: nodesOf(newest),
+      severity: 'page',
+      certainty: 0.9,
       sinceMs: lost[0]?.atMs as number,
       sentence: `No majority: ${responsiveNodes} of ${newest.views.length} servers answer, and a write needs ${requiredQuorum}.`,
       evidence: newest.views.filter((view) => !hasAnswered(view)).map(shownView),

@@ -27,7 +27,11 @@ export const splitBrain: Detector = (history) => {
   const nodes = evidence.map(({ node }) => node);
   return [
     {
-      ...{ kind: 'split-brain', nodes, severity: 'page', certainty: 1, sentence },
+      kind: 'split-brain',
+      nodes,
+      severity: 'page',
+      certainty: 1,
+      sentence,
       sinceMs: before?.atMs ?? newest.atMs,
       evidence: [...evidence.map(shownView), ...acknowledged(newest, nodes)],
     },

@@ -24,7 +24,9 @@ export const spreadingInconsistency: Detector = (history) => {
   if (times.size < 2) return [];
   return [
     {
-      ...{ kind: 'spreading-inconsistency', severity: 'page', certainty: 0.7 },
+      kind: 'spreading-inconsistency',
+      severity: 'page',
+      certainty: 0.7,
       nodes: first.map(([node]) => node),
       sinceMs: first[0]?.[1] as number,
       sentence: `Wrong data spread: ${first.map(([node]) => node).join(', then ')}.`,

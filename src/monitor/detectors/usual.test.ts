@@ -141,7 +141,12 @@ const operation = (
   value: number | null,
   more: Partial<CanaryOperation> = {},
 ): CanaryOperation => ({
-  ...{ node: 'a', f, value, outcome: 'ok', calledMs: 1000 * second + 10, answeredMs: 1000 * second + 20 },
+  node: 'a',
+  f,
+  value,
+  outcome: 'ok',
+  calledMs: 1000 * second + 10,
+  answeredMs: 1000 * second + 20,
   ...more,
 });
 const canary = (...operations: readonly CanaryOperation[]): Look => ({ views: three(), more: { operations } });

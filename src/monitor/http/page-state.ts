@@ -76,7 +76,11 @@ export class PageHistory {
       return { node: view.node, role, epoch: view.epoch, position: view.position, staleSeconds, silence: null };
     });
     this.#last = {
-      ...{ cluster, atMs, servers, state: finding.state, sentence: finding.sentence },
+      cluster,
+      atMs,
+      servers,
+      state: finding.state,
+      sentence: finding.sentence,
       beliefs: [...this.#beliefs].map(([node, changes]) => ({ node, changes })),
       ages: { times: this.#times, servers: this.#mostBehind() },
     };

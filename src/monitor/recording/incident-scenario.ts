@@ -85,7 +85,12 @@ export function incidentScenario(observations: readonly Observation[], name: str
   });
   const endMs = Math.max(...faults.map(({ atMs, forMs = 0 }) => atMs + forMs)) + AROUND_MS;
   return {
-    ...{ scenario: 1, name, target: 'raft', seed: 1, durationMs: endMs, faults },
+    scenario: 1,
+    name,
+    target: 'raft',
+    seed: 1,
+    durationMs: endMs,
+    faults,
     about: `What lightcone watch saw of ${addresses.map((node) => `${node} (${nameOf(node)})`).join(', ')}, with calm times made short.`,
     nodes: addresses.map((node) => ({ name: nameOf(node) })),
     workload: { kind: 'register', clients: 6, keys: 3, operations: Math.ceil((endMs / 1000) * RATE), ratePerSecond: RATE, timeoutMs: 1000 },

@@ -134,7 +134,12 @@ const operation = (
   calledMs: number,
   more: Partial<CanaryOperation> = {},
 ): CanaryOperation => ({
-  ...{ f, node, value, calledMs, answeredMs: calledMs + 10, outcome: 'ok' },
+  f,
+  node,
+  value,
+  calledMs,
+  answeredMs: calledMs + 10,
+  outcome: 'ok',
   ...more,
 });
 

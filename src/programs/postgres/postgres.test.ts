@@ -80,7 +80,10 @@ describe('orders', () => {
   const orders = (scenario: (sim: Simulation) => Promise<void>, seeds: number, env = {}): Promise<void> =>
     simulateProgram(
       {
-        ...{ entry: new URL('../../../examples/orders/server.js', import.meta.url), nodes: 1, databases: ['postgres'], seeds },
+        entry: new URL('../../../examples/orders/server.js', import.meta.url),
+        nodes: 1,
+        databases: ['postgres'],
+        seeds,
         env: (_self, _all, { postgres }) => ({ DATABASE_URL: postgres.url, ...env }),
       },
       scenario,

@@ -61,9 +61,15 @@ export class Abd extends StateNode<AbdState, AbdMessage, AbdRecord> {
     if (op === null || (typeof key === 'object' && key !== null))
       return out.reply(client, { id, session, outcome: 'fail', code: 'LC_USAGE' });
     const task: AbdTask = {
-      ...{ client, id, session, key: `${key}` },
+      client,
+      id,
+      session,
+      key: `${key}`,
       ...(mode === 'write' ? { write: { value } } : {}),
-      ...{ stage: 'find', newest: nothing, agreed: true, answered: [] },
+      stage: 'find',
+      newest: nothing,
+      agreed: true,
+      answered: [],
     };
     this.state.tasks[client] = task;
     this.find(task, out);

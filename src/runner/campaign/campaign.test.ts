@@ -20,16 +20,29 @@ let folders = 0;
 const folder = (): string => join(root, `c${++folders}`);
 
 const base: Scenario = defineScenario({
-  ...{ name: 'x', target: 'etcd', nodes: 3, workload: { kind: 'register', clients: 1, operations: 1 } },
+  name: 'x',
+  target: 'etcd',
+  nodes: 3,
+  workload: { kind: 'register', clients: 1, operations: 1 },
   faults: [0, 1, 2].map((i) => ({ fault: 'kill', node: 'n1', atMs: 1000 * (i + 1), forMs: 400 })),
   durationMs: 8000,
 });
 const planOf = (runs: number, draws: CampaignPlan['draws'] = null): CampaignPlan => ({
-  ...{ campaign: 1, id: 'c', system: 'etcd', runs, seed: 10, options: { time: '8s' }, base, draws },
+  campaign: 1,
+  id: 'c',
+  system: 'etcd',
+  runs,
+  seed: 10,
+  options: { time: '8s' },
+  base,
+  draws,
 });
 const outcome = (verdict: RunOutcome['verdict'], acknowledged = 100): RunOutcome => ({
-  ...{ verdict, said: `said ${verdict}`, broken: verdict === 'violation' ? ['linearizability'] : [] },
-  ...{ figures: { acknowledged, lost: verdict === 'violation' ? 7 : 0 }, tookMs: 5 },
+  verdict,
+  said: `said ${verdict}`,
+  broken: verdict === 'violation' ? ['linearizability'] : [],
+  figures: { acknowledged, lost: verdict === 'violation' ? 7 : 0 },
+  tookMs: 5,
 });
 
 /** Runs of no time at all, that remember who was asked. */

@@ -71,7 +71,11 @@ export class Campaign {
     const violations = done.filter(({ verdict }) => verdict === 'violation').length;
     const passed = done.filter(({ verdict }) => verdict === 'pass').length;
     return {
-      ...{ done: done.length, runs: plan.runs, underWay: this.#underWay, violations, undecided: done.length - violations - passed },
+      done: done.length,
+      runs: plan.runs,
+      underWay: this.#underWay,
+      violations,
+      undecided: done.length - violations - passed,
       leftMs: this.#leftMs(plan.runs - done.length),
     };
   }

@@ -104,7 +104,10 @@ async function one(failure: CampaignRun, deadlineMs: number, options: Regression
     return failed;
   };
   const shrunk = await shrinkSchedule(failing, {
-    ...{ fails, wanted, tries, slots: launcher.slots },
+    fails,
+    wanted,
+    tries,
+    slots: launcher.slots,
     mayRun: () => !stopped() && nowMs() < deadlineMs,
     onCandidate: (candidate, best) => {
       shown = { tried: candidate.faults.length, best: best.faults.length };

@@ -63,7 +63,11 @@ export function asOutcome(value: unknown): RunOutcome | null {
   if (known === undefined || typeof said !== 'string' || typeof tookMs !== 'number' || !Array.isArray(broken)) return null;
   const numbers = Object.entries((figures ?? {}) as object).filter(([, count]) => typeof count === 'number');
   return {
-    ...{ verdict: known, said, broken: broken.map(String), figures: Object.fromEntries(numbers), tookMs },
+    verdict: known,
+    said,
+    broken: broken.map(String),
+    figures: Object.fromEntries(numbers),
+    tookMs,
     ...(typeof worker === 'string' ? { worker } : {}),
   };
 }

@@ -15,7 +15,11 @@ const mask = (numbers: readonly number[]): number => numbers.reduce((bits, i) =>
 
 /** Deterministic: one run decides. */
 const once = (fails: (scenario: Scenario) => boolean, more: Partial<ShrinkOptions> = {}): ShrinkOptions => ({
-  ...{ wanted: 1, tries: 1, slots: 1, mayRun: () => true, fails: async (scenario) => fails(scenario) },
+  wanted: 1,
+  tries: 1,
+  slots: 1,
+  mayRun: () => true,
+  fails: async (scenario) => fails(scenario),
   ...more,
 });
 

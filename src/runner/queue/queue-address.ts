@@ -40,7 +40,9 @@ export function queueAddress(given: string, environment: Environment = {}): Queu
   const [first] = urls as [URL];
   const servers = urls.map(({ hostname, port }) => `${hostname}:${port === '' ? DEFAULT_PORT : port}`);
   return {
-    ...{ servers, shown: servers.map((server) => `${first.protocol}//${server}`).join(','), encrypted: first.protocol === 'tls:' },
+    servers,
+    shown: servers.map((server) => `${first.protocol}//${server}`).join(','),
+    encrypted: first.protocol === 'tls:',
     ...identity(first, environment),
   };
 }
@@ -78,7 +80,11 @@ export async function connectQueue(address: QueueAddress, name: string): Promise
   const { servers, user, password, token, credentials, encrypted } = address;
   try {
     return await connect({
-      ...{ servers: [...servers], name, timeout: CONNECT_MS, maxReconnectAttempts: -1, reconnectTimeWait: 500 },
+      servers: [...servers],
+      name,
+      timeout: CONNECT_MS,
+      maxReconnectAttempts: -1,
+      reconnectTimeWait: 500,
       ...(user === undefined ? {} : { user, pass: password ?? '' }),
       ...(token === undefined ? {} : { token }),
       ...(credentials === undefined ? {} : { authenticator: credsAuthenticator(new TextEncoder().encode(credentials)) }),

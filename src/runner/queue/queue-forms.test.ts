@@ -51,8 +51,16 @@ describe('the address of a queue', () => {
 describe('an order', () => {
   const scenario = defineScenario({ name: 'x', target: 'etcd', nodes: 3, workload: { kind: 'register', clients: 1, operations: 1 } });
   const order: RunOrder = {
-    ...{ order: 1, lightcone: '0.1.0', campaign: 'c-1', session: 'a1', name: 'run-0001', system: 'etcd', module: null },
-    ...{ budget: '10s,1GB', keeps: true, scenario },
+    order: 1,
+    lightcone: '0.1.0',
+    campaign: 'c-1',
+    session: 'a1',
+    name: 'run-0001',
+    system: 'etcd',
+    module: null,
+    budget: '10s,1GB',
+    keeps: true,
+    scenario,
   };
 
   it('is read back as it was', () => {

@@ -86,8 +86,11 @@ export async function makeConsumer(manager: JetStreamManager, system: string): P
   const { AckPolicy } = await import('@nats-io/jetstream');
   const durable_name = token(system);
   await manager.consumers.add(RUNS, {
-    ...{ durable_name, filter_subject: `lightcone.runs.${durable_name}.>`, ack_policy: AckPolicy.Explicit },
-    ...{ ack_wait: ACK_WAIT_MS * NANOS, max_deliver: MOST_DELIVERIES },
+    durable_name,
+    filter_subject: `lightcone.runs.${durable_name}.>`,
+    ack_policy: AckPolicy.Explicit,
+    ack_wait: ACK_WAIT_MS * NANOS,
+    max_deliver: MOST_DELIVERIES,
   });
   return durable_name;
 }

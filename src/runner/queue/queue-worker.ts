@@ -61,7 +61,9 @@ export async function workAtQueue(options: QueueWorkerOptions): Promise<number> 
   const queue = await openQueue(options.address, `lightcone worker ${options.worker}`);
   const worker = new Worker(options, queue);
   const sign = () => ({
-    ...{ worker: options.worker, slots: options.slots, busy: worker.busy },
+    worker: options.worker,
+    slots: options.slots,
+    busy: worker.busy,
     systems: options.systems.map(({ name }) => name),
   });
   const hide = showPresence(queue.connection, sign);

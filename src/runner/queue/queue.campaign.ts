@@ -96,7 +96,11 @@ describe.skipIf(binary === null)(`the work queue${binary === null ? ' (not teste
     });
   const begun = (campaign: string, runs: number): CampaignState =>
     CampaignState.begin(join(root, campaign), {
-      ...{ campaign: 1, id: campaign, system: 'etcd', runs, seed: 0 },
+      campaign: 1,
+      id: campaign,
+      system: 'etcd',
+      runs,
+      seed: 0,
       options: {},
       base,
       draws: null,
@@ -114,14 +118,15 @@ describe.skipIf(binary === null)(`the work queue${binary === null ? ' (not teste
   /** In this process, until it has nothing more to do. */
   const workHere = (more: Partial<QueueWorkerOptions>): Promise<number> =>
     workAtQueue({
-      ...{
-        address: queueAddress(url()),
-        systems: [{ name: 'etcd', token: 'etcd', module: null }],
-        slots: 1,
-        version: '1.2.3',
-        worker: 'here',
-      },
-      ...{ stopped: () => false, nowMs, log: () => {}, idleMs: 300 },
+      address: queueAddress(url()),
+      systems: [{ name: 'etcd', token: 'etcd', module: null }],
+      slots: 1,
+      version: '1.2.3',
+      worker: 'here',
+      stopped: () => false,
+      nowMs,
+      log: () => {},
+      idleMs: 300,
       run: async ({ name }) => ({ outcome: { verdict: 'pass', said: name, broken: [], figures: {}, tookMs: 1 }, directory: null }),
       ...more,
     });

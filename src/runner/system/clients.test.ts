@@ -27,8 +27,17 @@ it('what was written is read back through each node twice, and may take the long
   const recorder = new Recorder(join(folder, 'trace.jsonl'), { type: 'header', trace: TRACE_VERSION, model: 'set-full', nodes });
   const generator = workloadNamed('replication').generator({ seed: 1, clients, keys: 1, readShare: 0 });
   const working = new Clients({
-    ...{ running, generator, recorder, nodes, clients, operations, timeoutMs, workload: 'replication', placement: 'pinned' },
-    ...{ ratePerSecond: undefined, chance: new Random(1, 'pace') },
+    running,
+    generator,
+    recorder,
+    nodes,
+    clients,
+    operations,
+    timeoutMs,
+    workload: 'replication',
+    placement: 'pinned',
+    ratePerSecond: undefined,
+    chance: new Random(1, 'pace'),
   });
   const { signal } = new AbortController();
   await working.work(signal);

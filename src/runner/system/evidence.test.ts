@@ -16,12 +16,16 @@ const scenario = defineScenario({
 });
 const header: TraceRecord = { type: 'header', trace: 1, model: 'set-full' };
 const killed = (verified: boolean | null): TraceRecord => ({
-  ...{ type: 'fault', seq: 1, timeNs: 101e6, phase: 'start', fault: 'kill' },
+  type: 'fault',
+  seq: 1,
+  timeNs: 101e6,
+  phase: 'start',
+  fault: 'kill',
   detail: { fault: 'kill', node: 'n1', atMs: 100, forMs: 100, carriedOut: { beganMs: 100, verified } },
 });
 const acknowledged: readonly TraceRecord[] = [
-  { ...{ type: 'op', seq: 10, timeNs: 800e6, phase: 'invoke', process: 0 }, f: 'add', value: 1 },
-  { ...{ type: 'op', seq: 11, timeNs: 801e6, phase: 'ok', process: 0 }, f: 'add' },
+  { type: 'op', seq: 10, timeNs: 800e6, phase: 'invoke', process: 0, f: 'add', value: 1 },
+  { type: 'op', seq: 11, timeNs: 801e6, phase: 'ok', process: 0, f: 'add' },
 ];
 const facts = {
   startMs: 0,
@@ -39,7 +43,11 @@ describe('a fault bites', () => {
   it('not when the system goes another way than the links that a probe has seen cut', () => {
     const cut = (phase: 'start' | 'end', seq: number, carriedOut: object): TraceRecord =>
       ({
-        ...{ type: 'fault', seq, timeNs: seq * 1e6, phase, fault: 'partition' },
+        type: 'fault',
+        seq,
+        timeNs: seq * 1e6,
+        phase,
+        fault: 'partition',
         detail: {
           fault: 'partition',
           groups: [['n1'], ['n2']],
@@ -88,7 +96,11 @@ describe('a fault bites', () => {
   it('of a reset: when there were connections to end', () => {
     const resets = { ...scenario, faults: [100, 200].map((atMs) => ({ fault: 'reset', atMs }) as const) };
     const at = (atMs: number, met: number): TraceRecord => ({
-      ...{ type: 'fault', seq: atMs, timeNs: atMs * 1e6, phase: 'start', fault: 'reset' },
+      type: 'fault',
+      seq: atMs,
+      timeNs: atMs * 1e6,
+      phase: 'start',
+      fault: 'reset',
       detail: { fault: 'reset', atMs, carriedOut: { beganMs: atMs, verified: null, met } },
     });
     const found = bitesOf(resets, { startMs: 0, workedMs: 1000 }, buildView([header, at(100, 3), at(200, 0)]));
@@ -102,7 +114,12 @@ describe('a fault bites', () => {
 
 function adds(seen: readonly number[], final = true, seenThen?: readonly number[]): TraceRecord[] {
   const op = (seq: number, phase: 'invoke' | 'ok', f: string, value?: number | readonly number[]): TraceRecord => ({
-    ...{ type: 'op', seq, timeNs: seq, phase, process: 0, f },
+    type: 'op',
+    seq,
+    timeNs: seq,
+    phase,
+    process: 0,
+    f,
     ...(value === undefined ? {} : { value }),
   });
   const added = [1, 2].flatMap((value) => [op(2 * value, 'invoke', 'add', value), op(2 * value + 1, 'ok', 'add')]);

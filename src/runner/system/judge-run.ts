@@ -47,9 +47,22 @@ export function judgeRun(run: SystemRun, scenario: Scenario, system: System, opt
   const counts = runCounts(trace, kind.name, checks);
   const verdict = overall(checks.map(({ result }) => result.verdict));
   return {
-    ...{ source: `${system.name}: ${scenario.name}`, format: 'lightcone', model: kind.model, view: trace },
-    ...{ bytes: facts.traceBytes, readMs: 0, verdict, interrupted: facts.interrupted, checks, rerun: options.rerun },
-    ...{ system: system.name, promise: system.capabilities.workloads[kind.name] ?? '', scenario, facts, bites, counts },
+    source: `${system.name}: ${scenario.name}`,
+    format: 'lightcone',
+    model: kind.model,
+    view: trace,
+    bytes: facts.traceBytes,
+    readMs: 0,
+    verdict,
+    interrupted: facts.interrupted,
+    checks,
+    rerun: options.rerun,
+    system: system.name,
+    promise: system.capabilities.workloads[kind.name] ?? '',
+    scenario,
+    facts,
+    bites,
+    counts,
   };
 }
 

@@ -19,7 +19,9 @@ const STOP_GRACE_MS = 3000;
 /** Processes end before the links close. In the other order, closing the links would be one more fault. */
 export function machineryOf(processes: Processes, links: Links, ports: LoopbackPorts): Machinery {
   return {
-    ...{ ports, links, processes },
+    ports,
+    links,
+    processes,
     async close() {
       await processes.stopAll(STOP_GRACE_MS);
       await links.close();
@@ -42,7 +44,10 @@ export const realNemesis: Nemesis = {
     await carryOut({
       ...context,
       faults: scenario.faults,
-      ...{ links: machinery.links, processes: machinery.processes, system: running, clock: { nowMs } },
+      links: machinery.links,
+      processes: machinery.processes,
+      system: running,
+      clock: { nowMs },
     });
   },
 };

@@ -80,8 +80,13 @@ export interface SystemRun {
 type RecordedRun = Omit<SystemRun, 'facts'> & { readonly facts: Omit<RunFacts, 'crashes'> };
 
 const defaults = {
-  ...{ readyMs: 60_000, attachedMs: 10_000, recoverMs: 30_000, settleMs: 1000 },
-  ...{ finalMs: 30_000, hopelessMs: 8000, stopMs: 15_000 },
+  readyMs: 60_000,
+  attachedMs: 10_000,
+  recoverMs: 30_000,
+  settleMs: 1000,
+  finalMs: 30_000,
+  hopelessMs: 8000,
+  stopMs: 15_000,
 } as const;
 const DEFAULT_DURATION_MS = 30_000;
 const DEFAULT_TIMEOUT_MS = 1000;
@@ -137,7 +142,10 @@ export async function runOnSystem(system: System, wanted: Scenario, options: Sys
     options.progress?.({ stage: 'start', leftMs: 0, operations: 0 });
     const readMode = scenario.workload.readMode === 'stale' ? { readMode: 'serializable' } : {};
     const context = {
-      ...{ nodes, links: machinery.links, signal: options.signal, settings: { ...readMode, ...scenario.settings } },
+      nodes,
+      links: machinery.links,
+      signal: options.signal,
+      settings: { ...readMode, ...scenario.settings },
       log: (text: string) => directory.log(text),
     };
     if (attach === undefined || system.attach === undefined) {
@@ -197,7 +205,17 @@ async function recorded(
   const { operations, ratePerSecond } = workload;
   const chance = new Random(seed, 'pace');
   const working = new Clients({
-    ...{ running, workload: kind.name, generator, recorder, nodes, clients, placement, timeoutMs, operations, ratePerSecond, chance },
+    running,
+    workload: kind.name,
+    generator,
+    recorder,
+    nodes,
+    clients,
+    placement,
+    timeoutMs,
+    operations,
+    ratePerSecond,
+    chance,
   });
   const beliefs = new BeliefPoll(running, recorder, nodes);
   const session: Session = {
@@ -250,7 +268,12 @@ async function phases(session: Session): Promise<Omit<RecordedRun['facts'], 'dir
     // Once more, for who leads at the end.
     if (!interrupted) await within(Promise.all(nodes.map((node) => running.beliefs(node))), 1000, () => []).catch(() => []);
     return {
-      ...{ startMs, workedMs, ...recovery, finalReads, refusedConnections: refused, interrupted: options.signal.aborted },
+      startMs,
+      workedMs,
+      ...recovery,
+      finalReads,
+      refusedConnections: refused,
+      interrupted: options.signal.aborted,
       leaderChanges: beliefs.leaderChanges,
     };
   } finally {
@@ -298,7 +321,14 @@ async function workUnderFaults(session: Session, startMs: number): Promise<void>
   // A question that is under way when time is up must not be answered by a node that the heal has just started again.
   const beforeHeal = (): Promise<void> => (options.signal.aborted ? Promise.resolve() : working.catch(() => undefined));
   const schedule = (options.nemesis ?? realNemesis).carryOut({
-    ...{ scenario, nodes, running, machinery, nowMs, signal: ended, durationMs, beforeHeal },
+    scenario,
+    nodes,
+    running,
+    machinery,
+    nowMs,
+    signal: ended,
+    durationMs,
+    beforeHeal,
     capabilities: options.attach?.allow ?? system.capabilities.faults,
     peerLinks: options.attach === undefined,
     clients: Array.from({ length: scenario.workload.clients }, (_, i) => `client-${i + 1}`),

@@ -30,7 +30,10 @@ function options(nodes: readonly string[], theme: Theme, width: number): uPlot.O
     return { label, stroke, dash: [...dash], width: 2, value: (_, value) => seconds(value) };
   });
   return {
-    ...{ width, height: HEIGHT, legend: { live: true }, cursor: { drag: { x: false, y: false } } },
+    width,
+    height: HEIGHT,
+    legend: { live: true },
+    cursor: { drag: { x: false, y: false } },
     scales: { y: { range: (_, __, max) => [0, Math.max(1, (max ?? 0) * 1.05)] } },
     series: [{ label: 'time', value: (_, at) => (at == null ? '–' : clockTime(at * 1000)) }, ...series],
     axes: [
