@@ -4,8 +4,11 @@
  */
 
 import { type Mutant, raftMutants } from '../src/catalog/index.ts';
+import { InvariantViolation } from '../src/core/index.ts';
 import { KeyValue } from '../src/ordering/index.ts';
-import { type Implementation, Lab, type PaperCase, themes } from '../src/protocols/raft/testing.ts';
+import { ClaimFailure, type PaperCase } from '../test/protocols/raft-paper/case.ts';
+import { themes } from '../test/protocols/raft-paper/cases.ts';
+import { type Implementation, Lab } from '../test/protocols/raft-paper/lab.ts';
 
 export interface PaperRow {
   readonly theme: string;
@@ -26,8 +29,9 @@ function breaks(mutant: Mutant, paper: PaperCase): boolean {
   try {
     paper.run(new Lab(implementationOf(mutant)));
     return false;
-  } catch {
-    return true;
+  } catch (error) {
+    // A crash says nothing about the claim.
+    return error instanceof ClaimFailure || error instanceof InvariantViolation;
   }
 }
 
@@ -55,7 +59,7 @@ export function raftPaperPage(): string {
   const tables = themes.flatMap(({ name, file }) => [
     `## ${name}`,
     '',
-    `Cases in [\`src/protocols/raft/paper/${file}\`](../../src/protocols/raft/paper/${file}).`,
+    `Cases in [\`test/protocols/raft-paper/${file}\`](../../test/protocols/raft-paper/${file}).`,
     '',
     '| section | claim | broken by |',
     '|---|---|---|',
@@ -71,7 +75,7 @@ export function raftPaperPage(): string {
     'breaks at least one claim. *Raft* is the extended version of the paper by Ongaro and Ousterhout, *thesis* is the dissertation of',
     'Ongaro, and *README* stands for further guarantees of `src/protocols/raft/README.md`. `npm run docs` generates this page.',
     '',
-    `${rows.length} claims, ${raftMutants.length} mutants. Run them: \`npx vitest run src/protocols/raft/paper\`.`,
+    `${rows.length} claims, ${raftMutants.length} mutants. Run them: \`npx vitest run test/protocols/raft-paper\`.`,
     '',
     ...tables,
     '## Mutants',

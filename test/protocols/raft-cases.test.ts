@@ -3,10 +3,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Input } from '../../src/core/index.ts';
 import { messageTypes, type RaftEffects, RaftLog, type RaftMessage, type RaftRecord } from '../../src/protocols/raft/index.ts';
-import { parseCases } from '../../src/protocols/raft/testing.ts';
 import { firstDifference, runFile } from './raft-cases/cases.ts';
 import { Interaction, type ScriptedClass } from './raft-cases/interaction.ts';
 import { ScriptedRaft } from './raft-cases/scripted-raft.ts';
+import { parseCases } from './raft-golden/format.ts';
 
 type RaftInput = Input<RaftMessage, RaftRecord>;
 

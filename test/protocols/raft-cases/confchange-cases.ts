@@ -11,7 +11,7 @@ import {
   Progress,
   simple,
 } from '../../../src/protocols/raft/index.ts';
-import { type Case, isTrue, valuesOf } from '../../../src/protocols/raft/testing.ts';
+import { type Case, isTrue, valuesOf } from '../raft-golden/format.ts';
 import { describeConfiguration, describeProgress, parseChanges } from './describe.ts';
 
 /** A fresh group; each call runs the next case on it. */

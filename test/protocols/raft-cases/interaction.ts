@@ -18,7 +18,7 @@ import {
   type Snapshot,
   votersOf,
 } from '../../../src/protocols/raft/index.ts';
-import { type Argument, type Case, isTrue, valuesOf } from '../../../src/protocols/raft/testing.ts';
+import { type Argument, type Case, isTrue, valuesOf } from '../raft-golden/format.ts';
 import {
   APPEND_THREAD,
   APPLY_THREAD,

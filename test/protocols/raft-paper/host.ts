@@ -7,11 +7,11 @@ import {
   type OrderingIndication,
   type ReadReadyIndication,
   type Reply,
-} from '../../../core/index.ts';
-import { TestJournal } from '../../../core/testing.ts';
-import type { RaftMessage } from '../message.ts';
-import type { Raft } from '../raft.ts';
-import type { RaftRecord } from '../record.ts';
+} from '../../../src/core/index.ts';
+import { TestJournal } from '../../../src/core/testing.ts';
+import type { RaftMessage } from '../../../src/protocols/raft/message.ts';
+import type { Raft } from '../../../src/protocols/raft/raft.ts';
+import type { RaftRecord } from '../../../src/protocols/raft/record.ts';
 import type { Lab } from './lab.ts';
 
 export type RaftNode = Node<RaftMessage, RaftRecord, OrderingIndication>;

@@ -2,13 +2,13 @@
  * Golden scripts: a group whose network, disks and clocks stand still until the script moves them. What the nodes do is
  * written down line by line, for people to review. README.md of this folder lists the commands.
  */
-import { NodeHost, type NodeId, type OrderingIndication, type Reply, type Request, schema, type Value } from '../../../core/index.ts';
-import { overheard, TestJournal } from '../../../core/testing.ts';
-import { emptyConfiguration, type MemberChange } from '../confchange.ts';
-import { defaultRaftConfig, type RaftConfig } from '../config.ts';
-import { messageNames, type RaftMessage, renderMessage } from '../message.ts';
-import { Raft } from '../raft.ts';
-import type { RaftRecord } from '../record.ts';
+import { NodeHost, type NodeId, type OrderingIndication, type Reply, type Request, schema, type Value } from '../../../src/core/index.ts';
+import { overheard, TestJournal } from '../../../src/core/testing.ts';
+import { emptyConfiguration, type MemberChange } from '../../../src/protocols/raft/confchange.ts';
+import { defaultRaftConfig, type RaftConfig } from '../../../src/protocols/raft/config.ts';
+import { messageNames, type RaftMessage, renderMessage } from '../../../src/protocols/raft/message.ts';
+import { Raft } from '../../../src/protocols/raft/raft.ts';
+import type { RaftRecord } from '../../../src/protocols/raft/record.ts';
 import type { Argument, Case } from './format.ts';
 
 interface Packet {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { raftMutants } from '../../src/catalog/index.ts';
-import { paperRows } from '../../tools/raft-paper.ts';
+import { raftMutants } from '../../../src/catalog/index.ts';
+import { paperRows } from '../../../tools/raft-paper.ts';
 
 const rows = paperRows();
 

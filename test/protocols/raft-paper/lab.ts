@@ -4,13 +4,14 @@
  * is `slow`; a timer fires when the case says so (`expire`) or when time passes (`pass`). Deterministic: a case that
  * fails once fails always. The class is handed in, so that a mutant can take its place.
  */
-import type { Command, Node, NodeId, OrderingIndication, Reply, Request, Value } from '../../../core/index.ts';
-import { timers } from '../clock.ts';
-import { defaultRaftConfig, type RaftConfig } from '../config.ts';
-import { entryKinds, makeEntry, messageTypes, type RaftMessage, type Snapshot } from '../message.ts';
-import type { Raft } from '../raft.ts';
-import type { RaftRecord } from '../record.ts';
-import { LabHost, type RaftNode } from './testing-host.ts';
+import type { Command, Node, NodeId, OrderingIndication, Reply, Request, Value } from '../../../src/core/index.ts';
+import { timers } from '../../../src/protocols/raft/clock.ts';
+import { defaultRaftConfig, type RaftConfig } from '../../../src/protocols/raft/config.ts';
+import { entryKinds, makeEntry, messageTypes, type RaftMessage, type Snapshot } from '../../../src/protocols/raft/message.ts';
+import type { Raft } from '../../../src/protocols/raft/raft.ts';
+import type { RaftRecord } from '../../../src/protocols/raft/record.ts';
+import { ClaimFailure } from './case.ts';
+import { LabHost, type RaftNode } from './host.ts';
 
 export type RaftClass = new (id: NodeId, peers: readonly NodeId[], config: RaftConfig) => Raft;
 
@@ -166,7 +167,7 @@ export class Lab {
       const [envelope] = this.network.splice(at, 1);
       this.#arrive(envelope as Envelope);
     }
-    throw new Error('the nodes never stop talking');
+    throw new ClaimFailure('the nodes never stop talking');
   }
 
   /** Deliver the messages under way that fit, and not what they cause. How many there were. */
@@ -284,11 +285,11 @@ export class Lab {
   /** The case fails unless `actual` is `expected`. */
   equal(actual: unknown, expected: unknown, what: string): void {
     const [a, b] = [JSON.stringify(actual), JSON.stringify(expected)];
-    if (a !== b) throw new Error(`${what}: ${a} instead of ${b}`);
+    if (a !== b) throw new ClaimFailure(`${what}: ${a} instead of ${b}`);
   }
 
   holds(fact: boolean, what: string): void {
-    if (!fact) throw new Error(`it does not hold that ${what}`);
+    if (!fact) throw new ClaimFailure(`it does not hold that ${what}`);
   }
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { KeyValue, Replica } from '../../../ordering/index.ts';
-import { Raft } from '../raft.ts';
+import { KeyValue, Replica } from '../../../src/ordering/index.ts';
+import { Raft } from '../../../src/protocols/raft/raft.ts';
 import { themes } from './cases.ts';
 import { type Implementation, Lab } from './lab.ts';
 

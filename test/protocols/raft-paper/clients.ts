@@ -1,5 +1,5 @@
 /** Clients: finding the leader, linearizable reads, exactly-once sessions (Raft 8; thesis 6). */
-import type { Theme } from './case.ts';
+import { ClaimFailure, type Theme } from './case.ts';
 import type { Lab } from './lab.ts';
 
 function led(lab: Lab, size: number, config = {}): void {
@@ -16,7 +16,7 @@ function session(lab: Lab, snapshotEvery = 0): number {
   const asked = lab.propose(1, { f: 'open-session' });
   lab.settle();
   const opened = lab.reply(1, asked)?.value;
-  if (typeof opened !== 'number') throw new Error('no session was opened');
+  if (typeof opened !== 'number') throw new ClaimFailure('no session was opened');
   return opened;
 }
 

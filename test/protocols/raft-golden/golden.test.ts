@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseCases } from './format.ts';
-import { Script } from './testing-script.ts';
+import { Script } from './script.ts';
 
 const folder = new URL('./', import.meta.url);
 const rewrite = process.env.RAFT_GOLDEN === 'write';

@@ -5,7 +5,7 @@ export interface PaperCase {
   /** `Raft 5.2`: the paper (extended version); `thesis 4.3`: Ongaro's dissertation; `README`: our own promise. */
   readonly section: string;
   readonly claim: string;
-  /** Throws unless the claim holds. */
+  /** Throws ClaimFailure unless the claim holds. */
   run(lab: Lab): void;
 }
 
@@ -15,3 +15,6 @@ export interface Theme {
   readonly file: string;
   readonly cases: readonly PaperCase[];
 }
+
+/** A check of a case failed. Any other error, except an InvariantViolation, is a crash. */
+export class ClaimFailure extends Error {}
