@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { htmlReport } from '../src/runner/index.ts';
+import { htmlReport } from '../src/report/node/index.ts';
 import { Browser } from '../web/browser.ts';
 import { documentOf, large } from '../web/testing-reports.ts';
 import { type Figure, median } from './measure.ts';

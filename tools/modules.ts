@@ -10,7 +10,8 @@ export const root = fileURLToPath(new URL('..', import.meta.url));
 
 /**
  * The layer of each module, also of planned ones. Each folder of `protocols` is a module, and none imports another. What
- * checks a module with the simulation stands in its folder `verify`, which is a module of its own.
+ * checks a module with the simulation stands in its folder `verify`, which is a module of its own. So is the
+ * folder `node`, in which a pure module keeps its I/O.
  */
 const layers: { readonly [module: string]: number } = {
   core: 0,
@@ -23,25 +24,28 @@ const layers: { readonly [module: string]: number } = {
   crdt: 2,
   checkers: 2,
   workloads: 2,
-  simulation: 3,
+  report: 3,
   crypto: 3,
   events: 3,
   nemesis: 3,
   documents: 3,
-  report: 3,
   sync: 3,
-  'ordering/verify': 4,
+  'planner/node': 3,
+  simulation: 4,
   host: 4,
   systems: 4,
-  verify: 5,
+  'report/node': 4,
+  'simulation/node': 5,
+  'ordering/verify': 5,
   'vote-http': 5,
   membership: 5,
-  catalog: 6,
-  runner: 7,
-  monitor: 7,
-  programs: 8,
-  cli: 9,
-  api: 9,
+  monitor: 5,
+  verify: 6,
+  runner: 6,
+  catalog: 7,
+  programs: 7,
+  cli: 8,
+  api: 8,
 };
 
 /** Modules without I/O, a clock or randomness. They run in a browser, and their runs can be repeated exactly. */
@@ -56,11 +60,12 @@ export const pureModules: ReadonlySet<string> = new Set([
   'crdt',
   'checkers',
   'workloads',
+  'report',
   'simulation',
   'catalog',
 ]);
 
-export const isPure = (module: string): boolean => pureModules.has(module.split('/')[0] ?? module);
+export const isPure = (module: string): boolean => !module.endsWith('/node') && pureModules.has(module.split('/')[0] ?? module);
 
 /** `protocols` for `protocols/raft`, `verify` for `protocols/raft/verify`, else the module itself. */
 const kindOf = (module: string): string => (module.endsWith('/verify') ? 'verify' : (module.split('/')[0] ?? module));
@@ -74,7 +79,7 @@ export function moduleOf(path: string): string | null {
   if (parts[0] !== 'src' || parts.length < 3) return null;
   const depth = parts[1] === 'protocols' ? 3 : 2;
   if (parts.length <= depth) return null;
-  return parts.slice(1, parts[depth] === 'verify' && parts.length > depth + 1 ? depth + 1 : depth).join('/');
+  return parts.slice(1, (parts[depth] === 'verify' || parts[depth] === 'node') && parts.length > depth + 1 ? depth + 1 : depth).join('/');
 }
 
 /** The modules that exist, by layer and name. */

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { htmlReport } from '../src/runner/index.ts';
+import { htmlReport } from '../src/report/node/index.ts';
 import { accessibilityComplaints, contrastComplaints } from './accessibility.ts';
 import { Browser, browserMissing, type OpenPage } from './browser.ts';
 import { attempts, documentOf, hostile, large, passing, violating } from './testing-reports.ts';

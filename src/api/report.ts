@@ -1,2 +1,2 @@
 /** The entry point `lightcone/report`. */
-export { type PageName, pageTemplate } from '../report/index.ts';
+export { type PageName, pageTemplate } from '../report/node/index.ts';

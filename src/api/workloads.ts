@@ -1,9 +1,10 @@
 /** The entry point `lightcone/workloads`. */
+
+export { FINAL_QUESTIONS } from '../trace/index.ts';
 export {
   type Asking,
   type Completion,
   defineWorkload,
-  FINAL_QUESTIONS,
   type Generator,
   type Operation,
   onlyReads,

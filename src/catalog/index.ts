@@ -121,6 +121,7 @@ export {
   voteSubject,
   voteWorld,
 } from '../protocols/vote/verify/index.ts';
+export { type SimulatedPlacement, simulatedPlans, simulatePlacement } from './plan-simulation.ts';
 export { protocols } from './protocols.ts';
 export {
   brachaQuarry,

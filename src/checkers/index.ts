@@ -3,8 +3,10 @@ export { type CheckOperationsOptions, checkOperations, type OperationsResult } f
 export type { Anomaly, Budget, Checker, CheckResult, Counterexample, Verdict } from './checker.ts';
 export { type ConvergenceBounds, convergence, convergenceWithin } from './convergence.ts';
 export { type Asked, defineModel, type ModelDefinition, type StateOf, type Step } from './define-model.ts';
+export { durability, survivalCounts } from './durability.ts';
 export { type ElectionBounds, elections, electionsWithin } from './elections.ts';
 export { tested, untested } from './evidence.ts';
+export { type BudgetLimits, defaultLimits, parseBudget, startBudget } from './history-budget.ts';
 export { type BankBounds, bank, bankWith } from './invariants/bank.ts';
 export { type SetBounds, setFull, setWith } from './invariants/set-full.ts';
 export { type QueueBounds, totalQueue, totalQueueWith } from './invariants/total-queue.ts';

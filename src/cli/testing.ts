@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { LightconeError } from '../core/index.ts';
 import type { Io } from './shell/verb.ts';
 
-export { loadLinearSolver } from './plan/linear-solver.ts';
 export { protocolNamed, protocolNames } from './simulate/protocols.ts';
 
 export interface RecordingIo extends Io {

@@ -3,8 +3,9 @@
  * with what happened and the line that repeats it.
  */
 import { pathToFileURL } from 'node:url';
-import { callersOf, failureStory } from '../runner/index.ts';
+import { callersOf } from '../runner/index.ts';
 import type { CampaignResult, Failure } from '../simulation/index.ts';
+import { failureStory } from '../simulation/index.ts';
 import type { ProgramDefinition } from './definition.ts';
 import { PROGRAM_SEEDS, searchProgram, smallFailure } from './search.ts';
 import { againInWords, errorAt, type SeedsOfTest, seedsOfTest } from './seeds-of-test.ts';

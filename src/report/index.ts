@@ -1,1 +1,20 @@
-export { type PageName, pageTemplate } from './page-template.ts';
+export { effectsInWords, evidenceOf, type FaultBite, NO_TARGET, RUN_OVER } from './evidence.ts';
+export { faultInWords } from './fault-words.ts';
+export { type PageLimits, pageData, type ReportDocument } from './html-data.ts';
+export type { LogLine, NodeLog } from './html-logs.ts';
+export type {
+  BeliefSegment,
+  ColumnCoding,
+  ColumnName,
+  ColumnPart,
+  ReportAnomaly,
+  ReportBeliefs,
+  ReportCheck,
+  ReportFault,
+  ReportMeta,
+} from './html-payload.ts';
+export { type DiagramEvent, messageDiagram } from './message-diagram.ts';
+export { type CheckOutcome, countsOf, exitCodeOf, type HistoryCounts, type HistoryReport, overall } from './report.ts';
+export { jsonReport, REPORT_VERSION, renderJson } from './report-json.ts';
+export { escapeXml, renderJunit } from './report-junit.ts';
+export { duration, plural, renderCheck, renderText } from './report-text.ts';

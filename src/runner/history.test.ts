@@ -3,17 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { LightconeError } from '../core/index.ts';
-import {
-  type CheckHistoryOptions,
-  type CheckProgress,
-  checkHistory,
-  exitCodeOf,
-  jsonReport,
-  overall,
-  renderJson,
-  renderJunit,
-  renderText,
-} from './index.ts';
+import { exitCodeOf, jsonReport, overall, renderJson, renderJunit, renderText } from '../report/index.ts';
+import { type CheckHistoryOptions, type CheckProgress, checkHistory } from './index.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-history-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -4,6 +4,7 @@
  */
 import {
   type Budget,
+  type BudgetLimits,
   bank,
   bankWith,
   type Checker,
@@ -11,6 +12,7 @@ import {
   checkers,
   type DecidedLinearizability,
   decideLinearizability,
+  defaultLimits,
   isolationAt,
   isolationLevelNamed,
   linearizability,
@@ -22,16 +24,16 @@ import {
   models,
   sessions,
   splitBrain,
+  startBudget,
   TIME_OVER,
   tested,
 } from '../checkers/index.ts';
 import { LightconeError, type Value } from '../core/index.ts';
+import { type CheckOutcome, type HistoryReport, overall } from '../report/index.ts';
 import { type TimeUnit, type TraceFormat, TraceReader, type TraceView } from '../trace/index.ts';
-import { type BudgetLimits, defaultLimits, startBudget } from './history-budget.ts';
 import { openHistory } from './history-input.ts';
 import { placed } from './history-place.ts';
 import { refuseOtherFile } from './other-files.ts';
-import { type CheckOutcome, type HistoryReport, overall } from './report.ts';
 
 export interface CheckProgress {
   readonly stage: 'read' | 'check';

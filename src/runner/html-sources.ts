@@ -2,14 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism, release } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import type { HistoryReport, LogLine, NodeLog, ReportDocument } from '../report/index.ts';
 import type { Scenario } from '../scenario/index.ts';
-import type { Subject } from '../simulation/index.ts';
+import type { JudgedScenario, Subject } from '../simulation/index.ts';
+import { failureStory } from '../simulation/index.ts';
 import { buildView, type TraceRecord } from '../trace/index.ts';
-import { failureStory } from './failure-story.ts';
-import type { LogLine, NodeLog } from './html-logs.ts';
-import type { ReportDocument } from './html-report.ts';
-import type { HistoryReport } from './report.ts';
-import type { JudgedScenario } from './scenario-checks.ts';
 import type { SmallFailure } from './search.ts';
 
 /** Versions of Lightcone and its runtime. The caller adds those of the system under test. */

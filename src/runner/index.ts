@@ -17,40 +17,15 @@ export { failsOften, type TrialLimits } from './campaign/repeated-trial.ts';
 export { type JudgedRun, type RunOutcome, type RunVerdict, readReport } from './campaign/run-outcome.ts';
 export { type ShrinkOptions, type ShrunkSchedule, shrinkSchedule } from './campaign/shrink-schedule.ts';
 export { callersOf, commandOfTest } from './command-of-test.ts';
-export type { FaultBite } from './evidence.ts';
-export { type FailureStory, failureStory, faultInWords, type StoryOptions } from './failure-story.ts';
 export { type CheckHistoryOptions, type CheckProgress, checkHistory } from './history.ts';
-export { type BudgetLimits, defaultLimits, parseBudget, startBudget } from './history-budget.ts';
-export type { LogLine, NodeLog } from './html-logs.ts';
-export type {
-  BeliefSegment,
-  ColumnCoding,
-  ColumnName,
-  ColumnPart,
-  ReportAnomaly,
-  ReportBeliefs,
-  ReportCheck,
-  ReportFault,
-  ReportMeta,
-} from './html-payload.ts';
-export { htmlReport, type ReportDocument } from './html-report.ts';
 export { failureDocument, historyDocument, ownVersions, scenarioDocument } from './html-sources.ts';
-export { type DiagramEvent, messageDiagram } from './message-diagram.ts';
-export { type SimulatedPlacement, simulatedPlans, simulatePlacement } from './plan-simulation.ts';
 export { type QueueAddress, queueAddress } from './queue/queue-address.ts';
 export { QueueLauncher, type QueueLauncherOptions } from './queue/queue-launcher.ts';
 export { type QueueWorkerOptions, type WorkerSystem, workAtQueue } from './queue/queue-worker.ts';
 export { moduleHash, type RunOrder, sameModule, systemToken } from './queue/run-order.ts';
-export { type CheckOutcome, countsOf, exitCodeOf, type HistoryCounts, type HistoryReport, overall } from './report.ts';
-export { jsonReport, REPORT_VERSION, renderJson } from './report-json.ts';
-export { escapeXml, renderJunit } from './report-junit.ts';
-export { renderText } from './report-text.ts';
-export { type JudgedScenario, judgeScenario } from './scenario-checks.ts';
 export { placeInScenarioFile, readReplayFile, readScenario, readScenarioFile, scenarioYaml } from './scenario-file.ts';
 export { type FailureSize, joinResults, makeSmall, type SearchOptions, type SmallFailure, search } from './search.ts';
-export { runScenario, type SimulatedScenario } from './simulated-scenario.ts';
 export { simulatorTarget } from './simulator-target.ts';
-export { smallerScenario } from './smaller-scenario.ts';
 export { type Attachment, attachableFaults } from './system/attachment.ts';
 export { Clients, type ClientsOptions } from './system/clients.ts';
 export { checkFits } from './system/fitness.ts';

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { renderJson } from '../report/index.ts';
 import { checkHistory } from './history.ts';
-import { renderJson } from './report-json.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-report-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

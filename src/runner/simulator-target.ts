@@ -1,8 +1,10 @@
 /** Lets the validation suite test a simulated cluster. */
-import { defaultRaftConfig } from '../protocols/raft/index.ts';
 import type { Subject } from '../simulation/index.ts';
-import { delayMs, runScenario, syncMs } from './simulated-scenario.ts';
+import { delayMs, runScenario, syncMs } from '../simulation/index.ts';
 import type { Timing, ValidationTarget } from './validate/index.ts';
+
+/** The timing of the built-in Raft with its default settings. */
+const raftTiming = { heartbeatMs: 50, electionTimeoutMaxMs: 600 };
 
 /**
  * `subject` on `nodes` simulated nodes `node-1`, `node-2`, ...
@@ -24,8 +26,7 @@ export function simulatorTarget(
     timing: {
       delayMaxMs: delayMs.max,
       syncMaxMs: syncMs.max,
-      heartbeatMs: defaultRaftConfig.heartbeatUs / 1000,
-      electionTimeoutMaxMs: (2 * defaultRaftConfig.electionTimeoutUs) / 1000,
+      ...raftTiming,
       ...timing,
     },
     virtualTime: true,

@@ -16,7 +16,7 @@ import {
 } from '../core/index.ts';
 import type { Fault, FaultAction } from '../scenario/index.ts';
 import type { History } from '../trace/index.ts';
-import { FINAL_QUESTIONS } from '../workloads/index.ts';
+import { FINAL_QUESTIONS } from '../trace/index.ts';
 import { AgreedOrder } from './agreed-order.ts';
 import { Beliefs } from './beliefs.ts';
 import { Coverage, reachedByFault } from './coverage.ts';

@@ -12,6 +12,8 @@ export {
   type EventRecord,
   epochInWords,
   type FaultRecord,
+  FINAL_QUESTIONS,
+  type Happening,
   type Header,
   type MessageRecord,
   type NoteRecord,

@@ -117,3 +117,10 @@ export interface NoteRecord extends Stamped {
 
 export type TraceRecord = Header | OperationRecord | MessageRecord | FaultRecord | BeliefRecord | ApplyRecord | EventRecord | NoteRecord;
 export type RecordType = TraceRecord['type'];
+
+type Unordered<R> = R extends { readonly seq: number } ? Omit<R, 'seq' | 'timeNs'> : never;
+/** A record without place and time. It gets both when it is recorded. */
+export type Happening = Unordered<TraceRecord>;
+
+/** The note in a trace that precedes the final questions. */
+export const FINAL_QUESTIONS = 'final questions';

@@ -2,7 +2,6 @@ export { type Asking, defineWorkload, type WorkloadDefinition } from './own-work
 export { workloadNamed, workloads } from './registry.ts';
 export {
   type Completion,
-  FINAL_QUESTIONS,
   type Generator,
   type Operation,
   onlyReads,

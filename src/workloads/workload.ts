@@ -12,9 +12,6 @@ export interface Operation {
   readonly value?: Value;
 }
 
-/** The note in a trace that precedes the final questions. */
-export const FINAL_QUESTIONS = 'final questions';
-
 /** True if repeating the operation changes nothing. */
 export function onlyReads({ f, value }: Operation): boolean {
   if (f === 'read' || f === 'get') return true;

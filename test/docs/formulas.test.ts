@@ -13,7 +13,7 @@ const pages = [...formulas.map((file) => join(folder, file)), join(root, 'docs/g
 function checked(page: string): string {
   const blocks = [...readFileSync(page, 'utf8').matchAll(/```ts\n(.*?)```/gs)].map(([, block = '']) => block).join('');
   const code = blocks
-    .replaceAll(/^import (\{.*\}) from 'lightcone\/planner';$/gm, 'const $1 = planner;')
+    .replaceAll(/^import (\{.*\}) from ('lightcone.*');$/gm, 'const $1 = await import($2);')
     .replaceAll(/^(.+); \/\/ (.+)$/gm, 'deepEqual($1, $2); shown++;');
   return `{ let shown = 0;\n${code}\nconsole.log(shown); }`;
 }
@@ -21,9 +21,6 @@ function checked(page: string): string {
 it('each page shows what its code returns', () => {
   const program = `
     import { deepEqual } from 'node:assert/strict';
-    import * as planner from 'lightcone/planner';
-    import { loadLinearSolver } from './dist/cli/plan/linear-solver.js';
-    const solve = await loadLinearSolver();
     ${pages.map(checked).join('\n')}`;
   const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', program], { cwd: root, encoding: 'utf8' });
   expect(printed.trim().split('\n').map(Number)).toEqual(pages.map(() => expect.toSatisfy((shown) => shown > 0)));

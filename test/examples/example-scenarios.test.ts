@@ -1,10 +1,10 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { protocolNamed } from '../../src/cli/testing.ts';
-import { checkFits, judgeScenario, readScenarioFile } from '../../src/runner/index.ts';
+import { checkFits, readScenarioFile } from '../../src/runner/index.ts';
+import { judgeScenario } from '../../src/simulation/node/index.ts';
 import { systemNamed } from '../../src/systems/index.ts';
-import { initModule } from '../../tools/init-files.ts';
 import { root } from '../../tools/modules.ts';
 
 const raft = protocolNamed('raft');
@@ -28,9 +28,4 @@ describe('the example scenarios', () => {
       judgeScenario(scenario, raft.subject(id, true)).checks.find((judged) => judged.check === check)?.result.verdict;
     expect([verdict(), verdict(mutant)]).toEqual(['pass', 'violation']);
   });
-});
-
-it('`lightcone init` writes the example that is tested (node tools/init-files.ts)', () => {
-  const plain = (text: string): string => text.replace(/\s+/g, '').replaceAll(',]', ']');
-  expect(plain(readFileSync(join(root, 'src', 'cli', 'init', 'init-files.ts'), 'utf8'))).toBe(plain(initModule()));
 });

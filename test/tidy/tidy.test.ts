@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { builtModules, layerOf, pureModules, root } from '../../tools/modules.ts';
+import { builtModules, isPure, layerOf, pureModules, root } from '../../tools/modules.ts';
 import { bans, pureBans } from './bans.ts';
 import { forgottenFields } from './copies.ts';
 import { importRings, importRules, neverImported } from './imports.ts';
@@ -65,8 +65,9 @@ describe('every module', () => {
       return { include, exclude };
     };
     const pure = [...pureModules];
-    expect(compiled('src/tsconfig.pure.json')).toEqual({ include: pure.map((name) => `${name}/**/*.ts`), exclude: tests });
-    expect(compiled('src/tsconfig.json')).toEqual({ include: ['**/*.ts'], exclude: [...tests, ...pure] });
+    expect(compiled('src/tsconfig.pure.json')).toEqual({ include: pure.map((name) => `${name}/**/*.ts`), exclude: [...tests, '*/node'] });
+    const others = ['*/node', ...modules.filter((module) => !isPure(module)).sort()];
+    expect(compiled('src/tsconfig.json')).toEqual({ include: others.map((name) => `${name}/**/*.ts`), exclude: tests });
   });
 });
 

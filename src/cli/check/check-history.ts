@@ -1,16 +1,10 @@
 /** `lightcone check --history FILE` checks whether a recorded history keeps its promise. */
+
+import { parseBudget } from '../../checkers/index.ts';
 import type { Value } from '../../core/index.ts';
-import {
-  type CheckProgress,
-  checkHistory,
-  exitCodeOf,
-  historyDocument,
-  htmlReport,
-  parseBudget,
-  renderJson,
-  renderJunit,
-  renderText,
-} from '../../runner/index.ts';
+import { exitCodeOf, renderJson, renderJunit, renderText } from '../../report/index.ts';
+import { htmlReport } from '../../report/node/index.ts';
+import { type CheckProgress, checkHistory, historyDocument } from '../../runner/index.ts';
 import type { TimeUnit, TraceFormat } from '../../trace/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';

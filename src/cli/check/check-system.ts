@@ -1,13 +1,12 @@
 /** `lightcone check SYSTEM` runs one scenario on a real system, and judges the run. */
 import { existsSync } from 'node:fs';
+import { parseBudget } from '../../checkers/index.ts';
+import { exitCodeOf, renderJunit } from '../../report/index.ts';
 import {
   checksFor,
   dropData,
-  exitCodeOf,
   judgeRun,
-  parseBudget,
   readScenarioFile,
-  renderJunit,
   runOnSystem,
   type Stage,
   type SystemReport,

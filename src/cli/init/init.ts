@@ -13,7 +13,7 @@ import { listed } from '../shell/listed.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';
 import { isCode } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
-import { initFiles, programFiles, protocolFiles } from './init-files.ts';
+import { type Files, programFiles, protocolFiles, systemFiles } from './templates.ts';
 
 export const initVerb: Verb = {
   ...listed.init,
@@ -39,12 +39,10 @@ const kinds: { readonly [name: string]: (args: Arguments, io: Io) => number } = 
 
 const NEWER_NODE = 'After `npm install --save-dev node@24`, type `npx node` for `node`.';
 
-type Files = { readonly [path: string]: readonly string[] };
-
 function initSystem(args: Arguments, io: Io): number {
   const [folder = '.', more] = args.positionals;
   if (more !== undefined) throw usageError(`init takes one folder: what is ${JSON.stringify(more)}?`, { given: more });
-  write(folder, initFiles, io);
+  write(folder, systemFiles(), io);
   io.out(`Next: ${PROGRAM} check ./lightcone/my-system.ts`);
   return 0;
 }
@@ -52,7 +50,7 @@ function initSystem(args: Arguments, io: Io): number {
 /** All or none. What is there already, word for word, stays. */
 function write(folder: string, texts: Files, io: Io): void {
   const files = Object.entries(texts)
-    .map(([path, lines]) => ({ path, full: join(folder, path), text: `${lines.join('\n')}\n` }))
+    .map(([path, text]) => ({ path, full: join(folder, path), text }))
     .filter(({ full, text }) => !existsSync(full) || readFileSync(full, 'utf8') !== text);
   for (const { full } of files) refuseExisting(full);
   for (const { full, text, path } of files) {
@@ -65,7 +63,7 @@ function write(folder: string, texts: Files, io: Io): void {
 function initProtocol(args: Arguments, io: Io): number {
   const [, more] = args.positionals;
   if (more !== undefined) throw usageError(`init protocol takes nothing more: what is ${JSON.stringify(more)}?`, { given: more });
-  write('.', protocolFiles, io);
+  write('.', protocolFiles(), io);
   io.out(`Next: ${PROGRAM} simulate ./lightcone/my-protocol.ts (finds the bug in the example)`);
   io.out('As a test: node --test lightcone/my-protocol.test.ts');
   if (!process.features.typescript) io.out(`The test needs Node.js 22.18 or newer. ${NEWER_NODE}`);
@@ -93,11 +91,11 @@ function initProgram(args: Arguments, io: Io): number {
 
 /** The example, or its definition and test for a service that is there. */
 function filesFor(service: string | null, runsVitest: boolean): Files {
-  const { [EXAMPLE]: example = [], [DEFINITION]: definition = [], [TEST]: test = [] } = programFiles;
+  const { [EXAMPLE]: example = '', [DEFINITION]: definition = '', [TEST]: test = '' } = programFiles();
   return {
     ...(service === null ? { [EXAMPLE]: example } : {}),
-    [DEFINITION]: service === null ? definition : definition.map((line) => line.replace('./settings.mjs', () => fromDefinition(service))),
-    [TEST]: runsVitest ? test.map((line) => line.replace("'node:test'", "'vitest'")) : test,
+    [DEFINITION]: service === null ? definition : definition.replaceAll('./settings.mjs', () => fromDefinition(service)),
+    [TEST]: runsVitest ? test.replace("'node:test'", "'vitest'") : test,
   };
 }
 

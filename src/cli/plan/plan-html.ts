@@ -1,6 +1,6 @@
 /** The answer to a plan as one HTML page: a map of its nodes and clients, and the same sections as the text. */
 import { hasLeader, leaderPlaces, type Plan } from '../../planner/index.ts';
-import { escapeXml } from '../../runner/index.ts';
+import { escapeXml } from '../../report/index.ts';
 import { isNumbered, type Section } from '../shell/sections.ts';
 import { land } from './land.ts';
 import { msText } from './plan-sections.ts';

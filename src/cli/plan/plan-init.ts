@@ -1,12 +1,13 @@
 /** `lightcone plan init [FILE]` asks five questions and writes a plan. */
+import { readFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { LightconeError } from '../../core/index.ts';
 import { type PlanInput, parsePlan } from '../../planner/index.ts';
+import { planFrom } from '../../planner/node/index.ts';
 import { PROGRAM } from '../shell/help.ts';
-import { refuseExisting, writeOutput } from '../shell/output-file.ts';
+import { fileError, refuseExisting, writeOutput } from '../shell/output-file.ts';
 import { wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
-import { planFrom } from './plan-from.ts';
 import { questions } from './questions.ts';
 
 /** `frankfurt 2, virginia 2`, with or without colons. */
@@ -42,7 +43,7 @@ export async function initPlan(file: string, source: string | undefined, io: Io)
   refuseExisting(file);
   if (source === undefined) await askForPlan(file, io);
   else {
-    const { plan, seen } = await planFrom(source);
+    const { plan, seen } = await planFrom(source, readFile);
     writeOutput(file, stringify(plan));
     for (const line of seen) io.out(wrapped(line, '', io.width));
   }
@@ -66,5 +67,13 @@ async function askForPlan(file: string, io: Io): Promise<void> {
     writeOutput(file, stringify({ ...withClients, needs: { ...(writeMs === undefined ? {} : { writeMs }), survives } }));
   } finally {
     close();
+  }
+}
+
+function readFile(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    throw fileError(error, path);
   }
 }

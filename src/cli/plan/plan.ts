@@ -4,12 +4,12 @@ import { dirname, join } from 'node:path';
 import { exitCodes } from '../../core/index.ts';
 import { type DocumentKind, readDocument, textOf } from '../../documents/index.ts';
 import { type Answer, answer, ledFrom, type Plan, parsePlan, without, withRegion } from '../../planner/index.ts';
+import { loadLinearSolver } from '../../planner/node/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { fileError, refuseExisting, writeOutput } from '../shell/output-file.ts';
 import { type Report, type Section, sectionsAsMarkdown, sectionsAsText } from '../shell/sections.ts';
 import type { Io, Verb } from '../shell/verb.ts';
-import { loadLinearSolver } from './linear-solver.ts';
 import { audited } from './plan-audit.ts';
 import { planDifference } from './plan-difference.ts';
 import { initPlan } from './plan-init.ts';
@@ -33,7 +33,7 @@ async function readPlan(path: string): Promise<Plan> {
 /** Both figures side by side. */
 async function simulated({ plan, leader, latency }: Answer): Promise<{ readonly section: Section; readonly json: unknown }> {
   // Loaded only when it is asked for: it brings the simulator along.
-  const { simulatePlacement } = await import('../../runner/index.ts');
+  const { simulatePlacement } = await import('../../catalog/index.ts');
   const { writeMs, seed } = simulatePlacement(plan, leader);
   const rows = latency.clients.map(({ region, median }) => {
     const ms = writeMs.get(region) ?? null;

@@ -1,7 +1,7 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
-import { failureStory, type SmallFailure } from '../../runner/index.ts';
+import type { SmallFailure } from '../../runner/index.ts';
 import type { CampaignResult, Failure, Subject } from '../../simulation/index.ts';
-import { leaderGoals } from '../../simulation/index.ts';
+import { failureStory, leaderGoals } from '../../simulation/index.ts';
 import { counted, figure, wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
 

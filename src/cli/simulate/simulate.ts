@@ -4,7 +4,8 @@
  */
 import { exitCodes } from '../../core/index.ts';
 import { isProgram, PROGRAM_SEEDS } from '../../programs/index.ts';
-import { failureDocument, htmlReport, makeSmall, search } from '../../runner/index.ts';
+import { htmlReport } from '../../report/node/index.ts';
+import { failureDocument, makeSmall, search } from '../../runner/index.ts';
 import { type FaultKind, faultKinds } from '../../scenario/index.ts';
 import { type CampaignResult, type Failure, huntBudget, isProtocol, simulate } from '../../simulation/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
 import { LightconeError } from '../../core/index.ts';
-import { pageTemplate } from '../../report/index.ts';
+import { pageTemplate } from '../../report/node/index.ts';
 import { type FiringAlert, rulesWith } from '../alerts/alerting.ts';
 import type { AlertRule } from '../alerts/rule.ts';
 import { runbookPage } from '../alerts/runbook-text.ts';

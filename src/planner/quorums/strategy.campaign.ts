@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { loadLinearSolver } from '../../cli/testing.ts';
+import { loadLinearSolver } from '../node/index.ts';
 import { farFromListed } from './testing.ts';
 
 it('the best strategies of 10,000 random systems are those of a program that lists every quorum', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { loadLinearSolver } from '../../cli/testing.ts';
 import { type Demand, flexible, grid, leastLatency, leastLoad, majority, type QuorumSystem, type Quorums } from '../index.ts';
+import { loadLinearSolver } from '../node/index.ts';
 import { farFromListed, nodeNames } from './testing.ts';
 
 const solve = await loadLinearSolver();

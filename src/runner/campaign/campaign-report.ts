@@ -1,6 +1,6 @@
 /** The result of a campaign as a value, as text, and as Markdown for a CI page. */
 import { exitCodes } from '../../core/index.ts';
-import { plural } from '../report-text.ts';
+import { plural } from '../../report/index.ts';
 import type { CampaignRun, CampaignState } from './campaign-state.ts';
 import { figuresOf, type Spread } from './figures.ts';
 import type { CampaignPlan } from './plan.ts';

@@ -1,5 +1,5 @@
 /** The outcome of one run, as campaigns store it and as workers send it. */
-import { overall } from '../report.ts';
+import { overall } from '../../report/index.ts';
 
 /** `environment`: the system did not start, so nothing was tested. */
 export type RunVerdict = 'pass' | 'violation' | 'unknown' | 'environment';

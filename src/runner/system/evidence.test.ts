@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { durability } from '../../checkers/index.ts';
+import { effectsInWords } from '../../report/index.ts';
 import { defineScenario } from '../../scenario/index.ts';
-import { buildView, type TraceRecord } from '../../trace/index.ts';
-import { FINAL_QUESTIONS } from '../../workloads/index.ts';
-import { durability } from '../durability.ts';
-import { effectsInWords } from '../evidence.ts';
+import { buildView, FINAL_QUESTIONS, type TraceRecord } from '../../trace/index.ts';
 import { bitesOf, evidence } from './evidence.ts';
 import type { RunFacts } from './run-on-system.ts';
 

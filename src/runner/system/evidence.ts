@@ -4,10 +4,9 @@
  */
 import type { CheckResult } from '../../checkers/index.ts';
 import { equalValues, type Value } from '../../core/index.ts';
+import { evidenceOf, type FaultBite, NO_TARGET, plural, RUN_OVER } from '../../report/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
 import { type FaultRecord, INFO, NONE, OK, type TraceView } from '../../trace/index.ts';
-import { evidenceOf, type FaultBite, NO_TARGET, RUN_OVER } from '../evidence.ts';
-import { plural } from '../report-text.ts';
 import type { RunFacts } from './run-on-system.ts';
 
 /** Clients may notice an error a moment after it occurs, and for a moment after the fault has ended. */

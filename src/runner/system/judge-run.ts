@@ -3,13 +3,12 @@
  * for the workload. It also reports the evidence that the run was a test.
  */
 import type { CheckResult } from '../../checkers/index.ts';
+import { type BudgetLimits, defaultLimits, startBudget } from '../../checkers/index.ts';
+import { overall } from '../../report/index.ts';
 import type { CheckSpec, Scenario } from '../../scenario/index.ts';
+import { decided, promisedChecks, runChecks, validateSpec } from '../../simulation/index.ts';
 import type { System } from '../../systems/index.ts';
 import type { WorkloadKind } from '../../workloads/index.ts';
-import { validateSpec } from '../check-spec.ts';
-import { type BudgetLimits, defaultLimits, startBudget } from '../history-budget.ts';
-import { overall } from '../report.ts';
-import { decided, promisedChecks, runChecks } from '../workload-checks.ts';
 import { bitesOf, evidence } from './evidence.ts';
 import { runCounts } from './run-counts.ts';
 import type { SystemRun } from './run-on-system.ts';

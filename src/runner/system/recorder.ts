@@ -5,12 +5,8 @@
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { LightconeError, type Value } from '../../core/index.ts';
-import { type Header, type TraceRecord, type TraceView, TraceWriter, ViewBuilder } from '../../trace/index.ts';
+import { type Happening, type Header, type TraceRecord, type TraceView, TraceWriter, ViewBuilder } from '../../trace/index.ts';
 import type { Completion, Operation } from '../../workloads/index.ts';
-
-type Unordered<R> = R extends { readonly seq: number } ? Omit<R, 'seq' | 'timeNs'> : never;
-/** A record without place and time. It gets both when it is recorded. */
-export type Happening = Unordered<TraceRecord>;
 
 export class Recorder {
   readonly #file: number;

@@ -2,11 +2,10 @@
  * The figures that accompany the verdict: operations requested, operations acknowledged, and their fate, in the terms of
  * the workload.
  */
-import { checkers, unlimitedBudget } from '../../checkers/index.ts';
+import { checkers, survivalCounts, unlimitedBudget } from '../../checkers/index.ts';
+import type { CheckOutcome } from '../../report/index.ts';
+import { plural } from '../../report/index.ts';
 import { FAIL, NONE, OK, type TraceView } from '../../trace/index.ts';
-import { survivalCounts } from '../durability.ts';
-import type { CheckOutcome } from '../report.ts';
-import { plural } from '../report-text.ts';
 
 export interface RunCounts {
   readonly operations: number;

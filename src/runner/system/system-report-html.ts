@@ -1,9 +1,9 @@
 /** The HTML page for a run on a real system. It includes the nodes' logs if their times can be placed in the trace. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { effectsInWords } from '../evidence.ts';
-import type { LogLine, NodeLog } from '../html-logs.ts';
-import { htmlReport } from '../html-report.ts';
+import type { LogLine, NodeLog } from '../../report/index.ts';
+import { effectsInWords } from '../../report/index.ts';
+import { htmlReport } from '../../report/node/index.ts';
 import { historyDocument } from '../html-sources.ts';
 import type { SystemReport } from './system-report.ts';
 

@@ -1,9 +1,8 @@
 /** The result of a run on a real system, as a value and as text. */
+
+import type { HistoryReport } from '../../report/index.ts';
+import { duration, effectsInWords, type FaultBite, jsonReport, plural, renderCheck } from '../../report/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
-import { effectsInWords, type FaultBite } from '../evidence.ts';
-import type { HistoryReport } from '../report.ts';
-import { jsonReport } from '../report-json.ts';
-import { duration, plural, renderCheck } from '../report-text.ts';
 import { outcomeInWords, type RunCounts } from './run-counts.ts';
 import type { RunFacts } from './run-on-system.ts';
 

@@ -1,6 +1,6 @@
 /** What servers believed, in the form in which the report draws it. `x` is Unix time in milliseconds. */
 import type { PageCluster } from '../../../src/monitor/index.ts';
-import type { BeliefSegment, ReportBeliefs } from '../../../src/runner/index.ts';
+import type { BeliefSegment, ReportBeliefs } from '../../../src/report/index.ts';
 
 export const beliefRows = ({ cluster, beliefs }: PageCluster): readonly ReportBeliefs[] =>
   beliefs.map(({ node, changes }) => ({

@@ -1,5 +1,5 @@
-/** From the text inside the page to the report: base64, gzip, then the parts that `src/runner/html-payload.ts` tells. */
-import type { ColumnCoding, ColumnName, ReportMeta } from '../../../src/runner/index.ts';
+/** From the text inside the page to the report: base64, gzip, then the parts that `src/report/html-payload.ts` tells. */
+import type { ColumnCoding, ColumnName, ReportMeta } from '../../../src/report/index.ts';
 import { type ColumnSet, Operations } from './operations.ts';
 
 export interface Report {

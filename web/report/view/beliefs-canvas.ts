@@ -1,5 +1,5 @@
 /** The belief matrix as a drawing: above, whether the nodes agree; below, a lane a node with role, leader and epoch. */
-import type { BeliefSegment, ReportBeliefs, ReportFault } from '../../../src/runner/index.ts';
+import type { BeliefSegment, ReportBeliefs, ReportFault } from '../../../src/report/index.ts';
 import { agreementWords, beliefWords, type Stretch } from '../model/beliefs.ts';
 import { axisMarks } from '../model/format.ts';
 import { type Axis, drawGutterText, FONT, fitted, hatch } from './canvas.ts';

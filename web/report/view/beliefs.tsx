@@ -1,6 +1,6 @@
 /** What each node held true over time, on the timeline's stretch of time, and where the nodes disagreed. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { ReportBeliefs } from '../../../src/runner/index.ts';
+import type { ReportBeliefs } from '../../../src/report/index.ts';
 import { type Agreement, agreement, agreementWords, beliefAt, beliefWords } from '../model/beliefs.ts';
 import { counted, showMoment } from '../model/format.ts';
 import { drawMatrix, matrixHeight } from './beliefs-canvas.ts';

@@ -1,7 +1,7 @@
 /** What was checked, with what outcome, and every anomaly found. */
 import { useState } from 'preact/hooks';
 import type { Verdict } from '../../../src/checkers/index.ts';
-import type { ReportAnomaly, ReportCheck } from '../../../src/runner/index.ts';
+import type { ReportAnomaly, ReportCheck } from '../../../src/report/index.ts';
 import { checkFigures } from '../model/check-figures.ts';
 import { counted, figure, showDuration } from '../model/format.ts';
 import { goToTimeline } from './counterexample.tsx';

@@ -3,7 +3,7 @@
  * begin and end rather than a scale of time; an arrow says that one was answered before the other was asked.
  */
 import { useMemo } from 'preact/hooks';
-import type { ReportCheck } from '../../../src/runner/index.ts';
+import type { ReportCheck } from '../../../src/report/index.ts';
 import { counted } from '../model/format.ts';
 import { everything } from '../model/lanes.ts';
 import { type Operations, statusMarks } from '../model/operations.ts';

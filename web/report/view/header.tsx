@@ -1,7 +1,7 @@
 /** What it is, how it ended, and how to do it again. */
 import { useState } from 'preact/hooks';
 import type { Verdict } from '../../../src/checkers/index.ts';
-import type { ReportMeta } from '../../../src/runner/index.ts';
+import type { ReportMeta } from '../../../src/report/index.ts';
 import { counted, figure, showMoment } from '../model/format.ts';
 import { VerdictBadge } from './checks.tsx';
 import { useStore, type ViewState } from './state.ts';

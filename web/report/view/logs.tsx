@@ -1,6 +1,6 @@
 /** The nodes' logs around a moment: that of the chosen operation, of a fault, or one that is typed in. */
 import { useMemo, useState } from 'preact/hooks';
-import type { ReportMeta } from '../../../src/runner/index.ts';
+import type { ReportMeta } from '../../../src/report/index.ts';
 import { counted, showMoment } from '../model/format.ts';
 import { useStore } from './state.ts';
 

@@ -2,7 +2,7 @@
  * The timeline as a drawing. An operation that is wide enough is a bar of its own; where many fall on one pixel they
  * become one column, in which those that failed (above) and those of unknown outcome (below) are never lost.
  */
-import type { ReportFault } from '../../../src/runner/index.ts';
+import type { ReportFault } from '../../../src/report/index.ts';
 import { axisMarks } from '../model/format.ts';
 import { before, type Lane, operationAt } from '../model/lanes.ts';
 import { FAIL, INFO, OK, type Operations } from '../model/operations.ts';

@@ -71,8 +71,11 @@ function conclusion({ verdict, checks, interrupted, view }: HistoryReport): stri
   }
 }
 
+/** A whole number with commas between its thousands. */
+export const figure = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',');
+
 export function plural(count: number, one: string, many = `${one}s`): string {
-  return `${count.toLocaleString('en-US')} ${count === 1 ? one : many}`;
+  return `${figure(count)} ${count === 1 ? one : many}`;
 }
 
 export function duration(ms: number): string {

@@ -2,7 +2,7 @@
 import type { Value } from '../core/index.ts';
 import { type Fault, momentaryFaults } from '../scenario/index.ts';
 import { canonicalText, type FaultRecord } from '../trace/index.ts';
-import { faultInWords } from './failure-story.ts';
+import { faultInWords } from './fault-words.ts';
 import type { ReportFault } from './html-payload.ts';
 
 /** Collects every text in a value. The two ends of a link count separately. */

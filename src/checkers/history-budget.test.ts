@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defaultLimits, parseBudget, startBudget } from './index.ts';
+import { defaultLimits, parseBudget, startBudget } from './history-budget.ts';
 
 test.each([
   ['10s', { timeMs: 10_000 }],

@@ -7,16 +7,16 @@ import {
   type CheckResult,
   checkers,
   checkLinearizability,
+  durability,
   isolationLevels,
   type Model,
   modelCheckers,
 } from '../checkers/index.ts';
+import type { CheckOutcome } from '../report/index.ts';
 import type { CheckSpec } from '../scenario/index.ts';
 import type { TraceView } from '../trace/index.ts';
 import type { WorkloadKind } from '../workloads/index.ts';
 import { checkTrace } from './check-spec.ts';
-import { durability } from './durability.ts';
-import type { CheckOutcome } from './report.ts';
 
 /** For each weaker promise, the checks that it does not have to pass. */
 const tooStrong: { readonly [promise: string]: readonly string[] } = {

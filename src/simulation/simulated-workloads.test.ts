@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
 import { paxosSubject, pbftSubject, raftSubject, tendermintSubject } from '../catalog/index.ts';
 import { defineScenario } from '../scenario/index.ts';
-import type { Subject } from '../simulation/index.ts';
 import { workloads } from '../workloads/index.ts';
-import { judgeScenario } from './scenario-checks.ts';
-import { smallerScenario } from './smaller-scenario.ts';
+import type { Subject } from './index.ts';
+import { judgeScenario, smallerScenario } from './node/index.ts';
 
 function judged(subject: Subject, kind: string, nodes = 3) {
   const workload = { kind, clients: 4, operations: 160, keys: 3, ratePerSecond: 100 };

@@ -1,11 +1,5 @@
-/**
- * Writes a report as one self-contained HTML file: the page (`report`) with the data inside. The data are gzip
- * in base64, so they can neither close the element that holds them nor act as markup. The file stays below MOST_BYTES
- * for any trace: operations and log lines are left out if necessary, and the report says so.
- */
-import { gzipSync } from 'node:zlib';
+/** The data of the HTML report. Operations and log lines beyond the limits are left out, and the data say so. */
 import type { Verdict } from '../checkers/index.ts';
-import { pageTemplate } from '../report/index.ts';
 import type { NoteRecord, TraceRecord, TraceView } from '../trace/index.ts';
 import { MOST_SEGMENTS, reportBeliefs } from './html-beliefs.ts';
 import { reportFaults } from './html-faults.ts';
@@ -13,7 +7,7 @@ import { type NodeLog, reportLogs } from './html-logs.ts';
 import { operationColumns, type Selection, selectRows } from './html-operations.ts';
 import type { ReportCheck, ReportMeta } from './html-payload.ts';
 import { type CheckOutcome, countsOf } from './report.ts';
-import { escapeXml } from './report-junit.ts';
+import { figure } from './report-text.ts';
 
 export interface ReportDocument {
   readonly title: string;
@@ -31,14 +25,10 @@ export interface ReportDocument {
   readonly logs: readonly NodeLog[];
 }
 
-/** The maximum size of the file. */
-export const MOST_BYTES = 3_000_000;
-const MOST_OPERATIONS = 150_000;
-const MOST_LOG_CHARACTERS = 4_000_000;
 const MOST_ANOMALIES = 200;
 const MOST_CITED = 100;
 
-interface Limits {
+export interface PageLimits {
   readonly operations: number;
   readonly logCharacters: number;
 }
@@ -120,7 +110,6 @@ function momentsOf(view: TraceView, faults: ReportMeta['faults'], checks: readon
 }
 
 function leftOutWords(total: number, { rows, everyNth }: Selection, lines: number, beliefs: number): string[] {
-  const figure = (count: number): string => count.toLocaleString('en-US');
   const said: string[] = [];
   if (everyNth > 1) {
     said.push(
@@ -132,7 +121,11 @@ function leftOutWords(total: number, { rows, everyNth }: Selection, lines: numbe
   return said;
 }
 
-function payload(document: ReportDocument, limits: Limits): Uint8Array {
+/** What the page shows, and the columns of its operations. */
+export function pageData(
+  document: ReportDocument,
+  limits: PageLimits,
+): { readonly meta: ReportMeta; readonly columns: readonly Uint8Array[] } {
   const { view, checks } = document;
   const selection = selectRows(view.history.count, citedBy(checks), limits.operations);
   const columns = operationColumns(view, selection);
@@ -170,37 +163,5 @@ function payload(document: ReportDocument, limits: Limits): Uint8Array {
     codes: columns.codes,
     columns: columns.parts,
   };
-  const text = new TextEncoder().encode(JSON.stringify(meta));
-  const length = new Uint8Array(4);
-  new DataView(length.buffer).setUint32(0, text.length, true);
-  return gzipSync(Buffer.concat([length, text, ...columns.bytes]), { level: 9 });
-}
-
-const words: { readonly [V in Verdict]: string } = {
-  pass: 'PASS: every check that applies holds.',
-  violation: 'FAIL: a check found a violation.',
-  unknown: 'UNKNOWN: not everything could be decided.',
-  skip: 'UNKNOWN: no check applies, so nothing was decided.',
-};
-
-function poured(template: string, parts: { readonly [placeholder: string]: string }): string {
-  // By function, since `$&` and its like in a replacement would be taken for patterns.
-  return template.replace(/%%LIGHTCONE_(DATA|TITLE|SUMMARY)%%/g, (found, name: string) => parts[name] ?? found);
-}
-
-/** Returns the whole file. Throws LC_ENVIRONMENT if the page is missing and cannot be built. */
-export function htmlReport(document: ReportDocument, template: string = pageTemplate('template')): string {
-  const summary = `${words[document.verdict]} Again: ${document.rerun}`;
-  const around = template.length + document.title.length + summary.length + 1000;
-  let limits: Limits = { operations: MOST_OPERATIONS, logCharacters: MOST_LOG_CHARACTERS };
-  let data = payload(document, limits);
-  for (let tries = 0; around + data.length * (4 / 3) >= MOST_BYTES && tries < 12; tries++) {
-    limits = { operations: Math.floor(limits.operations / 2), logCharacters: Math.floor(limits.logCharacters / 4) };
-    data = payload(document, limits);
-  }
-  return poured(template, {
-    DATA: Buffer.from(data).toString('base64'),
-    TITLE: escapeXml(document.title),
-    SUMMARY: escapeXml(summary),
-  });
+  return { meta, columns: columns.bytes };
 }

@@ -1,6 +1,6 @@
 /** What was read of a running system: a plan of its members, and what is worth telling besides. */
 import { LightconeError } from '../../core/index.ts';
-import type { PlanInput } from '../../planner/index.ts';
+import type { PlanInput } from '../index.ts';
 
 export interface Found {
   readonly plan: PlanInput;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { raftSubject } from '../catalog/index.ts';
+import { effectsInWords } from '../report/index.ts';
 import { defineScenario, type Fault } from '../scenario/index.ts';
-import { effectsInWords } from './evidence.ts';
-import { judgeScenario } from './scenario-checks.ts';
+import { judgeScenario } from './node/index.ts';
 
 function judged(faults: readonly Fault[], operations = 60): readonly [string, string] {
   const workload = { kind: 'register', clients: 3, operations, ratePerSecond: 20 } as const;

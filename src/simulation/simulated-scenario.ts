@@ -4,22 +4,25 @@
  * describe a cluster in one region.
  */
 import type { NodeId, Reply, Request, Value } from '../core/index.ts';
+import { type FaultBite, NO_TARGET, RUN_OVER } from '../report/index.ts';
 import { cutLinks, type Fault, type Scenario } from '../scenario/index.ts';
+import type { Happening } from '../trace/index.ts';
 import {
-  type Distances,
-  type Observer,
-  type OperationHalf,
-  type Plan,
-  type RunResult,
-  renamedReceivers,
-  type Settings,
-  type Subject,
-  simulate,
-} from '../simulation/index.ts';
-import { type BeliefRecord, type Header, TRACE_VERSION, type TraceRecord, type TraceView, ViewBuilder } from '../trace/index.ts';
-import { FINAL_QUESTIONS, workloads } from '../workloads/index.ts';
-import { type FaultBite, NO_TARGET, RUN_OVER } from './evidence.ts';
-import type { Happening } from './system/recorder.ts';
+  type BeliefRecord,
+  FINAL_QUESTIONS,
+  type Header,
+  TRACE_VERSION,
+  type TraceRecord,
+  type TraceView,
+  ViewBuilder,
+} from '../trace/index.ts';
+import { workloads } from '../workloads/index.ts';
+import { renamedReceivers } from './adversaries/behaviour.ts';
+import type { Observer, OperationHalf } from './observer.ts';
+import type { Distances, Plan } from './plan.ts';
+import type { RunResult } from './simulate.ts';
+import { simulate } from './simulate.ts';
+import type { Settings, Subject } from './subject.ts';
 
 /** One-way delay inside the cluster, in milliseconds. */
 export const delayMs = { min: 0.2, max: 5 } as const;

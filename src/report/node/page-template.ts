@@ -6,12 +6,12 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LightconeError } from '../core/index.ts';
+import { LightconeError } from '../../core/index.ts';
 
 /** `template`: the HTML report. `dashboard`: the status page of the watch. */
 export type PageName = 'template' | 'dashboard';
 
-const root = fileURLToPath(new URL('../../', import.meta.url));
+const root = fileURLToPath(new URL('../../../', import.meta.url));
 const sources = join(root, 'web');
 const inCheckout = fileURLToPath(import.meta.url).startsWith(join(root, 'src') + sep);
 

@@ -1,22 +1,22 @@
 /** Plans of what is there: the members of etcd or PostgreSQL, or the nodes of Kubernetes. Reads, and changes nothing. */
-import { readFileSync } from 'node:fs';
 import { LightconeError } from '../../core/index.ts';
-import { fileError } from '../shell/output-file.ts';
 import { type Found, planOf } from './plan-found.ts';
 import { fromEtcd } from './plan-from-etcd.ts';
 import { fromPostgres } from './plan-from-postgres.ts';
 
 type Json = { readonly [field: string]: unknown };
+/** Returns the text of a file, or throws an error for the user. */
+type ReadFile = (path: string) => string;
 
 /** `kubectl get nodes -o json`. */
-function fromKubernetes(file: string): Found {
+function fromKubernetes(file: string, readFile: ReadFile): Found {
   let list: Json;
   try {
-    list = JSON.parse(readFileSync(file, 'utf8')) as Json;
+    list = JSON.parse(readFile(file)) as Json;
   } catch (error) {
     if (error instanceof SyntaxError)
       throw new LightconeError('LC_PLAN', `${file}: not JSON: make it with \`kubectl get nodes -o json\``, { file });
-    throw fileError(error, file);
+    throw error;
   }
   const items = Array.isArray(list.items)
     ? (list.items as readonly { readonly metadata?: { readonly name?: string; readonly labels?: { readonly [label: string]: string } } }[])
@@ -38,14 +38,14 @@ function fromKubernetes(file: string): Found {
   };
 }
 
-const sources: { readonly [source: string]: (where: string) => Found | Promise<Found> } = {
+const sources: { readonly [source: string]: (where: string, readFile: ReadFile) => Found | Promise<Found> } = {
   etcd: fromEtcd,
   postgres: fromPostgres,
   kubernetes: fromKubernetes,
 };
 
 /** `etcd:http://...`, `postgres://...` or `kubernetes:FILE`. */
-export async function planFrom(source: string): Promise<Found> {
+export async function planFrom(source: string, readFile: ReadFile): Promise<Found> {
   const [, kind = '', where = ''] = /^([a-z]+):(.*)$/s.exec(source) ?? [];
   const read = Object.hasOwn(sources, kind) ? sources[kind] : undefined;
   if (read === undefined || where === '')
@@ -53,5 +53,5 @@ export async function planFrom(source: string): Promise<Found> {
       'LC_USAGE',
       `--from takes etcd:http://HOST:2379, postgres://... or kubernetes:FILE, not ${JSON.stringify(source.replace(/\/\/.*@/s, '//'))}`,
     );
-  return read(kind === 'postgres' ? source : where);
+  return read(kind === 'postgres' ? source : where, readFile);
 }

@@ -1,6 +1,8 @@
 /** The budget of a check, as users write it: `10s`, `500ms`, `2GB`, `steps=1000000`, or several joined by commas. */
-import { type Budget, budgetOf } from '../checkers/index.ts';
+
 import { LightconeError } from '../core/index.ts';
+import { budgetOf } from './budget.ts';
+import type { Budget } from './checker.ts';
 
 export interface BudgetLimits {
   readonly timeMs: number;

@@ -2,10 +2,10 @@
  * Checks whether acknowledged updates survive, by comparing them with the final reads through every node. An element
  * missing from all final reads is lost. An element missing from some shows that nodes disagree, which is a warning.
  */
-import type { CheckResult } from '../checkers/index.ts';
+
 import type { Value } from '../core/index.ts';
-import { FAIL, type History, NONE, OK, type TraceView } from '../trace/index.ts';
-import { FINAL_QUESTIONS } from '../workloads/index.ts';
+import { FAIL, FINAL_QUESTIONS, type History, NONE, OK, type TraceView } from '../trace/index.ts';
+import type { CheckResult } from './checker.ts';
 
 const LISTED = 10;
 const NOTHING_READ = 'nothing was read at the end of the run';

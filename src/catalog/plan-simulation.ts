@@ -1,18 +1,12 @@
 /** Runs the placement of a plan in the simulator, to hold the plan's figures against what a protocol does there. */
 
-import {
-  defaultPaxosSettings,
-  defaultPbftSettings,
-  defaultRaftSettings,
-  paxosSubject,
-  pbftSubject,
-  raftSubject,
-} from '../catalog/index.ts';
 import { LightconeError } from '../core/index.ts';
 import { type Plan, type PlannedNode, roundTripsOf } from '../planner/index.ts';
+import { defaultPaxosSettings, paxosSubject } from '../protocols/paxos/verify/index.ts';
+import { defaultPbftSettings, pbftSubject } from '../protocols/pbft/verify/index.ts';
+import { defaultRaftSettings, raftSubject } from '../protocols/raft/verify/index.ts';
 import { defineScenario } from '../scenario/index.ts';
-import { type Observer, type Settings, type Subject, simulate } from '../simulation/index.ts';
-import { planOf } from './simulated-scenario.ts';
+import { type Observer, planOf, type Settings, type Subject, simulate } from '../simulation/index.ts';
 
 export interface SimulatedPlacement {
   /** Median of a write for the clients of each region of the plan, in milliseconds; null: no write was acknowledged. */

@@ -1,6 +1,6 @@
 /** Linear programs for `planner`, solved by HiGHS. Its WebAssembly is loaded on first use, and blocks this thread while it solves. */
 import { LightconeError } from '../../core/index.ts';
-import type { LinearSolver } from '../../planner/index.ts';
+import type { LinearSolver } from '../index.ts';
 
 /** Closer than the solver's own 1e-7, so that a tenth digit is right. */
 const TOLERANCE = 1e-10;

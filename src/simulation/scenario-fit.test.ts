@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { raftSubject } from '../catalog/index.ts';
 import { type Fault, parseScenario } from '../scenario/index.ts';
-import { judgeScenario } from './scenario-checks.ts';
+import { judgeScenario } from './node/index.ts';
 
 const scenario = (faults: readonly Fault[]) =>
   parseScenario({

@@ -3,16 +3,16 @@
  * checks that fit. The protocol's own invariants are always judged, because the run stops at their first violation.
  */
 import type { CheckResult, Verdict } from '../checkers/index.ts';
+import { type BudgetLimits, startBudget } from '../checkers/index.ts';
+import { type CheckOutcome, evidenceOf, overall } from '../report/index.ts';
 import type { CheckSpec, Scenario } from '../scenario/index.ts';
-import type { RunResult, Subject } from '../simulation/index.ts';
 import type { TraceView } from '../trace/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { validateSpec } from './check-spec.ts';
-import { evidenceOf } from './evidence.ts';
-import { defaultLimits, startBudget } from './history-budget.ts';
-import { type CheckOutcome, overall } from './report.ts';
 import { checkFit, withoutImpossible } from './scenario-fit.ts';
+import type { RunResult } from './simulate.ts';
 import { runScenario, type SimulatedScenario } from './simulated-scenario.ts';
+import type { Subject } from './subject.ts';
 import { decided, promisedChecks, runChecks } from './workload-checks.ts';
 
 export interface JudgedScenario extends SimulatedScenario {
@@ -68,12 +68,7 @@ function ownPromises({ promises }: Subject, { trace, plan }: SimulatedScenario):
 }
 
 /** Throws LC_SCENARIO before the run starts. */
-export function judgeScenario(
-  whole: Scenario,
-  subject: Subject,
-  limits = defaultLimits,
-  nowMs = (): number => performance.now(),
-): JudgedScenario {
+export function judgeScenario(whole: Scenario, subject: Subject, limits: BudgetLimits, nowMs: () => number): JudgedScenario {
   whole.checks.forEach((spec, i) => {
     validateSpec(spec, `checks[${i}]`);
   });

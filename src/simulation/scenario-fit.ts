@@ -4,7 +4,8 @@
  */
 import { LightconeError } from '../core/index.ts';
 import { connectionFaults, type Fault, type Scenario } from '../scenario/index.ts';
-import { checkedBehaviours, type Settings, type Subject } from '../simulation/index.ts';
+import { checkedBehaviours } from './adversaries/behaviour.ts';
+import type { Settings, Subject } from './subject.ts';
 
 const refuse = (code: 'LC_SCENARIO' | 'LC_FAULT_UNSUPPORTED', sentence: string, path: string, value: unknown): never => {
   throw new LightconeError(code, sentence, { path, value });

@@ -1,0 +1,2 @@
+/** The entry point `lightcone/planner/node`. */
+export { loadLinearSolver } from '../../planner/node/index.ts';

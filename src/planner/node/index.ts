@@ -1,0 +1,2 @@
+export { loadLinearSolver } from './linear-solver.ts';
+export { planFrom } from './plan-from.ts';

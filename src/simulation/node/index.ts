@@ -1,0 +1,1 @@
+export { judgeScenario, smallerScenario } from './real-clock.ts';
