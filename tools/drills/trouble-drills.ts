@@ -43,7 +43,11 @@ export const troubleDrills: { readonly [name: string]: Drill } = {
     finds: 'lost-write',
     async prepare(scene) {
       await cutOff(scene.run, 'n1', scene.run.nodes);
-      await scene.until(async () => (await canaryAt(scene, 'n1')) > (await canaryAt(scene, 'n2')));
+      // A write during the cut may have reached one replica. The next reaches none, and the one after shows that it was acknowledged.
+      for (let writes = 0; writes < 2; writes++) {
+        const before = await canaryAt(scene, 'n1');
+        await scene.until(async () => (await canaryAt(scene, 'n1')) > before);
+      }
     },
     fault: ({ run }) => run.processes.kill('n1'),
   }),
