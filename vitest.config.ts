@@ -11,9 +11,9 @@ import { isPure, moduleOf, root } from './tools/modules.ts';
 function workersOf(path: string): 'own process' | 'shared' | 'shared, pure' {
   if (!path.endsWith('.test.ts')) return 'own process';
   const module = moduleOf(path);
-  if (module === null || module === 'programs' || module === 'cli') return 'own process';
-  if (/\bvi\.\w/.test(readFileSync(join(root, path), 'utf8'))) return 'own process';
-  return isPure(module) ? 'shared, pure' : 'shared';
+  if (module === 'programs') return 'own process';
+  if (/\bvi\.\w|\/programs\/|terminals\.ts/.test(readFileSync(join(root, path), 'utf8'))) return 'own process';
+  return module !== null && isPure(module) ? 'shared, pure' : 'shared';
 }
 
 /** The configuration that runs the files `*.SUFFIX.ts`. `timeoutMinutes` ends a hang, but not a test on a busy machine. */
