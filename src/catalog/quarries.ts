@@ -1,12 +1,22 @@
 /** Former names of `quarry` of the protocols' definitions. */
 import { bracha, cardElection, generals, highestCard, signedGenerals } from '../protocols/broadcast/verify/index.ts';
-import { paxosCommit, threePhaseCommit, twoPhaseCommit } from '../protocols/commit/verify/index.ts';
-import { nakamoto } from '../protocols/nakamoto/verify/index.ts';
-import { paxos } from '../protocols/paxos/verify/index.ts';
-import { pbft } from '../protocols/pbft/verify/index.ts';
-import { raft } from '../protocols/raft/verify/index.ts';
-import { tendermint } from '../protocols/tendermint/verify/index.ts';
-import { vote } from '../protocols/vote/verify/index.ts';
+import {
+  type CommitParts,
+  type PaxosCommitParts,
+  paxosCommit,
+  type ThreePhaseParts,
+  threePhaseCommit,
+  twoPhaseCommit,
+} from '../protocols/commit/verify/index.ts';
+import { type NakamotoParts, nakamoto } from '../protocols/nakamoto/verify/index.ts';
+import { type PaxosParts, paxos } from '../protocols/paxos/verify/index.ts';
+import { type PbftParts, pbft } from '../protocols/pbft/verify/index.ts';
+import { type RaftParts, raft } from '../protocols/raft/verify/index.ts';
+import { type TendermintParts, tendermint } from '../protocols/tendermint/verify/index.ts';
+import { type VoteParts, vote } from '../protocols/vote/verify/index.ts';
+import type { Quarry } from '../simulation/index.ts';
+
+type QuarryOf<Parts> = (mutant?: string | Parts) => Quarry;
 
 /** @deprecated Use `quarry` of the protocol's definition. */
 export const brachaQuarry = bracha.quarry;
@@ -19,20 +29,20 @@ export const highestCardQuarry = highestCard.quarry;
 /** @deprecated Use `quarry` of the protocol's definition. */
 export const signedGeneralsQuarry = signedGenerals.quarry;
 /** @deprecated Use `quarry` of the protocol's definition. */
-export const commitQuarry = twoPhaseCommit.quarry;
+export const commitQuarry: QuarryOf<CommitParts> = twoPhaseCommit.quarry;
 /** @deprecated Use `quarry` of the protocol's definition. */
-export const paxosCommitQuarry = paxosCommit.quarry;
+export const paxosCommitQuarry: QuarryOf<PaxosCommitParts> = paxosCommit.quarry;
 /** @deprecated Use `quarry` of the protocol's definition. */
-export const threePhaseQuarry = threePhaseCommit.quarry;
+export const threePhaseQuarry: QuarryOf<ThreePhaseParts> = threePhaseCommit.quarry;
 /** @deprecated Use `quarry` of the protocol's definition. */
-export const nakamotoQuarry = nakamoto.quarry;
+export const nakamotoQuarry: QuarryOf<NakamotoParts> = nakamoto.quarry;
 /** @deprecated Use `quarry` of the protocol's definition. */
-export const paxosQuarry = paxos.quarry;
+export const paxosQuarry = paxos.quarry as QuarryOf<PaxosParts>;
 /** @deprecated Use `quarry` of the protocol's definition. */
-export const pbftQuarry = pbft.quarry;
+export const pbftQuarry: QuarryOf<PbftParts> = pbft.quarry;
 /** @deprecated Use `quarry` of the protocol's definition. */
-export const raftQuarry = raft.quarry;
+export const raftQuarry = raft.quarry as QuarryOf<RaftParts>;
 /** @deprecated Use `quarry` of the protocol's definition. */
-export const tendermintQuarry = tendermint.quarry;
+export const tendermintQuarry: QuarryOf<TendermintParts> = tendermint.quarry;
 /** @deprecated Use `quarry` of the protocol's definition. */
-export const voteQuarry = vote.quarry;
+export const voteQuarry: QuarryOf<VoteParts> = vote.quarry;

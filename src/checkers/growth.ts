@@ -2,7 +2,7 @@
  * What appending makes of a value, and which compared values (those that some operation saw or expected) a state can still
  * become. Compared values are sorted so that all that begin alike stand together: then the answer is one range.
  */
-import type { Value } from '../core/index.ts';
+import { equalValues, type Value } from '../core/index.ts';
 import { type History, NONE } from '../trace/index.ts';
 import { type Domain, memoized, valueKey } from './domain.ts';
 import { type Growth, UNSEEN } from './model.ts';
@@ -86,4 +86,12 @@ function comparedValues({ result, expected }: History): number[] {
   for (const id of expected) ids.add(id);
   ids.delete(NONE);
   return [...ids];
+}
+
+/** Whether appends alone can turn `start` into `whole`. */
+export function growsInto(start: Value, whole: Value): boolean {
+  if (start === null) return true;
+  if (typeof start === 'string' && typeof whole === 'string') return whole.startsWith(start);
+  const head: readonly Value[] = Array.isArray(start) ? start : [start];
+  return Array.isArray(whole) && head.every((item, i) => i < whole.length && equalValues(item, whole[i] as Value));
 }

@@ -60,6 +60,8 @@ export interface Machine {
   readonly counts?: boolean;
   /** What a state can become by UPDATEs alone; absent: not known (of registers: only what it is). */
   readonly growth?: Growth;
+  /** Whether the state can become the value `a` by UPDATEs alone. @deprecated Use `growth`, which takes precedence. */
+  readonly grows?: (state: number, a: number) => boolean;
   /** All keys together are one object. */
   readonly acrossKeys?: boolean;
   /** Objects of one key are told apart by the argument too (elements of a set that nobody reads as a whole). */

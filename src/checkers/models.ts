@@ -7,7 +7,7 @@ import type { History } from '../trace/index.ts';
 import { FAIL, NONE, OK } from '../trace/index.ts';
 import { priorityQueue, queue, set, stack } from './collections.ts';
 import { type Domain, memoized } from './domain.ts';
-import { appending } from './growth.ts';
+import { appending, growsInto } from './growth.ts';
 import { CAS, DIFFERS, ILLEGAL, type Model, pick, read, registerStep, type Translator, UPDATE, update, WRITE } from './model.ts';
 
 /** The answer of a comparison that failed: `ok` with false, or `fail` without an error code (an error code means that nobody compared). */
@@ -57,7 +57,7 @@ const kv: Model = {
     return {
       initial: domain.find(initial),
       registers: appends === null,
-      ...(appends === null ? {} : { growth: appends.growth }),
+      ...(appends === null ? {} : { growth: appends.growth, grows: (state, a) => growsInto(domain.value(state), domain.value(a)) }),
       perArgument: false,
       translator: pick('kv', kvFunctions),
       step: (state, kind, a, b) => (kind === UPDATE && appends !== null ? appends.append(state, a) : registerStep(state, kind, a, b)),

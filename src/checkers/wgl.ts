@@ -10,7 +10,7 @@
 import type { Meter } from './budget.ts';
 import { ConfigTable } from './config-table.ts';
 import type { Domain } from './domain.ts';
-import { CAS, type Growth, ILLEGAL, READ, UNSEEN, WRITE } from './model.ts';
+import { CAS, ILLEGAL, type Machine, READ, UNSEEN, WRITE } from './model.ts';
 import type { Part } from './part.ts';
 import { type OptionalGroup, type Plan, planSearch, type Sights } from './wgl-plan.ts';
 
@@ -213,7 +213,7 @@ class Search {
   /** Registers: whether somebody can still make the value that the next completion needs. */
   #feasible(at: number): boolean {
     const { part, returns, slots, groups } = this.#plan;
-    if (!part.machine.registers) return part.machine.growth === undefined || this.#canGrow(at, part.machine.growth);
+    if (!part.machine.registers) return (part.machine.growth ?? part.machine.grows) === undefined || this.#canGrow(at, part.machine);
     const frames = this.#frames;
     const due = returns[frames[at + P] as number] as number;
     const kind = part.kind[due] as number;
@@ -228,14 +228,14 @@ class Search {
   }
 
   /** Where no overwrite can come between, what the next reads show must be what the state grows into. */
-  #canGrow(at: number, growth: Growth): boolean {
+  #canGrow(at: number, { growth, grows }: Machine): boolean {
     const { part, returns, slot, slots, groups, overwrites } = this.#plan;
     const overwriting = (kind: number): boolean => kind === WRITE || kind === CAS;
     for (let seat = 0; seat < slots; seat++)
       if (this.#open(at, seat) && overwriting(part.kind[this.#seat[seat] as number] as number)) return true;
     if (groups.some((group) => overwriting(group.kind))) return true;
     const state = this.#frames[at + STATE] as number;
-    const [first, end] = [growth.from(state), growth.to(state)];
+    const [first, end] = [growth?.from(state) ?? 0, growth?.to(state) ?? 0];
     const from = this.#frames[at + P] as number;
     const begun = overwrites[returns[from] as number] as number;
     let reads = 0;
@@ -244,8 +244,9 @@ class Search {
       if (overwrites[op] !== begun) break;
       const seat = slot[op] as number;
       if (part.kind[op] !== READ || (this.#seat[seat] === op && !this.#open(at, seat))) continue;
-      const place = growth.place(part.a[op] as number);
-      if (place < first || place >= end) return false;
+      const a = part.a[op] as number;
+      const place = growth?.place(a);
+      if (place === undefined ? grows?.(state, a) === false : place < first || place >= end) return false;
       reads++;
     }
     return true;

@@ -22,6 +22,11 @@ export class Fifo<T> {
     return item;
   }
 
+  /** A copy of the items, oldest first. @internal */
+  toArray(): T[] {
+    return Array.from({ length: this.length }, (_, i) => this.#ring[(this.#head + i) & (this.#ring.length - 1)] as T);
+  }
+
   /** Doubles the ring. The items before the head move behind the others. */
   #grow(): void {
     for (let i = 0; i < this.length; i++) this.#ring.push(i < this.#head ? this.#ring[i] : undefined);

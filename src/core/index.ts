@@ -22,9 +22,11 @@ export { Fifo } from './fifo.ts';
 export { digest, hash32, RollingHash } from './hash.ts';
 export type { Module, Modules } from './module.ts';
 export { nearest } from './nearest.ts';
+export type { RunningNode } from './node-host.ts';
 export { type HostClock, type HostDriver, type HostJournal, type HostKeys, NodeHost } from './node-host.ts';
 export type { Protocol } from './protocol.ts';
 export { hashText, mix32, Random } from './random.ts';
+export { type AddedField, refuseRedeclaredFields } from './released.ts';
 export type { Schema, TypeOf } from './schema.ts';
 export * as schema from './schema.ts';
 export type {

@@ -105,6 +105,11 @@ export class NodeHost<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
     return this.#life?.live ? this.#life.node : null;
   }
 
+  /** The effects of the running node and what waits for its journal, or null while it is down. @internal */
+  get running(): RunningNode<M, R, I> | null {
+    return this.#life;
+  }
+
   /** Starts a new node with the surviving records. A node that is still running crashes first. If it throws, the node is down. */
   start(): void {
     this.crash();
@@ -191,8 +196,18 @@ interface Held<M> {
   readonly after: Token;
 }
 
+/** What the simulator needs of a host for the deprecated members of `World` and `Disk`. */
+export interface RunningNode<M, R, I> extends Effects<M, R, I> {
+  /** The token of the newest durable record. */
+  durable: Token;
+  /** The tokens of the records that are not durable, oldest first. */
+  readonly unsyncedTokens: readonly Token[];
+  /** The messages that wait for a record. */
+  readonly held: Fifo<Held<M>>;
+}
+
 /** A node from its start to its crash. Answers that come later find a life that has ended. */
-class Life<M, R, I, N extends Node<M, R, I>> implements Effects<M, R, I> {
+class Life<M, R, I, N extends Node<M, R, I>> implements RunningNode<M, R, I> {
   readonly node: N;
   /** The local time of each timer. */
   readonly dueUs: number[] = [];
@@ -209,9 +224,9 @@ class Life<M, R, I, N extends Node<M, R, I>> implements Effects<M, R, I> {
   readonly #inputs = new Fifo<AnyInput>();
   /** Records that are not durable, or follow one that is not. Oldest first. */
   readonly #written = new Fifo<Written>();
-  #durable: Token = 0;
+  durable: Token = 0;
   /** Messages that wait for a record. */
-  readonly #held = new Fifo<Held<M>>();
+  readonly held = new Fifo<Held<M>>();
   /** The local time at which the clock calls for each timer. */
   readonly #alarmUs: number[] = [];
 
@@ -221,6 +236,10 @@ class Life<M, R, I, N extends Node<M, R, I>> implements Effects<M, R, I> {
     this.#driver = driver;
     this.#clock = driver.clock;
     this.node = driver.create();
+  }
+
+  get unsyncedTokens(): readonly Token[] {
+    return this.#written.toArray().map(({ token }) => token);
   }
 
   begin(): void {
@@ -359,22 +378,22 @@ class Life<M, R, I, N extends Node<M, R, I>> implements Effects<M, R, I> {
     while (this.live && this.#written.first?.durable === true) {
       const input = this.#inputs.length > 0 ? new AnyInput('persisted') : this.input(this.#persistedInput);
       input.token = (this.#written.shift() as Written).token;
-      this.#durable = input.token;
+      this.durable = input.token;
       this.#inputs.push(input);
-      if (this.#held.length > 0) this.#release();
+      if (this.held.length > 0) this.#release();
     }
     if (!more && !this.#stepping) this.#run(this.#inputs.shift());
   }
 
   #release(): void {
-    for (let left = this.#held.length; left > 0; left--) {
-      const held = this.#held.shift();
+    for (let left = this.held.length; left > 0; left--) {
+      const held = this.held.shift();
       if (held !== undefined) this.send(held.to, held.message, held.after);
     }
   }
 
   send(to: NodeId, message: M, after: Token): void {
-    if (after > this.#durable) this.#held.push({ to, message, after });
+    if (after > this.durable) this.held.push({ to, message, after });
     else if (this.live) this.#driver.send(to, message);
   }
 

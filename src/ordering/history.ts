@@ -8,9 +8,22 @@ export interface InForceFrom<C> {
 export class ConfigurationHistory<C> {
   /** Oldest first. */
   #entries: readonly InForceFrom<C>[] = [];
+  /** The list that `mutableEntries` handed out, which no copy may share. */
+  #mutable: InForceFrom<C>[] | null = null;
 
   get entries(): readonly InForceFrom<C>[] {
     return this.#entries;
+  }
+
+  /** The entries as a list that the caller may change in place. @internal */
+  get mutableEntries(): InForceFrom<C>[] {
+    if (this.#mutable !== this.#entries) this.mutableEntries = [...this.#entries];
+    return this.#mutable as InForceFrom<C>[];
+  }
+  /** @internal */
+  set mutableEntries(entries: InForceFrom<C>[]) {
+    this.#entries = entries;
+    this.#mutable = entries;
   }
 
   add(index: number, configuration: C): void {
@@ -40,6 +53,6 @@ export class ConfigurationHistory<C> {
   }
 
   copy(from: ConfigurationHistory<C>): void {
-    this.#entries = from.#entries;
+    this.#entries = from.#entries === from.#mutable ? [...from.#entries] : from.#entries;
   }
 }

@@ -12,12 +12,14 @@ export { Reports } from './reports.ts';
 export {
   type Answer,
   type Asking,
+  boundRules,
   type Chooser,
   type ClientRule,
   clientTimers,
   type Next,
   type RetryConfig,
   RetryingClient,
+  refuseOverrides,
   type Signed,
 } from './retrying-client.ts';
 export { keyValue } from './services/procedures.ts';

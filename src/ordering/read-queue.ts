@@ -14,84 +14,85 @@ export interface PendingRead extends Asker {
 }
 
 export class ReadQueue {
-  /** Reads that wait for a round, oldest first. The first of them has the number `#confirmed + 1`. */
-  #numbered: PendingRead[] = [];
-  #confirmed = 0;
-  /** The newest round that was sent. */
-  #sent = 0;
-  /** Reads that came before this leader may answer any. */
-  #early: PendingRead[] = [];
+  /** Reads that wait for a round, oldest first. The first of them has the number `confirmedReads + 1`. @internal */
+  numberedReads: PendingRead[] = [];
+  /** @internal */
+  confirmedReads = 0;
+  /** The newest round that was sent. @internal */
+  sentReads = 0;
+  /** Reads that came before this leader may answer any. @internal */
+  earlyReads: PendingRead[] = [];
 
   get length(): number {
-    return this.#numbered.length + this.#early.length;
+    return this.numberedReads.length + this.earlyReads.length;
   }
 
   /** The round that confirms all numbered reads. 0: there is none. */
   get round(): number {
-    return this.#numbered.length === 0 ? 0 : this.#confirmed + this.#numbered.length;
+    return this.numberedReads.length === 0 ? 0 : this.confirmedReads + this.numberedReads.length;
   }
 
   /** True while a round is sent and not confirmed. */
   get asking(): boolean {
-    return this.#sent > this.#confirmed;
+    return this.sentReads > this.confirmedReads;
   }
 
   addEarly(read: PendingRead): void {
-    this.#early.push(read);
+    this.earlyReads.push(read);
   }
 
   get hasEarly(): boolean {
-    return this.#early.length > 0;
+    return this.earlyReads.length > 0;
   }
 
   takeEarly(): readonly PendingRead[] {
-    const reads = this.#early;
-    this.#early = [];
+    const reads = this.earlyReads;
+    this.earlyReads = [];
     return reads;
   }
 
   add(read: PendingRead): void {
-    this.#numbered.push(read);
+    this.numberedReads.push(read);
   }
 
   /** The newest round is on its way. */
   roundSent(): void {
-    this.#sent = this.round;
+    this.sentReads = this.round;
   }
 
   /** Takes the reads that `round` confirms. Null: there are none. */
   confirm(round: number): readonly PendingRead[] | null {
-    const count = Math.min(round - this.#confirmed, this.#numbered.length);
+    const count = Math.min(round - this.confirmedReads, this.numberedReads.length);
     if (count <= 0) return null;
-    this.#confirmed += count;
-    return this.#numbered.splice(0, count);
+    this.confirmedReads += count;
+    return this.numberedReads.splice(0, count);
   }
 
   /** Takes all reads, and counts from 1 again. */
   clear(): readonly PendingRead[] {
-    const reads = this.#numbered.length === 0 ? this.#early : this.#numbered.concat(this.#early);
-    this.#numbered = [];
-    this.#early = [];
-    this.#confirmed = 0;
-    this.#sent = 0;
+    const reads = this.numberedReads.length === 0 ? this.earlyReads : this.numberedReads.concat(this.earlyReads);
+    this.numberedReads = [];
+    this.earlyReads = [];
+    this.confirmedReads = 0;
+    this.sentReads = 0;
     return reads;
   }
 
   copy(from: ReadQueue): void {
-    this.#numbered = from.#numbered.slice();
-    this.#early = from.#early.slice();
-    this.#confirmed = from.#confirmed;
-    this.#sent = from.#sent;
+    this.numberedReads = from.numberedReads.slice();
+    this.earlyReads = from.earlyReads.slice();
+    this.confirmedReads = from.confirmedReads;
+    this.sentReads = from.sentReads;
   }
 
   encodeReads(w: Writer): void {
-    encodeReads(w, this.#numbered);
-    encodeReads(w, this.#early);
+    encodeReads(w, this.numberedReads);
+    encodeReads(w, this.earlyReads);
   }
 
   encodeRounds(w: Writer): void {
-    w.uint(this.#confirmed);
-    w.uint(this.#sent);
+    w.uint(this.confirmedReads);
+    w.uint(this.sentReads);
   }
 }
 

@@ -4,7 +4,20 @@
  * and which answer is believed. The outcome is `fail` only if the request certainly had no effect, and `info` if this is
  * unknown.
  */
-import type { Effects, Input, Node, NodeId, Proof, Reply, ReplyInput, Request, Token, Value, Writer } from '../core/index.ts';
+import {
+  type Effects,
+  type Input,
+  LightconeError,
+  type Node,
+  type NodeId,
+  type Proof,
+  type Reply,
+  type ReplyInput,
+  type Request,
+  type Token,
+  type Value,
+  type Writer,
+} from '../core/index.ts';
 
 export interface RetryConfig {
   readonly servers: readonly NodeId[];
@@ -103,6 +116,21 @@ interface Work extends Asking {
   /** The next attempt asks something else, so answers to `sent` do not matter. */
   over: boolean;
   candidate: Candidate | null;
+}
+
+/** Rules that call methods of the client that made them. A clone is handed the rule of its original, and must make its own. */
+export const boundRules = new WeakSet<object>();
+
+/** Refuses a subclass that overrides one of `methods` and also passes a rule, because that rule would never call the override. */
+export function refuseOverrides(
+  subclass: { readonly prototype: object },
+  base: { readonly prototype: object },
+  methods: readonly string[],
+  instead: string,
+): void {
+  const method = methods.find((name) => Reflect.get(subclass.prototype, name) !== Reflect.get(base.prototype, name));
+  if (method === undefined) return;
+  throw new LightconeError('LC_USAGE', `a client that is given a rule cannot override ${method}: ${instead}`, { method });
 }
 
 export class RetryingClient<Config extends RetryConfig, Memory extends object> implements Node<never, never, never> {

@@ -8,7 +8,7 @@ import type { System } from '../systems/index.ts';
 import { workloadNamed } from '../workloads/index.ts';
 import { callersOf, commandOfTest } from './command-of-test.ts';
 import { checksFor, judgeRun } from './system/judge-run.ts';
-import { runOnSystem } from './system/run-on-system.ts';
+import { runOnSystem, type WithCrashes } from './system/run-on-system.ts';
 import { type SystemReport, systemReportText } from './system/system-report.ts';
 
 export interface CheckSystemOptions {
@@ -31,7 +31,7 @@ export async function checkSystem(
   system: System,
   scenario: Scenario | string = 'default',
   options: CheckSystemOptions = {},
-): Promise<SystemReport> {
+): Promise<SystemReport & WithCrashes> {
   const rerun = commandOfTest(callersOf(checkSystem));
   const [least, most] = system.capabilities.nodes;
   const { nodes = Math.min(most, Math.max(least, 3)), durationMs = 10_000, seed = 1, root = process.cwd(), expect = 'pass' } = options;

@@ -2,7 +2,7 @@
  * A node's journal. Records become durable in groups: a sync covers all records written before it began. A crash keeps a
  * prefix of the other records.
  */
-import { Fifo, type Random } from '../core/index.ts';
+import { Fifo, type NodeId, type Random, type RunningNode, type Token } from '../core/index.ts';
 
 export interface DiskPlan {
   readonly syncMinUs: number;
@@ -11,6 +11,8 @@ export interface DiskPlan {
 
 /** What a crash does to the records that are not yet durable. */
 export type CrashMode = 'drop' | 'keep' | 'prefix' | 'torn';
+
+type Running = RunningNode<unknown, unknown, unknown>;
 
 interface Unsynced {
   readonly record: unknown;
@@ -31,16 +33,24 @@ export class Disk {
   readonly #plan: DiskPlan;
   readonly #random: Random;
   readonly #durable: (record: unknown) => void;
+  readonly #running: () => Running | null;
 
-  /** `durable` is called with each record once it would survive a crash. */
-  constructor(plan: DiskPlan, random: Random, durable: (record: unknown) => void) {
+  /** `durable` is called with each record once it would survive a crash. `running` returns the node that uses the disk. */
+  constructor(plan: DiskPlan, random: Random, durable: (record: unknown) => void, running: () => Running | null = () => null) {
+    this.#running = running;
     this.#durable = durable;
     this.#plan = plan;
     this.#random = random;
   }
 
-  write(record: unknown, checkpoint: boolean, done: Unsynced['done']): void {
-    this.records.push({ record, checkpoint, done });
+  write(record: unknown, checkpoint: boolean, done: Unsynced['done']): void;
+  /** @deprecated Use `persist` or `checkpoint` of the node's effects. */
+  write(token: Token, record: unknown, checkpoint: boolean): void;
+  write(first: unknown, second: unknown, third: Unsynced['done'] | boolean): void {
+    if (typeof third === 'function') return this.records.push({ record: first, checkpoint: second === true, done: third });
+    const running = this.#running();
+    if (running === null) this.records.push({ record: second, checkpoint: third, done: () => {} });
+    else running[third ? 'checkpoint' : 'persist'](first as Token, second);
   }
 
   /** Begins a sync of all written records. Returns its latency, or -1 if there is nothing to do or the disk is full. */
@@ -52,9 +62,10 @@ export class Disk {
     return syncMinUs === syncMaxUs ? syncMinUs : this.#random.between(syncMinUs, syncMaxUs);
   }
 
-  /** The current sync has ended. Its records are durable, unless the disk is full. */
-  endSync(): void {
+  /** The current sync has ended. Its records are durable, unless the disk is full. Their tokens are added to `tokens`. */
+  endSync(tokens?: Token[]): void {
     const count = this.full ? 0 : this.syncing;
+    tokens?.push(...this.tokens.slice(0, count));
     this.syncing = 0;
     for (let i = 1; i <= count; i++) this.#keepOldest().done(i < count);
   }
@@ -76,6 +87,57 @@ export class Disk {
     this.journal = [];
   }
 
+  // The first release kept tokens and waiting messages here. The node's host has them now, so the lists are frozen copies.
+
+  /** @deprecated Use `records`. */
+  get tokens(): Token[] {
+    return frozen(this.#running()?.unsyncedTokens ?? []);
+  }
+
+  /** @deprecated Use `records`. */
+  get checkpoints(): boolean[] {
+    return frozen(this.records.toArray().map(({ checkpoint }) => checkpoint));
+  }
+
+  /** The token for which each held message waits. @deprecated */
+  get waitingFor(): Token[] {
+    return frozen(this.#waiting.map(({ after }) => after));
+  }
+
+  /** The receiver of each held message. @deprecated */
+  get waitingTo(): NodeId[] {
+    return frozen(this.#waiting.map(({ to }) => to));
+  }
+
+  /** The messages that are held until a record is durable. @deprecated */
+  get waitingMessages(): unknown[] {
+    return frozen(this.#waiting.map(({ message }) => message));
+  }
+
+  /** The token of the newest durable record, or 0 while the node is down. @deprecated */
+  get durable(): Token {
+    return this.#running()?.durable ?? 0;
+  }
+  set durable(token: Token) {
+    const running = this.#running();
+    if (running !== null) running.durable = token;
+  }
+
+  /** Takes out the held messages whose record is durable, and passes them to `send`. @deprecated The node's host sends them. */
+  release(send: (to: NodeId, message: unknown) => void): void {
+    const running = this.#running();
+    if (running === null) return;
+    for (const held of running.held.toArray()) {
+      running.held.shift();
+      if (held.after <= running.durable) send(held.to, held.message);
+      else running.held.push(held);
+    }
+  }
+
+  get #waiting(): ReturnType<Running['held']['toArray']> {
+    return this.#running()?.held.toArray() ?? [];
+  }
+
   #keepOldest(): Unsynced {
     const oldest = this.records.shift() as Unsynced;
     if (oldest.checkpoint) this.journal = [];
@@ -84,3 +146,6 @@ export class Disk {
     return oldest;
   }
 }
+
+/** A change of the copy would have no effect, so it throws. */
+const frozen = <T>(items: readonly T[]): T[] => Object.freeze([...items]) as T[];

@@ -15,6 +15,7 @@ import {
   Random,
   type Reply,
   type Request,
+  type RunningNode,
   type Value,
 } from '../core/index.ts';
 import type { ForgeryWatch } from './adversaries/forgery-watch.ts';
@@ -62,6 +63,7 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
   /** The world time of each timer's earliest event in the queue. */
   readonly #queuedUs: number[] = [];
   #random: Random | null = null;
+  #throughWorld = false;
   #clockSet = false;
   #wrote = false;
   /** What tells the next input from others in the hash, unless it has a token. */
@@ -82,9 +84,10 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
     this.localClock = this.judged
       ? new LocalClock(random.below(plan.clockOffsetUs + 1), random.between(-plan.clockDriftPpm, plan.clockDriftPpm))
       : new LocalClock(0, 0);
-    this.disk = new Disk(plan.disk, new Random(plan.seed, 'disk', place), (record) => {
+    const durable = (record: unknown): void => {
       if (this.judged) this.#invariants.written(place, record);
-    });
+    };
+    this.disk = new Disk(plan.disk, new Random(plan.seed, 'disk', place), durable, () => this.running);
     this.#host = new NodeHost(this.#id, this);
   }
 
@@ -92,16 +95,25 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
     return this.#world.lives[this.#place - 1] as number;
   }
 
+  get running(): RunningNode<unknown, unknown, unknown> | null {
+    return this.#host.running;
+  }
+
   // What the world does to the machine.
 
-  start(): void {
+  /** With `throughWorld`, the node's effects go to the methods of the world, which passes them on. */
+  start(throughWorld: boolean): void {
+    this.#throughWorld = throughWorld;
     this.#random = null;
     this.#mark = this.#life;
     this.#host.start();
   }
 
   create(): AnyNode {
-    return this.#world.nodes[this.#place - 1] as AnyNode;
+    const world = this.#world;
+    const node = world.nodes[this.#place - 1] as AnyNode;
+    if (!this.#throughWorld) return node;
+    return { step: (input) => node.step(input, world), clone: () => node.clone(), encode: (writer) => node.encode(writer) };
   }
 
   /** Returns the number of unsynced records that were lost. */
@@ -133,11 +145,13 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
     const mark = (input as { readonly token: number }).token || this.#mark;
     this.#mark = 0;
     this.#world.steps++;
+    this.#world.steppingPlace = this.#place;
     this.#world.hash.word(input.now ^ Math.imul(mark, 0x9e3779b1) ^ ((this.#place - 1) << 24));
   }
 
-  stepped(node: AnyNode): void {
+  stepped(hosted: AnyNode): void {
     if (this.judged) {
+      const node = this.#throughWorld ? (this.#world.nodes[this.#place - 1] as AnyNode) : hosted;
       this.#invariants.stepped(this.#place, node);
       if (this.#world.post.forgeries > 0) this.#around.forgeries.stepped(this.#place, node);
     }

@@ -12,8 +12,8 @@ export interface WatchedWorld {
   localNow(id: NodeId): number;
 }
 
-/** The invocation or the completion of a workload operation, with the values of the history. */
-export interface OperationHalf {
+/** An `OperationHalf` of any kind of workload. */
+export interface AnyOperationHalf {
   readonly phase: 'invoke' | Outcome;
   readonly process: number;
   readonly f: string;
@@ -24,6 +24,12 @@ export interface OperationHalf {
   readonly server: NodeId;
   readonly revision?: number;
   readonly code?: string;
+}
+
+/** The invocation or the completion of a workload operation, with the values of the history. */
+export interface OperationHalf extends AnyOperationHalf {
+  /** A number in register workloads. In a workload with a `kind` it may be any value, or absent: read it as `Value | undefined`. */
+  readonly key: number;
 }
 
 export interface Observer {

@@ -11,7 +11,7 @@ import { workloads } from '../workloads/index.ts';
 import { validateSpec } from './check-spec.ts';
 import { checkFit, withoutImpossible } from './scenario-fit.ts';
 import type { RunResult } from './simulate.ts';
-import { runScenario, type SimulatedScenario } from './simulated-scenario.ts';
+import { runScenario, type ScenarioRun, type SimulatedScenario } from './simulated-scenario.ts';
 import type { Subject } from './subject.ts';
 import { decided, promisedChecks, runChecks } from './workload-checks.ts';
 
@@ -68,7 +68,7 @@ function ownPromises({ promises }: Subject, { trace, plan }: SimulatedScenario):
 }
 
 /** Throws LC_SCENARIO before the run starts. */
-export function judgeScenario(whole: Scenario, subject: Subject, limits: BudgetLimits, nowMs: () => number): JudgedScenario {
+export function judgeScenario(whole: Scenario, subject: Subject, limits: BudgetLimits, nowMs: () => number): JudgedScenario & ScenarioRun {
   whole.checks.forEach((spec, i) => {
     validateSpec(spec, `checks[${i}]`);
   });

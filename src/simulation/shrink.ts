@@ -5,6 +5,7 @@
  * the network is made calm. `smallerSchedules` of `scenario` reduces only faults: a run on a real system takes too long
  * for more, and is never the same again.
  */
+import type { AddedField } from '../core/index.ts';
 import type { Fault } from '../scenario/index.ts';
 import { simplerBehaviours } from './adversaries/behaviour.ts';
 import { historyInvariants } from './judge.ts';
@@ -22,10 +23,13 @@ export interface ShrinkOptions {
   readonly maxSteps?: number;
 }
 
-export interface Shrunk {
+export interface Shrunk extends AddedField<'operations', number | null> {
   readonly replay: ReplayFile;
   readonly attempts: number;
   readonly steps: number;
+}
+
+export interface ShrinkResult extends Shrunk {
   /** The number of client operations in the reduced run, or null if it did not fail again. */
   readonly operations: number | null;
 }
@@ -39,7 +43,7 @@ export const failsAlike =
     violation?.invariant === invariant;
 
 /** Reduces a failing replay. A replay that does not fail is returned unchanged. */
-export function shrink(subject: Subject, replay: ReplayFile, fails?: Fails, options: ShrinkOptions = {}): Shrunk {
+export function shrink(subject: Subject, replay: ReplayFile, fails?: Fails, options: ShrinkOptions = {}): ShrinkResult {
   return new Shrinker(subject, replay, fails ?? failsAlike(replay.violation?.invariant ?? ''), options).run();
 }
 
@@ -61,7 +65,7 @@ class Shrinker {
     this.#plan = replay.plan;
   }
 
-  run(): Shrunk {
+  run(): ShrinkResult {
     if (this.#try(this.#replay.plan)) {
       this.#truncate();
       this.#fixOperations();

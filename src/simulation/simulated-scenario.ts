@@ -3,7 +3,7 @@
  * result is a trace with the scenario's own names. Settings that the scenario leaves open get the defaults below, which
  * describe a cluster in one region.
  */
-import type { NodeId, Reply, Request, Value } from '../core/index.ts';
+import type { AddedField, NodeId, Reply, Request, Value } from '../core/index.ts';
 import { type FaultBite, NO_TARGET, RUN_OVER } from '../report/index.ts';
 import { cutLinks, type Fault, type Scenario } from '../scenario/index.ts';
 import type { Happening } from '../trace/index.ts';
@@ -18,7 +18,7 @@ import {
 } from '../trace/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { renamedReceivers } from './adversaries/behaviour.ts';
-import type { Observer, OperationHalf } from './observer.ts';
+import type { AnyOperationHalf, Observer } from './observer.ts';
 import type { Distances, Plan } from './plan.ts';
 import type { RunResult } from './simulate.ts';
 import { simulate } from './simulate.ts';
@@ -237,7 +237,7 @@ class ScenarioObserver implements Observer {
     }
   }
 
-  operation({ server, ...half }: OperationHalf): void {
+  operation({ server, ...half }: AnyOperationHalf): void {
     const node = this.#nodeNames[server - 1];
     this.#add({ type: 'op', ...half, ...(node === undefined ? {} : { node }) });
     if (!this.#final) this.#lastAskedMs = this.#world.now / 1000;
@@ -261,10 +261,13 @@ class ScenarioObserver implements Observer {
   }
 }
 
-export interface SimulatedScenario {
+export interface SimulatedScenario extends AddedField<'bites', readonly FaultBite[]> {
   readonly trace: TraceView;
   readonly result: RunResult;
   readonly plan: Plan;
+}
+
+export interface ScenarioRun extends SimulatedScenario {
   /** The effect of each fault in the schedule. */
   readonly bites: readonly FaultBite[];
 }
@@ -275,7 +278,7 @@ const isAnswered = ({ workload }: Scenario, { service }: Subject): boolean => se
  * Runs `scenario` on `subject`. The trace holds operations, beliefs and faults, all with the simulated time. If `generated`,
  * the operations are those that a real system gets from the same scenario, with its preparation and its final questions.
  */
-export function runScenario(scenario: Scenario, subject: Subject, generated = isAnswered(scenario, subject)): SimulatedScenario {
+export function runScenario(scenario: Scenario, subject: Subject, generated = isAnswered(scenario, subject)): ScenarioRun {
   const own = scenario.nodes.map((node) => node.name);
   const names = new Map(own.map((name, i) => [name, `n${i + 1}`]));
   const back = new Map(own.map((name, i) => [`n${i + 1}`, name]));

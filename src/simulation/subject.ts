@@ -149,8 +149,11 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   readonly withoutCas?: true;
   /** The part of a server's state that must be equal on all servers at equal positions. */
   stateDigest?(node: AnyNode): string;
-  /** The digest of a server that has applied exactly `commands`, from position 1 on. */
-  stateAfter?(commands: readonly (Command | null)[], settings: Settings): string;
+  /**
+   * The digest of a server that has applied exactly `commands`, from position 1 on. The simulator always passes the settings of
+   * the run; the built-in subjects use their defaults if a caller leaves them out.
+   */
+  stateAfter?(commands: readonly (Command | null)[], ...settings: Settings[]): string;
   /** How long a key stays valid after the next one was announced, in microseconds. Absent: keys are not changed. */
   keyGraceUs?(settings: Settings): number;
   /** If this indication announces a new key: its node, its number and the proof. Otherwise null. */

@@ -3,7 +3,18 @@
  * on every JavaScript engine. Faults, workload and invariants are outside: they control the world through its methods and
  * receive its events through a Director.
  */
-import { type NodeId, type Request, RollingHash } from '../core/index.ts';
+import {
+  type BeliefKind,
+  type Effects,
+  LightconeError,
+  type NodeId,
+  type Proof,
+  type Reply,
+  type Request,
+  RollingHash,
+  type Token,
+  type Value,
+} from '../core/index.ts';
 import { ForgeryWatch } from './adversaries/forgery-watch.ts';
 import { ByteWire } from './byte-wire.ts';
 import type { Director } from './director.ts';
@@ -26,7 +37,7 @@ interface Held {
   readonly payload: unknown;
 }
 
-export class World {
+export class World implements Effects<unknown, unknown, unknown> {
   readonly subject: Subject;
   readonly plan: Plan;
   readonly servers: readonly NodeId[];
@@ -54,6 +65,8 @@ export class World {
   stopped = false;
   /** The number of requests that clients have sent, repeated ones included. */
   requests = 0;
+  /** The place of the node that makes a step, or made the last one. @internal */
+  steppingPlace = 0;
   readonly post: Post;
   readonly #queue = new EventQueue();
   readonly #director: Director;
@@ -159,7 +172,7 @@ export class World {
     if (node === null) return;
     this.nodes[index] = node;
     this.crypto.keys.restarted(id);
-    this.#machine(place).start();
+    this.#machine(place).start(effectMethods.some(([name, original]) => this[name] !== original));
   }
 
   /** A second copy of server `id`, with what the first has on its disk now. */
@@ -212,7 +225,79 @@ export class World {
   invoke(client: NodeId, request: Request): void {
     this.#machine(client).invoke(request);
   }
+
+  // The effects of the node that makes a step, or made the last one. Nodes call them only if one of them is overridden.
+
+  get #effects(): Effects<unknown, unknown, unknown> {
+    const effects = this.#machines[this.steppingPlace - 1]?.running ?? null;
+    if (effects !== null) return effects;
+    throw new LightconeError('LC_USAGE', 'no running node is making a step: use the effects that are passed to its `step`');
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  send(to: NodeId, message: unknown, after: Token): void {
+    this.#effects.send(to, message, after);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  request(to: NodeId | string, request: Request): void {
+    this.#effects.request(to, request);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  reply(to: NodeId, reply: Reply): void {
+    this.#effects.reply(to, reply);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  persist(token: Token, record: unknown): void {
+    this.#effects.persist(token, record);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  checkpoint(token: Token, record: unknown): void {
+    this.#effects.checkpoint(token, record);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  load(token: Token, query: Value): void {
+    this.#effects.load(token, query);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  sign(token: Token, content: Value, proof: Proof): void {
+    this.#effects.sign(token, content, proof);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  verify(token: Token, signer: NodeId, content: Value, signature: Value, proof: Proof): void {
+    this.#effects.verify(token, signer, content, signature, proof);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  timer(timer: number, atUs: number): void {
+    this.#effects.timer(timer, atUs);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  indicate(indication: unknown): void {
+    this.#effects.indicate(indication);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  belief(kind: BeliefKind, value: Value, epoch: number): void {
+    this.#effects.belief(kind, value, epoch);
+  }
+
+  /** @deprecated Use the effects that are passed to the node's `step`. */
+  choose(n: number): number {
+    return this.#effects.choose(n);
+  }
 }
+
+const effectMethods = (
+  ['send', 'request', 'reply', 'persist', 'checkpoint', 'load', 'sign', 'verify', 'timer', 'indicate', 'belief', 'choose'] as const
+).map((name) => [name, World.prototype[name]] as const);
 
 const mayHaveTwins = ({ faults }: Plan): boolean =>
   faults.some((fault) => fault.fault === 'adversary' && fault.behaviour.includes('twins'));

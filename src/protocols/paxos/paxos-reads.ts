@@ -16,6 +16,38 @@ export abstract class PaxosReads extends PaxosProposer {
   /** Reads that took a slot, which is their index. */
   protected loggedReads: PendingRead[] = [];
 
+  /** @deprecated Use `reads`. */
+  protected get unconfirmed(): PendingRead[] {
+    return this.reads.numberedReads;
+  }
+  protected set unconfirmed(value: PendingRead[]) {
+    this.reads.numberedReads = value;
+  }
+
+  /** @deprecated Use `reads`. */
+  protected get earlyReads(): PendingRead[] {
+    return this.reads.earlyReads;
+  }
+  protected set earlyReads(value: PendingRead[]) {
+    this.reads.earlyReads = value;
+  }
+
+  /** @deprecated Use `reads`. */
+  protected get confirmedReads(): number {
+    return this.reads.confirmedReads;
+  }
+  protected set confirmedReads(value: number) {
+    this.reads.confirmedReads = value;
+  }
+
+  /** @deprecated Use `reads`. */
+  protected get sentReads(): number {
+    return this.reads.sentReads;
+  }
+  protected set sentReads(value: number) {
+    this.reads.sentReads = value;
+  }
+
   protected override readContext(): number {
     return this.reads.round;
   }

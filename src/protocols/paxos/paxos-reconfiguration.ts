@@ -17,9 +17,17 @@ export abstract class PaxosReconfiguration extends PaxosElection {
   /** The client that asked for the change that is under way. */
   protected awaitedChange: AwaitedChange | null = null;
   /** Members of this configuration that are not known to have begun it. */
-  protected inviting: readonly NodeId[] = [];
+  #inviting: NodeId[] = [];
   /** Nodes of older configurations that were told in this round. */
   protected told: NodeId[] = [];
+
+  /** Subclasses change this list in place, and also assign readonly lists to it. */
+  protected get inviting(): NodeId[] {
+    return this.#inviting;
+  }
+  protected set inviting(nodes: readonly NodeId[]) {
+    this.#inviting = [...nodes];
+  }
 
   /** Propose a stop-sign; a reason when it is refused. */
   protected proposeStopSign(next: Reconfiguration, asker: Asker): string | null {
@@ -74,7 +82,7 @@ export abstract class PaxosReconfiguration extends PaxosElection {
     this.leader = 0;
     this.told = [];
     this.forgetTrimmed();
-    this.inviting = next.members.filter((id) => id !== this.id && (!before.members.includes(id) || this.recovering));
+    this.#inviting = next.members.filter((id) => id !== this.id && (!before.members.includes(id) || this.recovering));
     if (this.recovering) return;
     if (led && this.isMember) this.stand();
     this.invite();
@@ -87,7 +95,7 @@ export abstract class PaxosReconfiguration extends PaxosElection {
 
   /** Tell new members that there is something to learn. */
   protected invite(): void {
-    for (const id of this.inviting) this.send(id, this.message(messageTypes.chosen, 0, 0, 0, 0));
+    for (const id of this.#inviting) this.send(id, this.message(messageTypes.chosen, 0, 0, 0, 0));
   }
 
   /**
@@ -95,7 +103,7 @@ export abstract class PaxosReconfiguration extends PaxosElection {
    * not for this node.
    */
   protected meetEra(from: NodeId, m: PaxosMessage): boolean {
-    if (this.inviting.length > 0 && m.era >= this.configuration.era) this.inviting = this.inviting.filter((id) => id !== from);
+    if (this.#inviting.length > 0 && m.era >= this.configuration.era) this.#inviting = this.#inviting.filter((id) => id !== from);
     if (this.isOfThisEra(m)) return true;
     if (m.era > this.configuration.era) this.askToLearn(from);
     else if (isAsking(m) && !this.told.includes(from)) {
@@ -115,7 +123,7 @@ export abstract class PaxosReconfiguration extends PaxosElection {
 
   protected copyReconfiguration(from: PaxosReconfiguration): void {
     this.awaitedChange = from.awaitedChange;
-    this.inviting = from.inviting;
+    this.#inviting = from.#inviting.slice();
     this.told = from.told.slice();
     this.recovering = from.recovering;
   }
@@ -124,7 +132,7 @@ export abstract class PaxosReconfiguration extends PaxosElection {
     configurationSchema.write(w, this.configuration);
     encodeAsker(w, this.awaitedChange);
     w.uint(this.awaitedChange?.slot ?? 0);
-    for (const nodes of [this.inviting, this.told]) {
+    for (const nodes of [this.#inviting, this.told]) {
       w.uint(nodes.length);
       for (const id of nodes) w.uint(id);
     }

@@ -3,7 +3,16 @@
  * inputs to the layers below, applies chosen values, and reports beliefs. It does not compute results: a Replica above
  * takes the indications `apply`, `restore` and `readReady`.
  */
-import type { Command, Input, Node, NodeId, OrderingIndication, Writer } from '../../core/index.ts';
+import {
+  type Command,
+  type Input,
+  LightconeError,
+  type Node,
+  type NodeId,
+  type OrderingIndication,
+  refuseRedeclaredFields,
+  type Writer,
+} from '../../core/index.ts';
 import { encodeAsker, Reports } from '../../ordering/index.ts';
 import type { PaxosConfig } from './config.ts';
 import { type Configuration, configurationValue } from './configuration.ts';
@@ -14,6 +23,8 @@ import { problemOf } from './plausible.ts';
 import type { PaxosRecord } from './record.ts';
 
 const roleNumbers: Record<Role, number> = { follower: 0, candidate: 1, leader: 2 };
+
+const movedFields = { unconfirmed: 'reads', earlyReads: 'reads', confirmedReads: 'reads', sentReads: 'reads', inviting: 'a private field' };
 
 export class Paxos extends PaxosRequests implements Node<PaxosMessage, PaxosRecord, OrderingIndication> {
   /** Not encoded: after each step they are the present beliefs. */
@@ -58,6 +69,10 @@ export class Paxos extends PaxosRequests implements Node<PaxosMessage, PaxosReco
   }
 
   #start(records: readonly PaxosRecord[]): void {
+    refuseRedeclaredFields(this, movedFields);
+    if (Array.isArray(this.configurations)) {
+      throw new LightconeError('LC_USAGE', 'configurations of Paxos is no longer an array: use its methods add, restart and at');
+    }
     this.recover(records);
     const { snapshot } = this.slots;
     if (snapshot !== null) {

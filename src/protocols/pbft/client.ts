@@ -5,7 +5,16 @@
  * others, and a read could then miss an acknowledged write (Berger, Reiser, Bessani 2021).
  */
 import { equalValues, type NodeId, type Reply, type Request, type Value } from '../../core/index.ts';
-import { type Asking, type ClientRule, clientTimers, type Next, type RetryConfig, RetryingClient } from '../../ordering/index.ts';
+import {
+  type Asking,
+  boundRules,
+  type ClientRule,
+  clientTimers,
+  type Next,
+  type RetryConfig,
+  RetryingClient,
+  refuseOverrides,
+} from '../../ordering/index.ts';
 import { type PbftRequest, requestContent } from './batch.ts';
 import { type Authentication, quorumOf, weakOf } from './config.ts';
 import { envelope } from './pbft-requests.ts';
@@ -154,7 +163,33 @@ export function enoughReplies(id: NodeId, config: PbftClientConfig, decisions = 
 }
 
 export class PbftClient extends RetryingClient<PbftClientConfig, Memory> {
-  constructor(id: NodeId, config: PbftClientConfig, rule: ClientRule<Memory> = enoughReplies(id, config)) {
-    super(id, config, rule);
+  /** The default rule is that of `enoughReplies`. */
+  constructor(id: NodeId, config: PbftClientConfig, rule?: ClientRule<Memory>) {
+    const given = rule === undefined || boundRules.has(rule) ? null : rule;
+    const used =
+      given ??
+      enoughReplies(id, config, {
+        repliesNeeded: (how) => this.repliesNeeded(how),
+        isSameReply: (how, a, b) => this.isSameReply(how, a, b),
+        asksAll: (how, tries) => this.asksAll(how, tries),
+      });
+    super(id, config, used);
+    if (given === null) boundRules.add(used);
+    else refuseOverrides(new.target, PbftClient, Object.keys(pbftDecisions), 'pass it to `enoughReplies` as a decision');
+  }
+
+  /** @deprecated Pass this decision to `enoughReplies`. */
+  protected repliesNeeded(how: How): number {
+    return pbftDecisions.repliesNeeded(how, this.config);
+  }
+
+  /** @deprecated Pass this decision to `enoughReplies`. */
+  protected isSameReply(how: How, a: Reply, b: Reply): boolean {
+    return pbftDecisions.isSameReply(how, a, b);
+  }
+
+  /** @deprecated Pass this decision to `enoughReplies`. */
+  protected asksAll(how: How, tries: number): boolean {
+    return pbftDecisions.asksAll(how, tries, this.config);
   }
 }

@@ -3,7 +3,7 @@
  * decision on which safety or liveness rests is one method, named after the decision, in the layer to which it belongs.
  * A mutant overrides one of them. OSDI: Castro, Liskov 1999. TOCS: the same authors, 2002.
  */
-import type { ApplyIndication, Effects, NodeId, OrderingIndication, RestoreIndication, Value } from '../../core/index.ts';
+import type { AddedField, ApplyIndication, Effects, NodeId, OrderingIndication, RestoreIndication, Value } from '../../core/index.ts';
 import type { Digest, PbftRequest } from './batch.ts';
 import { checkConfig, mostFaulty, type PbftConfig, quorumOf, weakOf } from './config.ts';
 import type { PbftMessage } from './message.ts';
@@ -51,14 +51,13 @@ export type Drop =
   | 'not-asked-for'
   | 'overloaded';
 
-/** The newest request of a client, as the client sent it. */
-export interface Received {
+/**
+ * The newest request of a client, as the client sent it.
+ * `givenUp`: the client's earlier requests that it gave up, newest first. The primary may have proposed one of them, so
+ * nothing may overtake it.
+ */
+export interface Received extends AddedField<'givenUp', readonly PbftRequest[]> {
   readonly request: PbftRequest;
-  /**
-   * The client's earlier requests that it gave up, newest first. The primary may have proposed one of them, so nothing
-   * may overtake it.
-   */
-  readonly givenUp: readonly PbftRequest[];
   /** The number of status intervals for which the client has waited. */
   ticks: number;
   /** The view in which the request was proposed here. -1: none. */

@@ -61,7 +61,7 @@ export abstract class PbftRequests extends PbftProofs {
     if (!this.isFresh(request)) return true;
     const known = this.received.get(request.client);
     if (known === undefined) return false;
-    return sameRequest(known.request, request) || known.givenUp.some((earlier) => sameRequest(earlier, request));
+    return sameRequest(known.request, request) || (known.givenUp ?? NONE).some((earlier) => sameRequest(earlier, request));
   }
 
   /**
@@ -147,7 +147,7 @@ export abstract class PbftRequests extends PbftProofs {
       return false;
     }
     // A client that gave up and asks anew keeps its place: the first one is the one that waits longest.
-    const givenUp = known === undefined ? NONE : [known.request, ...known.givenUp].slice(0, MOST_GIVEN_UP);
+    const givenUp = known === undefined ? NONE : [known.request, ...(known.givenUp ?? NONE)].slice(0, MOST_GIVEN_UP);
     this.received.set(asked.client, { request: asked, givenUp, ticks: known?.ticks ?? 0, proposedIn: -1 });
     return true;
   }
@@ -231,7 +231,7 @@ export abstract class PbftRequests extends PbftProofs {
   protected requestsKnown(): string[] {
     const received = [...this.received.values()];
     const own = received.map(({ request, ticks, proposedIn }) => `${requestDigest(request)} ${ticks} ${proposedIn}`);
-    const givenUp = received.flatMap((each) => each.givenUp.map((request) => `given up ${requestDigest(request)}`));
+    const givenUp = received.flatMap((each) => (each.givenUp ?? NONE).map((request) => `given up ${requestDigest(request)}`));
     const told = this.#relayed.flatMap((each, rank) => [...each.values()].map((request) => `${rank} ${requestDigest(request)}`));
     return [...own, ...givenUp, ...told];
   }

@@ -73,19 +73,18 @@ export class Group {
   /** `configuration` is in force from `index` on. A new member is sent the entries from `next` on. */
   enter(index: number, configuration: Configuration, next: number): void {
     this.history.add(index, configuration);
-    this.#adopt(configuration, next);
+    this.adoptConfiguration(configuration, next);
   }
 
   /** The configuration at the start, or of a snapshot that replaces everything up to `index`. */
   restart(index: number, configuration: Configuration, next: number): void {
     this.history.restart(index, configuration);
-    this.#adopt(configuration, next);
+    this.adoptConfiguration(configuration, next);
   }
 
-  #adopt(configuration: Configuration, next: number): void {
-    this.configuration = configuration;
-    this.amWitness = configuration.witnesses.includes(this.#id);
-    this.amLearner = configuration.learners.includes(this.#id);
+  /** Puts `configuration` in force and leaves the history as it is. @internal */
+  adoptConfiguration(configuration: Configuration, next: number): void {
+    this.assignConfiguration(configuration);
     this.members = membersOf(configuration).map((id) => {
       const learner = configuration.learners.includes(id);
       const known = this.member(id);
@@ -93,6 +92,13 @@ export class Group {
       member.learner = learner;
       return member;
     });
+  }
+
+  /** Sets the configuration and leaves the history and the members as they are. @internal */
+  assignConfiguration(configuration: Configuration): void {
+    this.configuration = configuration;
+    this.amWitness = configuration.witnesses.includes(this.#id);
+    this.amLearner = configuration.learners.includes(this.#id);
   }
 
   /** The progress of a member that has just joined: nothing is known about its log. */

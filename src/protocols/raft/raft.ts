@@ -4,6 +4,7 @@
  * messages at the same times as etcd's raft. It computes no results: a Replica above takes the indications `apply`,
  * `restore` and `readReady`.
  */
+
 import {
   type Command,
   type Effects,
@@ -13,6 +14,7 @@ import {
   type NodeId,
   type OrderingIndication,
   type Request,
+  refuseRedeclaredFields,
   type Token,
   type Value,
   type Writer,
@@ -25,12 +27,14 @@ import {
   changeConfiguration,
   emptyConfiguration,
   isJoint,
+  isMember,
   isVoter,
   leavesJoint,
   type MembershipChange,
   votersOf,
 } from './confchange.ts';
 import { checkConfig, type RaftConfig } from './config.ts';
+import { DelegatingGroup } from './delegating-group.ts';
 import { Group } from './group.ts';
 import { type ConfigurationAt, RaftLog } from './log.ts';
 import {
@@ -45,7 +49,7 @@ import {
   type Snapshot,
 } from './message.ts';
 import { RaftOutbox } from './outbox.ts';
-import type { Progress } from './progress.ts';
+import { Inflights, Progress } from './progress.ts';
 import { jointVote, type VoteResult } from './quorum.ts';
 import type { RaftRecord } from './record.ts';
 import { entriesForWitness, snapshotForWitness } from './witness.ts';
@@ -76,6 +80,9 @@ interface Order {
  * The protected methods are the decisions on which Raft rests, each with its place in the paper. A mutant overrides one of
  * them, replaces a part that the node holds (log, group, reads, outbox, clock), or changes what goes into `step` and out of
  * it. The other methods are `private`, not `#`, because the engine checks the receiver of each call of a `#` method.
+ *
+ * The deprecated members are steps and state that the first release left open to subclasses. Their overrides are called and
+ * take effect. New subclasses override the decisions instead.
  */
 export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   readonly id: NodeId;
@@ -89,7 +96,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** The candidate that got this node's vote in `term`. 0: none. It is as durable as the term. */
   vote: NodeId = 0;
   /** The log, how far it is committed, and how far it is applied. */
-  readonly log = new RaftLog();
+  log = new RaftLog();
   role: Role = 'follower';
   /** The leader of `term`, as far as this node knows. 0: unknown. */
   leader: NodeId = 0;
@@ -108,45 +115,53 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** The votes that a (pre-)candidate has received. */
   protected votes = new Map<NodeId, boolean>();
-  /** How the vote requests of this campaign are marked. */
-  #campaignContext = 0;
-  /** The number of terms entered since a leader was last known. */
-  #leaderlessTerms = 0;
-  /** The protocol version that the leader says the whole group speaks. 0: not heard yet. */
-  #groupVersion = 0;
+  /** How the vote requests of this campaign are marked. @deprecated */
+  protected campaignContext = 0;
+  /** The number of terms entered since a leader was last known. @deprecated */
+  protected leaderlessTerms = 0;
+  /** The protocol version that the leader says the whole group speaks. 0: not heard yet. @deprecated */
+  protected groupVersion = 0;
 
   // State of a leadership.
 
-  #uncommittedBytes = 0;
-  /** A membership change may be in the log, not applied, up to here. There is at most one at any time. */
-  #pendingChangeIndex = 0;
-  #awaitedChange: AwaitedChange | null = null;
-  /** The entry that, once committed, shows that a quorum knows the newest configuration to be in force. 0: none. */
-  #sealIndex = 0;
+  /** @deprecated */
+  protected uncommittedBytes = 0;
+  /** A membership change may be in the log, not applied, up to here. There is at most one at any time. @deprecated */
+  protected pendingChangeIndex = 0;
+  /** @deprecated */
+  protected awaitedChange: AwaitedChange | null = null;
+  /** The entry that, once committed, shows that a quorum knows the newest configuration to be in force. 0: none. @deprecated */
+  protected sealIndex = 0;
   /** The node to which leadership is being transferred. 0: none. */
   transferee: NodeId = 0;
-  #awaitedTransfer: AwaitedTransfer | null = null;
-  /** TimeoutNow was sent in this term, so a node may start an election in spite of a lease. */
-  #orderedCampaign = false;
+  /** @deprecated */
+  protected awaitedTransfer: AwaitedTransfer | null = null;
+  /** TimeoutNow was sent in this term, so a node may start an election in spite of a lease. @deprecated */
+  protected orderedCampaign = false;
 
   // State of the storage.
 
-  /** What storage was last given. */
-  #storedTerm = 0;
-  #storedVote: NodeId = 0;
-  #checkpointDue = false;
-  /** A snapshot was installed, and the layer above has not been told. */
-  #restoreDue = false;
+  /** What storage was last given. @deprecated */
+  protected storedTerm = 0;
+  /** @deprecated */
+  protected storedVote: NodeId = 0;
+  /** @deprecated */
+  protected checkpointDue = false;
+  /** A snapshot was installed, and the layer above has not been told. @deprecated */
+  protected restoreDue = false;
 
-  /** Not state: each step sets it. */
-  #out!: RaftEffects;
+  /** Not state: each step sets it. @deprecated */
+  protected out!: RaftEffects;
 
   constructor(id: NodeId, peers: readonly NodeId[], config: RaftConfig) {
     checkConfig(config);
     this.id = id;
     this.peers = peers;
     this.config = config;
-    this.group = new Group(id, config);
+    const overrides = this.progress !== Raft.prototype.progress || this.newProgress !== Raft.prototype.newProgress;
+    this.group = overrides
+      ? new DelegatingGroup(id, config, { progress: (member) => this.progress(member), newProgress: (member) => this.newProgress(member) })
+      : new Group(id, config);
     this.clock = new RaftClock(config);
   }
 
@@ -163,6 +178,10 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   get configuration(): Configuration {
     return this.group.configuration;
   }
+  /** @deprecated Use `group.enter`. */
+  set configuration(configuration: Configuration) {
+    this.group.assignConfiguration(configuration);
+  }
 
   /** The configurations in force since the newest snapshot, by the index from which they hold, oldest first. */
   get configurationHistory(): readonly ConfigurationAt[] {
@@ -173,10 +192,15 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   get members(): readonly Progress[] {
     return this.group.members;
   }
+  /** @deprecated Use `group.members`. */
+  set members(members: readonly Progress[]) {
+    this.group.members = members;
+  }
 
   /** The progress of member `id`, or null. */
   progress(id: NodeId): Progress | null {
-    return this.group.member(id);
+    const { group } = this;
+    return group instanceof DelegatingGroup ? group.storedMember(id) : group.member(id);
   }
 
   get isLearner(): boolean {
@@ -202,7 +226,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   // Inputs.
 
   step(input: Input<RaftMessage, RaftRecord>, out: RaftEffects): void {
-    this.#out = out;
+    this.out = out;
     if (input.now < this.clock.now && input.kind !== 'start') this.clockWentBack(input.now);
     this.clock.now = input.now;
     switch (input.kind) {
@@ -222,8 +246,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
         this.start(input.records);
         break;
       case 'clock':
-        this.forgetLeases();
-        this.clock.wasSet();
+        this.clockSet();
         break;
       default:
         return;
@@ -240,24 +263,18 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     do this.flush();
     while (this.applyCommitted());
     this.report();
-    if (this.clock.timersDue) this.clock.setTimers(this.#out, this.role === 'leader', this.campaigns);
+    if (this.clock.timersDue) this.armTimers();
   }
 
   private start(records: readonly RaftRecord[]): void {
-    this.log.recover(records);
-    const newest = records.at(-1);
-    if (newest !== undefined) {
-      this.term = newest.term;
-      this.vote = newest.vote;
-      this.#storedTerm = newest.term;
-      this.#storedVote = newest.vote;
-      this.clock.restarted();
-    }
+    refuseRedeclaredFields(this, movedFields);
+    this.recover(records);
+    if (records.length > 0) this.clock.restarted();
     const { snapshot } = this.log;
     const configuration = snapshot?.configuration ?? this.config.initial ?? { ...emptyConfiguration, voters: this.peers };
-    this.group.restart(snapshot?.index ?? 0, configuration, this.nextOfNewcomer);
+    this.configure('restart', snapshot?.index ?? 0, configuration);
     this.becomeFollower(this.term, 0);
-    this.#restoreDue = snapshot !== null;
+    this.restoreDue = snapshot !== null;
   }
 
   private messageArrived(from: NodeId, m: RaftMessage): void {
@@ -274,8 +291,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (m.type >= messageTypes.vote && m.type <= messageTypes.preVoteResp) this.learnCommit(m);
   }
 
-  /** Figure 2, "Rules for servers": first the terms are compared (5.1). */
-  private receive(from: NodeId, m: RaftMessage): void {
+  /** Figure 2, "Rules for servers": first the terms are compared (5.1). @deprecated */
+  protected receive(from: NodeId, m: RaftMessage): void {
     if (m.term > this.term) {
       if (!this.meetNewerTerm(from, m)) return;
     } else if (m.term < this.term && m.term !== 0) {
@@ -285,13 +302,13 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     switch (m.type) {
       case messageTypes.vote:
       case messageTypes.preVote:
-        this.voteRequested(from, m);
+        this.handleVoteRequest(from, m);
         return;
       case messageTypes.prop:
-        this.proposalForwarded(m);
+        this.forwarded(m);
         return;
       case messageTypes.readIndex:
-        this.readForwarded(from, m);
+        this.handleReadIndex(from, m);
         return;
       case messageTypes.transferLeader:
         if (this.role === 'leader') this.startTransfer(m.hint);
@@ -306,7 +323,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   private meetNewerTerm(from: NodeId, m: RaftMessage): boolean {
     const { type } = m;
     // A campaign that a lease forbids to hear of: neither the term nor the vote may change (thesis 4.2.3).
-    if ((type === messageTypes.vote || type === messageTypes.preVote) && m.context !== BY_ORDER && this.ignoresCampaigns()) return false;
+    if ((type === messageTypes.vote || type === messageTypes.preVote) && this.mustIgnoreCampaign(m)) return false;
     // A pre-vote never changes terms; nor does its granting, which carries the term asked about.
     if (type === messageTypes.preVote || (type === messageTypes.preVoteResp && !m.reject)) return true;
     const fromLeader = type === messageTypes.app || type === messageTypes.heartbeat || type === messageTypes.snap;
@@ -318,45 +335,45 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const { checkQuorum, preVote } = this.config;
     if ((checkQuorum || preVote) && (m.type === messageTypes.heartbeat || m.type === messageTypes.app)) {
       // A leader of an older term: this node's term may be too high to be led. Tell it, so that it moves on.
-      this.sendDurable(from, this.appendResponse(0));
+      this.sendDurable(from, this.appResp(0));
     } else if (m.type === messageTypes.preVote) {
       // Silence could block a pre-candidate with a newer log but an older term for good.
-      this.sendDurable(from, this.voteResponse(messageTypes.preVote, this.term, true));
+      this.rejectPreVote(from);
     }
   }
 
   private leaderReceives(from: NodeId, m: RaftMessage): void {
     const member = this.group.member(from);
     if (member === null) return;
-    if (m.type === messageTypes.appResp) this.appendAnswered(member, m);
-    else if (m.type === messageTypes.heartbeatResp) this.heartbeatAnswered(member, m);
+    if (m.type === messageTypes.appResp) this.handleAppendResponse(member, m);
+    else if (m.type === messageTypes.heartbeatResp) this.handleHeartbeatResponse(member, m);
   }
 
   private followerReceives(from: NodeId, m: RaftMessage): void {
     switch (m.type) {
       case messageTypes.app:
         this.follow(from, m);
-        this.append(from, m);
+        this.handleAppend(from, m);
         return;
       case messageTypes.heartbeat:
         this.follow(from, m);
-        this.heartbeat(from, m);
+        this.handleHeartbeat(from, m);
         return;
       case messageTypes.snap:
         this.follow(from, m);
-        this.snapshotArrived(from, m);
+        this.handleSnapshot(from, m);
         return;
       case messageTypes.voteResp:
-        if (this.role === 'candidate') this.voteAnswered(from, m);
+        if (this.role === 'candidate') this.handleVoteResponse(from, m);
         return;
       case messageTypes.preVoteResp:
-        if (this.role === 'pre-candidate') this.voteAnswered(from, m);
+        if (this.role === 'pre-candidate') this.handleVoteResponse(from, m);
         return;
       case messageTypes.timeoutNow:
         if (this.role === 'follower') this.campaign(true);
         return;
       case messageTypes.readIndexResp:
-        if (this.role === 'follower') this.readAnswered(m);
+        if (this.role === 'follower') this.handleReadIndexResponse(m);
         return;
     }
   }
@@ -366,8 +383,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (this.role !== 'follower') this.becomeFollower(m.term, from);
     this.leader = from;
     this.clock.leaderHeard();
-    this.#groupVersion = m.version;
-    this.#leaderlessTerms = 0;
+    this.groupVersion = m.version;
+    this.leaderlessTerms = 0;
   }
 
   // Leader election (Raft 5.2).
@@ -377,59 +394,64 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (this.term !== term) {
       this.term = term;
       this.vote = 0;
-      this.#orderedCampaign = false;
-      if (this.#leaderlessTerms < 4) this.#leaderlessTerms++;
+      this.orderedCampaign = false;
+      if (this.leaderlessTerms < 4) this.leaderlessTerms++;
     }
     this.leader = 0;
     this.clock.startAnew(this.randomTimeoutUs());
     this.transferee = 0;
     if (this.votes.size > 0) this.votes.clear();
     this.group.forget(this.log.last);
-    this.#pendingChangeIndex = 0;
-    this.#uncommittedBytes = 0;
-    this.outbox.forgetOwn();
+    this.pendingChangeIndex = 0;
+    this.uncommittedBytes = 0;
+    this.forgetOwnAcknowledgements();
   }
 
-  private becomeFollower(term: number, leader: NodeId): void {
+  /** @deprecated */
+  protected becomeFollower(term: number, leader: NodeId): void {
     const led = this.role === 'leader';
     this.reset(term);
     this.role = 'follower';
     this.leader = leader;
-    if (leader !== 0) this.#leaderlessTerms = 0;
+    if (leader !== 0) this.leaderlessTerms = 0;
     if (led) {
       this.dropReads();
       this.dropAwaitedChange();
     }
   }
 
-  private becomePreCandidate(): void {
+  /** @deprecated */
+  protected becomePreCandidate(): void {
     this.votes.clear();
     this.leader = 0;
     this.role = 'pre-candidate';
     this.clock.timersDue = true;
   }
 
-  private becomeCandidate(): void {
+  /** @deprecated */
+  protected becomeCandidate(): void {
     this.reset(this.electionTerm());
     this.vote = this.id;
     this.role = 'candidate';
   }
 
-  private becomeLeader(): void {
+  /** @deprecated */
+  protected becomeLeader(): void {
     this.reset(this.term);
     this.leader = this.id;
-    this.#leaderlessTerms = 0;
+    this.leaderlessTerms = 0;
     this.role = 'leader';
     const self = this.group.member(this.id) as Progress;
     self.becomeReplicate();
     self.active = true;
     // There may be a change among the entries not applied yet: wait for all of them rather than look.
-    this.#pendingChangeIndex = this.log.last;
+    this.pendingChangeIndex = this.log.last;
     // Older entries commit with the first one of the own term (Raft 5.4.2).
-    this.appendOwn(makeEntry(this.term, entryKinds.normal, 0, 0, null, 0));
+    this.appendEntry(makeEntry(this.term, entryKinds.normal, 0, 0, null, 0));
   }
 
-  private get campaigns(): boolean {
+  /** @deprecated */
+  protected get campaigns(): boolean {
     return this.role === 'candidate' || this.role === 'pre-candidate';
   }
 
@@ -464,13 +486,13 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
    */
   protected usesPreVote(): boolean {
     const { preVote, version } = this.config;
-    if (!preVote || version < 2 || this.#groupVersion === 1) return false;
+    if (!preVote || version < 2 || this.groupVersion === 1) return false;
     if (this.members.some((member) => member.version === 1)) return false;
     return this.term > 0 || this.role !== 'pre-candidate';
   }
 
-  /** Stands for election, if that is possible now. `byOrder`: the leader wishes it (thesis 3.10). */
-  private campaign(byOrder: boolean): void {
+  /** Stands for election, if that is possible now. `byOrder`: the leader wishes it (thesis 3.10). @deprecated */
+  protected campaign(byOrder: boolean): void {
     if (this.role === 'leader' || !this.mayCampaign() || this.hasUnappliedChange()) return;
     if (!byOrder && this.mayOweLease()) return;
     this.stand(!byOrder && this.usesPreVote(), byOrder);
@@ -479,11 +501,11 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   private stand(preVote: boolean, byOrder: boolean): void {
     if (preVote) this.becomePreCandidate();
     else this.becomeCandidate();
-    this.#campaignContext = byOrder ? BY_ORDER : 0;
+    this.campaignContext = byOrder ? BY_ORDER : 0;
     this.clock.beatAnew();
     if (votersOf(this.configuration).includes(this.id)) {
       const own = this.voteResponse(preVote ? messageTypes.preVote : messageTypes.vote, this.termAskedFor, false);
-      if (this.ownMustBeDurable('vote')) this.outbox.acknowledgeOwnVote(own);
+      if (this.ownMustBeDurable('vote')) this.acknowledgeOwnVote(own);
       else this.receive(this.id, own);
     }
     this.askForVotes();
@@ -498,20 +520,22 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
    * Asks every voter that has not answered (Raft 5.5: a request that is lost is asked again; voting is idempotent). The
    * term and the log that a vote is asked for must be durable first: a candidate that forgets them could ask again in the
    * same term, and lead it twice (beyond etcd, which sends its requests at once).
+   * @deprecated
    */
-  private askForVotes(): void {
+  protected askForVotes(): void {
     const preVote = this.role === 'pre-candidate';
     const ask = preVote ? messageTypes.preVote : messageTypes.vote;
     const { last, lastTerm } = this.log;
     for (const id of votersOf(this.configuration)) {
       if (id === this.id || this.votes.has(id)) continue;
-      const request = this.voteMessage(ask, last, lastTerm, false, this.termAskedFor, this.#campaignContext);
-      if (preVote) this.send(id, request);
+      const request = this.voteMessage(ask, last, lastTerm, false, this.termAskedFor, this.campaignContext);
+      if (preVote || !this.asksDurably()) this.send(id, request);
       else this.sendDurable(id, request);
     }
   }
 
-  private voteRequested(from: NodeId, m: RaftMessage): void {
+  /** @deprecated */
+  protected handleVoteRequest(from: NodeId, m: RaftMessage): void {
     if (m.context !== BY_ORDER && this.mayOweLease()) return;
     const preVote = m.type === messageTypes.preVote;
     if (this.mayGrantVote(from, preVote, m.term) && this.isUpToDate(m.index, m.logTerm)) {
@@ -531,7 +555,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.vote === from || (this.vote === 0 && this.leader === 0) || (preVote && term > this.term);
   }
 
-  private voteAnswered(from: NodeId, m: RaftMessage): void {
+  /** @deprecated */
+  protected handleVoteResponse(from: NodeId, m: RaftMessage): void {
     if (!this.votes.has(from)) this.votes.set(from, !m.reject);
     const result = this.electionResult();
     if (result === 'won') {
@@ -562,14 +587,14 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
    * it is in force. It may then need the votes of removed nodes, whose longer logs forbid them to vote for it (raft-rs).
    */
   private voteMessage(type: MessageType, index: number, logTerm: number, reject: boolean, term: number, context: number): RaftMessage {
-    const { committed } = this.log;
+    const committed = this.sharesCommit() ? this.log.committed : 0;
     return this.message(type, term, index, logTerm, committed, reject, committed === 0 ? 0 : this.log.term(committed), context);
   }
 
-  /** A node that votes or asks for votes knows `m.commit` to be committed, with term `m.hint`. */
-  private learnCommit(m: RaftMessage): void {
+  /** A node that votes or asks for votes knows `m.commit` to be committed, with term `m.hint`. @deprecated */
+  protected learnCommit(m: RaftMessage): void {
     const { log } = this;
-    if (this.role === 'leader' || m.commit <= log.committed || !log.matches(m.commit, m.hint)) return;
+    if (this.role === 'leader' || m.commit <= log.committed || !log.matches(m.commit, m.hint) || !this.sharesCommit()) return;
     log.commitTo(m.commit);
     // The votes were counted by a configuration that is no longer in force.
     if (this.campaigns && this.hasUnappliedChange()) this.becomeFollower(this.term, 0);
@@ -577,35 +602,37 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   // Log replication (Raft 5.3): the leader.
 
-  /** Appends an entry to the leader's own log. Returns false if too much is uncommitted. An empty entry always fits. */
-  private appendOwn(entry: Entry): boolean {
+  /** Appends an entry to the leader's own log. Returns false if too much is uncommitted. An empty entry always fits. @deprecated */
+  protected appendEntry(entry: Entry): boolean {
     const { size } = entry;
-    if (this.#uncommittedBytes > 0 && size > 0 && this.#uncommittedBytes + size > this.config.maxUncommittedBytes) return false;
-    this.#uncommittedBytes += size;
+    if (this.uncommittedBytes > 0 && size > 0 && this.uncommittedBytes + size > this.config.maxUncommittedBytes) return false;
+    this.uncommittedBytes += size;
     this.log.push(entry);
-    if (this.ownMustBeDurable('entries')) this.outbox.acknowledgeOwnEntries(this.log.last);
-    else this.ownEntriesDurable(this.log.last);
+    if (this.ownMustBeDurable('entries')) this.acknowledgeOwnAppend(this.log.last);
+    else this.ownAppendDurable(this.log.last);
     return true;
   }
 
-  private broadcastAppend(): void {
+  /** @deprecated */
+  protected broadcastAppend(): void {
     const { members } = this.group;
     for (let i = 0; i < members.length; i++) {
       const member = members[i] as Progress;
-      if (member.id !== this.id) this.sendAppend(member, true);
+      if (member.id !== this.id) this.maybeSendAppend(member, true);
     }
   }
 
   /**
    * Sends the entries that `member` lacks, within its limits. With `evenEmpty`, a message is sent even without entries,
    * to tell the commit index. Returns whether a message was sent.
+   * @deprecated
    */
-  private sendAppend(member: Progress, evenEmpty: boolean): boolean {
+  protected maybeSendAppend(member: Progress, evenEmpty: boolean): boolean {
     if (member.paused) return false;
     const { log } = this;
     const previous = member.next - 1;
     const previousTerm = log.term(previous);
-    if (previousTerm < 0) return this.sendSnapshot(member);
+    if (previousTerm < 0) return this.maybeSendSnapshot(member);
     // With a full pipeline only an empty message goes, so that lost messages are noticed.
     let entries = NO_ENTRIES;
     if (member.next <= log.last && (member.state !== 'replicate' || !member.inflights.full)) {
@@ -621,7 +648,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return true;
   }
 
-  private sendSnapshot(member: Progress): boolean {
+  /** @deprecated */
+  protected maybeSendSnapshot(member: Progress): boolean {
     if (!member.active) return false;
     const snapshot = this.snapshotToSend();
     if (snapshot === null) return false;
@@ -631,8 +659,9 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return true;
   }
 
-  private broadcastHeartbeat(): void {
-    const context = this.reads.round;
+  /** @deprecated */
+  protected broadcastHeartbeat(): void {
+    const context = this.readContext();
     const sentAt = this.config.readMode === 'lease' ? Math.max(this.clock.now, 0) : 0;
     const { members } = this.group;
     for (let i = 0; i < members.length; i++) {
@@ -645,7 +674,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  private appendAnswered(member: Progress, m: RaftMessage): void {
+  /** @deprecated */
+  protected handleAppendResponse(member: Progress, m: RaftMessage): void {
     member.active = true;
     if (m.reject) this.appendRejected(member, m);
     else this.acknowledged(member, m.index);
@@ -656,11 +686,11 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const hint = m.logTerm > 0 ? this.log.findConflictByTerm(m.hint, m.logTerm).index : m.hint;
     if (!member.decrease(m.index, hint)) return;
     if (member.state === 'replicate') member.becomeProbe();
-    this.sendAppend(member, true);
+    this.maybeSendAppend(member, true);
   }
 
-  /** `member` holds every entry up to `index` durably. */
-  private acknowledged(member: Progress, index: number): void {
+  /** `member` holds every entry up to `index` durably. @deprecated */
+  protected acknowledged(member: Progress, index: number): void {
     // An answer that says nothing new may still show that a probed follower is in step.
     if (!member.update(index) && !(member.match === index && member.state === 'probe')) return;
     if (member.state === 'probe') {
@@ -675,29 +705,31 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
       member.inflights.freeTo(index);
     }
     const other = member.id !== this.id;
-    if (this.advanceCommit()) {
+    if (this.maybeCommit()) {
       this.releaseReads();
       this.broadcastAppend();
     } else if (other && member.canBumpCommit(this.log.committed)) {
-      this.sendAppend(member, true);
+      this.maybeSendAppend(member, true);
     }
     if (!other) return;
-    while (this.sendAppend(member, false)) {
+    while (this.maybeSendAppend(member, false)) {
       // As many messages as the window now allows.
     }
     if (member.id === this.transferee && this.mayTakeOver(member)) this.sendTimeoutNow(member.id);
   }
 
-  private ownEntriesDurable(index: number): void {
+  /** @deprecated */
+  protected ownAppendDurable(index: number): void {
     if (this.role !== 'leader') return;
     const self = this.group.member(this.id);
     if (self !== null) this.acknowledged(self, index);
   }
 
-  private heartbeatAnswered(member: Progress, m: RaftMessage): void {
+  /** @deprecated */
+  protected handleHeartbeatResponse(member: Progress, m: RaftMessage): void {
     member.heartbeatAnswered();
     if (m.hint > member.leaseAckUs && m.hint > this.clock.peakUs) member.leaseAckUs = m.hint;
-    if (member.match < this.log.last || member.state === 'probe') this.sendAppend(member, true);
+    if (member.match < this.log.last || member.state === 'probe') this.maybeSendAppend(member, true);
     if (m.context > member.readAck) {
       member.readAck = m.context;
       this.confirmReads();
@@ -706,16 +738,17 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   // Log replication: the follower.
 
-  private append(from: NodeId, m: RaftMessage): void {
+  /** @deprecated */
+  protected handleAppend(from: NodeId, m: RaftMessage): void {
     const { log } = this;
     if (m.index < log.committed) {
-      this.sendDurable(from, this.appendResponse(log.committed));
+      this.sendDurable(from, this.appResp(log.committed));
       return;
     }
     if (this.appendFits(m.index, m.logTerm)) {
       if (m.entries.length > 0) this.takeEntries(m.index + 1, m.entries);
       log.commitTo(this.commitIndexIn(m));
-      this.sendDurable(from, this.appendResponse(m.index + m.entries.length));
+      this.sendDurable(from, this.appResp(m.index + m.entries.length));
       return;
     }
     const hint = log.findConflictByTerm(Math.min(m.index, log.last), m.logTerm);
@@ -748,12 +781,14 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return Math.min(append.commit, append.index + append.entries.length);
   }
 
-  private heartbeat(from: NodeId, m: RaftMessage): void {
+  /** @deprecated */
+  protected handleHeartbeat(from: NodeId, m: RaftMessage): void {
     this.log.commitTo(m.commit);
     this.send(from, this.message(messageTypes.heartbeatResp, this.term, 0, 0, 0, false, m.hint, m.context));
   }
 
-  private appendResponse(index: number): RaftMessage {
+  /** @deprecated */
+  protected appResp(index: number): RaftMessage {
     return this.message(messageTypes.appResp, this.term, index, 0, 0, false, 0, 0);
   }
 
@@ -764,8 +799,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.log.isUpToDate(index, term);
   }
 
-  /** Commits the entries that a quorum holds. Returns true if the commit index grew. */
-  private advanceCommit(): boolean {
+  /** Commits the entries that a quorum holds. Returns true if the commit index grew. @deprecated */
+  protected maybeCommit(): boolean {
     const index = this.quorumHolds();
     if (index <= this.log.committed || !this.mayCommit(index)) return false;
     this.log.commitTo(index);
@@ -811,9 +846,9 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** Hands to storage what has changed, and to the network the messages that wait for it. */
   protected flush(): void {
     const { log, outbox } = this;
-    const vote = this.mustPersistVote() ? this.vote : this.#storedVote;
-    const complete = this.#checkpointDue || log.snapshotDue;
-    if (log.last >= log.inProgress || this.term !== this.#storedTerm || vote !== this.#storedVote || complete) {
+    const vote = this.mustPersistVote() ? this.vote : this.storedVote;
+    const complete = this.checkpointDue || log.snapshotDue;
+    if (log.last >= log.inProgress || this.term !== this.storedTerm || vote !== this.storedVote || complete) {
       // Group commit: what comes now goes with the next write. What waits for it waits longer.
       if (outbox.writesInFlight >= this.config.maxInflightPersists) return;
       this.write(vote, complete);
@@ -822,7 +857,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
       outbox.ownVote = null;
       this.receive(this.id, own);
     }
-    outbox.release(this.#out);
+    outbox.release(this.out);
   }
 
   private write(vote: NodeId, complete: boolean): void {
@@ -833,24 +868,24 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const entries = first > log.last ? NO_ENTRIES : log.from(first, Number.POSITIVE_INFINITY);
     const snapshot = complete ? log.snapshot : null;
     const record: RaftRecord = { term, vote, commit: log.committed, first, entries, snapshot, baseTerm: complete ? log.baseTerm : 0 };
-    if (complete) this.#out.checkpoint(token, record);
-    else this.#out.persist(token, record);
+    if (complete) this.out.checkpoint(token, record);
+    else this.out.persist(token, record);
     const index = log.hasUnstable ? log.last : 0;
     const { ownIndex, ownVote } = outbox;
     outbox.writing({ token, term, index, logTerm: log.lastTerm, ownIndex, ownVote, snapshotIndex });
     outbox.forgetOwn();
-    this.#storedTerm = term;
-    this.#storedVote = vote;
-    this.#checkpointDue = false;
+    this.storedTerm = term;
+    this.storedVote = vote;
+    this.checkpointDue = false;
     log.handedOver();
   }
 
-  /** Everything up to `token` is durable. */
-  private persisted(token: Token): void {
+  /** Everything up to `token` is durable. @deprecated */
+  protected persisted(token: Token): void {
     const { log, outbox } = this;
     for (let write = outbox.written(token); write !== null; write = outbox.written(token)) {
       if (write.ownVote !== null) this.receive(this.id, write.ownVote);
-      if (write.ownIndex !== 0 && write.term === this.term) this.ownEntriesDurable(write.ownIndex);
+      if (write.ownIndex !== 0 && write.term === this.term) this.ownAppendDurable(write.ownIndex);
       // A newer term may be about to overwrite these entries on disk: its own write will report them (ABA race).
       if (write.index !== 0 && write.term === this.term) log.stableTo(write.index, write.logTerm);
       if (write.snapshotIndex !== 0) log.snapshotDurable(write.snapshotIndex);
@@ -859,40 +894,41 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   // Snapshots (Raft 7).
 
-  /** `snapshot` stands for everything up to its index from now on. */
-  private compact(snapshot: Snapshot): void {
+  /** `snapshot` stands for everything up to its index from now on. @deprecated */
+  protected compact(snapshot: Snapshot): void {
     const { log } = this;
     log.snapshot = snapshot;
     log.compactTo(Math.max(log.base, snapshot.index - this.config.retainedEntries));
-    this.#checkpointDue = true;
+    this.checkpointDue = true;
     this.group.history.forgetBefore(snapshot.index);
   }
 
   /** The snapshot for a follower that needs entries which the log has dropped. It must cover all of them. */
   protected snapshotToSend(): Snapshot | null {
-    return this.log.snapshot;
+    return this.latestSnapshot();
   }
 
-  private snapshotArrived(from: NodeId, m: RaftMessage): void {
-    const installed = m.snapshot !== null && this.install(m.snapshot);
-    this.sendDurable(from, this.appendResponse(installed ? this.log.last : this.log.committed));
+  /** @deprecated */
+  protected handleSnapshot(from: NodeId, m: RaftMessage): void {
+    const installed = m.snapshot !== null && this.installSnapshot(m.snapshot);
+    this.sendDurable(from, this.appResp(installed ? this.log.last : this.log.committed));
   }
 
-  /** Replaces the log by `snapshot`. Returns false if the log stays. */
-  private install(snapshot: Snapshot): boolean {
+  /** Replaces the log by `snapshot`. Returns false if the log stays. @deprecated */
+  protected installSnapshot(snapshot: Snapshot): boolean {
     const { log } = this;
     const { configuration, index } = snapshot;
     const news = this.newsOf(snapshot);
     if (news === 'none') return false;
     invariant(this.role === 'follower', 'snapshot', `node ${this.id} got a snapshot as ${this.role}`);
+    if (!this.acceptsSnapshot(configuration)) return false;
     if (news === 'commit') {
       log.commitTo(index);
       return false;
     }
     log.install(snapshot);
-    this.#restoreDue = true;
-    this.group.restart(index, configuration, this.nextOfNewcomer);
-    this.configurationChanged();
+    this.restoreDue = true;
+    this.configure('restart', index, configuration);
     return true;
   }
 
@@ -916,35 +952,35 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** Returns the reason to refuse a membership change, or null. Only one change may be under way (thesis 4.1). */
   protected refusesChange(leaves: boolean): string | null {
-    if (this.#pendingChangeIndex > this.log.applied) {
-      return `possible unapplied conf change at index ${this.#pendingChangeIndex} (applied to ${this.log.applied})`;
+    if (this.pendingChangeIndex > this.log.applied) {
+      return `possible unapplied conf change at index ${this.pendingChangeIndex} (applied to ${this.log.applied})`;
     }
     const joint = isJoint(this.configuration);
     if (joint && !leaves) return 'must transition out of joint config first';
     return !joint && leaves ? 'not in joint state; refusing empty conf change' : null;
   }
 
-  /** Appends a membership change. Returns the reason if it is refused. */
-  private proposeChange(change: MembershipChange, kind: EntryKind, asker: Asker | null): string | null {
-    if (asker !== null && this.#awaitedChange !== null) return 'a change is under way';
+  /** Appends a membership change. Returns the reason if it is refused. @deprecated */
+  protected proposeChange(change: MembershipChange, kind: EntryKind, asker: Asker | null): string | null {
+    if (asker !== null && this.awaitedChange !== null) return 'a change is under way';
     const refused = this.config.validateChanges ? (this.refusesChange(leavesJoint(change)) ?? this.impossibleChange(change)) : null;
     if (refused !== null) return refused;
     const entry = changeEntry(this.term, kind, change, asker);
     // The index is claimed first: it must be set when the entry is seen anywhere.
-    const before = this.#pendingChangeIndex;
-    this.#pendingChangeIndex = this.log.last + 1;
-    if (!this.appendOwn(entry)) {
-      this.#pendingChangeIndex = before;
+    const before = this.pendingChangeIndex;
+    this.pendingChangeIndex = this.log.last + 1;
+    if (!this.appendEntry(entry)) {
+      this.pendingChangeIndex = before;
       return 'too much is uncommitted already';
     }
-    if (asker !== null) this.#awaitedChange = { ...asker, index: this.log.last, term: this.term };
+    if (asker !== null) this.awaitedChange = { ...asker, index: this.log.last, term: this.term };
     this.broadcastAppend();
     return null;
   }
 
-  /** What configuration arithmetic alone makes impossible; etcd finds out on applying. */
-  private impossibleChange(change: MembershipChange): string | null {
-    if (change.changes.some(({ type }) => type === 'add-witness') && this.group.spokenByAll(this.config.version) < 2) {
+  /** What configuration arithmetic alone makes impossible; etcd finds out on applying. @deprecated */
+  protected impossibleChange(change: MembershipChange): string | null {
+    if (change.changes.some(({ type }) => type === 'add-witness') && this.spokenByAll() < 2) {
       return 'a member speaks protocol version 1, which has no witnesses';
     }
     const after = changeConfiguration(this.configuration, change);
@@ -955,18 +991,27 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   protected applyChange(entry: Entry, index: number): void {
     const after = changeConfiguration(this.configuration, changeOf(entry));
     // Everyone refuses alike: the same entry meets the same configuration everywhere.
-    if (!('refused' in after)) {
-      this.group.enter(index, after, this.nextOfNewcomer);
-      this.configurationChanged();
-    }
-    const awaited = this.#awaitedChange;
+    if (!('refused' in after)) this.configure('enter', index, after);
+    const awaited = this.awaitedChange;
     if (awaited !== null && awaited.index === index && 'refused' in after) {
-      this.#awaitedChange = null;
+      this.awaitedChange = null;
       this.refuse(awaited, 'LC_MEMBERSHIP', 'fail', after.refused);
     }
     if (this.role !== 'leader' || (isJoint(this.configuration) && this.configuration.autoLeave)) return;
     if (this.sealsChanges() && this.leadsFromOutside()) this.seal();
     else this.changeDone();
+  }
+
+  /** Puts `configuration` in force from `index` on. `restart` also drops the earlier configurations. */
+  private configure(how: 'enter' | 'restart', index: number, configuration: Configuration): void {
+    // Subclasses of `Group` override its two methods, and subclasses of the first release override `switchConfiguration`.
+    if (this.switchConfiguration === Raft.prototype.switchConfiguration) {
+      this.group[how](index, configuration, this.nextOfNewcomer);
+      this.configurationChanged();
+    } else {
+      this.group.history[how === 'enter' ? 'add' : 'restart'](index, configuration);
+      this.switchConfiguration(configuration);
+    }
   }
 
   private get nextOfNewcomer(): number {
@@ -980,28 +1025,28 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
       if (this.leavesAfterRemoval()) this.becomeFollower(this.term, 0);
       return;
     }
-    if (this.advanceCommit()) {
+    if (this.maybeCommit()) {
       this.releaseReads();
       this.broadcastAppend();
     } else {
-      for (const member of this.members) if (member.id !== this.id) this.sendAppend(member, false);
+      for (const member of this.members) if (member.id !== this.id) this.maybeSendAppend(member, false);
     }
     this.confirmReads();
     if (this.transferee !== 0 && !isVoter(this.configuration, this.transferee)) this.abortTransfer();
   }
 
   private changeDone(): void {
-    const awaited = this.#awaitedChange;
-    const configuredAt = this.configurationHistory.at(-1)?.index ?? 0;
-    if (awaited === null || awaited.index > configuredAt) return;
-    this.#awaitedChange = null;
+    const awaited = this.awaitedChange;
+    if (awaited === null || awaited.index > this.configuredAt) return;
+    this.awaitedChange = null;
     this.succeed(awaited, configurationValue(this.configuration));
   }
 
-  private dropAwaitedChange(): void {
-    const awaited = this.#awaitedChange;
-    this.#awaitedChange = null;
-    this.#sealIndex = 0;
+  /** @deprecated */
+  protected dropAwaitedChange(): void {
+    const awaited = this.awaitedChange;
+    this.awaitedChange = null;
+    this.sealIndex = 0;
     // It is in the log: whoever leads next may still commit it.
     if (awaited !== null) this.refuse(awaited, 'LC_TIMEOUT', 'info');
   }
@@ -1026,29 +1071,29 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   private seal(): void {
-    this.appendOwn(makeEntry(this.term, entryKinds.normal, 0, 0, null, 0));
-    this.#sealIndex = this.log.last;
+    this.appendEntry(makeEntry(this.term, entryKinds.normal, 0, 0, null, 0));
+    this.sealIndex = this.log.last;
     this.broadcastAppend();
   }
 
-  /** Applied up to `index`: what waited for the seal goes on. */
-  private maybeSealed(index: number): void {
-    if (this.#sealIndex === 0 || index < this.#sealIndex) return;
-    this.#sealIndex = 0;
+  /** Applied up to `index`: what waited for the seal goes on. @deprecated */
+  protected maybeSealed(index: number): void {
+    if (this.sealIndex === 0 || index < this.sealIndex) return;
+    this.sealIndex = 0;
     this.changeDone();
     if (this.leadsFromOutside() && this.leavesAfterRemoval()) this.becomeFollower(this.term, 0);
   }
 
-  /** Applied up to `index`: leaves a joint configuration that is to be left by itself. */
-  private maybeLeaveJoint(index: number): void {
-    if (!this.configuration.autoLeave || this.role !== 'leader' || index < this.#pendingChangeIndex || !this.mayPropose()) return;
+  /** Applied up to `index`: leaves a joint configuration that is to be left by itself. @deprecated */
+  protected maybeLeaveJoint(index: number): void {
+    if (!this.configuration.autoLeave || this.role !== 'leader' || index < this.pendingChangeIndex || !this.mayPropose()) return;
     this.proposeChange({ transition: 'auto', changes: [] }, entryKinds.changeV2, null);
   }
 
   // Leadership transfer (thesis 3.10).
 
-  /** Hands leadership to `to` as soon as its log is complete. Returns false if that is not possible. */
-  private startTransfer(to: NodeId): boolean {
+  /** Hands leadership to `to` as soon as its log is complete. Returns false if that is not possible. @deprecated */
+  protected startTransfer(to: NodeId): boolean {
     const member = this.group.member(to);
     if (member === null || !this.mayLead(member)) return false;
     if (this.transferee === to) return true;
@@ -1058,7 +1103,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.clock.waitAnew();
     this.transferee = to;
     if (this.mayTakeOver(member)) this.sendTimeoutNow(to);
-    else this.sendAppend(member, true);
+    else this.maybeSendAppend(member, true);
     return true;
   }
 
@@ -1067,26 +1112,28 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return member.match === this.log.last;
   }
 
-  private sendTimeoutNow(to: NodeId): void {
-    this.#orderedCampaign = true;
+  /** @deprecated */
+  protected sendTimeoutNow(to: NodeId): void {
+    this.orderedCampaign = true;
     this.send(to, this.message(messageTypes.timeoutNow, this.term, 0, 0, 0, false, 0, 0));
   }
 
-  private abortTransfer(): void {
-    const awaited = this.#awaitedTransfer;
+  /** @deprecated */
+  protected abortTransfer(): void {
+    const awaited = this.awaitedTransfer;
     // The order to campaign may be on its way: whether it works is not known when time is up.
     if (awaited !== null && this.role === 'leader') {
-      this.#awaitedTransfer = null;
+      this.awaitedTransfer = null;
       this.refuse(awaited, 'LC_TIMEOUT', 'info');
     }
     this.transferee = 0;
   }
 
-  /** There is a new leader. This ends a requested transfer: it succeeded if the new leader is the requested one. */
-  private settleTransfer(): void {
-    const awaited = this.#awaitedTransfer;
+  /** There is a new leader. This ends a requested transfer: it succeeded if the new leader is the requested one. @deprecated */
+  protected settleTransfer(): void {
+    const awaited = this.awaitedTransfer;
     if (awaited === null || this.leader === 0) return;
-    this.#awaitedTransfer = null;
+    this.awaitedTransfer = null;
     if (this.leader === awaited.to) this.succeed(awaited);
     else this.refuse(awaited, 'LC_TIMEOUT', 'info');
   }
@@ -1094,7 +1141,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   // Clients (Raft 8). A request that is impossible on this node is refused at once. The refusal names the leader if it is
   // known.
 
-  private request(from: NodeId, request: Request): void {
+  /** @deprecated */
+  protected request(from: NodeId, request: Request): void {
     const asker: Asker = { from, session: request.session, id: request.id };
     switch (request.mode) {
       case 'write':
@@ -1119,7 +1167,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const entry = makeEntry(leads ? this.term : 0, entryKinds.normal, asker.session, asker.id, op, valueBytes(op));
     if (leads) {
       if (!this.mayPropose()) this.refuseNoLeader(asker);
-      else if (!this.appendOwn(entry)) this.refuse(asker, 'LC_OVERLOADED');
+      else if (!this.appendEntry(entry)) this.refuse(asker, 'LC_OVERLOADED');
       else this.broadcastAppend();
     } else if (this.role === 'follower' && this.leader !== 0 && this.config.forwardProposals) {
       this.send(this.leader, this.message(messageTypes.prop, 0, 0, 0, 0, false, 0, 0, [entry]));
@@ -1133,15 +1181,15 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.transferee === 0 && this.group.member(this.id) !== null;
   }
 
-  /** A proposal that a follower passed on; where it cannot be taken, its client will ask again. */
-  private proposalForwarded(m: RaftMessage): void {
+  /** A proposal that a follower passed on; where it cannot be taken, its client will ask again. @deprecated */
+  protected forwarded(m: RaftMessage): void {
     if (this.role === 'leader') {
       if (!this.mayPropose()) return;
       let appended = false;
       for (const { kind, session, id, op, size } of m.entries) {
         const entry = makeEntry(this.term, kind, session, id, op, size);
-        if (isChange(entry)) this.changeForwarded(entry);
-        else appended = this.appendOwn(entry) || appended;
+        if (isChange(entry)) this.forwardedChange(entry);
+        else appended = this.appendEntry(entry) || appended;
       }
       if (appended) this.broadcastAppend();
     } else if (this.role === 'follower' && this.leader !== 0 && this.leader !== this.id && this.config.forwardProposals) {
@@ -1149,28 +1197,32 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  private changeForwarded(entry: Entry): void {
+  /** @deprecated */
+  protected forwardedChange(entry: Entry): void {
     const change = entry.op === null ? changeOf(entry) : parseChange(entry.op as Order);
     if (change !== null) this.proposeChange(change, entry.kind, null);
   }
 
-  private refuse(asker: Asker, code: string, outcome: 'fail' | 'info' = 'fail', value?: Value): void {
-    this.#out.reply(asker.from, refusal(asker, outcome, code, this.leader === this.id ? 0 : this.leader, value));
+  /** @deprecated */
+  protected refuse(asker: Asker, code: string, outcome: 'fail' | 'info' = 'fail', value?: Value): void {
+    this.out.reply(asker.from, refusal(asker, outcome, code, this.leader === this.id ? 0 : this.leader, value));
   }
 
-  private refuseNoLeader(asker: Asker): void {
+  /** @deprecated */
+  protected refuseNoLeader(asker: Asker): void {
     // A leader that hands over, or was left out, sends nobody to itself.
     this.refuse(asker, this.leader === 0 || this.leader === this.id ? 'LC_NO_LEADER' : 'LC_NOT_LEADER');
   }
 
   private succeed(asker: Asker, value: Value = null): void {
-    this.#out.reply(asker.from, success(asker, value));
+    this.out.reply(asker.from, success(asker, value));
   }
 
   // Reads that see every write acknowledged before them (Raft 8; thesis 6.4), without writing to the log. The leader notes
   // its commit index and makes sure that it still leads, by a lease or by a round of heartbeats that a quorum answers.
 
-  private read(asker: Asker): void {
+  /** @deprecated */
+  protected read(asker: Asker): void {
     if (this.role === 'leader') {
       if (this.reads.length >= this.config.maxPendingReads) this.refuse(asker, 'LC_OVERLOADED');
       else this.leaderRead({ node: this.id, from: asker.from, session: asker.session, id: asker.id, index: 0 });
@@ -1182,8 +1234,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  /** A read passed on by a follower. */
-  private readForwarded(node: NodeId, m: RaftMessage): void {
+  /** A read passed on by a follower. @deprecated */
+  protected handleReadIndex(node: NodeId, m: RaftMessage): void {
     const ask = m.entries[0];
     if (ask === undefined) return;
     if (this.role !== 'leader') {
@@ -1194,7 +1246,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.leaderRead({ node, from: 0, session: ask.session, id: ask.id, index: 0 });
   }
 
-  private leaderRead(read: PendingRead): void {
+  /** @deprecated */
+  protected leaderRead(read: PendingRead): void {
     const { reads } = this;
     const { committed } = this.log;
     if (!this.mayServeReads()) {
@@ -1207,7 +1260,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     } else {
       reads.add({ ...read, index: committed });
       const self = this.group.member(this.id);
-      if (self !== null) self.readAck = reads.round;
+      if (self !== null) self.readAck = this.readContext();
       // While a round is out, later reads wait and share the next one.
       if (!this.config.batchReads || !reads.asking) this.sendReadRound();
     }
@@ -1227,7 +1280,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** May a leader rely on its lease? Not in a term in which it told another node to campaign (thesis 6.4.1). */
   protected mayUseLease(): boolean {
-    return this.transferee === 0 && !this.#orderedCampaign;
+    return this.transferee === 0 && !this.orderedCampaign;
   }
 
   /** When the lease runs out: a quorum answered heartbeats sent no earlier than this, less the margin (thesis 6.4.1). */
@@ -1242,8 +1295,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.broadcastHeartbeat();
   }
 
-  /** A commit in this term lets early reads go on. */
-  private releaseReads(): void {
+  /** A commit in this term lets early reads go on. @deprecated */
+  protected releaseReads(): void {
     if (!this.reads.hasEarly || !this.mayServeReads()) return;
     for (const read of this.reads.takeEarly()) this.leaderRead(read);
   }
@@ -1253,8 +1306,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.quorum(readAckOf);
   }
 
-  /** Answers the reads whose round a quorum has confirmed. */
-  private confirmReads(): void {
+  /** Answers the reads whose round a quorum has confirmed. @deprecated */
+  protected confirmReads(): void {
     const { reads } = this;
     if (reads.round === 0) return;
     const confirmed = reads.confirm(this.confirmedRound());
@@ -1263,7 +1316,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (this.config.batchReads && reads.round !== 0 && !reads.asking) this.sendReadRound();
   }
 
-  private answerRead(read: PendingRead, index: number): void {
+  /** @deprecated */
+  protected answerRead(read: PendingRead, index: number): void {
     if (read.node === this.id) {
       this.readReady(read, index);
       return;
@@ -1272,23 +1326,25 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.send(read.node, this.message(messageTypes.readIndexResp, this.term, index, 0, 0, false, 0, 0, [ask]));
   }
 
-  private readAnswered(m: RaftMessage): void {
+  /** @deprecated */
+  protected handleReadIndexResponse(m: RaftMessage): void {
     const ask = m.entries[0];
     if (ask !== undefined) this.readReady(ask, m.index);
   }
 
   private readReady({ session, id }: { readonly session: number; readonly id: number }, index: number): void {
-    this.#out.indicate({ kind: 'readReady', session, id, index });
+    this.out.indicate({ kind: 'readReady', session, id, index });
   }
 
-  /** A node that no longer leads cannot answer: its clients ask again elsewhere. */
-  private dropReads(): void {
+  /** A node that no longer leads cannot answer: its clients ask again elsewhere. @deprecated */
+  protected dropReads(): void {
     for (const read of this.reads.clear()) if (read.node === this.id) this.refuseNoLeader(read);
   }
 
   // Operations on the group itself.
 
-  private admin(asker: Asker, op: Value): void {
+  /** @deprecated */
+  protected admin(asker: Asker, op: Value): void {
     if (op === null || typeof op !== 'object' || Array.isArray(op) || op instanceof Uint8Array) return this.refuse(asker, 'LC_USAGE');
     const order = op as Order;
     switch (order.type) {
@@ -1327,7 +1383,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
     const term = this.log.term(index);
     if (term < 0 || snapshot === undefined) return this.refuse(asker, 'LC_USAGE');
-    this.compact({ index, term, configuration: this.group.configurationAt(index), data: snapshot });
+    this.compact({ index, term, configuration: this.configurationAt(index), data: snapshot });
     this.succeed(asker);
   }
 
@@ -1344,8 +1400,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (this.role !== 'leader') return this.refuseNoLeader(asker);
     if (!this.startTransfer(to)) return this.refuse(asker, 'LC_MEMBERSHIP');
     if (this.transferee === 0) return this.succeed(asker);
-    if (this.#awaitedTransfer !== null) this.refuse(asker, 'LC_OVERLOADED');
-    else this.#awaitedTransfer = { ...asker, to };
+    if (this.awaitedTransfer !== null) this.refuse(asker, 'LC_OVERLOADED');
+    else this.awaitedTransfer = { ...asker, to };
   }
 
   private reportMember(order: Order): void {
@@ -1364,23 +1420,25 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   // Time: elections, heartbeats, and the check that a quorum still follows (thesis 6.2). Timers are lazy: a message from the
   // leader only writes a time, and a timer that fires too early sets itself again. The clock may jump.
 
-  /** Between one and two election time-outs (Raft 5.2), plus what a lower priority adds. */
-  private randomTimeoutUs(): number {
+  /** Between one and two election time-outs (Raft 5.2), plus what a lower priority adds. @deprecated */
+  protected randomTimeoutUs(): number {
     const { electionTimeoutUs, electionSlots } = this.config;
-    const slot = this.#out.choose(electionSlots);
+    const slot = this.out.choose(electionSlots);
     return electionTimeoutUs + this.deferrals() * electionTimeoutUs + Math.floor((slot * electionTimeoutUs) / electionSlots);
   }
 
   /**
    * Election time-outs that a lower priority waits longer, so that others campaign first. One fewer for each term that
    * passed without a leader: the preferred node may be unable to win, and its campaigns put the others' off.
+   * @deprecated
    */
-  private deferrals(): number {
+  protected deferrals(): number {
     const { priority, version } = this.config;
-    return version < 2 ? 0 : Math.max(0, 3 - priority - Math.max(0, this.#leaderlessTerms - 1));
+    return version < 2 ? 0 : Math.max(0, 3 - priority - Math.max(0, this.leaderlessTerms - 1));
   }
 
-  private timerFired(timer: number): void {
+  /** @deprecated */
+  protected timerFired(timer: number): void {
     this.clock.timerFired(timer);
     if (timer === timers.heartbeat) this.heartbeatTimerFired();
     else if (this.role === 'leader') this.checkQuorum();
@@ -1388,7 +1446,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   private electionTimedOut(): void {
-    if (this.clock.waitedUs < this.clock.timeoutUs || !this.mayCampaign()) return;
+    if (this.electionElapsedUs < this.clock.timeoutUs || !this.mayCampaign()) return;
     this.clock.waitAnew();
     this.campaign(false);
   }
@@ -1400,21 +1458,20 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
       this.broadcastHeartbeat();
     } else if (this.config.retryVotes && this.campaigns) {
       this.clock.beatAnew();
-      // Unless the disk still holds the first requests back.
-      if (this.role === 'pre-candidate' || this.votes.has(this.id)) this.askForVotes();
+      this.askForVotesAgain();
     }
   }
 
   /** Once in an election time-out: a leader that a quorum does not answer steps down (thesis 6.2). */
   private checkQuorum(): void {
-    if (this.clock.waitedUs < this.config.electionTimeoutUs) return;
+    if (this.electionElapsedUs < this.config.electionTimeoutUs) return;
     this.clock.waitAnew();
     if (this.config.checkQuorum) {
       if (!this.quorumActive()) this.becomeFollower(this.term, 0);
       for (const member of this.members) if (member.id !== this.id) member.active = false;
     }
     // A snapshot that the network lost is not reported. After a whole election time-out it is sent again.
-    for (const member of this.members) if (member.state === 'snapshot' && ++member.snapshotChecks >= 2) member.snapshotFailed();
+    for (const member of this.members) if (member.state === 'snapshot' && this.snapshotSeemsLost(member)) member.snapshotFailed();
     // A transfer that took longer than this has failed: take proposals again.
     if (this.role === 'leader') this.abortTransfer();
   }
@@ -1431,7 +1488,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** Does hearing from a live leader forbid to take part in an election (thesis 4.2.3, 6.4.1, 9.6)? */
   protected ignoresCampaigns(): boolean {
     const { checkQuorum, electionTimeoutUs } = this.config;
-    if (checkQuorum && this.leader !== 0 && this.clock.waitedUs < electionTimeoutUs) return true;
+    if (checkQuorum && this.leader !== 0 && this.electionElapsedUs < electionTimeoutUs) return true;
     return this.mayOweLease();
   }
 
@@ -1443,7 +1500,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.config.readMode === 'lease' && this.clock.mayOweLease;
   }
 
-  private clockWentBack(now: number): void {
+  /** @deprecated */
+  protected clockWentBack(now: number): void {
     this.forgetLeases();
     this.clock.wentBack(now);
   }
@@ -1455,7 +1513,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   // Outputs.
 
-  private message(
+  /** @deprecated */
+  protected message(
     type: MessageType,
     term: number,
     index: number,
@@ -1467,17 +1526,17 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     entries: readonly Entry[] = NO_ENTRIES,
     snapshot: Snapshot | null = null,
   ): RaftMessage {
-    const own = this.config.version;
-    const version = this.role === 'leader' ? this.group.spokenByAll(own) : own;
+    const version = this.role === 'leader' ? this.spokenByAll() : this.config.version;
     return { type, term, index, logTerm, commit, reject, hint, context, version, entries, snapshot };
   }
 
-  private send(to: NodeId, message: RaftMessage): void {
-    this.#out.send(to, message, 0);
+  /** @deprecated */
+  protected send(to: NodeId, message: RaftMessage): void {
+    this.out.send(to, message, 0);
   }
 
-  /** Sends once everything that is now in memory is durable. */
-  private sendDurable(to: NodeId, message: RaftMessage): void {
+  /** Sends once everything that is now in memory is durable. @deprecated */
+  protected sendDurable(to: NodeId, message: RaftMessage): void {
     if (this.mustWaitForStorage(message)) this.outbox.add(to, message);
     else this.send(to, message);
   }
@@ -1485,21 +1544,21 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** Hands on what is committed and durable here. Returns whether there was something. */
   private applyCommitted(): boolean {
     const { log } = this;
-    if (this.#restoreDue) {
-      this.#restoreDue = false;
+    if (this.restoreDue) {
+      this.restoreDue = false;
       const { snapshot } = log;
-      if (snapshot !== null && !this.isWitness) this.#out.indicate({ kind: 'restore', index: snapshot.index, snapshot: snapshot.data });
+      if (snapshot !== null && !this.isWitness) this.out.indicate({ kind: 'restore', index: snapshot.index, snapshot: snapshot.data });
     }
     if (log.pendingSnapshot !== 0) return false;
     const last = Math.min(log.committed, log.offset - 1);
     const first = log.applied + 1;
     if (first > last) return false;
     const entries = log.between(first, last + 1, Number.POSITIVE_INFINITY);
-    if (!this.isWitness) this.#out.indicate({ kind: 'apply', first, commands: commandsOf(entries) });
+    if (!this.isWitness) this.out.indicate({ kind: 'apply', first, commands: commandsOf(entries) });
     for (let i = 0; i < entries.length; i++) {
       const entry = entries[i] as Entry;
       // Entries of former leaders were never counted.
-      if (entry.term === this.term) this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - entry.size);
+      if (entry.term === this.term) this.uncommittedBytes = Math.max(0, this.uncommittedBytes - entry.size);
       if (isChange(entry)) this.applyChange(entry, first + i);
     }
     this.appliedTo(last);
@@ -1520,7 +1579,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** Reports the beliefs that have changed. */
   private report(): void {
     const { term, standing, leader, configuration } = this;
-    const out = this.#out;
+    const out = this.out;
     const reports = this.#reports;
     if (reports.isNews(term, standing, leader, configuration)) {
       reports.epoch(out, term);
@@ -1542,23 +1601,19 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     copy.log.copy(this.log);
     copy.group.copy(this.group, this.role === 'leader');
     copy.reads.copy(this.reads);
-    copy.outbox.copy(this.outbox);
+    copy.copyStorage(this);
     if (this.votes.size > 0) copy.votes = new Map(this.votes);
-    copy.#campaignContext = this.#campaignContext;
-    copy.#leaderlessTerms = this.#leaderlessTerms;
-    copy.#groupVersion = this.#groupVersion;
-    copy.#uncommittedBytes = this.#uncommittedBytes;
-    copy.#pendingChangeIndex = this.#pendingChangeIndex;
-    copy.#awaitedChange = this.#awaitedChange;
-    copy.#sealIndex = this.#sealIndex;
+    copy.leaderlessTerms = this.leaderlessTerms;
+    copy.groupVersion = this.groupVersion;
+    copy.uncommittedBytes = this.uncommittedBytes;
+    copy.pendingChangeIndex = this.pendingChangeIndex;
+    copy.awaitedChange = this.awaitedChange;
+    copy.sealIndex = this.sealIndex;
     copy.transferee = this.transferee;
-    copy.#awaitedTransfer = this.#awaitedTransfer;
-    copy.#orderedCampaign = this.#orderedCampaign;
-    copy.#storedTerm = this.#storedTerm;
-    copy.#storedVote = this.#storedVote;
-    copy.#checkpointDue = this.#checkpointDue;
-    copy.#restoreDue = this.#restoreDue;
-    copy.clock.copy(this.clock);
+    copy.awaitedTransfer = this.awaitedTransfer;
+    copy.orderedCampaign = this.orderedCampaign;
+    copy.restoreDue = this.restoreDue;
+    copy.copyTimers(this);
     copy.#reports.copy(this.#reports);
     return copy;
   }
@@ -1570,22 +1625,57 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     w.u8(roleNumbers[this.role]);
     w.uint(this.leader);
     this.log.encode(w);
-    w.uint(this.#storedTerm);
-    w.uint(this.#storedVote);
+    this.encodeStorage(w);
+    this.encodeElections(w);
+    this.encodeTimers(w);
+    this.encodeReads(w);
+    encodeAsker(w, this.awaitedTransfer);
+    w.uint(this.awaitedTransfer?.to ?? 0);
+    w.bool(this.restoreDue);
+  }
+
+  /** @deprecated Override `clone`. */
+  protected copyStorage(from: Raft): void {
+    this.storedTerm = from.storedTerm;
+    this.storedVote = from.storedVote;
+    this.checkpointDue = from.checkpointDue;
+    this.outbox.copy(from.outbox);
+    this.group.history.copy(from.group.history);
+  }
+
+  /** @deprecated Override `clone`. */
+  protected copyTimers(from: Raft): void {
+    this.clock.copy(from.clock);
+    this.campaignContext = from.campaignContext;
+  }
+
+  /** @deprecated Override `encode`. */
+  protected encodeStorage(w: Writer): void {
+    w.uint(this.storedTerm);
+    w.uint(this.storedVote);
     this.outbox.encode(w);
-    w.bool(this.#checkpointDue);
+    w.bool(this.checkpointDue);
+  }
+
+  /** @deprecated Override `encode`. */
+  protected encodeElections(w: Writer): void {
     this.group.encode(w, this.role === 'leader', this.clock.now);
     this.encodeLeadership(w);
     this.clock.encode(w);
-    encodeAsker(w, this.#awaitedChange);
-    w.uint(this.#awaitedChange?.index ?? 0);
-    w.uint(this.#sealIndex);
+    encodeAsker(w, this.awaitedChange);
+    w.uint(this.awaitedChange?.index ?? 0);
+    w.uint(this.sealIndex);
+  }
+
+  /** @deprecated Override `encode`. */
+  protected encodeTimers(w: Writer): void {
     this.clock.encodeTimers(w);
+  }
+
+  /** @deprecated Override `encode`. */
+  protected encodeReads(w: Writer): void {
     this.reads.encodeReads(w);
     this.reads.encodeRounds(w);
-    encodeAsker(w, this.#awaitedTransfer);
-    w.uint(this.#awaitedTransfer?.to ?? 0);
-    w.bool(this.#restoreDue);
   }
 
   private encodeLeadership(w: Writer): void {
@@ -1595,14 +1685,259 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
       w.bool(granted);
     }
     w.uint(this.transferee);
-    w.uint(this.#pendingChangeIndex);
-    w.uint(this.#uncommittedBytes);
-    w.uint(this.#groupVersion);
-    w.uint(this.#leaderlessTerms);
-    w.bool(this.#orderedCampaign);
-    w.uint(this.campaigns ? this.#campaignContext : 0);
+    w.uint(this.pendingChangeIndex);
+    w.uint(this.uncommittedBytes);
+    w.uint(this.groupVersion);
+    w.uint(this.leaderlessTerms);
+    w.bool(this.orderedCampaign);
+    w.uint(this.campaigns ? this.campaignContext : 0);
+  }
+
+  // Hooks of the first release. The node calls each of them where that release did.
+
+  /** @deprecated Change the records of the `start` input. */
+  protected recover(records: readonly RaftRecord[]): void {
+    this.log.recover(records);
+    const newest = records.at(-1);
+    if (newest === undefined) return;
+    this.term = newest.term;
+    this.vote = newest.vote;
+    this.storedTerm = newest.term;
+    this.storedVote = newest.vote;
+  }
+
+  /** @deprecated Override `ignoresCampaigns`. */
+  protected mustIgnoreCampaign(m: RaftMessage): boolean {
+    return m.context !== BY_ORDER && this.ignoresCampaigns();
+  }
+
+  /** @deprecated */
+  protected rejectPreVote(from: NodeId): void {
+    this.sendDurable(from, this.voteResponse(messageTypes.preVote, this.term, true));
+  }
+
+  /** @deprecated Override `mustWaitForStorage`. */
+  protected asksDurably(): boolean {
+    return true;
+  }
+
+  /** @deprecated */
+  protected askForVotesAgain(): void {
+    // Unless the disk still holds the first requests back.
+    if (this.role === 'pre-candidate' || this.votes.has(this.id)) this.askForVotes();
+  }
+
+  /** Whether votes contain the commit index. @deprecated */
+  protected sharesCommit(): boolean {
+    return true;
+  }
+
+  /** @deprecated Override `ownMustBeDurable`. */
+  protected acknowledgeOwnVote(message: RaftMessage): void {
+    this.outbox.acknowledgeOwnVote(message);
+  }
+
+  /** @deprecated Override `ownMustBeDurable`. */
+  protected acknowledgeOwnAppend(index: number): void {
+    this.outbox.acknowledgeOwnEntries(index);
+  }
+
+  /** @deprecated Use `outbox.forgetOwn`. */
+  protected forgetOwnAcknowledgements(): void {
+    this.outbox.forgetOwn();
+  }
+
+  /** @deprecated Override `snapshotToSend`. */
+  protected latestSnapshot(): Snapshot | null {
+    return this.log.snapshot;
+  }
+
+  /** @deprecated Override `newsOf`. */
+  protected acceptsSnapshot(_configuration: Configuration): boolean {
+    return true;
+  }
+
+  /** @deprecated */
+  protected snapshotSeemsLost(member: Progress): boolean {
+    return ++member.snapshotChecks >= 2;
+  }
+
+  /** @deprecated Use `group.enter`. */
+  protected switchConfiguration(configuration: Configuration): void {
+    this.group.adoptConfiguration(configuration, this.nextOfNewcomer);
+    this.configurationChanged();
+  }
+
+  /** @deprecated Use `group.configurationAt`. */
+  protected configurationAt(index: number): Configuration {
+    return this.group.configurationAt(index);
+  }
+
+  /** @deprecated Use `configurationHistory`. */
+  protected get configuredAt(): number {
+    return this.configurationHistory.at(-1)?.index ?? 0;
+  }
+
+  /** @deprecated Use `progress`. */
+  protected isMember(id: NodeId): boolean {
+    return isMember(this.configuration, id);
+  }
+
+  /** @deprecated Override `newProgress` of `Group`. */
+  protected newProgress(id: NodeId): Progress {
+    return new Progress(id, new Inflights(this.config.maxInflightMessages, this.config.maxInflightBytes));
+  }
+
+  /** @deprecated Use `group.spokenByAll`. */
+  protected spokenByAll(): number {
+    return this.group.spokenByAll(this.config.version);
+  }
+
+  /** @deprecated Use `reads.round`. */
+  protected readContext(): number {
+    return this.reads.round;
+  }
+
+  /** @deprecated Use `clock.waitedUs`. */
+  protected get electionElapsedUs(): number {
+    return this.clock.waitedUs;
+  }
+
+  /** @deprecated Use `clock.wasSet`. */
+  protected clockSet(): void {
+    this.clockWentBack(this.clock.now);
+    this.clock.wasSet();
+  }
+
+  /** @deprecated Use `clock.setTimers`. */
+  protected armTimers(): void {
+    this.clock.setTimers(this.out, this.role === 'leader', this.campaigns);
+  }
+
+  // Fields of the first release that have moved into the node's parts.
+
+  /** @deprecated Use `clock.now`. */
+  protected get now(): number {
+    return this.clock.now;
+  }
+  protected set now(value: number) {
+    this.clock.now = value;
+  }
+
+  /** @deprecated Use `clock.timeoutUs`. */
+  protected get timeoutUs(): number {
+    return this.clock.timeoutUs;
+  }
+  protected set timeoutUs(value: number) {
+    this.clock.timeoutUs = value;
+  }
+
+  /** @deprecated Use `clock.timersDue`. */
+  protected get timersDirty(): boolean {
+    return this.clock.timersDue;
+  }
+  protected set timersDirty(value: boolean) {
+    this.clock.timersDue = value;
+  }
+
+  /** @deprecated Use `clock.peakUs`. */
+  protected get clockPeakUs(): number {
+    return this.clock.peakUs;
+  }
+  protected set clockPeakUs(value: number) {
+    this.clock.peakUs = value;
+  }
+
+  /** @deprecated Use `clock.waitedUs` and `clock.waitAnew`. */
+  protected get electionResetUs(): number {
+    return this.clock.electionResetUs;
+  }
+  protected set electionResetUs(value: number) {
+    this.clock.electionResetUs = value;
+  }
+
+  /** @deprecated Use `clock.heartbeatDue` and `clock.beatAnew`. */
+  protected get heartbeatResetUs(): number {
+    return this.clock.heartbeatResetUs;
+  }
+  protected set heartbeatResetUs(value: number) {
+    this.clock.heartbeatResetUs = value;
+  }
+
+  /** @deprecated Use `clock.mayOweLease`. */
+  protected get startedUs(): number {
+    return this.clock.startedUs;
+  }
+  protected set startedUs(value: number) {
+    this.clock.startedUs = value;
+  }
+
+  /** @deprecated Use `clock.mayOweLease`. */
+  protected get leaderContactUs(): number {
+    return this.clock.leaderContactUs;
+  }
+  protected set leaderContactUs(value: number) {
+    this.clock.leaderContactUs = value;
+  }
+
+  /** @deprecated Use `group.history`. */
+  protected get configurations(): ConfigurationAt[] {
+    return this.group.history.mutableEntries;
+  }
+  protected set configurations(value: ConfigurationAt[]) {
+    this.group.history.mutableEntries = value;
+  }
+
+  /** @deprecated Use `reads`. */
+  protected get unconfirmed(): PendingRead[] {
+    return this.reads.numberedReads;
+  }
+  protected set unconfirmed(value: PendingRead[]) {
+    this.reads.numberedReads = value;
+  }
+
+  /** @deprecated Use `reads`. */
+  protected get earlyReads(): PendingRead[] {
+    return this.reads.earlyReads;
+  }
+  protected set earlyReads(value: PendingRead[]) {
+    this.reads.earlyReads = value;
+  }
+
+  /** @deprecated Use `reads`. */
+  protected get confirmedReads(): number {
+    return this.reads.confirmedReads;
+  }
+  protected set confirmedReads(value: number) {
+    this.reads.confirmedReads = value;
+  }
+
+  /** @deprecated Use `reads`. */
+  protected get sentReads(): number {
+    return this.reads.sentReads;
+  }
+  protected set sentReads(value: number) {
+    this.reads.sentReads = value;
   }
 }
+
+const movedFields = {
+  configuration: 'group',
+  configurations: 'group',
+  members: 'group',
+  now: 'clock',
+  timeoutUs: 'clock',
+  timersDirty: 'clock',
+  clockPeakUs: 'clock',
+  electionResetUs: 'clock',
+  heartbeatResetUs: 'clock',
+  startedUs: 'clock',
+  leaderContactUs: 'clock',
+  unconfirmed: 'reads',
+  earlyReads: 'reads',
+  confirmedReads: 'reads',
+  sentReads: 'reads',
+};
 
 const readAckOf = (member: Progress | null): number => (member === null ? 0 : member.readAck);
 

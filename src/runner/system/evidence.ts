@@ -121,7 +121,7 @@ function beliefsWithin(view: TraceView, fromMs: number, toMs: number, which: (ki
 }
 
 /** A server may end because its disk is full. Any other end was not part of the test. */
-function crashesInWords({ crashes }: RunFacts, { faults }: TraceView): string[] {
+function crashesInWords({ crashes = [] }: RunFacts, { faults }: TraceView): string[] {
   const filled = (node: string): boolean =>
     faults.some(({ fault, detail }) => fault === 'disk-full' && (detail as { readonly node?: unknown }).node === node);
   return [...new Set(crashes.filter(({ node }) => !filled(node)).map(({ node, why }) => `${node} ended by itself (${why})`))];

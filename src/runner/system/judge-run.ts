@@ -11,7 +11,7 @@ import type { System } from '../../systems/index.ts';
 import type { WorkloadKind } from '../../workloads/index.ts';
 import { bitesOf, evidence } from './evidence.ts';
 import { runCounts } from './run-counts.ts';
-import type { SystemRun } from './run-on-system.ts';
+import type { SystemRun, WithCrashes } from './run-on-system.ts';
 import type { SystemReport } from './system-report.ts';
 
 export interface JudgeOptions {
@@ -31,7 +31,7 @@ export function checksFor(scenario: Scenario, kind: WorkloadKind, system: System
   return promisedChecks(kind, system.capabilities.workloads[kind.name] ?? '');
 }
 
-export function judgeRun(run: SystemRun, scenario: Scenario, system: System, options: JudgeOptions): SystemReport {
+export function judgeRun(run: SystemRun, scenario: Scenario, system: System, options: JudgeOptions): SystemReport & WithCrashes {
   const { trace, facts, kind } = run;
   const nowMs = options.nowMs ?? (() => performance.now());
   const limits = options.limits ?? defaultLimits;
@@ -59,7 +59,7 @@ export function judgeRun(run: SystemRun, scenario: Scenario, system: System, opt
     system: system.name,
     promise: system.capabilities.workloads[kind.name] ?? '',
     scenario,
-    facts,
+    facts: { ...facts, crashes: facts.crashes ?? [] },
     bites,
     counts,
   };

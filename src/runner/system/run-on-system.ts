@@ -5,7 +5,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
-import { errorKinds, LightconeError, Random } from '../../core/index.ts';
+import { type AddedField, errorKinds, LightconeError, Random } from '../../core/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
 import { binariesOf, type RunningSystem, type System } from '../../systems/index.ts';
 import { FINAL_QUESTIONS, TRACE_VERSION, type TraceView } from '../../trace/index.ts';
@@ -48,7 +48,7 @@ export interface Stage {
 }
 
 /** Facts about the run that are not in its trace. The verdict depends on them. */
-export interface RunFacts {
+export interface RunFacts extends AddedField<'crashes', readonly Crash[]> {
   readonly directory: RunDirectory;
   readonly version: string;
   /** The time in the trace, in milliseconds, at which the workload began. It is time 0 of the schedule. */
@@ -60,14 +60,20 @@ export interface RunFacts {
   /** True if all nodes served again after the heal; null if the run did not wait for this. */
   readonly recovered: boolean | null;
   readonly recoveryNote?: string;
-  /** Servers that exited without being stopped or killed. */
-  readonly crashes: readonly Crash[];
   readonly finalReads: { readonly through: readonly string[]; readonly complete: boolean };
   readonly refusedConnections: number;
   readonly interrupted: boolean;
   readonly traceBytes: number;
   /** Data that could not be removed from an attached cluster. */
   readonly leftBehind?: string;
+}
+
+/** The facts of a run of this release. */
+export interface WithCrashes {
+  readonly facts: {
+    /** Servers that exited without being stopped or killed. */
+    readonly crashes: readonly Crash[];
+  };
 }
 
 export interface SystemRun {
@@ -122,7 +128,7 @@ interface Session {
  * Throws LC_SCENARIO and LC_FAULT_UNSUPPORTED before anything is started, and LC_ENVIRONMENT if the system does not
  * start.
  */
-export async function runOnSystem(system: System, wanted: Scenario, options: SystemRunOptions): Promise<SystemRun> {
+export async function runOnSystem(system: System, wanted: Scenario, options: SystemRunOptions): Promise<SystemRun & WithCrashes> {
   const { attach } = options;
   const scenario = attach === undefined ? wanted : fitAttachment(system, wanted, attach);
   const kind = workloadNamed(scenario.workload.kind, system.workloads);

@@ -202,7 +202,7 @@ export function paxosSubject(parts: PaxosParts = {}): Subject {
       return (type === messageTypes.chosen || type === messageTypes.promise) && snapshot !== null;
     },
     stateDigest: (node) => replicaDigest(node as unknown as Replica<PaxosMessage, PaxosRecord>),
-    stateAfter: (commands, settings) => referenceDigest(commands, replicaConfig(paxosSettings(settings))),
+    stateAfter: (commands, settings = {}) => referenceDigest(commands, replicaConfig(paxosSettings(settings))),
     mayStall,
     mustConverge: (beliefs, node) => newestConfiguration(beliefs)?.members.includes(node) ?? true,
     goals,

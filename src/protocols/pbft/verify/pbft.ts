@@ -49,7 +49,7 @@ function digestOf(service: Service): string {
   return `${service.position}:${digest(w.bytes, w.length)}`;
 }
 
-function stateAfter(commands: readonly (Command | null)[], settings: Settings): string {
+function stateAfter(commands: readonly (Command | null)[], settings: Settings = {}): string {
   const service = new Service(new KeyValue(), pbftSettings(settings).maxSessions);
   for (const command of commands) {
     if (command === null) service.execute(null);

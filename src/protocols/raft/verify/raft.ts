@@ -361,7 +361,7 @@ export function raftSubject(parts: RaftParts = {}): Subject {
     invariants: (reach, world, settings) => new WatchedRaft(reach, world, settings, parts.invariants ?? true),
     watches: (message) => (message as RaftMessage).type === messageTypes.snap,
     stateDigest: (node) => replicaDigest(node as unknown as Replica<RaftMessage, RaftRecord>),
-    stateAfter: (commands, settings) => referenceDigest(commands, replicaConfig(raftSettings(settings))),
+    stateAfter: (commands, settings = {}) => referenceDigest(commands, replicaConfig(raftSettings(settings))),
     mayStall,
     mustConverge(beliefs, node) {
       const configuration = newestConfiguration(beliefs);

@@ -1,7 +1,7 @@
 /** Tendermint as one value: how it is simulated, explored, tested by mutants and compared. */
 import { agreementCosts } from '../../../planner/index.ts';
 import { comparedTimes, protocolOf, third } from '../../../simulation/index.ts';
-import { tendermintMutants } from './mutants/tendermint-mutants.ts';
+import { lateMutants, tendermintMutants } from './mutants/tendermint-mutants.ts';
 import { type QuorumClientClass, type TendermintClass, tendermintSubject } from './tendermint.ts';
 import { defaultTendermintSettings } from './tendermint-settings.ts';
 import { tendermintWorld } from './tendermint-world.ts';
@@ -11,7 +11,7 @@ export const tendermint = protocolOf<{ readonly node: TendermintClass; readonly 
   validated: true,
   defaultSettings: defaultTendermintSettings,
   mutants: tendermintMutants,
-  late: ['snapshot-unproved', 'punishes-twice', 'hoards-rounds', 'decides-across-rounds', 'round-forgotten-on-restart'],
+  late: lateMutants,
   subject: tendermintSubject,
   explore: {
     about: 'one height of two rounds, the first validator Byzantine, no commands',

@@ -159,7 +159,7 @@ export function tendermintSubject(parts: TendermintParts = {}): Subject {
     invariants: (reach, world, settings) => new TendermintWatch(reach, world, tendermintSettings(settings), parts.invariants ?? true),
     watches: (message) => (message as TendermintMessage).type === 'snapshot',
     stateDigest: (node) => replicaDigest(node as unknown as Replica<TendermintMessage, TendermintRecord>),
-    stateAfter: (commands, settings) => referenceDigest(commands, replicaConfig(tendermintSettings(settings))),
+    stateAfter: (commands, settings = {}) => referenceDigest(commands, replicaConfig(tendermintSettings(settings))),
     mayStall: (world, _beliefs, core) => mayStall(world, core),
     goals,
     beyond,

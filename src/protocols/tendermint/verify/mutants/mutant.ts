@@ -7,6 +7,8 @@ import type { QuorumClientClass, TendermintClass } from '../tendermint.ts';
 export interface TendermintMutant extends KnownBug {
   readonly node: TendermintClass;
   readonly client: QuorumClientClass;
+  /** It takes many seeds to find. @deprecated Use `late` of the protocol's definition. */
+  readonly slow?: true;
 }
 
 export const mutant = (id: string, about: string, expected: string, node: TendermintClass): TendermintMutant => ({
