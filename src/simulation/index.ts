@@ -60,7 +60,7 @@ export { type JudgedScenario, judgeScenario } from './scenario-checks.ts';
 export { type Drawn, drawSettings, type SettingRules, settingsOf } from './settings.ts';
 export { failsAlike, type ShrinkOptions, type Shrunk, shrink } from './shrink.ts';
 export { type RunControls, type RunOptions, type RunResult, simulate, type Violation } from './simulate.ts';
-export { delayMs, planOf, runScenario, type SimulatedScenario, syncMs } from './simulated-scenario.ts';
+export { delayMs, planOf, runScenario, type ScenarioRun, type SimulatedScenario, syncMs } from './simulated-scenario.ts';
 export { smallerScenario } from './smaller-scenario.ts';
 export { type AnyNode, type Goal, Invariants, type LyingSpeech, type Reach, type Settings, type Subject } from './subject.ts';
 export { drawPlan, type SwarmOptions } from './swarm.ts';

@@ -2,12 +2,17 @@
 import { type BudgetLimits, defaultLimits } from '../../checkers/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
 import type { Subject } from '../index.ts';
-import { type JudgedScenario, judgeScenario as judgeWithClock, smallerScenario as shrinkWithClock } from '../index.ts';
+import { type JudgedScenario, judgeScenario as judgeWithClock, type ScenarioRun, smallerScenario as shrinkWithClock } from '../index.ts';
 
 const realClock = (): number => performance.now();
 
 /** Runs a scenario on the simulator and checks it. Throws LC_SCENARIO before the run starts. */
-export function judgeScenario(whole: Scenario, subject: Subject, limits: BudgetLimits = defaultLimits, nowMs = realClock): JudgedScenario {
+export function judgeScenario(
+  whole: Scenario,
+  subject: Subject,
+  limits: BudgetLimits = defaultLimits,
+  nowMs = realClock,
+): JudgedScenario & ScenarioRun {
   return judgeWithClock(whole, subject, limits, nowMs);
 }
 
