@@ -1,0 +1,88 @@
+/** The differences from released declarations that are accepted, each with its reason. `*` stands for any text. */
+
+export interface Accepted {
+  readonly reason: string;
+  readonly differences: readonly string[];
+}
+
+const accessors = (owner: string, fields: string): string[] => fields.split(' ').map((field) => `${owner}.${field}: field became accessor`);
+
+export const accepted: readonly Accepted[] = [
+  {
+    reason: 'Error codes, faults, formats, checkers and events are open sets. Only code that lists all their values needs a new case.',
+    differences: [
+      '*: may now be "LC_*"',
+      '*: may now be "reset"',
+      '*: may now be "operations"',
+      'CheckerName: may now be "causal-order"',
+      'CheckerName: may now be "kafka"',
+      'CheckerName: may now be "pn-counter"',
+      'CheckerName: may now be "strong-eventual-consistency"',
+      'PlannedOperation.f: may now be "call"',
+      'WorldEvent: may now be "request"',
+      'linkFaults: was readonly [*, "slow-close"], is readonly [*, "slow-close", "reset"]',
+      'traceFormats: was readonly [*, "porcupine"], is readonly [*, "porcupine", "operations"]',
+    ],
+  },
+  {
+    reason: 'These constants are help texts, whose literal types follow their wording.',
+    differences: [
+      'behaviourMeanings.collude: was "*", is "*"',
+      'behaviourMeanings.replay: was "*", is "*"',
+      'behaviourMeanings.target-leader: was "*", is "*"',
+      'symbolicTargets.leader: was "*", is "*"',
+      'symbolicTargets.minority: was "*", is "*"',
+    ],
+  },
+  {
+    reason: 'The two releases contradict each other, and the type of c06e937 stays.',
+    differences: [
+      'BeliefSegment: was *, epoch: number | null], is *, epoch: number | null, inWords?: string]',
+      'JsonSchema.additionalProperties: may now be JsonSchema',
+      'Disk.records: was unknown[], is Fifo<Unsynced>',
+      'PaxosRequests.configurations: now readonly',
+      'PaxosRequests.configurations: was *[], is ConfigurationHistory<Configuration>',
+    ],
+  },
+  {
+    reason: 'The two releases contradict each other. Readers of both compile with `key: number`, and `Recorder` takes the halves of both.',
+    differences: ['OperationHalf.key: now required', 'OperationHalf.key: now optional'],
+  },
+  {
+    reason: 'An `AddedField` lets 832b9c7 omit the field and c06e937 read it. A class that implements such a type needs the signature too.',
+    differences: ['JudgedScenario', 'Received', 'RunFacts', 'Shrunk', 'SimulatedScenario'].map((type) => `${type}: new index signature`),
+  },
+  {
+    reason: 'Reading and assigning work as before. A subclass that declares the field again is refused when its node starts.',
+    differences: [
+      ...accessors(
+        'RaftBase',
+        'clockPeakUs configuration electionResetUs heartbeatResetUs leaderContactUs members now startedUs timeoutUs',
+      ),
+      ...accessors('RaftElections', 'timersDirty'),
+      ...accessors('RaftStorage', 'configurations'),
+      ...accessors('RaftReads', 'confirmedReads earlyReads sentReads unconfirmed'),
+      ...accessors('PaxosReads', 'confirmedReads earlyReads sentReads unconfirmed'),
+      ...accessors('PaxosReconfiguration', 'inviting'),
+    ],
+  },
+  {
+    reason: 'These matter only to a subclass, and the class `Disk` was never exported.',
+    differences: [
+      ...accessors('Disk', 'checkpoints durable tokens waitingFor waitingMessages waitingTo'),
+      'Disk.endSync(parameter 1): may now be undefined',
+    ],
+  },
+  {
+    reason: 'The superclasses of `Raft` were abstract and never exported, so each of their instances was a `Raft`.',
+    differences: [
+      'RaftStorage.copyStorage(parameter 1): was RaftStorage, is Raft',
+      'RaftTimers.copyTimers(parameter 1): was RaftTimers, is Raft',
+    ],
+  },
+];
+
+export function matches(pattern: string, difference: string): boolean {
+  const parts = pattern.split('*').map((part) => part.replace(/[^\w ]/g, '\\$&'));
+  return new RegExp(`^${parts.join('.*')}$`).test(difference);
+}

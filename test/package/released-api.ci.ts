@@ -1,0 +1,28 @@
+/** Compares the declarations of every entry point with those of every release. `api-guard/record.ts` adds a release. */
+import { beforeAll, expect, it } from 'vitest';
+import { root } from '../../tools/modules.ts';
+import { accepted, matches } from './api-guard/accepted.ts';
+import { findBreaks } from './api-guard/compare.ts';
+import { build, withProgram } from './api-guard/compiler.ts';
+import { loadRelease, readDeclarations, releaseNames } from './api-guard/declarations.ts';
+
+const names = releaseNames();
+const patterns = accepted.flatMap(({ differences }) => differences);
+let breaks: string[][] = [];
+
+beforeAll(() => {
+  build();
+  breaks = withProgram([readDeclarations(root), ...names.map(loadRelease)], (loaded) => names.map((_, i) => findBreaks(loaded, i + 1, 0)));
+});
+
+it('the first two releases are guarded', () => {
+  expect(names).toEqual(expect.arrayContaining(['832b9c7', 'c06e937']));
+});
+
+it.each(names)('programs written against %s still compile: restore what differs, or give a reason in api-guard/accepted.ts', (name) => {
+  expect(breaks[names.indexOf(name)]?.filter((difference) => !patterns.some((pattern) => matches(pattern, difference)))).toEqual([]);
+});
+
+it('every accepted difference still exists', () => {
+  expect(patterns.filter((pattern) => !breaks.flat().some((difference) => matches(pattern, difference)))).toEqual([]);
+});
