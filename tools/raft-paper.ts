@@ -59,7 +59,7 @@ export function raftPaperPage(): string {
   const tables = themes.flatMap(({ name, file }) => [
     `## ${name}`,
     '',
-    `Cases in [\`test/protocols/raft-paper/${file}\`](../../test/protocols/raft-paper/${file}).`,
+    `Cases in \`test/protocols/raft-paper/${file}\`.`,
     '',
     '| section | claim | broken by |',
     '|---|---|---|',

@@ -1,4 +1,5 @@
 /** The entry point `lightcone/simulator`. */
+
 export {
   type BrachaClass,
   brachaMutants,
@@ -147,6 +148,7 @@ export {
   type Failure,
   type Finding,
   failsAlike,
+  failureStory,
   type Goal,
   goalsOf,
   HearsayModel,
@@ -203,3 +205,4 @@ export {
   type WorldOptions,
   walk,
 } from '../simulation/index.ts';
+export { judgeScenario } from '../simulation/node/index.ts';

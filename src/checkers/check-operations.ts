@@ -36,7 +36,19 @@ export interface OperationsResult extends CheckResult {
   readonly verdict: 'pass' | 'violation' | 'unknown';
 }
 
-/** Checks whether the clients' answers satisfy the model. If the list is invalid, it throws a LightconeError that names the operation. */
+/**
+ * Checks whether the answers that clients got satisfy a model. The verdict is `pass`, `violation` or `unknown`. If the list is
+ * invalid, it throws a LightconeError that names the operation.
+ *
+ * @example
+ * ```ts
+ * import { checkOperations } from 'lightcone';
+ *
+ * const write = { client: 1, f: 'write', key: 'x', value: 1, from: 0, to: 10 };
+ * const staleRead = { client: 2, f: 'read', key: 'x', value: null, from: 11, to: 12 };
+ * checkOperations([write, staleRead], { model: 'register' }).verdict; // 'violation'
+ * ```
+ */
 export function checkOperations(operations: readonly RecordedOperation[], options: CheckOperationsOptions = {}): OperationsResult {
   const judge = judgeOf(options);
   if (!Array.isArray(operations))

@@ -55,7 +55,20 @@ export interface ModelDefinition<S, A = Asked> {
   readonly acrossKeys?: boolean;
 }
 
-/** Defines a model for `checkOperations`, `checkLinearizability` and your own workloads. */
+/**
+ * Defines a model for `checkOperations`, `checkLinearizability` and your own workloads: an initial state, and a step that returns
+ * the next state and the answer that the client must get.
+ *
+ * @example
+ * ```ts
+ * import { checkOperations, defineModel } from 'lightcone';
+ *
+ * const tickets = defineModel({ initial: 1, step: (next) => ({ state: next + 1, answer: next }) });
+ * const first = { client: 1, f: 'take', answer: 1, from: 0, to: 5 };
+ * const second = { client: 2, f: 'take', answer: 1, from: 2, to: 7 };
+ * checkOperations([first, second], { model: tickets }).verdict; // 'violation'
+ * ```
+ */
 export function defineModel<S extends Value, A = Asked>(definition: ModelDefinition<S, A>): Model {
   const { name = 'your model', initial, step, acrossKeys = false } = definition;
   if (typeof step !== 'function')

@@ -19,6 +19,7 @@ export interface HybridClockOptions {
 const MAX_MS = 2 ** 48 - 1;
 const MAX_COUNT = 2 ** 16 - 1;
 
+/** A hybrid logical clock: its timestamps follow causality and stay close to the real time. */
 export class HybridClock {
   readonly #now: () => number;
   readonly #maxDriftMs: number;

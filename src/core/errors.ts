@@ -92,7 +92,22 @@ export interface ErrorData {
   readonly [name: string]: unknown;
 }
 
-/** An operating error. `message` is one sentence with the offending value, and `data` contains the value for programs. */
+/**
+ * An operating error with a stable `code`. `message` is one sentence with the offending value, and `data` contains the value for
+ * programs.
+ *
+ * @example
+ * ```ts
+ * import { LightconeError, parsePlan } from 'lightcone';
+ *
+ * try {
+ *   parsePlan({ plan: 1 }, 'shop.json', () => '');
+ * } catch (error) {
+ *   if (!(error instanceof LightconeError)) throw error;
+ *   error.code; // 'LC_PLAN'
+ * }
+ * ```
+ */
 export class LightconeError extends Error {
   override readonly name = 'LightconeError';
   readonly code: ErrorCode;

@@ -7,7 +7,24 @@ import { LightconeError } from './errors.ts';
 import type { Effects, Input, Node } from './step.ts';
 import type { Value } from './value.ts';
 
-/** Subclasses have no members with `#`, which a copy would lack. */
+/**
+ * The base of a protocol's node whose state is plain data. It copies and encodes that state for the simulator. Subclasses have no
+ * members with `#`, which a copy would lack.
+ *
+ * @example
+ * ```ts
+ * import { StateNode } from 'lightcone';
+ * import type { Effects, Input } from 'lightcone/core';
+ *
+ * export class Echo extends StateNode<{ received: number }, string> {
+ *   step(input: Input<string, never>, out: Effects<string, never, never>): void {
+ *     if (input.kind !== 'message') return;
+ *     this.state.received++;
+ *     if (input.message === 'ping') out.send(input.from, 'pong', 0);
+ *   }
+ * }
+ * ```
+ */
 export abstract class StateNode<S extends object, M, R = never, I = never> implements Node<M, R, I> {
   /** Objects, lists, texts, numbers, booleans and null. Steps may change them in place. */
   protected state: S;

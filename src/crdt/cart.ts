@@ -20,6 +20,7 @@ export interface CartOptions {
   readonly deletion: 'wins' | 'loses';
 }
 
+/** A shopping cart that devices change independently (a CRDT). `deletion` decides between a removal and a concurrent addition. */
 export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Payload>> {
   readonly #store: Entries<Payload>;
   readonly #wins: boolean;

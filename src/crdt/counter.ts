@@ -18,6 +18,20 @@ export interface CounterChange {
 
 const isCount = (count: number): boolean => Number.isSafeInteger(count) && count >= 0;
 
+/**
+ * A counter that replicas change independently (a CRDT). Each change returns a delta for the others to merge, in any order and any
+ * number of times.
+ *
+ * @example
+ * ```ts
+ * import { Counter } from 'lightcone';
+ *
+ * const [east, west] = [new Counter('east'), new Counter('west')];
+ * west.add(2);
+ * west.merge(east.add(3));
+ * west.value; // 5
+ * ```
+ */
 export class Counter implements Replicated<number, CounterChange> {
   readonly replica: string;
   readonly #others = new Map<string, Steps>();

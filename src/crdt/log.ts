@@ -39,6 +39,7 @@ const successor = ({ ms, count }: Timestamp): Timestamp => (count < MAX_COUNT ? 
 /** `time`, or the first one after `earlier` if that is later. */
 const laterThan = (earlier: Timestamp, time: Timestamp): Timestamp => (compareTimestamps(time, earlier) > 0 ? time : successor(earlier));
 
+/** An append-only list of messages (a CRDT). The order is the same on all replicas, and a reply follows what it answers. */
 export class MessageLog<V extends Value> implements Replicated<readonly Message<V>[], Delta<Payload>> {
   readonly #store: DotStore<Payload>;
   readonly #clock: HybridClock;

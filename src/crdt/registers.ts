@@ -76,6 +76,7 @@ export class Register<V extends Value, R = V> implements Replicated<R | undefine
   }
 }
 
+/** A map whose values are written as a whole (a CRDT). Concurrent values are siblings until `resolve` or a later write chooses. */
 export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyMap<Key, R>, Delta<Stamped>> {
   readonly #store: Entries<Stamped>;
   readonly #options: RegisterOptions<V, R>;

@@ -3,7 +3,18 @@ import type { VersionVector } from '../clocks/index.ts';
 import { type Delta, type Entries, entriesAt, type Key, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 
-/** A set in which an addition wins over a concurrent removal. */
+/**
+ * A set that replicas change independently (a CRDT). An addition wins over a concurrent removal.
+ *
+ * @example
+ * ```ts
+ * import { AddWinsSet } from 'lightcone';
+ *
+ * const [phone, laptop] = [new AddWinsSet<string>('phone'), new AddWinsSet<string>('laptop')];
+ * laptop.merge(phone.add('milk'));
+ * laptop.value.has('milk'); // true
+ * ```
+ */
 export class AddWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, Delta<true>> {
   readonly #store: Entries<true>;
 

@@ -40,6 +40,7 @@ function versionsIn(events: readonly Recorded[]): { readonly [branch: string]: n
   return versions;
 }
 
+/** A part of an event store that decides commands on its own, such as an offline till, and merges with the others later. */
 export class Branch<E extends Event = Event> {
   readonly name: string;
   readonly #store: EventStore<E>;

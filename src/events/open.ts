@@ -48,7 +48,20 @@ export function createEngine(
 /** The engine for a file, or for a PostgreSQL database (`postgres://user@host/database`). */
 export const openEngine = (where: string, now: () => number = Date.now): Engine => createEngine(where, now);
 
-/** Opens the store in a file or database, and creates it where there is none. */
+/**
+ * Opens an event store, and creates it where there is none. `where` is the path of a SQLite file (Node.js 22.18 or newer) or a
+ * `postgres://` URL.
+ *
+ * @example
+ * ```ts
+ * import { openEventStore } from 'lightcone';
+ *
+ * const store = openEventStore('shop.db');
+ * await store.append('order-7', [{ type: 'Paid', data: { cents: 1200 } }]);
+ * for await (const event of store.read({ stream: 'order-7' })) console.log(event.type, event.data);
+ * await store.close();
+ * ```
+ */
 export const openEventStore = <E extends Event = Event>(
   where: string,
   { now = Date.now, mustExist, poolSize, ...options }: OpenOptions<E> = {},

@@ -21,6 +21,20 @@ const offersIn = (tags: Value): Offers => (tags as { readonly offers?: Offers } 
 const without = (offers: Offers, services: readonly string[]): Offers =>
   Object.fromEntries(Object.entries(offers).filter(([service]) => !services.includes(service)));
 
+/**
+ * Service discovery in a group: members offer services, and find those of the others.
+ *
+ * @example
+ * ```ts
+ * import { Discovery, Membership } from 'lightcone';
+ *
+ * const member = await Membership.join();
+ * const services = new Discovery(member);
+ * services.offer('orders', 'http://127.0.0.1:8080');
+ * console.log(services.find('payments')); // the healthy instances that this member has heard of
+ * await member.leave();
+ * ```
+ */
 export class Discovery {
   readonly #membership: Membership;
   readonly #checks = new Map<string, NodeJS.Timeout>();

@@ -75,6 +75,20 @@ async function addressesOf({ seeds = [], host = '127.0.0.1', port = 0, key }: Jo
 
 type Host = NodeHost<SwimMessage, never, SwimIndication, Swim>;
 
+/**
+ * A member of a group of processes that find each other by gossip, detect failed members and share maps.
+ *
+ * @example
+ * ```ts
+ * import { Membership } from 'lightcone';
+ *
+ * const member = await Membership.join(); // the others pass { seeds: [member.address] }
+ * const settings = member.map('settings');
+ * await settings.set('theme', 'dark');
+ * settings.get('theme'); // 'dark'
+ * await member.leave();
+ * ```
+ */
 export class Membership {
   readonly #host: Host;
   readonly #links: Links<GroupMessage>;

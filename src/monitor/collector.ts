@@ -16,7 +16,21 @@ export interface Collector {
   close?(): Promise<void>;
 }
 
-/** A collector for functions such as `lookAtEtcd`. */
+/**
+ * Makes a collector for `createMonitor` from a function that asks each server for its state, such as `lookAtEtcd`.
+ *
+ * @example
+ * ```ts
+ * import { lookingAt } from 'lightcone';
+ *
+ * const common = { cluster: 'shop', epoch: 1, position: 42, heldBack: null, receives: true };
+ *
+ * export const collector = lookingAt('shop', async () => [
+ *   { ...common, node: 'db-1', instance: 'db-1', role: 'primary' },
+ *   { node: 'db-2', silence: 'refuses connections' },
+ * ]);
+ * ```
+ */
 export const lookingAt = (name: string, look: (timeoutMs: number) => Promise<readonly View[]>): Collector => ({
   name,
   collect: async (timeoutMs) => ({ views: await look(timeoutMs) }),

@@ -158,4 +158,18 @@ export class Monitor {
   }
 }
 
+/**
+ * Creates a monitor that polls the servers of a cluster and reports problems such as a split brain or a lost quorum.
+ *
+ * @example
+ * ```ts
+ * import { createMonitor, lookingAt } from 'lightcone';
+ * import type { View } from 'lightcone/monitor';
+ *
+ * declare function askMyServers(timeoutMs: number): Promise<View[]>;
+ * const monitor = createMonitor({ cluster: 'shop', collectors: [lookingAt('shop', askMyServers)], needsMajority: true });
+ * monitor.listen(({ troubles }) => console.log(troubles.map(({ sentence }) => sentence)));
+ * await monitor.run(AbortSignal.timeout(60_000));
+ * ```
+ */
 export const createMonitor = (options: MonitorOptions): Monitor => new Monitor(options);

@@ -32,6 +32,7 @@ export interface Silence {
   readonly silence: string;
 }
 
+/** What one server reports about itself, or why it did not answer. */
 export type View = Answer | Silence;
 
 export const hasAnswered = (view: View): view is Answer => 'role' in view;

@@ -24,6 +24,7 @@ const byNearest: AgreementCost = {
   delays: formula('2', 'a round trip to the nearest replica', () => 2),
 };
 
+/** The messages and message delays of one write for each protocol, as formulas of the number of nodes. */
 export const agreementCosts: { readonly [protocol in PlanProtocol]: AgreementCost } = {
   raft: {
     messages: formula(

@@ -133,7 +133,18 @@ export function leaderPlaces(plan: Plan): readonly [LeaderPlace, ...LeaderPlace[
   return places.sort((a, b) => a.meanWriteMs - b.meanWriteMs) as [LeaderPlace, ...LeaderPlace[]];
 }
 
-/** Returns the latencies for the best place of the leader, including p99. */
+/**
+ * Returns how long the clients of each region wait, in milliseconds, with the leader in its best place. It includes p99.
+ *
+ * @example
+ * ```ts
+ * import { latencyOf, parsePlan } from 'lightcone';
+ *
+ * const roundTrips = [{ between: ['a', 'b'], ms: 20 }];
+ * const input = { plan: 1, name: 'shop', protocol: 'raft', nodes: { a: 1, b: 1 }, clients: { a: 1 }, roundTrips };
+ * latencyOf(parsePlan(input, 'shop', () => '')).clients[0]?.median.write; // 21
+ * ```
+ */
 export function latencyOf(plan: Plan): Latency {
   const [best] = leaderPlaces(plan);
   const network = networkOf(plan);

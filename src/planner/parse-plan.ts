@@ -39,7 +39,19 @@ const MAX_NODES = 200;
 /** See the schema. */
 const defaults = { tail: 1.3, up: { node: 99.9, zone: 99.99, region: 99.99 } } as const;
 
-/** `textOf` reads the file of round trips that the plan names. Throws LC_PLAN. */
+/**
+ * Validates the plan of a cluster. `source` names it in errors, and `textOf` reads the file of round trips if the plan names one.
+ * Throws LC_PLAN.
+ *
+ * @example
+ * ```ts
+ * import { parsePlan } from 'lightcone';
+ *
+ * const input = { plan: 1, name: 'shop', protocol: 'raft', nodes: { 'eu-west-1': 2, 'eu-central-1': 1 } };
+ * const plan = parsePlan(input, 'shop', () => '');
+ * plan.nodes.length; // 3
+ * ```
+ */
 export function parsePlan(value: unknown, source: string, textOf: (file: string) => string): Plan {
   const validator = new Validator(source, 'LC_PLAN', 'the plan');
   validator.check(planSchema, value, '');

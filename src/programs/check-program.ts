@@ -22,8 +22,18 @@ export interface CheckProgramOptions extends ProgramDefinition, SeedsOfTest {}
 const DIAGRAM = { rows: 14, width: 100 };
 
 /**
- * Resolves if the program kept its promise under the faults of all seeds. Throws an Error with a small failing run if
- * it did not, another Error if nothing was tested, and LC_NOT_SIMULATED if the program uses an API that is not simulated.
+ * Simulates a Node.js service under the faults of many seeds, and resolves if it kept its promise. Throws an Error with a small
+ * failing run if it did not, another Error if nothing was tested, and LC_NOT_SIMULATED if the program uses an API that is not
+ * simulated. Needs Node.js 24.
+ *
+ * @example
+ * ```ts
+ * import { checkProgram } from 'lightcone';
+ * import type { ProgramDefinition } from 'lightcone/programs';
+ *
+ * declare const program: ProgramDefinition; // from defineProgram
+ * await checkProgram({ ...program, seeds: 100 });
+ * ```
  */
 export async function checkProgram({ seed, seeds, ...definition }: CheckProgramOptions): Promise<CampaignResult> {
   const frames = callersOf(checkProgram);

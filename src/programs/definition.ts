@@ -55,7 +55,24 @@ export const programFaults: readonly FaultKind[] = [
   ...(['power-loss', 'disk-loss', 'disk-full', 'slow-disk'] as const),
 ];
 
-/** Defines a program with the correct type. The definition is validated when it is used. */
+/**
+ * Describes a Node.js service for `checkProgram` and `lightcone simulate`: how it starts, which faults it must survive, and how
+ * clients use it. The definition is validated when it is used.
+ *
+ * @example
+ * ```ts
+ * import { defineProgram } from 'lightcone';
+ *
+ * export default defineProgram({
+ *   entry: new URL('./server.js', import.meta.url),
+ *   nodes: 3,
+ *   faults: ['partition', 'kill'],
+ *   model: 'kv',
+ *   write: (url, key, value) => fetch(`${url}/kv/${key}`, { method: 'PUT', body: JSON.stringify(value) }),
+ *   read: async (url, key) => (await fetch(`${url}/kv/${key}`)).json(),
+ * });
+ * ```
+ */
 export const defineProgram = (definition: ProgramDefinition): ProgramDefinition => definition;
 
 export interface CheckedService extends ServiceDefinition {

@@ -45,8 +45,20 @@ const LIMIT_MS = 600_000;
 type Ended<T> = { readonly value: T } | { readonly error: unknown };
 
 /**
- * Runs the scenario and resolves with its result for the last seed. An error of the scenario is rethrown, with the seed and the
- * command that repeats it in its message.
+ * Runs a Node.js service in the simulator while your scenario sends requests and causes faults. Resolves with the scenario's result
+ * for the last seed. An error of the scenario is rethrown, with the seed and the command that repeats it. Needs Node.js 24.
+ *
+ * @example
+ * ```ts
+ * import { simulateProgram } from 'lightcone';
+ *
+ * declare const entry: string; // the file that starts your service
+ * await simulateProgram({ entry, nodes: 3, seeds: 50 }, async (sim) => {
+ *   await fetch(`${sim.url('n1')}/kv/a`, { method: 'PUT', body: '1' });
+ *   sim.partition(['n1'], ['n2', 'n3']);
+ *   if ((await (await fetch(`${sim.url('n2')}/kv/a`)).json()) !== 1) throw new Error('the write is lost');
+ * });
+ * ```
  */
 export async function simulateProgram<T>(
   { seed, seeds = 1, limitMs = LIMIT_MS, ...definition }: SimulateProgramOptions,

@@ -24,8 +24,17 @@ export interface CheckSystemOptions {
 }
 
 /**
- * Runs the system and checks it. Throws LC_ENVIRONMENT if the system does not start, and an Error with the report if the
- * verdict is not the expected one.
+ * Runs a real system under a scenario and checks it, in any test runner. Throws LC_ENVIRONMENT if the system does not start, and an
+ * Error with the report if the verdict is not the expected one.
+ *
+ * @example
+ * ```ts
+ * import { checkSystem } from 'lightcone';
+ * import type { System } from 'lightcone/systems';
+ *
+ * declare const mySystem: System; // from defineSystem
+ * await checkSystem(mySystem, 'default', { durationMs: 5000 });
+ * ```
  */
 export async function checkSystem(
   system: System,

@@ -37,7 +37,24 @@ export function parseScenario(value: unknown, source = 'scenario'): Scenario {
   return { ...input, scenario: SCENARIO_VERSION, nodes, faults: everyTurn(faults), checks: input.checks ?? [], seed: input.seed ?? 1 };
 }
 
-/** Creates a scenario in TypeScript. It is validated like one from a file. */
+/**
+ * Creates a scenario: nodes, a workload and a schedule of faults. It runs on the simulator and on real systems, and is validated
+ * like one from a file.
+ *
+ * @example
+ * ```ts
+ * import { defineScenario } from 'lightcone';
+ *
+ * export const leaderCutOff = defineScenario({
+ *   name: 'leader-cut-off',
+ *   target: 'etcd',
+ *   nodes: 3,
+ *   durationMs: 10_000,
+ *   workload: { kind: 'register', clients: 3, operations: 1000, ratePerSecond: 100 },
+ *   faults: [{ fault: 'partition', shape: 'isolate', node: 'leader', atMs: 2000, forMs: 4000 }],
+ * });
+ * ```
+ */
 export function defineScenario(input: ScenarioInput): Scenario {
   return parseScenario({ scenario: SCENARIO_VERSION, ...input }, `scenario ${show(input.name)}`);
 }

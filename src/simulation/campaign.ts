@@ -40,6 +40,7 @@ export interface CampaignResult {
   readonly stalled: ReadonlyMap<string, number>;
 }
 
+/** Simulates a protocol with many seeds. Each seed draws its own faults and workload. It stops at the first violation unless `keepGoing`. */
 export function campaign(options: CampaignOptions): CampaignResult {
   const { subject, seeds, firstSeed = 1 } = options;
   const coverage = new Map<string, number>(goalsOf(subject).map(({ name }) => [name, 0]));

@@ -102,6 +102,20 @@ const plainMessage: Schema<Value> = {
 const EXPLORED_NODES = 3;
 const CLIENT = { attemptUs: 300_000, giveUpUs: 3_000_000, backoffUs: 20_000 } as const;
 
+/**
+ * Describes a protocol for `lightcone simulate`: how to create a node, and the faults that it must survive.
+ * `npx lightcone init protocol` writes a complete example.
+ *
+ * @example
+ * ```ts
+ * import { defineProtocol } from 'lightcone';
+ * import type { Node, NodeId } from 'lightcone/core';
+ *
+ * declare function createNode(id: NodeId, peers: readonly NodeId[]): Node<string, never, never>; // such as a StateNode
+ *
+ * export default defineProtocol({ name: 'my-store', create: createNode, survives: ['delay', 'partition'] });
+ * ```
+ */
 export function defineProtocol<M, R = never, I = never, S extends object = object, P extends object = object>(
   spec: ProtocolSpec<M, R, I, S, P>,
 ): ProtocolDefinition<P> {

@@ -221,5 +221,5 @@ export function toyPlan(changes: Partial<Plan> = {}): Plan {
   };
 }
 
-export { leastOfOrbit } from './explorer/symmetry.ts';
+export { leastOfOrbit } from './explorer/testing-symmetry.ts';
 export { type MutantsByEffort, mutantsOf, told } from './testing-mutants.ts';

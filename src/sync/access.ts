@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { callSafely, logError } from './errors.ts';
 
+/** Who may connect to a sync server. Whoever is let in can read and change all data of the replica. */
 export interface ServerOptions {
   /**
    * Web pages of other origins that may connect, such as `https://app.example.org`; `*` allows all. Pages of the server's own

@@ -50,6 +50,19 @@ interface Connection {
   isPaused: boolean;
 }
 
+/**
+ * Keeps a CRDT in a file or in IndexedDB, and passes its changes to other replicas.
+ *
+ * @example
+ * ```ts
+ * import { AddWinsSet, SavedReplica } from 'lightcone';
+ * import { fileStorage } from 'lightcone/sync/node';
+ *
+ * const list = await SavedReplica.open(fileStorage('list.lightcone'), (name) => new AddWinsSet<string>(name));
+ * await list.publish(list.data.add('milk'));
+ * await list.close();
+ * ```
+ */
 export class SavedReplica<T extends AnyData> implements Connects {
   /** The replicated data: `publish` its changes. */
   readonly data: T;

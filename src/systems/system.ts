@@ -118,6 +118,7 @@ export interface AttachedSystem extends Pick<RunningSystem, 'version' | 'client'
   detach(): Promise<void>;
 }
 
+/** A real system that `lightcone check` can test: how to start, reach and observe it, and what it promises. */
 export interface System {
   readonly name: string;
   readonly about: string;
@@ -138,5 +139,26 @@ export interface ScenarioOptions {
   readonly seed: number;
 }
 
-/** Defines a system with the correct type. It returns its argument unchanged. */
+/**
+ * Describes a real system for `checkSystem` and `lightcone check`: what it promises, and how to start its nodes and clients. It
+ * returns its argument unchanged. `npx lightcone init` writes a complete example.
+ *
+ * @example
+ * ```ts
+ * import { defineScenario, defineSystem } from 'lightcone';
+ * import type { System } from 'lightcone/systems';
+ *
+ * declare const start: System['start']; // starts your processes
+ * const workload = { kind: 'register', clients: 3, operations: 1000, ratePerSecond: 100 };
+ *
+ * export default defineSystem({
+ *   name: 'settings',
+ *   about: 'settings behind HTTP',
+ *   requires: [],
+ *   capabilities: { workloads: { register: 'linearizable' }, faults: ['kill'], nodes: [3, 5] },
+ *   scenarios: { default: (options) => defineScenario({ ...options, name: 'calm', target: 'settings', workload, faults: [] }) },
+ *   start,
+ * });
+ * ```
+ */
 export const defineSystem = (system: System): System => system;

@@ -62,7 +62,21 @@ class OwnQuestions extends Questions {
   }
 }
 
-/** Defines a workload for `workloads` of `defineSystem`. Throws LC_USAGE if `name`, `model` or `ask` is missing. */
+/**
+ * Defines what clients ask and the model that checks the answers, for `workloads` of `defineSystem`. Throws LC_USAGE if `name`,
+ * `model` or `ask` is missing.
+ *
+ * @example
+ * ```ts
+ * import { defineModel, defineWorkload } from 'lightcone';
+ *
+ * export const tickets = defineWorkload({
+ *   name: 'tickets',
+ *   model: defineModel({ initial: 1, step: (next) => ({ state: next + 1, answer: next }) }),
+ *   ask: () => ({ f: 'take' }),
+ * });
+ * ```
+ */
 export function defineWorkload(definition: WorkloadDefinition): WorkloadKind {
   const { name, about = '', model, initial = null, ask } = definition;
   if (

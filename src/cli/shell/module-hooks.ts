@@ -17,7 +17,7 @@ const { exports } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8
 
 /** The location of `lightcone/...` in the running program; null if it does not exist. */
 function ownModule(specifier: string): string | null {
-  if (!specifier.startsWith('lightcone/')) return null;
+  if (!/^lightcone(\/|$)/.test(specifier)) return null;
   const path = exports[specifier.replace('lightcone', '.')];
   if (typeof path !== 'object') return null;
   const file = inCheckout ? path.default.replace('./dist/', './src/').replace(/\.js$/, '.ts') : path.default;
@@ -29,7 +29,6 @@ export function resolve<C, R>(
   context: C,
   next: (specifier: string, context: C) => R,
 ): R | { url: string; shortCircuit: true } {
-  if (specifier === 'lightcone') throw new Error("import from a module such as 'lightcone/core', not from 'lightcone'");
   const url = ownModule(specifier);
   return url === null ? next(specifier, context) : { url, shortCircuit: true };
 }

@@ -6,6 +6,7 @@ import type { LinearSolver } from '../index.ts';
 const TOLERANCE = 1e-10;
 const LONGEST_SECONDS = 60;
 
+/** Loads the solver that `leastLoad` and `leastLatency` need. It blocks the thread while it solves, and throws LC_QUORUMS after 60 s. */
 export async function loadLinearSolver(): Promise<LinearSolver> {
   const { default: load } = await import('highs');
   const highs = await load();

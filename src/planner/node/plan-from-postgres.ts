@@ -11,23 +11,6 @@ interface Standby {
   readonly bytes: string | null;
 }
 
-/** The part of the package `pg` that is used here. It brings no types. */
-interface PostgresPackage {
-  readonly default: {
-    readonly Client: new (options: {
-      readonly connectionString: string;
-      readonly connectionTimeoutMillis: number;
-      readonly query_timeout: number;
-    }) => {
-      connect(): Promise<unknown>;
-      query<Row>(text: string): Promise<{ readonly rows: readonly Row[] }>;
-      on(event: 'error', listener: () => void): unknown;
-      end(): Promise<unknown>;
-    };
-  };
-}
-const PACKAGE: string = 'pg';
-
 /** A backup that is being taken is no standby. */
 const STANDBYS = `SELECT coalesce(nullif(application_name, ''), pid::text) AS name, state,
   (1000 * extract(epoch FROM replay_lag))::text AS ms, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)::text AS bytes
@@ -41,7 +24,7 @@ function lagOf({ state, ms, bytes }: Standby): string {
 }
 
 async function standbysAt(url: string, host: string): Promise<readonly Standby[]> {
-  const { default: pg } = (await import(PACKAGE)) as PostgresPackage;
+  const { default: pg } = await import('pg');
   const client = new pg.Client({ connectionString: url, connectionTimeoutMillis: PATIENCE_MS, query_timeout: PATIENCE_MS });
   client.on('error', () => undefined);
   try {

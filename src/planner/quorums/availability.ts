@@ -15,6 +15,7 @@ export interface Availability {
   readonly unavailableIfIndependent: number;
 }
 
+/** Returns the probability that no quorum is up, with these failure domains and also as if all nodes failed independently. */
 export function availability(quorums: Quorums, domains: readonly FailureDomain[]): Availability {
   const places = surroundings(domains);
   const apart = nodesOf(quorums).map((name) => ({

@@ -13,12 +13,14 @@ export interface UnderWay {
   readonly sentAt: number;
 }
 
+/** A node of an `AsynchronousRun`: it only receives and sends messages. */
 export type Process = Node<unknown, never, never>;
 
 const never = (what: string) => (): never => {
   throw new InvariantViolation('asynchronous-system', `a process wants ${what}, which an asynchronous system does not have`);
 };
 
+/** Processes and their undelivered messages, without clocks. The caller chooses which message is delivered next. */
 export class AsynchronousRun {
   readonly processes: ReadonlyMap<NodeId, Process>;
   /** The messages under way, in the order in which they were sent. */

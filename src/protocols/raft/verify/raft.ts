@@ -327,6 +327,7 @@ function mayStall(world: World, beliefs: Beliefs, core: readonly NodeId[]): stri
   return null;
 }
 
+/** Raft with a key-value store, as a protocol for the simulator. `parts` replaces its classes, for example with a mutant. */
 export function raftSubject(parts: RaftParts = {}): Subject {
   const RaftClass = parts.raft ?? Raft;
   const ReplicaClass = parts.replica ?? Replica;

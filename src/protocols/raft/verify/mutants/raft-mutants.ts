@@ -26,4 +26,5 @@ export const raftMutants: readonly Mutant[] = [
   ...leaseMutants,
 ];
 
+/** The Raft with a known bug that has this id, or null. `npx lightcone simulate raft --mutant list` names them. */
 export const mutantNamed = (id: string): Mutant | null => raftMutants.find((mutant) => mutant.id === id) ?? null;

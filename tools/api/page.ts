@@ -1,0 +1,65 @@
+/** The API reference: the names of the root entry, and every other name that the README, a guide or a formula imports. */
+import { readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { allFiles } from '../../test/tidy/source.ts';
+import { root } from '../modules.ts';
+import { type Declaration, declarationOf, exportedNames } from './declarations.ts';
+
+interface Use {
+  readonly entry: string;
+  readonly name: string;
+  readonly page: string;
+}
+
+function usesInPages(): Use[] {
+  const pages = allFiles().filter((path) => /^(README|docs\/(guides|formulas)\/.*)\.md$/.test(path));
+  return pages
+    .sort()
+    .flatMap((page) =>
+      [...readFileSync(join(root, page), 'utf8').matchAll(/import (?:type )?\{([^}]*)\} from '(lightcone[^']*)'/g)].flatMap(
+        ([, list = '', entry = '']) => [...list.matchAll(/(?:type )?(\w+)(?: as \w+)?/g)].map(([, name = '']) => ({ entry, name, page })),
+      ),
+    );
+}
+
+const sortedSet = (items: readonly string[]): string[] => [...new Set(items)].sort((a, b) => (a.toLowerCase() < b.toLowerCase() ? -1 : 1));
+
+/** The documented names of each entry point, the root entry first. A name of the root entry is documented only there. */
+export function documentedNames(uses: readonly Use[] = usesInPages()): Map<string, Declaration[]> {
+  const inRoot = exportedNames('lightcone');
+  const others = uses.filter(({ name }) => !inRoot.includes(name));
+  const namesOf = (entry: string): readonly string[] =>
+    entry === 'lightcone' ? inRoot : others.filter((use) => use.entry === entry).map(({ name }) => name);
+  const entries = sortedSet(['lightcone', ...others.map(({ entry }) => entry)]);
+  return new Map(entries.map((entry) => [entry, sortedSet(namesOf(entry)).map((name) => declarationOf(entry, name))]));
+}
+
+function section({ name, summary, signature, example }: Declaration, pages: readonly string[]): string {
+  const links = sortedSet(pages).map((page) => `[${posix.basename(page, '.md')}](${posix.relative('docs/reference', page)})`);
+  return [
+    `### ${name}`,
+    summary,
+    `\`\`\`ts\n${signature}\n\`\`\``,
+    ...(example === null ? [] : ['Example:', `\`\`\`ts\n${example}\n\`\`\``]),
+    ...(links.length === 0 ? [] : [`Used in: ${links.join(', ')}.`]),
+  ].join('\n\n');
+}
+
+const introduction = `# API
+
+\`lightcone\` has the names that most Node.js programs start with. Each of them is also in the entry point of its module, such as
+\`lightcone/crdt\`. Import from there in a browser, and where start-up time matters: the root entry loads all of its modules.
+
+This page lists the root entry and the names that the guides import. The entry points export more, with comments that your editor
+shows. Every exported name stays in later releases. \`npm run docs\` generates this page from the source.`;
+
+export function apiPage(): string {
+  const uses = usesInPages();
+  const entries = [...documentedNames(uses)];
+  const rows = entries.map(
+    ([entry, names]) => `| \`${entry}\` | ${names.map(({ name }) => `[${name}](#${name.toLowerCase()})`).join(', ')} |`,
+  );
+  const pagesUsing = (wanted: string): string[] => uses.filter(({ name }) => name === wanted).map(({ page }) => page);
+  const sections = entries.flatMap(([entry, names]) => [`## ${entry}`, ...names.map((one) => section(one, pagesUsing(one.name)))]);
+  return `${[introduction, ['| entry point | names |', '|---|---|', ...rows].join('\n'), ...sections].join('\n\n')}\n`;
+}
