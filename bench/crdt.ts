@@ -67,7 +67,7 @@ function theirs(): readonly [Y.Doc, Y.Doc] {
 }
 
 async function bundleKb(): Promise<number> {
-  const lib = { entry: `${root}src/crdt/index.ts`, formats: ['iife' as const], name: 'crdt' };
+  const lib = { entry: `${root}src/api/crdt.ts`, formats: ['iife' as const], name: 'crdt' };
   const [bundle] = (await build({ root, logLevel: 'silent', build: { write: false, lib } })) as Rollup.RollupOutput[];
   return gzipSync((bundle as Rollup.RollupOutput).output[0].code).length / 1000;
 }

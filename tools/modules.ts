@@ -9,11 +9,11 @@ import { fileURLToPath } from 'node:url';
 export const root = fileURLToPath(new URL('..', import.meta.url));
 
 /**
- * The layer of each module, also of planned ones. Each folder of `protocols` is a module, and none imports another. What
+ * The layer of each module. Each folder of `protocols` is a module, and none imports another. What
  * checks a module with the simulation stands in its folder `verify`, which is a module of its own. So is the
  * folder `node`, in which a pure module keeps its I/O.
  */
-const layers: { readonly [module: string]: number } = {
+export const layers: { readonly [module: string]: number } = {
   core: 0,
   clocks: 1,
   trace: 1,

@@ -6,8 +6,10 @@ import { watchReference, watchSchema } from '../src/monitor/index.ts';
 import { planReference, planSchema } from '../src/planner/index.ts';
 import { usedModules } from '../test/tidy/imports.ts';
 import { readSources } from '../test/tidy/source.ts';
+import { apiPage } from './api/page.ts';
 import { benchPage, newestRecords } from './bench-record.ts';
 import { comparisonPage } from './comparison/page.ts';
+import { layerDiagram } from './layer-diagram.ts';
 import { levelTable } from './levels.ts';
 import { builtModules, layerOf, root } from './modules.ts';
 import { proofTable } from './proofs/record.ts';
@@ -59,8 +61,8 @@ function purpose(module: string): string {
 function moduleTable(): string {
   const sources = readSources();
   const rows = builtModules().map((module) => {
-    const used = [...usedModules(sources, module)].sort().map((other) => `[${other}](src/${other})`);
-    return `| ${layerOf(module)} | [${module}](src/${module}) | ${purpose(module)} | ${used.join(', ') || 'nothing'} |`;
+    const used = module === 'api' ? ['all that have an entry point'] : [...usedModules(sources, module)].sort();
+    return `| ${layerOf(module)} | \`${module}\` | ${purpose(module)} | ${used.join(', ') || 'nothing'} |`;
   });
   return ['| layer | module | what it is | imports |', '|---|---|---|---|', ...rows].join('\n');
 }
@@ -76,6 +78,7 @@ function between(page: string, name: string, content: string): string {
 
 export const pages: { readonly [path: string]: (before: string) => string } = {
   'docs/reference/alerts.md': alertsPage,
+  'docs/reference/api.md': apiPage,
   'docs/reference/commands.md': commandsPage,
   'docs/reference/comparison.md': comparisonPage,
   'docs/reference/errors.md': errorsPage,
@@ -88,5 +91,5 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
   'bench/README.md': () => benchPage(newestRecords()),
   'docs/guides/stores-without-a-leader.md': (before) => between(before, 'levels', levelTable()),
   'docs/guides/real-systems.md': (before) => between(before, 'proofs', proofTable()),
-  'ARCHITECTURE.md': (before) => between(before, 'modules', moduleTable()),
+  'ARCHITECTURE.md': (before) => between(between(before, 'layers', layerDiagram()), 'modules', moduleTable()),
 };

@@ -2,10 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
+import { importsOf, readSources } from '../tidy/source.ts';
 
 interface Package {
   readonly dependencies?: { readonly [name: string]: string };
   readonly devDependencies?: { readonly [name: string]: string };
+  readonly peerDependencies?: { readonly [name: string]: string };
   readonly optionalDependencies?: { readonly [name: string]: string };
 }
 interface Locked {
@@ -40,6 +42,16 @@ describe('dependencies', () => {
     const table = [...page.matchAll(/^\| (`.*`) \| [^|]+ \| [^|]{10,} \|$/gm)].flatMap(([, names = '']) => names.split(', '));
     const expected = [...Object.keys(named), ...Object.keys(runtime.optionalDependencies ?? {})];
     expect(table.map((name) => name.replaceAll('`', '')).sort()).toEqual(expected.sort());
+  });
+
+  it('are imported by the modules that the page names', () => {
+    const sources = readSources().filter(({ module, kind }) => module !== null && kind === 'source');
+    for (const name of Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })) {
+      const importing = sources.filter((file) => importsOf(file).some(({ from }) => from === name || from.startsWith(`${name}/`)));
+      const row = page.split('\n').find((line) => line.split('|')[1]?.includes(`\`${name}\``)) ?? '';
+      const [, listed = ''] = /Imported by ([^.]+)\./.exec(row) ?? [];
+      expect(new Set(listed.replaceAll('`', '').split(', ')), name).toEqual(new Set(importing.map(({ module }) => module)));
+    }
   });
 
   it('at run time there are eight, and what they bring along', () => {

@@ -1,10 +1,7 @@
 /** `npm run drill -- NAME`: breaks a real system on this machine. Exit 1 if the watch is late, or speaks up without a fault. */
 import { exitCodes, LightconeError } from '../../src/core/index.ts';
 import type { Drill } from './drill.ts';
-import { postgresTwoPrimaries } from './postgres-two-primaries.ts';
-import { troubleDrills } from './trouble-drills.ts';
-
-const drills: { readonly [name: string]: Drill } = { 'postgres-two-primaries': postgresTwoPrimaries, ...troubleDrills };
+import { drills } from './drills.ts';
 
 function named(name: string): Drill {
   const drill = Object.hasOwn(drills, name) ? drills[name] : undefined;
