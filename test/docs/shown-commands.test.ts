@@ -1,12 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { loaded, parseArguments, verbs } from '../../src/cli/index.ts';
 import { shownCommands } from './shown-commands.ts';
+import { isRunnable, shownResults } from './shown-results.ts';
 
 describe('every command that the README, the guides and the examples show', () => {
   it.each(shownCommands)('$page: $words is understood', async ({ words: [name = '', ...rest] }) => {
     const verb = verbs.find((each) => each.name === name);
     if (verb === undefined) throw new Error(`there is no verb ${name}`);
     expect(parseArguments(await loaded(verb), rest)).toBeDefined();
+  });
+
+  it('has an expected result in shown-results.ts, which has no other commands', () => {
+    const runnable = new Set(shownCommands.filter(({ words }) => isRunnable(words)).map(({ words }) => words.join(' ')));
+    expect(Object.keys(shownResults).sort()).toEqual([...runnable].sort());
   });
 
   it('are more than a few', () => expect(shownCommands.length).toBeGreaterThan(15));

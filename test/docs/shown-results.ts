@@ -1,0 +1,194 @@
+/** What each documented command must do. shown-commands.ci.ts runs them; shown-commands.test.ts finds those that are missing here. */
+
+export interface ShownResult {
+  readonly code: number;
+  /** A line of its output that a crash would not print. */
+  readonly prints: RegExp;
+  /** A file that it creates. */
+  readonly writes?: string;
+  /** Other exit codes that a short run on real processes may have. CI accepts them, with their verdict lines; `test:all` does not. */
+  readonly byChance?: readonly number[];
+  /** Options that CI adds or replaces, to make the command short. */
+  readonly ci?: string;
+  /** The same for `test:all`, which otherwise runs the command as it is written. */
+  readonly all?: string;
+  /** The working directory within the clone. It is created if need be. */
+  readonly cwd?: string;
+  /** The command that must have run before. */
+  readonly after?: string;
+}
+
+/**
+ * Commands with an IP address need somebody's cluster, and an incident has to be recorded first (src/cli/watch tests that).
+ * `events tail` and `gossip join` run until Ctrl-C (src/cli/events and src/cli/gossip test them).
+ */
+export const isRunnable = (words: readonly string[]): boolean =>
+  !words.some((word) => /\d+\.\d+\.\d+\.\d+|^incident/.test(word)) && words[1] !== 'tail' && words[1] !== 'join';
+
+const line = (start: string): RegExp => new RegExp(`^${start}`, 'm');
+
+const noViolation = { code: 0, prints: line('PASS +no violation in [\\d,]+ seeds? ') };
+const finds = (invariant: string) => ({ code: 1, prints: line(`VIOLATION +${invariant} at seed \\d+`) });
+const holds = (check: string) => ({ code: 0, prints: line(` +PASS +${check}$`) });
+const violates = (invariant: string) => ({ code: 1, prints: line(` +VIOLATION +invariants\\n +${invariant}: `) });
+const validHistory = { code: 0, prints: line('PASS: every check that applies holds') };
+/** In a short run a fault may have no effect, which makes the verdict unknown. A violation is never accepted. */
+const keeps = (system: string) => ({ code: 0, prints: line(`PASS: ${system} kept `), byChance: [3] });
+/** A short run may miss the anomaly. */
+const breaks = (system: string) => ({ code: 1, prints: line(`FAIL: ${system} did not keep its promise`), byChance: [0, 3] });
+
+/** By the words after `npx lightcone`. */
+export const shownResults: { readonly [command: string]: ShownResult } = {
+  // Simulated programs. They take longest, and so they start first.
+  'simulate ./examples/notes-service/program.ts': { ...finds('linearizability') },
+  'simulate ./examples/locked-notes/program.ts': { ...finds('linearizability'), ci: '--seed 6' },
+  'simulate ./examples/locked-notes/fenced.ts': { ...noViolation, ci: '--seeds 2' },
+  'simulate ./examples/orders/program.ts': { ...finds('linearizability'), ci: '--seed 37' },
+  'simulate ./examples/orders/once.ts': { ...noViolation, ci: '--seeds 1' },
+  'init program': { code: 0, prints: /^wrote lightcone\/program\.mjs$/m, cwd: 'new-program' },
+  'simulate ./lightcone/program.mjs': { ...finds('linearizability'), cwd: 'new-program', after: 'init program' },
+  'simulate ./lightcone/program.mjs --faults kill,pause --seeds 50': {
+    ...finds('linearizability'),
+    cwd: 'new-program',
+    after: 'init program',
+  },
+  'simulate ./program.mjs': { ...finds('linearizability'), cwd: 'examples/my-program' },
+  'simulate ./examples/notes-service/program.ts --faults none --seeds 20': { ...noViolation, ci: '--seeds 1' },
+  'simulate ./examples/raft-service/program.ts': { ...noViolation, ci: '--seeds 1' },
+  'simulate ./examples/write-ahead-log/program.ts --seeds 20': { ...noViolation, ci: '--seeds 1' },
+  'simulate ./examples/write-ahead-log/hasty.ts': { ...finds('linearizability') },
+
+  // Real processes.
+  'check etcd --time 20s': { ...keeps('etcd'), ci: '--time 3s' },
+  'check redis-sentinel': { ...breaks('redis-sentinel'), ci: '--time 3s' },
+  'check etcd --runs 50 --parallel 2': { ...keeps('etcd'), ci: '--runs 1 --time 2s --shrink no', all: '--runs 2' },
+  'check redis-sentinel --runs 20 --scenario kill-primary': {
+    ...keeps('redis-sentinel'),
+    byChance: [1, 3],
+    ci: '--runs 1 --time 2s --shrink no',
+    all: '--runs 2',
+  },
+  'check ./my-system.ts --time 10s --runs 100 --campaign night': {
+    ...keeps('my-system.ts'),
+    cwd: 'examples/my-service',
+    ci: '--runs 1 --time 1s --shrink no',
+    all: '--runs 2',
+  },
+  'check ./my-system.ts --campaign night': {
+    ...keeps('my-system.ts'),
+    cwd: 'examples/my-service',
+    after: 'check ./my-system.ts --time 10s --runs 100 --campaign night',
+  },
+  'check ./examples/accounts/system.ts --time 5s': { ...keeps('accounts'), ci: '--time 1s' },
+  'check ./examples/accounts/system.ts --time 5s --scenario careless': { ...breaks('accounts'), ci: '--time 1s' },
+  'check ./lightcone/program.mjs --time 10s': { ...breaks('settings.mjs'), cwd: 'new-program', after: 'init program', ci: '--time 1s' },
+  'check ./examples/regions/system.ts': { ...keeps('regions'), ci: '--time 2s' },
+  'check ./examples/regions/system.ts --scenario without-tokens': { ...breaks('regions'), ci: '--time 2s' },
+  'check ./examples/regions/system.ts --scenario causal': { ...keeps('regions'), ci: '--time 2s' },
+  'check etcd --links namespaces': { ...keeps('etcd'), ci: '--time 2s' },
+  'check ./examples/broken-service/system.ts --scenario list': { code: 0, prints: /^ +dirty-read-fixed +\S/m },
+  'check ./examples/broken-service/system.ts --scenario dirty-read': { ...breaks('broken-service'), ci: '--time 1s' },
+  'check ./examples/broken-service/system.ts --scenario dirty-read-fixed': { ...keeps('broken-service'), ci: '--time 1s' },
+  'check ./program.mjs': { ...breaks('settings.mjs'), cwd: 'examples/my-program', ci: '--time 1s' },
+  'check ./my-system.ts': { ...keeps('my-service'), cwd: 'examples/my-service', ci: '--time 1s' },
+  'check ./my-system.ts --scenario local-reads': { ...breaks('my-service'), cwd: 'examples/my-service', ci: '--time 1s' },
+  'check ./my-system.ts --scenario follower-cut-off.yaml': { ...keeps('my-service'), cwd: 'examples/my-service', ci: '--time 1s' },
+  'check ./my-system.ts --runs 20 --parallel 2': {
+    ...keeps('my-system.ts'),
+    cwd: 'examples/my-service',
+    ci: '--runs 1 --time 1s --shrink no',
+    all: '--runs 2',
+  },
+  'check etcd --scenario examples/scenarios/leader-cut-off.yaml': { ...keeps('etcd'), ci: '--time 2s' },
+
+  // Simulated protocols.
+  'simulate raft --mutant double-vote --nodes 3': { ...finds('vote-once') },
+  demo: { code: 0, prints: /^Found at seed \d+: linearizability is violated/m },
+  'validate --protocol pbft --nodes 4 --byzantine 2': {
+    code: 1,
+    prints: /^FAIL: pbft did not withstand nodes that lie/m,
+    ci: '--operations 50',
+  },
+  'simulate causal': { ...noViolation, ci: '--seeds 3' },
+  'simulate causal --nodes 2 --mutant ignores-tokens': { ...finds('read-your-writes') },
+  'simulate cart --seeds 100': { ...noViolation, ci: '--seeds 3' },
+  'simulate cart --mutant naive': { ...finds('meaning') },
+  'simulate cart --mutant silent-context': { ...finds('meaning') },
+  'simulate chat --scenario examples/chat/three-days.yaml': { ...holds('causal-order') },
+  'simulate quorum': { ...noViolation, ci: '--seeds 3' },
+  'simulate quorum --mutant anybody-counts': { ...finds('fresh-reads'), ci: '--seed 20' },
+  'simulate abd': { ...noViolation, ci: '--seeds 3' },
+  'simulate ./copies.ts --seed 20': { ...finds('linearizability') },
+  'init protocol': { code: 0, prints: /^wrote lightcone\/my-protocol\.ts$/m, cwd: 'new-protocol' },
+  'simulate ./lightcone/my-protocol.ts': { ...finds('linearizability'), cwd: 'new-protocol', after: 'init protocol' },
+  'simulate ./lightcone/my-protocol.ts --mutant one-is-enough': {
+    ...finds('linearizability'),
+    cwd: 'new-protocol',
+    after: 'init protocol',
+  },
+  'simulate ./lightcone/my-protocol.ts --explore': {
+    code: 0,
+    prints: /^PASS +linearizability, .* hold in every run/m,
+    cwd: 'new-protocol',
+    after: 'init protocol',
+    ci: '--until 5m',
+  },
+  'simulate ./lightcone/my-protocol.ts --save run.json --html run.html': {
+    ...finds('linearizability'),
+    cwd: 'new-protocol',
+    after: 'simulate ./lightcone/my-protocol.ts',
+    writes: 'run.html',
+  },
+  'simulate cart --scenario examples/cart/offline.yaml': { ...holds('strong-eventual-consistency') },
+  'simulate cart --scenario examples/cart/offline.yaml --mutant naive': { ...violates('strong-eventual-consistency') },
+  'simulate chat --scenario examples/chat/three-days.yaml --mutant newer-only': { ...violates('causal-order') },
+  'simulate leaderboard --scenario examples/leaderboard/finals.yaml': { ...holds('strong-eventual-consistency') },
+  'simulate leaderboard --scenario examples/leaderboard/finals.yaml --mutant last-score': { ...violates('strong-eventual-consistency') },
+  'simulate leaderboard --scenario examples/leaderboard/finals.yaml --mutant adds-scores': { ...violates('strong-eventual-consistency') },
+  'simulate ./my-protocol.ts': { ...finds('linearizability'), cwd: 'examples/my-protocol' },
+  'simulate ./my-protocol.ts --mutant one-is-enough': { ...finds('linearizability'), cwd: 'examples/my-protocol' },
+  'simulate ./my-protocol.ts --explore': {
+    code: 0,
+    prints: /^PASS +linearizability, .* hold in every run/m,
+    cwd: 'examples/my-protocol',
+    ci: '--until 5m',
+  },
+  'simulate raft --scenario examples/scenarios/leader-cut-off.yaml': { ...holds('linearizability') },
+  'simulate text --scenario examples/text/train.yaml': { ...holds('strong-eventual-consistency') },
+  'simulate text --scenario examples/text/train.yaml --mutant whole-text': { ...violates('meaning') },
+  'simulate text --scenario examples/text/train.yaml --mutant positions': { ...violates('meaning') },
+
+  // Recorded histories.
+  'check --history FILE --html report.html': { ...validHistory, writes: 'report.html' },
+  'check --history history.edn --html report.html': {
+    ...validHistory,
+    cwd: 'report',
+    after: 'check --history FILE --html report.html',
+    writes: 'report.html',
+  },
+  'check store/latest/history.edn': { ...validHistory },
+  'check history.json --model list-append --level serializable': { ...validHistory },
+  'check jepsen.log.gz': { code: 1, prints: /^FAIL: the history breaks linearizability\.$/m },
+
+  // The other verbs.
+  doctor: { code: 0, prints: /^ +etcd +ready: /m },
+  init: { code: 0, prints: /^wrote lightcone\/my-system\.ts$/m, cwd: 'new-system' },
+  'plan examples/plans/shop.yaml': { code: 4, prints: /NOT MET: writes within 250 ms; from singapore/m },
+  'events at 2026-12-22T12:00 --store bank.db --state examples/bank/bank.ts': { code: 0, prints: /"ann": ?0/m },
+  'events replay --store bank.db --tag ann': { code: 0, prints: /^\{"position":1,.*"type":"Opened"/m },
+  'events verify --store bank.db': { code: 0, prints: /^bank\.db is whole: 1 event/m },
+  'events export --store bank.db --out bank.jsonl': { code: 0, prints: /^$/, writes: 'bank.jsonl' },
+  'events import bank.jsonl --store copy.db': {
+    code: 0,
+    prints: /^1 events? imported into copy\.db$/m,
+    after: 'events export --store bank.db --out bank.jsonl',
+  },
+  'plan init': { code: 0, prints: /^wrote plan\.yaml$/m },
+  'plan init cluster.yaml --from kubernetes:nodes.json': { code: 0, prints: /^wrote cluster\.yaml$/m },
+  'plan examples/plans/shop.yaml --lose frankfurt': { code: 0, prints: /^shop without frankfurt: writes go on\./m },
+  'plan audit examples/plans/shop.yaml': { code: 0, prints: /^shop: 0 errors, \d+ other findings/m },
+  'watch init': { code: 0, prints: /^wrote watch\.yaml$/m, cwd: 'new-watch' },
+  'watch --once --config watch.yaml': { code: 3, prints: /^Not known: \S+ refuses connections/m },
+  'watch rules --url https://watch.example.org': { code: 0, prints: /- alert: LightconeSplitBrain$/m },
+  'watch dashboard': { code: 0, prints: /"uid": "lightcone-watch"/m },
+};
