@@ -5,14 +5,16 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config';
 import { isPure, moduleOf, root } from './tools/modules.ts';
 
 /**
- * Starting a process and loading the sources costs more than most test files do, so files share workers. A file gets a
- * process of its own if it may change that process: with mocks or fake timers, by simulating programs, or by being long.
+ * Starting a process and loading the sources costs more than most test files do, so the files of `npm test` share workers.
+ * Simulated programs patch Node.js, and share only with each other. A file runs alone if it uses `vi` (mocks, fake timers)
+ * or says in a comment that it "needs its own process".
  */
-function workersOf(path: string): 'own process' | 'shared' | 'shared, pure' {
+function workersOf(path: string): 'own process' | 'programs' | 'shared' | 'shared, pure' {
   if (!path.endsWith('.test.ts')) return 'own process';
+  const text = readFileSync(join(root, path), 'utf8');
+  if (/\bvi\.\w|needs its own process/.test(text)) return 'own process';
   const module = moduleOf(path);
-  if (module === 'programs') return 'own process';
-  if (/\bvi\.\w|\/programs\/|terminals\.ts/.test(readFileSync(join(root, path), 'utf8'))) return 'own process';
+  if (module === 'programs' || text.includes('/programs/')) return 'programs';
   return module !== null && isPure(module) ? 'shared, pure' : 'shared';
 }
 
@@ -25,6 +27,10 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
       env,
       testTimeout: timeoutMinutes * 60_000,
       hookTimeout: timeoutMinutes * 60_000,
+      // The default of one second is too short for a busy machine.
+      expect: { poll: { timeout: 60_000 } },
+      // Of the tests that a file marks as concurrent.
+      maxConcurrency: 3,
       // Tests with real servers wait more than they work. Vitest would take a share of more than 100 % for 100 %.
       maxWorkers: Math.ceil(1.5 * availableParallelism()),
       experimental: {

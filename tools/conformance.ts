@@ -33,8 +33,10 @@ const NAMES = [
   'thread-pool',
   'simulate-program',
   'check-program',
+  'other-process',
 ];
-const TESTS = [...NAMES.map((name) => `src/programs/${name}.test.ts`), 'test/examples/frameworks.test.ts'];
+/** Filters for Vitest, which match the files of every level. */
+const TESTS = [...NAMES.map((name) => `src/programs/${name}.`), 'test/examples/frameworks.'];
 /** Each seed has to repeat, slowed down at random. */
 const EXAMPLE = 'bin/lightcone.js simulate ./examples/notes-service/program.ts --faults none --seeds 10 --jitter'.split(' ');
 
@@ -53,7 +55,12 @@ function testsOn(node: string, env: NodeJS.ProcessEnv): Results {
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-conformance-'));
   const file = join(folder, 'results.json');
   try {
-    command('vitest', ['run', '--reporter=dot', '--reporter=json', `--outputFile=${file}`, ...TESTS], env, node);
+    command(
+      'vitest',
+      ['run', '--config=vitest.campaign.config.ts', '--reporter=dot', '--reporter=json', `--outputFile=${file}`, ...TESTS],
+      env,
+      node,
+    );
     return JSON.parse(readFileSync(file, 'utf8')) as Results;
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -93,3 +93,10 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
   'docs/guides/real-systems.md': (before) => between(before, 'proofs', proofTable()),
   'ARCHITECTURE.md': (before) => between(between(before, 'layers', layerDiagram()), 'modules', moduleTable()),
 };
+
+/** The pages whose figures take seconds of simulation. CI checks them; `npm test` checks the others. */
+export const simulatedPages: readonly string[] = [
+  'docs/reference/comparison.md',
+  'docs/reference/raft-paper.md',
+  'docs/guides/stores-without-a-leader.md',
+];

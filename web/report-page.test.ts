@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { availableParallelism, loadavg, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { htmlReport } from '../src/report/node/index.ts';
@@ -198,35 +198,6 @@ describe.skipIf(browserMissing)('the report in Chromium (skipped where /usr/bin/
       const { page, trouble } = await browser.open(write(`other-${i}`, htmlReport(document)));
       expect([i, await page.locator('main > section').count(), trouble]).toEqual([i, 6, []]);
       await page.close();
-    }
-  });
-});
-
-describe.skipIf(browserMissing)('a report of 100,000 operations', () => {
-  it('is smaller than 3 MB and opens, fully painted, within a second', async () => {
-    const html = htmlReport(documentOf(large(100_000), '100,000 operations'));
-    expect(Buffer.byteLength(html)).toBeLessThan(3_000_000);
-    const path = write('large', html);
-    const browser = await Browser.launch();
-    try {
-      const times: number[] = [];
-      const works: number[] = [];
-      // The machine may be busy with other tests: what the page takes is the least that it ever took.
-      while (times.length < 8 && !times.some((ms) => ms <= 1000)) {
-        const { page, workMs } = await browser.open(path);
-        works.push(await workMs());
-        times.push(await page.evaluate(() => performance.getEntriesByName('report-painted')[0]?.startTime ?? Number.NaN));
-        expect(await page.locator('#timeline fieldset output').innerText()).toBe('100,000 operations shown');
-        await page.close();
-      }
-      console.log(
-        `100,000 operations: ${(html.length / 1e6).toFixed(2)} MB, painted after ${times.map((ms) => ms.toFixed(0)).join(', ')} ms, own work ${works.map((ms) => ms.toFixed(0)).join(', ')} ms`,
-      );
-      expect(Math.min(...works)).toBeLessThanOrEqual(1000);
-      // With more work than processors the clock measures the others: then the page's own work has to do.
-      if ((loadavg()[0] ?? 0) <= availableParallelism()) expect(Math.min(...times)).toBeLessThanOrEqual(1000);
-    } finally {
-      await browser.close();
     }
   });
 });

@@ -4,6 +4,7 @@ import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LightconeError } from '../core/index.ts';
+import { run } from './shell/main.ts';
 import type { Io } from './shell/verb.ts';
 
 export { protocolNamed, protocolNames } from './simulate/protocols.ts';
@@ -41,6 +42,16 @@ export function recordingIo(environment: Io['environment'] = {}): RecordingIo {
   };
 }
 
+/** Runs a command line in this process. */
+export async function runInProcess(line: string): Promise<{ code: number; out: string; err: string }> {
+  const io = recordingIo();
+  const code = await run(line.split(' '), io);
+  return { code, out: io.outText(), err: io.errText() };
+}
+
+/** The command that a run says repeats it, as a line for `runInProcess`. */
+export const rerunOf = (out: string): string => /again: npx lightcone (.*)/i.exec(out)?.[1] ?? 'none';
+
 /** `my-system.ts` and its service in a folder, on the sources instead of an installed package. */
 export function writeExampleSystem(folder: string): void {
   const example = fileURLToPath(new URL('../../examples/my-service/', import.meta.url));
@@ -58,6 +69,20 @@ export interface Ended {
   readonly out: string;
   readonly err: string;
 }
+
+/** The exit code is 130 also where SIGINT itself ended the process. */
+export const ended = (child: ChildProcess): Promise<Ended> =>
+  new Promise((resolve) => {
+    let out = '';
+    let err = '';
+    child.stdout?.on('data', (chunk) => {
+      out += chunk;
+    });
+    child.stderr?.on('data', (chunk) => {
+      err += chunk;
+    });
+    child.once('close', (code, signal) => resolve({ code: code ?? (signal === 'SIGINT' ? 130 : null), out, err }));
+  });
 
 export interface Started {
   readonly child: ChildProcess;

@@ -1,7 +1,8 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import type { Value } from '../core/index.ts';
 import { type Fault, faultKinds } from '../scenario/index.ts';
 import { type SystemHooks, supportedFaults, unsupported } from './capabilities.ts';
@@ -59,7 +60,7 @@ afterEach(async () => {
 });
 
 const home = (node: string): string => join(directory, node);
-const starts = (node: string): number => readFileSync(join(home(node), 'starts'), 'utf8').length;
+const starts = (node: string): number => statSync(join(home(node), 'starts'), { throwIfNoEntry: false })?.size ?? 0;
 const said = (node: string): string[] =>
   readFileSync(join(directory, `${node}.log`), 'utf8')
     .trim()
@@ -90,7 +91,7 @@ const system: SystemHooks = {
 
 async function startAll(names: readonly string[]): Promise<void> {
   for (const node of names) await system.startNode(node);
-  await until(() => names.every((node) => existsSync(join(home(node), 'starts'))), 15_000);
+  await until(() => names.every((node) => starts(node) > 0));
 }
 
 function run(faults: readonly Fault[], durationMs: number, more: Partial<CarryOutOptions> = {}): Promise<ScheduleResult> {
@@ -111,6 +112,20 @@ function run(faults: readonly Fault[], durationMs: number, more: Partial<CarryOu
   });
 }
 
+/** Keeps the faults in force until each has begun and `meanwhile` is done, however long that takes. */
+async function hold(faults: readonly Fault[], meanwhile: () => unknown = () => {}): Promise<ScheduleResult> {
+  const release = new AbortController();
+  const running = run(faults, 600_000, { signal: release.signal });
+  try {
+    await until(() => events.length >= faults.length);
+    await meanwhile();
+  } finally {
+    release.abort();
+    await running;
+  }
+  return running;
+}
+
 const told = (): unknown[] => events.map(({ phase, fault, carriedOut: { verified } }) => [phase, fault, verified]);
 
 describe('links', () => {
@@ -122,14 +137,13 @@ describe('links', () => {
     ['isolate', { fault: 'partition', shape: 'isolate', node: 'leader', atMs: 0 }, 8],
   ];
   it.each(shapes)('a partition is carried out, verified over each link, and healed: %s', async (_, fault, cut) => {
-    const result = await run([{ ...fault, forMs: 1000 }], 1200);
+    const result = await hold([fault]);
     expect(events.map(({ carriedOut: { verified, probed } }) => [verified, probed])).toEqual([
       [true, cut],
       [true, cut],
     ]);
     expect(JSON.stringify(result.resolved)).not.toMatch(/leader|minority|all/);
-    // Long before it ends, on a busy machine too.
-    expect(events[0]?.carriedOut.inForceMs).toBeLessThan(500);
+    expect(events[0]?.carriedOut.inForceMs).toBeLessThan(byLevel({ test: 60_000, all: 500 }));
     expect(result).toMatchObject({ changes: 2, verified: 2, refuted: 0 });
   });
 
@@ -137,13 +151,13 @@ describe('links', () => {
     const seen: boolean[] = [];
     const faults: Fault[] = [
       { fault: 'partition', shape: 'isolate', node: 'n1', atMs: 0, forMs: 150 },
-      { fault: 'partition', shape: 'groups', groups: [['n1', 'n2']], atMs: 100, forMs: 250 },
+      { fault: 'partition', shape: 'groups', groups: [['n1', 'n2']], atMs: 100 },
     ];
-    const running = run(faults, 500);
-    await until(() => events.some(({ phase }) => phase === 'end'));
-    seen.push(await links.probe('n1', 'n3', 50), await links.probe('n1', 'n2', 1000));
-    await running;
-    seen.push(await links.probe('n1', 'n3', 1000));
+    await hold(faults, async () => {
+      await until(() => events.some(({ phase }) => phase === 'end'));
+      seen.push(await links.probe('n1', 'n3', 50), await links.probe('n1', 'n2', 30_000));
+    });
+    seen.push(await links.probe('n1', 'n3', 30_000));
     expect(seen).toEqual([false, true, true]);
     expect(events.filter(({ carriedOut }) => carriedOut.verified === false)).toEqual([]);
   });
@@ -221,12 +235,15 @@ describe('links', () => {
 
   it('a fault for the leader waits for the end of an election and lasts as long as it was to; others go on meanwhile', async () => {
     const began = performance.now();
-    const leader = (): string | null => (performance.now() - began > 400 ? 'n3' : null);
+    const leader = (): string | null => (performance.now() - began > 400 && events.length >= 2 ? 'n3' : null);
     const faults: Fault[] = [
       { fault: 'partition', shape: 'isolate', node: 'leader', atMs: 0, forMs: 300 },
       { fault: 'partition', shape: 'isolate', node: 'n1', atMs: 50, forMs: 150 },
     ];
-    const result = await run(faults, 1500, { leader });
+    const over = new AbortController();
+    const running = run(faults, 600_000, { leader, signal: over.signal });
+    await until(() => events.length === 4).finally(() => over.abort());
+    const result = await running;
     expect(result.resolved).toMatchObject([{ node: 'n1' }, { node: 'n3', atMs: 0 }]);
     expect(events.map(({ phase, detail }) => [phase, (detail as { readonly node: string }).node])).toEqual([
       ['start', 'n1'],
@@ -237,7 +254,8 @@ describe('links', () => {
     const [, , start, end] = events.map(({ carriedOut }) => carriedOut.beganMs) as [number, number, number, number];
     expect(start).toBeGreaterThanOrEqual(400);
     expect(end - start).toBeGreaterThanOrEqual(250);
-    expect(end).toBeLessThan(1400);
+    // It ended by itself, and not with the run.
+    expect(end).toBeLessThan(byLevel({ test: 60_000, all: 1400 }));
   });
 
   it('a fault without a target now is passed over with a note', async () => {
@@ -250,17 +268,14 @@ describe('nodes', () => {
   it('are killed and started again, paused, restarted, and lose their disks', async () => {
     await startAll(['n1', 'n2', 'n3', 'n4']);
     const faults: Fault[] = [
-      { fault: 'kill', node: 'n1', atMs: 0, forMs: 3000 },
-      { fault: 'pause', node: 'leader', atMs: 0, forMs: 3000 },
+      { fault: 'kill', node: 'n1', atMs: 0 },
+      { fault: 'pause', node: 'leader', atMs: 0 },
       { fault: 'restart', node: 'n3', atMs: 0 },
-      { fault: 'disk-loss', node: 'n4', atMs: 0, forMs: 3000 },
+      { fault: 'disk-loss', node: 'n4', atMs: 0 },
       { fault: 'action', node: 'n3', name: 'promote', atMs: 0 },
     ];
-    const running = run(faults, 3500);
-    await until(() => events.length === 5);
-    expect([processes.of('n1'), processEntry(pidOf('n2'))?.state, wiped]).toEqual([[], 'T', ['n4']]);
-    await running;
-    await until(() => starts('n1') === 2 && starts('n3') === 2 && existsSync(join(home('n4'), 'starts')), 15_000);
+    await hold(faults, () => expect([processes.of('n1'), processEntry(pidOf('n2'))?.state, wiped]).toEqual([[], 'T', ['n4']]));
+    await until(() => starts('n1') === 2 && starts('n3') === 2 && starts('n4') > 0);
     expect([starts('n2'), starts('n4'), readFileSync(join(directory, 'promoted'), 'utf8')]).toEqual([1, 1, 'n3']);
     expect(told().sort()).toEqual([
       ['end', 'action', true],
@@ -279,15 +294,15 @@ describe('nodes', () => {
   it('a node that is started while it is to stand still stands still', async () => {
     await startAll(['n1']);
     const faults: Fault[] = [
-      { fault: 'pause', node: 'n1', atMs: 0, forMs: 2000 },
+      { fault: 'pause', node: 'n1', atMs: 0 },
       { fault: 'kill', node: 'n1', atMs: 50, forMs: 150 },
     ];
-    const running = run(faults, 2100);
-    await until(() => events.some(({ phase, fault }) => phase === 'end' && fault === 'kill'));
-    // The signal is sent; that the kernel has stopped it takes a moment.
-    await until(() => processEntry(pidOf('n1'))?.state === 'T', 1000);
-    await running;
-    await until(() => starts('n1') === 2, 15_000);
+    await hold(faults, async () => {
+      await until(() => events.some(({ phase, fault }) => phase === 'end' && fault === 'kill'));
+      // The signal is sent; that the kernel has stopped it takes a moment.
+      await until(() => processEntry(pidOf('n1'))?.state === 'T');
+    });
+    await until(() => starts('n1') === 2);
   });
 
   it('everything is healed at once when the run is given up', async () => {
@@ -336,11 +351,11 @@ describe('disks', () => {
   it.skipIf(!can.includes('disk-full'))('a full one refuses what would lengthen a file, until it is free again', async () => {
     await startAll(['n1']);
     await until(() => said('n1').length > 2);
-    const running = run([{ fault: 'disk-full', node: 'n1', atMs: 0, forMs: 300 }], 400);
-    await until(() => events.length === 1);
-    expect([events[0]?.carriedOut.verified, fileSizeLimit(pidOf('n1'))]).toEqual([true, '1']);
-    const before = readFileSync(join(home('n1'), 'data')).length;
-    await running;
+    let before = 0;
+    await hold([{ fault: 'disk-full', node: 'n1', atMs: 0 }], () => {
+      expect([events[0]?.carriedOut.verified, fileSizeLimit(pidOf('n1'))]).toEqual([true, '1']);
+      before = readFileSync(join(home('n1'), 'data')).length;
+    });
     expect([events[1]?.carriedOut.verified, fileSizeLimit(pidOf('n1'))]).toEqual([true, 'unlimited']);
     await until(() => readFileSync(join(home('n1'), 'data')).length > before);
   });
@@ -348,11 +363,10 @@ describe('disks', () => {
   it.skipIf(!can.includes('slow-disk'))('a slow one holds each fsync back', async () => {
     await startAll(['n1']);
     await until(() => said('n1').length > 2);
-    const running = run([{ fault: 'slow-disk', node: 'n1', syncMs: 150, atMs: 0, forMs: 1000 }], 1100);
-    await until(() => events.length === 1);
-    expect([events[0]?.carriedOut.verified, tracerOf(pidOf('n1')) > 0]).toEqual([true, true]);
-    await until(() => Number(said('n1').at(-1)) >= 150);
-    await running;
+    await hold([{ fault: 'slow-disk', node: 'n1', syncMs: 150, atMs: 0 }], async () => {
+      expect([events[0]?.carriedOut.verified, tracerOf(pidOf('n1')) > 0]).toEqual([true, true]);
+      await until(() => Number(said('n1').at(-1)) >= 150);
+    });
     expect([events[1]?.carriedOut.verified, tracerOf(pidOf('n1'))]).toEqual([true, 0]);
     await until(() => Number(said('n1').at(-1)) < 150);
   });

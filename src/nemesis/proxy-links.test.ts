@@ -205,13 +205,13 @@ describe('what else a link does', () => {
 
   it('tells an end and a reset later than the bytes before them', async () => {
     await serve('echo');
-    await links.set('a', 'b', { closeDelayMs: 300 });
+    await links.set('a', 'b', { closeDelayMs: 1500 });
     const [ends, dies] = [await client(), await client()];
     const start = performance.now();
     ends.socket.end('last');
     dies.socket.write('words');
     await until(() => server.heard.length === 9);
-    expect(performance.now() - start).toBeLessThan(250);
+    expect(server.ends).toBe(0);
     dies.socket.resetAndDestroy();
     let closed = false;
     server.sockets.at(-1)?.on('close', () => {
@@ -220,7 +220,7 @@ describe('what else a link does', () => {
     await silence();
     expect([server.ends, closed]).toEqual([0, false]);
     await until(() => server.ends === 1 && closed);
-    expect(performance.now() - start).toBeGreaterThan(295);
+    expect(performance.now() - start).toBeGreaterThan(1495);
   });
 
   it('resets where nobody listens, as a dead server does', async () => {
@@ -342,6 +342,7 @@ it('datagrams are delayed, lost and cut, each direction on its own', async () =>
     expect(performance.now() - start).toBeGreaterThan(39);
     await links.set('a', 'b', { lossRate: 0.5 });
     for (let i = 0; i < 200; i++) send('x');
+    await until(() => heard.length > 40);
     await silence();
     expect(heard.length).toBeGreaterThan(40);
     expect(heard.length).toBeLessThan(170);

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { pidFolder, readPidFiles } from './pid-files.ts';
 import { allProcesses, bootId, environmentOf, isAlive, processEntry } from './process-table.ts';
 import { reapLeftovers } from './reaper.ts';
@@ -19,7 +20,7 @@ beforeEach(() => {
 
 afterEach(async () => {
   for (const child of started.splice(0)) child.kill('SIGKILL');
-  await until(() => !hosted.some(alive), 15_000);
+  await until(() => !hosted.some(alive));
   hosted.length = 0;
   rmSync(runs, { recursive: true, force: true });
 });
@@ -57,8 +58,8 @@ async function host(end: string): Promise<Host> {
   child.stdout?.on('data', (chunk: Buffer) => {
     text += chunk.toString();
   });
-  await until(() => /^pids .*\n/m.test(text), 15_000);
-  await until(() => existsSync(join(runs, 'log')) && readFileSync(join(runs, 'log'), 'utf8').includes('up'), 15_000);
+  await until(() => /^pids .*\n/m.test(text));
+  await until(() => existsSync(join(runs, 'log')) && readFileSync(join(runs, 'log'), 'utf8').includes('up'));
   const run = readPidFiles(pidFolder(directory))[0]?.run as string;
   const marked = (): number[] => allProcesses().flatMap(({ pid }) => (environmentOf(pid, 'LIGHTCONE_RUN') === run ? [pid] : []));
   await until(() => marked().length === 4);
@@ -80,7 +81,8 @@ describe('when the host ends, all that it started ends within a second', () => {
     child.stdin?.write('end\n');
     await new Promise((resolve) => child.once('exit', resolve));
     const tookMs = await until(() => !pids.some(alive));
-    expect(tookMs).toBeLessThan(1000);
+    // A busy machine cannot keep the second.
+    expect(tookMs).toBeLessThan(byLevel({ test: 60_000, all: 1000 }));
     await until(() => !alive(watchdog) && !existsSync(pidFolder(join(runs, 'run'))));
   });
 });

@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Address } from './contract.ts';
 
 /** Resolves when `holds` does; rejects after `timeoutMs`. For what no event tells: other people's processes. */
-export async function until(holds: () => boolean, timeoutMs = 5000): Promise<number> {
+export async function until(holds: () => boolean, timeoutMs = 60_000): Promise<number> {
   const start = performance.now();
   while (!holds()) {
     if (performance.now() - start > timeoutMs) throw new Error(`not within ${timeoutMs} ms: ${holds}`);

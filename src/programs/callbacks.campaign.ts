@@ -6,7 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { simulateProgram } from './index.ts';
-import { folder, removeFolder } from './testing.ts';
+import { createFolder, folder } from './testing.ts';
+
+afterAll(createFolder());
 
 const addon = `
 #include <node_api.h>
@@ -79,7 +81,6 @@ beforeAll(() => {
   const linking = process.platform === 'darwin' ? ['-undefined', 'dynamic_lookup'] : [];
   execFileSync('cc', ['-shared', '-fPIC', ...linking, '-I', headers, '-o', 'addon.node', 'addon.c'], { cwd: folder });
 });
-afterAll(removeFolder);
 
 it.each([
   ['addon.now(overwrite)', 'overwritten'],

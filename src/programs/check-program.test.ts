@@ -1,14 +1,9 @@
-import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type CheckProgramOptions, checkProgram } from './index.ts';
-import { folder, ownEnvironment, removeFolder, run, store } from './testing.ts';
+import { createFolder, folder, store } from './testing.ts';
 
-afterAll(() => {
-  vi.unstubAllEnvs();
-  removeFolder();
-});
+afterAll(createFolder());
 
 /** Clients as they are written in a hurry: they look at no status. */
 const inAHurry: Pick<CheckProgramOptions, 'model' | 'write' | 'read'> = {
@@ -36,9 +31,9 @@ describe('checkProgram', () => {
     ) ?? ['none'];
     expect(stack).toMatch(/^ *at .*check-program\.test\.ts/m);
 
-    vi.stubEnv('LIGHTCONE_SEED', seed);
+    process.env.LIGHTCONE_SEED = seed;
+    onTestFinished(() => void delete process.env.LIGHTCONE_SEED);
     await expect(checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: ['kill'] })).rejects.toThrow(message);
-    vi.unstubAllEnvs();
   });
 
   it('resolves where no seed breaks the promise', async () => {
@@ -71,17 +66,4 @@ describe('checkProgram', () => {
   ])('refuses %j', async (wrong, sentence) => {
     await expect(checkProgram({ ...inAHurry, entry: forgetful, ...wrong })).rejects.toThrow(sentence);
   });
-});
-
-it('a run is the same in Vitest and in a process of its own, to the byte', async () => {
-  const what = `Math.random(), Date.now(), crypto.randomUUID(), process.pid, os.hostname(), os.freemem(), process.memoryUsage().rss,
-    performance.timeOrigin, performance.mark('a').startTime, performance.measure('b', 'a').duration,
-    new Intl.DateTimeFormat('en', { timeStyle: 'full' }).format(), JSON.stringify(os.networkInterfaces()), new Error('why').stack.replaceAll(import.meta.url, '')`;
-  const source = `import os from 'node:os';${store(`response.setHeader('x', encodeURIComponent([${what}].join()));`)}`;
-  const { hash } = await run('same.mjs', source, { nodes: 2, seed: 11, faults: ['partition'] });
-  const program = `import { removeFolder, run } from ${JSON.stringify(new URL('testing.ts', import.meta.url).href)};
-    console.log((await run('same.mjs', ${JSON.stringify(source)}, { nodes: 2, seed: 11, faults: ['partition'] })).hash);
-    removeFolder();`;
-  const printed = execFileSync(process.execPath, [fileURLToPath(service('alone.mjs', program))], { encoding: 'utf8', env: ownEnvironment });
-  expect(printed.trim()).toBe(hash);
 });

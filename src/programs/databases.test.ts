@@ -1,21 +1,13 @@
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import fenced from '../../examples/locked-notes/fenced.ts';
 import locked from '../../examples/locked-notes/program.ts';
-import once from '../../examples/orders/once.ts';
-import { judgeRun, runOnSystem } from '../runner/index.ts';
-import type { Scenario } from '../scenario/index.ts';
-import { findBinary } from '../systems/index.ts';
+import { byLevel } from '../../test/support/level.ts';
 import type { ProgramDefinition } from './definition.ts';
-import { realDatabases } from './real-databases.ts';
-import { programSystem } from './real-nodes.ts';
 import { searchProgram } from './search.ts';
 import { simulatedProgram } from './simulation.ts';
-import { removeFolder, run, type Trial } from './testing.ts';
+import { createFolder, run, type Trial } from './testing.ts';
 
-afterAll(removeFolder);
+afterAll(createFolder());
 
 const env: ProgramDefinition['env'] = (_self, _all, { redis }) => ({ URL: redis.url });
 const onRedis = (file: string, source: string, trial: Trial = {}): ReturnType<typeof run> =>
@@ -42,14 +34,15 @@ const nodeRedis = `import { createClient } from '${import.meta.resolve('redis')}
 const client = createClient({ url: process.env.URL }); client.connect();`;
 
 describe('services with Redis', () => {
-  // The first one in its process: nothing ran before.
-  it('repeat to the byte, alone and after fifty others', async () => {
+  // This file needs its own process, so that nothing ran before this test.
+  it('repeat to the byte, alone and after others', async () => {
+    const others = byLevel({ test: 3, all: 50 });
     const trial = { faults: ['pause', 'kill'], change: { durationMs: 200 } } as const;
     const alone = await onRedis('ioredis.mjs', store(ioredis), { ...trial, seed: 100 });
     const hashes = new Set<string>();
-    for (let seed = 1; seed <= 50; seed++) hashes.add((await onRedis('ioredis.mjs', store(ioredis), { ...trial, seed })).hash);
+    for (let seed = 1; seed <= others; seed++) hashes.add((await onRedis('ioredis.mjs', store(ioredis), { ...trial, seed })).hash);
     const again = await onRedis('ioredis.mjs', store(ioredis), { ...trial, seed: 100 });
-    expect([hashes.size, again.hash, again.steps]).toEqual([50, alone.hash, alone.steps]);
+    expect([hashes.size, again.hash, again.steps]).toEqual([others, alone.hash, alone.steps]);
   });
 
   it.each([
@@ -85,27 +78,6 @@ describe('notes behind a lock that expires', () => {
   });
 
   it('stay when only the newest holder may write', async () => {
-    expect((await search(fenced, 10)).verdict).toBe('pass');
+    expect((await search(fenced, byLevel({ test: 2, all: 10 }))).verdict).toBe('pass');
   });
-});
-
-describe('the same programs with real databases', () => {
-  const root = mkdtempSync(join(tmpdir(), 'lightcone-databases-'));
-  // PostgreSQL has a user of its own.
-  chmodSync(root, 0o711);
-  afterAll(() => rmSync(root, { recursive: true, force: true }));
-
-  const programs = [
-    ['redis', fenced, 'locked-notes'],
-    ['postgres', once, 'orders'],
-  ] as const;
-  for (const [database, program, folder] of programs) {
-    const absent = realDatabases[database].requires.some((requirement) => findBinary(requirement) === null);
-    it.skipIf(absent)(`keep their promise: ${database}${absent ? ' (not tested: its server is not installed)' : ''}`, async () => {
-      const system = programSystem(program, 'program.ts', new URL(`../../examples/${folder}/`, import.meta.url));
-      const calm = system.scenarios.calm?.({ nodes: 3, durationMs: 1500, seed: 1 }) as Scenario;
-      const result = await runOnSystem(system, calm, { root, signal: new AbortController().signal, settleMs: 0 });
-      expect(judgeRun(result, calm, system, { rerun: '' }).verdict).toBe('pass');
-    });
-  }
 });

@@ -9,11 +9,12 @@ import { Files } from './files.ts';
 import { Life } from './life.ts';
 import { simulatedProgram } from './simulation.ts';
 import { drawProgramPlan } from './subject.ts';
-import { clients, folder, removeFolder, run } from './testing.ts';
+import { clients, createFolder, folder, run } from './testing.ts';
+
+afterAll(createFolder());
 
 const place = mkdtempSync(join(tmpdir(), 'lightcone-disk-'));
 afterAll(() => {
-  removeFolder();
   rmSync(place, { recursive: true, force: true });
 });
 

@@ -2,11 +2,12 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { folder, removeFolder, run, store } from './testing.ts';
+import { createFolder, folder, run, store } from './testing.ts';
+
+afterAll(createFolder());
 
 const real = realpathSync(mkdtempSync(join(tmpdir(), 'lightcone-files-')));
 afterAll(() => {
-  removeFolder();
   rmSync(real, { recursive: true, force: true });
 });
 

@@ -2,9 +2,9 @@ import { writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { afterAll, expect, it } from 'vitest';
 import { simulateProgram } from './index.ts';
-import { folder, removeFolder } from './testing.ts';
+import { createFolder, folder } from './testing.ts';
 
-afterAll(removeFolder);
+afterAll(createFolder());
 
 const entry = new URL('patient.mjs', folder);
 writeFileSync(

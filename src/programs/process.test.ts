@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import { simulateProgram } from './index.ts';
-import { folder, removeFolder, store } from './testing.ts';
+import { createFolder, folder, store } from './testing.ts';
 
-afterAll(removeFolder);
+afterAll(createFolder());
 
 /** What `expression` is in each of two nodes, and in the first one after it was killed. */
 async function inThree(file: string, head: string, expression: string): Promise<readonly unknown[]> {

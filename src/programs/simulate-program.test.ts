@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { simulateProgram } from './index.ts';
-import { folder, ownEnvironment, removeFolder, store } from './testing.ts';
+import { createFolder, folder, ownEnvironment, store } from './testing.ts';
 
-afterAll(removeFolder);
+afterAll(createFolder());
 
 const entry = new URL('store.mjs', folder);
 writeFileSync(entry, store());

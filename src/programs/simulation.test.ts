@@ -5,9 +5,9 @@ import type { LightconeError } from '../core/index.ts';
 import { simulate } from '../simulation/index.ts';
 import { defineProgram, drawProgramPlan, inTurn, simulatedProgram } from './index.ts';
 import { refuseOtherNode } from './node-internals.ts';
-import { clients, folder, removeFolder, run, store } from './testing.ts';
+import { clients, createFolder, folder, run, store } from './testing.ts';
 
-afterAll(removeFolder);
+afterAll(createFolder());
 
 const commonJs = "const { createServer } = require('node:http');";
 const refusal = (work: () => unknown): string => {

@@ -10,8 +10,15 @@ import { TRIED } from './node-internals.ts';
 import { inTurn, simulatedProgram } from './simulation.ts';
 import { drawProgramPlan } from './subject.ts';
 
-export const folder = pathToFileURL(`${mkdtempSync(join(tmpdir(), 'lightcone-programs-'))}/`);
-export const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
+/** The folder of the current test file. Files that share a process must not share paths, because modules are cached by path. */
+export let folder: URL;
+
+/** Creates `folder`, and returns the function that removes it: `afterAll(createFolder())`. */
+export function createFolder(): () => void {
+  const created = pathToFileURL(`${mkdtempSync(join(tmpdir(), 'lightcone-programs-'))}/`);
+  folder = created;
+  return () => rmSync(created, { recursive: true, force: true });
+}
 
 /** For a process that knows nothing of the test runner. */
 export const ownEnvironment = { [TRIED]: process.env[TRIED] };

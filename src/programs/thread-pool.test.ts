@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import { simulateProgram } from './index.ts';
-import { folder, removeFolder } from './testing.ts';
+import { createFolder, folder } from './testing.ts';
 
-afterAll(removeFolder);
+afterAll(createFolder());
 
 /** What each of these gives, in words. */
 const source = `

@@ -377,13 +377,11 @@ test('a level judges transactions only', async () => {
 
 const shared = new URL('../../../shared/histories/', import.meta.url);
 
-test('recorded etcd runs, where at hand, get the verdicts of their table', async () => {
-  if (!existsSync(new URL('EXPECTED.tsv', shared))) {
-    console.log('../shared/histories is not at hand: recorded etcd runs were not judged');
-    return;
-  }
+test('recorded etcd runs, where at hand, get the verdicts of their table', async ({ skip }) => {
+  if (!existsSync(new URL('EXPECTED.tsv', shared))) skip('../shared/histories is absent');
   const lines = readFileSync(new URL('EXPECTED.tsv', shared), 'utf8').trim().split('\n').slice(1);
   expect(readdirSync(new URL('etcd/', shared)).length).toBeGreaterThan(lines.length - 1);
+  expect(lines).not.toEqual([]);
   for (const line of lines) {
     const [file, model, , , verdict] = line.split('\t') as [string, string, string, string, string];
     const report = await checkHistory({ path: new URL(file, shared).pathname, model });

@@ -287,13 +287,11 @@ test('a violation outweighs unknown, unknown outweighs pass, skip decides nothin
 
 const shared = new URL('../../../shared/histories/', import.meta.url);
 
-test('recorded etcd runs, where at hand, get the verdicts of their table', async () => {
-  if (!existsSync(new URL('EXPECTED.tsv', shared))) {
-    console.log('../shared/histories is not at hand: the recorded etcd runs were not checked');
-    return;
-  }
+test('recorded etcd runs, where at hand, get the verdicts of their table', async ({ skip }) => {
+  if (!existsSync(new URL('EXPECTED.tsv', shared))) skip('../shared/histories is absent');
   const [head, ...lines] = readFileSync(new URL('EXPECTED.tsv', shared), 'utf8').trim().split('\n');
   const columns = (head as string).split('\t');
+  expect(lines).not.toEqual([]);
   for (const line of lines) {
     const fields = line.split('\t');
     const field = (column: string) => fields[columns.indexOf(column)] as string;

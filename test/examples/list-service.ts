@@ -1,4 +1,4 @@
-/** A list that several servers keep together, each in a file: what `synced-service.test.ts` runs in the simulated world. */
+/** A list that several servers keep together, each in a file: what `synced-service.ci.ts` runs in the simulated world. */
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { AddWinsSet } from '../../src/crdt/index.ts';

@@ -10,10 +10,10 @@ import { defineWorkload } from 'lightcone/workloads';
 import { afterAll, describe, expect, it } from 'vitest';
 import accounts, { account } from '../../examples/accounts/system.ts';
 import { loopbackPorts } from '../../src/nemesis/index.ts';
+import type { Scenario } from '../../src/scenario/index.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'lightcone-own-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
-const TIMEOUT_MS = 90_000;
 
 /** Clients only withdraw, from an account that stays empty, and are told that it worked. So the first answer is a violation. */
 const overdrawing: typeof accounts = {
@@ -51,19 +51,23 @@ it('the careless service pays out the same money twice when two withdrawals arri
   }
 });
 
-describe("a workload of the caller's own on a live service", { timeout: TIMEOUT_MS }, () => {
+/** The default scenario, which here ends after its operations, however long they take. */
+const timed = accounts.scenarios.default?.({ nodes: 1, durationMs: 240_000, seed: 1 }) as Scenario;
+const counted = { ...timed, workload: { ...timed.workload, operations: 100, timeoutMs: 30_000 } };
+
+describe("a workload of the caller's own on a live service", () => {
   it('is judged by its own model', async () => {
-    const report = await checkSystem(accounts, 'default', { durationMs: 2000, root });
+    const report = await checkSystem(accounts, counted, { root });
     expect(report.checks.find(({ check }) => check === 'linearizability')?.result.verdict).toBe('pass');
     expect(report.counts.acknowledged).toBeGreaterThan(50);
   });
 
   it('shows an account that is overdrawn, and names a command that runs this test again', async () => {
-    const failed = checkSystem(overdrawing, 'default', { durationMs: 2000, root });
+    const failed = checkSystem(overdrawing, counted, { root });
     await expect(failed).rejects.toThrow('expected pass, but the verdict is violation');
     await expect(failed).rejects.toThrow('Seed 1; again: npx vitest run test/examples/own-workload.test.ts');
     const listed = execFileSync('npx', ['vitest', 'list', '--filesOnly', 'test/examples/own-workload.test.ts'], { encoding: 'utf8' });
-    expect(listed.trim().split('\n')).toEqual([expect.stringMatching(/ test\/own-workload\.test\.ts$/)]);
+    expect(listed.trim().split('\n')).toEqual([expect.stringMatching(/ test\/examples\/own-workload\.test\.ts$/)]);
   });
 
   it('is refused by name where the system does not bring it', async () => {

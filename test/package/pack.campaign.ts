@@ -51,62 +51,6 @@ describe('the project that `npx lightcone init` writes', () => {
   });
 });
 
-describe('what `npx lightcone init program` writes', () => {
-  /** A project of its own with the installed package. */
-  const project = (name: string, files: { readonly [path: string]: string }): string => {
-    const own = join(folder, name);
-    mkdirSync(join(own, 'src'), { recursive: true });
-    symlinkSync(join(home, 'node_modules'), join(own, 'node_modules'));
-    for (const [path, text] of Object.entries(files)) writeFileSync(join(own, path), text);
-    return own;
-  };
-  const lightcone = join(installed, 'bin', 'lightcone.js');
-
-  it('finds the bug of its example in an empty folder, with the command that is named and as a test', () => {
-    const own = project('empty', {});
-    const { code, out } = command('node', [lightcone, 'init', 'program'], own);
-    const [, next = '', file = ''] =
-      /^Next: npx lightcone (.*) \(finds the bug in the example\)\nAs a test: node --test (.*)$/m.exec(out) ?? [];
-    expect([code, next, file]).toEqual([0, 'simulate ./lightcone/program.mjs', 'lightcone/program.test.mjs']);
-    expect(command('node', [lightcone, ...next.split(' ')], own)).toMatchObject({
-      code: 1,
-      out: expect.stringContaining('PUT /settings/'),
-    });
-    expect(command('node', ['--test', file], own)).toMatchObject({
-      code: 1,
-      out: expect.stringContaining('; again: LIGHTCONE_SEED=1 node --test'),
-    });
-  });
-
-  it('starts the service that package.json names, in a CommonJS project and with its test runner', () => {
-    const own = project('own', {
-      'package.json': '{ "type": "commonjs", "scripts": { "start": "node src/server.js" }, "devDependencies": { "vitest": "5" } }',
-      'src/server.js': `const values = new Map();
-        require('node:http').createServer(async (request, response) => {
-          let body = '';
-          for await (const piece of request) body += piece;
-          if (request.method === 'PUT') values.set(request.url, body);
-          response.end(values.get(request.url) ?? 'null');
-        }).listen(process.env.PORT);`,
-    });
-    const { code, out } = command('node', [lightcone, 'init', 'program'], own);
-    expect([code, out]).toEqual([0, expect.stringContaining('It starts src/server.js.')]);
-    const definition = join(own, 'lightcone', 'program.mjs');
-    writeFileSync(definition, readFileSync(definition, 'utf8').replace('nodes: 3', 'nodes: 1'));
-    symlinkSync(join(root, 'node_modules', 'vitest'), join(home, 'node_modules', 'vitest'));
-    const tested = command('node', ['node_modules/vitest/vitest.mjs', 'run'], own);
-    rmSync(join(home, 'node_modules', 'vitest'));
-    expect([tested.code, tested.out]).toEqual([0, expect.stringMatching(/Tests .*1 passed/)]);
-  });
-
-  it.each([
-    [['init', 'program', 'absent.ts'], 'LC_FILE: absent.ts cannot be read: there is no such file'],
-    [['init', 'here', 'there'], 'LC_USAGE: init takes one folder: what is "there"?'],
-  ])('%j: one sentence', (words, sentence) => {
-    expect(command('node', [lightcone, ...words], home)).toEqual({ code: 2, out: '', err: `${sentence}\n` });
-  });
-});
-
 const workflow = (): { jobs: { check: { steps: { run?: string; uses?: string; with?: { path?: string } }[] } } } =>
   parse(readFileSync(join(home, '.github', 'workflows', 'lightcone.yml'), 'utf8'));
 /** A command line of a workflow, as GitHub's shell would run it. */

@@ -23,14 +23,8 @@ describe('a program written against the first version', () => {
   it.each([
     ['checkers.ts', { linearizability: 'violation', told: 3, sessions: 'pass' }],
     ['subject.ts', { acknowledged: true, right: null, hasty: 'linearizability' }],
-    ['vitest.ts', { kept: 'pass', broken: 'violation' }],
   ])('%s gives what it gave then', (name, said) => {
     expect(run('test/released/print.ts', released(name))).toEqual([`${JSON.stringify(said)}\n`, '']);
-  });
-
-  it('my-service/my-system.ts is checked by the same command', () => {
-    const [out] = run('bin/lightcone.js', 'check', released('my-service/my-system.ts'), '--time', '3s', '--seed', '2');
-    expect(out).toContain('PASS: my-service kept what it promises');
   });
 });
 

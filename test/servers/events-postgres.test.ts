@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LightconeError } from '../../src/core/index.ts';
 import { type Event, type EventStore, importEvents, openEngine, openEventStore, verifyDatabase } from '../../src/events/index.ts';
 import { contract, sqlSession } from '../../src/events/testing.ts';
+import { byLevel } from '../support/level.ts';
 import { hasPostgres, type OwnPostgres, ownPostgres } from '../support/own-postgres.ts';
 
 describe.skipIf(!hasPostgres)('events in PostgreSQL (needs its server: npx lightcone doctor)', () => {
@@ -166,13 +167,14 @@ describe.skipIf(!hasPostgres)('events in PostgreSQL (needs its server: npx light
       }),
       untilStopped(stop.signal, () => count.run(stop.signal)),
     ];
+    /** The server is killed while appends are under way, and they resume after each start. */
+    const readMore = (): Promise<void> => expect.poll(() => read.length).toBeGreaterThan(read.length + byLevel({ test: 100, all: 1000 }));
     for (let round = 0; round < 2; round++) {
-      await sleep(700);
+      await readMore();
       await server.kill();
-      await sleep(200);
       await server.start();
     }
-    await sleep(1000);
+    await readMore();
     stop.abort();
     const outcomes = (await Promise.all(working)).flat();
     await Promise.all(following);

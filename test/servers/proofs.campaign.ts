@@ -39,11 +39,21 @@ async function inTurn<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
+const isAbsent = (system: string): boolean => (doctor([systemNamed(system)])[0]?.missing.length ?? 0) > 0 && !isContinuous(process.env);
+
 const expected = ({ expect: wanted }: ProofRow): readonly string[] => (wanted === 'sometimes' ? ['pass', 'violation'] : [wanted]);
+
+it('an anomaly is reported in figures', async ({ skip }) => {
+  if (isAbsent('etcd')) skip('etcd is not installed');
+  const row = rows.find((one) => nameOf(one) === 'etcd stale-reads') as ProofRow;
+  const { run } = await runRow({ ...row, seconds: 6 }, 1, folder);
+  expect(run).toMatchObject({ verdict: 'violation', stale: expect.any(Number) });
+  expect(run.acknowledged).toBeGreaterThan(50);
+});
 
 describe('proofs and controls', () => {
   for (const row of rows) {
-    const absent = (doctor([systemNamed(row.system)])[0]?.missing.length ?? 0) > 0 && !isContinuous(process.env);
+    const absent = isAbsent(row.system);
     it.skipIf(absent).concurrent(`${nameOf(row)}: ${row.expect}${absent ? ' (not tested: its server is not installed)' : ''}`, async () => {
       const said: string[] = [];
       for (const seed of SEEDS) {

@@ -1,36 +1,8 @@
-/** The quickest proof of the table (tools/proofs) on real servers, and the table; proofs.campaign.ts runs all rows. */
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
-import { doctor, systemNamed, systems } from '../../src/systems/index.ts';
+import { describe, expect, it } from 'vitest';
+import { systemNamed, systems } from '../../src/systems/index.ts';
 import { workloads } from '../../src/workloads/index.ts';
-import { isContinuous } from '../../tools/continuous.ts';
 import { outcomeOf, type ProofRun, seenIn, spread } from '../../tools/proofs/record.ts';
 import { commandOf, nameOf, type ProofRow, rows } from '../../tools/proofs/rows.ts';
-import { runRow } from '../../tools/proofs/run-row.ts';
-
-const SECONDS = 6;
-const quick = ['etcd stale-reads'];
-
-const folder = mkdtempSync(join(tmpdir(), 'lightcone-proofs-'));
-// PostgreSQL's user must get through.
-chmodSync(folder, 0o711);
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-const missing = (system: string): boolean => (doctor([systemNamed(system)])[0]?.missing.length ?? 0) > 0;
-
-describe('an anomaly is found, in figures', () => {
-  for (const row of rows.filter((one) => quick.includes(nameOf(one)))) {
-    // In CI a server that is missing is a failure, not a skip.
-    const absent = missing(row.system) && !isContinuous(process.env);
-    it.skipIf(absent)(`${nameOf(row)}: ${row.about}${absent ? ' (not tested: its server is not installed)' : ''}`, async () => {
-      const { run } = await runRow({ ...row, seconds: SECONDS }, 1, folder);
-      expect(run).toMatchObject({ verdict: row.expect, stale: expect.any(Number) });
-      expect(run.acknowledged).toBeGreaterThan(50);
-    });
-  }
-});
 
 describe('the table', () => {
   it('names scenarios that are there, each once, and every scenario with a fault of its own is in it', () => {

@@ -30,17 +30,17 @@ describe.skipIf(etcdBinary === null)('watching etcd (needs its server: npx light
   it('one leader, whom all follow; a member that is paused is not known; without a majority nobody leads', async () => {
     const all = etcd.addresses.split(',');
     const agreed = [0, expect.stringMatching(/^One truth: \S+ \(term \d+\) is the leader; 2 followers agree\.$/)];
-    await expect.poll(() => watched(...all), { timeout: 10_000 }).toEqual(agreed);
+    await expect.poll(() => watched(...all)).toEqual(agreed);
     const [, first, second] = etcd.processes;
     for (const process of [first, second]) process?.kill('SIGSTOP');
     const lost = [
       3,
       expect.stringMatching(/^Not known: \S+ did not answer in time and \S+ did not answer in time; no other server is a leader\.$/),
     ];
-    await expect.poll(() => watched(...all), { timeout: 10_000 }).toEqual(lost);
-    await expect.poll(() => watched(all[0] as string), { timeout: 10_000 }).toEqual([3, 'Nobody leads: every server is a follower.']);
+    await expect.poll(() => watched(...all)).toEqual(lost);
+    await expect.poll(() => watched(all[0] as string)).toEqual([3, 'Nobody leads: every server is a follower.']);
     for (const process of [first, second]) process?.kill('SIGCONT');
-    await expect.poll(() => watched(...all), { timeout: 10_000 }).toEqual(agreed);
+    await expect.poll(() => watched(...all)).toEqual(agreed);
   });
 
   it('addresses of two systems are refused', async () => {

@@ -1,4 +1,4 @@
-/** `lightcone watch` and its drill on real PostgreSQL servers. */
+/** `lightcone watch` on real PostgreSQL servers. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { statusStatements } from '../../src/monitor/index.ts';
 import { server as monitored, observed } from '../../src/monitor/testing.ts';
 import { systemNamed } from '../../src/systems/index.ts';
 import { startForTest } from '../../src/systems/testing.ts';
-import { addressOf, postgresTwoPrimaries } from '../../tools/drills/postgres-two-primaries.ts';
+import { addressOf } from '../../tools/drills/postgres-two-primaries.ts';
 import { hasPostgres, type OwnPostgres, ownPostgres } from '../support/own-postgres.ts';
 
 const TIMEOUT_MS = 120_000;
@@ -36,16 +36,6 @@ describe.skipIf(!hasPostgres)('watching PostgreSQL (needs its server: npx lightc
     await session.close();
   }
 
-  // How soon is measured by `npm run drill`: here, other tests take the time.
-  it(
-    'the drill: silent as long as one server leads, and two primaries are found',
-    async () => {
-      const { foundAfterMs, falseAlerts } = await postgresTwoPrimaries.run(() => {}, new AbortController().signal);
-      expect([foundAfterMs === null, falseAlerts]).toEqual([false, []]);
-    },
-    TIMEOUT_MS,
-  );
-
   it(
     'a fail-over: the old primary has lost its synchronous standby, and is told from a second one',
     async () => {
@@ -53,9 +43,7 @@ describe.skipIf(!hasPostgres)('watching PostgreSQL (needs its server: npx lightc
       try {
         await cluster.system.actions?.promote?.('n2');
         const both = cluster.nodes.map((node) => addressOf(cluster, node));
-        await expect
-          .poll(() => watched(...both), { timeout: 10_000 })
-          .toEqual([3, expect.stringMatching(/^Fail-over under way: \S+ \(timeline 2\)/)]);
+        await expect.poll(() => watched(...both)).toEqual([3, expect.stringMatching(/^Fail-over under way: \S+ \(timeline 2\)/)]);
       } finally {
         await cluster.system.stop();
         await cluster.end();
@@ -82,7 +70,7 @@ describe.skipIf(!hasPostgres)('watching PostgreSQL (needs its server: npx lightc
       const [[table] = []] = await session.query("SELECT to_regclass('cluster_status')");
       return table == null ? null : (await session.query("SELECT count(*) FROM cluster_status WHERE role = 'primary'"))[0]?.[0];
     };
-    await expect.poll(primaries, { timeout: 20_000 }).toBe('1');
+    await expect.poll(primaries).toBe('1');
     io.interrupt();
     expect([await ended, io.errText()]).toEqual([130, expect.stringMatching(/^interrupted: after \d+ looks\n$/)]);
     const odd = observed(0, [monitored("it's \\", 'primary'), { node: 'b', silence: 'did not answer in time' }]);

@@ -75,7 +75,7 @@ describe.skipIf(!hasOpenssl)('encrypted connections of watch (needs openssl)', (
     it('an expired certificate and a port without encryption are told apart', async () => {
       const [expired, plain] = [await serving('expired', answer), await serving(null, answer)];
       const cluster = { ...more, tls: { caFile } };
-      await expect.poll(() => watched(`${scheme}://${expired.at}`, cluster), { timeout: 20_000 }).toContain('has expired');
+      await expect.poll(() => watched(`${scheme}://${expired.at}`, cluster)).toContain('has expired');
       expect(await watched(`${scheme}://${plain.at}`, cluster)).toContain('offers no encryption at this port');
     });
   });

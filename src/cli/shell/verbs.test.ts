@@ -2,24 +2,16 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { parseReplay, simulate } from '../../simulation/index.ts';
 import { protocolNamed } from '../simulate/protocols.ts';
 import { untilMs } from '../simulate/simulate.ts';
-import { recordingIo } from '../testing.ts';
+import { rerunOf as again, runInProcess as lightcone, recordingIo } from '../testing.ts';
 import { run } from './main.ts';
 import { rerunCommand } from './rerun.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-verbs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-async function lightcone(line: string): Promise<{ code: number; out: string; err: string }> {
-  const io = recordingIo();
-  const code = await run(line.split(' '), io);
-  return { code, out: io.outText(), err: io.errText() };
-}
-
-/** The command that a run says repeats it, as a line for `lightcone`. */
-const again = (out: string): string => /again: npx lightcone (.*)/i.exec(out)?.[1] ?? 'none';
 
 describe('lightcone simulate', () => {
   it('a correct Raft passes, and says what its runs reached', async () => {
@@ -42,17 +34,16 @@ describe('lightcone simulate', () => {
     expect([timed.out, again(timed.out)]).toEqual([expect.stringMatching(/: seeds from 77 on\. /), 'simulate raft --seed 77']);
   });
 
-  it.each(['double-vote', 'no-up-to-date-check', 'ack-before-persist'])(
-    'finds %s, makes it small, and names the command that repeats it',
-    async (mutant) => {
-      const first = await lightcone(`simulate raft --mutant ${mutant}`);
-      expect([first.code, first.out]).toEqual([1, expect.stringMatching(/^VIOLATION {2}[a-z-]+ at seed \d+, step [\d,]+/m)]);
-      expect(first.out).toMatch(/^Shrunk to \d+ of \d+ nodes, \d+ of \d+ faults/m);
-      const second = await lightcone(again(first.out));
-      const violation = (out: string): string | undefined => /^VIOLATION {2}([a-z-]+ at seed \d+, step [\d,]+)/m.exec(out)?.[1];
-      expect([second.code, violation(second.out)]).toEqual([1, violation(first.out)]);
-    },
-  );
+  it.each(
+    byLevel({ test: ['no-up-to-date-check', 'ack-before-persist'], all: ['double-vote', 'no-up-to-date-check', 'ack-before-persist'] }),
+  )('finds %s, makes it small, and names the command that repeats it', async (mutant) => {
+    const first = await lightcone(`simulate raft --mutant ${mutant}`);
+    expect([first.code, first.out]).toEqual([1, expect.stringMatching(/^VIOLATION {2}[a-z-]+ at seed \d+, step [\d,]+/m)]);
+    expect(first.out).toMatch(/^Shrunk to \d+ of \d+ nodes, \d+ of \d+ faults/m);
+    const second = await lightcone(again(first.out));
+    const violation = (out: string): string | undefined => /^VIOLATION {2}([a-z-]+ at seed \d+, step [\d,]+)/m.exec(out)?.[1];
+    expect([second.code, violation(second.out)]).toEqual([1, violation(first.out)]);
+  });
 
   it('liars leave somebody honest to be judged', async () => {
     const { code, err } = await lightcone('simulate pbft --nodes 4 --liars 4');
@@ -104,27 +95,6 @@ describe('lightcone simulate', () => {
   it('explores small worlds, and tells the shortest way to what is broken', async () => {
     const { code, out } = await lightcone('simulate raft --explore --mutant double-vote');
     expect([code, out]).toEqual([1, expect.stringMatching(/^VIOLATION {2}election-safety, after \d+ actions:/m)]);
-  });
-
-  it('two-phase commit passes; a mutant of it is found, made small, and its run named', async () => {
-    const passed = await lightcone('simulate 2pc --seeds 5 --faults kill,partition --nodes 3');
-    expect([passed.code, passed.out]).toEqual([0, expect.stringMatching(/^PASS {4}no violation in 5 seeds/m)]);
-    const first = await lightcone('simulate 2pc --mutant commit-on-missing-vote');
-    expect([first.code, first.out]).toEqual([1, expect.stringMatching(/^VIOLATION {2}validity at seed \d+, step [\d,]+/m)]);
-    expect(first.out).toMatch(/│.* vote tx=/);
-    expect((await lightcone(again(first.out))).code).toBe(1);
-    const listed = await lightcone('simulate 2pc --mutant list --json');
-    expect((JSON.parse(listed.out) as { id: string }[]).map(({ id }) => id)).toContain('decision-not-persisted');
-    const explored = await lightcone('simulate 2pc --explore --nodes 2');
-    expect([explored.code, explored.out]).toEqual([0, expect.stringMatching(/^PASS +consistent, agreement/m)]);
-  });
-
-  it('exploring a correct Raft says which runs were all seen, and passes within those bounds', async () => {
-    const { code, out } = await lightcone('simulate raft --explore --nodes 2 --until 5m');
-    expect([code, out]).toEqual([0, expect.stringMatching(/^PASS +election-safety, .* hold in every run\nwithin the bounds marked PASS/m)]);
-    expect(out).toMatch(/^ {2}PASS +2 nodes, at most 1 timer that fires, 1 crash, 1 lost message, 1 request;[^:]*:\n +all [\d,]+ states/m);
-    const cut = await lightcone('simulate raft --explore --until 500ms');
-    expect([cut.code, cut.out]).toEqual([3, expect.stringMatching(/^UNKNOWN /m)]);
   });
 
   it('Ctrl-C says what was done so far', async () => {

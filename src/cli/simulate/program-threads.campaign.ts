@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { searchProgram, simulatedProgram } from '../../programs/index.ts';
-import { folder, removeFolder, store } from '../../programs/testing.ts';
+import { createFolder, folder, store } from '../../programs/testing.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { seedsInThreads } from './program-threads.ts';
 
-afterAll(removeFolder);
+afterAll(createFolder());
 
 const program = (entry: string): string => `export default {
   entry: './${entry}',

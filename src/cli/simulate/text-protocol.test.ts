@@ -1,4 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { crdtMutantsOf } from '../../catalog/index.ts';
 import { campaign } from '../../simulation/index.ts';
 import { text } from './text-protocol.ts';
@@ -8,7 +9,11 @@ beforeAll(async () => text.load?.());
 it('a shared text keeps every line under all faults, and a run repeats exactly', () => {
   const run = () => {
     const hashes: string[] = [];
-    const { failures, acknowledged } = campaign({ subject: text.subject(), seeds: 6, onRun: (_, { hash }) => void hashes.push(hash) });
+    const { failures, acknowledged } = campaign({
+      subject: text.subject(),
+      seeds: byLevel({ test: 2, all: 6 }),
+      onRun: (_, { hash }) => void hashes.push(hash),
+    });
     expect(failures).toEqual([]);
     expect(acknowledged).toBeGreaterThan(100);
     return hashes;

@@ -74,7 +74,7 @@ it('two leaders: an alert on standard output and at a webhook, with a page that 
   expect(await ended).toBe(130);
   expect(io.outText() + io.errText()).not.toContain('secret');
   expect(readRecording(join(folder, 'seen')).observations.at(-1)).toMatchObject({ cluster: 'etcd', finding: { state: 'split-brain' } });
-  await expect(fetch(`${url}/livez`)).rejects.toThrow();
+  await expect(fetch(`${url}/livez`)).rejects.toThrow('fetch failed');
 });
 
 it('a folder belongs to one watch, and is free again after kill -9', async () => {

@@ -2,12 +2,15 @@ import { createRequire } from 'node:module';
 import type { AddressInfo, Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { type Simulation, simulateProgram } from '../simulate-program.ts';
-import { removeFolder, run, store, type Trial } from '../testing.ts';
+import { createFolder, run, store, type Trial } from '../testing.ts';
 import { prepareEngine, readyEngine } from './engine.ts';
 import { postgresInWords } from './in-words.ts';
 import { refusedIn } from './one-session.ts';
 import { createPostgres } from './server.ts';
+
+afterAll(createFolder());
 
 interface Client {
   connect(): Promise<void>;
@@ -16,8 +19,6 @@ interface Client {
   end(): Promise<void>;
 }
 const { Client } = createRequire(import.meta.url)('pg') as { readonly Client: new (options: object) => Client };
-
-afterAll(removeFolder);
 
 describe('services with PostgreSQL', () => {
   const connect = `const { default: pg } = await import('${import.meta.resolve('pg')}');
@@ -29,16 +30,17 @@ describe('services with PostgreSQL', () => {
       more: { databases: ['postgres'], env: (_self, _all, { postgres }) => ({ URL: postgres.url }) },
     });
 
-  // The first one in its process: nothing ran before.
-  it('repeat to the byte, alone and after fifty others', async () => {
+  // This file needs its own process, so that nothing ran before this test.
+  it('repeat to the byte, alone and after others', async () => {
+    const others = byLevel({ test: 3, all: 50 });
     const trial = { faults: ['pause', 'partition'], change: { durationMs: 200 } } as const;
     const sql =
       'CREATE TABLE IF NOT EXISTS t (id serial, at timestamptz, r float, u uuid); INSERT INTO t (at, r, u) VALUES (now(), random(), gen_random_uuid()); SELECT * FROM t';
     const alone = await ask(sql, { ...trial, seed: 100 });
     const hashes = new Set<string>();
-    for (let seed = 1; seed <= 50; seed++) hashes.add((await ask(sql, { ...trial, seed })).hash);
+    for (let seed = 1; seed <= others; seed++) hashes.add((await ask(sql, { ...trial, seed })).hash);
     const again = await ask(sql, { ...trial, seed: 100 });
-    expect([hashes.size, again.hash, again.steps]).toEqual([50, alone.hash, alone.steps]);
+    expect([hashes.size, again.hash, again.steps]).toEqual([others, alone.hash, alone.steps]);
   });
 
   it('wait for the transactions of others, and are told where they would wait for their own', async () => {
@@ -91,7 +93,7 @@ describe('orders', () => {
 
   it('are there twice if their COMMIT is not answered, and they are tried again', () =>
     expect(orders(cutOff, 40)).rejects.toThrow("expected [ 'book', 'book' ] to deeply equal [ 'book' ]"));
-  it('are there once if all attempts have one number', () => orders(cutOff, 40, { ONCE: 'yes' }));
+  it('are there once if all attempts have one number', () => orders(cutOff, byLevel({ test: 12, all: 40 }), { ONCE: 'yes' }));
   it('that were committed survive that PostgreSQL is killed', () => orders(survives, 3));
 });
 
@@ -140,7 +142,7 @@ describe('the one session for all clients', () => {
     }
     expect(await count(c)).toEqual([{ count: 1 }]);
     await sleep(1);
-    await expect(b.query('COMMIT')).rejects.toThrow();
+    await expect(b.query('COMMIT')).rejects.toThrow(/connection/i);
   });
 
   it('has the settings of the client whose turn it is', async () => {

@@ -4,7 +4,9 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FaultAction } from '../../scenario/index.ts';
 import { type Simulation, simulateProgram } from '../simulate-program.ts';
-import { folder, removeFolder } from '../testing.ts';
+import { createFolder, folder } from '../testing.ts';
+
+afterAll(createFolder());
 
 /** Does as it is told: code, in which `open` opens a database, and the first one is `db`. */
 const service = `
@@ -25,7 +27,6 @@ createServer(async (request, response) => {
 `;
 
 beforeAll(() => writeFileSync(new URL('told.mjs', folder), service));
-afterAll(removeFolder);
 
 type Tell = (code: string) => Promise<unknown>;
 

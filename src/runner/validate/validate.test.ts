@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { raftSubject } from '../../catalog/index.ts';
 import { Raft } from '../../protocols/raft/index.ts';
 import { OK, type TraceView } from '../../trace/index.ts';
@@ -23,7 +24,7 @@ const verdicts = (results: Map<string, TestResult>): Record<string, string> =>
   Object.fromEntries([...results].map(([name, result]) => [name, result.verdict]));
 
 test('Raft passes what it promises; what it does not promise is skipped with the reason; fields are the mission’s', async () => {
-  for (const seed of [1, 2, 3]) {
+  for (const seed of byLevel({ test: [1], all: [1, 2, 3] })) {
     const report = await validate(raft, { ...quick, seed });
     expect(report.results.map(({ test: name, verdict, reason }) => [name, verdict, reason ?? ''])).toEqual([
       ['network_partition_byzantine', 'SKIP', 'Raft tolerates crashes, not lies: needs a BFT protocol'],
@@ -73,7 +74,7 @@ test('the side without a majority answers writes, and never with ok', async () =
 });
 
 test('other sizes: an even split has no majority, and there nobody has to lead and nobody may acknowledge', async () => {
-  for (const nodes of [3, 4, 7]) {
+  for (const nodes of byLevel({ test: [3, 4], all: [3, 4, 7] })) {
     const results = await resultsOf(simulatorTarget(raftSubject(), nodes, 'crashes'));
     for (const [name, { verdict, reason }] of results) expect([name, verdict === 'FAIL' ? reason : '']).toEqual([name, '']);
   }
@@ -189,6 +190,7 @@ test('mutants of Raft fail the suite', async () => {
     for (const seed of [1, 2, 3]) {
       const report = await validate(simulatorTarget(raftSubject({ raft: mutant }), 5, 'crashes'), { ...quick, seed });
       for (const result of report.results) if (result.verdict === 'FAIL') failed.add(result.test);
+      if (failed.has('split_brain_prevention')) break;
     }
     return [...failed];
   };

@@ -41,6 +41,6 @@ it('a server that takes longer to let a client in than an operation may last is 
   const client = postgresClient([loopback((server.address() as { port: number }).port)], { ...options, timeoutMs: 200 }, {});
   closing.push(() => client.close());
   expect(await client.invoke({ f: 'add', value: 1 })).toEqual({ outcome: 'fail', code: 'LC_TIMEOUT' });
-  await expect.poll(() => client.invoke({ f: 'add', value: 2 }), { timeout: 5000 }).toEqual({ outcome: 'ok' });
+  await expect.poll(() => client.invoke({ f: 'add', value: 2 })).toEqual({ outcome: 'ok' });
   expect(connections).toBe(1);
 });

@@ -371,10 +371,17 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
       const client = await connect(address);
       await client.query('BEGIN');
       // The time-out applies to the statement that waits for the lock, so the speed of the others does not matter.
-      const query = (config: pg.QueryConfig) =>
-        client.query(config.text.includes('lightcone.append') ? ({ ...config, query_timeout: 1 } as pg.QueryConfig) : config);
+      const sent: Promise<unknown>[] = [];
+      const query = (config: pg.QueryConfig) => {
+        const answer = client.query(
+          config.text.includes('lightcone.append') ? ({ ...config, query_timeout: 1 } as pg.QueryConfig) : config,
+        );
+        sent.push(answer);
+        return answer;
+      };
       await expect(store.handle({ ...sum, decide: () => paid(2) }, null, 'b', { transaction: { query } })).rejects.toThrow('timeout');
-      await other.query('COMMIT');
+      // pg warns of a statement that is sent while others wait in its queue.
+      await Promise.all([Promise.allSettled(sent), other.query('COMMIT')]);
       expect([(await client.query('COMMIT')).command, cents(await all(store.read()))]).toEqual(['ROLLBACK', [1]]);
     });
 

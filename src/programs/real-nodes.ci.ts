@@ -5,11 +5,12 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { judgeRun, runOnSystem, type SystemReport } from '../runner/index.ts';
 import type { ProgramDefinition } from './definition.ts';
 import { programSystem } from './real-nodes.ts';
-import { clients, folder, removeFolder, store } from './testing.ts';
+import { clients, createFolder, folder, store } from './testing.ts';
+
+afterAll(createFolder());
 
 const root = mkdtempSync(join(tmpdir(), 'lightcone-real-nodes-'));
 afterAll(() => {
-  removeFolder();
   rmSync(root, { recursive: true, force: true });
 });
 

@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { folder, ownEnvironment, removeFolder } from './testing.ts';
+import { createFolder, folder, ownEnvironment } from './testing.ts';
 
-afterAll(removeFolder);
+afterAll(createFolder());
 
 const addons = fileURLToPath(new URL('../../node_modules/@rolldown/binding-*/*.node', import.meta.url));
 

@@ -1,0 +1,34 @@
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import fenced from '../../examples/locked-notes/fenced.ts';
+import once from '../../examples/orders/once.ts';
+import { judgeRun, runOnSystem } from '../runner/index.ts';
+import type { Scenario } from '../scenario/index.ts';
+import { findBinary } from '../systems/index.ts';
+import { realDatabases } from './real-databases.ts';
+import { programSystem } from './real-nodes.ts';
+
+describe('the same programs with real databases', () => {
+  const root = mkdtempSync(join(tmpdir(), 'lightcone-databases-'));
+  // PostgreSQL has a user of its own.
+  chmodSync(root, 0o711);
+  afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+  const programs = [
+    ['redis', fenced, 'locked-notes'],
+    ['postgres', once, 'orders'],
+  ] as const;
+  for (const [database, program, folder] of programs) {
+    const absent = realDatabases[database].requires.some((requirement) => findBinary(requirement) === null);
+    it.skipIf(absent)(`keep their promise: ${database}${absent ? ' (not tested: its server is not installed)' : ''}`, async () => {
+      const system = programSystem(program, 'program.ts', new URL(`../../examples/${folder}/`, import.meta.url));
+      const timed = system.scenarios.calm?.({ nodes: 3, durationMs: 240_000, seed: 1 }) as Scenario;
+      // The run ends after these operations, however long they take.
+      const calm = { ...timed, workload: { ...timed.workload, operations: 150, timeoutMs: 30_000 } };
+      const result = await runOnSystem(system, calm, { root, signal: new AbortController().signal, settleMs: 0 });
+      expect(judgeRun(result, calm, system, { rerun: '' }).verdict).toBe('pass');
+    });
+  }
+});
