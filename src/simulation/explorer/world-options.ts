@@ -68,10 +68,3 @@ export interface WorldOptions {
   ignores?(node: Node<unknown, unknown, unknown>, from: NodeId, message: unknown): boolean;
   readonly observer?: HistoryObserver<unknown>;
 }
-
-export const noBounds: WorldBounds = {
-  timers: Number.POSITIVE_INFINITY,
-  crashes: Number.POSITIVE_INFINITY,
-  drops: Number.POSITIVE_INFINITY,
-  duplicates: Number.POSITIVE_INFINITY,
-};

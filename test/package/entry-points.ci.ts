@@ -1,0 +1,125 @@
+/** The installed package is complete, and each entry point loads only what it needs, in Node.js and in a browser. */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { Browser, browserMissing } from '../../web/browser.ts';
+import { bundleForBrowser } from '../support/browser-bundle.ts';
+import { command, installedPackage, systemNode } from '../support/installed-package.ts';
+
+const { home, installed } = installedPackage();
+
+const read = (path: string): string => readFileSync(join(installed, path), 'utf8');
+const shipped = (name: RegExp): string[] =>
+  readdirSync(installed, { recursive: true, encoding: 'utf8' }).filter((path) => name.test(path) && !path.startsWith('node_modules'));
+
+/** The files that `pattern` names in the file, as paths in the package. */
+const targetsIn = (path: string, pattern: RegExp): string[] =>
+  [...read(path).matchAll(pattern)].map(([, target = '']) => join(dirname(path), target));
+
+const IMPORT = /^(?:(?:import|export) [^;]*?from |import |(?! \*).*\bimport\()["'](\.[^"']+)["']/gm;
+const manifest = () => JSON.parse(read('package.json'));
+
+describe('the files of the package', () => {
+  it.each([
+    ['import', /^(dist|bin)\/.*\.js$/, IMPORT, 1000],
+    ['link', /\.md$/, /\]\((?!https?:|#)([^)#\s]+)/g, 100],
+  ] as const)('every %s leads to a shipped file', (_, name, pattern, least) => {
+    const targets = shipped(name).flatMap((path) => targetsIn(path, pattern).map((target) => ({ path, target })));
+    expect(targets.length).toBeGreaterThan(least);
+    expect(targets.filter(({ target }) => !existsSync(join(installed, target)))).toEqual([]);
+  });
+
+  it('every import of a declaration leads to a shipped declaration, and no file names a source map', () => {
+    const targets = shipped(/^dist\/.*\.d\.ts$/).flatMap((path) => targetsIn(path, IMPORT));
+    expect(targets.length).toBeGreaterThan(1000);
+    expect(targets.filter((target) => !existsSync(join(installed, target.replace(/\.[jt]s$/, '.d.ts'))))).toEqual([]);
+    expect(shipped(/^dist\/.*\.js$/).filter((path) => /^\/\/# sourceMappingURL/m.test(read(path)))).toEqual([]);
+  });
+
+  it('all code is reached from an entry point, the command, or a script that `sideEffects` lists', () => {
+    const scripts = manifest().sideEffects.filter((path: string) => !path.includes('*'));
+    const reached = new Set([
+      ...shipped(/^dist\/api\/.*\.js$/),
+      'dist/cli/shell/process-io.js',
+      ...scripts.map((path: string) => join(path)),
+    ]);
+    for (const path of reached) for (const target of targetsIn(path, IMPORT)) reached.add(target);
+    // A file of types compiles to its comments and `export {};`.
+    const hasCode = (path: string): boolean =>
+      read(path)
+        .replace(/\/\*.*?\*\//gs, '')
+        .trim() !== 'export {};';
+    expect(shipped(/^dist\/.*\.js$/).filter((path) => !reached.has(path) && hasCode(path))).toEqual([]);
+  });
+});
+
+describe('in Node.js', () => {
+  it.each(['lightcone', 'lightcone/programs'])('%s loads no protocol that the simulator has built in', (entry) => {
+    const program = `
+      import { registerHooks } from 'node:module';
+      registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
+      await import('${entry}');`;
+    const { code, out, err } = command('node', ['--input-type=module', '-e', program], home);
+    expect([code, err, out]).toEqual([0, '', expect.stringContaining('/dist/programs/check-program.js')]);
+    // The root entry has Membership, which runs the gossip protocol.
+    const unwanted = entry === 'lightcone' ? /\/dist\/(catalog|.*verify\/|protocols\/(?!gossip))/ : /\/dist\/(catalog|protocols|crdt)\//;
+    expect(out.split('\n').filter((url) => unwanted.test(url))).toEqual([]);
+  });
+
+  it("the root entry loads silently on the system's own Node.js, which may be 20", () => {
+    const program = "console.log(typeof (await import('lightcone')).checkOperations)";
+    expect(command(systemNode, ['--input-type=module', '-e', program], home)).toEqual({ code: 0, out: 'function\n', err: '' });
+  });
+
+  it("the command resolves `lightcone` in a user's module", () => {
+    const protocol = read('examples/my-protocol/my-protocol.ts').replace("'lightcone/simulation'", "'lightcone'");
+    expect(protocol).toContain("from 'lightcone';");
+    writeFileSync(join(home, 'protocol.ts'), protocol);
+    const { code, out } = command('node', [join(installed, 'bin', 'lightcone.js'), 'simulate', './protocol.ts', '--seed', '1'], home);
+    expect([code, out]).toEqual([0, expect.stringMatching(/^PASS/m)]);
+  });
+});
+
+describe('in a browser', () => {
+  const guide = () => read('docs/guides/in-a-browser.md');
+  const programs = () => [...guide().matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) => code);
+
+  it('the entry points that the guide lists import nothing from Node.js', async () => {
+    const listed = [...guide().matchAll(/^\| (`.*`) \|/gm)].flatMap(([, names = '']) => names.replaceAll('`', '').split(', '));
+    const protocols = Object.keys(manifest().exports).flatMap((entry) =>
+      entry.startsWith('./protocols/') ? `lightcone${entry.slice(1)}` : [],
+    );
+    const entries = listed.flatMap((entry) => (entry.endsWith('/NAME') ? protocols : entry));
+    expect(entries.length).toBeGreaterThan(20);
+    const reached = new Set(entries.map((entry) => `dist/api/${entry.slice('lightcone/'.length)}.js`));
+    for (const path of reached) for (const target of targetsIn(path, IMPORT)) reached.add(target);
+    expect([...reached].filter((path) => /^(import|export) [^;]*["']node:/m.test(read(path)))).toEqual([]);
+  });
+
+  it('a page that runs and explains a Raft scenario has no other protocol, and at most 150 kB gzipped', async () => {
+    const { files, gzippedBytes, warnings } = await bundleForBrowser(programs()[0] ?? '', home);
+    const protocols = files.flatMap((file) => /^dist\/(protocols\/\w+|crdt)\//.exec(relative(installed, file))?.[1] ?? []);
+    expect([new Set(protocols), warnings]).toEqual([new Set(['protocols/raft']), []]);
+    expect(gzippedBytes).toBeLessThanOrEqual(150_000);
+  });
+
+  it.skipIf(browserMissing)("the guide's programs print in Chromium what they print in Node.js (skipped without Chromium)", async () => {
+    const { code } = await bundleForBrowser(programs().join(''), home);
+    writeFileSync(join(home, 'page.mjs'), code);
+    const { out } = command('node', ['page.mjs'], home);
+    expect(out).toMatch(/^violation\n.*was acknowledged.*candidate \(term 1\)/s);
+    const print =
+      'console.log = (text) => document.querySelector("pre").append(text + "\\n"); document.documentElement.dataset.painted = "";';
+    writeFileSync(
+      join(home, 'page.html'),
+      `<meta charset="utf-8"><pre></pre><script>${print}</script><script type="module">${code}</script>`,
+    );
+    const browser = await Browser.launch();
+    try {
+      const { page, trouble } = await browser.open(join(home, 'page.html'));
+      expect([await page.locator('pre').textContent(), trouble]).toEqual([out, []]);
+    } finally {
+      await browser.close();
+    }
+  });
+});
