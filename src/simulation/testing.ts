@@ -17,9 +17,11 @@ import { Client, KeyValue, Replica } from '../ordering/index.ts';
 
 export { drawToy, ToyAgreement, toyAgreement } from './adversaries/testing.ts';
 
+import { type CampaignResult, campaign } from './campaign.ts';
 import type { LinkPlan } from './network.ts';
 import type { Plan } from './plan.ts';
 import type { AnyNode, Subject } from './subject.ts';
+import { drawPlan } from './swarm.ts';
 
 export type ToyMessage =
   | { readonly type: 'append'; readonly first: number; readonly commands: readonly Command[]; readonly commit: number }
@@ -221,5 +223,13 @@ export function toyPlan(changes: Partial<Plan> = {}): Plan {
   };
 }
 
+/** The seeds from 1 to `count`. */
+export const firstSeeds = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
+
+/** A campaign of exactly these seeds, for example of a few that together reach every goal. */
+export function campaignOver(subject: Subject, seeds: readonly number[]): CampaignResult {
+  const result = campaign({ subject, seeds: seeds.length, draw: (_, nth) => drawPlan(subject, seeds[nth - 1] as number) });
+  return { ...result, failures: result.failures.map((failure) => ({ ...failure, seed: failure.plan.seed })) };
+}
+
 export { leastOfOrbit } from './explorer/testing-symmetry.ts';
-export { type MutantsByEffort, mutantsOf, told } from './testing-mutants.ts';

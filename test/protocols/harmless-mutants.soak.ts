@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { protocolNamed } from '../../src/cli/testing.ts';
 import { hunt, huntBudget } from '../../src/simulation/index.ts';
-import { mutantsOf, told } from '../../src/simulation/testing.ts';
+import { harmlessMutants, violationOf } from './mutant-search.ts';
 
 describe.each([
   ['raft', huntBudget],
@@ -12,7 +12,7 @@ describe.each([
 ])('%s', (name, budget) => {
   const protocol = protocolNamed(name);
 
-  test.each(mutantsOf(protocol).harmless)('$id', (mutant) => {
-    expect(told(hunt(protocol.quarry(mutant.id), budget))).toBeNull();
+  test.each(harmlessMutants(protocol))('$id', (mutant) => {
+    expect(violationOf(hunt(protocol.quarry(mutant.id), budget))).toBeNull();
   });
 });

@@ -21,6 +21,7 @@ it('a shared text keeps every line under all faults, and a run repeats exactly',
   expect(run()).toEqual(run());
 });
 
-it.each(crdtMutantsOf('text'))('mutant $id is found', ({ id }) => {
-  expect(campaign({ subject: text.subject(id), seeds: 20 }).failures).toHaveLength(1);
+it.each(crdtMutantsOf('text'))('mutant $id is found', ({ id, expected }) => {
+  const [failure] = campaign({ subject: text.subject(id), seeds: 20 }).failures;
+  expect(failure?.result.violation?.invariant).toBeOneOf(expected.split(', '));
 });

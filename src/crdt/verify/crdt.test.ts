@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { campaign, drawPlan, exploreProtocol, simulate } from '../../simulation/index.ts';
 import { crdtSubject } from './crdt.ts';
 import { crdtWorld } from './crdt-world.ts';
@@ -9,19 +10,21 @@ import { neighboursOf, topologies } from './topology.ts';
 
 describe.each(replicatedKinds)('$name', (kind) => {
   it('shows what its operations mean, under all faults', () => {
-    const { failures, acknowledged, coverage } = campaign({ subject: crdtSubject(kind), seeds: 40 });
+    const seeds = byLevel({ test: 3, all: 40 });
+    const { failures, acknowledged, coverage } = campaign({ subject: crdtSubject(kind), seeds });
     expect(failures).toEqual([]);
-    expect(acknowledged).toBeGreaterThan(1000);
+    expect(acknowledged).toBeGreaterThan(25 * seeds);
     for (const goal of ['changed-at-once', 'removed-while-added']) expect(coverage.get(goal)).toBeGreaterThan(0);
   });
 
   it('does so in every order of arrival among two replicas', () => {
-    expect(exploreProtocol({ ...crdtWorld(kind, 2), seed: 1, walks: 50, states: 2000 }).violation).toBeNull();
-  });
-
-  it.each(crdtMutantsOf(kind.name))('mutant $id is found', ({ create }) => {
-    const { failures } = campaign({ subject: crdtSubject({ ...kind, create }), seeds: 20 });
-    expect(failures[0]?.result.violation?.invariant).toMatch(/^(meaning|strong-eventual-consistency|causal-order)$/);
+    expect(
+      exploreProtocol({
+        ...crdtWorld(kind, 2),
+        seed: 1,
+        ...byLevel({ test: { walks: 10, states: 500 }, all: { walks: 50, states: 2000 } }),
+      }).violation,
+    ).toBeNull();
   });
 });
 
@@ -37,9 +40,10 @@ describe('the synchronisation of carts', () => {
     expect(new Set(drawn.map(({ topology }) => topology))).toEqual(new Set(topologies));
   });
 
-  it.each(['lattice', 'relay'])('by %s shows a merge that does not report a grown context', (sync) => {
-    const seeds = Array.from({ length: 100 }, (_, i) => i + 1);
-    const seed = seeds.find((one) => run({ ...cart, create: mutant.create }, one, { sync }).violation !== null) as number;
+  it.each([
+    ['lattice', 56],
+    ['relay', 1],
+  ])('by %s shows a merge that does not report a grown context (seed %i)', (sync, seed) => {
     expect(run({ ...cart, create: mutant.create }, seed, { sync }).violation?.invariant).toMatch(/^(meaning|strong-eventual-consistency)$/);
     expect(run(cart, seed, { sync }).violation).toBeNull();
   });

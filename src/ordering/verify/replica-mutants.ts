@@ -69,13 +69,13 @@ export const replicaMutants: readonly {
   {
     id: 'snapshot-without-sessions',
     about: 'leaves client sessions out of its snapshots',
-    expected: 'equal-states, linearizability',
+    expected: 'state-follows-order, equal-states, linearizability',
     replica: SnapshotWithoutSessions,
   },
   {
     id: 'retry-applied-twice',
     about: 'applies a retried command twice',
-    expected: 'linearizability',
+    expected: 'state-follows-order, linearizability',
     replica: RetryAppliedTwice,
   },
   {
@@ -93,7 +93,7 @@ export const replicaMutants: readonly {
   {
     id: 'sync-for-latecomers',
     about: 'treats writes that began during an fsync as durable (group commit)',
-    expected: 'leader-completeness, chosen-by-quorum',
+    expected: 'applied-is-durable, durable-acceptance, leader-completeness, chosen-by-quorum',
     replica: SyncForLatecomers,
   },
 ];

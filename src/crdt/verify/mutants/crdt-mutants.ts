@@ -193,7 +193,7 @@ export const crdtMutants: readonly CrdtMutant[] = [
     id: 'no-ids',
     of: 'chat',
     about: 'messages are added as they arrive: what is sent again after a reconnection is there twice',
-    expected: 'meaning',
+    expected: 'strong-eventual-consistency, meaning',
     create: () => new PlainChat(afterLatest, (own, other) => [...own, ...other]),
   },
   {

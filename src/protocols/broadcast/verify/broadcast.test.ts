@@ -1,5 +1,6 @@
 /** The classics in the simulator: replay, one liar too many, what is refused; and four generals explored in full. */
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import { campaign, drawPlan, exploreProtocol, simulate } from '../../../simulation/index.ts';
 import { brachaSubject } from './bracha.ts';
 import { senderDrawn } from './bracha-watch.ts';
@@ -54,3 +55,11 @@ test('settings that they do not have are refused by name', () => {
   expect(() => gameSettings({ cards: 3 })).toThrow(/the game has no setting "cards" \(it has traitors, /);
   expect(() => gameSettings({ deck: 'all' })).toThrow(/the setting deck is a whole number, not "all"/);
 });
+
+test.each(subjects.map((subject) => [subject.name, subject] as const))(
+  '%s: random runs with liars break no invariant',
+  (_name, subject) => {
+    const { failures } = campaign({ subject, seeds: byLevel({ test: 3, all: 8 }) });
+    expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
+  },
+);

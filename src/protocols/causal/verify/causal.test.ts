@@ -1,18 +1,13 @@
 import { describe, expect, it, test } from 'vitest';
-import { campaign, hunt } from '../../../simulation/index.ts';
-import { mutantsOf } from '../../../simulation/testing.ts';
+import { byLevel } from '../../../../test/support/level.ts';
+import { campaign } from '../../../simulation/index.ts';
 import { guarantees } from '../index.ts';
 import { causalBroadcast, causalStore } from './index.ts';
 
 describe.each([causalBroadcast, causalStore])('$name', (protocol) => {
   it('keeps its promises while links are cut, nodes restart and clocks jump', () => {
-    const { failures } = campaign({ subject: protocol.subject(), seeds: 20 });
+    const { failures } = campaign({ subject: protocol.subject(), seeds: byLevel({ test: 3, all: 20 }) });
     expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
-  });
-
-  test.each(mutantsOf(protocol).quick)('$id is found', (mutant) => {
-    const { caught } = hunt(protocol.quarry(mutant.id), { seeds: 40, states: 0, walks: 0 });
-    expect(caught?.by === 'seeds' ? caught.failure.result.violation?.invariant : null).toBe(mutant.expected);
   });
 
   it('is seen in every run of a small world', () => {

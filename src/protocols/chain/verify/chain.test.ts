@@ -1,18 +1,13 @@
-import { describe, expect, it, test } from 'vitest';
-import { campaign, hunt } from '../../../simulation/index.ts';
-import { mutantsOf, told } from '../../../simulation/testing.ts';
+import { describe, expect, it } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
+import { campaign } from '../../../simulation/index.ts';
 import { chain } from './definition.ts';
 
 describe('chain replication', () => {
   it('is linearizable while servers stop, restart and write slowly', () => {
-    const { failures, coverage } = campaign({ subject: chain.subject(), seeds: 100 });
+    const { failures, coverage } = campaign({ subject: chain.subject(), seeds: byLevel({ test: 25, all: 100 }) });
     expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
     expect(coverage.get('leader-crashed-writing')).toBeGreaterThan(0);
-  });
-
-  test.each(mutantsOf(chain).quick)('$id is found', (mutant) => {
-    const { caught } = hunt(chain.quarry(mutant.id), { seeds: 100, states: 0, walks: 0 });
-    expect(caught?.by === 'seeds' ? caught.failure.result.violation?.invariant : null).toBe(mutant.expected);
   });
 
   it('is seen in every run of a small world', () => {
@@ -28,8 +23,7 @@ describe('chain replication', () => {
   });
 
   it('takes a server that is cut off for stopped, which it does not survive', () => {
-    expect(
-      told(hunt({ subject: { ...chain.subject(), tolerates: () => ['partition'] }, explored: null }, { seeds: 100, states: 0, walks: 0 })),
-    ).not.toBeNull();
+    const { failures } = campaign({ subject: { ...chain.subject(), tolerates: () => ['partition'] }, seeds: 100 });
+    expect(failures[0]?.result.violation?.invariant).toBe('linearizability');
   });
 });

@@ -1,20 +1,15 @@
 import { describe, expect, it, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import type { Value } from '../../../core/index.ts';
 import { AddWinsSet, Counter, latticeOf } from '../../../crdt/index.ts';
-import { campaign, hunt } from '../../../simulation/index.ts';
-import { mutantsOf } from '../../../simulation/testing.ts';
+import { campaign } from '../../../simulation/index.ts';
 import { type Lattice, Spreading } from '../index.ts';
 import { antiEntropy, differs, gossip, rumours } from './spreading.ts';
 
 describe.each([gossip, rumours, antiEntropy])('$name', (protocol) => {
   it('comes to rest after all faults, and nothing acknowledged is forgotten', () => {
-    const { failures } = campaign({ subject: protocol.subject(), seeds: 15 });
+    const { failures } = campaign({ subject: protocol.subject(), seeds: byLevel({ test: 3, all: 15 }) });
     expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
-  });
-
-  test.each(mutantsOf(protocol).quick)('$id is found', (mutant) => {
-    const { caught } = hunt(protocol.quarry(mutant.id), { seeds: 100, states: 0, walks: 0 });
-    expect(caught?.by === 'seeds' ? caught.failure.result.violation?.invariant : null).toBe(mutant.expected);
   });
 });
 
@@ -50,6 +45,6 @@ test.each(types)('replicated %s come together over gossip', (_name, lattice) => 
     create: (id: number, peers: readonly number[]) => new Spreading(id, peers, config),
     differs,
   };
-  const { failures } = campaign({ subject: subject as never, seeds: 15 });
+  const { failures } = campaign({ subject: subject as never, seeds: byLevel({ test: 1, all: 15 }) });
   expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
 });

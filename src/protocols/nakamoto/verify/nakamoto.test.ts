@@ -1,5 +1,6 @@
 /** The chain in the simulator: replay, what a partition takes back, how slow blocks go stale, what is refused. */
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import type { Observer, Plan } from '../../../simulation/index.ts';
 import { campaign, drawPlan, simulate } from '../../../simulation/index.ts';
 import type { ChainIndication } from '../index.ts';
@@ -32,7 +33,7 @@ test('a plan replays to the same hash, also through encoded bytes', () => {
 
 test('under a partition both sides go on and confirm; the heal takes back what one side confirmed, and double spends succeed', () => {
   let [reversed, doubled] = [0, 0];
-  for (let seed = 1; seed <= 6; seed++) {
+  for (let seed = 1; seed <= byLevel({ test: 3, all: 6 }); seed++) {
     const split = {
       fault: 'partition',
       shape: 'groups',
@@ -53,9 +54,6 @@ test('under a partition both sides go on and confirm; the heal takes back what o
     reversed += coverage.get('confirmed-reversed') ?? 0;
     doubled += coverage.get('double-spend-succeeded') ?? 0;
   }
-  console.log(
-    `partition of 8 s, blocks every 100 ms, 8 confirmations: ${reversed} confirmed payments taken back in 6 runs, ${doubled} by a double spend`,
-  );
   expect(reversed).toBeGreaterThan(0);
   expect(doubled).toBeGreaterThan(0);
 });
@@ -93,7 +91,6 @@ test('the longer blocks travel, the more of them go stale (Decker, Wattenhofer 2
     total = 0;
     return [delayUs / 1000, staleShare(delayUs)] as const;
   });
-  console.log(shares.map(([delay, share]) => `${delay} ms: ${(share * 100).toFixed(1)} % stale`).join(', '));
   for (const [i, [delay, share]] of shares.entries()) {
     if (i > 0) expect(share).toBeGreaterThan((shares[i - 1] as readonly [number, number])[1]);
     // Two blocks of one tick (25 ms, five miners) may meet at any delay.
@@ -113,4 +110,9 @@ test('settings that it does not have are refused by name', () => {
   expect(() => chainSettings({ blocks: 3 })).toThrow(/nakamoto has no setting "blocks" \(it has confirmations, /);
   expect(() => chainSettings({ confirmations: 'six' })).toThrow(/the setting confirmations is a number, not "six"/);
   expect(() => chainSettings({ fork: 'spoon' })).toThrow(/the setting fork is one of none, soft, hard, locks, not "spoon"/);
+});
+
+test('random runs under every fault break no invariant', () => {
+  const { failures } = campaign({ subject: nakamotoSubject(), seeds: byLevel({ test: 3, all: 8 }) });
+  expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
 });

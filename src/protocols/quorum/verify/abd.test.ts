@@ -1,6 +1,5 @@
-import { describe, expect, it, test } from 'vitest';
-import { campaign, hunt } from '../../../simulation/index.ts';
-import { mutantsOf } from '../../../simulation/testing.ts';
+import { describe, expect, it } from 'vitest';
+import { campaign } from '../../../simulation/index.ts';
 import { abd } from './abd.ts';
 
 describe('ABD registers', () => {
@@ -8,11 +7,6 @@ describe('ABD registers', () => {
     const { failures, coverage } = campaign({ subject: abd.subject(), seeds: 20 });
     expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
     expect(coverage.get('crash-lost-unsynced')).toBeGreaterThan(0);
-  });
-
-  test.each(mutantsOf(abd).quick)('$id is found', (mutant) => {
-    const { caught } = hunt(abd.quarry(mutant.id), { seeds: 100, states: 0, walks: 0 });
-    expect(caught?.by === 'seeds' ? caught.failure.result.violation?.invariant : null).toBe(mutant.expected);
   });
 
   it('are seen in every run of a small world', () => {

@@ -26,7 +26,7 @@ export const oralMutants: readonly GameMutant<OralClass>[] = [
   mutant(
     'no-relay',
     'a lieutenant does not relay the order that it received',
-    'validity',
+    'agreement, validity',
     class extends OralGenerals {
       override relays(): boolean {
         return false;
@@ -99,7 +99,7 @@ export const signedMutants: readonly GameMutant<SignedClass>[] = [
   mutant(
     'any-signer',
     'a lieutenant accepts orders that the commander has not signed',
-    'validity',
+    'agreement, validity',
     class extends SignedGenerals {
       override isSound(
         game: Parameters<SignedGenerals['isSound']>[0],
@@ -126,7 +126,7 @@ export const highestCardMutants: readonly GameMutant<HighestCardClass>[] = [
   mutant(
     'believes-holder',
     'a player believes what the holder says of its card',
-    'agreement',
+    'validity, agreement',
     class extends HighestCard {
       override believes(claims: readonly (number | null)[]): number {
         return claims[0] ?? 0;
@@ -233,7 +233,7 @@ export const brachaMutants: readonly GameMutant<BrachaClass>[] = [
   mutant(
     'one-ready-is-enough',
     'one ready allows another',
-    'agreement',
+    'validity, agreement',
     class extends ReliableBroadcast {
       override readySupport(): number {
         return 1;

@@ -73,7 +73,7 @@ const coordinatorMutants: readonly CommitMutant[] = [
   commitBug(
     'tells-abort-while-voting',
     'a coordinator answers abort to a participant in doubt while the vote is still open',
-    'agreement',
+    'stability, agreement',
     class extends LocalCommit {
       override outcomeOf(...args: Parameters<LocalCommit['outcomeOf']>): 'commit' | 'abort' {
         return super.outcomeOf(...args) ?? 'abort';
@@ -103,7 +103,7 @@ const coordinatorMutants: readonly CommitMutant[] = [
   commitBug(
     'decision-forgotten-on-restart',
     'a coordinator forgets its commits at a restart, and presumes abort',
-    'decision-kept, agreement',
+    'stability, decision-kept, agreement',
     class extends LocalCommit {
       override replays(record: CommitRecord): boolean {
         return record.type !== 'decided';
@@ -113,7 +113,7 @@ const coordinatorMutants: readonly CommitMutant[] = [
   commitBug(
     'numbers-used-again',
     'a coordinator uses transaction numbers again after a restart',
-    'agreement, stability, liveness',
+    'validity, agreement, stability, liveness',
     class extends LocalCommit {
       override replays(record: CommitRecord): boolean {
         return record.type !== 'life';

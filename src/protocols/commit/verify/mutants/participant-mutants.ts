@@ -37,7 +37,7 @@ export const participantMutants: readonly CommitBug<CommitClass>[] = [
   commitBug(
     'abort-when-in-doubt',
     'a prepared participant aborts by itself when it has waited long enough',
-    'agreement',
+    'stability, agreement',
     class extends LocalCommit {
       override whenInDoubt(): 'abort' {
         return 'abort';
@@ -47,7 +47,7 @@ export const participantMutants: readonly CommitBug<CommitClass>[] = [
   commitBug(
     'vote-forgotten-on-restart',
     'a participant forgets its vote at a restart, and may vote differently',
-    'vote-kept, agreement',
+    'validity, linearizability, vote-kept, agreement',
     class extends LocalCommit {
       override replays(record: CommitRecord): boolean {
         return record.type !== 'prepared';
@@ -67,7 +67,7 @@ export const participantMutants: readonly CommitBug<CommitClass>[] = [
   commitBug(
     'doubting-say-abort',
     'a participant in doubt tells another one in doubt that the transaction was aborted',
-    'decision-kept, agreement',
+    'stability, decision-kept, agreement',
     class extends LocalCommit {
       override toldToDoubting(...args: Parameters<LocalCommit['toldToDoubting']>): 'commit' | 'abort' {
         return super.toldToDoubting(...args) ?? 'abort';

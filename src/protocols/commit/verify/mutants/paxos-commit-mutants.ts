@@ -62,7 +62,7 @@ const acceptorMutants: readonly PaxosCommitMutant[] = [
   commitBug(
     'votes-after-promise',
     'an acceptor accepts votes of ballot 0 after it has promised a later one',
-    'accept-durable, agreement',
+    'promise-honest, accept-durable, agreement',
     class extends PaxosCommit {
       override acceptsVote(...[instances]: Parameters<PaxosCommit['acceptsVote']>): boolean {
         return instances === null || instances.accepted === null;
@@ -127,7 +127,7 @@ const leaderMutants: readonly PaxosCommitMutant[] = [
   commitBug(
     'commit-on-missing-vote',
     'a leader commits once a majority of the resource managers is prepared',
-    'validity, chosen',
+    'agreement, validity, chosen',
     class extends PaxosCommit {
       override chosen(...[ballot, sites, accepted]: Parameters<PaxosCommit['chosen']>): 'commit' | 'abort' | null {
         const prepared = sites.filter((site) => super.chosen(ballot, [site], accepted) === 'commit').length;
@@ -161,7 +161,7 @@ const resourceManagerMutants: readonly PaxosCommitMutant[] = [
   commitBug(
     'abort-when-in-doubt',
     'a prepared resource manager aborts by itself when it has waited long enough',
-    'agreement',
+    'chosen, agreement',
     class extends PaxosCommit {
       override whenInDoubt(): 'abort' {
         return 'abort';
@@ -171,7 +171,7 @@ const resourceManagerMutants: readonly PaxosCommitMutant[] = [
   commitBug(
     'vote-forgotten-on-restart',
     'a resource manager forgets at a restart that it is prepared, and may vote differently',
-    'vote-kept, agreement',
+    'vote-durable, vote-kept, agreement',
     class extends PaxosCommit {
       override replays(record: PaxosCommitRecord): boolean {
         return record.type !== 'prepared';
@@ -181,7 +181,7 @@ const resourceManagerMutants: readonly PaxosCommitMutant[] = [
   commitBug(
     'no-of-whoever-is-done',
     'a resource manager that is asked again votes no although it has committed',
-    'agreement',
+    'vote-kept, agreement',
     class extends PaxosCommit {
       override voteAgain(...[known]: Parameters<PaxosCommit['voteAgain']>): boolean | null {
         return known === undefined ? null : known.state === 'prepared';

@@ -62,7 +62,7 @@ export const threePhaseMutants: readonly ThreePhaseMutant[] = [
   commitBug(
     'uncertain-means-commit',
     'participants that are all uncertain commit, because all reachable ones have voted yes',
-    'validity, agreement',
+    'committable, validity, agreement',
     class extends ThreePhaseCommit {
       override terminate(states: readonly SiteState[]): 'commit' | 'abort' | 'precommit' {
         return states.every((state) => state === 'uncertain') ? 'commit' : super.terminate(states);
@@ -83,7 +83,7 @@ export const threePhaseMutants: readonly ThreePhaseMutant[] = [
   commitBug(
     'the-failed-decide-alone',
     'a participant that was down decides before all others are back',
-    'agreement',
+    'committable, agreement',
     class extends ThreePhaseCommit {
       override resolvesTotalFailure(): boolean {
         return true;

@@ -156,7 +156,7 @@ class KeepsToItself extends Nakamoto {
 const mutant = (id: string, about: string, expected: string, node: NakamotoClass): ChainMutant => ({ id, about, expected, node });
 
 export const chainMutants: readonly ChainMutant[] = [
-  mutant('shortest-chain', 'a node follows the branch with least work', 'work-grows', ShortestChain),
+  mutant('shortest-chain', 'a node follows the branch with least work', 'liveness, work-grows', ShortestChain),
   mutant('last-seen', 'of two branches with equal work a node follows the newer one', 'work-grows', LastSeen),
   mutant('any-work', 'a node accepts blocks without proof of work', 'chain-valid', AnyWork),
   mutant('any-difficulty', 'a node accepts blocks with less work than their branch requires', 'chain-valid', AnyDifficulty),
@@ -178,7 +178,7 @@ export const chainMutants: readonly ChainMutant[] = [
   mutant('any-height', 'a node accepts blocks with a wrong height', 'chain-valid', AnyHeight),
   mutant('from-the-future', 'a node accepts blocks from the far future at once', 'chain-valid', FromTheFuture),
   mutant('never-fetches', 'a node never asks for the blocks that it missed', 'common-prefix', NeverFetches),
-  mutant('not-on-disk', 'blocks are not written to the disk', 'confirmed-reversed', BlocksNotOnDisk),
+  mutant('not-on-disk', 'blocks are not written to the disk', 'confirmed-durable, confirmed-reversed', BlocksNotOnDisk),
   mutant(
     'forgotten-on-restart',
     'at a restart a node leaves out every fourth block of its disk',

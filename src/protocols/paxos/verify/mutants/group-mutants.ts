@@ -155,7 +155,7 @@ const reconfigurationMutants: readonly PaxosMutant[] = [
   paxosMutant(
     'quorums-that-do-not-meet',
     'accepts configurations whose quorums do not intersect',
-    'quorums-meet',
+    'phase1-value, quorums-meet',
     class extends Paxos {
       protected override reconfigurationProblem(): string | null {
         return null;
@@ -175,7 +175,7 @@ const reconfigurationMutants: readonly PaxosMutant[] = [
   paxosMutant(
     'mixes-configurations',
     'takes part in the agreement of other configurations',
-    'chosen-by-quorum, configuration',
+    'stand-connected, chosen-by-quorum, configuration',
     class extends Paxos {
       protected override isOfThisEra(): boolean {
         return true;
@@ -195,7 +195,7 @@ const reconfigurationMutants: readonly PaxosMutant[] = [
   paxosMutant(
     'snapshot-keeps-configuration',
     'installs a snapshot without the configuration in it',
-    'configuration',
+    'stop-sign-final, configuration',
     class extends Paxos {
       protected override configurationAt(): Configuration {
         return this.config.initial ?? this.configuration;

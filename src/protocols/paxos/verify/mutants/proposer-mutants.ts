@@ -153,7 +153,7 @@ const phase2Mutants: readonly PaxosMutant[] = [
   paxosMutant(
     'ignores-refusals',
     'goes on in its ballot when acceptors have promised a higher one',
-    'liveness',
+    'refused-stops, liveness',
     class extends Paxos {
       protected override handleNack(): void {}
     },
@@ -204,7 +204,7 @@ const learnerMutants: readonly PaxosMutant[] = [
   paxosMutant(
     'takes-accepted-for-chosen',
     'considers its accepted value chosen, whatever its ballot',
-    'chosen-once',
+    'chosen-first-hand, chosen-once',
     class extends Paxos {
       protected override isChosen(entry: Entry | null): boolean {
         return entry !== null;
@@ -224,7 +224,7 @@ const learnerMutants: readonly PaxosMutant[] = [
   paxosMutant(
     'never-asks-to-learn',
     'never asks for slots that were chosen without it',
-    'convergence',
+    'liveness, convergence',
     class extends Paxos {
       protected override askToLearn(): void {}
     },
@@ -232,7 +232,7 @@ const learnerMutants: readonly PaxosMutant[] = [
   paxosMutant(
     'installs-older-snapshots',
     'installs every snapshot, even one older than its state',
-    'chosen-is-final',
+    'state-machine-safety, chosen-is-final',
     class extends Paxos {
       protected override mayInstall(): boolean {
         return true;

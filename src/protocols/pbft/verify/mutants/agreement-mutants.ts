@@ -59,7 +59,7 @@ export const agreementMutants: readonly PbftMutant[] = [
   pbftMutant(
     'any-primary',
     'accepts proposals of replicas that are not the primary',
-    'prepared-certificate, unforgeable',
+    'proposed-by-primary, prepared-certificate, unforgeable',
     class extends Pbft {
       protected override mayPropose(): boolean {
         return true;
@@ -69,7 +69,7 @@ export const agreementMutants: readonly PbftMutant[] = [
   pbftMutant(
     'any-view',
     'accepts proposals of other views than its own',
-    'one-proposal, view-left',
+    'liveness, one-proposal, view-left',
     class extends Pbft {
       protected override inView(message: PbftMessage): boolean {
         return message.view >= 0;
@@ -119,7 +119,7 @@ export const agreementMutants: readonly PbftMutant[] = [
   pbftMutant(
     'executes-out-of-order',
     'executes committed batches out of order',
-    'executes-in-order',
+    'state-machine-safety, executes-in-order',
     class extends Pbft {
       protected override nextToExecute(): Slot | null {
         return this.slotsKnown().find(({ seq, committed }) => seq > this.executed && committed !== null) ?? null;

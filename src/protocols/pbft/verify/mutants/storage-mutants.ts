@@ -69,7 +69,7 @@ export const checkpointMutants: readonly PbftMutant[] = [
   pbftMutant(
     'votes-unchecked',
     'trusts the sender name in a vote without checking its signature',
-    'prepared-certificate',
+    'committed-certificate, prepared-certificate',
     class extends Pbft {
       protected override voteChecks(): readonly Check[] {
         return [];
@@ -79,7 +79,7 @@ export const checkpointMutants: readonly PbftMutant[] = [
   pbftMutant(
     'state-unchecked',
     'installs a state without comparing its digest',
-    'restored-state',
+    'state-machine-safety, restored-state',
     class extends Pbft {
       protected override isStateOf(): boolean {
         return true;
@@ -99,7 +99,7 @@ export const checkpointMutants: readonly PbftMutant[] = [
   pbftMutant(
     'one-claim-believed',
     'considers a batch committed when one replica says so',
-    'committed-certificate',
+    'state-machine-safety, committed-certificate',
     class extends Pbft {
       protected override isClaimed(slot: Slot, digest: string): boolean {
         return slot.claims.count(0, digest) >= 1;
@@ -129,7 +129,7 @@ export const checkpointMutants: readonly PbftMutant[] = [
   pbftMutant(
     'no-state-transfer',
     'never asks for the state that it lacks',
-    'convergence',
+    'liveness, convergence',
     class extends Pbft {
       protected override mustFetchState(): boolean {
         return false;
@@ -170,7 +170,12 @@ export const storageMutants: readonly PbftMutant[] = [
   pbftMutant('accepted-forgotten', 'forgets at a restart what it has voted for', 'accepted-remembered', forgotten('accepted')),
   pbftMutant('prepared-forgotten', 'forgets at a restart what was prepared', 'prepared-remembered', forgotten('prepared')),
   pbftMutant('view-forgotten', 'forgets at a restart which view it left', 'view-remembered', forgotten('viewChange')),
-  pbftMutant('new-view-forgotten', 'forgets at a restart which view it was in', 'view-remembered', forgotten('newView')),
+  pbftMutant(
+    'new-view-forgotten',
+    'forgets at a restart which view it was in',
+    'accepted-remembered, view-remembered',
+    forgotten('newView'),
+  ),
   pbftMutant('stable-forgotten', 'forgets at a restart its stable checkpoint and all with it', 'prepared-remembered', forgotten('stable')),
   pbftMutant(
     'reads-too-early',

@@ -149,7 +149,7 @@ export const viewMutants: readonly PbftMutant[] = [
   pbftMutant(
     'stays-behind',
     'never follows others to a later view',
-    'liveness',
+    'follows-others, liveness',
     class extends Pbft {
       protected override mayJoin(): boolean {
         return false;
@@ -159,7 +159,7 @@ export const viewMutants: readonly PbftMutant[] = [
   pbftMutant(
     'follows-to-the-highest',
     'follows others to the highest view that any replica names, even a Byzantine one',
-    'liveness, joins-smallest',
+    'follows-weak-quorum, liveness',
     class extends Pbft {
       protected override joins(ahead: readonly ViewChange[]): number {
         return Math.max(...ahead.map(({ view }) => view));
@@ -169,7 +169,7 @@ export const viewMutants: readonly PbftMutant[] = [
   pbftMutant(
     'follows-anybody',
     'leaves a view as soon as one other has left it',
-    'joins-with-weak-quorum',
+    'follows-weak-quorum',
     class extends Pbft {
       protected override mayJoin(ahead: readonly ViewChange[]): boolean {
         return ahead.length >= 1;

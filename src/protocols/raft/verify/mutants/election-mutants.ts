@@ -23,7 +23,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'double-vote',
     'votes for every candidate in a term, not only for the first',
-    'election-safety',
+    'vote-once, election-safety',
     class extends Raft {
       protected override mayGrantVote(): boolean {
         return true;
@@ -33,7 +33,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'vote-not-persisted',
     'does not write down for whom it voted',
-    'election-safety',
+    'durable-vote, election-safety',
     class extends Raft {
       protected override mustPersistVote(): boolean {
         return false;
@@ -43,7 +43,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'vote-before-persist',
     'announces a vote before it is durable',
-    'election-safety',
+    'durable-vote, election-safety',
     class extends Raft {
       protected override mustWaitForStorage(m: RaftMessage): boolean {
         return !isVoteAnswer(m);
@@ -53,13 +53,13 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'vote-forgotten-on-restart',
     'restarts without the vote that its disk kept',
-    'election-safety',
+    'restarts-as-written, election-safety',
     recovering((records) => records.map((record) => ({ ...record, vote: 0 }))),
   ),
   raftMutant(
     'term-forgotten-on-restart',
     'restarts in the term of its last entry, not in the one that its disk kept',
-    'election-safety',
+    'restarts-as-written, election-safety',
     recovering((records) => {
       const log = new RaftLog();
       log.recover(records);
@@ -70,7 +70,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'no-up-to-date-check',
     'votes for candidates whose log is behind its own',
-    'leader-completeness',
+    'vote-up-to-date, leader-completeness',
     class extends Raft {
       protected override isUpToDate(): boolean {
         return true;
@@ -80,7 +80,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'compares-log-length-only',
     'considers the longer log newer, whatever its last term',
-    'leader-completeness',
+    'vote-up-to-date, leader-completeness',
     class extends Raft {
       protected override isUpToDate(index: number): boolean {
         return index >= this.log.last;
@@ -90,7 +90,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'compares-last-term-only',
     'accepts any log with the same last term as up to date, even a shorter one',
-    'leader-completeness',
+    'vote-up-to-date, leader-completeness',
     class extends Raft {
       protected override isUpToDate(_index: number, term: number): boolean {
         return term >= this.log.lastTerm;
@@ -100,7 +100,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'election-quorum-off-by-one',
     'becomes leader with one vote fewer than a majority',
-    'election-safety',
+    'elected-by-quorum, election-safety',
     class extends Raft {
       protected override electionResult(): VoteResult {
         const { voters } = this.configuration;
@@ -118,7 +118,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'counts-votes-twice',
     'counts a duplicated answer as a second vote',
-    'election-safety',
+    'elected-by-quorum, election-safety',
     class extends Raft {
       override step(input: RaftInput, out: RaftEffects): void {
         super.step(input.kind === 'message' && isVoteAnswer(input.message) ? { ...input, from: this.#voterOf(input.from) } : input, out);
@@ -131,7 +131,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'own-vote-before-persist',
     'counts its own vote before it is durable',
-    'election-safety',
+    'elected-by-quorum, election-safety',
     class extends Raft {
       protected override ownMustBeDurable(own: 'vote' | 'entries'): boolean {
         return own !== 'vote';
@@ -141,25 +141,25 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'accepts-older-terms',
     'accepts messages of older terms',
-    'log-matching, committed-is-final',
+    'stale-term, requests-answered, log-matching, committed-is-final',
     hearing((node, m) => (m.term !== 0 && m.term < node.term ? { ...m, term: node.term } : m)),
   ),
   raftMutant(
     'leader-ignores-newer-terms',
     'keeps leading after it hears of a newer term',
-    'liveness',
+    'newer-term, liveness',
     hearing((node, m) => (node.role === 'leader' && m.term > node.term ? null : m)),
   ),
   raftMutant(
     'candidate-ignores-leader',
     'stays a candidate when it hears from the leader of its term',
-    'liveness, convergence',
+    'requests-answered, leader-recognised, liveness, convergence',
     hearing((node, m) => (node.role === 'candidate' && fromLeader(m) ? null : m)),
   ),
   raftMutant(
     'campaign-without-new-term',
     'campaigns without raising its term',
-    'election-safety',
+    'vote-once, order-obeyed, election-safety',
     class extends Raft {
       protected override electionTerm(): number {
         return Math.max(1, this.term);
@@ -195,7 +195,7 @@ export const electionMutants: readonly Mutant[] = [
   raftMutant(
     'leads-in-silence',
     'sends no heartbeats',
-    'liveness',
+    'convergence, liveness',
     saying((_node, m) => (m.type === messageTypes.heartbeat ? null : m)),
   ),
   raftMutant(

@@ -15,7 +15,7 @@ export const membershipMutants: readonly Mutant[] = [
   raftMutant(
     'single-majority-in-joint',
     'asks only the new voters while a joint configuration is in force',
-    'election-safety, leader-completeness',
+    'committed-by-quorum, election-safety, leader-completeness',
     class extends Raft {
       protected override outgoingVoters(): readonly NodeId[] {
         return [];
@@ -25,7 +25,7 @@ export const membershipMutants: readonly Mutant[] = [
   raftMutant(
     'two-changes-at-once',
     'starts a membership change while another is in progress',
-    'election-safety, leader-completeness',
+    'one-change-at-a-time, election-safety, leader-completeness',
     class extends Raft {
       protected override refusesChange(): string | null {
         return null;
@@ -35,7 +35,7 @@ export const membershipMutants: readonly Mutant[] = [
   raftMutant(
     'anyone-campaigns',
     'campaigns as a learner, as a witness, or with half a snapshot',
-    'leader-completeness',
+    'voters-lead, leader-completeness',
     class extends Raft {
       protected override mayCampaign(): boolean {
         return true;
@@ -45,7 +45,7 @@ export const membershipMutants: readonly Mutant[] = [
   raftMutant(
     'removed-leader-stays',
     'keeps leading a group after its own removal',
-    'liveness',
+    'removed-leader-leaves, liveness',
     class extends Raft {
       protected override leavesAfterRemoval(): boolean {
         return false;
@@ -55,7 +55,7 @@ export const membershipMutants: readonly Mutant[] = [
   raftMutant(
     'never-leaves-joint',
     'stays in a joint configuration that it should leave by itself',
-    'membership',
+    'joint-is-left',
     class extends Raft {
       protected override refusesChange(leaves: boolean): string | null {
         return leaves ? 'it never leaves' : super.refusesChange(leaves);
@@ -65,7 +65,7 @@ export const membershipMutants: readonly Mutant[] = [
   raftMutant(
     'newcomer-without-log',
     'assumes that a new member holds the whole log',
-    'leader-completeness, agreed-order',
+    'commit-bounds, leader-completeness',
     class extends Raft {
       override readonly group = new GroupWithTrustedNewcomers(this.id, this.config);
     },
@@ -126,7 +126,7 @@ export const transferMutants: readonly Mutant[] = [
   raftMutant(
     'transfer-never-ends',
     'waits for ever for the target of a transfer, and refuses proposals meanwhile',
-    'liveness',
+    'leads-with-quorum, liveness',
     mistaking((node, input) => (input.kind === 'timer' && node.role === 'leader' && node.transferee !== 0 ? null : input)),
   ),
   raftMutant(

@@ -10,13 +10,13 @@ export const leaseMutants: readonly Mutant[] = [
   raftMutant(
     'lease-without-margin',
     'trusts its lease for 125 % of the election time-out',
-    'linearizability',
+    'lease-promised, linearizability',
     withSettings(() => ({ leasePercent: 125 })),
   ),
   raftMutant(
     'lease-ignores-transfer',
     'answers reads from its lease during a leadership transfer',
-    'linearizability',
+    'lease-ends-with-order, linearizability',
     class extends Raft {
       protected override mayUseLease(): boolean {
         return true;
@@ -26,7 +26,7 @@ export const leaseMutants: readonly Mutant[] = [
   raftMutant(
     'lease-from-answer',
     'starts its lease when the answer to a heartbeat arrives, not when the heartbeat was sent',
-    'linearizability',
+    'lease-promised, linearizability',
     mistaking((_node, input) => {
       if (input.kind !== 'message' || input.message.type !== messageTypes.heartbeatResp || input.message.hint === 0) return input;
       return { ...input, message: { ...input.message, hint: input.now } };
@@ -35,7 +35,7 @@ export const leaseMutants: readonly Mutant[] = [
   raftMutant(
     'lease-without-quorum',
     'assumes a lease without any answer from a quorum',
-    'linearizability',
+    'lease-promised, linearizability',
     class extends Raft {
       protected override leaseEndUs(): number {
         return this.clock.now + this.config.heartbeatUs;
@@ -45,7 +45,7 @@ export const leaseMutants: readonly Mutant[] = [
   raftMutant(
     'lease-survives-clock-jump',
     'keeps its lease when its clock goes back',
-    'linearizability',
+    'lease-held, linearizability',
     class extends Raft {
       override readonly group = new GroupThatKeepsLeases(this.id, this.config);
     },
@@ -53,7 +53,7 @@ export const leaseMutants: readonly Mutant[] = [
   raftMutant(
     'votes-against-lease',
     'takes part in elections although it hears from a leader',
-    'linearizability, liveness',
+    'campaign-ignored, linearizability, liveness',
     class extends Raft {
       protected override ignoresCampaigns(): boolean {
         return false;
@@ -63,7 +63,7 @@ export const leaseMutants: readonly Mutant[] = [
   raftMutant(
     'lease-forgotten-on-restart',
     'votes right after a restart, although it may have promised a lease before',
-    'linearizability',
+    'campaign-ignored, linearizability',
     class extends Raft {
       protected override ignoresCampaigns(): boolean {
         return this.leader !== 0 && super.ignoresCampaigns();
@@ -73,7 +73,7 @@ export const leaseMutants: readonly Mutant[] = [
   raftMutant(
     'quorum-never-checked',
     'keeps leading although nobody answers',
-    'liveness',
+    'leads-with-quorum, liveness',
     class extends Raft {
       protected override quorumActive(): boolean {
         return true;
@@ -95,7 +95,7 @@ export const leaseMutants: readonly Mutant[] = [
   raftMutant(
     'ignores-older-leader',
     'does not answer a leader of an older term, and waits for ever for a leader of its own',
-    'convergence',
+    'requests-answered, convergence',
     hearing((node, m) => (m.term < node.term && (m.type === messageTypes.app || m.type === messageTypes.heartbeat) ? null : m)),
   ),
   raftMutant(
@@ -138,7 +138,7 @@ export const leaseMutants: readonly Mutant[] = [
   raftMutant(
     'pre-votes-of-old-nodes',
     'waits for pre-votes from nodes whose version has none',
-    'liveness',
+    'pre-vote-understood, liveness',
     class extends Raft {
       protected override usesPreVote(): boolean {
         return this.config.preVote && this.config.version >= 2;

@@ -14,7 +14,7 @@ export const readMutants: readonly Mutant[] = [
   raftMutant(
     'stale-read-index',
     'answers reads without asking a quorum whether it still leads',
-    'linearizability',
+    'read-confirmed, linearizability',
     class extends Raft {
       protected override readNeedsQuorum(): boolean {
         return false;
@@ -24,7 +24,7 @@ export const readMutants: readonly Mutant[] = [
   raftMutant(
     'read-before-own-term-commit',
     'answers reads at its commit index before it has committed an entry of its own term',
-    'linearizability',
+    'read-after-own-commit, linearizability',
     class extends Raft {
       protected override mayServeReads(): boolean {
         return true;
@@ -34,7 +34,7 @@ export const readMutants: readonly Mutant[] = [
   raftMutant(
     'read-confirmed-by-one',
     'counts one answer to a heartbeat as the confirmation of a quorum',
-    'linearizability',
+    'read-confirmed, linearizability',
     class extends Raft {
       protected override confirmedRound(): number {
         return Math.max(...this.members.map(({ id, readAck }) => (id === this.id ? 0 : readAck)));
@@ -44,7 +44,7 @@ export const readMutants: readonly Mutant[] = [
   raftMutant(
     'any-answer-confirms-reads',
     'confirms a read by answers to heartbeats that were sent before it',
-    'linearizability',
+    'read-confirmed, linearizability',
     class extends Raft {
       override step(input: RaftInput, out: RaftEffects): void {
         if (input.kind !== 'message' || input.message.type !== messageTypes.heartbeatResp) super.step(input, out);
@@ -55,7 +55,7 @@ export const readMutants: readonly Mutant[] = [
   raftMutant(
     'keeps-reads-after-losing-leadership',
     'answers reads from an earlier leadership when it is elected again',
-    'linearizability',
+    'read-after-own-commit, linearizability',
     class extends Raft {
       protected override readonly reads = new ReadsThatStay();
     },
@@ -63,7 +63,7 @@ export const readMutants: readonly Mutant[] = [
   raftMutant(
     'follower-reads-alone',
     'answers linearizable reads as a follower from its own state',
-    'linearizability',
+    'read-index, linearizability',
     mistaking((node, input) => {
       if (input.kind !== 'request' || input.request.mode !== 'linearizable' || node.role === 'leader' || node.leader === 0) return input;
       return { ...input, request: { ...input.request, mode: 'stale' } };

@@ -21,7 +21,7 @@ export const replicationMutants: readonly Mutant[] = [
   raftMutant(
     'commit-older-term',
     'commits entries of earlier terms by counting their copies (Raft figure 8)',
-    'committed-is-final, agreed-order',
+    'commit-own-term, committed-is-final',
     class extends Raft {
       protected override mayCommit(): boolean {
         return true;
@@ -31,7 +31,7 @@ export const replicationMutants: readonly Mutant[] = [
   raftMutant(
     'commit-quorum-off-by-one',
     'commits an entry that only half of the voters hold',
-    'leader-completeness, agreed-order',
+    'committed-by-quorum, leader-completeness',
     class extends Raft {
       protected override quorumHolds(): number {
         const held = this.configuration.voters.map((id) => this.progress(id)?.match ?? 0).sort((a, b) => a - b);
@@ -42,7 +42,7 @@ export const replicationMutants: readonly Mutant[] = [
   raftMutant(
     'no-truncation',
     'keeps conflicting entries and appends only what goes beyond its log',
-    'log-matching, agreed-order',
+    'acknowledged-matches, log-matching',
     class extends Raft {
       protected override truncates(): boolean {
         return false;
@@ -52,7 +52,7 @@ export const replicationMutants: readonly Mutant[] = [
   raftMutant(
     'truncates-on-every-append',
     'cuts its log after the entries of each append, although they do not conflict',
-    'leader-completeness, commit-bounds',
+    'acknowledged-matches, leader-completeness, commit-bounds',
     class extends Raft {
       override log = new LogThatIsCut();
     },
@@ -78,7 +78,7 @@ export const replicationMutants: readonly Mutant[] = [
   raftMutant(
     'follower-commits-beyond-match',
     'applies the commit index of the leader to entries that may differ from those of the leader',
-    'agreed-order, committed-is-final',
+    'commit-as-told, committed-is-final',
     class extends Raft {
       protected override commitIndexIn(append: RaftMessage): number {
         return Math.min(append.commit, this.log.last);
@@ -88,7 +88,7 @@ export const replicationMutants: readonly Mutant[] = [
   raftMutant(
     'heartbeat-commits-beyond-match',
     'sends its full commit index in heartbeats, also to followers whose log may differ',
-    'agreed-order',
+    'state-machine-safety',
     hearing(
       ({ log }, m) => (m.type === messageTypes.heartbeat && m.commit > log.last ? { ...m, commit: log.last } : m),
       saying(({ log }, m) => (m.type === messageTypes.heartbeat ? { ...m, commit: log.committed } : m)),
@@ -126,7 +126,7 @@ export const replicationMutants: readonly Mutant[] = [
   raftMutant(
     'gives-up-after-refusal',
     'does not send earlier entries to a follower that refused an append',
-    'convergence',
+    'liveness, convergence',
     hearing((_node, m) => (m.type === messageTypes.appResp && m.reject ? asOldRefusal(m) : m)),
   ),
   raftMutant(
@@ -149,7 +149,7 @@ export const replicationMutants: readonly Mutant[] = [
   raftMutant(
     'learners-count',
     'counts copies on learners towards the majority of voters',
-    'leader-completeness, agreed-order',
+    'committed-by-quorum, leader-completeness',
     class extends Raft {
       protected override quorumHolds(): number {
         const { voters } = this.configuration;

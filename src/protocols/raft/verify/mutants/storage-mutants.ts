@@ -21,7 +21,7 @@ export const storageMutants: readonly Mutant[] = [
   raftMutant(
     'ack-before-persist',
     'acknowledges entries before they are durable',
-    'leader-completeness, agreed-order',
+    'durable-before-acknowledged, leader-completeness',
     class extends Raft {
       protected override mustWaitForStorage(m: RaftMessage): boolean {
         return m.type !== messageTypes.appResp;
@@ -31,7 +31,7 @@ export const storageMutants: readonly Mutant[] = [
   raftMutant(
     'commit-from-unsynced-leader',
     'counts its own copy of an entry before that copy is durable',
-    'leader-completeness, agreed-order',
+    'committed-by-quorum, leader-completeness',
     class extends Raft {
       protected override ownMustBeDurable(own: 'vote' | 'entries'): boolean {
         return own !== 'entries';
@@ -41,13 +41,13 @@ export const storageMutants: readonly Mutant[] = [
   raftMutant(
     'log-tail-lost-on-restart',
     'restarts without the last entry that its disk kept',
-    'leader-completeness, agreed-order',
+    'restarts-as-written, leader-completeness',
     recovering(withoutTail),
   ),
   raftMutant(
     'snapshot-overwrites-newer-log',
     'installs every snapshot that arrives, even one older than its log',
-    'agreed-order, leader-completeness',
+    'state-machine-safety, leader-completeness',
     class extends Raft {
       protected override newsOf(): 'state' {
         return 'state';
@@ -57,7 +57,7 @@ export const storageMutants: readonly Mutant[] = [
   raftMutant(
     'snapshot-deletes-what-follows',
     'deletes the entries after a snapshot although its log matches it',
-    'leader-completeness',
+    'commit-bounds, leader-completeness',
     class extends Raft {
       protected override newsOf(snapshot: Snapshot): 'none' | 'state' {
         return super.newsOf(snapshot) === 'none' ? 'none' : 'state';
@@ -67,7 +67,7 @@ export const storageMutants: readonly Mutant[] = [
   raftMutant(
     'snapshot-believes-own-log',
     'assumes that its log matches a snapshot, without comparing terms',
-    'agreed-order, log-matching',
+    'state-machine-safety, log-matching',
     class extends Raft {
       protected override newsOf(snapshot: Snapshot): 'none' | 'commit' | 'state' {
         const news = super.newsOf(snapshot);
@@ -78,7 +78,7 @@ export const storageMutants: readonly Mutant[] = [
   raftMutant(
     'snapshot-keeps-configuration',
     'installs a snapshot without the configuration in it',
-    'configuration',
+    'configuration-agreed',
     hearing(({ configuration }, m) => (m.snapshot === null ? m : { ...m, snapshot: { ...m.snapshot, configuration } })),
   ),
   harmlessMutant(
@@ -92,7 +92,7 @@ export const storageMutants: readonly Mutant[] = [
   raftMutant(
     'recovers-without-snapshot',
     'restarts with the log behind its snapshot, and without the state in it',
-    'agreed-order',
+    'equal-states',
     recovering((records) =>
       records.map((record) =>
         record.snapshot === null ? record : { ...record, snapshot: { ...record.snapshot, data: { machine: [], sessions: [] } } },

@@ -11,7 +11,7 @@ export const diskMutants: readonly TendermintMutant[] = [
   mutant(
     'vote-not-in-log',
     'sends votes before they are durable',
-    'wal-before-send',
+    'decision-table, wal-before-send',
     class extends Tendermint {
       protected override mustPersist(record: TendermintRecord): boolean {
         return record.type !== 'signs' && super.mustPersist(record);
@@ -21,7 +21,7 @@ export const diskMutants: readonly TendermintMutant[] = [
   mutant(
     'polka-not-in-log',
     'does not keep the polka that made its value valid',
-    'valid-round',
+    'decision-table, valid-round',
     class extends Tendermint {
       protected override mustPersist(record: TendermintRecord): boolean {
         return record.type !== 'polka' && super.mustPersist(record);
@@ -31,7 +31,7 @@ export const diskMutants: readonly TendermintMutant[] = [
   mutant(
     'decision-not-in-log',
     'applies a block before the decision is durable',
-    'decided-durable',
+    'decision-table, decided-durable',
     class extends Tendermint {
       protected override mustPersist(record: TendermintRecord): boolean {
         return record.type !== 'decided' && super.mustPersist(record);
@@ -79,7 +79,7 @@ export const diskMutants: readonly TendermintMutant[] = [
   mutant(
     'says-again',
     'votes without looking whether it has voted already',
-    'decision-table: only that shows it, for every rule that says something leaves its step first',
+    'decision-table',
     class extends Tendermint {
       protected override maySay(): boolean {
         return true;
@@ -92,7 +92,7 @@ export const beliefMutants: readonly TendermintMutant[] = [
   mutant(
     'signatures-unchecked',
     'trusts votes and proposals without checking their signatures',
-    'unforgeable',
+    'decision-table, unforgeable',
     class extends Tendermint {
       protected override mustVerify({ type }: TendermintMessage): boolean {
         return type !== 'vote' && type !== 'proposal' && !this.unsigned;
@@ -102,7 +102,7 @@ export const beliefMutants: readonly TendermintMutant[] = [
   mutant(
     'accepts-any-proposer',
     'takes a proposal from a validator that is not the proposer',
-    'proposer-rule',
+    'decision-table, proposer-rule',
     class extends Tendermint {
       protected override isFromProposer(): boolean {
         return true;
@@ -112,7 +112,7 @@ export const beliefMutants: readonly TendermintMutant[] = [
   mutant(
     'accepts-any-block',
     'finds every block valid',
-    'validity',
+    'decision-table, validity',
     class extends Tendermint {
       protected override isValidBlock(): boolean {
         return true;
@@ -122,7 +122,7 @@ export const beliefMutants: readonly TendermintMutant[] = [
   mutant(
     'accepts-another-chain',
     'does not check which chain state a block extends',
-    'validity',
+    'decision-table, validity',
     class extends Tendermint {
       protected override extendsChain(): boolean {
         return true;
@@ -132,7 +132,7 @@ export const beliefMutants: readonly TendermintMutant[] = [
   mutant(
     'block-under-any-name',
     'does not check that a block has the id that was signed',
-    'block-fits',
+    'decision-table, block-fits',
     class extends Tendermint {
       protected override fitsBlock(): boolean {
         return true;
@@ -142,7 +142,7 @@ export const beliefMutants: readonly TendermintMutant[] = [
   mutant(
     'sync-without-certificate',
     'accepts a decided block from a peer without checking its certificate',
-    'certificate',
+    'decision-table, certificate',
     class extends Tendermint {
       protected override isDecided(): boolean {
         return true;
@@ -152,7 +152,7 @@ export const beliefMutants: readonly TendermintMutant[] = [
   mutant(
     'certificate-of-f-plus-1',
     'accepts a certificate with too few precommits',
-    'certificate',
+    'decision-table, certificate',
     class extends Tendermint {
       protected override certifies(): boolean {
         return true;
@@ -172,7 +172,7 @@ export const beliefMutants: readonly TendermintMutant[] = [
   mutant(
     'trusts-strangers',
     'trusts a snapshot that only unknown validators have signed',
-    'app-state',
+    'decision-table, app-state',
     class extends Tendermint {
       protected override trusts(): boolean {
         return true;
@@ -182,7 +182,7 @@ export const beliefMutants: readonly TendermintMutant[] = [
   mutant(
     'evidence-unchecked',
     'believes evidence without checking its signatures',
-    'evidence',
+    'decision-table, evidence',
     class extends Tendermint {
       protected override mustVerify({ type }: TendermintMessage): boolean {
         return type !== 'evidence' && !this.unsigned;
@@ -215,7 +215,7 @@ export const chainMutants: readonly TendermintMutant[] = [
   mutant(
     'change-in-force-at-once',
     'counts on changed powers in the height right after',
-    'validators-in-force',
+    'proposer-rule, validators-in-force',
     class extends Tendermint {
       protected override validatorsAfter(
         chain: ChainState,

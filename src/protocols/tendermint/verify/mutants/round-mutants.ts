@@ -7,7 +7,7 @@ export const quorumMutants: readonly TendermintMutant[] = [
   mutant(
     'quorum-f-plus-1',
     'considers more than a third of the voting power a quorum',
-    'precommit-rule, certificate',
+    'decision-table, precommit-rule, certificate',
     class extends Tendermint {
       protected override hasQuorum(power: number): boolean {
         return hasHonest(power, totalPower(this.validators));
@@ -17,7 +17,7 @@ export const quorumMutants: readonly TendermintMutant[] = [
   mutant(
     'quorum-2f',
     'considers exactly two thirds of the voting power a quorum',
-    'precommit-rule, certificate',
+    'decision-table, precommit-rule, certificate',
     class extends Tendermint {
       protected override hasQuorum(power: number): boolean {
         return 3 * power >= 2 * totalPower(this.validators);
@@ -27,7 +27,7 @@ export const quorumMutants: readonly TendermintMutant[] = [
   mutant(
     'quorum-of-heads',
     'counts validators, not their power',
-    'precommit-rule, certificate',
+    'decision-table, precommit-rule, certificate',
     class extends Tendermint {
       protected override tally(votes: readonly Statement[]): number {
         const heads = new Set(votes.map(({ signer }) => signer)).size;
@@ -68,7 +68,7 @@ export const quorumMutants: readonly TendermintMutant[] = [
   mutant(
     'counts-votes-twice',
     'counts two contradicting votes of a validator',
-    'precommit-rule',
+    'decision-table, precommit-rule',
     class extends Tendermint {
       protected override tally(votes: readonly Statement[]): number {
         return votes.reduce((sum, vote) => sum + super.tally([vote]), 0);
@@ -78,7 +78,7 @@ export const quorumMutants: readonly TendermintMutant[] = [
   mutant(
     'nil-quorum-of-any',
     'waits for no quorum of votes before it times out',
-    'precommit-rule',
+    'upon-rules, precommit-rule',
     class extends Tendermint {
       protected override hasVotes(round: number, type: VoteType): boolean {
         return this.hasHonest(super.tally(this.log(round)?.votes(type) ?? []));
@@ -91,7 +91,7 @@ export const lockMutants: readonly TendermintMutant[] = [
   mutant(
     'unlocks-without-a-polka',
     'believes the valid round of a proposal without its prevotes',
-    'prevote-rule',
+    'decision-table, prevote-rule',
     class extends Tendermint {
       protected override isJustified({ validRound }: Statement): boolean {
         return validRound < this.round;
@@ -101,7 +101,7 @@ export const lockMutants: readonly TendermintMutant[] = [
   mutant(
     'prevotes-against-its-lock',
     'prevotes every proposal, although it is locked on another value',
-    'lock-rule',
+    'decision-table, lock-rule',
     class extends Tendermint {
       protected override lockAllows(): boolean {
         return true;
@@ -111,7 +111,7 @@ export const lockMutants: readonly TendermintMutant[] = [
   mutant(
     'unlocks-for-an-older-polka',
     'gives up its lock for a polka of an earlier round',
-    'lock-rule',
+    'decision-table, lock-rule',
     class extends Tendermint {
       protected override lockAllows(statement: Statement): boolean {
         return super.lockAllows(statement) || statement.validRound >= 0;
@@ -131,7 +131,7 @@ export const lockMutants: readonly TendermintMutant[] = [
   mutant(
     'proposes-anew',
     'proposes a new block although there is a valid one',
-    'proposal-rule',
+    'decision-table, proposal-rule',
     class extends Tendermint {
       protected override reproposes(): boolean {
         return false;
@@ -151,7 +151,7 @@ export const lockMutants: readonly TendermintMutant[] = [
   mutant(
     'skips-for-anybody',
     'joins a later round because one validator is there',
-    'nothing that breaks safety: rounds run away',
+    'round-rule',
     class extends Tendermint {
       protected override maySkipTo(): boolean {
         return true;
@@ -171,7 +171,7 @@ export const lockMutants: readonly TendermintMutant[] = [
   mutant(
     'prevotes-its-lock-on-timeout',
     'prevotes what it is locked on when no proposal comes, instead of nil',
-    'prevote-rule',
+    'decision-table, prevote-rule',
     class extends Tendermint {
       protected override prevoteOnTimeout(): string | null {
         return this.lockedValue;
@@ -181,7 +181,7 @@ export const lockMutants: readonly TendermintMutant[] = [
   mutant(
     'precommits-valid-value-on-timeout',
     'precommits the value it holds for valid when prevotes do not agree',
-    'precommit-rule',
+    'decision-table, precommit-rule',
     class extends Tendermint {
       protected override precommitOnTimeout(): string | null {
         return this.validValue;
