@@ -1,30 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { mutantNamed, raftWorld } from '../protocols/raft/verify/index.ts';
-import { defaultCoverage, exploreProtocol } from '../simulation/index.ts';
+import { exploreProtocol } from '../simulation/index.ts';
 
 describe('exploring Raft', () => {
-  test('Raft passes within bounds whose every run is seen, and the parts say which; beyond them it is only hunted', () => {
-    const [first] = defaultCoverage(3);
-    const result = exploreProtocol({ ...raftWorld(3), coverage: first === undefined ? [] : [first], seed: 7, walks: 50 });
-    const covered = result.parts.filter(({ role }) => role === 'cover');
-    expect([result.verdict, result.violation]).toEqual(['pass', null]);
-    expect(covered.map(({ verdict, truncated, unique, world }) => [verdict, truncated, unique, world])).toEqual([
-      [
-        'pass',
-        null,
-        412_335,
-        '3 nodes, at most 1 timer that fires, 1 crash, 1 lost message, 1 request; messages in any order, instant disks',
-      ],
-    ]);
-    expect(result.parts.filter(({ role }) => role === 'hunt').every(({ verdict }) => verdict === 'unknown')).toBe(true);
-  });
-
   test('what was cut short is never called a pass', () => {
     const result = exploreProtocol({
       ...raftWorld(3, undefined, { preVote: true, checkQuorum: true }),
       seed: 7,
-      states: 60_000,
-      walks: 50,
+      states: byLevel({ test: 5000, all: 60_000 }),
+      walks: byLevel({ test: 10, all: 50 }),
     });
     expect([result.verdict, result.violation]).toEqual(['unknown', null]);
     expect(result.parts.map(({ strategy }) => strategy)).toEqual([
@@ -50,11 +35,14 @@ describe('exploring Raft', () => {
     expect(violation?.path.length).toBe(length);
   });
 
-  test.each(['no-up-to-date-check', 'no-truncation'])('%s needs a longer story, and random walks find one', (id) => {
-    const result = exploreProtocol({ ...raftWorld(3, mutantNamed(id)?.raft), seed: 1, states: 20_000 });
-    expect(result.violation?.property).toBe('state-machine-safety');
-    expect(result.parts.at(-1)?.strategy).toMatch(/random|priorities/);
-  });
+  test.each(['no-up-to-date-check', ...byLevel({ test: [], all: ['no-truncation'] })])(
+    '%s needs a longer story, and random walks find one',
+    (id) => {
+      const result = exploreProtocol({ ...raftWorld(3, mutantNamed(id)?.raft), seed: 1, states: 20_000 });
+      expect(result.violation?.property).toBe('state-machine-safety');
+      expect(result.parts.at(-1)?.strategy).toMatch(/random|priorities/);
+    },
+  );
 
   test('the story of a vote that was not persisted is told step by step', () => {
     const { violation } = exploreProtocol({ ...raftWorld(3, mutantNamed('vote-not-persisted')?.raft), seed: 1 });

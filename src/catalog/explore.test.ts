@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { TwoPhaseSpecification } from '../protocols/commit/verify/index.ts';
 import { COMMITTED, packTwoPhase } from '../protocols/commit/verify/testing.ts';
 import { type ActionList, type Exploration, explore, type Model, Successors, walk } from '../simulation/index.ts';
@@ -89,7 +90,7 @@ describe('on random graphs', () => {
         expect(all.unwitnessed).toEqual(distance.has(7) ? [] : ['seven']);
         expect(all.verdict).toBe(reachedBad.length > 0 || oddEnd || !distance.has(7) ? 'violation' : 'pass');
       }),
-      { numRuns: 500 },
+      { seed: 1, numRuns: 500 },
     );
   });
 
@@ -108,7 +109,7 @@ describe('on random graphs', () => {
         expect(deep.violations.map(({ property }) => property).sort()).toEqual(wide.violations.map(({ property }) => property).sort());
         for (const finding of deep.violations) expectReplayable(edges, initial, finding);
       }),
-      { numRuns: 300 },
+      { seed: 1, numRuns: 300 },
     );
   });
 
@@ -126,7 +127,7 @@ describe('on random graphs', () => {
         expect(few.truncated).toBe(states < distance.size ? 'states' : null);
         if (few.truncated !== null) expect(few.verdict).not.toBe('pass');
       }),
-      { numRuns: 300 },
+      { seed: 1, numRuns: 300 },
     );
   });
 
@@ -147,7 +148,7 @@ describe('on random graphs', () => {
           expect(result.unique).toBeLessThanOrEqual(distances(edges, initial).size);
         },
       ),
-      { numRuns: 200 },
+      { seed: 1, numRuns: 200 },
     );
   });
 });
@@ -174,14 +175,13 @@ test('an expired budget ends the exploration as unknown', () => {
 });
 
 describe('two-phase commit (Gray and Lamport, TwoPhase.tla)', () => {
-  test.each([
-    [3, 288, 1_146],
-    [5, 8_832, 58_146],
-    [8, 1_745_408, 18_507_778],
-  ])('%i resource managers have exactly %i states', (resourceManagers, unique, generated) => {
-    const result = explore(new TwoPhaseSpecification(resourceManagers));
-    expect(result).toMatchObject({ unique, generated, verdict: 'pass', truncated: null, unwitnessed: [] });
-  });
+  test.each([[3, 288, 1_146], [5, 8_832, 58_146], ...byLevel({ test: [], all: [[8, 1_745_408, 18_507_778]] })])(
+    '%i resource managers have exactly %i states',
+    (resourceManagers, unique, generated) => {
+      const result = explore(new TwoPhaseSpecification(resourceManagers));
+      expect(result).toMatchObject({ unique, generated, verdict: 'pass', truncated: null, unwitnessed: [] });
+    },
+  );
 
   test('shortest witnesses: all commit in 3 n + 1 steps, all abort by themselves in n', () => {
     const { witnesses } = explore(new TwoPhaseSpecification(3));

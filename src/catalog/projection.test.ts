@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import type { Schema } from '../core/index.ts';
 import {
   type CommitConfig,
@@ -138,18 +139,19 @@ function refine(participants: number, world: WorldModel, steps: number, states =
   return { worlds: unique, complete: truncated === null, reached: reached.size, wrong };
 }
 
+type Case = [name: string, participants: number, Partial<CommitConfig>, Partial<WorldOptions['bounds']>, abstractSteps: number];
+
 describe('the step machine refines the abstract specification', () => {
-  test.each<[string, number, Partial<CommitConfig>, Partial<WorldOptions['bounds']>, number]>([
+  test.each<Case>([
     ['two participants, no faults', 2, {}, {}, 1],
     ['two participants, a time-out, a crash', 2, { cooperative: false }, { timers: 1, crashes: 1 }, 1],
     ['two participants, duplicates and losses', 2, { cooperative: false }, { timers: 1, drops: 1, duplicates: 1 }, 1],
-    ['three participants, a time-out', 3, { cooperative: false }, { timers: 1 }, 1],
+    ...byLevel<Case[]>({ test: [], all: [['three participants, a time-out', 3, { cooperative: false }, { timers: 1 }, 1]] }),
     // A participant that refuses frees another at once: the abstract manager must abort first, so two abstract steps make one.
     ['two participants, cooperative termination', 2, { cooperative: true }, { timers: 2 }, 2],
-  ])('%s', (name, participants, config, bounds, steps) => {
+  ])('%s', (_name, participants, config, bounds, steps) => {
     const world = worldOf(participants, LocalCommit, config, bounds);
     const result = refine(participants, world, steps);
-    console.log(`${name}: ${result.worlds} worlds${result.complete ? '' : ' (bounded)'} project into ${result.reached} abstract states`);
     expect(result.wrong).toBeNull();
     expect(result.reached).toBeGreaterThan(participants === 2 ? 15 : 60);
   });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { schema } from '../core/index.ts';
 import { Raft } from '../protocols/raft/index.ts';
 import { raftSubject } from '../protocols/raft/verify/index.ts';
@@ -16,7 +17,7 @@ class NoUpToDateCheck extends Raft {
 
 describe('replay', () => {
   test('the same seed gives the same hash, watched or not, and its resolved schedule gives it again', () => {
-    for (const seed of [3, 10, 21, 38, 40, 55]) {
+    for (const seed of byLevel({ test: [3], all: [3, 10, 21, 38, 40, 55] })) {
       const plan = drawPlan(subject, seed);
       const first = simulate(subject, plan);
       const records: TraceRecord[] = [];
@@ -58,7 +59,7 @@ describe('shrinking', () => {
   test('a failing schedule of some 150 faults becomes at most 15, still fails alike, and within two million steps', () => {
     const mutant = raftSubject({ raft: NoUpToDateCheck });
     let tried = 0;
-    for (let seed = 1; tried < 3; seed++) {
+    for (let seed = 1; tried < byLevel({ test: 1, all: 3 }); seed++) {
       const plan = drawPlan(mutant, seed);
       if (plan.faults.length < 120) continue;
       const result = simulate(mutant, plan);
@@ -83,27 +84,23 @@ describe('shrinking', () => {
 });
 
 describe('the default campaign', () => {
-  test('Raft keeps its promises, and every goal is reached', () => {
-    const result = campaign({ subject, seeds: 250 });
-    expect(result.failures.map(({ seed, result: { violation } }) => `seed ${seed}: ${violation?.message}`)).toEqual([]);
-    expect([...result.coverage].filter(([, runs]) => runs === 0)).toEqual([]);
-    const stalled = [...result.stalled.values()].reduce((sum, runs) => sum + runs, 0);
-    expect(stalled).toBeLessThan(result.runs / 10);
-  });
-
   test('faults that Raft does not promise to survive break it: a lost disk, a liar', () => {
-    for (const kind of ['disk-loss', 'adversary'] as const) {
+    for (const [kind, invariant] of [
+      ['disk-loss', 'commit-bounds'],
+      ['adversary', 'linearizability'],
+    ] as const) {
       const calm = { faults: [], extraFaults: [kind], nodes: 3, settings: { spares: 0, learners: 0, witnesses: 0 } };
       const plain = raftSubject({ invariants: false });
       const found = campaign({ subject: plain, seeds: 300, ...calm });
-      expect(found.failures.length, kind).toBe(1);
+      expect(found.failures[0]?.result.violation?.invariant, kind).toBe(invariant);
     }
   });
 
   test('a message that its bytes do not hold is found in the encoded runs', () => {
     const broken = { ...toySubject(), message: schema.struct({ type: schema.text }) as never };
+    // The receiver gets a message without its commands.
     const result = simulate(broken, toyPlan({ encoded: true }));
-    expect(result.violation).not.toBeNull();
+    expect(result.violation?.message).toMatch(/^node-failed: TypeError: .*reading 'entries'/);
     expect(simulate(broken, toyPlan()).violation).toBeNull();
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { type Effects, type Node, type Schema, Writer } from '../core/index.ts';
 import { commitProtocol, defaultCommitConfig } from '../protocols/commit/index.ts';
 import { raftWorld } from '../protocols/raft/verify/index.ts';
@@ -357,12 +358,12 @@ describe('a real world has exactly as many states as a naive JSON + Set explorat
       commitOptions({ network: 'ordered', bounds: { timers: 2, crashes: 0, drops: 1, duplicates: 0 } }),
       10,
     ],
-  ])('%s', (name, options, depth) => {
+  ])('%s', (_name, options, fullDepth) => {
+    const depth = fullDepth - byLevel({ test: 2, all: 0 });
     const result = explore(new WorldModel(options), { bounds: { depth } });
     const counted = new Naive(options).count(depth);
-    console.log(`${name}: ${counted.unique} states, ${counted.generated} generated within ${depth} steps`);
     expect({ unique: result.unique, generated: result.generated }).toEqual(counted);
-    expect(counted.unique).toBeGreaterThan(500);
+    expect(counted.unique).toBeGreaterThan(byLevel({ test: 50, all: 500 }));
   });
 });
 

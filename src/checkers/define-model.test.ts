@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { Random, type Value } from '../core/index.ts';
 import { budgetOf, checkLinearizability, checkOperations, defineModel, type Model, type RecordedOperation } from './index.ts';
 import { viewOf } from './testing.ts';
@@ -43,7 +44,7 @@ describe('models of the caller give the same verdicts as built-in ones', () => {
   it.each(pairs)('%s', (name, model) => {
     const workload = workloads[name] as ModelWorkload;
     const verdicts = { pass: 0, violation: 0 };
-    for (let seed = 1; seed <= 600; seed++) {
+    for (let seed = 1; seed <= byLevel({ test: 150, all: 600 }); seed++) {
       const random = new Random(seed, 'own model', name);
       const sizes = {
         operations: 3 + random.below(8),
@@ -59,7 +60,7 @@ describe('models of the caller give the same verdicts as built-in ones', () => {
       verdicts[verdict as 'pass']++;
     }
     expect(verdicts.pass).toBeGreaterThan(80);
-    expect(verdicts.violation).toBeGreaterThan(40);
+    expect(verdicts.violation).toBeGreaterThan(byLevel({ test: 10, all: 40 }));
   });
 });
 

@@ -8,7 +8,7 @@ import { linearizable, references, type TestOperation } from './testing.ts';
 
 const folder = join(import.meta.dirname, '..', '..', '..', 'shared', 'histories');
 const atHand = existsSync(join(folder, 'EXPECTED.tsv'));
-if (!atHand) console.log('the etcd histories (../shared/histories) are not at hand: their verdicts are not tested here');
+const ABSENT = 'the etcd histories are not in ../shared/histories';
 
 interface Log {
   readonly file: string;
@@ -18,8 +18,8 @@ interface Log {
 }
 
 function logs(): Log[] {
-  if (!atHand) return [];
   const lines = readFileSync(join(folder, 'EXPECTED.tsv'), 'utf8').trim().split('\n').slice(1);
+  expect(lines.length).toBeGreaterThanOrEqual(30);
   return lines.map((line) => {
     const [file, , , operations, verdict] = line.split('\t') as [string, string, string, string, string];
     return { file, operations: Number(operations), verdict, view: readTrace(readFileSync(join(folder, file)), { source: file }) };
@@ -52,7 +52,8 @@ function operationsOf({ history }: TraceView, rows: readonly number[]): TestOper
   });
 }
 
-test('all etcd logs get the verdict that is expected, and every counterexample is minimal', () => {
+test('all etcd logs get the verdict that is expected, and every counterexample is minimal', ({ skip }) => {
+  skip(!atHand, ABSENT);
   for (const { file, operations, verdict, view } of logs()) {
     expect(view.history.count, file).toBe(operations);
     const result = checkLinearizability(view, { model: 'cas-register' });
@@ -62,12 +63,16 @@ test('all etcd logs get the verdict that is expected, and every counterexample i
   }
 });
 
-test('the operations of a counterexample contradict each other by brute force too', () => {
+test('the operations of a counterexample contradict each other by brute force too', ({ skip }) => {
+  skip(!atHand, ABSENT);
+  let compared = 0;
   // A necessary condition that brute force can still decide: alone, with only writes of the values around them, they violate.
   for (const { file, verdict, view } of logs()) {
     if (verdict !== 'violation') continue;
     const rows = checkLinearizability(view, { model: 'cas-register' }).counterexample?.operations ?? [];
     if (rows.length > 9) continue;
     expect(linearizable(operationsOf(view, rows), references['cas-register'] as never), file).toBe(false);
+    compared++;
   }
+  expect(compared).toBeGreaterThan(0);
 });

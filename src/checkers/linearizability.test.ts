@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { Random } from '../core/index.ts';
 import { buildView, type TraceView } from '../trace/index.ts';
 import { budgetOf, checkers, checkLinearizability, unlimitedBudget, untested } from './index.ts';
@@ -302,6 +303,7 @@ test('a long history needs no deep stack, whichever algorithm decides it', () =>
 });
 
 test('on longer histories the fast algorithms agree with the search', () => {
+  const seeds = byLevel({ test: 60, all: 300 });
   let violations = 0;
   for (const name of [
     'register, unique writes (zones)',
@@ -309,7 +311,7 @@ test('on longer histories the fast algorithms agree with the search', () => {
     'cas-register, unique writes, failing cas',
   ]) {
     const workload = workloads[name] as (typeof workloads)[string];
-    for (let seed = 1; seed <= 300; seed++) {
+    for (let seed = 1; seed <= seeds; seed++) {
       const random = new Random(seed, name);
       const sizes = { operations: 20 + random.below(60), processes: 2 + random.below(6), infoPpm: 50_000, failPpm: 50_000 };
       const legal = legalHistory(random, workload, sizes);
@@ -321,7 +323,7 @@ test('on longer histories the fast algorithms agree with the search', () => {
       if (best.verdict === 'violation') violations++;
     }
   }
-  expect(violations).toBeGreaterThan(100);
+  expect(violations).toBeGreaterThan(seeds / 3);
 });
 
 /** Long histories with one fault, too hard for a search that lets weakened appends build what nobody saw. */

@@ -1,5 +1,6 @@
-/** Every checker against brute force, a seeded tenth; checkers.soak.ts runs the whole. */
+/** Every checker against brute force, on the first seeds; checkers.soak.ts runs the whole. */
 import { expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { NEVER } from '../trace/index.ts';
 import { Meter, unlimitedBudget } from './budget.ts';
 import type { CheckResult } from './checker.ts';
@@ -13,20 +14,19 @@ import { splitBrain } from './split-brain.ts';
 import { stalenessWithin } from './staleness.ts';
 import { viewOf } from './testing.ts';
 import { compareChecker, definitions } from './testing-checkers.ts';
-import { assertMixed, describeCounts } from './testing-comparison.ts';
+import { assertMixed } from './testing-comparison.ts';
 import { workloads } from './testing-histories.ts';
 import { type CheckUnderTest, compareLinearizability, realCheck } from './testing-linearizability.ts';
 import { decideUniqueValues } from './unique-values.ts';
 import { searchPart } from './wgl.ts';
 import { clash, type Zones } from './zones.ts';
 
-const COUNT = 5_000;
+const COUNT = byLevel({ test: 300, all: 5_000 });
 const FIRST_SEED = 1;
 
 for (const name of Object.keys(workloads)) {
   test(`linearizability agrees with brute force, verdicts and counterexamples: ${name}`, () => {
     const counts = compareLinearizability(name, FIRST_SEED, COUNT);
-    console.log(describeCounts(`linearizability, ${name}`, counts));
     assertMixed(counts, COUNT);
     expect(counts.counterexamples).toBe(counts.violations);
   });
@@ -35,7 +35,6 @@ for (const name of Object.keys(workloads)) {
 for (const name of Object.keys(definitions)) {
   test(`${name} agrees with its definition, verdicts and counterexamples`, () => {
     const counts = compareChecker(name, FIRST_SEED, 2 * COUNT);
-    console.log(describeCounts(name, counts));
     assertMixed(counts, COUNT);
     expect(counts.counterexamples).toBe(counts.violations);
   });

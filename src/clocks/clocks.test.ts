@@ -47,6 +47,7 @@ describe('version vectors', () => {
             expect(compareVectors(a.vector, b.vector)).toBe(order);
           }
       }),
+      { seed: 1 },
     );
   });
 
@@ -58,6 +59,7 @@ describe('version vectors', () => {
         expect(plain(mergeVectors(a, a))).toEqual(plain(a));
         expect(compareVectors(mergeVectors(a, b), a)).toMatch(/^(equal|after)$/);
       }),
+      { seed: 1 },
     );
   });
 
@@ -126,6 +128,7 @@ describe('siblings (dotted version vectors)', () => {
           expect([...own.real.values].sort()).toEqual([...own.known].filter((one) => !own.replaced.has(one)).sort());
         });
       }),
+      { seed: 1 },
     );
   });
 
@@ -155,6 +158,7 @@ describe('hybrid clock', () => {
           last = next;
         }
       }),
+      { seed: 1 },
     );
   });
 
@@ -175,6 +179,7 @@ describe('hybrid clock', () => {
         expect(timestampFrom(timestampBytes(a))).toEqual(a);
         expect(Math.sign(Buffer.compare(timestampBytes(a), timestampBytes(b)))).toBe(Math.sign(compareTimestamps(a, b)));
       }),
+      { seed: 1 },
     );
     expect(() => timestampFrom(new Uint8Array(7))).toThrow('a timestamp has 8 bytes, not 7');
   });

@@ -17,12 +17,18 @@ const values = fc.letrec<{ value: Value }>((tie) => ({
 })).value;
 
 test('a value survives the codec', () => {
-  fc.assert(fc.property(values, (value) => equalValues(decodeValue(encodeValue(value)), value)));
+  fc.assert(
+    fc.property(values, (value) => equalValues(decodeValue(encodeValue(value)), value)),
+    { seed: 1 },
+  );
 });
 
 test('equal values have equal bytes, whatever the order of their keys', () => {
   expect(encodeValue({ a: 1, b: [2] })).toEqual(encodeValue({ b: [2], a: 1 }));
-  fc.assert(fc.property(values, values, (a, b) => equalValues(a, b) === (Buffer.compare(encodeValue(a), encodeValue(b)) === 0)));
+  fc.assert(
+    fc.property(values, values, (a, b) => equalValues(a, b) === (Buffer.compare(encodeValue(a), encodeValue(b)) === 0)),
+    { seed: 1 },
+  );
 });
 
 test('bytes that no encoder wrote are refused with LC_CODEC, never anything else; accepted ones are canonical', () => {
@@ -34,6 +40,6 @@ test('bytes that no encoder wrote are refused with LC_CODEC, never anything else
         return error instanceof LightconeError && error.code === 'LC_CODEC';
       }
     }),
-    { numRuns: 5000 },
+    { seed: 1, numRuns: 5000 },
   );
 });

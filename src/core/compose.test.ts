@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import {
   beliefSource,
   type ComposedNode,
@@ -203,6 +204,7 @@ describe('a module in a composition behaves exactly as alone', () => {
   test.each([0, 30])(
     'same inputs, same effects, same state, through crashes that lose a tail of the journal (%i percent chatter)',
     (chatty) => {
+      const numRuns = byLevel({ test: 40, all: 250 });
       fc.assert(
         fc.property(fc.nat(), (seed) => {
           const comparison = new Comparison(seed, chatty);
@@ -211,10 +213,10 @@ describe('a module in a composition behaves exactly as alone', () => {
           lost += comparison.lost;
           checkpoints += comparison.checkpoints;
         }),
-        { numRuns: 250 },
+        { seed: 1, numRuns },
       );
-      expect(lost).toBeGreaterThan(100);
-      expect(checkpoints).toBeGreaterThan(100);
+      expect(lost).toBeGreaterThan(0.4 * numRuns);
+      expect(checkpoints).toBeGreaterThan(0.4 * numRuns);
     },
   );
 });
@@ -278,7 +280,7 @@ describe('compositions nest', () => {
           }
         }
       }),
-      { numRuns: 200 },
+      { seed: 1, numRuns: byLevel({ test: 30, all: 200 }) },
     );
   });
 

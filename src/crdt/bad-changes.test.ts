@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { HybridClock } from '../clocks/index.ts';
 import { LightconeError, Random, type Value } from '../core/index.ts';
 import {
@@ -128,7 +129,7 @@ function forged(change: Change, random: Random): Change {
 
 it.each(types)('$name: cut, altered, made up and foreign changes are refused with a code, or do no harm', ({ create, change }) => {
   let refused = 0;
-  for (let seed = 1; seed <= 300; seed++) {
+  for (let seed = 1; seed <= byLevel({ test: 100, all: 300 }); seed++) {
     const random = new Random(seed);
     const [writer, data] = [create('a'), create('b')];
     const changes = Array.from({ length: 4 }, () => change(writer as never, random));
@@ -144,7 +145,7 @@ it.each(types)('$name: cut, altered, made up and foreign changes are refused wit
     for (const [i, make] of [() => changeFrom(bad), () => changeFrom(made), () => changeFrom(changeBytes(foreign))].entries())
       if (survives(data, make, `seed ${seed}, ${i}`)) refused++;
   }
-  expect(refused).toBeGreaterThan(300);
+  expect(refused).toBeGreaterThan(byLevel({ test: 100, all: 300 }));
 });
 
 it.each(types.filter(({ name }) => ['registers', 'messages', 'map'].includes(name)))(

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { Random } from '../core/index.ts';
 import { AddWinsSet, Cart, changeBytes, RemoveWinsSet, ReplicatedMap } from './index.ts';
 
@@ -13,7 +14,7 @@ it.each([
   },
 ])('$type comes to the same, whether it forgets removals or not', ({ create }) => {
   let dropped = 0;
-  for (let seed = 1; seed <= 200; seed++) {
+  for (let seed = 1; seed <= byLevel({ test: 60, all: 200 }); seed++) {
     const random = new Random(seed);
     // The same history twice: only the first one forgets.
     const [tidy, full] = [names.map(create), names.map(create)];

@@ -63,7 +63,7 @@ test('an async engine answers later by token, and a closed host hears nothing', 
   );
   node.step({ kind: 'start', now: 0, records: [] }, prover);
   expect(prover.pending).toBe(3);
-  for (let i = 0; i < 500 && prover.pending > 0; i++) await new Promise((done) => setTimeout(done, 2));
+  while (prover.pending > 0) await new Promise((done) => setTimeout(done, 2));
   expect([...node.heard].sort()).toEqual([
     'signed 1 at 0',
     'signed 2 at 0',
@@ -75,6 +75,6 @@ test('an async engine answers later by token, and a closed host hears nothing', 
   prover.sign(9, 'x', 'signature');
   prover.close();
   closed = true;
-  for (let i = 0; i < 500 && prover.pending > 0; i++) await new Promise((done) => setTimeout(done, 2));
+  while (prover.pending > 0) await new Promise((done) => setTimeout(done, 2));
   expect([prover.pending, failures]).toEqual([0, []]);
 });

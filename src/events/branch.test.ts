@@ -77,7 +77,7 @@ it('any order of merging gives the same log and state, and keeps every event', (
       // Everybody has what they bought, or their money.
       expect(new Set(Object.values(first?.merged.state ?? {}))).toEqual(written);
     }),
-    { numRuns: 60 },
+    { seed: 1, numRuns: 60 },
   ));
 
 it('an event conflicts with those that its author did not know, and with no others', async () => {

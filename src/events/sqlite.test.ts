@@ -111,7 +111,7 @@ it('lost events at the end fail verify and export, and their positions are not u
   await expect(all(store.lines())).rejects.toMatchObject({ code: 'LC_STORE' });
   expect((await store.append('t', [{ type: 'A', data: 1 }]))[0]?.position).toBe(501);
   await store.close();
-  expect(verifyFile(path('end.db')).problem).not.toBeNull();
+  expect(verifyFile(path('end.db')).problem).toBe('the event at position 497 is missing');
 });
 
 it('a read refuses an event with a flipped bit, until an operator accepts it', async () => {

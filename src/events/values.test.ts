@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it, vi } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { importEvents, memoryEventStore, openEventStore, parseTime } from './index.ts';
 import { all, delivered, eachOf } from './testing.ts';
 
@@ -140,7 +141,7 @@ it.each([
 
 it('import reads JSON with any spacing as JSON.parse does', async () => {
   const values = fc
-    .sample(fc.jsonValue({ stringUnit: 'binary' }), settings)
+    .sample(fc.jsonValue({ stringUnit: 'binary' }), { ...settings, numRuns: byLevel({ test: 100, all: settings.numRuns }) })
     .map((value) => JSON.stringify(value, null, 1).replaceAll('\n', ' '));
   const file = newFile();
   await importEvents(

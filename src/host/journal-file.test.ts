@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { type HostJournal, type LightconeError, schema } from '../core/index.ts';
 import { JournalFile } from './index.ts';
 import { withFailingDisk } from './testing.ts';
@@ -76,12 +77,12 @@ function expectRefused(path: string, bytes: Buffer, message: string): void {
   expect(readFileSync(path).equals(bytes)).toBe(true);
 }
 
-test('every flipped bit is refused with its line, and the file stays as it is', async () => {
+test('a flipped bit anywhere is refused with its line, and the file stays as it is', async () => {
   const path = join(folder, 'damaged');
   await twoGroups(path);
   const current = readFileSync(path);
   for (const whole of [current, withoutHeader(current)])
-    for (let bit = 0; bit < whole.length * 8; bit++) {
+    for (let bit = 0; bit < whole.length * 8; bit += byLevel({ test: 3, all: 1 })) {
       const bytes = Buffer.from(whole);
       bytes[bit >> 3] = (bytes[bit >> 3] as number) ^ (1 << (bit & 7));
       const line = whole.toString('latin1', 0, bit >> 3).split('\n').length;

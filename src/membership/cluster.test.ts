@@ -54,7 +54,9 @@ describe('a group of processes', () => {
 
     await c.close();
     await until(() => [first, a].every((member) => member.members.length === 2));
-    expect(changes.filter(({ address }) => address === c.address).map(({ status }) => status)).toEqual(['alive', 'suspect', 'dead']);
+    const statuses = changes.filter(({ address }) => address === c.address).map(({ status }) => status);
+    // On a busy machine a living member may be suspected, and refutes that.
+    expect(statuses.join(' ')).toMatch(/^alive (suspect alive )*suspect dead$/);
   });
 
   it('hears nobody of another group or with another key', async () => {

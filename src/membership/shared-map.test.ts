@@ -2,6 +2,7 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { Random, type Value } from '../core/index.ts';
 import { Counter, latticeOf } from '../crdt/index.ts';
 import { withFailingDisk } from '../host/testing.ts';
@@ -35,10 +36,12 @@ it('members share a map, and newcomers get all of it', async () => {
   const late = await enter({ seeds: [first.address] });
   await Promise.all(maps.map((map, i) => map.set(`key ${i}`, { from: i })));
   for (const key of ['__proto__', 'constructor', '']) await maps[0]?.set(key, key);
-  for (let i = 0; i < 2000; i++) void maps[1]?.set(`many ${i}`, 'x'.repeat(1000));
+  // More than one packet holds.
+  const many = byLevel({ test: 150, all: 2000 });
+  for (let i = 0; i < many; i++) void maps[1]?.set(`many ${i}`, 'x'.repeat(1000));
   const settings = late.map('settings', { onChange: (key, value) => heard.push([key, value]) });
   const all = [...maps, settings];
-  await until(() => all.every((map) => map.keys.length === 2007));
+  await until(() => all.every((map) => map.keys.length === many + 7));
   for (const map of all) expect([map.get('key 2'), map.get('__proto__'), map.get('toString')]).toEqual([{ from: 2 }, '__proto__', null]);
   expect(heard).toContainEqual(['key 3', { from: 3 }]);
   await settings.set('key 2', 'newer');
@@ -59,7 +62,7 @@ it('counters lose no count, also of a member that starts again without a file', 
     await until(() => own.get('page') === total && likes.get('page') === total);
     await second.leave();
   }
-  await expect(likes.set('page', 'no number')).rejects.toThrow();
+  await expect(likes.set('page', 'no number')).rejects.toThrow('a counter takes whole numbers');
   await likes.set('page', 1);
   expect(likes.get('page')).toBe(7);
 });

@@ -101,6 +101,7 @@ test('a clone goes its own way, a restored snapshot goes the same way, byte for 
       for (const op of after) expect(restored.apply(op)).toEqual(copy.apply(op));
       return bytes(machine) === frozen && bytes(restored) === bytes(copy);
     }),
+    { seed: 1 },
   );
 });
 

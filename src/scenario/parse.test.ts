@@ -213,7 +213,7 @@ test('any value is either a scenario, again accepted as it is, or one of the thr
         expect(error.code).toMatch(/^LC_SCENARIO/);
       }
     }),
-    { numRuns: 4000 },
+    { seed: 1, numRuns: 4000 },
   );
   expect(accepted).toBeGreaterThan(100);
 });

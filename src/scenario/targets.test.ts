@@ -112,5 +112,6 @@ test('a resolved schedule is resolved, resolves to itself, and is a schedule of 
       const scenario = defineScenario({ name: 's', target: 'raft', nodes: 5, workload: { kind: 'kv', clients: 1, operations: 1 }, faults });
       expect(scenario.faults).toEqual(faults);
     }),
+    { seed: 1 },
   );
 });

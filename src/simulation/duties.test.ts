@@ -1,5 +1,6 @@
 /** The conformance suite of hosts on the simulated world. */
 import { expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { HostWitness } from '../core/testing.ts';
 import type { FaultKind } from '../scenario/index.ts';
 import { type AnyNode, drawPlan, Invariants, type Subject, simulate } from './index.ts';
@@ -18,7 +19,7 @@ const faults: readonly FaultKind[] = [
 
 test('nodes find every duty kept, under crashes, pauses, full disks and clocks that are set', () => {
   const inputs = new Map<string, number>();
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= byLevel({ test: 15, all: 60 }); seed++) {
     let witness = new HostWitness(seed, [1]);
     const subject: Subject = {
       name: 'duties',

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { Random } from '../core/index.ts';
 import { EventQueue } from './event-queue.ts';
 
 test('events leave in the order of (time, order of adding), against a sorted list', () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= byLevel({ test: 6, all: 60 }); seed++) {
     const random = new Random(seed, 'queue');
     const queue = new EventQueue();
     const model: { time: number; seq: number }[] = [];

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import type { Fault } from '../scenario/index.ts';
 import { OK } from '../trace/index.ts';
 import { type RunControls, simulate } from './simulate.ts';
@@ -29,7 +30,7 @@ const faults: Fault[] = [
 ];
 
 test('faults of every kind: the order stays agreed, and progress returns after the heal', () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= byLevel({ test: 4, all: 10 }); seed++) {
     for (const encoded of [false, true]) {
       const result = simulate(toySubject(), toyPlan({ seed, faults, encoded }));
       expect(result.violation, `seed ${seed}`).toBeNull();

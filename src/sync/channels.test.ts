@@ -92,7 +92,7 @@ for (const { name, isMissing = false, characters = 100_000, open } of channels)
           await sleep(10);
         }
       };
-      const deadline = performance.now() + 50_000;
+      const deadline = performance.now() + 240_000;
       const large = 'x'.repeat(characters);
       a.replication.publish(a.data.fields.items.add(large));
       await channel.join(a.replication, 'a');

@@ -1,6 +1,7 @@
 /** Replicas that come back from a backup, are copied, or restart under the same name, without being told. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { AddWinsSet, Counter, changeBytes, type Link, messageFrom, Replication } from '../crdt/index.ts';
 import { answerExchange, type Connects, exchange, SavedReplica, type Storage } from './index.ts';
 
@@ -67,7 +68,7 @@ it.each(Object.entries(types))('%s has exactly the writes that reached it, howev
         expect(devices.map(({ replica }) => type.total(replica.data))).toEqual(devices.map(({ writes }) => Number(writes)));
       }
     }),
-    { seed: 1, numRuns: 150 },
+    { seed: 1, numRuns: byLevel({ test: 50, all: 150 }) },
   ),
 );
 

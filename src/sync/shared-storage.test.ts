@@ -1,6 +1,7 @@
 /** Several replicas on one storage, as browser tabs are on one database, in every order of their writes, reads and snapshots. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { AddWinsSet, Replication } from '../crdt/index.ts';
 import { answerExchange, exchange } from './index.ts';
 
@@ -58,5 +59,5 @@ it('a server gets everything from any tab, and a reloaded tab has everything tha
         for (const item of tab.data.value) saved.add(item);
       }
     }),
-    { seed: 1, numRuns: 300 },
+    { seed: 1, numRuns: byLevel({ test: 100, all: 300 }) },
   ));

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import * as Y from 'yjs';
+import { byLevel } from '../../test/support/level.ts';
 import { Random } from '../core/index.ts';
 import { changeBytes, changeFrom, type DocumentChange } from '../crdt/index.ts';
 import { SharedDocument, SharedText } from './yjs.ts';
@@ -125,7 +126,10 @@ it('a text loads its own saved data under the same client id, and goes on', () =
   const [before, other] = texts();
   other.merge(before.insert(0, 'a'));
   const after = new SharedText({ clientId: 1 });
+  // Yjs says on the console that it takes a new client id.
+  const log = vi.spyOn(console, 'log').mockReturnValue();
   expect(after.merge(before.state(), { saved: true })).toBe(true);
+  log.mockRestore();
   other.merge(after.insert(1, 'b'));
   expect(other.value).toBe('ab');
 });
@@ -190,9 +194,10 @@ describe('any JavaScript value', () => {
       // JSON has no -0.
       if (write === writers[0] || write === writers[1]) expect(b.value).toEqual(plain.value);
     });
-    fc.assert(property, { seed: 1, numRuns: 500 });
-    expect(refused).toBeGreaterThan(100);
-    expect(refused).toBeLessThan(450);
+    const numRuns = byLevel({ test: 120, all: 500 });
+    fc.assert(property, { seed: 1, numRuns });
+    expect(refused).toBeGreaterThan(0.2 * numRuns);
+    expect(refused).toBeLessThan(0.9 * numRuns);
   });
 
   it('that an editor writes directly is equal on both replicas', () => {
@@ -203,7 +208,7 @@ describe('any JavaScript value', () => {
       // Through JSON, which has no -0, for the text.
       expect({ ...b.value, rich: JSON.stringify(b.value.rich) }).toEqual({ ...a.value, rich: JSON.stringify(a.value.rich) });
     });
-    fc.assert(property, { seed: 1, numRuns: 500 });
+    fc.assert(property, { seed: 1, numRuns: byLevel({ test: 120, all: 500 }) });
   });
 });
 

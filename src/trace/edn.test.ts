@@ -149,7 +149,7 @@ test('any text is either one form or an EdnError, and an accepted form is read a
         expect(error.offset).toBeLessThanOrEqual(text.length + 1);
       }
     }),
-    { numRuns: 20_000 },
+    { seed: 1, numRuns: 20_000 },
   );
   expect(accepted).toBeGreaterThan(1000);
 });

@@ -177,11 +177,8 @@ test('a keyed history with a value that is no pair is refused', () => {
 
 const shared = new URL('../../../shared/histories/', import.meta.url);
 
-test('recorded etcd runs, where at hand, have the number of operations that their table says', () => {
-  if (!existsSync(new URL('EXPECTED.tsv', shared))) {
-    console.log('../shared/histories is not at hand: the recorded etcd runs were not read');
-    return;
-  }
+test('recorded etcd runs have the number of operations that their table says', ({ skip }) => {
+  skip(!existsSync(new URL('EXPECTED.tsv', shared)), 'the etcd histories are not in ../shared/histories');
   const [head, ...lines] = readFileSync(new URL('EXPECTED.tsv', shared), 'utf8').trim().split('\n');
   const columns = (head as string).split('\t');
   expect(lines.length).toBeGreaterThanOrEqual(30);

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { LightconeError } from '../core/index.ts';
 import { formatRecord, type OperationRecord, type TraceRecord } from './index.ts';
 import { JsonRecordParser } from './json-record.ts';
@@ -52,6 +53,7 @@ const mutation = fc.record({
 });
 
 test('the fast path gives the record that JSON.parse and the full check give, or nothing', () => {
+  const numRuns = byLevel({ test: 4000, all: 20_000 });
   let taken = 0;
   let mutatedTaken = 0;
   fc.assert(
@@ -64,10 +66,10 @@ test('the fast path gives the record that JSON.parse and the full check give, or
       if (mutations.length > 0) mutatedTaken++;
       expect(slow(line)).toEqual(quick);
     }),
-    { numRuns: 20_000 },
+    { seed: 1, numRuns },
   );
-  expect(taken).toBeGreaterThan(2000);
-  expect(mutatedTaken).toBeGreaterThan(200);
+  expect(taken).toBeGreaterThan(numRuns / 10);
+  expect(mutatedTaken).toBeGreaterThan(numRuns / 100);
 });
 
 test('the usual lines take it', () => {

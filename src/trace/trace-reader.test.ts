@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { LightconeError } from '../core/index.ts';
 import {
   buildView,
@@ -138,7 +139,8 @@ test('messages are kept only when asked for', () => {
 });
 
 test('any bytes and any damaged file end as a view or a LightconeError that names the source, however chunked', () => {
-  expect(fuzzReaders(8000, 1)).toBeGreaterThan(800);
+  const files = byLevel({ test: 1500, all: 8000 });
+  expect(fuzzReaders(files, 1)).toBeGreaterThan(files / 10);
 });
 
 test('line ends of every kind end lines, and comments, however the input is cut', () => {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { equalValues, LightconeError, type Value } from '../core/index.ts';
 import { formatRecord, RecordReader, readTrace, type TraceRecord, TraceWriter } from './index.ts';
 
@@ -103,7 +104,7 @@ test('what the writer writes, the reader reads again: every record kind, every v
       });
       expect(write(again)).toBe(text);
     }),
-    { numRuns: 1500 },
+    { seed: 1, numRuns: byLevel({ test: 300, all: 1500 }) },
   );
 });
 

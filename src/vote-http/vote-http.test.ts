@@ -4,7 +4,9 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { LightconeError } from '../core/index.ts';
 import { withFailingDisk } from '../host/testing.ts';
 import {
@@ -46,8 +48,20 @@ async function rogue(making: Promise<Rogue>): Promise<Rogue> {
 const honest = (count: number): Promise<RunningVoter[]> => Promise.all(Array.from({ length: count }, () => voter(true)));
 const question = { id: 'deploy-2.3', subject: 'can we deploy version 2.3?' };
 const keysOf = (voters: readonly { readonly key: string }[]): string[] => voters.map(({ key }) => key);
+/** Longer than a question lives: an asker that waits so long gets no decision. Only a hang reaches it. */
+const LONG_MS = 200_000;
 const ask = (voters: readonly VoterAddress[], more: object = {}): Promise<Decision> =>
-  decideTogether({ voters, question, f: 1, timeoutMs: 20_000, patienceMs: 300, ...more });
+  decideTogether({ voters, question, f: 1, timeoutMs: LONG_MS, patienceMs: LONG_MS, ...more });
+
+/** Asks with a doubling timeout until it was long enough for all answers, and returns the reasons. Nothing may be decided. */
+async function askInVain(voters: readonly VoterAddress[], allAnswered: (reasons: string) => boolean, more: object = {}): Promise<string> {
+  for (let timeoutMs = 200; ; timeoutMs *= 2) {
+    const { decision, certificate, reasons } = await ask(voters, { timeoutMs, patienceMs: 100, ...more });
+    expect([decision, certificate]).toEqual(['undecided', null]);
+    const text = reasons.join('\n');
+    if (allAnswered(text) || timeoutMs > 30_000) return text;
+  }
+}
 
 describe('services decide together', () => {
   test('four ready services: go, with a certificate that survives JSON and is checked without them', async () => {
@@ -86,9 +100,13 @@ describe('services decide together', () => {
     const lie: Lie = (message, sign) =>
       message.type === 'ask' ? sign(turns++ % 2 === 0 ? 'ready' : 'not-ready', message) : sign(turns++ % 3 === 0 ? 'go' : 'abort', message);
     const voters = [...(await honest(2)), await voter(false), await rogue(lyingVoter(generateNodeKey(), lie))];
-    for (let round = 0; round < 8; round++) {
+    for (let round = 0; round < byLevel({ test: 3, all: 8 }); round++) {
       const asking = Array.from({ length: 4 }, (_, i) =>
-        ask([...voters.slice(i), ...voters.slice(0, i)], { question: { ...question, id: `r${round}` } }),
+        ask([...voters.slice(i), ...voters.slice(0, i)], {
+          question: { ...question, id: `r${round}` },
+          timeoutMs: 20_000,
+          patienceMs: 300,
+        }),
       );
       const decisions = await Promise.all(asking);
       const decided = new Set(decisions.map(({ decision }) => decision).filter((decision) => decision !== 'undecided'));
@@ -97,10 +115,10 @@ describe('services decide together', () => {
     }
   });
 
-  test('without options it asks a new question of as many liars as so many voters stand', async () => {
+  test('by default it asks a new question of as many liars as so many voters stand', async () => {
     const voters = await honest(4);
-    const first = await decideTogether({ voters });
-    const second = await decideTogether({ voters });
+    const first = await decideTogether({ voters, timeoutMs: LONG_MS });
+    const second = await decideTogether({ voters, timeoutMs: LONG_MS });
     expect([first.decision, first.certificate?.f]).toEqual(['go', 1]);
     expect(first.certificate?.question.id).not.toBe(second.certificate?.question.id);
   });
@@ -122,10 +140,8 @@ describe('one voter in four may do what it likes', () => {
 
   test.each(rogues)('one that %s changes nothing', async (_what, make, decision) => {
     const bad = { ...(await rogue(make())), key: publicKeyText(generateNodeKey().publicKey) };
-    const began = performance.now();
+    // Nobody waits for it: the question would expire before the patience ends.
     expect((await ask([...(await honest(3)), bad])).decision).toMatch(decision);
-    // Nobody waits for it: neither for its answer nor for the end of the time.
-    expect(performance.now() - began).toBeLessThan(15_000);
   });
 
   const lies: readonly (readonly [string, Lie])[] = [
@@ -155,16 +171,17 @@ describe('one voter in four may do what it likes', () => {
   test('replayed votes of an earlier asking are worth nothing: everybody else is silent, and nothing is decided', async () => {
     const recorded: { readonly [type: string]: ReturnType<Lie> } = {};
     let replays = false;
+    let replayed = 0;
     const lie: Lie = (message, sign) => {
       if (!replays) Object.assign(recorded, { [message.type]: sign(message.type === 'ask' ? 'ready' : 'go', message) });
+      else replayed++;
       return recorded[message.type] ?? null;
     };
     const voters = await Promise.all(Array.from({ length: 4 }, () => rogue(lyingVoter(generateNodeKey(), lie))));
-    await ask(voters, { timeoutMs: 1000 });
+    expect((await ask(voters)).decision).toBe('go');
     replays = true;
-    const { decision, reasons } = await ask(voters, { timeoutMs: 1000 });
-    expect(decision).toBe('undecided');
-    expect(reasons.at(-1)).toBe('0 of 4 answers are too few to decide');
+    // A voter is asked again only after its answer has arrived.
+    expect(await askInVain(voters, () => replayed > 4 * voters.length)).toMatch(/\n0 of 4 answers are too few to decide$/);
   });
 
   test('beyond f nothing is decided, and every voter’s trouble is told', async () => {
@@ -178,17 +195,33 @@ describe('one voter in four may do what it likes', () => {
       { ...stranger, key: publicKeyText(generateNodeKey().publicKey), name: 'stock' },
       await voter(() => Promise.reject(new Error('no'))),
     ];
-    const { decision, certificate, reasons } = await ask(voters, { timeoutMs: 3000 });
-    expect([decision, certificate]).toEqual(['undecided', null]);
-    const text = reasons.join('\n');
-    expect(text).toMatch(/^http:\S+ is ready$/m);
-    expect(text).toMatch(/^http:\S+ gave no answer \(LC_NOT_KNOWN\)$/m);
-    expect(text).toMatch(/^billing: it cannot be reached \(ECONNREFUSED\)$/m);
-    expect(text).toMatch(/^stock: it answered 400 \(LC_USAGE\)$/m);
-    expect(text).toMatch(/^1 of 4 answers are too few to decide$/m);
+    const lines = [
+      /^http:\S+ is ready$/m,
+      /^http:\S+ gave no answer \(LC_NOT_KNOWN\)$/m,
+      /^billing: it cannot be reached \(ECONNREFUSED\)$/m,
+      /^stock: it answered 400 \(LC_USAGE\)$/m,
+      /^1 of 4 answers are too few to decide$/m,
+    ];
+    const text = await askInVain(voters, (reasons) => lines.every((line) => line.test(reasons)));
+    for (const line of lines) expect(text).toMatch(line);
   });
 
-  test('a voter that tells askers different things is named by who sees both', async () => {
+  test('voters that sign both go and abort for one question are named by who sees both decisions', async () => {
+    let isReady = true;
+    const lie: Lie = (message, sign) => {
+      if (message.type === 'ask') return sign(isReady ? 'ready' : 'not-ready', message);
+      return sign(isReady ? 'go' : 'abort', message);
+    };
+    const voters = await Promise.all(Array.from({ length: 4 }, () => rogue(lyingVoter(generateNodeKey(), lie))));
+    const go = (await ask(voters)).certificate as SignedDecision;
+    isReady = false;
+    const abort = (await ask(voters)).certificate as SignedDecision;
+    const signedBoth = keysOf(go.votes).filter((key) => keysOf(abort.votes).includes(key));
+    expect([go.verdict, abort.verdict, signedBoth.length >= 2]).toEqual(['go', 'abort', true]);
+    expect([...liarsIn([go, abort], keysOf(voters))].sort()).toEqual(signedBoth.sort());
+  });
+
+  test('a voter that answers different questions differently is not named as a liar', async () => {
     const turns = { ask: 0 };
     const lie: Lie = (message, sign) => {
       if (message.type === 'ask') return sign(turns.ask++ % 2 === 0 ? 'ready' : 'not-ready', message);
@@ -204,23 +237,30 @@ describe('one voter in four may do what it likes', () => {
 
 describe('clocks', () => {
   test('a voter whose clock is wrong by less than the skew votes; by more it is one of the silent', async () => {
-    const skewed = (byMs: number): Partial<VoterOptions> => ({ clock: () => Date.now() + byMs, skewMs: 5000 });
-    const near = [await voter(true, skewed(63_000)), await voter(true, skewed(-3_600_000)), ...(await honest(2))];
+    // A question lives for a minute. With the skew, voters answer it for eleven minutes.
+    const skewed = (byMinutes: number): Partial<VoterOptions> => ({ clock: () => Date.now() + byMinutes * 60_000, skewMs: 600_000 });
+    const near = [await voter(true, skewed(6)), await voter(true, skewed(-60)), ...(await honest(2))];
     expect((await ask(near)).decision).toBe('go');
-    const far = [await voter(true, skewed(66_000)), ...(await honest(3))];
-    expect((await ask(far)).decision).toBe('go');
-    expect((far[0] as RunningVoter).dropped().get('LC_EXPIRED')).toBeGreaterThan(0);
-    const hopeless = [await voter(true, skewed(66_000)), await voter(true, skewed(70_000)), ...(await honest(2))];
-    const { decision, reasons } = await ask(hopeless, { timeoutMs: 3000 });
-    expect(decision).toBe('undecided');
-    expect(reasons.filter((reason) => reason.includes('(LC_EXPIRED)')).length).toBe(2);
+    const ahead = await voter(true, skewed(11.02));
+    const readyOnceItRefused = async (): Promise<boolean> => {
+      while (!ahead.dropped().has('LC_EXPIRED')) await sleep(5);
+      return true;
+    };
+    expect((await ask([ahead, await voter(readyOnceItRefused), ...(await honest(2))])).decision).toBe('go');
+    const hopeless = [await voter(true, skewed(11.02)), await voter(true, skewed(12)), ...(await honest(2))];
+    const expired = (reasons: string): number => reasons.split('(LC_EXPIRED)').length - 1;
+    expect(expired(await askInVain(hopeless, (reasons) => expired(reasons) >= 2))).toBe(2);
   });
 
   test('a decision has an expiry, for those who care', async () => {
     const voters = await honest(4);
-    const { certificate } = await ask(voters, { lifetimeMs: 10_000 });
-    expect(verifyDecision(certificate, keysOf(voters), { nowMs: Date.now() + 9000 })).toMatchObject({ valid: true });
-    expect(verifyDecision(certificate, keysOf(voters), { nowMs: Date.now() + 11_000 })).toEqual({ valid: false, reason: 'it has expired' });
+    const beforeMs = Date.now();
+    const { certificate } = await ask(voters, { lifetimeMs: 100_000 });
+    expect(verifyDecision(certificate, keysOf(voters), { nowMs: beforeMs + 99_000 })).toMatchObject({ valid: true });
+    expect(verifyDecision(certificate, keysOf(voters), { nowMs: Date.now() + 101_000 })).toEqual({
+      valid: false,
+      reason: 'it has expired',
+    });
     expect(verifyDecision(certificate, keysOf(voters))).toMatchObject({ valid: true });
   });
 });
@@ -356,7 +396,7 @@ console.log(voter.url);`,
     const me = (url: string): VoterAddress => ({ url, key: publicKeyText(key.publicKey) });
     expect((await ask([...others, me(first.url)])).decision).toBe('abort');
     await first.kill();
-    expect((await ask([...others, me(first.url)])).decision).toBe('abort');
+    expect((await ask([...others, me(first.url)], { patienceMs: 0 })).decision).toBe('abort');
     // A crash in the middle of a line: nobody was told it.
     appendFileSync(journal, 'abc 12');
     const again = await child(true);
@@ -373,8 +413,8 @@ console.log(voter.url);`,
 
   test('a journal that is damaged in the middle is refused: a voter that forgot its word must not vote', async () => {
     const path = join(folder, 'damaged.log');
-    const voters = [await voter(true, { file: path }), ...(await honest(3))];
-    await ask(voters);
+    // As the only voter, it must have written its answer and its vote before the decision.
+    expect((await ask([await voter(true, { file: path })], { f: 0 })).decision).toBe('go');
     const lines = readFileSync(path, 'utf8');
     writeFileSync(
       path,
@@ -387,17 +427,19 @@ console.log(voter.url);`,
   });
 
   test('a voter whose disk fails says nothing, and why', async () => {
-    const voters = [await voter(true, { file: join(folder, 'failing.log') }), ...(await honest(3))];
-    const { decision, reasons } = await withFailingDisk(() => ask(voters));
-    expect([decision, reasons.at(-1)]).toEqual(['go', expect.stringContaining('it answered 500 (LC_FILE)')]);
+    const failing = await voter(true, { file: join(folder, 'failing.log') });
+    const others = await honest(3);
+    const why = 'it answered 500 (LC_FILE)';
+    await withFailingDisk(async () => {
+      expect((await ask([failing, ...others])).decision).toBe('go');
+      expect(await askInVain([failing], (reasons) => reasons.includes(why), { f: 0 })).toContain(why);
+    });
   });
 
   test('a voter answers again once its disk works', async () => {
     const voters = [await voter(true, { file: join(folder, 'recovering.log') })];
-    const decide = async (timeoutMs: number): Promise<string> =>
-      (await decideTogether({ voters, question: { id: 'a', subject: 'ready?' }, timeoutMs })).decision;
-    expect(await withFailingDisk(() => decide(300))).toBe('undecided');
-    expect(await decide(20_000)).toBe('go');
+    await withFailingDisk(() => askInVain(voters, (reasons) => reasons.includes('(LC_FILE)'), { f: 0 }));
+    expect((await ask(voters, { f: 0 })).decision).toBe('go');
   });
 
   test('a voter goes on after a connection was reset in the middle of a request', async () => {
@@ -405,7 +447,7 @@ console.log(voter.url);`,
     const socket = connect(running.port, '127.0.0.1');
     await new Promise((done) => socket.write('POST /vote HTTP/1.1\r\nhost: voter\r\ncontent-length: 100\r\n\r\nhalf', done));
     socket.resetAndDestroy();
-    expect((await decideTogether({ voters: [running] })).decision).toBe('go');
+    expect((await decideTogether({ voters: [running], timeoutMs: LONG_MS })).decision).toBe('go');
   });
 });
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { checkers, unlimitedBudget } from '../checkers/index.ts';
 import { Random, type Value } from '../core/index.ts';
 import { NONE, OK, type TraceView } from '../trace/index.ts';
@@ -43,7 +44,7 @@ describe.each(kinds.map((kind) => [kind.name, kind] as const))('the workload %s'
   });
 
   it('writes no value twice', () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (let seed = 1; seed <= byLevel({ test: 5, all: 20 }); seed++) {
       const values = asked(name, { ...options, seed, clients: 1 + (seed % 7), keys: 1 + (seed % 5) }, 500).flatMap(written);
       expect(new Set(values).size).toBe(values.length);
     }
@@ -76,6 +77,7 @@ describe.each(kinds.map((kind) => [kind.name, kind] as const))('the workload %s'
     for (let i = 0; i < 500; i++) {
       const client = i % options.clients;
       const operation = generator.next(client) as Operation;
+      expect(operation?.f, `operation ${i}`).toBeTypeOf('string');
       generator.completed(client, operation, outcomes[i % 3] as Completion);
     }
   });
@@ -105,7 +107,7 @@ describe.each(kinds.filter(({ checks }) => checks.some((check) => Object.hasOwn(
   'a history of %s',
   (name) => {
     it('passes its own checks on a system that does everything at one instant', () => {
-      for (let seed = 1; seed <= 10; seed++) {
+      for (let seed = 1; seed <= byLevel({ test: 3, all: 10 }); seed++) {
         const found = verdicts(name, play(workloadNamed(name), { ...options, seed, clients: 2 + (seed % 5) }, 300));
         expect(found.filter(({ verdict }) => verdict !== 'pass')).toEqual([]);
       }

@@ -137,7 +137,7 @@ interface Device {
 }
 
 /** Only a channel that is stuck reaches it. */
-const PATIENCE_MS = 30_000;
+const PATIENCE_MS = 120_000;
 let runs = 0;
 
 class Run {
@@ -258,10 +258,12 @@ export interface Budget {
   /** About the most steps of a scenario, on the same three groups. */
   readonly steps: { readonly memory: number; readonly local: number; readonly nats: number };
   readonly seed: number;
+  /** Each channel outside memory runs only every nth type, another part for each channel. The default is 1. */
+  readonly everyNthType?: number;
 }
 
 /** Defines one test for each channel and type. */
-export function testConvergence({ runs, steps, seed }: Budget): void {
+export function testConvergence({ runs, steps, seed, everyNthType = 1 }: Budget): void {
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-convergence-'));
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
   const [required] = systemNamed('nats').requires;
@@ -281,7 +283,8 @@ export function testConvergence({ runs, steps, seed }: Budget): void {
         channel = await open();
       });
       afterAll(() => channel.close());
-      it.for(specifications)('$name shows what its specification says, in any topology', async (specification) => {
+      const types = specifications.filter((_, type) => group === 'memory' || (type + i) % everyNthType === 0);
+      it.for(types)('$name shows what its specification says, in any topology', async (specification) => {
         const property = fc.asyncProperty(scenarios(steps[group]), (scenario) => new Run(specification, channel, scenario).play());
         const examples: [Scenario][] = group === 'memory' ? [[removalThroughServer]] : [];
         const ownSeed = seed + 100 * i + specifications.indexOf(specification);

@@ -8,10 +8,11 @@ import { protocolNamed, protocolNames } from '../../src/cli/testing.ts';
 import { Writer } from '../../src/core/index.ts';
 import { overheard } from '../../src/core/testing.ts';
 import { type AnyNode, drawPlan, simulate } from '../../src/simulation/index.ts';
+import { byLevel } from '../support/level.ts';
 
 /** A clone is taken anew after so many steps. */
 const EVERY = 40;
-const STEPS = 500;
+const STEPS = byLevel({ test: 300, all: 500 });
 
 /** A message of a chat names those before it in the order in which they arrived, which its clone does not know; so does a text. */
 const ordersByArrival = ['chat', 'text'];
@@ -60,9 +61,9 @@ test.each(explored)('clones of %s do what their originals do', (name) => {
   const subject = protocolNamed(name).subject();
   let compared = 0;
   const create: typeof subject.create = (...args) => withClone(subject.create(...args), () => compared++);
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= byLevel({ test: 1, all: 4 }); seed++) {
     const { violation } = simulate({ ...subject, create }, drawPlan(subject, seed), { maxSteps: STEPS, skipHistory: true });
     expect(violation, `seed ${seed}`).toBeNull();
   }
-  expect(compared).toBeGreaterThan(300);
+  expect(compared).toBeGreaterThan(byLevel({ test: 45, all: 300 }));
 });

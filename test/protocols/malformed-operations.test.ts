@@ -17,11 +17,12 @@ import {
 import { KeyValue, openSession, Replica } from '../../src/ordering/index.ts';
 import { defaultPbftConfig, Pbft, Service } from '../../src/protocols/pbft/index.ts';
 import { drawPlan } from '../../src/simulation/index.ts';
+import { byLevel } from '../support/level.ts';
 import { anyValue, expectedOf } from '../support/odd-values.ts';
 
 type AnyNode = Node<unknown, unknown, unknown>;
 const CLIENT = 100;
-const samples = fc.sample(anyValue, { seed: 20_261_225, numRuns: 120 }) as readonly Value[];
+const samples = fc.sample(anyValue, { seed: 20_261_225, numRuns: byLevel({ test: 30, all: 120 }) }) as readonly Value[];
 
 function through<T>(codec: Schema<T>, value: T): T {
   const w = new Writer();
@@ -217,7 +218,7 @@ const servers = [
 it.each(servers)('no server of %s stops because of a malformed request', (name) => {
   const cluster = new Cluster(name);
   let id = 0;
-  const odd = [undefined, null, [], { toString: 1 }, openSession, ...samples.slice(0, 12)].flatMap(shapes);
+  const odd = [undefined, null, [], { toString: 1 }, openSession, ...samples.slice(0, byLevel({ test: 4, all: 12 }))].flatMap(shapes);
   for (const op of odd) {
     for (const mode of ['write', 'linearizable', 'admin'] as const)
       for (const server of cluster.servers) cluster.hosts.get(server)?.request(CLIENT + 1, { id: ++id, session: 0, op: op as Value, mode });

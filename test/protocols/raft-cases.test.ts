@@ -14,13 +14,13 @@ const folder = new URL('../../../shared/raft-cases/', import.meta.url);
 
 describe('cases of etcd raft', () => {
   if (!existsSync(folder)) {
-    test('are not at hand', () => {
-      console.log('../shared/raft-cases is not here: the cases of etcd raft were not run');
-    });
+    test('give what etcd gives', ({ skip }) => skip('the cases of etcd raft are not in ../shared/raft-cases'));
     return;
   }
   for (const kind of ['quorum', 'confchange', 'interaction']) {
-    for (const name of readdirSync(new URL(`${kind}/`, folder)).filter((file) => file.endsWith('.txt'))) {
+    const names = readdirSync(new URL(`${kind}/`, folder)).filter((file) => file.endsWith('.txt'));
+    test(`there are cases of ${kind}`, () => expect(names).not.toEqual([]));
+    for (const name of names) {
       test(`${kind}/${name} gives what etcd gives`, () => {
         const result = runFile(readFileSync(new URL(`${kind}/${name}`, folder), 'utf8'));
         expect(result.format).toBe(kind);

@@ -10,6 +10,7 @@ import { generateNodeKey } from '../../src/crypto/index.ts';
 import { JournalFile } from '../../src/host/index.ts';
 import { Membership, SharedMap } from '../../src/membership/index.ts';
 import { decideTogether, serveVoter } from '../../src/vote-http/index.ts';
+import { byLevel } from '../support/level.ts';
 import { anyValue, expectedOf } from '../support/odd-values.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-values-'));
@@ -42,7 +43,7 @@ it.each(['value', 'text', 'uint', 'int', 'bytes'] as const)('the schema %s reads
     if (!(await accepts('(value|text|number|bytes)', () => codec.write(w, value)))) return void expect(w.length).toBe(0);
     deepStrictEqual(codec.read(new Reader(w.take())), expectedOf(value));
   });
-  await fc.assert(property, { seed, numRuns: 1000 });
+  await fc.assert(property, { seed, numRuns: byLevel({ test: 250, all: 1000 }) });
 });
 
 it('copyValue returns an equal value with the same hash', async () => {
@@ -54,7 +55,7 @@ it('copyValue returns an equal value with the same hash', async () => {
     );
     expect(contentHash(copyValue(value, 'row'))).toBe(contentHash(value as Value));
   });
-  await fc.assert(property, { seed, numRuns: 1000 });
+  await fc.assert(property, { seed, numRuns: byLevel({ test: 250, all: 1000 }) });
 });
 
 it('a journal file has exactly the records that it accepted', async () => {
@@ -84,7 +85,7 @@ it('a shared map has the same values at the writer, at another member and in its
       if (await accepts('(key|value)', () => own.set(key, value))) expected.set(key, expectedOf(value));
     }),
   );
-  await vi.waitUntil(() => other.keys.length === expected.size, { timeout: 30_000 });
+  await vi.waitUntil(() => other.keys.length === expected.size, { timeout: 240_000 });
   const contentOf = (map: SharedMap): unknown => new Map(map.keys.map((key) => [key, map.get(key)]));
   deepStrictEqual([contentOf(own), contentOf(other)], [expected, expected]);
   await Promise.all([first.close(), second.close()]);
@@ -102,7 +103,7 @@ it('tags reach another member equal, and refused tags leave the earlier ones', a
     if (await accepts('(member.)?tags', () => first.setTags(value))) expected = expectedOf(value);
     deepStrictEqual(first.tags, expected);
     const seen = (): unknown => second.members.find(({ address }) => address === first.address)?.tags;
-    await vi.waitFor(() => deepStrictEqual(seen(), expected), { timeout: 30_000, interval: 2 });
+    await vi.waitFor(() => deepStrictEqual(seen(), expected), { timeout: 240_000, interval: 2 });
   }
   await Promise.all([first.close(), second.close()]);
 });
@@ -114,7 +115,8 @@ it('voters are asked the question as it was written', async () => {
   const subjects = texts.filter((value): value is string => typeof value === 'string' && value !== '').slice(0, 20);
   const accepted: string[] = [];
   for (const [i, subject] of subjects.entries()) {
-    const ask = async () => expect((await decideTogether({ voters: [voter], question: { id: `${i}`, subject } })).decision).toBe('go');
+    const ask = async () =>
+      expect((await decideTogether({ voters: [voter], question: { id: `${i}`, subject }, timeoutMs: 200_000 })).decision).toBe('go');
     if (await accepts('question.subject', ask)) accepted.push(subject);
   }
   await voter.close();

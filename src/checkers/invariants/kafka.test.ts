@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { Random, type Value } from '../../core/index.ts';
 import { unlimitedBudget } from '../budget.ts';
 import { type TestOperation, viewOf } from '../testing.ts';
@@ -8,28 +9,30 @@ import { faults, rightLog } from './testing-logs.ts';
 const kindsOf = (operations: readonly TestOperation[]): readonly string[] =>
   kafka.check(viewOf(operations), unlimitedBudget).anomalies.map(({ kind }) => kind);
 
+const SEEDS = byLevel({ test: 150, all: 1000 });
+
 for (const form of ['jepsen', 'single'] as const) {
   test(`a right log with random producers and consumers is never accused (${form})`, () => {
     const verdicts = { pass: 0, violation: 0, unknown: 0, skip: 0 };
-    for (let seed = 1; seed <= 1000; seed++) {
+    for (let seed = 1; seed <= SEEDS; seed++) {
       const result = kafka.check(viewOf(rightLog(seed, form)), unlimitedBudget);
       verdicts[result.verdict]++;
       expect(result.anomalies, `seed ${seed}`).toEqual([]);
     }
     expect(verdicts).toMatchObject({ violation: 0, skip: 0 });
-    expect(verdicts.pass).toBeGreaterThan(900);
+    expect(verdicts.pass).toBeGreaterThan(0.9 * SEEDS);
   });
 
   for (const [kind, plant] of Object.entries(faults)) {
     test(`a planted fault is found and named: ${kind} (${form})`, () => {
       let planted = 0;
-      for (let seed = 1; seed <= 200; seed++) {
+      for (let seed = 1; seed <= SEEDS / 5; seed++) {
         const operations = rightLog(seed, form);
         if (!plant(operations, new Random(seed, kind))) continue;
         planted++;
         expect(kindsOf(operations), `seed ${seed}`).toContain(kind);
       }
-      expect(planted).toBeGreaterThan(40);
+      expect(planted).toBeGreaterThan(SEEDS / 25);
     });
   }
 }

@@ -1,14 +1,16 @@
-/** The checkers of this folder against their definitions, a seeded tenth; invariants.campaign.ts runs the whole. */
+/** The checkers of this folder against their definitions, on the first seeds; invariants.campaign.ts runs the whole. */
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import type { Checker } from '../checker.ts';
-import { assertMixed, describeCounts } from '../testing-comparison.ts';
+import { assertMixed } from '../testing-comparison.ts';
 import { compareInvariant, invariantCases } from './testing-invariants.ts';
+
+const DECIDED = byLevel({ test: 750, all: 10_000 });
 
 for (const name of Object.keys(invariantCases)) {
   test(`${name} agrees with its definition`, () => {
-    const counts = compareInvariant(name, 1, 20_000);
-    console.log(describeCounts(name, counts));
-    assertMixed(counts, 10_000);
+    const counts = compareInvariant(name, 1, 2 * DECIDED);
+    assertMixed(counts, DECIDED);
     expect(counts.counterexamples).toBe(counts.violations);
   });
 

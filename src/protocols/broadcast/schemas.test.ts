@@ -1,5 +1,6 @@
 /** Garbage bytes end as LC_CODEC; well-formed nonsense changes nothing and is counted. */
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
 import { CardElection, cardSchema } from './card-election.ts';
 import { claimSchema, HighestCard } from './highest-card.ts';
@@ -21,7 +22,7 @@ test.each(Object.entries(schemas))(
       return w.take();
     };
     let refused = 0;
-    for (let i = 0; i < 700; i++) {
+    for (let i = 0; i < byLevel({ test: 250, all: 700 }); i++) {
       const bytes = write(schema.sample(random));
       const damaged =
         i % 3 === 0
@@ -40,7 +41,7 @@ test.each(Object.entries(schemas))(
         refused += 1;
       }
     }
-    expect(refused).toBeGreaterThan(150);
+    expect(refused).toBeGreaterThan(byLevel({ test: 54, all: 150 }));
   },
 );
 
@@ -94,7 +95,7 @@ test.each(Object.keys(players))(
     let node = (players[name] as () => Player)();
     const schema = schemas[name] as Schema<unknown>;
     let largest = 0;
-    for (let i = 0; i < 700; i++) {
+    for (let i = 0; i < byLevel({ test: 250, all: 700 }); i++) {
       const kind = random.below(12);
       const message = schema.sample(random) as object;
       const game = { game: random.pick(['a', 'b', 'c']), number: random.pick(['a', 'b']) };

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { Random, Reader, type Reply, type Value, Writer } from '../../core/index.ts';
 import {
   type BrokenPromise,
@@ -122,7 +123,8 @@ describe('under crashes, losses, duplicates and any order', () => {
     'no two sites decide differently, none changes its mind, no commit without all votes; after healing nothing is in doubt (%s)',
     (_, config) => {
       let [commits, aborts, crashes] = [0, 0, 0];
-      for (let seed = 1; seed <= 300; seed++) {
+      const seeds = byLevel({ test: 45, all: 300 });
+      for (let seed = 1; seed <= seeds; seed++) {
         const run = new Run(seed, commitProtocol, config);
         expect(run.run(300), `seed ${seed}`).toBeNull();
         for (const site of sites) {
@@ -133,9 +135,9 @@ describe('under crashes, losses, duplicates and any order', () => {
         aborts += run.aborts;
         crashes += run.crashes;
       }
-      expect(commits).toBeGreaterThan(200);
-      expect(aborts).toBeGreaterThan(100);
-      expect(crashes).toBeGreaterThan(300);
+      expect(commits).toBeGreaterThan((2 * seeds) / 3);
+      expect(aborts).toBeGreaterThan(seeds / 3);
+      expect(crashes).toBeGreaterThan(seeds);
     },
   );
 
@@ -314,6 +316,7 @@ test('messages and records survive their schemas', () => {
         expect(each.read(new Reader(w.take()))).toEqual(sample);
       }
     }),
+    { seed: 1 },
   );
 });
 

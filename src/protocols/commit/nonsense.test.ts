@@ -1,5 +1,6 @@
 /** Messages that no peer of this version would send, or not in that part: dropped, counted by code, no state touched. */
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { LightconeError, type Node, type NodeId, Random, Reader, type Schema, Writer } from '../../core/index.ts';
 import {
   commitProtocol,
@@ -110,7 +111,7 @@ describe.each(protocols)('$name', ({ run, message, record, nonsense }) => {
 
   test('well-formed messages of all kinds, in the middle of runs: nobody fails, whatever is dropped touches nothing', () => {
     let [dropped, taken] = [0, 0];
-    for (let seed = 1; seed <= 15; seed++) {
+    for (let seed = 1; seed <= byLevel({ test: 5, all: 15 }); seed++) {
       const one = run(seed);
       for (let i = 0; i < 120; i++) {
         one.event();
@@ -140,7 +141,7 @@ describe.each(protocols)('$name', ({ run, message, record, nonsense }) => {
   test('random and damaged bytes end as LC_CODEC, or decode to what encodes alike', () => {
     const random = new Random(8);
     for (const schema of [message, record]) {
-      for (let i = 0; i < 1500; i++) {
+      for (let i = 0; i < byLevel({ test: 500, all: 1500 }); i++) {
         const w = new Writer();
         schema.write(w, schema.mutate(random, schema.sample(random)));
         const bytes = w.take().slice();

@@ -49,19 +49,14 @@ test('March 2013: one block of many locks splits 0.7 from 0.8; the downgrade hea
   lab.net = [];
   mineUntil(lab, () => lab.answers.some(({ to, outcome }) => to === 91 && outcome === 'ok'));
   expect(lab.node(4).tree.spenderOf('big')).toBeUndefined();
-  const depth = height(lab, 1) - split + 1;
   const lost = lab.node(1).tree.spenderOf('coin');
   // As in 2013, the larger pools go back to version 1; one node of version 2 stays.
   for (const id of [1, 2]) lab.restart(id, { rules: rulesOf('locks', 1) });
   mineUntil(lab, () => new Set([...lab.nodes.values()].map(({ tree }) => tree.mainAt(split))).size === 1);
   const kept = lab.node(3).tree.spenderOf('coin');
-  const reversed = [lost, ...[...new Set(['big'])].map((coin) => lab.node(3).tree.spenderOf(coin))];
   expect(kept).not.toBe(lost);
   expect(kept).toBe(lab.node(4).tree.spenderOf('coin'));
   expect(longestReorganisation(lab, 3)).toBeGreaterThanOrEqual(CONFIRMATIONS);
-  console.log(
-    `split at height ${split}, ${depth} blocks deep when healing began, ${longestReorganisation(lab, 3)} blocks taken back by node 3; the merchant lost ${reversed[0]?.slice(0, 8)}`,
-  );
 });
 
 test('a soft fork: the old nodes follow once the new mine more, and are left alone with blocks that the new refuse', () => {

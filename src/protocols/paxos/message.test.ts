@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
 import { messageSchema, messageTypes, renderMessage } from './message.ts';
 import { recordSchema } from './record.ts';
@@ -26,7 +27,7 @@ const all = [
 
 test.each(all)('%s survive their codec, and have one encoding each', (name, schema) => {
   const random = new Random(7, name);
-  for (let i = 0; i < 800; i++) {
+  for (let i = 0; i < byLevel({ test: 250, all: 800 }); i++) {
     const value = i % 2 === 0 ? schema.sample(random) : schema.mutate(random, schema.sample(random));
     const bytes = bytesOf(schema, value);
     const copy = through(schema, bytes);
@@ -39,7 +40,7 @@ test.each(all)('%s: random and damaged bytes throw LC_CODEC or decode to what en
   const random = new Random(8, name);
   let decoded = 0;
   let refused = 0;
-  for (let i = 0; i < 3_000; i++) {
+  for (let i = 0; i < byLevel({ test: 1000, all: 3_000 }); i++) {
     let bytes: Uint8Array = Uint8Array.from({ length: random.below(40) }, () => random.below(256));
     if (random.below(2) === 0) {
       bytes = bytesOf(schema, schema.sample(random));

@@ -1,5 +1,6 @@
 /** What travels and what is kept: every schema against its own bytes, garbage, and well-formed nonsense. */
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
 import { messageSchema, type PbftMessage } from './message.ts';
 import { recordSchema } from './record.ts';
@@ -24,7 +25,7 @@ for (const [name, schema] of [
 ] as const) {
   test(`${name} survive their codec, and have one encoding each`, () => {
     const random = new Random(7, name);
-    for (let i = 0; i < 800; i++) {
+    for (let i = 0; i < byLevel({ test: 250, all: 800 }); i++) {
       const value = schema.sample(random);
       const bytes = bytesOf(schema, value);
       const copy = through(schema, bytes);
@@ -38,7 +39,7 @@ for (const [name, schema] of [
   test(`${name}: random and damaged bytes throw LC_CODEC or decode to what encodes alike`, () => {
     const random = new Random(8, name);
     let refused = 0;
-    for (let i = 0; i < 4_000; i++) {
+    for (let i = 0; i < byLevel({ test: 1200, all: 4_000 }); i++) {
       let bytes: Uint8Array = Uint8Array.from({ length: random.below(40) }, () => random.below(256));
       if (random.below(2) === 0) {
         bytes = bytesOf(schema, schema.sample(random));
@@ -54,7 +55,7 @@ for (const [name, schema] of [
         refused++;
       }
     }
-    expect(refused).toBeGreaterThan(1000);
+    expect(refused).toBeGreaterThan(byLevel({ test: 300, all: 1000 }));
   });
 }
 

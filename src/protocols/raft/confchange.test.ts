@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { Random } from '../../core/index.ts';
 import {
   type Configuration,
@@ -25,11 +26,11 @@ function overlap(a: Configuration, b: Configuration): boolean {
   return quorums(a).every((one) => quorums(b).every((other) => !disjoint(one, other)));
 }
 
-test('quorums before and after any accepted change overlap, and roles exclude each other (20,000 random walks)', () => {
+test('quorums before and after any accepted change overlap, and roles exclude each other (random walks)', () => {
   const random = new Random(21);
   const types = ['add-voter', 'add-learner', 'add-witness', 'remove', 'update'] as const;
   let accepted = 0;
-  for (let walk = 0; walk < 2_000; walk++) {
+  for (let walk = 0; walk < byLevel({ test: 600, all: 2_000 }); walk++) {
     let now: Configuration = start;
     for (let step = 0; step < 10; step++) {
       const changes = Array.from({ length: random.below(4) }, () => ({ type: random.pick(types), node: 1 + random.below(6) }));
@@ -45,7 +46,7 @@ test('quorums before and after any accepted change overlap, and roles exclude ea
       now = after;
     }
   }
-  expect(accepted).toBeGreaterThan(4_000);
+  expect(accepted).toBeGreaterThan(byLevel({ test: 1200, all: 4_000 }));
 });
 
 test('more than one change goes through a joint configuration, which an empty change leaves', () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
 import { valueBytes } from '../../ordering/index.ts';
 import { entryKinds, makeEntry, messageNames, messageSchema, messageTypes, renderMessage } from './message.ts';
@@ -23,7 +24,7 @@ for (const [name, schema] of [
 ] as const) {
   test(`${name} survive their codec, and have one encoding each`, () => {
     const random = new Random(7, name);
-    for (let i = 0; i < 1500; i++) {
+    for (let i = 0; i < byLevel({ test: 400, all: 1500 }); i++) {
       const value = schema.sample(random) as never;
       const bytes = bytesOf<never>(schema as Schema<never>, value);
       const copy = through<never>(schema as Schema<never>, bytes);
@@ -35,7 +36,7 @@ for (const [name, schema] of [
   test(`${name}: random and damaged bytes throw LC_CODEC or decode to what encodes alike`, () => {
     const random = new Random(8, name);
     let decoded = 0;
-    for (let i = 0; i < 8_000; i++) {
+    for (let i = 0; i < byLevel({ test: 2000, all: 8_000 }); i++) {
       let bytes: Uint8Array = Uint8Array.from({ length: random.below(40) }, () => random.below(256));
       if (random.below(2) === 0) {
         bytes = bytesOf(schema as Schema<unknown>, schema.sample(random));

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { Random } from '../../core/index.ts';
 import { jointIndex, jointVote, majorityIndex, majorityVote, NO_LIMIT, quorumIndex } from './quorum.ts';
 
@@ -22,9 +23,9 @@ function byDefinition(voters: readonly number[], acked: (id: number) => number):
   return Math.max(...majorities.map((set) => Math.min(...set.map(acked))));
 }
 
-test('the committed index is the largest that all of some majority hold (20,000 random groups against the definition)', () => {
+test('the committed index is the largest that all of some majority hold (random groups against the definition)', () => {
   const random = new Random(11);
-  for (let i = 0; i < 20_000; i++) {
+  for (let i = 0; i < byLevel({ test: 2000, all: 20_000 }); i++) {
     const { voters, others, acked } = draw(random);
     const get = (id: number): number => acked.get(id) ?? 0;
     expect(majorityIndex(voters, get)).toBe(byDefinition(voters, get));

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
 import { messageSchema, renderMessage } from './message.ts';
 import { recordSchema } from './record.ts';
@@ -24,7 +25,7 @@ for (const [name, typed] of [
   test(`${name} survive their codec, have one encoding each, and mutate to neighbours that encode`, () => {
     const random = new Random(7, name);
     let changed = 0;
-    for (let i = 0; i < 800; i++) {
+    for (let i = 0; i < byLevel({ test: 250, all: 800 }); i++) {
       const value = schema.sample(random);
       const bytes = bytesOf(schema, value);
       expect(through(schema, bytes)).toEqual(value);
@@ -32,13 +33,13 @@ for (const [name, typed] of [
       expect(through(schema, bytesOf(schema, mutated))).toEqual(mutated);
       if (!Buffer.from(bytesOf(schema, mutated)).equals(bytes)) changed++;
     }
-    expect(changed).toBeGreaterThan(300);
+    expect(changed).toBeGreaterThan(byLevel({ test: 94, all: 300 }));
   });
 
   test(`${name}: random and damaged bytes throw LC_CODEC or decode to what encodes alike`, () => {
     const random = new Random(8, name);
     let decoded = 0;
-    for (let i = 0; i < 6_000; i++) {
+    for (let i = 0; i < byLevel({ test: 1500, all: 6_000 }); i++) {
       let bytes: Uint8Array = Uint8Array.from({ length: random.below(60) }, () => random.below(256));
       if (random.below(2) === 0) {
         bytes = bytesOf(schema, schema.sample(random));

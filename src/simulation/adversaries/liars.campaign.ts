@@ -19,5 +19,5 @@ test.each([
   [7, 3],
 ])('f + 1 liars are found: %i servers, %i liars', (nodes, liars) => {
   const { failures } = campaign({ subject, seeds: 200, draw: (each, seed) => drawToy(each, seed, { nodes, liars }) });
-  expect(failures).toHaveLength(1);
+  expect(failures[0]?.result.violation?.invariant).toBe('state-machine-safety');
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import type { Fault } from '../../scenario/index.ts';
 import { Beliefs } from '../beliefs.ts';
 import { type CampaignOptions, campaign } from '../campaign.ts';
@@ -53,9 +54,10 @@ const run = (plan: Plan, of: Subject = subject): RunResult => simulate(of, plan)
 
 describe('as many liars as a protocol survives', () => {
   test('leave it safe and live, and an honest server leaves an epoch that a liar led', () => {
-    const result = toys({ keepGoing: true }, 25);
+    const result = toys({ keepGoing: true }, byLevel({ test: 10, all: 25 }));
     expect(told(result)).toEqual([]);
-    for (const goal of ['liar-told-two-versions', 'epoch-changed-under-liar']) expect(result.coverage.get(goal), goal).toBeGreaterThan(2);
+    for (const goal of ['liar-told-two-versions', 'epoch-changed-under-liar'])
+      expect(result.coverage.get(goal), goal).toBeGreaterThan(byLevel({ test: 0, all: 2 }));
   });
 
   test.each(behaviours.filter((name) => name !== 'collude'))(
@@ -78,7 +80,7 @@ describe('as many liars as a protocol survives', () => {
 describe('one liar more', () => {
   test('breaks it, and is found: four servers, two liars', () => {
     const result = toys({ nodes: 4, liars: 2 }, 100);
-    expect(result.failures).toHaveLength(1);
+    expect(result.failures[0]?.result.violation?.invariant).toBe('state-machine-safety');
     const agreement = toys({ nodes: 4, liars: 2, keepGoing: true }, 20);
     const invariants = agreement.failures.map(({ result: { violation } }) => violation?.invariant);
     expect(invariants).toContain('state-machine-safety');

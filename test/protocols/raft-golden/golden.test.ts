@@ -21,7 +21,11 @@ function replayed(text: string): string {
   return out.concat(lines.slice(at)).join('\n');
 }
 
-for (const name of readdirSync(folder).filter((file) => file.endsWith('.txt'))) {
+const names = readdirSync(folder).filter((file) => file.endsWith('.txt'));
+
+test('the scripts are found', () => expect(names).toContain('snapshot.txt'));
+
+for (const name of names) {
   test(`${name} goes as it was reviewed`, () => {
     const file = new URL(name, folder);
     const text = readFileSync(file, 'utf8');

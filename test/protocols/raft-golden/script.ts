@@ -4,11 +4,17 @@
  */
 import { NodeHost, type NodeId, type OrderingIndication, type Reply, type Request, schema, type Value } from '../../../src/core/index.ts';
 import { overheard, TestJournal } from '../../../src/core/testing.ts';
-import { emptyConfiguration, type MemberChange } from '../../../src/protocols/raft/confchange.ts';
-import { defaultRaftConfig, type RaftConfig } from '../../../src/protocols/raft/config.ts';
-import { messageNames, type RaftMessage, renderMessage } from '../../../src/protocols/raft/message.ts';
-import { Raft } from '../../../src/protocols/raft/raft.ts';
-import type { RaftRecord } from '../../../src/protocols/raft/record.ts';
+import type { RaftRecord } from '../../../src/protocols/raft/index.ts';
+import {
+  defaultRaftConfig,
+  emptyConfiguration,
+  type MemberChange,
+  messageNames,
+  Raft,
+  type RaftConfig,
+  type RaftMessage,
+  renderMessage,
+} from '../../../src/protocols/raft/index.ts';
 import type { Argument, Case } from './format.ts';
 
 interface Packet {

@@ -9,9 +9,7 @@ import {
   type Reply,
 } from '../../../src/core/index.ts';
 import { TestJournal } from '../../../src/core/testing.ts';
-import type { RaftMessage } from '../../../src/protocols/raft/message.ts';
-import type { Raft } from '../../../src/protocols/raft/raft.ts';
-import type { RaftRecord } from '../../../src/protocols/raft/record.ts';
+import type { Raft, RaftMessage, RaftRecord } from '../../../src/protocols/raft/index.ts';
 import type { Lab } from './lab.ts';
 
 export type RaftNode = Node<RaftMessage, RaftRecord, OrderingIndication>;

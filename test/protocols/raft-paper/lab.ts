@@ -5,11 +5,17 @@
  * fails once fails always. The class is handed in, so that a mutant can take its place.
  */
 import type { Command, Node, NodeId, OrderingIndication, Reply, Request, Value } from '../../../src/core/index.ts';
-import { timers } from '../../../src/protocols/raft/clock.ts';
-import { defaultRaftConfig, type RaftConfig } from '../../../src/protocols/raft/config.ts';
-import { entryKinds, makeEntry, messageTypes, type RaftMessage, type Snapshot } from '../../../src/protocols/raft/message.ts';
-import type { Raft } from '../../../src/protocols/raft/raft.ts';
-import type { RaftRecord } from '../../../src/protocols/raft/record.ts';
+import type { Raft, RaftRecord } from '../../../src/protocols/raft/index.ts';
+import {
+  defaultRaftConfig,
+  entryKinds,
+  messageTypes,
+  type RaftConfig,
+  type RaftMessage,
+  type Snapshot,
+  timers,
+} from '../../../src/protocols/raft/index.ts';
+import { makeEntry } from '../../../src/protocols/raft/testing.ts';
 import { ClaimFailure } from './case.ts';
 import { LabHost, type RaftNode } from './host.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { KeyValue, Replica } from '../../../src/ordering/index.ts';
-import { Raft } from '../../../src/protocols/raft/raft.ts';
+import { Raft } from '../../../src/protocols/raft/index.ts';
 import { themes } from './cases.ts';
 import { type Implementation, Lab } from './lab.ts';
 

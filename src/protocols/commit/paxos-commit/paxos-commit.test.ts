@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import { type NodeId, Random, type Reply, type Value, Writer } from '../../../core/index.ts';
 import { commitProtocol, type PaxosCommit, type PaxosCommitConfig, paxosCommitProtocol } from '../index.ts';
 import { Cluster } from '../testing.ts';
@@ -17,7 +18,8 @@ describe('under crashes, losses, duplicates and any order', () => {
   ] as const)('no two sites decide differently, none changes its mind; after healing nothing is in doubt (%s)', (_, count, changes) => {
     let [commits, aborts, crashes] = [0, 0, 0];
     const config: PaxosCommitConfig = { ...defaultPaxosCommitConfig, voteRetries: 2, ...changes };
-    for (let seed = 1; seed <= 150; seed++) {
+    const seeds = byLevel({ test: 30, all: 150 });
+    for (let seed = 1; seed <= seeds; seed++) {
       const run = new RandomRun(seed, paxosCommitProtocol, upTo(count), config);
       expect(run.run(400), `seed ${seed}`).toBeNull();
       for (const site of run.sites)
@@ -26,9 +28,9 @@ describe('under crashes, losses, duplicates and any order', () => {
       aborts += run.aborts;
       crashes += run.crashes;
     }
-    expect(commits).toBeGreaterThan(40);
-    expect(aborts).toBeGreaterThan(50);
-    expect(crashes).toBeGreaterThan(150);
+    expect(commits).toBeGreaterThan((4 * seeds) / 15);
+    expect(aborts).toBeGreaterThan(seeds / 3);
+    expect(crashes).toBeGreaterThan(seeds);
   });
 });
 

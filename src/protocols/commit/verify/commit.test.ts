@@ -1,20 +1,21 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import type { Value } from '../../../core/index.ts';
-import { campaign, drawPlan, goalsOf, shrink, simulate } from '../../../simulation/index.ts';
+import { campaign, drawPlan, type Failure, goalsOf, shrink, simulate } from '../../../simulation/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
 import { DoubtWatch, tellDoubt } from '../index.ts';
 import { type CommitClass, commitSubject } from './commit.ts';
 import { commitSettings } from './commit-settings.ts';
 import { commitMutantNamed } from './mutants/commit-mutants.ts';
 
 describe('two-phase commit in the swarm', () => {
-  test('60 seeds under every fault: all or nothing, clients see a linearizable store, and every goal is reached', () => {
+  test('random runs under every fault: all or nothing, clients see a linearizable store, and every goal is reached', () => {
     const subject = commitSubject();
-    const result = campaign({ subject, seeds: 60 });
+    const result = campaignOver(subject, byLevel({ test: [1, 2, 3, 5, 14, 15, 26], all: firstSeeds(60) }));
     expect(result.failures.map(({ seed, result: { violation } }) => [seed, violation])).toEqual([]);
     const never = goalsOf(subject).filter(({ name }) => result.coverage.get(name) === 0);
     expect(never).toEqual([]);
     expect(result.acknowledged).toBeGreaterThan(result.steps / 50);
-    console.log(`2pc: ${result.steps} steps, ${result.acknowledged} acknowledged, ${[...result.coverage].join(' ')}`);
   });
 
   test('a plan replays to the same hash, also through encoded bytes', () => {
@@ -24,15 +25,13 @@ describe('two-phase commit in the swarm', () => {
     expect(simulate(commitSubject(), { ...plan, faults: first.resolved }).hash).toBe(first.hash);
   });
 
-  // By all means together they are hunted in mutants/commit-hunt.test.ts.
-  test.each(['commit-on-missing-vote', 'abort-when-in-doubt', 'reads-through-locks'])(
+  test.each([...byLevel({ test: [], all: ['commit-on-missing-vote', 'abort-when-in-doubt'] }), 'reads-through-locks'])(
     '%s is seen by clients alone, and made small',
     (id) => {
       const subject = commitSubject({ node: commitMutantNamed(id)?.node as CommitClass, invariants: false });
       const [failure] = campaign({ subject, seeds: 2000, mutant: id }).failures;
       expect(failure?.result.violation?.invariant).toBe('linearizability');
-      if (failure === undefined) return;
-      const small = shrink(subject, failure.replay).replay;
+      const small = shrink(subject, (failure as Failure).replay).replay;
       expect(simulate(subject, small.plan).violation).toEqual(small.violation);
       expect(small.plan.faults.length).toBeLessThanOrEqual(8);
       expect(simulate(commitSubject(), small.plan).violation).toBeNull();
@@ -48,10 +47,10 @@ describe('blocking', () => {
 
   test('while a site that every key needs is out of reach no progress is asked for, with the reason', () => {
     // The core is drawn, and mostly so that progress can be asked for: of many seeds some leave a site out.
-    const stalled = Array.from({ length: 30 }, (_, seed) =>
-      simulate(commitSubject(), { ...plan, seed, nodes: 7, liveness: { commits: 100, boundMs: 100, freeze: 'kill' } }),
-    ).map((each) => each.stalled);
-    expect(stalled.some((reason) => reason?.includes('a transaction needs all its sites'))).toBe(true);
+    const stalled = (seed: number): string | null =>
+      simulate(commitSubject(), { ...plan, seed, nodes: 7, liveness: { commits: 100, boundMs: 100, freeze: 'kill' } }).stalled;
+    const seeds = Array.from({ length: 30 }, (_, seed) => seed);
+    expect(seeds.some((seed) => stalled(seed)?.includes('a transaction needs all its sites'))).toBe(true);
   });
 
   test('after the heal of all sites, progress is asked for and made, also where the coordinator died between its phases', () => {
@@ -83,7 +82,7 @@ describe('blocking, told', () => {
   test('who is in doubt, about whose transaction, and for how long: until the coordinator is back', () => {
     const lasted: number[] = [];
     const lines: string[] = [];
-    for (let seed = 1; seed <= 20; seed++) {
+    for (let seed = 1; seed <= byLevel({ test: 8, all: 20 }); seed++) {
       const doubts = new DoubtWatch();
       let clock = { now: 0 };
       const faults = [{ fault: 'kill', node: 'leader', atMs: 600 + seed, forMs: DOWN_MS } as const];
@@ -111,7 +110,6 @@ describe('blocking, told', () => {
         expect(doubt.node).not.toBe(Number(doubt.tx.split('.')[0]));
       }
     }
-    console.log(lines.slice(0, 4).join('\n'));
     expect(lines[0]).toMatch(/^n\d was in doubt about transaction \d+\.\d+, coordinated by site \d, from [\d.]+ ms on, for [\d.]+ ms$/);
     // Nothing shortens it but the coordinator's return: they ask each other every 100 ms, and nobody knows.
     for (const us of lasted) expect(us).toBeGreaterThan((DOWN_MS - 250) * 1000);

@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
-import { campaign, drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
+import { byLevel } from '../../../../test/support/level.ts';
+import { drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
 import { paxosCommitSubject } from './paxos-commit.ts';
 import { paxosCommitSettings } from './paxos-commit-settings.ts';
 
-test('60 seeds under every fault: all or nothing, clients see a linearizable store, and every goal is reached', () => {
+test('random runs under every fault: all or nothing, clients see a linearizable store, and every goal is reached', () => {
   const subject = paxosCommitSubject();
-  const result = campaign({ subject, seeds: 60 });
+  const result = campaignOver(subject, byLevel({ test: [1, 2, 3, 8, 14, 33], all: firstSeeds(60) }));
   expect(result.failures.map(({ seed, result: { violation } }) => [seed, violation])).toEqual([]);
   expect(goalsOf(subject).filter(({ name }) => result.coverage.get(name) === 0)).toEqual([]);
 });

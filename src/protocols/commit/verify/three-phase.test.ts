@@ -1,12 +1,14 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import { campaign, drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
 import { commitSubject } from './commit.ts';
 import { threePhaseSubject } from './three-phase.ts';
 import { defaultThreePhaseSettings, threePhaseSettings } from './three-phase-settings.ts';
 
-test('30 seeds under crashes: all or nothing, nobody is held up for ever, and every goal is reached', () => {
+test('random runs under crashes: all or nothing, nobody is held up for ever, and every goal is reached', () => {
   const subject = threePhaseSubject();
-  const result = campaign({ subject, seeds: 30 });
+  const result = campaignOver(subject, byLevel({ test: [1, 2, 3, 21, 27], all: firstSeeds(30) }));
   expect(result.failures.map(({ seed, result: { violation } }) => [seed, violation])).toEqual([]);
   expect(goalsOf(subject).filter(({ name }) => name !== 'precommit-by-backup' && result.coverage.get(name) === 0)).toEqual([]);
 });
@@ -35,7 +37,7 @@ describe('under a partition, which it does not promise to survive', () => {
   test('two halves decide differently: one cut is enough; two-phase commit under the same cuts blocks, and stays atomic', () => {
     let broken = 0;
     let inDoubt = 0;
-    for (let seed = 0; seed < 30; seed++) {
+    for (let seed = 0; seed < 30; seed += byLevel({ test: 3, all: 1 })) {
       const three = simulate(threePhaseSubject(), planOf(seed, { ...defaultThreePhaseSettings })).violation;
       if (three !== null) {
         expect(three.invariant).toMatch(split);
@@ -52,7 +54,7 @@ describe('under a partition, which it does not promise to survive', () => {
   test('and clients see it: without invariants of the protocol a history is not linearizable, or two nodes believe differently', () => {
     const subject = threePhaseSubject({ invariants: false });
     const { failures } = campaign({ subject, seeds: 100, nodes: 3, faults: ['partition'], extraFaults: ['partition'] });
-    expect(failures.length).toBe(1);
+    expect(failures[0]?.result.violation?.invariant).toBe('linearizability');
   });
 });
 

@@ -3,6 +3,7 @@
  * for our Raft without pre-vote and check-quorum: who makes progress while links are cut.
  */
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import type { Observer, Plan, Subject } from '../../../simulation/index.ts';
 import { simulate } from '../../../simulation/index.ts';
@@ -93,7 +94,7 @@ function run(subject: Subject, nodes: number, faults: readonly Fault[], settings
 
 const paxosSettings = { electionTimeoutMs: 100, heartbeatMs: 20, attemptMs: 150, giveUpMs: 1500 };
 const raftSettings = { ...paxosSettings, preVote: false, checkQuorum: false };
-const seeds = [1, 2];
+const seeds = byLevel({ test: [1], all: [1, 2] });
 
 /** Sums over the seeds. */
 function sums(subject: Subject, nodes: number, faults: readonly Fault[], settings: Plan['settings']): Figures {
@@ -107,17 +108,16 @@ function sums(subject: Subject, nodes: number, faults: readonly Fault[], setting
   };
 }
 
-function compare(name: string, nodes: number, faults: readonly Fault[]): { paxos: Figures; raft: Figures } {
+function compare(nodes: number, faults: readonly Fault[]): { paxos: Figures; raft: Figures } {
   const paxos = sums(paxosSubject(), nodes, faults, paxosSettings);
   const raft = sums(raftSubject(), nodes, faults, raftSettings);
-  console.log(`${name}, ${seeds.length} seeds: Multi-Paxos ${JSON.stringify(paxos)}, Raft ${JSON.stringify(raft)}`);
   return { paxos, raft };
 }
 
 describe('partly connected groups make progress by ballot leader election', () => {
   test('quorum loss (the bridge): only n1 hears a quorum, and whoever led does not', () => {
     const faults = [...cut('n2', ['n3', 'n4', 'n5']), ...cut('n3', ['n4', 'n5']), ...cut('n4', ['n5'])];
-    const { paxos, raft } = compare('quorum loss', 5, faults);
+    const { paxos, raft } = compare(5, faults);
     expect(paxos.late).toBeGreaterThan(150);
     expect(paxos.elections).toBeLessThanOrEqual(2 * seeds.length);
     // Raft gets through here, too, once n1 happens to win: everybody hears n1.
@@ -127,7 +127,7 @@ describe('partly connected groups make progress by ballot leader election', () =
   test('constrained election: the only one that hears a quorum has missed what was written, and the leader is gone', () => {
     const early = cut('n1', ['n2', 'n3', 'n4', 'n5'], 500).map((fault) => ({ ...fault, forMs: CUT_MS - 500 }) as Fault);
     const faults = [...early, ...cut('n5', ['n1', 'n2', 'n3', 'n4']), ...cut('n2', ['n3', 'n4']), ...cut('n3', ['n4'])];
-    const { paxos, raft } = compare('constrained election', 5, faults);
+    const { paxos, raft } = compare(5, faults);
     expect(paxos.late).toBeGreaterThan(150);
     expect(paxos.elections).toBeLessThanOrEqual(2 * seeds.length);
     // Raft's terms rise for ever, and nobody is elected.
@@ -137,7 +137,7 @@ describe('partly connected groups make progress by ballot leader election', () =
 
   test('chained: n1 - n2 - n3 - n4 - n5, so that whoever leads is not heard at an end', () => {
     const faults = [...cut('n1', ['n3', 'n4', 'n5']), ...cut('n2', ['n4', 'n5']), ...cut('n3', ['n5'])];
-    const { paxos, raft } = compare('chained', 5, faults);
+    const { paxos, raft } = compare(5, faults);
     expect(paxos.late).toBeGreaterThan(150);
     expect(paxos.elections).toBeLessThanOrEqual(3 * seeds.length);
     // An end that hears no leader raises the term of its neighbour, and so deposes whoever leads, for ever.

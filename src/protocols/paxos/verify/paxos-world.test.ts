@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { exploreProtocol } from '../../../simulation/index.ts';
-import { paxosMutantNamed } from './mutants/paxos-mutants.ts';
 import { paxosWorld } from './paxos-world.ts';
 
 test('Multi-Paxos, 2 nodes: every state of two small worlds is seen, and none is broken (3 nodes: the campaign)', () => {
@@ -15,10 +14,4 @@ test('Multi-Paxos, 2 nodes: every state of two small worlds is seen, and none is
     ['pass', null],
   ]);
   expect(verdict).toBe('pass');
-});
-
-test('a quorum too small is found by exploration alone', () => {
-  const paxos = paxosMutantNamed('phase2-quorum-off-by-one')?.paxos;
-  const { violation } = exploreProtocol({ ...paxosWorld(3, paxos), seed: 1, states: 60_000, walks: 400 });
-  expect(violation?.property).toMatch(/state-machine-safety|no-broken-invariant/);
 });

@@ -1,17 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { campaign, drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
+import { byLevel } from '../../../../test/support/level.ts';
+import { drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
 import { paxosSubject } from './paxos.ts';
 import { paxosSettings } from './paxos-settings.ts';
 
 describe('Multi-Paxos in the swarm', () => {
-  test('140 seeds under every fault: no violation, and every goal is reached', () => {
+  test('random runs under every fault: no violation, and every goal is reached', () => {
     const subject = paxosSubject();
-    const result = campaign({ subject, seeds: 140 });
+    const result = campaignOver(subject, byLevel({ test: [1, 2, 3, 32, 78, 102, 128], all: firstSeeds(140) }));
     expect(result.failures.map(({ seed, result: { violation } }) => [seed, violation])).toEqual([]);
     const never = goalsOf(subject).filter(({ name }) => result.coverage.get(name) === 0);
     expect(never.map(({ name }) => name)).toEqual([]);
     expect(result.acknowledged).toBeGreaterThan(result.steps / 50);
-    console.log(`paxos: ${result.steps} steps, ${result.acknowledged} acknowledged, ${[...result.coverage].join(' ')}`);
   });
 
   test('a plan replays to the same hash, also through encoded bytes', () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import { explore, WorldModel } from '../../../simulation/index.ts';
 import { Synod } from '../index.ts';
 import { synodWorld } from './synod-world.ts';
@@ -48,14 +49,14 @@ describe('single-decree Paxos, every state of it', () => {
     expect(full.unique).toBeGreaterThan(5 * reduced.unique);
   });
 
-  test.each([
+  test.each<readonly [string, typeof Synod, number]>([
     ['a promise that is forgotten', Forgetful, 1],
     ['acceptance below a promise', AcceptsBelow, 1],
     ['a proposer that keeps its own value', OwnValue, 1],
-    ['the value of the lowest ballot', LowestBallot, 2],
+    ...byLevel({ test: [], all: [['the value of the lowest ballot', LowestBallot, 2] as const] }),
     ['quorums that do not meet', SmallQuorum, 1],
   ])('%s breaks it', (_what, node, ballots) => {
-    const { violations } = explore(new WorldModel(synodWorld(2, ballots, 3, node as typeof Synod)), { bounds: { states: 400_000 } });
+    const { violations } = explore(new WorldModel(synodWorld(2, ballots, 3, node)), { bounds: { states: 400_000 } });
     expect(violations[0]?.property).toMatch(/agreement|chosen-once/);
   });
 });

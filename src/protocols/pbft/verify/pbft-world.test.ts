@@ -1,10 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import { exploreProtocol } from '../../../simulation/index.ts';
 import { pbftWorld } from './pbft-world.ts';
 
 describe('exploring PBFT', () => {
   test('four replicas, as far as a small budget goes: nothing is found, and what was cut short is not called a pass', () => {
-    const result = exploreProtocol({ ...pbftWorld(4), seed: 1, states: 1_000, walks: 3 });
+    const result = exploreProtocol({
+      ...pbftWorld(4),
+      seed: 1,
+      ...byLevel({ test: { states: 50, walks: 1 }, all: { states: 1_000, walks: 3 } }),
+    });
     expect([result.verdict, result.violation]).toEqual(['unknown', null]);
     expect(result.parts.map(({ strategy }) => strategy)).toContain('random');
   });

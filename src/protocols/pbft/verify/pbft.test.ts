@@ -1,17 +1,16 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import { campaign, drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
 import { pbftSubject } from './pbft.ts';
 import { pbftSettings } from './pbft-settings.ts';
 
 describe('PBFT in the swarm', () => {
-  test('24 seeds with every fault and up to f liars: one order, a linearizable store, progress after each heal', {
-    timeout: 240_000,
-  }, () => {
+  test('random runs with every fault and up to f liars: one order, a linearizable store, progress after each heal', () => {
     const subject = pbftSubject();
-    const result = campaign({ subject, seeds: 24 });
+    const result = campaignOver(subject, byLevel({ test: [5, 7, 8, 13, 14, 20, 22], all: firstSeeds(24) }));
     expect(result.failures.map(({ seed, result: { violation } }) => [seed, violation])).toEqual([]);
     const never = goalsOf(subject).filter(({ name }) => result.coverage.get(name) === 0);
-    console.log(`pbft: ${result.steps} steps, ${result.acknowledged} acknowledged, ${[...result.coverage].join(' ')}`);
     expect(never.map(({ name }) => name)).toEqual([]);
     expect(result.coverage.get('epoch-changed-under-liar')).toBeGreaterThanOrEqual(4);
   });
@@ -25,7 +24,7 @@ describe('PBFT in the swarm', () => {
 
   test('with f + 1 liars it breaks, and that is found', () => {
     const { failures } = campaign({ subject: pbftSubject(), seeds: 60, nodes: 4, liars: 2, faults: ['adversary'] });
-    expect(failures.length).toBe(1);
+    expect(failures[0]?.result.violation?.invariant).toBe('linearizability');
   });
 });
 

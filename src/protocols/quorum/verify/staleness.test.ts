@@ -1,10 +1,11 @@
 /** What the store's nodes do beside what the planner predicts for them (Bailis et al. 2012). */
 import { expect, it, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import { freshShare, publishedTimes } from '../../../planner/index.ts';
 import { measureStore } from './testing.ts';
 
 const oneOfEach = { reads: 1, writes: 1, strict: true };
-const TRIALS = 2000;
+const TRIALS = byLevel({ test: 500, all: 2000 });
 
 test.each([
   ['LinkedIn, disks', 1],

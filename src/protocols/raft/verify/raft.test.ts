@@ -1,18 +1,19 @@
 import { expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import type { NodeId } from '../../../core/index.ts';
 import type { Replica } from '../../../ordering/index.ts';
 import { type AnyNode, campaign, goalsOf, Invariants, type Subject } from '../../../simulation/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
 import { type Raft, RaftInvariants, type RaftMessage, type RaftRecord } from '../index.ts';
 import { raft } from './definition.ts';
 
-test('140 seeds under every fault: no violation, and every goal is reached', () => {
+test('random runs under every fault: no violation, and every goal is reached', () => {
   const subject = raft.subject();
-  const result = campaign({ subject, seeds: 140 });
+  const result = campaignOver(subject, byLevel({ test: [1, 2, 3, 4, 5, 63, 75, 102], all: firstSeeds(140) }));
   expect(result.failures.map(({ seed, result: { violation } }) => [seed, violation])).toEqual([]);
   const never = goalsOf(subject).filter(({ name }) => result.coverage.get(name) === 0);
   expect(never.map(({ name }) => name)).toEqual([]);
   expect(result.acknowledged).toBeGreaterThan(result.steps / 50);
-  console.log(`raft: ${result.steps} steps, ${result.acknowledged} acknowledged, ${[...result.coverage].join(' ')}`);
 });
 
 /** The invariants of the paper alone, without the rules that find most mistakes earlier. */

@@ -15,7 +15,6 @@ test.each([
   { timeout: 900_000 },
   (liar, states) => {
     const found = explore(new HearsayModel(new TendermintRounds({ validators: 4, liar, rounds: 2 }, config)));
-    console.log(`tendermint, 2 rounds, n${liar} Byzantine: ${found.unique} states, ${found.generated} generated, depth ${found.depth}`);
     expect([found.verdict, found.truncated, found.unique]).toEqual(['pass', null, states]);
   },
 );

@@ -6,8 +6,7 @@ test('400 seeds of Tendermint under every fault, half of them with liars: safe, 
   timeout: 900_000,
 }, () => {
   const subject = tendermintSubject();
-  const { failures, runs, steps, coverage } = campaign({ subject, seeds: 400, firstSeed: 5000 });
-  console.log(`tendermint: ${runs} runs, ${steps} steps, ${[...coverage].join(' ')}`);
+  const { failures, coverage } = campaign({ subject, seeds: 400, firstSeed: 5000 });
   expect(failures.map(({ seed, result }) => [seed, result.violation])).toEqual([]);
   expect(goalsOf(subject).filter(({ name }) => coverage.get(name) === 0)).toEqual([]);
 });

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import { type Effects, type Input, Writer } from '../../../core/index.ts';
 import { campaign, drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
 import { Tendermint, type TendermintEffects, type TendermintMessage, type TendermintRecord } from '../index.ts';
 import { tendermintSubject } from './tendermint.ts';
 import { liarsSurvived, powersOf, tendermintSettings } from './tendermint-settings.ts';
@@ -19,13 +21,13 @@ const rare = new Set([
 ]);
 
 describe('Tendermint in the swarm', () => {
-  test('20 seeds under every fault, with liars: every invariant, a linearizable store, and the common goals', { timeout: 240_000 }, () => {
+  test('random runs under every fault, with liars: every invariant, a linearizable store, and the common goals', () => {
     const subject = tendermintSubject();
-    const result = campaign({ subject, seeds: 20 });
+    const result = campaignOver(subject, byLevel({ test: [6, 7, 8, 12, 15], all: firstSeeds(20) }));
     expect(result.failures.map(({ seed, result: { violation } }) => [seed, violation])).toEqual([]);
     const never = goalsOf(subject).filter(({ name }) => result.coverage.get(name) === 0 && !rare.has(name));
     expect(never).toEqual([]);
-    expect(result.acknowledged).toBeGreaterThan(500);
+    expect(result.acknowledged).toBeGreaterThan(byLevel({ test: 200, all: 500 }));
   });
 
   test('a plan replays to the same hash, also through encoded bytes', () => {
@@ -36,7 +38,7 @@ describe('Tendermint in the swarm', () => {
     expect(simulate(tendermintSubject(), { ...plan, faults: first.resolved }).hash).toBe(first.hash);
   });
 
-  test('more liars than a third of the power break it, and are found', { timeout: 240_000 }, () => {
+  test('more liars than a third of the power break it, and are found', () => {
     const subject = tendermintSubject();
     const settings = { powers: 'equal', authentication: 'signature' } as const;
     const [failure] = campaign({ subject, seeds: 60, nodes: 4, liars: 2, settings }).failures;
@@ -90,11 +92,11 @@ describe('copies', () => {
   }
 
   test('clones do what their originals do, under faults, restarts, snapshots, changes of power and liars', () => {
-    for (const seed of [4, 10, 17]) {
+    for (const seed of byLevel({ test: [10], all: [4, 10, 17] })) {
       const result = simulate(tendermintSubject({ node: Shadowed }), drawPlan(tendermintSubject(), seed), { maxSteps: 1200 });
       expect([seed, result.violation]).toEqual([seed, null]);
     }
-    expect(compared).toBeGreaterThan(800);
+    expect(compared).toBeGreaterThan(byLevel({ test: 250, all: 800 }));
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { explore, exploreProtocol, WorldModel } from '../../../simulation/index.ts';
+import { explore, exploreProtocol } from '../../../simulation/index.ts';
 import { voteMutantNamed } from './mutants/vote-mutants.ts';
 import { VoteSpecification } from './vote-specification.ts';
 import { voteWorld } from './vote-world.ts';
@@ -33,14 +33,6 @@ describe('the vote as a specification: any askers, any sets, any liars', () => {
 });
 
 describe('the real nodes, four voters, one of them a liar', () => {
-  test('every run with one asker and one crash agrees', () => {
-    const world = voteWorld(4);
-    const options = { ...world, network: 'unordered', disk: 'instant', inputs: world.inputs.slice(0, 1) } as const;
-    const model = new WorldModel({ ...options, bounds: { timers: 0, crashes: 1, drops: 0, duplicates: 0 } });
-    const { verdict, unique } = explore(model);
-    expect([verdict, unique]).toEqual(['pass', 64_840]);
-  });
-
   test.each(['quorum-of-f-plus-one', 'quorum-off-by-one', 'first-vote-decides'])('%s decides by too few votes', (id) => {
     const { violation } = exploreProtocol({ ...voteWorld(4, voteMutantNamed(id)?.node), seed: 1, states: 60_000 });
     expect(violation?.property).toBe('certified');

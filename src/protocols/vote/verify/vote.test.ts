@@ -1,17 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { campaign, drawPlan, goalsOf, shrink, simulate } from '../../../simulation/index.ts';
+import { byLevel } from '../../../../test/support/level.ts';
+import { campaign, drawPlan, type Failure, goalsOf, shrink, simulate } from '../../../simulation/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
 import { voteMutantNamed } from './mutants/vote-mutants.ts';
 import { voteSubject } from './vote.ts';
 import { voteSettings } from './vote-settings.ts';
 
-describe('the vote in the swarm, among liars', { timeout: 300_000 }, () => {
-  test('30 seeds: every promise is kept, clients get decisions, and every goal is reached', () => {
+describe('the vote in the swarm, among liars', () => {
+  test('random runs: every promise is kept, clients get decisions, and every goal is reached', () => {
     const subject = voteSubject();
-    const result = campaign({ subject, seeds: 30 });
+    const result = campaignOver(subject, byLevel({ test: [8, 11, 15], all: firstSeeds(30) }));
     expect(result.failures.map(({ seed, result: { violation } }) => [seed, violation])).toEqual([]);
     expect(goalsOf(subject).filter(({ name }) => result.coverage.get(name) === 0)).toEqual([]);
     expect(result.acknowledged).toBeGreaterThan(result.steps / 300);
-    console.log(`vote: ${result.steps} steps, ${result.acknowledged} acknowledged, ${[...result.coverage].join(' ')}`);
   });
 
   test('a plan replays to the same hash, also through encoded bytes', () => {
@@ -30,8 +31,7 @@ describe('the vote in the swarm, among liars', { timeout: 300_000 }, () => {
     const subject = voteSubject({ node: voteMutantNamed('votes-anew')?.node as NonNullable<ReturnType<typeof voteMutantNamed>>['node'] });
     const [failure] = campaign({ subject, seeds: 20 }).failures;
     expect(failure?.result.violation?.invariant).toMatch(/^(vote-kept|agreement)$/);
-    if (failure === undefined) return;
-    const small = shrink(subject, failure.replay).replay;
+    const small = shrink(subject, (failure as Failure).replay).replay;
     expect(simulate(subject, small.plan).violation).toEqual(small.violation);
     expect(small.plan.faults.length).toBeLessThanOrEqual(3);
     expect(simulate(voteSubject(), small.plan).violation).toBeNull();

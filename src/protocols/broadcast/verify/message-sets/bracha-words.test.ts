@@ -26,8 +26,8 @@ describe('the words of Bracha’s broadcast among liars', () => {
   });
 
   test('f + 1 liars break it', () => {
-    expect(words({ nodes: 4, liars: [1, 2], sender: 1 }).verdict).toBe('violation');
-    expect(words({ nodes: 7, liars: [1, 2, 3], sender: 1 }).verdict).toBe('violation');
+    expect(words({ nodes: 4, liars: [1, 2], sender: 1 }).violations[0]?.property).toBe('totality');
+    expect(words({ nodes: 7, liars: [1, 2, 3], sender: 1 }).violations[0]?.property).toBe('totality');
   });
 
   test.each([

@@ -1,0 +1,3 @@
+import { testRunHashes } from './run-hashes.ts';
+
+testRunHashes(20);
