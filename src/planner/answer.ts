@@ -72,10 +72,14 @@ function costOf({ protocol, nodes }: Plan): Answer['cost'] {
   return { messages: messages.of(size), delays: delays.of(size), withMore: [1, 2].map((more) => messages.of(size + more)) };
 }
 
-/** A leader takes part in everything. Without one, the load is spread over the quorums. */
+/** A leader takes part in everything. Without one, the load is spread over the quorums, or every replica applies every write. */
 function capacityOf(plan: Plan, solve: LinearSolver | null): number | null {
   const { load, protocol, nodes } = plan;
   if (load === null) return null;
+  if (protocol === 'eventual' || protocol === 'causal') {
+    const readers = nodes.filter((node) => !node.witness && !plan.lost.has(node.name)).length;
+    return readers === 0 ? 0 : (load.perNode * readers) / (load.readShare + (1 - load.readShare) * readers);
+  }
   if (protocol !== 'quorum' || solve === null) return load.perNode;
   const capacities = Object.fromEntries(nodes.map(({ name }) => [name, load.perNode]));
   return leastLoad(quorumsOf(plan), { readShare: load.readShare, capacities }, solve).capacity;
@@ -95,5 +99,7 @@ function dataAnswer(item: PlannedData, plan: Plan, meanWriteMs: number): DataAns
   const regions = [...plan.clients.keys()];
   const ways = regions.flatMap((from) => regions.map((to) => network.roundTripMs({ region: from }, { region: to }) / 2));
   const window = { requestsPerSecond, popularity, items, windowMs: item.windowMs ?? Math.max(...ways) };
-  return { ...advice, oversold: { share: oversoldShare(window), perDay: oversoldPerDay(window), windowMs: window.windowMs } };
+  // Each further region can sell the whole stock once more.
+  const perDay = Math.min(oversoldPerDay(window), items * Math.max(1, regions.length - 1));
+  return { ...advice, oversold: { share: oversoldShare(window), perDay, windowMs: window.windowMs } };
 }

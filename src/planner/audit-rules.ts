@@ -1,9 +1,13 @@
 /** Rules that a plan is held to. Each is data: what it finds, how bad that is, why, what to do, and where it comes from. */
 import { bearsLiars, byzantineQuorum, faultyVotes, hasLeader } from './decision.ts';
 import { adviceFor, models } from './kinds-of-data.ts';
-import { quorumOf, votesOf } from './latency.ts';
+import { leaderPlaces, quorumOf, votesOf } from './latency.ts';
+import { judgeNeeds } from './needs.ts';
+import { estimatedPairs } from './network.ts';
+import { writeAvailability } from './outages.ts';
 import { domainsOf, type Plan } from './plan.ts';
 import type { Practice } from './practices.ts';
+import { isTooWeak } from './stores.ts';
 import { fatal } from './survival.ts';
 
 export type Severity = 'error' | 'warning' | 'note';
@@ -26,6 +30,17 @@ const unanswered = ({ practices }: Plan, practice: Practice, sentence: string): 
 const named = (items: readonly { readonly name: string }[]): string => items.map((item) => item.name).join(', ');
 
 export const rules: readonly Rule[] = [
+  {
+    name: 'needs-not-met',
+    severity: 'error',
+    find(plan) {
+      const missed = judgeNeeds(plan, leaderPlaces(plan)[0].clients, () => writeAvailability(plan)).filter(({ met }) => !met);
+      return missed.length === 0 ? null : missed.map(({ wanted, is }) => `${wanted} (${is})`).join('; ');
+    },
+    because: 'the plan asks for this under `needs`',
+    remedy: 'make a change that `lightcone plan` suggests, or ask for less',
+    source: 'the plan',
+  },
   {
     name: 'quorums-do-not-meet',
     severity: 'error',
@@ -122,14 +137,12 @@ export const rules: readonly Rule[] = [
   {
     name: 'weaker-than-needed',
     severity: 'error',
-    find({ data, protocol }) {
-      const needy = data.filter(({ kind }) => models.indexOf(adviceFor(kind).model) <= models.indexOf('linearizability'));
-      return strong.includes(protocol) || needy.length === 0
-        ? null
-        : `${named(needy)} need one order of writes, which ${protocol} replication does not have`;
+    find(plan) {
+      const needy = plan.data.filter((item) => isTooWeak(plan, item));
+      return needy.length === 0 ? null : needy.map(({ name, kind }) => `${name} needs ${adviceFor(kind).model}`).join(', ');
     },
-    because: 'both sides of a partition go on, and their writes contradict each other',
-    remedy: 'keep this data in a group that agrees (Raft, Paxos)',
+    because: 'the protocol of the plan does not give that, so clients can see or write values that contradict each other',
+    remedy: 'keep this data in the kind of store that `lightcone plan` names for it',
     source: 'Gilbert, Lynch 2002',
   },
   {
@@ -162,8 +175,7 @@ export const rules: readonly Rule[] = [
   {
     name: 'round-trips-assumed',
     severity: 'note',
-    find: ({ roundTrips, nodes }) =>
-      roundTrips.length === 0 && domainsOf(nodes, 'region').length > 1 ? 'round trips follow from distances, not from measurements' : null,
+    find: (plan) => (estimatedPairs(plan).length > 0 ? 'round trips follow from distances, not from measurements' : null),
     because: 'real routes take 1.3 to 5.4 times the time of a straight fibre',
     remedy: 'measure them, and name the table in `roundTrips`',
     source: 'two public tables of cloud regions',

@@ -21,12 +21,13 @@ const auditOf = (input: Omit<PlanInput, 'plan' | 'name'>) => audit(parsePlan({ p
 const broken = (input: Omit<PlanInput, 'plan' | 'name'>): string[] => auditOf(input).map(({ rule }) => rule.name);
 
 describe('audit', () => {
-  it('finds nothing in a sound plan, and all seven points are done', () => {
+  it('finds nothing in a sound plan, and all eight points are done', () => {
     expect(broken(sound)).toEqual([]);
-    expect(checklistOf([]).map(({ done }) => done)).toEqual(new Array(7).fill(true));
+    expect(checklistOf([]).map(({ done }) => done)).toEqual(new Array(8).fill(true));
   });
 
   const cases: readonly [string, Partial<PlanInput>][] = [
+    ['needs-not-met', { needs: { writeMs: 5 } }],
     ['quorums-do-not-meet', { protocol: 'quorum', quorum: { reads: 1, writes: 2 } }],
     ['writes-do-not-meet', { protocol: 'quorum', quorum: { reads: 3, writes: 1 } }],
     ['even-number-of-voters', { nodes: { frankfurt: 2, virginia: 1, singapore: 1 } }],

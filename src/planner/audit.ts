@@ -26,8 +26,9 @@ export interface ChecklistPoint {
   readonly missing: readonly string[];
 }
 
-/** The seven points of an implementation, from the network to operation, each with the rules that it stands on. */
+/** The points of an implementation, from the network to operation, each with the rules that it stands on. */
 const checklist: readonly (readonly [point: string, rules: readonly string[]])[] = [
+  ['The needs are met', ['needs-not-met']],
   ['Distances are measured', ['round-trips-assumed']],
   ['Quorums meet', ['quorums-do-not-meet', 'writes-do-not-meet', 'even-number-of-voters', 'too-few-for-liars']],
   ['No single zone stops it', ['majority-in-one-zone', 'all-in-one-zone', 'two-sites-without-witness']],

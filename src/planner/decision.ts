@@ -55,11 +55,21 @@ function askQuorum(group: Group, from: number, needed: number): number {
   return whenEnough(times, group.votes, needed);
 }
 
+/**
+ * A round trip to a write quorum. A witness stores nothing, so the write also waits for as many votes of replicas with data, or
+ * for all of these that are up. MongoDB counts its arbiters in the same way.
+ */
+function storeAtQuorum(group: Group, from: number): number {
+  const votes = group.votes.map((own, i) => (group.holds[i] === true && Number.isFinite(group.clientWay(i)) ? own : 0));
+  const available = votes.reduce((sum, own) => sum + own, 0);
+  return Math.max(askQuorum(group, from, group.writes), askQuorum({ ...group, votes }, from, Math.min(group.writes, available)));
+}
+
 /** Client, leader, quorum, leader, client (Ongaro 2014, 10.2; Lamport 2001, 3). A read of the newest value confirms the leader in the same way. */
 function byLeader(group: Group): DecisionTimes {
   const client = 2 * group.clientWay(group.leader);
   return {
-    write: client + askQuorum(group, group.leader, group.writes),
+    write: client + storeAtQuorum(group, group.leader),
     newestRead: client + askQuorum(group, group.leader, group.reads),
     anyRead: 2 * group.clientWay(nearest(group)),
   };
@@ -68,10 +78,11 @@ function byLeader(group: Group): DecisionTimes {
 /** The nearest replica asks the others (DeCandia et al. 2007, 4.5). */
 function byAnyReplica(group: Group): DecisionTimes {
   const asked = nearest(group);
+  const quorumsMeet = group.reads + group.writes > group.votes.reduce((sum, votes) => sum + votes, 0);
   const client = 2 * group.clientWay(asked);
   return {
-    write: client + askQuorum(group, asked, group.writes),
-    newestRead: client + askQuorum(group, asked, group.reads),
+    write: client + storeAtQuorum(group, asked),
+    newestRead: quorumsMeet ? client + askQuorum(group, asked, group.reads) : null,
     anyRead: client,
   };
 }

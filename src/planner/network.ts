@@ -50,3 +50,12 @@ export function roundTripsOf(plan: Plan): RoundTrip[] {
     regions.slice(i).map((b) => ({ between: [a, b] as const, ms: network.roundTripMs({ region: a }, { region: b }) })),
   );
 }
+
+/** The pairs of different regions that messages pass between, and whose round trip is estimated from their distance. */
+export function estimatedPairs(plan: Plan): RoundTrip['between'][] {
+  const measured = new Set(plan.roundTrips.map(({ between }) => between.toSorted().join('\n')));
+  const withNodes = new Set(plan.nodes.map((node) => node.region));
+  return roundTripsOf(plan)
+    .map(({ between }) => between)
+    .filter(([a, b]) => a !== b && (withNodes.has(a) || withNodes.has(b)) && !measured.has([a, b].sort().join('\n')));
+}

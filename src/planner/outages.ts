@@ -77,3 +77,9 @@ export function outagesOf(plan: Plan): Outages {
   const { reads, writes } = quorumsOf(plan);
   return { reads: outage(plan, reads), writes: outage(plan, writes) };
 }
+
+/** The share of the time in which writes succeed, in percent. It costs less than `outagesOf`. */
+export function writeAvailability(plan: Plan): number {
+  const { writes } = quorumsOf(plan);
+  return isQuorum(writes, () => true) ? 100 * (1 - availability(writes, domainTree(plan)).unavailable) : 0;
+}

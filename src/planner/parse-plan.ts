@@ -1,10 +1,13 @@
 /** Converts a value (from YAML, JSON or code) to a Plan, or throws one sentence with the error, its place and the value. */
 import { LightconeError, nearest } from '../core/index.ts';
 import { show, Validator } from '../scenario/index.ts';
+import { measurementsOf } from './measurements.ts';
 import type { Position } from './physics.ts';
-import { placeNames, placeOf } from './places.ts';
+import { keyOf, placeNames, placeOf } from './places.ts';
 import type { Needs, Plan, PlannedData, PlannedNode, PlanProtocol, RoundTrip } from './plan.ts';
+import { checkPlan, MAX_NODES } from './plan-rules.ts';
 import { planSchema } from './plan-schema.ts';
+import { RegionNames } from './region-names.ts';
 import { parseRoundTrips } from './round-trips.ts';
 
 interface NodeInput {
@@ -35,7 +38,6 @@ export interface PlanInput {
 }
 
 const ZONES = ['a', 'b', 'c'];
-const MAX_NODES = 200;
 /** See the schema. */
 const defaults = { tail: 1.3, up: { node: 99.9, zone: 99.99, region: 99.99 } } as const;
 
@@ -56,12 +58,15 @@ export function parsePlan(value: unknown, source: string, textOf: (file: string)
   const validator = new Validator(source, 'LC_PLAN', 'the plan');
   validator.check(planSchema, value, '');
   const input = value as PlanInput;
-  const nodes = nodesOf(input.nodes, validator);
-  const clients = sharesOf(input.clients, nodes);
-  const roundTrips =
-    typeof input.roundTrips === 'string' ? parseRoundTrips(textOf(input.roundTrips), input.roundTrips) : (input.roundTrips ?? []);
+  checkPercentages(input, validator);
+  const names = new RegionNames(Object.keys(input.regions ?? {}));
+  const nodes = nodesOf(input.nodes, names, validator);
+  const clients = sharesOf(input.clients, nodes, names);
   const used = [...new Set([...nodes.map((node) => node.region), ...clients.keys()])];
-  checkRoundTrips(roundTrips, used, source);
+  const measured =
+    typeof input.roundTrips === 'string' ? parseRoundTrips(textOf(input.roundTrips), input.roundTrips) : (input.roundTrips ?? []);
+  const roundTrips = measurementsOf(measured, names, used, source);
+  const { leader = null } = input;
   const plan: Plan = {
     name: input.name,
     protocol: input.protocol ?? 'raft',
@@ -69,7 +74,7 @@ export function parsePlan(value: unknown, source: string, textOf: (file: string)
     clients,
     regions: positionsOf(input, used, roundTrips, source),
     lost: new Set(),
-    leader: input.leader ?? null,
+    leader: leader === null || nodes.some(({ name }) => name === leader) ? leader : names.ofNode(leader),
     quorum: input.quorum ?? null,
     roundTrips,
     needs: input.needs ?? {},
@@ -79,12 +84,11 @@ export function parsePlan(value: unknown, source: string, textOf: (file: string)
     data: input.data ?? [],
     practices: input.practices ?? {},
   };
-  checkLeader(plan, validator);
-  checkQuorum(plan, validator);
+  checkPlan(plan, source);
   return plan;
 }
 
-function nodesOf(input: PlanInput['nodes'], validator: Validator): PlannedNode[] {
+function nodesOf(input: PlanInput['nodes'], names: RegionNames, validator: Validator): PlannedNode[] {
   const each = Array.isArray(input)
     ? (input as readonly NodeInput[])
     : Object.entries(input as { readonly [region: string]: number }).flatMap(([region, count]) =>
@@ -92,42 +96,24 @@ function nodesOf(input: PlanInput['nodes'], validator: Validator): PlannedNode[]
       );
   if (each.length === 0 || each.length > MAX_NODES) validator.refuse('nodes', `must be 1 to ${MAX_NODES} nodes`, each.length);
   const numbers = new Map<string, number>();
-  const names = new Set<string>();
-  return each.map((node: NodeInput, i) => {
-    const number = numbers.get(node.region) ?? 0;
-    numbers.set(node.region, number + 1);
-    const name = node.name ?? `${node.region}-${number + 1}`;
-    if (names.has(name)) validator.refuse(`nodes[${i}].name`, 'must be a name of its own', name);
-    names.add(name);
-    return {
-      name,
-      region: node.region,
-      zone: node.zone ?? (ZONES[number % ZONES.length] as string),
-      weight: node.weight ?? 1,
-      witness: node.witness ?? false,
-    };
+  const zones = new Map<string, string>();
+  return each.map((node: NodeInput) => {
+    const region = names.ofNode(node.region);
+    const number = numbers.get(region) ?? 0;
+    numbers.set(region, number + 1);
+    const spelling = node.zone ?? (ZONES[number % ZONES.length] as string);
+    const key = `${region}\n${keyOf(spelling)}`;
+    const zone = zones.get(key) ?? spelling;
+    zones.set(key, zone);
+    return { name: node.name ?? `${region}-${number + 1}`, region, zone, weight: node.weight ?? 1, witness: node.witness ?? false };
   });
 }
 
-function sharesOf(input: PlanInput['clients'], nodes: readonly PlannedNode[]): ReadonlyMap<string, number> {
-  const parts =
-    input === undefined
-      ? [...new Set(nodes.map((node) => node.region))].map((region): [string, number] => [region, 1])
-      : Object.entries(input);
-  const total = parts.reduce((sum, [, part]) => sum + part, 0);
-  return new Map(parts.map(([region, part]) => [region, part / total]));
-}
-
-/** A table for many systems may have regions that this plan does not, but not those alone. */
-function checkRoundTrips(roundTrips: readonly RoundTrip[], used: readonly string[], source: string): void {
-  if (roundTrips.length === 0 || used.length < 2) return;
-  if (roundTrips.some(({ between: [a, b] }) => a !== b && used.includes(a) && used.includes(b))) return;
-  const named = [...new Set(roundTrips.flatMap(({ between }) => between))].slice(0, 12);
-  throw new LightconeError(
-    'LC_PLAN',
-    `${source}: \`roundTrips\` has none between the regions of the plan (${used.join(', ')}), only between ${named.join(', ')}: use the same names`,
-    { source, path: 'roundTrips' },
-  );
+function sharesOf(input: PlanInput['clients'], nodes: readonly PlannedNode[], names: RegionNames): ReadonlyMap<string, number> {
+  const parts = new Map<string, number>(input === undefined ? nodes.map(({ region }) => [region, 1]) : []);
+  for (const [spelling, part] of Object.entries(input ?? {})) parts.set(names.of(spelling), part + (parts.get(names.of(spelling)) ?? 0));
+  const total = [...parts.values()].reduce((sum, part) => sum + part, 0);
+  return new Map([...parts].map(([region, part]) => [region, part / total]));
 }
 
 function positionsOf(
@@ -139,7 +125,7 @@ function positionsOf(
   const positions = new Map<string, Position>();
   const measured = new Set(roundTrips.flatMap(({ between: [a, b] }) => [`${a}\n${b}`, `${b}\n${a}`]));
   for (const region of used) {
-    const given = Object.hasOwn(regions, region) ? regions[region] : region;
+    const given = Object.entries(regions).find(([name]) => keyOf(name) === keyOf(region))?.[1] ?? region;
     const position = typeof given === 'string' ? placeOf(given) : (given ?? null);
     if (position !== null) positions.set(region, position);
     else if (!used.every((other) => other === region || measured.has(`${region}\n${other}`))) throw unknownPlace(region, source);
@@ -160,27 +146,13 @@ function unknownPlace(region: string, source: string): LightconeError {
   });
 }
 
-function checkLeader({ leader, nodes }: Plan, validator: Validator): void {
-  const able = nodes.filter((node) => node.weight > 0 && !node.witness);
-  if (able.length === 0) validator.refuse('nodes', 'must have one that votes and holds data', nodes.map((node) => node.name).join(', '));
-  if (leader === null) return;
-  if (!able.some((node) => node.name === leader || node.region === leader))
-    validator.refuse(
-      'leader',
-      `must be a node that can lead, or its region (${[...new Set(able.map((node) => node.region))].join(', ')})`,
-      leader,
-    );
-}
-
-function checkQuorum({ quorum, nodes, protocol }: Plan, validator: Validator): void {
-  if (quorum === null) return;
-  const votes = nodes.reduce((sum, node) => sum + node.weight, 0);
-  for (const name of ['reads', 'writes'] as const)
-    if (quorum[name] > votes) validator.refuse(`quorum.${name}`, `must be at most ${votes}, the votes of all nodes`, quorum[name]);
-  if (protocol !== 'raft' && protocol !== 'paxos') return;
-  const majority = Math.floor(votes / 2) + 1;
-  if (quorum.writes < majority)
-    validator.refuse('quorum.writes', `must be at least ${majority}, or two writes miss each other`, quorum.writes);
-  const least = votes - quorum.writes + 1;
-  if (quorum.reads < least) validator.refuse('quorum.reads', `must be at least ${least}, or a read misses the newest write`, quorum.reads);
+/** `0.999` is a share, but these fields are percentages. */
+function checkPercentages({ needs, up }: PlanInput, validator: Validator): void {
+  const fields = [
+    ['needs.availability', needs?.availability] as const,
+    ...Object.entries(up ?? {}).map(([name, value]) => [`up.${name}`, value] as const),
+  ];
+  for (const [path, value] of fields)
+    if (value !== undefined && value <= 1)
+      validator.refuse(path, `must be in percent, such as ${Number((100 * value).toPrecision(12))}`, value);
 }

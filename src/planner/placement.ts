@@ -1,14 +1,19 @@
 /** Better places for the same replicas, and needs that no place meets together. */
-import { leaderPlaces, type Waiting } from './latency.ts';
+import { rules } from './audit-rules.ts';
+import { hasLeader } from './decision.ts';
+import { type LeaderPlace, leaderPlaces, type Waiting } from './latency.ts';
 import { type JudgedNeed, judgeNeeds } from './needs.ts';
-import { neighboursOf, placeOf } from './places.ts';
+import { writeAvailability } from './outages.ts';
+import type { Position } from './physics.ts';
+import { isSameDomain, isSameRegion, neighboursOf, placeOf } from './places.ts';
 import type { Needs, Plan, PlannedNode } from './plan.ts';
+import { canLead, MAX_NODES, newNode, withNodes } from './plan-rules.ts';
+import { emptiestZone, inFullestZone, spreadOverZones } from './zones.ts';
 
 export interface Placement {
   readonly plan: Plan;
-  /** Nodes that the plan does not have there. */
+  /** Nodes that the plan does not have there. One that only changes its zone keeps its name. */
   readonly moved: readonly PlannedNode[];
-  /** All needs but availability. */
   readonly needs: readonly JudgedNeed[];
   readonly clients: readonly Waiting[];
   readonly meanWriteMs: number;
@@ -29,7 +34,6 @@ const MAX_TRIED = 600;
 const NEW_REGIONS = 3;
 /** A change that saves less than a tenth is not worth it. */
 const WORTH_IT = 0.9;
-const ZONES = 'abc';
 
 /** `now`, then all counts that differ by one move, by two, ... up to the limit. */
 function byMoves(now: readonly number[], limit: number): readonly (readonly number[])[] {
@@ -48,46 +52,59 @@ function byMoves(now: readonly number[], limit: number): readonly (readonly numb
   return found.slice(0, limit);
 }
 
-/** Nodes that stay keep their name; others get the next free number of their region. */
-function place(plan: Plan, regions: readonly string[], counts: readonly number[]): PlannedNode[] {
-  return regions.flatMap((region, i) => {
-    const here = plan.nodes.filter((node) => node.region === region);
-    const wanted = counts[i] as number;
-    const more = Array.from({ length: Math.max(0, wanted - here.length) }, (_, j) => {
-      const number = here.length + j;
-      return { name: `${region}-${number + 1}`, region, zone: ZONES[number % ZONES.length] as string, weight: 1, witness: false };
-    });
-    return [...here.slice(0, wanted), ...more];
-  });
+/** The plan's nodes of this region, with as many more or fewer as it takes to have `count`. */
+function nodesIn(plan: Plan, region: string, count: number): PlannedNode[] {
+  const here = plan.nodes.filter((node) => node.region === region);
+  while (here.length > count) here.splice(here.indexOf(inFullestZone(here)), 1);
+  while (here.length < count) here.push(newNode([...plan.nodes, ...here], region, emptiestZone(here)));
+  return here;
 }
 
+/** The placement with the leader that meets most needs, and of those the fastest. It names its leader if that takes a choice. */
 function judge(plan: Plan, nodes: readonly PlannedNode[]): Placement {
-  const there = { ...plan, nodes, leader: null };
-  const [{ clients, meanWriteMs }] = leaderPlaces(there);
-  const { availability: _, ...needs } = plan.needs;
+  const free = { ...withNodes(plan, nodes), leader: null };
+  const places = leaderPlaces(free);
+  const { survives: _, availability: __, ...times } = plan.needs;
+  const missed = ({ clients }: LeaderPlace): number =>
+    judgeNeeds({ ...free, needs: times }, clients, () => 0).filter(({ met }) => !met).length;
+  const best = places.reduce((a, b) => (missed(b) < missed(a) ? b : a));
+  const isNamed = hasLeader(plan.protocol) && (best !== places[0] || plan.leader !== null);
+  return placementOf({ ...free, leader: isNamed ? best.leader.name : null }, best, plan);
+}
+
+function placementOf(changed: Plan, { clients, meanWriteMs }: LeaderPlace, original: Plan): Placement {
   return {
-    plan: there,
-    moved: nodes.filter((node) => !plan.nodes.includes(node)),
-    needs: judgeNeeds({ ...there, needs }, clients, () => 0),
+    plan: changed,
+    moved: changed.nodes.filter((node) => !original.nodes.includes(node)),
+    needs: judgeNeeds(changed, clients, () => writeAvailability(changed)),
     clients,
     meanWriteMs,
   };
 }
 
-/** As many nodes in other places, and two more. */
+/** As many nodes in other places, and two more; each also with its nodes spread evenly over the zones. */
 function placements(plan: Plan): Placement[] {
-  const named = [...new Set([...plan.nodes.map((node) => node.region), ...plan.clients.keys()])];
+  const withNodesNow = [...new Set(plan.nodes.map((node) => node.region))];
+  const named = [...new Set([...withNodesNow, ...plan.clients.keys()])];
   const [main] = [...plan.clients].reduce((a, b) => (b[1] > a[1] ? b : a));
   const measured = named.some((region) => !plan.regions.has(region));
-  const near = measured ? [] : neighboursOf(main, NEW_REGIONS).filter((region) => !named.includes(region));
-  const regions = [...named, ...near];
+  const spelled = (region: string): string =>
+    plan.roundTrips.flatMap(({ between }) => between).find((name) => isSameRegion(name, region)) ?? region;
+  const near = measured ? [] : neighboursOf(main, NEW_REGIONS).map(spelled);
+  const regions = [...withNodesNow];
+  for (const region of [...named, ...near]) if (!regions.some((other) => isSameDomain(other, region))) regions.push(region);
   const positions = new Map(plan.regions);
-  for (const region of near) positions.set(region, placeOf(region) as NonNullable<ReturnType<typeof placeOf>>);
+  for (const region of regions) if (!named.includes(region)) positions.set(region, placeOf(region) as Position);
   const now = regions.map((region) => plan.nodes.filter((node) => node.region === region).length);
   const more = now.map((count, i) => (i === 0 ? count + 2 : count));
-  return [...byMoves(now, MAX_TRIED / 2), ...byMoves(more, MAX_TRIED / 2)].map((counts) =>
-    judge({ ...plan, regions: positions }, place(plan, regions, counts)),
-  );
+  return [...byMoves(now, MAX_TRIED / 2), ...(plan.nodes.length + 2 > MAX_NODES ? [] : byMoves(more, MAX_TRIED / 2))]
+    .flatMap((counts) => {
+      const byRegion = regions.map((region, i) => nodesIn(plan, region, counts[i] as number));
+      const [nodes, spread] = [byRegion.flat(), byRegion.flatMap(spreadOverZones)];
+      return spread.every((node, i) => node === nodes[i]) ? [nodes] : [nodes, spread];
+    })
+    .filter((nodes) => nodes.some((node) => canLead(node) && !plan.lost.has(node.name)))
+    .map((nodes) => judge({ ...plan, regions: positions }, nodes));
 }
 
 const isMet = ({ needs }: Placement, wanted: keyof Needs): boolean => needs.some(({ need, met }) => need === wanted && met);
@@ -98,9 +115,18 @@ export interface PlacementAdvice {
   readonly clashes: readonly Clash[];
 }
 
+/** The errors that the audit finds in a plan, apart from its needs. Advice adds none. */
+const structuralErrors = (plan: Plan): string[] =>
+  rules
+    .filter(({ name, severity, find }) => severity === 'error' && name !== 'needs-not-met' && find(plan) !== null)
+    .map(({ name }) => name);
+
 export function placementAdvice(plan: Plan): PlacementAdvice {
-  const tried = placements(plan);
-  const own = judge(plan, plan.nodes);
+  const errors = structuralErrors(plan);
+  const tried = placements(plan).filter((one) => structuralErrors(one.plan).every((name) => errors.includes(name)));
+  const own = placementOf(plan, leaderPlaces(plan)[0], plan);
+  const newRegions = ({ moved }: Placement): number =>
+    moved.filter(({ region }) => !plan.nodes.some((node) => node.region === region)).length;
   const met = own.needs.filter((need) => need.met).length;
   const better = tried
     .filter((one) => own.needs.every((need) => !need.met || isMet(one, need.need)))
@@ -111,7 +137,8 @@ export function placementAdvice(plan: Plan): PlacementAdvice {
         b.more - a.more ||
         a.one.plan.nodes.length - b.one.plan.nodes.length ||
         a.one.meanWriteMs - b.one.meanWriteMs ||
-        a.one.moved.length - b.one.moved.length,
+        a.one.moved.length - b.one.moved.length ||
+        newRegions(a.one) - newRegions(b.one),
     );
   return { better: better.map(({ one }) => one), clashes: clashesAmong(tried, own) };
 }

@@ -3,7 +3,8 @@ import { distanceKm, type Position } from './physics.ts';
 
 /** Latitude, longitude, and names: the city, and the regions of AWS, Google Cloud and Azure. */
 const table = `
-39.04 -77.49 ashburn,virginia us-east-1 us-east4 eastus,eastus2
+39.04 -77.49 ashburn,virginia us-east-1 us-east4 eastus
+36.67 -78.39 boydton - - eastus2
 39.96 -83.00 columbus,ohio us-east-2 us-east5 -
 33.20 -80.01 charleston - us-east1 -
 41.26 -95.86 council-bluffs,iowa - us-central1 centralus
@@ -90,11 +91,12 @@ const table = `
 `;
 
 /** `São Paulo`, `sao-paulo` and `Sao Paulo` are the same place. */
-const keyOf = (name: string): string =>
+export const keyOf = (name: string): string =>
   name
     .normalize('NFD')
     .replace(/\p{M}/gu, '')
     .toLowerCase()
+    .trim()
     .replace(/[\s_]+/g, '-');
 
 interface Place {
@@ -118,6 +120,16 @@ const byName = new Map(places.flatMap((place) => place.names.flat().map((name): 
 
 /** The position of a city or a cloud region, or null if it is not known here. */
 export const placeOf = (name: string): Position | null => byName.get(keyOf(name))?.position ?? null;
+
+const isCity = (name: string): boolean => byName.get(keyOf(name))?.names[0]?.includes(keyOf(name)) === true;
+
+/** Whether two names are spellings of one region. The names of a city are (`ashburn`, `Virginia`), two cloud regions never. */
+export const isSameRegion = (a: string, b: string): boolean =>
+  keyOf(a) === keyOf(b) || (isCity(a) && isCity(b) && placeOf(a) === placeOf(b));
+
+/** Whether nodes in two regions must be assumed to fail together. A city includes the cloud regions in it. */
+export const isSameDomain = (a: string, b: string): boolean =>
+  isSameRegion(a, b) || ((isCity(a) || isCity(b)) && placeOf(a) === placeOf(b));
 
 /** The names that are known. */
 export const placeNames = (): string[] => [...byName.keys()];

@@ -6,6 +6,8 @@ import type { RoundTrip } from './plan.ts';
 /** Two measurements of one pair, one from each side, may differ by this factor: they were not made at the same time. */
 const ALIKE = 1.25;
 
+export const areAlike = (lowMs: number, highMs: number): boolean => highMs <= lowMs * ALIKE + 1;
+
 const NUMBER = /^-?[\d.,]+(\s*ms)?$/i;
 /** Instead of a measurement within a region. */
 const NOT_MEASURED = /^(-|[0.,]+(\s*ms)?)?$/i;
@@ -87,7 +89,7 @@ function fromMatrix(
         throw refused(`${source}: there is no round trip between ${a} and ${b}`, source);
       }
       const [low, high] = [Math.min(one.ms, back?.ms ?? one.ms), Math.max(one.ms, back?.ms ?? one.ms)];
-      if (high > low * ALIKE + 1)
+      if (!areAlike(low, high))
         throw refused(
           `${one.place}: ${a} to ${b} takes ${there?.ms} ms, but ${b} to ${a} ${back?.ms} ms: a round trip is the same from both ends`,
           source,

@@ -18,8 +18,9 @@ export interface Overselling {
 export const oversoldShare = ({ requestsPerSecond, popularity, windowMs, items }: Overselling): number =>
   Math.min(1, (requestsPerSecond * (windowMs / 1000) * popularity) / items);
 
-/** The expected number of the item's purchases per day that are sold twice. */
-export const oversoldPerDay = (facts: Overselling): number => oversoldShare(facts) * facts.requestsPerSecond * 86_400;
+/** The expected number of the item's purchases per day that are sold twice: at most all of them. */
+export const oversoldPerDay = (facts: Overselling): number =>
+  Math.min(oversoldShare(facts), facts.popularity) * facts.requestsPerSecond * 86_400;
 
 /**
  * How often a read of R nodes misses the newest write, which W of N have: C(N-W, R) / C(N, R) (Bailis et al. 2012). The k

@@ -32,8 +32,13 @@ function given(plan: Plan): Model {
   if (plan.protocol === 'eventual') return 'eventual consistency';
   if (plan.protocol !== 'quorum') return 'strict serializability';
   const { reads, writes } = quorumOf(plan);
-  return reads + writes > votesOf(plan.nodes) ? 'linearizability' : 'eventual consistency';
+  // Quorums that meet show every acknowledged write. They cannot check and write in one step, which the two strongest models need.
+  return reads + writes > votesOf(plan.nodes) ? 'causal consistency' : 'eventual consistency';
 }
+
+/** Whether the plan's protocol gives less than this data needs. */
+export const isTooWeak = (plan: Plan, { kind }: PlannedData): boolean =>
+  models.indexOf(given(plan)) > models.indexOf(adviceFor(kind).model);
 
 function everywhereMs({ nodes, ...plan }: Plan): number {
   const network = networkOf(plan);
@@ -44,10 +49,11 @@ function everywhereMs({ nodes, ...plan }: Plan): number {
  * `meanMs`: how long a write takes with the plan's protocol. Null: that gives what the data needs, and no weaker one is much
  * faster.
  */
-export function storeAdvice(plan: Plan, meanMs: number, { kind, conflicts }: PlannedData): StoreAdvice | null {
+export function storeAdvice(plan: Plan, meanMs: number, data: PlannedData): StoreAdvice | null {
+  const { kind, conflicts } = data;
   const { model } = adviceFor(kind);
   const protocol = fitting[model];
-  const stronger = models.indexOf(given(plan)) > models.indexOf(model);
+  const stronger = isTooWeak(plan, data);
   // Only a protocol that decides can reject a conflict, and only some survive lies.
   const bound = protocol === 'raft' || conflicts === 'reject' || bearsLiars(plan.protocol);
   if (!stronger && bound) return null;

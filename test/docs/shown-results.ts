@@ -186,7 +186,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'plan init': { code: 0, prints: /^wrote plan\.yaml$/m },
   'plan init cluster.yaml --from kubernetes:nodes.json': { code: 0, prints: /^wrote cluster\.yaml$/m },
   'plan examples/plans/shop.yaml --lose frankfurt': { code: 0, prints: /^shop without frankfurt: writes go on\./m },
-  'plan audit examples/plans/shop.yaml': { code: 0, prints: /^shop: 0 errors, \d+ other findings/m },
+  'plan audit examples/plans/shop.yaml': { code: 1, prints: /^shop: 1 error, \d+ other findings/m },
   'watch init': { code: 0, prints: /^wrote watch\.yaml$/m, cwd: 'new-watch' },
   'watch --once --config watch.yaml': { code: 3, prints: /^Not known: \S+ refuses connections/m },
   'watch rules --url https://watch.example.org': { code: 0, prints: /- alert: LightconeSplitBrain$/m },

@@ -1,7 +1,8 @@
 /** What a change of a plan does: figures before and after, side by side. */
 import type { Answer } from '../../planner/index.ts';
 import type { Section } from '../shell/sections.ts';
-import { msText, upText, waits } from './plan-sections.ts';
+import { msText, upText } from './plan-figures.ts';
+import { waits } from './plan-sections.ts';
 
 export interface Difference {
   readonly headline: string;
@@ -11,6 +12,13 @@ export interface Difference {
 const arrow = (before: string, after: string): string => (before === after ? before : `${before} → ${after}`);
 const ms = (before: number | null, after: number | null): string =>
   before === null || after === null ? 'none' : arrow(msText(before), msText(after));
+
+const quorumChange = ({ plan: { quorum: before } }: Answer, { plan: { quorum: after } }: Answer): string[] =>
+  before === null || after === null || (before.reads === after.reads && before.writes === after.writes)
+    ? []
+    : [
+        `The quorum must grow with the nodes: reads ${arrow(String(before.reads), String(after.reads))}, writes ${arrow(String(before.writes), String(after.writes))}.`,
+      ];
 
 export function planDifference(now: Answer, then: Answer, what: string): Difference {
   const rows = now.latency.clients.map(({ region, median }, i) => {
@@ -30,6 +38,7 @@ export function planDifference(now: Answer, then: Answer, what: string): Differe
         lines: [
           `Writes succeed ${arrow(upText(now.outages.writes.unavailable), upText(then.outages.writes.unavailable))} of the time.`,
           `A write takes ${arrow(String(now.cost.messages), String(then.cost.messages))} messages between nodes.`,
+          ...quorumChange(now, then),
           ...lost.map(({ wanted }) => `Then not met: ${wanted}.`),
           ...won.map(({ wanted }) => `Then met: ${wanted}.`),
         ],

@@ -3,7 +3,7 @@ import { hasLeader, leaderPlaces, type Plan } from '../../planner/index.ts';
 import { escapeXml } from '../../report/index.ts';
 import { isNumbered, type Section } from '../shell/sections.ts';
 import { land } from './land.ts';
-import { msText } from './plan-sections.ts';
+import { msText } from './plan-figures.ts';
 
 const style = `
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }

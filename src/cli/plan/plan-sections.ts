@@ -1,7 +1,9 @@
 /** The answer to a plan, in words: what holds first, tables after, and each time why not the next best. */
-import { type Answer, agreementCosts, type Clash, type Placement, type StoreAdvice } from '../../planner/index.ts';
+import { type Answer, agreementCosts, audit, estimatedPairs, type StoreAdvice } from '../../planner/index.ts';
 import { counted, figure } from '../shell/report.ts';
 import type { Section } from '../shell/sections.ts';
+import { adviceSection } from './plan-advice.ts';
+import { msText, upText } from './plan-figures.ts';
 
 const protocolNames = {
   raft: 'Raft',
@@ -14,15 +16,6 @@ const protocolNames = {
   eventual: 'eventual replication',
 } as const;
 
-/** With as many digits as mean something. */
-export const msText = (ms: number): string =>
-  ms === Number.POSITIVE_INFINITY ? 'never' : ms < 10 ? ms.toFixed(1) : Math.round(ms).toString();
-/** Rounded down: 99.995 % are not 100 %. */
-export const upText = (unavailable: number): string => {
-  if (unavailable === 0 || unavailable === 1) return `${100 * (1 - unavailable)} %`;
-  const digits = Math.max(0, Math.ceil(-Math.log10(unavailable)) - 2);
-  return `${(Math.floor((1 - unavailable) * 10 ** (digits + 2)) / 10 ** digits).toFixed(digits)} %`;
-};
 const chanceText = (chance: number): string => (chance < 0.0001 ? chance.toExponential(0) : `${Number((100 * chance).toPrecision(2))} %`);
 
 /** A share of the time, as time in a year. */
@@ -53,10 +46,34 @@ function needs({ needs: judged }: Answer): Section[] {
   return [{ title: 'Needs', lines: judged.map(({ met, wanted, is }) => (met ? `met: ${wanted}` : `NOT MET: ${wanted}; ${is}`)) }];
 }
 
+/** What `plan audit` calls errors, apart from the needs above. */
+function errors({ plan }: Answer): Section[] {
+  const found = audit(plan).filter(({ rule }) => rule.severity === 'error' && rule.name !== 'needs-not-met');
+  return found.length === 0
+    ? []
+    : [{ title: 'Errors (`plan audit` explains them)', lines: found.map(({ rule, what }) => `${rule.name}: ${what}`) }];
+}
+
+const PAIRS_NAMED = 3;
+
+function estimates({ plan }: Answer): string[] {
+  const pairs = estimatedPairs(plan);
+  if (pairs.length === 0) return [];
+  if (plan.roundTrips.length === 0) return ['Round trips are estimated from distances. Give measured ones under `roundTrips`.'];
+  const named = pairs.slice(0, PAIRS_NAMED).map((pair) => pair.join(' to '));
+  return [
+    `Estimated from distances, not measured: ${named.join(', ')}${pairs.length > PAIRS_NAMED ? ` and ${pairs.length - PAIRS_NAMED} more` : ''}.`,
+  ];
+}
+
 /** What clients wait for. Any value: the nearest replica answers, which may be behind. */
 export const waits = ['write', 'read newest', 'read any'];
 
-function latency({ latency: { clients, meanWriteMs, leader }, nextLeader }: Answer): Section {
+function latency(answer: Answer): Section {
+  const {
+    latency: { clients, meanWriteMs, leader },
+    nextLeader,
+  } = answer;
   const both = (median: number | null, p99: number | null): string =>
     median === null || p99 === null ? 'none' : `${msText(median)} (${msText(p99)})`;
   const rows = clients.map(({ region, share, median, p99 }) => [
@@ -75,7 +92,7 @@ function latency({ latency: { clients, meanWriteMs, leader }, nextLeader }: Answ
   return {
     title: 'How long clients wait, in ms: median (p99)',
     table: { head: ['clients in', 'share', ...waits], rows },
-    lines: why,
+    lines: [...estimates(answer), ...why],
   };
 }
 
@@ -96,55 +113,6 @@ function outages({ outages: { writes, reads }, liars }: Answer): Section {
       `Writes succeed ${upText(writes.unavailable)} of the time: all but ${perYear(writes.unavailable)} a year. Reads: ${upText(reads.unavailable)}.${independent}`,
     ],
   };
-}
-
-function changeText(
-  { plan: { nodes }, moved, meanWriteMs, needs: judged }: Placement,
-  { plan, latency: now, needs: judgedNow }: Answer,
-): string {
-  const gone = plan.nodes.filter((node) => !nodes.includes(node));
-  const places = [...new Set(moved.map((node) => node.region))]
-    .map((region) => {
-      const count = moved.filter((node) => node.region === region).length;
-      return count === 1 ? region : `${count} nodes in ${region}`;
-    })
-    .join(', ');
-  const what =
-    gone.length === 0
-      ? `Add ${moved.length === 1 ? 'a node in ' : ''}${places}`
-      : `Put ${places} in place of ${gone.map((node) => node.name).join(', ')}`;
-  const met = judged.filter((one) => one.met && judgedNow.some(({ need, met: before }) => need === one.need && !before));
-  const too =
-    met.length === 0
-      ? ''
-      : ` It then ${met.length === 1 ? 'meets this need' : 'meets these needs'} too: ${met.map(({ wanted }) => wanted).join('; ')}.`;
-  return `${what}: a write takes ${msText(meanWriteMs)} ms on average, not ${msText(now.meanWriteMs)} ms.${too}`;
-}
-
-const clashText = ({ need, other, nearest }: Clash): string => {
-  const places = nearest.plan.nodes.map((node) => node.region).join(', ');
-  const is = `Nearest: ${places}, where ${nearest.needs.find((one) => one.need === need.need)?.is}.`;
-  return other === null
-    ? `No placement in these regions does this: ${need.wanted}. ${is}`
-    : `These needs exclude each other here: ${need.wanted}; ${other.wanted}. ${is}`;
-};
-
-function changes(answer: Answer): Section[] {
-  const { better, clashes } = answer.placement;
-  const { nodes, clients, regions } = answer.plan;
-  const unknown = [...new Set([...nodes.map((node) => node.region), ...clients.keys()])].filter((region) => !regions.has(region));
-  const lines = [...better.slice(0, 2).map((one, i) => `${i + 1}. ${changeText(one, answer)}`), ...clashes.map(clashText)];
-  return [
-    {
-      title: 'What to change',
-      lines: [
-        ...(lines.length > 0 ? lines : ['Nothing: no other placement is much faster and meets the same needs.']),
-        ...(unknown.length === 0
-          ? []
-          : [`No new regions were tried: ${unknown.join(', ')} is not a known city or cloud region. Give its place under \`regions\`.`]),
-      ],
-    },
-  ];
 }
 
 function cost({ plan: { protocol, nodes }, cost: { messages, delays, withMore }, capacity, missShare }: Answer): Section {
@@ -189,9 +157,10 @@ function data(answer: Answer): Section[] {
 
 export const planSections = (answer: Answer): Section[] => [
   ...needs(answer),
+  ...errors(answer),
   latency(answer),
   outages(answer),
-  ...changes(answer),
+  adviceSection(answer),
   cost(answer),
   ...data(answer),
 ];

@@ -38,6 +38,23 @@ describe('lightcone plan FILE', () => {
     expect([code, out]).toEqual([0, expect.not.stringContaining('NOT MET')]);
   });
 
+  it('names every step of a change, and never advises nothing beside an unmet need', async () => {
+    const advice = async (fields: string) => (await plan(written(`plan: 1\nname: a\n${fields}`, 'steps.yaml'))).out.replace(/\s+/g, ' ');
+    expect(await advice('nodes: { paris: 1 }\nquorum: { reads: 1, writes: 1 }\nneeds: { survives: node }')).toContain(
+      '1. Add 2 nodes in paris, and set the quorum to 2 for reads and 2 for writes:',
+    );
+    const zones = 'nodes: [{ region: paris, zone: a }, { region: paris, zone: a }, { region: paris, zone: b }]\nneeds: { survives: zone }';
+    expect(await advice(zones)).toMatch(/Errors .* majority-in-one-zone: .* 1\. Move paris-2 to another zone \(c\): a write still takes/);
+    const far = await advice(
+      'nodes: { paris: 1, tokyo: 1, oslo: 1 }\nclients: { paris: 1 }\nleader: tokyo\nneeds: { writeMs: 99, survives: region }',
+    );
+    expect(far).toMatch(/NOT MET: writes .* estimated from distances.* 1\. [^:]*[lL]ead from paris-1:/);
+    const weak = await plan(
+      written('plan: 1\nname: a\nprotocol: quorum\nnodes: { paris: 3 }\ndata: [{ name: pay, kind: money }]', 'weak.yaml'),
+    );
+    expect([weak.code, weak.out]).toEqual([4, expect.stringContaining('Keep pay in a stronger store')]);
+  });
+
   it('as JSON and as Markdown, in which names stay text', async () => {
     const file = written('{"plan": 1, "name": "a|b <i>", "nodes": {"paris": 3}}', 'plan.json');
     const json = JSON.parse((await plan(file, '--json')).out) as { leader: string; latency: { clients: unknown[] } };
@@ -79,7 +96,8 @@ describe('lightcone plan FILE', () => {
   });
 
   it('audit: exit code 1 after an error', async () => {
-    expect((await plan('audit', example)).code).toBe(0);
+    expect(await plan('audit', example)).toMatchObject({ code: 1, out: expect.stringContaining('needs-not-met: writes within 250 ms') });
+    expect((await plan('audit', written('plan: 1\nname: a\nnodes: { paris: 3 }', 'sound.yaml'))).code).toBe(0);
     const unsafe = written('plan: 1\nname: a\nprotocol: quorum\nnodes: { paris: 3 }\nquorum: { reads: 1, writes: 1 }', 'unsafe.yaml');
     const { code, out } = await plan('audit', unsafe);
     expect([code, out]).toEqual([

@@ -12,8 +12,9 @@ import { type Report, type Section, sectionsAsMarkdown, sectionsAsText } from '.
 import type { Io, Verb } from '../shell/verb.ts';
 import { audited } from './plan-audit.ts';
 import { planDifference } from './plan-difference.ts';
+import { msText } from './plan-figures.ts';
 import { initPlan } from './plan-init.ts';
-import { msText, planSections, summary } from './plan-sections.ts';
+import { planSections, summary } from './plan-sections.ts';
 
 const planDocument: DocumentKind = { code: 'LC_PLAN', name: 'plan' };
 
@@ -55,7 +56,8 @@ async function answered(plan: Plan, withSimulation: boolean): Promise<Report> {
     const alone = await answered(plan, false);
     return { ...alone, sections: [...alone.sections, section], json: { ...json, simulated: measured } };
   }
-  const exit = json.needs.every((need) => need.met) ? exitCodes.pass : exitCodes.thresholdMissed;
+  const isEnough = json.needs.every((need) => need.met) && json.data.every(({ store }) => store?.because !== 'stronger');
+  const exit = isEnough ? exitCodes.pass : exitCodes.thresholdMissed;
   return { headline: summary(json), sections: planSections(json), json, exit };
 }
 

@@ -1,0 +1,27 @@
+/** Chooses zones for the nodes of one region. A region is assumed to have at least three. */
+import { keyOf } from './places.ts';
+import type { PlannedNode } from './plan.ts';
+
+const USUAL_ZONES = ['a', 'b', 'c'];
+
+const countIn = (nodes: readonly PlannedNode[], zone: string): number => nodes.filter((node) => node.zone === zone).length;
+
+/** The zone with the fewest of these nodes. While they use fewer than three, that is a new one. */
+export function emptiestZone(nodes: readonly PlannedNode[]): string {
+  const used = [...new Set(nodes.map(({ zone }) => zone))];
+  const unused = USUAL_ZONES.filter((zone) => !used.map(keyOf).includes(zone));
+  if (used.length < USUAL_ZONES.length) return unused[0] as string;
+  return used.reduce((a, b) => (countIn(nodes, b) < countIn(nodes, a) ? b : a));
+}
+
+/** The last node of a zone that has the most. `nodes` is not empty. */
+export const inFullestZone = (nodes: readonly PlannedNode[]): PlannedNode =>
+  nodes.reduce((a, b) => (countIn(nodes, b.zone) >= countIn(nodes, a.zone) ? b : a));
+
+/** Moves nodes until no zone has two more than another. Nodes that stay are the same objects. */
+export function spreadOverZones(nodes: readonly PlannedNode[]): readonly PlannedNode[] {
+  if (nodes.length === 0) return nodes;
+  const [moving, zone] = [inFullestZone(nodes), emptiestZone(nodes)];
+  if (countIn(nodes, moving.zone) < countIn(nodes, zone) + 2) return nodes;
+  return spreadOverZones(nodes.map((node) => (node === moving ? { ...node, zone } : node)));
+}
