@@ -20,3 +20,7 @@ export function refuseRedeclaredFields(node: object, replacements: Readonly<Reco
     throw new LightconeError('LC_USAGE', `${problem}: assign this.${field} in the constructor, or rename the field`, { field });
   }
 }
+
+/** The type of a field that two releases typed differently, so that the programs of both compile. */
+// biome-ignore lint/suspicious/noExplicitAny: no other type is a `number` for one release and any optional value for the other
+export type Unchecked = any;

@@ -2,7 +2,7 @@
  * The interface of observers such as the recorder. An observer sees every event and changes nothing: a run has the same
  * hash with and without one.
  */
-import type { NodeId, Outcome, Value } from '../core/index.ts';
+import type { NodeId, Outcome, Unchecked, Value } from '../core/index.ts';
 
 export type Payload = 'message' | 'request' | 'reply';
 
@@ -12,24 +12,18 @@ export interface WatchedWorld {
   localNow(id: NodeId): number;
 }
 
-/** An `OperationHalf` of any kind of workload. */
-export interface AnyOperationHalf {
+/** The invocation or the completion of a workload operation, with the values of the history. */
+export interface OperationHalf {
   readonly phase: 'invoke' | Outcome;
   readonly process: number;
   readonly f: string;
-  /** Absent: the operation has none. */
-  readonly key?: Value;
+  /** A number in register workloads. In a workload with a `kind` it is any `Value`, or absent. */
+  readonly key?: Unchecked;
   readonly value?: Value;
   /** The server that answered, or 0 if no server did. */
   readonly server: NodeId;
   readonly revision?: number;
   readonly code?: string;
-}
-
-/** The invocation or the completion of a workload operation, with the values of the history. */
-export interface OperationHalf extends AnyOperationHalf {
-  /** A number in register workloads. In a workload with a `kind` it may be any value, or absent: read it as `Value | undefined`. */
-  readonly key: number;
 }
 
 export interface Observer {

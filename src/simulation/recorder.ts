@@ -2,7 +2,7 @@
 import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from '../core/index.ts';
 import { TRACE_VERSION, type TraceRecord } from '../trace/index.ts';
 import { namesOf } from './names.ts';
-import type { AnyOperationHalf, Observer, Payload, WatchedWorld } from './observer.ts';
+import type { Observer, OperationHalf, Payload, WatchedWorld } from './observer.ts';
 import type { Plan } from './plan.ts';
 import type { Subject } from './subject.ts';
 
@@ -93,7 +93,7 @@ export class Recorder implements Observer {
     });
   }
 
-  operation(half: AnyOperationHalf): void {
+  operation(half: OperationHalf): void {
     const { phase, process, f, key, value, server, revision, code } = half;
     this.#write({
       type: 'op',

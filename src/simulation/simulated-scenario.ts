@@ -18,7 +18,7 @@ import {
 } from '../trace/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { renamedReceivers } from './adversaries/behaviour.ts';
-import type { AnyOperationHalf, Observer } from './observer.ts';
+import type { Observer, OperationHalf } from './observer.ts';
 import type { Distances, Plan } from './plan.ts';
 import type { RunResult } from './simulate.ts';
 import { simulate } from './simulate.ts';
@@ -237,7 +237,7 @@ class ScenarioObserver implements Observer {
     }
   }
 
-  operation({ server, ...half }: AnyOperationHalf): void {
+  operation({ server, ...half }: OperationHalf): void {
     const node = this.#nodeNames[server - 1];
     this.#add({ type: 'op', ...half, ...(node === undefined ? {} : { node }) });
     if (!this.#final) this.#lastAskedMs = this.#world.now / 1000;

@@ -45,8 +45,8 @@ export const accepted: readonly Accepted[] = [
     ],
   },
   {
-    reason: 'The two releases contradict each other. Readers of both compile with `key: number`, and `Recorder` takes the halves of both.',
-    differences: ['OperationHalf.key: now required', 'OperationHalf.key: now optional'],
+    reason: 'The key is optional since c06e937. Its type is `any`, so readers of 832b9c7 still compile.',
+    differences: ['OperationHalf.key: now optional'],
   },
   {
     reason: 'An `AddedField` lets 832b9c7 omit the field and c06e937 read it. A class that implements such a type needs the signature too.',
