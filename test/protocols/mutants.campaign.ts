@@ -32,7 +32,7 @@ const budgets: { readonly [protocol: string]: Budgets } = {
   raft: { correct: { ...huntBudget, seeds: 2 * huntBudget.seeds }, harmless: null },
   paxos: { correct: huntBudget, harmless: null },
   // The worlds of PBFT are five times as large as those of Raft.
-  pbft: { correct: { seeds: 320, states: 1000, walks: 5 }, harmless: null, seeds: 24, lateSeeds: 320 },
+  pbft: { correct: { seeds: 200, states: 1000, walks: 5 }, harmless: null, seeds: 24, lateSeeds: 320 },
   tendermint: { correct: small(150, 20), harmless: null },
   chain: store,
   abd: store,

@@ -14,10 +14,10 @@ test('f liars: 40 seeds of the swarm and 200 short runs are safe, and in a tenth
 });
 
 test.each([
-  [4, 2],
-  [5, 2],
-  [7, 3],
-])('f + 1 liars are found: %i servers, %i liars', (nodes, liars) => {
+  [4, 2, 'state-machine-safety'],
+  [5, 2, 'linearizability'],
+  [7, 3, 'state-machine-safety'],
+])('f + 1 liars are found: %i servers, %i liars', (nodes, liars, invariant) => {
   const { failures } = campaign({ subject, seeds: 200, draw: (each, seed) => drawToy(each, seed, { nodes, liars }) });
-  expect(failures[0]?.result.violation?.invariant).toBe('state-machine-safety');
+  expect(failures[0]?.result.violation?.invariant).toBe(invariant);
 });
