@@ -6,7 +6,8 @@ import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 
-const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, connectionTimeoutMillis: 300, query_timeout: 300 });
+const timeoutMs = Number(process.env.TIMEOUT_MS ?? 300);
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, connectionTimeoutMillis: timeoutMs, query_timeout: timeoutMs });
 pool.on('error', () => undefined);
 
 async function transaction(work) {

@@ -7,6 +7,7 @@ import once from '../../examples/orders/once.ts';
 import { judgeRun, runOnSystem } from '../runner/index.ts';
 import type { Scenario } from '../scenario/index.ts';
 import { findBinary } from '../systems/index.ts';
+import type { ProgramDefinition } from './definition.ts';
 import { realDatabases } from './real-databases.ts';
 import { programSystem } from './real-nodes.ts';
 
@@ -16,9 +17,14 @@ describe('the same programs with real databases', () => {
   chmodSync(root, 0o711);
   afterAll(() => rmSync(root, { recursive: true, force: true }));
 
+  // On a busy machine, no query would be answered within the 300 ms of the example.
+  const patient: ProgramDefinition = {
+    ...once,
+    env: (_self, _all, { postgres }) => ({ DATABASE_URL: postgres.url, ONCE: 'yes', TIMEOUT_MS: '30000' }),
+  };
   const programs = [
     ['redis', fenced, 'locked-notes'],
-    ['postgres', once, 'orders'],
+    ['postgres', patient, 'orders'],
   ] as const;
   for (const [database, program, folder] of programs) {
     const absent = realDatabases[database].requires.some((requirement) => findBinary(requirement) === null);
@@ -28,7 +34,8 @@ describe('the same programs with real databases', () => {
       // The run ends after these operations, however long they take.
       const calm = { ...timed, workload: { ...timed.workload, operations: 150, timeoutMs: 30_000 } };
       const result = await runOnSystem(system, calm, { root, signal: new AbortController().signal, settleMs: 0 });
-      expect(judgeRun(result, calm, system, { rerun: '' }).verdict).toBe('pass');
+      const { verdict, checks } = judgeRun(result, calm, system, { rerun: '' });
+      expect(verdict, JSON.stringify(checks.map(({ result }) => result.reason))).toBe('pass');
     });
   }
 });

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { judgeRun, runOnSystem, type SystemReport } from '../runner/index.ts';
+import type { Scenario } from '../scenario/index.ts';
 import type { ProgramDefinition } from './definition.ts';
 import { programSystem } from './real-nodes.ts';
 import { clients, createFolder, folder, store } from './testing.ts';
@@ -15,11 +16,15 @@ afterAll(() => {
 });
 
 /** One real run of the service whose text is `source`. */
-async function check(file: string, source: string, more: Partial<ProgramDefinition> = {}, scenario = 'default'): Promise<SystemReport> {
+async function check(
+  file: string,
+  source: string,
+  more: Partial<ProgramDefinition> = {},
+  change: Partial<Scenario> = {},
+): Promise<SystemReport> {
   writeFileSync(new URL(file, folder), source);
   const system = programSystem({ ...clients, entry: file, nodes: 1, ...more }, file, folder);
-  const made = system.scenarios[scenario]?.({ nodes: more.nodes ?? 1, durationMs: 3000, seed: 1 });
-  if (made === undefined) throw new Error(`no scenario ${scenario}`);
+  const made = { ...(system.scenarios.default?.({ nodes: more.nodes ?? 1, durationMs: 3000, seed: 1 }) as Scenario), ...change };
   const run = await runOnSystem(system, made, { root, signal: new AbortController().signal, settleMs: 0 });
   return judgeRun(run, made, system, { rerun: '' });
 }
@@ -33,7 +38,9 @@ ${store(
 
 describe('a program on real processes', () => {
   it('loses what it kept in memory when it is killed, and is found out', async () => {
-    const { verdict, checks } = await check('memory.mjs', store(), { faults: ['kill'] });
+    // It stays down until the final reads, so any one write that it acknowledged before is enough.
+    const killedAtTheEnd: Partial<Scenario> = { durationMs: 6000, faults: [{ fault: 'kill', node: 'n1', atMs: 5000 }] };
+    const { verdict, checks } = await check('memory.mjs', store(), { faults: ['kill'] }, killedAtTheEnd);
     const [linearizability] = checks;
     expect([verdict, linearizability?.check, linearizability?.result.verdict]).toEqual(['violation', 'linearizability', 'violation']);
   });

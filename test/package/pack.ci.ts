@@ -47,7 +47,9 @@ describe('the published package', () => {
     const lightcone = (...words: string[]) => command(systemNode, [join(installed, 'bin', 'lightcone.js'), ...words], home);
     const { code, out, err } = lightcone('validate', '--nodes', '3');
     expect([code, err.includes('LC_'), out]).toEqual([0, false, expect.stringContaining('0 FAIL')]);
-    expect(lightcone('simulate', 'raft', '--seeds', '1')).toMatchObject({ code: 0, err: '' });
+    // A slow machine adds a line of progress.
+    const quiet = expect.stringMatching(/^(1 seed, .*\n)*$/);
+    expect(lightcone('simulate', 'raft', '--seeds', '1')).toMatchObject({ code: 0, out: expect.stringMatching(/^PASS /m), err: quiet });
   });
 
   it('opens every module, with types', () => {
