@@ -94,8 +94,9 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
   'ARCHITECTURE.md': (before) => between(between(before, 'layers', layerDiagram()), 'modules', moduleTable()),
 };
 
-/** The pages whose figures take seconds of simulation. CI checks them; `npm test` checks the others. */
-export const simulatedPages: readonly string[] = [
+/** The pages that take seconds to generate. CI checks them; `npm test` checks the others. */
+export const slowPages: readonly string[] = [
+  'ARCHITECTURE.md',
   'docs/reference/comparison.md',
   'docs/reference/raft-paper.md',
   'docs/guides/stores-without-a-leader.md',

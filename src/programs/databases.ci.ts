@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import fenced from '../../examples/locked-notes/fenced.ts';
+import locked from '../../examples/locked-notes/program.ts';
 import once from '../../examples/orders/once.ts';
 import { judgeRun, runOnSystem } from '../runner/index.ts';
 import type { Scenario } from '../scenario/index.ts';
@@ -10,6 +11,8 @@ import { findBinary } from '../systems/index.ts';
 import type { ProgramDefinition } from './definition.ts';
 import { realDatabases } from './real-databases.ts';
 import { programSystem } from './real-nodes.ts';
+import { searchProgram } from './search.ts';
+import { simulatedProgram } from './simulation.ts';
 
 describe('the same programs with real databases', () => {
   const root = mkdtempSync(join(tmpdir(), 'lightcone-databases-'));
@@ -38,4 +41,20 @@ describe('the same programs with real databases', () => {
       expect(verdict, JSON.stringify(checks.map(({ result }) => result.reason))).toBe('pass');
     });
   }
+});
+
+describe('notes behind a lock that expires', () => {
+  const example = new URL('../../examples/locked-notes/program.ts', import.meta.url);
+  const search = (program: ProgramDefinition, seeds: number): ReturnType<typeof searchProgram> =>
+    searchProgram(simulatedProgram(program, 'program.ts', example), { firstSeed: 1, seeds, onSeed: () => true });
+
+  it('are lost when it has two holders', async () => {
+    const found = await search(locked, 10);
+    expect(found.verdict).toBe('violation');
+    expect(found.verdict === 'violation' && found.failure.result.violation?.invariant).toBe('linearizability');
+  });
+
+  it('stay when only the newest holder may write', async () => {
+    expect((await search(fenced, 10)).verdict).toBe('pass');
+  });
 });

@@ -1,10 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import fenced from '../../examples/locked-notes/fenced.ts';
-import locked from '../../examples/locked-notes/program.ts';
 import { byLevel } from '../../test/support/level.ts';
 import type { ProgramDefinition } from './definition.ts';
-import { searchProgram } from './search.ts';
-import { simulatedProgram } from './simulation.ts';
 import { createFolder, run, type Trial } from './testing.ts';
 
 afterAll(createFolder());
@@ -63,21 +59,5 @@ describe('services with Redis', () => {
       code: 'LC_NOT_SIMULATED',
       message: expect.stringContaining(`n1 uses ${what} of Redis, which is not simulated: `),
     });
-  });
-});
-
-describe('notes behind a lock that expires', () => {
-  const example = new URL('../../examples/locked-notes/program.ts', import.meta.url);
-  const search = (program: ProgramDefinition, seeds: number): ReturnType<typeof searchProgram> =>
-    searchProgram(simulatedProgram(program, 'program.ts', example), { firstSeed: 1, seeds, onSeed: () => true });
-
-  it('are lost when it has two holders', async () => {
-    const found = await search(locked, 10);
-    expect(found.verdict).toBe('violation');
-    expect(found.verdict === 'violation' && found.failure.result.violation?.invariant).toBe('linearizability');
-  });
-
-  it('stay when only the newest holder may write', async () => {
-    expect((await search(fenced, byLevel({ test: 2, all: 10 }))).verdict).toBe('pass');
   });
 });

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { verbs } from '../../src/cli/index.ts';
 import { root } from '../../tools/modules.ts';
-import { pages, simulatedPages } from '../../tools/pages.ts';
+import { pages, slowPages } from '../../tools/pages.ts';
 import { allFiles } from '../tidy/source.ts';
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -16,7 +16,7 @@ function named(pattern: RegExp): [path: string, name: string][] {
 }
 
 describe('the prose is true', () => {
-  it.each(Object.keys(pages).filter((path) => !simulatedPages.includes(path)))('%s is what `npm run docs` writes', (path) => {
+  it.each(Object.keys(pages).filter((path) => !slowPages.includes(path)))('%s is what `npm run docs` writes', (path) => {
     expect(read(path)).toBe(pages[path]?.(read(path)));
   });
 

@@ -60,8 +60,8 @@ it('a syntax error has its file and line', () => {
   expect(() => load(href, {}, () => null)).toThrow(/\d\.ts:2: Expression expected$/);
 });
 
-it('an import of the bare package is answered with the name of a module', () => {
-  expect(() => resolve('lightcone', {}, () => null)).toThrow("such as 'lightcone/core'");
+it('an import of the bare package resolves to the root entry', () => {
+  expect(resolve('lightcone', {}, () => null)).toEqual({ url: expect.stringMatching(/\/src\/api\/\w+\.ts$/), shortCircuit: true });
 });
 
 it('a file that cannot be saved is refused before the search', async () => {

@@ -7,7 +7,18 @@ import { simulatorTarget } from '../simulator-target.ts';
 import { type TestResult, type ValidationTarget, validate, validationExit, validationJson } from './index.ts';
 import { linearizabilityViolations } from './linearizability.ts';
 
-const raft = simulatorTarget(raftSubject(), 5, 'crashes');
+const simulated = simulatorTarget(raftSubject(), 5, 'crashes');
+const traces = new Map<string, ReturnType<ValidationTarget['run']>>();
+/** Runs are deterministic, and most tests judge the same ones: each scenario is simulated once. */
+const raft: ValidationTarget = {
+  ...simulated,
+  run(scenario) {
+    const key = JSON.stringify(scenario);
+    const trace = traces.get(key) ?? simulated.run(scenario);
+    traces.set(key, trace);
+    return trace;
+  },
+};
 const quick = { rerun: 'npx lightcone validate --seed 1', linearizability: { operations: 300, processes: 8 } };
 
 async function resultsOf(target: ValidationTarget, seed = 1): Promise<Map<string, TestResult>> {
