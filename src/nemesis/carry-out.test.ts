@@ -348,19 +348,22 @@ describe('nodes', () => {
 describe('disks', () => {
   const can = supportedFaults(system);
 
-  it.skipIf(!can.includes('disk-full'))('a full one refuses what would lengthen a file, until it is free again', async () => {
-    await startAll(['n1']);
-    await until(() => said('n1').length > 2);
-    let before = 0;
-    await hold([{ fault: 'disk-full', node: 'n1', atMs: 0 }], () => {
-      expect([events[0]?.carriedOut.verified, fileSizeLimit(pidOf('n1'))]).toEqual([true, '1']);
-      before = readFileSync(join(home('n1'), 'data')).length;
-    });
-    expect([events[1]?.carriedOut.verified, fileSizeLimit(pidOf('n1'))]).toEqual([true, 'unlimited']);
-    await until(() => readFileSync(join(home('n1'), 'data')).length > before);
-  });
+  it.skipIf(!can.includes('disk-full'))(
+    'a full one refuses what would lengthen a file, until it is free again (needs prlimit)',
+    async () => {
+      await startAll(['n1']);
+      await until(() => said('n1').length > 2);
+      let before = 0;
+      await hold([{ fault: 'disk-full', node: 'n1', atMs: 0 }], () => {
+        expect([events[0]?.carriedOut.verified, fileSizeLimit(pidOf('n1'))]).toEqual([true, '1']);
+        before = readFileSync(join(home('n1'), 'data')).length;
+      });
+      expect([events[1]?.carriedOut.verified, fileSizeLimit(pidOf('n1'))]).toEqual([true, 'unlimited']);
+      await until(() => readFileSync(join(home('n1'), 'data')).length > before);
+    },
+  );
 
-  it.skipIf(!can.includes('slow-disk'))('a slow one holds each fsync back', async () => {
+  it.skipIf(!can.includes('slow-disk'))('a slow one holds each fsync back (needs strace and the right to trace)', async () => {
     await startAll(['n1']);
     await until(() => said('n1').length > 2);
     await hold([{ fault: 'slow-disk', node: 'n1', syncMs: 150, atMs: 0 }], async () => {

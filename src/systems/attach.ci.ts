@@ -61,51 +61,54 @@ async function writesAndReads(system: AttachedSystem): Promise<void> {
 }
 
 describe('a cluster that runs already', () => {
-  it.skipIf(lacks('redis-sentinel'))('redis-sentinel: keys begin with the prefix and go; a login is for the servers', async () => {
-    const run = await cluster('redis-sentinel', 3);
-    const port = (node: string, file: string): number =>
-      Number(/^port (\d+)/m.exec(readFileSync(join(run.directory, node, file), 'utf8'))?.[1]);
-    const primary = await Redis.connect(loopback(port('n1', 'redis.conf')), always(2000));
-    closing.push(async () => primary.close());
-    await primary.command('SET', 'theirs', '1');
-    for (const node of run.nodes) {
-      const server = await Redis.connect(loopback(port(node, 'redis.conf')), always(2000));
-      await server.command('ACL', 'SETUSER', 'tester', 'on', '>pass', '~*', '+@all');
-      server.close();
-    }
-    const endpoints = run.nodes.map((node) => ({ ...loopback(port(node, 'sentinel.conf')), user: 'tester', password: 'pass' }));
-    const system = await attached('redis-sentinel', endpoints);
-    expect(system.version).toMatch(/^\d+\.\d+/);
-    await writesAndReads(system);
-    const txn = await system.client({ workload: 'list-append', node: 'n2', name: 'client-2', timeoutMs: 2000 });
-    closing.push(() => txn.close());
-    const steps = [
-      ['append', 'x', 1],
-      ['r', 'x', null],
-    ] as const;
-    expect(await eventually(txn, { f: 'txn', value: steps })).toMatchObject({
-      outcome: 'ok',
-      value: [
+  it.skipIf(lacks('redis-sentinel'))(
+    'redis-sentinel: keys begin with the prefix and go; a login is for the servers (needs its server)',
+    async () => {
+      const run = await cluster('redis-sentinel', 3);
+      const port = (node: string, file: string): number =>
+        Number(/^port (\d+)/m.exec(readFileSync(join(run.directory, node, file), 'utf8'))?.[1]);
+      const primary = await Redis.connect(loopback(port('n1', 'redis.conf')), always(2000));
+      closing.push(async () => primary.close());
+      await primary.command('SET', 'theirs', '1');
+      for (const node of run.nodes) {
+        const server = await Redis.connect(loopback(port(node, 'redis.conf')), always(2000));
+        await server.command('ACL', 'SETUSER', 'tester', 'on', '>pass', '~*', '+@all');
+        server.close();
+      }
+      const endpoints = run.nodes.map((node) => ({ ...loopback(port(node, 'sentinel.conf')), user: 'tester', password: 'pass' }));
+      const system = await attached('redis-sentinel', endpoints);
+      expect(system.version).toMatch(/^\d+\.\d+/);
+      await writesAndReads(system);
+      const txn = await system.client({ workload: 'list-append', node: 'n2', name: 'client-2', timeoutMs: 2000 });
+      closing.push(() => txn.close());
+      const steps = [
         ['append', 'x', 1],
-        ['r', 'x', [1]],
-      ],
-    });
-    const keys = (await primary.command('KEYS', '*')) as string[];
-    expect(keys.filter((key) => key !== 'theirs' && !key.startsWith(`${PREFIX}:`))).toEqual([]);
-    expect(keys.length).toBeGreaterThan(3);
-    await system.detach();
-    expect(await primary.command('KEYS', '*')).toEqual(['theirs']);
-    const wrong = await attached(
-      'redis-sentinel',
-      endpoints.map((one) => ({ ...one, password: 'wrong' })),
-    );
-    const refused = await wrong.client({ workload: 'set', node: 'n1', name: 'client-3', timeoutMs: 1000 });
-    expect(await refused.invoke({ f: 'add', value: 1 })).toEqual({ outcome: 'fail', code: 'WRONGPASS' });
-    await refused.close();
-    await expect(wrong.detach()).rejects.toMatchObject({ code: 'WRONGPASS' });
-  });
+        ['r', 'x', null],
+      ] as const;
+      expect(await eventually(txn, { f: 'txn', value: steps })).toMatchObject({
+        outcome: 'ok',
+        value: [
+          ['append', 'x', 1],
+          ['r', 'x', [1]],
+        ],
+      });
+      const keys = (await primary.command('KEYS', '*')) as string[];
+      expect(keys.filter((key) => key !== 'theirs' && !key.startsWith(`${PREFIX}:`))).toEqual([]);
+      expect(keys.length).toBeGreaterThan(3);
+      await system.detach();
+      expect(await primary.command('KEYS', '*')).toEqual(['theirs']);
+      const wrong = await attached(
+        'redis-sentinel',
+        endpoints.map((one) => ({ ...one, password: 'wrong' })),
+      );
+      const refused = await wrong.client({ workload: 'set', node: 'n1', name: 'client-3', timeoutMs: 1000 });
+      expect(await refused.invoke({ f: 'add', value: 1 })).toEqual({ outcome: 'fail', code: 'WRONGPASS' });
+      await refused.close();
+      await expect(wrong.detach()).rejects.toMatchObject({ code: 'WRONGPASS' });
+    },
+  );
 
-  it.skipIf(lacks('zookeeper'))('zookeeper: everything lies below one node, which goes', async () => {
+  it.skipIf(lacks('zookeeper'))('zookeeper: everything lies below one node, which goes (needs its server)', async () => {
     const run = await cluster('zookeeper', 1);
     const config = readFileSync(join(run.directory, 'n1', 'zoo.cfg'), 'utf8');
     const address = loopback(Number(/^clientPort=(\d+)/m.exec(config)?.[1]));
@@ -119,7 +122,7 @@ describe('a cluster that runs already', () => {
     expect(await session.getChildren('/')).toEqual(before);
   });
 
-  it.skipIf(lacks('postgres'))('postgres: a schema of its own, which goes; passwords as SCRAM and MD5', async () => {
+  it.skipIf(lacks('postgres'))('postgres: a schema of its own, which goes; passwords as SCRAM and MD5 (needs its server)', async () => {
     const run = await cluster('postgres', 1);
     const data = join(run.directory, 'n1', 'data');
     const address = loopback(Number(readFileSync(join(data, 'postmaster.pid'), 'utf8').split('\n')[3]));
@@ -152,7 +155,7 @@ describe('a cluster that runs already', () => {
       );
   });
 
-  describe.skipIf(lacks('nats'))('nats', () => {
+  describe.skipIf(lacks('nats'))('nats (needs its server)', () => {
     const folder = mkdtempSync(join(tmpdir(), 'lightcone-attach-nats-'));
     let server: ChildProcess | null = null;
     afterAll(() => {

@@ -535,51 +535,54 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
   });
 
   const pooler = findBinary(pgbouncer);
-  it.skipIf(pooler === null)('behind PgBouncer with one server connection, the store works and leaves no session state', async () => {
-    const direct = new URL(await database());
-    const directory = mkdtempSync(join(tmpdir(), 'lightcone-pooler-'));
-    chmodSync(directory, 0o777);
-    const [ports, processes] = [loopbackPorts(), managedProcesses({ directory })];
-    opened.push(() =>
-      processes
-        .stopAll(2000)
-        .then(() => ports.close())
-        .then(() => rmSync(directory, { recursive: true })),
-    );
-    const port = await ports.take();
-    const settings = `listen_addr = 127.0.0.1\nlisten_port = ${port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1`;
-    const target = `host=127.0.0.1 port=${direct.port} user=postgres dbname=${direct.pathname.slice(1)}`;
-    writeFileSync(join(directory, 'pooler.ini'), `[databases]\nshop = ${target}\n[pgbouncer]\n${settings}\n`);
-    await processes.spawn({
-      owner: 'pooler',
-      command: String(pooler),
-      args: ['pooler.ini'],
-      cwd: directory,
-      user: 'postgres',
-      logFile: join(directory, 'log'),
-    });
-    const address = `postgres://postgres@127.0.0.1:${port}/shop`;
-    await serves(address);
+  it.skipIf(pooler === null)(
+    'behind PgBouncer with one server connection, the store works and leaves no session state (needs pgbouncer)',
+    async () => {
+      const direct = new URL(await database());
+      const directory = mkdtempSync(join(tmpdir(), 'lightcone-pooler-'));
+      chmodSync(directory, 0o777);
+      const [ports, processes] = [loopbackPorts(), managedProcesses({ directory })];
+      opened.push(() =>
+        processes
+          .stopAll(2000)
+          .then(() => ports.close())
+          .then(() => rmSync(directory, { recursive: true })),
+      );
+      const port = await ports.take();
+      const settings = `listen_addr = 127.0.0.1\nlisten_port = ${port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1`;
+      const target = `host=127.0.0.1 port=${direct.port} user=postgres dbname=${direct.pathname.slice(1)}`;
+      writeFileSync(join(directory, 'pooler.ini'), `[databases]\nshop = ${target}\n[pgbouncer]\n${settings}\n`);
+      await processes.spawn({
+        owner: 'pooler',
+        command: String(pooler),
+        args: ['pooler.ini'],
+        cwd: directory,
+        user: 'postgres',
+        logFile: join(directory, 'log'),
+      });
+      const address = `postgres://postgres@127.0.0.1:${port}/shop`;
+      await serves(address);
 
-    const [one, other, transaction] = [open(address), open(address), await connect(address)];
-    const seen: number[] = [];
-    const workers = [one, other].map((store) => store.subscribe('mail', ({ data }) => void seen.push(data.cents)));
-    await one.append('s', paid(1));
-    await transaction.query('BEGIN');
-    await open(address).append('s', paid(2), { transaction });
-    await transaction.query('COMMIT');
-    await later(() => seen.length === 2);
-    const state = `SELECT current_setting('search_path') AS path, (SELECT count(*) FROM pg_prepared_statements) + (SELECT count(*) FROM pg_listening_channels())
+      const [one, other, transaction] = [open(address), open(address), await connect(address)];
+      const seen: number[] = [];
+      const workers = [one, other].map((store) => store.subscribe('mail', ({ data }) => void seen.push(data.cents)));
+      await one.append('s', paid(1));
+      await transaction.query('BEGIN');
+      await open(address).append('s', paid(2), { transaction });
+      await transaction.query('COMMIT');
+      await later(() => seen.length === 2);
+      const state = `SELECT current_setting('search_path') AS path, (SELECT count(*) FROM pg_prepared_statements) + (SELECT count(*) FROM pg_listening_channels())
       + (SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()) AS leftovers`;
-    expect((await transaction.query(state)).rows).toEqual([{ path: '"$user", public', leftovers: '0' }]);
-    await Promise.all([one.close(), other.close(), ...workers]);
-    expect(seen).toEqual([1, 2]);
+      expect((await transaction.query(state)).rows).toEqual([{ path: '"$user", public', leftovers: '0' }]);
+      await Promise.all([one.close(), other.close(), ...workers]);
+      expect(seen).toEqual([1, 2]);
 
-    const engine = openEngine(address);
-    const lease = (renewed: number) =>
-      transaction.query(`INSERT INTO lightcone.documents VALUES ('claims', '${renewed}', '{"holder":"dead","renewed":${renewed}}')`);
-    for (const renewed of [0, 9e12]) expect(await lease(renewed).then(() => engine.claim(String(renewed)))).toBe(true);
-    await engine.close();
-    expect(cents(await delivered(open(address), 'parcels', 2, true))).toEqual([1, 2]);
-  });
+      const engine = openEngine(address);
+      const lease = (renewed: number) =>
+        transaction.query(`INSERT INTO lightcone.documents VALUES ('claims', '${renewed}', '{"holder":"dead","renewed":${renewed}}')`);
+      for (const renewed of [0, 9e12]) expect(await lease(renewed).then(() => engine.claim(String(renewed)))).toBe(true);
+      await engine.close();
+      expect(cents(await delivered(open(address), 'parcels', 2, true))).toEqual([1, 2]);
+    },
+  );
 });

@@ -23,7 +23,7 @@ function ciRun(name: string, npm: string): { code: number | null; last: string }
 
 const good = `test) echo "100 0" >.lightcone/results/test ;;\n"run test:ci") echo "7 0" >.lightcone/results/ci ;;`;
 
-describe.skipIf(process.platform === 'win32')('.ci/run', () => {
+describe.skipIf(process.platform === 'win32')('.ci/run (needs bash)', () => {
   it('ends with the sum of what both suites counted', () => {
     expect(ciRun('good', good)).toEqual({ code: 0, last: '107 passed, 0 failed' });
   });

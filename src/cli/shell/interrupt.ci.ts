@@ -49,7 +49,7 @@ describe('Ctrl-C in the middle of a verb', () => {
   });
 
   it.skipIf(process.platform === 'win32')(
-    'is heard where a pipe that nobody writes to is opened, or read from standard input',
+    'is heard where a pipe that nobody writes to is opened, or read from standard input (needs mkfifo)',
     async () => {
       const pipe = join(folder, 'pipe');
       spawnSync('mkfifo', [pipe]);

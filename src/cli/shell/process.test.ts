@@ -58,7 +58,7 @@ describe('the process', () => {
     expect(await ended(child)).toMatchObject({ code: 141, err: '' });
   });
 
-  it.skipIf(!existsSync('/dev/full'))('says in one sentence that its output cannot be written', async () => {
+  it.skipIf(!existsSync('/dev/full'))('says in one sentence that its output cannot be written (needs /dev/full)', async () => {
     const child = slowProcess("io.out('line ' + i);", openSync('/dev/full', 'w'));
     expect(await ended(child)).toEqual({ code: 5, out: '', err: 'LC_DISK_FULL: the output cannot be written (ENOSPC)\n' });
   });

@@ -7,7 +7,7 @@ import { etcd } from './etcd.ts';
 systemConformance(etcd, runner);
 
 runner.it.skipIf((doctor([etcd])[0]?.missing.length ?? 0) > 0)(
-  'a queue gives its items in the order in which they came, whatever they are called',
+  'a queue gives its items in the order in which they came, whatever they are called (needs etcd)',
   async () => {
     const run = await startForTest(etcd, {}, 1);
     try {
