@@ -10,13 +10,10 @@ export const name = 'package';
 
 const IMPORTS = 7;
 
-/** The size of a page with the first `programs` programs of the guide. */
-async function raftPageKb(programs: number): Promise<number> {
+/** The size of a page with program number `index` of the guide. */
+async function raftPageKb(index: number): Promise<number> {
   const guide = readFileSync(join(root, 'docs/guides/in-a-browser.md'), 'utf8');
-  const program = [...guide.matchAll(/```ts\n(.*?)```/gs)]
-    .slice(0, programs)
-    .map(([, code]) => code)
-    .join('');
+  const program = [...guide.matchAll(/```ts\n(.*?)```/gs)][index]?.[1] ?? '';
   mkdirSync(join(root, '.lightcone'), { recursive: true });
   const folder = mkdtempSync(join(root, '.lightcone', 'bundle-'));
   try {
@@ -37,8 +34,8 @@ export async function run(): Promise<Figure[]> {
   execFileSync(process.execPath, [join(root, 'tools', 'build.ts')]);
   const note = 'the programs of docs/guides/in-a-browser.md, built by Vite';
   return [
-    { metric: 'a page that runs and explains a Raft scenario, gzipped', value: await raftPageKb(1), unit: 'kB', bar: '<= 150', note },
-    { metric: 'the same with the mutants, the seed search and the shrinker', value: await raftPageKb(2), unit: 'kB' },
+    { metric: 'a page that runs and explains a Raft scenario, gzipped', value: await raftPageKb(0), unit: 'kB', bar: '<= 150', note },
+    { metric: 'a page that finds, shrinks and draws a bug of Raft, gzipped', value: await raftPageKb(1), unit: 'kB' },
     ...['lightcone', 'lightcone/crdt', 'lightcone/events', 'lightcone/programs', 'lightcone/simulator'].map((entry) => ({
       metric: `importing ${entry}`,
       value: importMs(entry),

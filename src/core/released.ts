@@ -4,9 +4,10 @@ import { LightconeError } from './errors.ts';
 /**
  * A field that a type gained after its first release. An older program may build the type without it, and a newer one may
  * read it without a check. An optional field would allow only the first and a required field only the second; an index
- * signature allows both. Functions that return such a type declare the field as required.
+ * signature allows both. Its keys add no letters to the name, so it leaves other fields alone.
+ * Functions that return such a type declare the field as required.
  */
-export type AddedField<Name extends string, T> = { readonly [Key in `${Name}${string}`]: T };
+export type AddedField<Name extends string, T> = { readonly [Key in `${Name}${Uppercase<string> & Lowercase<string>}`]: T };
 
 /**
  * Refuses a subclass that declares a field which is now an accessor: the field would hide the accessor and have no effect.
@@ -18,6 +19,15 @@ export function refuseRedeclaredFields(node: object, replacements: Readonly<Reco
     if (!Object.hasOwn(node, field)) continue;
     const problem = `${node.constructor.name || 'a subclass'} declares the field ${field}, which is now kept in ${replacements[field]}`;
     throw new LightconeError('LC_USAGE', `${problem}: assign this.${field} in the constructor, or rename the field`, { field });
+  }
+}
+
+/** Refuses a subclass whose own field has the name of a part that its base class gained later. `parts` gives the class of each. */
+export function refuseReplacedParts(node: object, parts: Readonly<Record<string, abstract new (...args: never) => object>>): void {
+  for (const [field, part] of Object.entries(parts)) {
+    if (Reflect.get(node, field) instanceof part) continue;
+    const problem = `${node.constructor.name || 'a subclass'} has a field ${field}, but its base class now keeps a ${part.name} there`;
+    throw new LightconeError('LC_USAGE', `${problem}: rename the field`, { field });
   }
 }
 

@@ -22,7 +22,13 @@ let loading: Promise<typeof import('pg').default> | undefined;
 
 /** Only a program with a store in PostgreSQL loads the client. */
 function loadPg(): Promise<typeof import('pg').default> {
-  loading ??= import('pg').then((module) => module.default);
+  loading ??= import('pg').then(
+    (module) => module.default,
+    (error: Error) => {
+      const advice = 'install it, and keep it out of a bundle (mark it as external)';
+      throw new LightconeError('LC_ENVIRONMENT', `the package pg cannot be loaded (${error.message}): ${advice}`, {}, error);
+    },
+  );
   return loading;
 }
 
@@ -64,6 +70,7 @@ export class PostgresSession implements Queries {
   #isLost = false;
 
   /** `disconnect` ends a connection whose answer is overdue. A caller's connection has none, and keeps its own time-outs. */
+  /** @internal Declarations must not refer to `pg`, whose types users need not install. */
   constructor(client: ClientBase, name: string, disconnect?: () => void) {
     this.#client = client;
     this.name = name;
@@ -173,6 +180,7 @@ export class PostgresSession implements Queries {
 
 export interface Checkout {
   readonly session: PostgresSession;
+  /** @internal */
   readonly client: PoolClient;
   release(): void;
 }

@@ -5,7 +5,6 @@
  */
 import { createHash } from 'node:crypto';
 import { closeSync, existsSync, fsyncSync, openSync, realpathSync, rmSync, statSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -37,11 +36,11 @@ const tables = `
   PRAGMA user_version = ${FORMAT};`;
 
 function sqlite(): typeof import('node:sqlite') {
-  try {
-    return createRequire(import.meta.url)('node:sqlite');
-  } catch (error) {
-    throw new LightconeError('LC_RUNTIME', `an event store in a file needs Node.js 22.18 or newer, not ${process.version}`, {}, error);
-  }
+  // Unlike `require`, this also works in a bundle. Node.js 20.12 has neither the function nor the module.
+  const found = process.getBuiltinModule?.('node:sqlite');
+  if (found === undefined)
+    throw new LightconeError('LC_RUNTIME', `an event store in a file needs Node.js 22.18 or newer, not ${process.version}`);
+  return found;
 }
 
 const isOlder = (version: string): boolean => {

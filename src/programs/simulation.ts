@@ -1,6 +1,7 @@
 /** The way into a simulation of programs: installs what they see of Node.js, once, and gives each run a turn of the event loop. */
 
-import { syncBuiltinESMExports } from 'node:module';
+import nodeModule, { syncBuiltinESMExports } from 'node:module';
+import { LightconeError } from '../core/index.ts';
 import type { Subject } from '../simulation/index.ts';
 import { confineCallbacks } from './callbacks.ts';
 import { simulateClock } from './clock.ts';
@@ -30,8 +31,24 @@ import { inOwnTimeZone, placeTimeZone } from './time-zone.ts';
 
 let installed = false;
 
+/** Jest loads modules itself and allows no hooks. This check comes before any patch, so the process stays usable. */
+function refuseWithoutModuleHooks(): void {
+  try {
+    nodeModule.registerHooks({}).deregister();
+  } catch (error) {
+    const advice = 'run this test with node:test or Vitest, or use `npx lightcone simulate`';
+    throw new LightconeError(
+      'LC_RUNTIME',
+      `simulating a program needs module hooks, which this test runner (Jest?) forbids: ${advice}`,
+      {},
+      error,
+    );
+  }
+}
+
 function install(): void {
   if (installed) return;
+  refuseWithoutModuleHooks();
   installed = true;
   simulateTcp();
   simulateClock();

@@ -25,6 +25,22 @@ describe('the prose is true', () => {
     expect(links.filter(([path, link]) => !existsSync(join(root, dirname(path), link)))).toEqual([]);
   });
 
+  it('links to a heading lead to one', () => {
+    const slug = (heading: string) =>
+      heading
+        .toLowerCase()
+        .replace(/[^\p{L}\p{N} _-]/gu, '')
+        .replaceAll(' ', '-');
+    const links = named(/\]\((?!https?:)([^)#\s]*#[^)\s]+)\)/g);
+    expect(links.length).toBeGreaterThan(50);
+    const dead = links.filter(([path, link]) => {
+      const [file = '', anchor] = link.split('#');
+      const headings = read(file === '' ? path : join(dirname(path), file)).matchAll(/^#+ (.*)$/gm);
+      return ![...headings].some(([, heading = '']) => slug(heading) === anchor);
+    });
+    expect(dead).toEqual([]);
+  });
+
   it('paths of the repository that are named are there', () => {
     const paths = named(/`((?:src|test|tools|bench|bin|docs|\.ci)\/[\w./*-]+)`/g).filter(([, name]) => !name.includes('*'));
     expect(paths.length).toBeGreaterThan(10);

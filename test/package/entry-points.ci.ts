@@ -1,7 +1,9 @@
 /** The installed package is complete, and each entry point loads only what it needs, in Node.js and in a browser. */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { build } from 'vite';
 import { describe, expect, it } from 'vitest';
+import { root } from '../../tools/modules.ts';
 import { Browser, browserMissing } from '../../web/browser.ts';
 import { bundleForBrowser } from '../support/browser-bundle.ts';
 import { command, installedPackage, systemNode } from '../support/installed-package.ts';
@@ -71,6 +73,47 @@ describe('in Node.js', () => {
     expect(command(systemNode, ['--input-type=module', '-e', program], home)).toEqual({ code: 0, out: 'function\n', err: '' });
   });
 
+  it('the declarations of all entry points compile without skipLibCheck and without types of other packages', () => {
+    mkdirSync(join(home, 'types'));
+    symlinkSync(join(root, 'node_modules', '@types', 'node'), join(home, 'types', 'node'));
+    const entries = Object.keys(manifest().exports).filter((entry) => !['./yjs', './package.json'].includes(entry));
+    writeFileSync(join(home, 'all.mts'), entries.map((entry) => `import 'lightcone${entry.slice(1)}';\n`).join(''));
+    const compilerOptions = { strict: true, noEmit: true, module: 'NodeNext', target: 'ES2023', typeRoots: ['types'], types: ['node'] };
+    writeFileSync(join(home, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['all.mts'] }));
+    expect(command('node', [join(root, 'node_modules', 'typescript', 'bin', 'tsc')], home)).toEqual({ code: 0, out: '', err: '' });
+  });
+
+  it('in a CommonJS bundle an event store opens its file, and a solver that lost its WebAssembly says what to do', async () => {
+    const program = `
+      import { openEventStore } from 'lightcone/events';
+      import { loadLinearSolver } from 'lightcone/planner/node';
+      const store = openEventStore('bundled.db');
+      store.append('a', [{ type: 'T', data: 1 }]).then(() => store.close()).then(() => console.log('stored'))
+        .then(loadLinearSolver).catch((error) => console.log(error.code, error.message));`;
+    writeFileSync(join(home, 'server.mjs'), program);
+    const transform = { define: { 'import.meta.url': 'undefined' } };
+    const rolldownOptions = { transform, output: { format: 'cjs', entryFileNames: 'server.cjs', chunkFileNames: '[name].cjs' } } as const;
+    await build({
+      root: home,
+      configFile: false,
+      logLevel: 'silent',
+      ssr: { noExternal: true },
+      build: { ssr: 'server.mjs', rolldownOptions },
+    });
+    const { out } = command('node', ['--no-warnings', join('dist', 'server.cjs')], home);
+    expect(out).toMatch(/^stored\n(.*\n)*LC_ENVIRONMENT the package highs cannot be loaded .* external/);
+  });
+
+  it('where module hooks are forbidden, as in Jest, every simulation is refused with the reason', () => {
+    const program = `
+      import nodeModule from 'node:module';
+      import { simulateProgram } from 'lightcone';
+      nodeModule.registerHooks = () => { throw new Error('not supported'); };
+      const run = () => simulateProgram({ entry: './node_modules/lightcone/examples/my-program/settings.mjs', nodes: 1 }, async () => {});
+      for (const _ of [1, 2]) await run().catch((error) => console.log(error.code, error.message));`;
+    expect(command('node', ['--input-type=module', '-e', program], home).out).toMatch(/^(LC_RUNTIME .* needs module hooks.*\n){2}$/);
+  });
+
   it("the command resolves `lightcone` in a user's module", () => {
     const protocol = read('examples/my-protocol/my-protocol.ts').replace("'lightcone/simulation'", "'lightcone'");
     expect(protocol).toContain("from 'lightcone';");
@@ -103,11 +146,14 @@ describe('in a browser', () => {
     expect(gzippedBytes).toBeLessThanOrEqual(150_000);
   });
 
-  it.skipIf(browserMissing)("the guide's programs print in Chromium what they print in Node.js (skipped without Chromium)", async () => {
-    const { code } = await bundleForBrowser(programs().join(''), home);
+  it.skipIf(browserMissing).each([
+    [0, /^violation\n.*was acknowledged/s],
+    [1, /candidate \(term 1\)/],
+  ])("the guide's program %i prints in Chromium what it prints in Node.js (skipped without Chromium)", async (index, expected) => {
+    const { code } = await bundleForBrowser(programs()[index] ?? '', home);
     writeFileSync(join(home, 'page.mjs'), code);
     const { out } = command('node', ['page.mjs'], home);
-    expect(out).toMatch(/^violation\n.*was acknowledged.*candidate \(term 1\)/s);
+    expect(out).toMatch(expected);
     const print =
       'console.log = (text) => document.querySelector("pre").append(text + "\\n"); document.documentElement.dataset.painted = "";';
     writeFileSync(

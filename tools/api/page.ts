@@ -48,7 +48,10 @@ function section({ name, summary, signature, example }: Declaration, pages: read
 const introduction = `# API
 
 \`lightcone\` has the names that most Node.js programs start with. Each of them is also in the entry point of its module, such as
-\`lightcone/crdt\`. Import from there in a browser, and where start-up time matters: the root entry loads all of its modules.
+\`lightcone/crdt\`. Import from there in a browser, in a simulated service, and where start-up time matters: the root entry loads all of
+its modules. Like \`lightcone/programs\`, it also raises Vitest's default timeout to five minutes.
+
+When you bundle for Node.js, mark \`pg\` and \`highs\` as external. The testing tools start files of the package, so do not bundle those.
 
 This page lists the root entry and the names that the guides import. The entry points export more, with comments that your editor
 shows. Every exported name stays in later releases. \`npm run docs\` generates this page from the source.`;

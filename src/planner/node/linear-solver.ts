@@ -8,8 +8,12 @@ const LONGEST_SECONDS = 60;
 
 /** Loads the solver that `leastLoad` and `leastLatency` need. It blocks the thread while it solves, and throws LC_QUORUMS after 60 s. */
 export async function loadLinearSolver(): Promise<LinearSolver> {
-  const { default: load } = await import('highs');
-  const highs = await load();
+  const highs = await import('highs')
+    .then(({ default: load }) => load())
+    .catch((error: Error) => {
+      const advice = 'install it, and keep it out of a bundle (mark it as external)';
+      throw new LightconeError('LC_ENVIRONMENT', `the package highs cannot be loaded (${error.message}): ${advice}`, {}, error);
+    });
   return ({ rows, columns }) => {
     const entries = columns.flatMap((column) => column.entries);
     const starts = [0];

@@ -11,9 +11,10 @@ import {
   type NodeId,
   type OrderingIndication,
   refuseRedeclaredFields,
+  refuseReplacedParts,
   type Writer,
 } from '../../core/index.ts';
-import { encodeAsker, Reports } from '../../ordering/index.ts';
+import { encodeAsker, ReadQueue, Reports } from '../../ordering/index.ts';
 import type { PaxosConfig } from './config.ts';
 import { type Configuration, configurationValue } from './configuration.ts';
 import { type Entry, entriesSchema, entryKinds, messageTypes, type PaxosMessage } from './message.ts';
@@ -70,6 +71,7 @@ export class Paxos extends PaxosRequests implements Node<PaxosMessage, PaxosReco
 
   #start(records: readonly PaxosRecord[]): void {
     refuseRedeclaredFields(this, movedFields);
+    refuseReplacedParts(this, { reads: ReadQueue });
     if (Array.isArray(this.configurations)) {
       throw new LightconeError('LC_USAGE', 'configurations of Paxos is no longer an array: use its methods add, restart and at');
     }

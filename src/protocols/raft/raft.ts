@@ -15,6 +15,7 @@ import {
   type OrderingIndication,
   type Request,
   refuseRedeclaredFields,
+  refuseReplacedParts,
   type Token,
   type Value,
   type Writer,
@@ -75,6 +76,8 @@ interface AwaitedTransfer extends Asker {
 interface Order {
   readonly [key: string]: Value;
 }
+
+const raftParts = { reads: ReadQueue, outbox: RaftOutbox, clock: RaftClock, group: Group };
 
 /**
  * The protected methods are the decisions on which Raft rests, each with its place in the paper. A mutant overrides one of
@@ -231,7 +234,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.clock.now = input.now;
     switch (input.kind) {
       case 'message':
-        this.messageArrived(input.from, input.message);
+        this.#messageArrived(input.from, input.message);
         break;
       case 'request':
         this.request(input.from, input.request);
@@ -243,7 +246,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
         this.timerFired(input.timer);
         break;
       case 'start':
-        this.start(input.records);
+        this.#start(input.records);
         break;
       case 'clock':
         this.clockSet();
@@ -261,23 +264,24 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
    */
   protected settle(): void {
     do this.flush();
-    while (this.applyCommitted());
-    this.report();
+    while (this.#applyCommitted());
+    this.#report();
     if (this.clock.timersDue) this.armTimers();
   }
 
-  private start(records: readonly RaftRecord[]): void {
+  #start(records: readonly RaftRecord[]): void {
     refuseRedeclaredFields(this, movedFields);
+    refuseReplacedParts(this, raftParts);
     this.recover(records);
     if (records.length > 0) this.clock.restarted();
     const { snapshot } = this.log;
     const configuration = snapshot?.configuration ?? this.config.initial ?? { ...emptyConfiguration, voters: this.peers };
-    this.configure('restart', snapshot?.index ?? 0, configuration);
+    this.#configure('restart', snapshot?.index ?? 0, configuration);
     this.becomeFollower(this.term, 0);
     this.restoreDue = snapshot !== null;
   }
 
-  private messageArrived(from: NodeId, m: RaftMessage): void {
+  #messageArrived(from: NodeId, m: RaftMessage): void {
     if (this.config.version < 2 && (m.type === messageTypes.preVote || m.type === messageTypes.preVoteResp)) {
       // Not understood: any answer says which version is spoken here, so that the other does without pre-votes.
       if (m.type === messageTypes.preVote) this.send(from, this.message(messageTypes.appResp, this.term, 0, 0, 0, true, 0, 0));
@@ -294,9 +298,9 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** Figure 2, "Rules for servers": first the terms are compared (5.1). @deprecated */
   protected receive(from: NodeId, m: RaftMessage): void {
     if (m.term > this.term) {
-      if (!this.meetNewerTerm(from, m)) return;
+      if (!this.#meetNewerTerm(from, m)) return;
     } else if (m.term < this.term && m.term !== 0) {
-      this.meetOlderTerm(from, m);
+      this.#meetOlderTerm(from, m);
       return;
     }
     switch (m.type) {
@@ -315,12 +319,12 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
         else if (this.role === 'follower' && this.leader !== 0 && this.leader !== this.id) this.send(this.leader, m);
         return;
     }
-    if (this.role === 'leader') this.leaderReceives(from, m);
-    else this.followerReceives(from, m);
+    if (this.role === 'leader') this.#leaderReceives(from, m);
+    else this.#followerReceives(from, m);
   }
 
   /** Returns false if the message ends here. */
-  private meetNewerTerm(from: NodeId, m: RaftMessage): boolean {
+  #meetNewerTerm(from: NodeId, m: RaftMessage): boolean {
     const { type } = m;
     // A campaign that a lease forbids to hear of: neither the term nor the vote may change (thesis 4.2.3).
     if ((type === messageTypes.vote || type === messageTypes.preVote) && this.mustIgnoreCampaign(m)) return false;
@@ -331,7 +335,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return true;
   }
 
-  private meetOlderTerm(from: NodeId, m: RaftMessage): void {
+  #meetOlderTerm(from: NodeId, m: RaftMessage): void {
     const { checkQuorum, preVote } = this.config;
     if ((checkQuorum || preVote) && (m.type === messageTypes.heartbeat || m.type === messageTypes.app)) {
       // A leader of an older term: this node's term may be too high to be led. Tell it, so that it moves on.
@@ -342,25 +346,25 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  private leaderReceives(from: NodeId, m: RaftMessage): void {
+  #leaderReceives(from: NodeId, m: RaftMessage): void {
     const member = this.group.member(from);
     if (member === null) return;
     if (m.type === messageTypes.appResp) this.handleAppendResponse(member, m);
     else if (m.type === messageTypes.heartbeatResp) this.handleHeartbeatResponse(member, m);
   }
 
-  private followerReceives(from: NodeId, m: RaftMessage): void {
+  #followerReceives(from: NodeId, m: RaftMessage): void {
     switch (m.type) {
       case messageTypes.app:
-        this.follow(from, m);
+        this.#follow(from, m);
         this.handleAppend(from, m);
         return;
       case messageTypes.heartbeat:
-        this.follow(from, m);
+        this.#follow(from, m);
         this.handleHeartbeat(from, m);
         return;
       case messageTypes.snap:
-        this.follow(from, m);
+        this.#follow(from, m);
         this.handleSnapshot(from, m);
         return;
       case messageTypes.voteResp:
@@ -379,7 +383,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   /** A message from the leader of this term. */
-  private follow(from: NodeId, m: RaftMessage): void {
+  #follow(from: NodeId, m: RaftMessage): void {
     if (this.role !== 'follower') this.becomeFollower(m.term, from);
     this.leader = from;
     this.clock.leaderHeard();
@@ -390,7 +394,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   // Leader election (Raft 5.2).
 
   /** Everything that belongs to one term or one leadership starts anew. */
-  private reset(term: number): void {
+  #reset(term: number): void {
     if (this.term !== term) {
       this.term = term;
       this.vote = 0;
@@ -410,7 +414,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** @deprecated */
   protected becomeFollower(term: number, leader: NodeId): void {
     const led = this.role === 'leader';
-    this.reset(term);
+    this.#reset(term);
     this.role = 'follower';
     this.leader = leader;
     if (leader !== 0) this.leaderlessTerms = 0;
@@ -430,14 +434,14 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** @deprecated */
   protected becomeCandidate(): void {
-    this.reset(this.electionTerm());
+    this.#reset(this.electionTerm());
     this.vote = this.id;
     this.role = 'candidate';
   }
 
   /** @deprecated */
   protected becomeLeader(): void {
-    this.reset(this.term);
+    this.#reset(this.term);
     this.leader = this.id;
     this.leaderlessTerms = 0;
     this.role = 'leader';
@@ -495,16 +499,16 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   protected campaign(byOrder: boolean): void {
     if (this.role === 'leader' || !this.mayCampaign() || this.hasUnappliedChange()) return;
     if (!byOrder && this.mayOweLease()) return;
-    this.stand(!byOrder && this.usesPreVote(), byOrder);
+    this.#stand(!byOrder && this.usesPreVote(), byOrder);
   }
 
-  private stand(preVote: boolean, byOrder: boolean): void {
+  #stand(preVote: boolean, byOrder: boolean): void {
     if (preVote) this.becomePreCandidate();
     else this.becomeCandidate();
     this.campaignContext = byOrder ? BY_ORDER : 0;
     this.clock.beatAnew();
     if (votersOf(this.configuration).includes(this.id)) {
-      const own = this.voteResponse(preVote ? messageTypes.preVote : messageTypes.vote, this.termAskedFor, false);
+      const own = this.#voteResponse(preVote ? messageTypes.preVote : messageTypes.vote, this.#termAskedFor, false);
       if (this.ownMustBeDurable('vote')) this.acknowledgeOwnVote(own);
       else this.receive(this.id, own);
     }
@@ -512,7 +516,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   /** A pre-vote asks about the next term without entering it. */
-  private get termAskedFor(): number {
+  get #termAskedFor(): number {
     return this.role === 'pre-candidate' ? this.term + 1 : this.term;
   }
 
@@ -528,7 +532,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const { last, lastTerm } = this.log;
     for (const id of votersOf(this.configuration)) {
       if (id === this.id || this.votes.has(id)) continue;
-      const request = this.voteMessage(ask, last, lastTerm, false, this.termAskedFor, this.campaignContext);
+      const request = this.#voteMessage(ask, last, lastTerm, false, this.#termAskedFor, this.campaignContext);
       if (preVote || !this.asksDurably()) this.send(id, request);
       else this.sendDurable(id, request);
     }
@@ -540,13 +544,13 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const preVote = m.type === messageTypes.preVote;
     if (this.mayGrantVote(from, preVote, m.term) && this.isUpToDate(m.index, m.logTerm)) {
       // The answer carries the term asked about: for a pre-vote that is ahead of our own.
-      this.sendDurable(from, this.voteResponse(m.type, m.term, false));
+      this.sendDurable(from, this.#voteResponse(m.type, m.term, false));
       if (!preVote) {
         this.clock.waitAnew();
         this.vote = from;
       }
     } else {
-      this.sendDurable(from, this.voteResponse(m.type, this.term, true));
+      this.sendDurable(from, this.#voteResponse(m.type, this.term, true));
     }
   }
 
@@ -561,7 +565,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const result = this.electionResult();
     if (result === 'won') {
       if (this.role === 'pre-candidate') {
-        this.stand(false, false);
+        this.#stand(false, false);
       } else {
         this.becomeLeader();
         this.broadcastAppend();
@@ -577,16 +581,16 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return jointVote(this.configuration.voters, this.outgoingVoters(), (id) => this.votes.get(id));
   }
 
-  private voteResponse(ask: MessageType, term: number, reject: boolean): RaftMessage {
+  #voteResponse(ask: MessageType, term: number, reject: boolean): RaftMessage {
     const type = ask === messageTypes.preVote ? messageTypes.preVoteResp : messageTypes.voteResp;
-    return this.voteMessage(type, 0, 0, reject, term, 0);
+    return this.#voteMessage(type, 0, 0, reject, term, 0);
   }
 
   /**
    * Votes contain the commit index. Without it, a node may have its newest configuration in its log without knowing that
    * it is in force. It may then need the votes of removed nodes, whose longer logs forbid them to vote for it (raft-rs).
    */
-  private voteMessage(type: MessageType, index: number, logTerm: number, reject: boolean, term: number, context: number): RaftMessage {
+  #voteMessage(type: MessageType, index: number, logTerm: number, reject: boolean, term: number, context: number): RaftMessage {
     const committed = this.sharesCommit() ? this.log.committed : 0;
     return this.message(type, term, index, logTerm, committed, reject, committed === 0 ? 0 : this.log.term(committed), context);
   }
@@ -677,11 +681,11 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** @deprecated */
   protected handleAppendResponse(member: Progress, m: RaftMessage): void {
     member.active = true;
-    if (m.reject) this.appendRejected(member, m);
+    if (m.reject) this.#appendRejected(member, m);
     else this.acknowledged(member, m.index);
   }
 
-  private appendRejected(member: Progress, m: RaftMessage): void {
+  #appendRejected(member: Progress, m: RaftMessage): void {
     // Where the follower's log ends in a newer term than ours has there, no index of a newer term can match: skip them.
     const hint = m.logTerm > 0 ? this.log.findConflictByTerm(m.hint, m.logTerm).index : m.hint;
     if (!member.decrease(m.index, hint)) return;
@@ -746,7 +750,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
       return;
     }
     if (this.appendFits(m.index, m.logTerm)) {
-      if (m.entries.length > 0) this.takeEntries(m.index + 1, m.entries);
+      if (m.entries.length > 0) this.#takeEntries(m.index + 1, m.entries);
       log.commitTo(this.commitIndexIn(m));
       this.sendDurable(from, this.appResp(m.index + m.entries.length));
       return;
@@ -755,7 +759,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.sendDurable(from, this.message(messageTypes.appResp, this.term, m.index, hint.term, 0, true, hint.index, 0));
   }
 
-  private takeEntries(first: number, entries: readonly Entry[]): void {
+  #takeEntries(first: number, entries: readonly Entry[]): void {
     const { log } = this;
     const conflict = log.findConflict(first, entries);
     if (conflict === 0) return;
@@ -820,7 +824,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   /** The largest value that a quorum reaches: a majority, in a joint configuration two. */
-  private quorum(valueIn: (member: Progress | null, id: NodeId) => number): number {
+  #quorum(valueIn: (member: Progress | null, id: NodeId) => number): number {
     const outgoing = this.outgoingVoters();
     const incoming = this.group.majority(this.configuration.voters, valueIn);
     return outgoing.length === 0 ? incoming : Math.min(incoming, this.group.majority(outgoing, valueIn));
@@ -851,7 +855,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (log.last >= log.inProgress || this.term !== this.storedTerm || vote !== this.storedVote || complete) {
       // Group commit: what comes now goes with the next write. What waits for it waits longer.
       if (outbox.writesInFlight >= this.config.maxInflightPersists) return;
-      this.write(vote, complete);
+      this.#write(vote, complete);
     } else if (outbox.ownVote !== null) {
       const own = outbox.ownVote;
       outbox.ownVote = null;
@@ -860,7 +864,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     outbox.release(this.out);
   }
 
-  private write(vote: NodeId, complete: boolean): void {
+  #write(vote: NodeId, complete: boolean): void {
     const { log, term, outbox } = this;
     const token = outbox.nextToken();
     const snapshotIndex = log.snapshotInProgress ? 0 : log.pendingSnapshot;
@@ -928,7 +932,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
     log.install(snapshot);
     this.restoreDue = true;
-    this.configure('restart', index, configuration);
+    this.#configure('restart', index, configuration);
     return true;
   }
 
@@ -991,37 +995,37 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   protected applyChange(entry: Entry, index: number): void {
     const after = changeConfiguration(this.configuration, changeOf(entry));
     // Everyone refuses alike: the same entry meets the same configuration everywhere.
-    if (!('refused' in after)) this.configure('enter', index, after);
+    if (!('refused' in after)) this.#configure('enter', index, after);
     const awaited = this.awaitedChange;
     if (awaited !== null && awaited.index === index && 'refused' in after) {
       this.awaitedChange = null;
       this.refuse(awaited, 'LC_MEMBERSHIP', 'fail', after.refused);
     }
     if (this.role !== 'leader' || (isJoint(this.configuration) && this.configuration.autoLeave)) return;
-    if (this.sealsChanges() && this.leadsFromOutside()) this.seal();
-    else this.changeDone();
+    if (this.sealsChanges() && this.#leadsFromOutside()) this.#seal();
+    else this.#changeDone();
   }
 
   /** Puts `configuration` in force from `index` on. `restart` also drops the earlier configurations. */
-  private configure(how: 'enter' | 'restart', index: number, configuration: Configuration): void {
+  #configure(how: 'enter' | 'restart', index: number, configuration: Configuration): void {
     // Subclasses of `Group` override its two methods, and subclasses of the first release override `switchConfiguration`.
     if (this.switchConfiguration === Raft.prototype.switchConfiguration) {
-      this.group[how](index, configuration, this.nextOfNewcomer);
-      this.configurationChanged();
+      this.group[how](index, configuration, this.#nextOfNewcomer);
+      this.#configurationChanged();
     } else {
       this.group.history[how === 'enter' ? 'add' : 'restart'](index, configuration);
       this.switchConfiguration(configuration);
     }
   }
 
-  private get nextOfNewcomer(): number {
+  get #nextOfNewcomer(): number {
     return Math.max(this.log.last, 1);
   }
 
   /** A leader's quorums are others now. */
-  private configurationChanged(): void {
+  #configurationChanged(): void {
     if (this.role !== 'leader') return;
-    if (this.leadsFromOutside() && !this.sealsChanges()) {
+    if (this.#leadsFromOutside() && !this.sealsChanges()) {
       if (this.leavesAfterRemoval()) this.becomeFollower(this.term, 0);
       return;
     }
@@ -1035,11 +1039,11 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (this.transferee !== 0 && !isVoter(this.configuration, this.transferee)) this.abortTransfer();
   }
 
-  private changeDone(): void {
+  #changeDone(): void {
     const awaited = this.awaitedChange;
     if (awaited === null || awaited.index > this.configuredAt) return;
     this.awaitedChange = null;
-    this.succeed(awaited, configurationValue(this.configuration));
+    this.#succeed(awaited, configurationValue(this.configuration));
   }
 
   /** @deprecated */
@@ -1052,7 +1056,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   /** This leader was removed, or made a learner. */
-  private leadsFromOutside(): boolean {
+  #leadsFromOutside(): boolean {
     const self = this.group.member(this.id);
     return this.role === 'leader' && (self === null || self.learner);
   }
@@ -1070,7 +1074,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return true;
   }
 
-  private seal(): void {
+  #seal(): void {
     this.appendEntry(makeEntry(this.term, entryKinds.normal, 0, 0, null, 0));
     this.sealIndex = this.log.last;
     this.broadcastAppend();
@@ -1080,8 +1084,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   protected maybeSealed(index: number): void {
     if (this.sealIndex === 0 || index < this.sealIndex) return;
     this.sealIndex = 0;
-    this.changeDone();
-    if (this.leadsFromOutside() && this.leavesAfterRemoval()) this.becomeFollower(this.term, 0);
+    this.#changeDone();
+    if (this.#leadsFromOutside() && this.leavesAfterRemoval()) this.becomeFollower(this.term, 0);
   }
 
   /** Applied up to `index`: leaves a joint configuration that is to be left by itself. @deprecated */
@@ -1134,7 +1138,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const awaited = this.awaitedTransfer;
     if (awaited === null || this.leader === 0) return;
     this.awaitedTransfer = null;
-    if (this.leader === awaited.to) this.succeed(awaited);
+    if (this.leader === awaited.to) this.#succeed(awaited);
     else this.refuse(awaited, 'LC_TIMEOUT', 'info');
   }
 
@@ -1146,20 +1150,20 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const asker: Asker = { from, session: request.session, id: request.id };
     switch (request.mode) {
       case 'write':
-        this.propose(asker, request.op);
+        this.#propose(asker, request.op);
         return;
       case 'linearizable':
         this.read(asker);
         return;
       case 'stale':
-        this.readReady(request, this.log.applied);
+        this.#readReady(request, this.log.applied);
         return;
       case 'admin':
         this.admin(asker, request.op);
     }
   }
 
-  private propose(asker: Asker, op: Value): void {
+  #propose(asker: Asker, op: Value): void {
     // In the log it would look like a new leader's empty entry, which is never applied or answered.
     if (op === null && asker.session === 0)
       return this.refuse(asker, 'LC_USAGE', 'fail', 'op is null: give an operation, or use a session');
@@ -1214,7 +1218,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.refuse(asker, this.leader === 0 || this.leader === this.id ? 'LC_NO_LEADER' : 'LC_NOT_LEADER');
   }
 
-  private succeed(asker: Asker, value: Value = null): void {
+  #succeed(asker: Asker, value: Value = null): void {
     this.out.reply(asker.from, success(asker, value));
   }
 
@@ -1262,7 +1266,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
       const self = this.group.member(this.id);
       if (self !== null) self.readAck = this.readContext();
       // While a round is out, later reads wait and share the next one.
-      if (!this.config.batchReads || !reads.asking) this.sendReadRound();
+      if (!this.config.batchReads || !reads.asking) this.#sendReadRound();
     }
   }
 
@@ -1285,12 +1289,12 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** When the lease runs out: a quorum answered heartbeats sent no earlier than this, less the margin (thesis 6.4.1). */
   protected leaseEndUs(): number {
-    const since = this.quorum((member, id) => (id === this.id ? this.clock.now : (member?.leaseAckUs ?? -1)));
+    const since = this.#quorum((member, id) => (id === this.id ? this.clock.now : (member?.leaseAckUs ?? -1)));
     if (since < 0) return Number.NEGATIVE_INFINITY;
     return since + Math.floor((this.config.electionTimeoutUs * this.config.leasePercent) / 100);
   }
 
-  private sendReadRound(): void {
+  #sendReadRound(): void {
     this.reads.roundSent();
     this.broadcastHeartbeat();
   }
@@ -1303,7 +1307,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** The newest round of heartbeats that a quorum has answered (thesis 6.4). */
   protected confirmedRound(): number {
-    return this.quorum(readAckOf);
+    return this.#quorum(readAckOf);
   }
 
   /** Answers the reads whose round a quorum has confirmed. @deprecated */
@@ -1313,13 +1317,13 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const confirmed = reads.confirm(this.confirmedRound());
     if (confirmed === null) return;
     for (const read of confirmed) this.answerRead(read, read.index);
-    if (this.config.batchReads && reads.round !== 0 && !reads.asking) this.sendReadRound();
+    if (this.config.batchReads && reads.round !== 0 && !reads.asking) this.#sendReadRound();
   }
 
   /** @deprecated */
   protected answerRead(read: PendingRead, index: number): void {
     if (read.node === this.id) {
-      this.readReady(read, index);
+      this.#readReady(read, index);
       return;
     }
     const ask = makeEntry(0, entryKinds.normal, read.session, read.id, null, 0);
@@ -1329,10 +1333,10 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** @deprecated */
   protected handleReadIndexResponse(m: RaftMessage): void {
     const ask = m.entries[0];
-    if (ask !== undefined) this.readReady(ask, m.index);
+    if (ask !== undefined) this.#readReady(ask, m.index);
   }
 
-  private readReady({ session, id }: { readonly session: number; readonly id: number }, index: number): void {
+  #readReady({ session, id }: { readonly session: number; readonly id: number }, index: number): void {
     this.out.indicate({ kind: 'readReady', session, id, index });
   }
 
@@ -1349,34 +1353,34 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const order = op as Order;
     switch (order.type) {
       case 'compact':
-        return this.compactAt(asker, order);
+        return this.#compactAt(asker, order);
       case 'change-membership':
-        return this.changeMembership(asker, order);
+        return this.#changeMembership(asker, order);
       case 'transfer-leadership':
-        return this.transfer(asker, order);
+        return this.#transfer(asker, order);
       case 'forget-leader':
         // Under leases a forgotten leader could still answer reads from its lease.
         if (this.config.readMode === 'lease') return this.refuse(asker, 'LC_USAGE');
         if (this.role === 'follower') this.leader = 0;
-        return this.succeed(asker);
+        return this.#succeed(asker);
       case 'campaign':
         this.campaign(false);
-        return this.succeed(asker);
+        return this.#succeed(asker);
       case 'report-unreachable':
       case 'report-snapshot':
-        this.reportMember(order);
-        return this.succeed(asker);
+        this.#reportMember(order);
+        return this.#succeed(asker);
       case 'set-election-timeout':
         if (typeof order.timeoutUs !== 'number' || !(order.timeoutUs > 0)) return this.refuse(asker, 'LC_USAGE');
         this.clock.timeoutUs = order.timeoutUs;
         this.clock.timersDue = true;
-        return this.succeed(asker);
+        return this.#succeed(asker);
       default:
         this.refuse(asker, 'LC_USAGE');
     }
   }
 
-  private compactAt(asker: Asker, { index, snapshot }: Order): void {
+  #compactAt(asker: Asker, { index, snapshot }: Order): void {
     const oldest = this.log.snapshot?.index ?? 0;
     if (typeof index !== 'number' || !Number.isSafeInteger(index) || index <= oldest || index > this.log.applied) {
       return this.refuse(asker, 'LC_USAGE');
@@ -1384,10 +1388,10 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     const term = this.log.term(index);
     if (term < 0 || snapshot === undefined) return this.refuse(asker, 'LC_USAGE');
     this.compact({ index, term, configuration: this.configurationAt(index), data: snapshot });
-    this.succeed(asker);
+    this.#succeed(asker);
   }
 
-  private changeMembership(asker: Asker, order: Order): void {
+  #changeMembership(asker: Asker, order: Order): void {
     const change = parseChange(order);
     if (change === null) return this.refuse(asker, 'LC_USAGE');
     if (this.role !== 'leader' || !this.mayPropose()) return this.refuseNoLeader(asker);
@@ -1395,16 +1399,16 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (refused !== null) this.refuse(asker, 'LC_MEMBERSHIP', 'fail', refused);
   }
 
-  private transfer(asker: Asker, { to }: Order): void {
+  #transfer(asker: Asker, { to }: Order): void {
     if (typeof to !== 'number') return this.refuse(asker, 'LC_USAGE');
     if (this.role !== 'leader') return this.refuseNoLeader(asker);
     if (!this.startTransfer(to)) return this.refuse(asker, 'LC_MEMBERSHIP');
-    if (this.transferee === 0) return this.succeed(asker);
+    if (this.transferee === 0) return this.#succeed(asker);
     if (this.awaitedTransfer !== null) this.refuse(asker, 'LC_OVERLOADED');
     else this.awaitedTransfer = { ...asker, to };
   }
 
-  private reportMember(order: Order): void {
+  #reportMember(order: Order): void {
     const member = typeof order.node === 'number' ? this.group.member(order.node) : null;
     if (member === null || this.role !== 'leader') return;
     if (order.type === 'report-unreachable') {
@@ -1440,18 +1444,18 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** @deprecated */
   protected timerFired(timer: number): void {
     this.clock.timerFired(timer);
-    if (timer === timers.heartbeat) this.heartbeatTimerFired();
-    else if (this.role === 'leader') this.checkQuorum();
-    else this.electionTimedOut();
+    if (timer === timers.heartbeat) this.#heartbeatTimerFired();
+    else if (this.role === 'leader') this.#checkQuorum();
+    else this.#electionTimedOut();
   }
 
-  private electionTimedOut(): void {
+  #electionTimedOut(): void {
     if (this.electionElapsedUs < this.clock.timeoutUs || !this.mayCampaign()) return;
     this.clock.waitAnew();
     this.campaign(false);
   }
 
-  private heartbeatTimerFired(): void {
+  #heartbeatTimerFired(): void {
     if (!this.clock.heartbeatDue) return;
     if (this.role === 'leader') {
       this.clock.beatAnew();
@@ -1463,7 +1467,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   /** Once in an election time-out: a leader that a quorum does not answer steps down (thesis 6.2). */
-  private checkQuorum(): void {
+  #checkQuorum(): void {
     if (this.electionElapsedUs < this.config.electionTimeoutUs) return;
     this.clock.waitAnew();
     if (this.config.checkQuorum) {
@@ -1502,12 +1506,12 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** @deprecated */
   protected clockWentBack(now: number): void {
-    this.forgetLeases();
+    this.#forgetLeases();
     this.clock.wentBack(now);
   }
 
   /** The leader's clock has jumped: no lease holds on it any more (thesis 6.4.1). */
-  private forgetLeases(): void {
+  #forgetLeases(): void {
     if (this.role === 'leader') this.group.forgetLeases();
   }
 
@@ -1542,7 +1546,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   /** Hands on what is committed and durable here. Returns whether there was something. */
-  private applyCommitted(): boolean {
+  #applyCommitted(): boolean {
     const { log } = this;
     if (this.restoreDue) {
       this.restoreDue = false;
@@ -1577,7 +1581,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   }
 
   /** Reports the beliefs that have changed. */
-  private report(): void {
+  #report(): void {
     const { term, standing, leader, configuration } = this;
     const out = this.out;
     const reports = this.#reports;
@@ -1660,7 +1664,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /** @deprecated Override `encode`. */
   protected encodeElections(w: Writer): void {
     this.group.encode(w, this.role === 'leader', this.clock.now);
-    this.encodeLeadership(w);
+    this.#encodeLeadership(w);
     this.clock.encode(w);
     encodeAsker(w, this.awaitedChange);
     w.uint(this.awaitedChange?.index ?? 0);
@@ -1678,7 +1682,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.reads.encodeRounds(w);
   }
 
-  private encodeLeadership(w: Writer): void {
+  #encodeLeadership(w: Writer): void {
     w.uint(this.votes.size);
     for (const [id, granted] of [...this.votes].sort((a, b) => a[0] - b[0])) {
       w.uint(id);
@@ -1713,7 +1717,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** @deprecated */
   protected rejectPreVote(from: NodeId): void {
-    this.sendDurable(from, this.voteResponse(messageTypes.preVote, this.term, true));
+    this.sendDurable(from, this.#voteResponse(messageTypes.preVote, this.term, true));
   }
 
   /** @deprecated Override `mustWaitForStorage`. */
@@ -1764,8 +1768,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** @deprecated Use `group.enter`. */
   protected switchConfiguration(configuration: Configuration): void {
-    this.group.adoptConfiguration(configuration, this.nextOfNewcomer);
-    this.configurationChanged();
+    this.group.adoptConfiguration(configuration, this.#nextOfNewcomer);
+    this.#configurationChanged();
   }
 
   /** @deprecated Use `group.configurationAt`. */
