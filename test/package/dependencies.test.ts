@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
-import { importsOf, readSources } from '../tidy/source.ts';
+import { allFiles, importsOf, sourceFile } from '../tidy/source.ts';
 
 interface Package {
   readonly dependencies?: { readonly [name: string]: string };
@@ -45,8 +45,13 @@ describe('dependencies', () => {
   });
 
   it('are imported by the modules that the page names', () => {
-    const sources = readSources().filter(({ module, kind }) => module !== null && kind === 'source');
+    const texts = allFiles()
+      .filter((path) => /^src\/.*\.ts$/.test(path))
+      .map((path) => [path, read(path)] as const);
     for (const name of Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })) {
+      const sources = texts
+        .flatMap(([path, text]) => (text.includes(`'${name}`) ? sourceFile(path, text) : []))
+        .filter(({ kind }) => kind === 'source');
       const importing = sources.filter((file) => importsOf(file).some(({ from }) => from === name || from.startsWith(`${name}/`)));
       const row = page.split('\n').find((line) => line.split('|')[1]?.includes(`\`${name}\``)) ?? '';
       const [, listed = ''] = /Imported by ([^.]+)\./.exec(row) ?? [];

@@ -36,8 +36,8 @@ const pureBan = (name: string, instead: string, visit: (node: Tree, parent: Tree
   instead,
   check(file, complain) {
     if (!file.pure || file.module === exceptIn) return;
-    walk(file.tree, (node, parents) => {
-      const what = visit(node, parents.at(-1));
+    walk(file.tree, (node, parent) => {
+      const what = visit(node, parent);
       if (what !== '') complain(node.start, what);
     });
   },
@@ -53,10 +53,10 @@ const globalBan = (name: string, instead: string, globals: readonly string[]): R
   check(file, complain) {
     if (!file.pure) return;
     const declared = declaredNames(file);
-    walk(file.tree, (node, parents) => {
+    walk(file.tree, (node, parent) => {
       const found = nameOf(node);
       if (node.type !== 'Identifier' || !globals.includes(found) || declared.has(found)) return;
-      if (!isOnlyAName(node, parents.at(-1))) complain(node.start, found);
+      if (!isOnlyAName(node, parent)) complain(node.start, found);
     });
   },
 });

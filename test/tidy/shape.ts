@@ -41,8 +41,8 @@ export const shapeRules: readonly Rule[] = [
     name: 'function-length',
     instead: 'split it into steps with names',
     check(file, complain) {
-      walk(file.tree, (node, parents) => {
-        if (!/^(FunctionDeclaration|FunctionExpression|ArrowFunctionExpression)$/.test(node.type) || isGroup(parents.at(-1))) return;
+      walk(file.tree, (node, parent) => {
+        if (!/^(FunctionDeclaration|FunctionExpression|ArrowFunctionExpression)$/.test(node.type) || isGroup(parent)) return;
         const length = lines(file.text.slice(node.start, node.end));
         if (length > FUNCTION_LINES) complain(node.start, `a function of ${length} lines (limit ${FUNCTION_LINES})`);
       });

@@ -71,17 +71,34 @@ export const lineOf = (file: SourceFile, at: number): number => {
 export const isTree = (value: unknown): value is Tree =>
   typeof value === 'object' && value !== null && typeof (value as { type?: unknown }).type === 'string';
 
-/** Calls `visit` for every node, parents first; `parents` are the nodes around it, outermost first. */
-export function walk(tree: Tree, visit: (node: Tree, parents: readonly Tree[]) => void, parents: Tree[] = []): void {
-  visit(tree, parents);
-  parents.push(tree);
-  for (const field of Object.keys(tree)) {
+interface NodeList {
+  readonly nodes: Tree[];
+  /** The parent of the node with the same index. */
+  readonly parents: (Tree | undefined)[];
+}
+
+/** Every rule walks every file, so each tree is flattened once. */
+const flattened = new WeakMap<Tree, NodeList>();
+
+function flatten(tree: Tree, parent: Tree | undefined, into: NodeList): NodeList {
+  into.nodes.push(tree);
+  into.parents.push(parent);
+  for (const field in tree) {
     const value = tree[field];
     if (Array.isArray(value)) {
-      for (const item of value) if (isTree(item)) walk(item, visit, parents);
-    } else if (isTree(value)) walk(value, visit, parents);
+      for (const item of value) if (isTree(item)) flatten(item, tree, into);
+    } else if (isTree(value)) flatten(value, tree, into);
   }
-  parents.pop();
+  return into;
+}
+
+/** Calls `visit` for every node, parents first. */
+export function walk(tree: Tree, visit: (node: Tree, parent: Tree | undefined) => void): void {
+  const list = flattened.get(tree) ?? flatten(tree, undefined, { nodes: [], parents: [] });
+  flattened.set(tree, list);
+  list.nodes.forEach((node, i) => {
+    visit(node, list.parents[i]);
+  });
 }
 
 /** The name of an identifier or property key, else ''. */
