@@ -64,7 +64,7 @@ export function simulatePlacement(plan: Plan, leader: string | null): SimulatedP
     throw new LightconeError('LC_PLAN', `${plan.name} cannot be simulated: ${what}`, { protocol: plan.protocol });
   };
   if (protocol === undefined) return refuse(`${plan.protocol} is none of ${simulatedPlans.join(', ')}`);
-  if (plan.nodes.some((node) => node.weight !== 1 || node.witness)) refuse('its nodes have different votes');
+  if (plan.nodes.some((node) => node.weight !== 1 || node.witness)) refuse('it has witnesses, or nodes with different votes');
   if (plan.quorum !== null) refuse('it has quorums of its own, and the simulator majorities');
   const nodes = inOrder(plan, leader);
   const writeMs = new Map<string, number | null>();

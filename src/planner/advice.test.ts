@@ -60,7 +60,7 @@ function randomPlan(seed: number): Plan {
 }
 
 function expectSafeQuorums(before: Plan, after: Plan): void {
-  if (before.quorum === null) return expect(after.quorum).toBeNull();
+  if (before.quorum === null || !['raft', 'paxos', 'quorum'].includes(before.protocol)) return expect(after.quorum).toBeNull();
   const { reads, writes } = after.quorum ?? { reads: 0, writes: 0 };
   if (2 * before.quorum.writes > votesOf(before)) expect(2 * writes).toBeGreaterThan(votesOf(after));
   if (before.quorum.reads + before.quorum.writes > votesOf(before)) expect(reads + writes).toBeGreaterThan(votesOf(after));
@@ -106,6 +106,20 @@ describe('advice', () => {
     const nodes = ['a', 'A', 'b'].map((zone) => ({ region: 'frankfurt', zone }));
     const [best] = placementAdvice(planOf({ nodes, needs: { survives: 'zone' } })).better;
     expect(best?.moved).toMatchObject([{ name: 'frankfurt-2', region: 'frankfurt', zone: 'c' }]);
+  });
+
+  it.each([
+    [['eu-west-1a', 'eu-west-1b'], 'eu-west-1c'],
+    [['az2', 'az1'], 'az3'],
+    [['east', 'west'], 'new-zone-1'],
+  ])('beside the zones %j it names %s', ([first = '', second = ''], third) => {
+    const nodes = [first, first, second].map((zone) => ({ region: 'eu-west-1', zone }));
+    expect(placementAdvice(planOf({ nodes, needs: { survives: 'zone' } })).better[0]?.moved).toMatchObject([{ zone: third }]);
+  });
+
+  it('a plan stays valid when the advice removes the only other measured region', () => {
+    const roundTrips = [{ between: ['frankfurt', 'virginia'], ms: 88 }] as const;
+    expect(planOf({ nodes: { frankfurt: 2, paris: 1 }, roundTrips }).roundTrips).toEqual(roundTrips);
   });
 
   it('moves only the leader where that is enough', () => {
@@ -169,6 +183,7 @@ describe('places', () => {
     [['virginia', 'Ashburn'], 1],
     [['frankfurt', 'eu-central-1'], 1],
     [['eu-central-1', 'europe-west3'], 2],
+    [['frankfurt', 'eu-central-1', 'europe-west3'], 2],
     [['eastus', 'eastus2'], 2],
   ])('nodes in %j are in %i failure domains', (regions, count) => {
     expect(new Set(regionsOf(planOf({ nodes: regions.map((region) => ({ region })) }))).size).toBe(count);

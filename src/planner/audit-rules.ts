@@ -42,6 +42,18 @@ export const rules: readonly Rule[] = [
     source: 'the plan',
   },
   {
+    name: 'quorum-has-no-effect',
+    severity: 'error',
+    find(plan) {
+      const { reads, writes } = quorumOf(plan);
+      if (plan.quorum === null || (plan.quorum.reads === reads && plan.quorum.writes === writes)) return null;
+      return `${plan.protocol} waits for ${reads} votes in a read and ${writes} in a write, whatever \`quorum\` says`;
+    },
+    because: 'only raft, paxos and quorum let you choose; all figures use the quorums of the protocol',
+    remedy: 'remove `quorum`, or choose one of those protocols',
+    source: 'the plan',
+  },
+  {
     name: 'quorums-do-not-meet',
     severity: 'error',
     find(plan) {

@@ -28,6 +28,7 @@ describe('audit', () => {
 
   const cases: readonly [string, Partial<PlanInput>][] = [
     ['needs-not-met', { needs: { writeMs: 5 } }],
+    ['quorum-has-no-effect', { protocol: 'eventual', quorum: { reads: 3, writes: 3 } }],
     ['quorums-do-not-meet', { protocol: 'quorum', quorum: { reads: 1, writes: 2 } }],
     ['writes-do-not-meet', { protocol: 'quorum', quorum: { reads: 3, writes: 1 } }],
     ['even-number-of-voters', { nodes: { frankfurt: 2, virginia: 1, singapore: 1 } }],

@@ -30,7 +30,7 @@ export interface ChecklistPoint {
 const checklist: readonly (readonly [point: string, rules: readonly string[]])[] = [
   ['The needs are met', ['needs-not-met']],
   ['Distances are measured', ['round-trips-assumed']],
-  ['Quorums meet', ['quorums-do-not-meet', 'writes-do-not-meet', 'even-number-of-voters', 'too-few-for-liars']],
+  ['Quorums meet', ['quorum-has-no-effect', 'quorums-do-not-meet', 'writes-do-not-meet', 'even-number-of-voters', 'too-few-for-liars']],
   ['No single zone stops it', ['majority-in-one-zone', 'all-in-one-zone', 'two-sites-without-witness']],
   ['Each kind of data has its consistency', ['weaker-than-needed', 'last-writer-wins']],
   ['Old answers and retries do no harm', ['no-fencing-tokens', 'unsafe-retries', 'unbounded-caches']],

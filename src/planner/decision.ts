@@ -151,3 +151,5 @@ export const decisionTimes = (protocol: PlanProtocol, group: Group): DecisionTim
 /** Protocols in which one replica decides the order. */
 export const hasLeader = (protocol: PlanProtocol): boolean => ['raft', 'paxos', 'pbft', 'tendermint', '2pc'].includes(protocol);
 export const bearsLiars = (protocol: PlanProtocol): boolean => protocol === 'pbft' || protocol === 'tendermint';
+/** Whether a plan's `quorum` has an effect. The other protocols fix their quorums themselves. */
+export const takesQuorum = (protocol: PlanProtocol): boolean => ['raft', 'paxos', 'quorum'].includes(protocol);

@@ -39,7 +39,8 @@ function combine(trips: readonly RoundTrip[], source: string): RoundTrip {
 function checkNames(roundTrips: readonly RoundTrip[], used: readonly string[], source: string): void {
   if (roundTrips.length === 0 || used.length < 2) return;
   const named = new Set(roundTrips.flatMap(({ between }) => between));
-  if (!roundTrips.some(({ between: [a, b] }) => a !== b && used.includes(a) && used.includes(b))) {
+  const canBeEstimated = used.every((region) => placeOf(region) !== null) && used.some((region) => named.has(region));
+  if (!canBeEstimated && !roundTrips.some(({ between: [a, b] }) => a !== b && used.includes(a) && used.includes(b))) {
     const others = [...named].slice(0, 12).join(', ');
     throw refused(source, `has none between the regions of the plan (${used.join(', ')}), only between ${others}: use the same names`);
   }

@@ -3,7 +3,7 @@ import { LightconeError, nearest } from '../core/index.ts';
 import { show, Validator } from '../scenario/index.ts';
 import { measurementsOf } from './measurements.ts';
 import type { Position } from './physics.ts';
-import { keyOf, placeNames, placeOf } from './places.ts';
+import { isCity, keyOf, placeNames, placeOf } from './places.ts';
 import type { Needs, Plan, PlannedData, PlannedNode, PlanProtocol, RoundTrip } from './plan.ts';
 import { checkPlan, MAX_NODES } from './plan-rules.ts';
 import { planSchema } from './plan-schema.ts';
@@ -95,6 +95,8 @@ function nodesOf(input: PlanInput['nodes'], names: RegionNames, validator: Valid
         Array.from({ length: count }, () => ({ region })),
       );
   if (each.length === 0 || each.length > MAX_NODES) validator.refuse('nodes', `must be 1 to ${MAX_NODES} nodes`, each.length);
+  // Cloud regions come first, so that a city which has two of them does not join them into one.
+  for (const { region } of each) if (!isCity(region)) names.ofNode(region);
   const numbers = new Map<string, number>();
   const zones = new Map<string, string>();
   return each.map((node: NodeInput) => {

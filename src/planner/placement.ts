@@ -62,13 +62,15 @@ function nodesIn(plan: Plan, region: string, count: number): PlannedNode[] {
 
 /** The placement with the leader that meets most needs, and of those the fastest. It names its leader if that takes a choice. */
 function judge(plan: Plan, nodes: readonly PlannedNode[]): Placement {
-  const free = { ...withNodes(plan, nodes), leader: null };
+  const changed = withNodes(plan, nodes);
+  const free = { ...changed, leader: null };
   const places = leaderPlaces(free);
   const { survives: _, availability: __, ...times } = plan.needs;
   const missed = ({ clients }: LeaderPlace): number =>
     judgeNeeds({ ...free, needs: times }, clients, () => 0).filter(({ met }) => !met).length;
   const best = places.reduce((a, b) => (missed(b) < missed(a) ? b : a));
-  const isNamed = hasLeader(plan.protocol) && (best !== places[0] || plan.leader !== null);
+  if (!hasLeader(plan.protocol)) return placementOf(changed, best, plan);
+  const isNamed = best !== places[0] || plan.leader !== null;
   return placementOf({ ...free, leader: isNamed ? best.leader.name : null }, best, plan);
 }
 

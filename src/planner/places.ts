@@ -121,7 +121,7 @@ const byName = new Map(places.flatMap((place) => place.names.flat().map((name): 
 /** The position of a city or a cloud region, or null if it is not known here. */
 export const placeOf = (name: string): Position | null => byName.get(keyOf(name))?.position ?? null;
 
-const isCity = (name: string): boolean => byName.get(keyOf(name))?.names[0]?.includes(keyOf(name)) === true;
+export const isCity = (name: string): boolean => byName.get(keyOf(name))?.names[0]?.includes(keyOf(name)) === true;
 
 /** Whether two names are spellings of one region. The names of a city are (`ashburn`, `Virginia`), two cloud regions never. */
 export const isSameRegion = (a: string, b: string): boolean =>

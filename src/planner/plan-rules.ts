@@ -1,5 +1,6 @@
 /** What every plan must satisfy, whether it was typed or derived from another one. */
 import { Validator } from '../scenario/index.ts';
+import { takesQuorum } from './decision.ts';
 import { votesOf } from './latency.ts';
 import type { Plan, PlannedNode } from './plan.ts';
 
@@ -23,7 +24,7 @@ export function checkPlan(plan: Plan, source: string): void {
 
 /**
  * The plan with other nodes. A quorum that the plan names changes with the number of votes, so that quorums that met still meet.
- * A leader that is gone is no longer named.
+ * A leader that is gone is no longer named, nor is a quorum that has no effect.
  */
 export function withNodes(plan: Plan, nodes: readonly PlannedNode[]): Plan {
   const keepsLeader = nodes.some((node) => canLead(node) && (node.name === plan.leader || node.region === plan.leader));
@@ -38,8 +39,8 @@ export function newNode(others: readonly PlannedNode[], region: string, zone: st
   return { name: `${region}-${number}`, region, zone, weight: 1, witness: false };
 }
 
-function quorumFor({ quorum, nodes }: Plan, votes: number): Plan['quorum'] {
-  if (quorum === null) return null;
+function quorumFor({ quorum, nodes, protocol }: Plan, votes: number): Plan['quorum'] {
+  if (quorum === null || !takesQuorum(protocol)) return null;
   const before = votesOf(nodes);
   const writes = Math.min(votes, Math.max(quorum.writes, 2 * quorum.writes > before ? Math.floor(votes / 2) + 1 : 1));
   const reads = Math.min(votes, Math.max(quorum.reads, quorum.reads + quorum.writes > before ? votes - writes + 1 : 1));

@@ -6,10 +6,18 @@ const USUAL_ZONES = ['a', 'b', 'c'];
 
 const countIn = (nodes: readonly PlannedNode[], zone: string): number => nodes.filter((node) => node.zone === zone).length;
 
+/** Names for three zones in the style of `zone`: `eu-west-1a` gives `eu-west-1a` to `eu-west-1c`, and `az2` gives `az1` to `az3`. */
+function namesLike(zone: string): string[] {
+  const [, lettered] = /^(|.*[^a-z])[a-z]$/i.exec(zone) ?? [];
+  if (lettered !== undefined) return USUAL_ZONES.map((letter) => lettered + letter);
+  const [, numbered = 'new-zone-'] = /^(.*?)\d+$/.exec(zone) ?? [];
+  return USUAL_ZONES.map((_, i) => numbered + (i + 1));
+}
+
 /** The zone with the fewest of these nodes. While they use fewer than three, that is a new one. */
 export function emptiestZone(nodes: readonly PlannedNode[]): string {
   const used = [...new Set(nodes.map(({ zone }) => zone))];
-  const unused = USUAL_ZONES.filter((zone) => !used.map(keyOf).includes(zone));
+  const unused = namesLike(used[0] ?? 'a').filter((zone) => !used.map(keyOf).includes(keyOf(zone)));
   if (used.length < USUAL_ZONES.length) return unused[0] as string;
   return used.reduce((a, b) => (countIn(nodes, b) < countIn(nodes, a) ? b : a));
 }

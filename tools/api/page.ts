@@ -51,7 +51,7 @@ const introduction = `# API
 \`lightcone/crdt\`. Import from there in a browser, in a simulated service, and where start-up time matters: the root entry loads all of
 its modules. Like \`lightcone/programs\`, it also raises Vitest's default timeout to five minutes.
 
-When you bundle for Node.js, mark \`pg\` and \`highs\` as external. The testing tools start files of the package, so do not bundle those.
+When you bundle for Node.js, mark \`pg\`, \`ws\`, \`highs\` and \`@nats-io/*\` as external. The testing tools start files of the package, so do not bundle those.
 
 This page lists the root entry and the names that the guides import. The entry points export more, with comments that your editor
 shows. Every exported name stays in later releases. \`npm run docs\` generates this page from the source.`;

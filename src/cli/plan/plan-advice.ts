@@ -5,12 +5,16 @@ import { msText, upText } from './plan-figures.ts';
 
 const SHOWN = 2;
 
-/** Nodes that are added, or replace others. */
-function nodeStep(added: readonly PlannedNode[], gone: readonly PlannedNode[]): string[] {
+/** Whether these nodes of one region are in the zones that a plan without zones gives them. */
+const hasUsualZones = (nodes: readonly PlannedNode[]): boolean => nodes.every(({ zone }, i) => zone === 'abc'[i % 3]);
+
+/** Nodes that are added, or replace others. `all`: the nodes after the change. */
+function nodeStep(added: readonly PlannedNode[], gone: readonly PlannedNode[], all: readonly PlannedNode[]): string[] {
   const places = [...new Set(added.map((node) => node.region))]
     .map((region) => {
-      const count = added.filter((node) => node.region === region).length;
-      return count === 1 ? region : `${count} nodes in ${region}`;
+      const zones = added.filter((node) => node.region === region).map(({ zone }) => zone);
+      const where = hasUsualZones(all.filter((node) => node.region === region)) ? region : `${region} (zone ${zones.join(', zone ')})`;
+      return zones.length === 1 ? where : `${zones.length} nodes in ${where}`;
     })
     .join(', ');
   if (gone.length > 0) return [`put ${places} in place of ${gone.map((node) => node.name).join(', ')}`];
@@ -25,10 +29,14 @@ function stepsTo({ plan: changed, moved }: Placement, { plan, leader }: Answer):
   const { quorum } = changed;
   const isNewQuorum = quorum !== null && (quorum.reads !== plan.quorum?.reads || quorum.writes !== plan.quorum.writes);
   return [
-    ...nodeStep(added, gone),
+    ...nodeStep(added, gone, changed.nodes),
     ...moved.filter(isIn(plan.nodes)).map(({ name, zone }) => `move ${name} to another zone (${zone})`),
     ...(isNewQuorum ? [`set the quorum to ${quorum.reads} for reads and ${quorum.writes} for writes`] : []),
-    ...(changed.leader !== null && (plan.leader === null || changed.leader !== leader) ? [`lead from ${changed.leader}`] : []),
+    ...(quorum === null && plan.quorum !== null ? ['remove `quorum`'] : []),
+    ...(changed.leader === null && plan.leader !== null ? ['remove `leader`'] : []),
+    ...(changed.leader !== null && changed.leader !== plan.leader && (plan.leader === null || changed.leader !== leader)
+      ? [`lead from ${changed.leader}`]
+      : []),
   ];
 }
 
@@ -62,12 +70,22 @@ function otherNeeds({ needs, placement: { better, clashes } }: Answer): string[]
     .map(({ wanted }) => `No placement that was tried meets this together with all other needs: ${wanted}.`);
 }
 
+/** A plan without `clients` has them wherever its nodes are, so they would move with the nodes. */
+function clientsNote({ plan: { nodes, clients }, placement }: Answer): string[] {
+  const followNodes = (others: readonly PlannedNode[]): boolean =>
+    new Set(others.map(({ region }) => region)).size === clients.size &&
+    others.every(({ region }) => clients.get(region) === 1 / clients.size);
+  if (!followNodes(nodes) || placement.better.slice(0, SHOWN).every(({ plan }) => followNodes(plan.nodes))) return [];
+  return [`These figures keep the clients in ${[...clients.keys()].join(', ')}. Name them under \`clients\` when you move nodes.`];
+}
+
 export function adviceSection(answer: Answer): Section {
   const { better, clashes } = answer.placement;
   const { nodes, clients, regions } = answer.plan;
   const unknown = [...new Set([...nodes.map((node) => node.region), ...clients.keys()])].filter((region) => !regions.has(region));
   const lines = [
     ...better.slice(0, SHOWN).map((one, i) => `${i + 1}. ${changeText(one, answer)}`),
+    ...clientsNote(answer),
     ...clashes.map(clashText),
     ...otherNeeds(answer),
     ...answer.data.filter(({ store }) => store?.because === 'stronger').map(({ name }) => `Keep ${name} in a stronger store (see below).`),

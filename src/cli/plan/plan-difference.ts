@@ -13,12 +13,13 @@ const arrow = (before: string, after: string): string => (before === after ? bef
 const ms = (before: number | null, after: number | null): string =>
   before === null || after === null ? 'none' : arrow(msText(before), msText(after));
 
-const quorumChange = ({ plan: { quorum: before } }: Answer, { plan: { quorum: after } }: Answer): string[] =>
-  before === null || after === null || (before.reads === after.reads && before.writes === after.writes)
-    ? []
-    : [
-        `The quorum must grow with the nodes: reads ${arrow(String(before.reads), String(after.reads))}, writes ${arrow(String(before.writes), String(after.writes))}.`,
-      ];
+function quorumChange({ plan: { quorum: before } }: Answer, { plan: { quorum: after, protocol } }: Answer): string[] {
+  if (before === null) return [];
+  if (after === null) return [`Remove \`quorum\`: ${protocol} chooses its own, which depends on the number of nodes.`];
+  if (before.reads === after.reads && before.writes === after.writes) return [];
+  const [reads, writes] = (['reads', 'writes'] as const).map((kind) => arrow(String(before[kind]), String(after[kind])));
+  return [`The quorum must grow with the nodes: reads ${reads}, writes ${writes}.`];
+}
 
 export function planDifference(now: Answer, then: Answer, what: string): Difference {
   const rows = now.latency.clients.map(({ region, median }, i) => {

@@ -49,6 +49,17 @@ describe('lightcone plan FILE', () => {
       'nodes: { paris: 1, tokyo: 1, oslo: 1 }\nclients: { paris: 1 }\nleader: tokyo\nneeds: { writeMs: 99, survives: region }',
     );
     expect(far).toMatch(/NOT MET: writes .* estimated from distances.* 1\. [^:]*[lL]ead from paris-1:/);
+    expect(await advice('nodes: [{ region: paris, zone: c }]\nneeds: { survives: zone }')).toContain(
+      '1. Add 2 nodes in paris (zone a, zone b):',
+    );
+    expect(
+      await advice(
+        'protocol: quorum\nnodes: { paris: 2, tokyo: 1 }\nclients: { paris: 1 }\nleader: tokyo\nquorum: { reads: 1, writes: 3 }',
+      ),
+    ).toContain('in place of tokyo-1, and remove `leader`:');
+    expect(await advice('nodes: { paris: 2, tokyo: 1 }\nneeds: { survives: region }')).toContain(
+      'These figures keep the clients in paris, tokyo.',
+    );
     const weak = await plan(
       written('plan: 1\nname: a\nprotocol: quorum\nnodes: { paris: 3 }\ndata: [{ name: pay, kind: money }]', 'weak.yaml'),
     );
