@@ -1,3 +1,4 @@
+// This file needs its own process: once a program has escaped from the simulation, the process opens no real connection.
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
