@@ -19,6 +19,8 @@ export const layers: { readonly [module: string]: number } = {
   trace: 1,
   scenario: 1,
   ordering: 1,
+  'store/etcd': 1,
+  'store/state': 2,
   planner: 2,
   protocols: 2,
   crdt: 2,
@@ -39,15 +41,21 @@ export const layers: { readonly [module: string]: number } = {
   'ordering/verify': 5,
   'vote-http': 5,
   membership: 5,
+  'store/member': 5,
+  'store/client': 5,
   monitor: 5,
   verify: 6,
   runner: 6,
+  'store/server': 6,
   catalog: 7,
   programs: 7,
   validator: 8,
   cli: 9,
   api: 9,
 };
+
+/** Folders whose subfolders are the modules. */
+const groups: ReadonlySet<string> = new Set(['protocols', 'store']);
 
 /** Modules without I/O, a clock or randomness. They run in a browser, and their runs can be repeated exactly. */
 export const pureModules: ReadonlySet<string> = new Set([
@@ -64,9 +72,12 @@ export const pureModules: ReadonlySet<string> = new Set([
   'report',
   'simulation',
   'catalog',
+  'store/state',
+  'store/verify',
 ]);
 
-export const isPure = (module: string): boolean => !module.endsWith('/node') && pureModules.has(module.split('/')[0] ?? module);
+export const isPure = (module: string): boolean =>
+  pureModules.has(module) || (!module.endsWith('/node') && pureModules.has(module.split('/')[0] ?? module));
 
 /** `protocols` for `protocols/raft`, `verify` for `protocols/raft/verify`, else the module itself. */
 const kindOf = (module: string): string => (module.endsWith('/verify') ? 'verify' : (module.split('/')[0] ?? module));
@@ -78,7 +89,7 @@ export const layerOf = (module: string): number => layers[module] ?? layers[kind
 export function moduleOf(path: string): string | null {
   const parts = path.split(sep).join('/').split('/');
   if (parts[0] !== 'src' || parts.length < 3) return null;
-  const depth = parts[1] === 'protocols' ? 3 : 2;
+  const depth = groups.has(parts[1] ?? '') ? 3 : 2;
   if (parts.length <= depth) return null;
   return parts.slice(1, (parts[depth] === 'verify' || parts[depth] === 'node') && parts.length > depth + 1 ? depth + 1 : depth).join('/');
 }
@@ -92,7 +103,7 @@ export function builtModules(): string[] {
           .map((entry) => entry.name)
       : [];
   const modules = folders(join(root, 'src')).flatMap((name) =>
-    name === 'protocols' ? folders(join(root, 'src', name)).map((protocol) => `protocols/${protocol}`) : [name],
+    groups.has(name) ? folders(join(root, 'src', name)).map((part) => `${name}/${part}`) : [name],
   );
   return modules.sort((a, b) => layerOf(a) - layerOf(b) || (a < b ? -1 : 1));
 }
