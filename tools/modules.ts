@@ -19,7 +19,8 @@ export const layers: { readonly [module: string]: number } = {
   trace: 1,
   scenario: 1,
   ordering: 1,
-  'store/etcd': 1,
+  'store/messages': 1,
+  'store/etcd': 2,
   'store/state': 2,
   planner: 2,
   protocols: 2,
@@ -72,6 +73,7 @@ export const pureModules: ReadonlySet<string> = new Set([
   'report',
   'simulation',
   'catalog',
+  'store/messages',
   'store/state',
   'store/verify',
 ]);

@@ -5,7 +5,13 @@ import { ResponseHeader } from './kv.ts';
 export const AlarmType = { NONE: 0, NOSPACE: 1, CORRUPT: 2 } as const;
 export const AlarmAction = { GET: 0, ACTIVATE: 1, DEACTIVATE: 2 } as const;
 
-export const ClusterMember = message({ ID: unsignedId(1), name: text(2), peerURLs: repeated(text(3)), clientURLs: repeated(text(4)), isLearner: bool(5) });
+export const ClusterMember = message({
+  ID: unsignedId(1),
+  name: text(2),
+  peerURLs: repeated(text(3)),
+  clientURLs: repeated(text(4)),
+  isLearner: bool(5),
+});
 export type ClusterMember = ValueOf<typeof ClusterMember>;
 
 export const MemberListRequest = message({ linearizable: bool(1) });
@@ -17,7 +23,11 @@ export type MemberListResponse = ValueOf<typeof MemberListResponse>;
 export const MemberAddRequest = message({ peerURLs: repeated(text(1)), isLearner: bool(2) });
 export type MemberAddRequest = ValueOf<typeof MemberAddRequest>;
 
-export const MemberAddResponse = message({ header: nested(1, ResponseHeader), member: nested(2, ClusterMember), members: repeated(nested(3, ClusterMember)) });
+export const MemberAddResponse = message({
+  header: nested(1, ResponseHeader),
+  member: nested(2, ClusterMember),
+  members: repeated(nested(3, ClusterMember)),
+});
 export type MemberAddResponse = ValueOf<typeof MemberAddResponse>;
 
 export const MemberId = message({ ID: unsignedId(1) });
@@ -38,7 +48,19 @@ export type AlarmMember = ValueOf<typeof AlarmMember>;
 export const AlarmResponse = message({ header: nested(1, ResponseHeader), alarms: repeated(nested(2, AlarmMember)) });
 export type AlarmResponse = ValueOf<typeof AlarmResponse>;
 
-export const StatusResponse = message({ header: nested(1, ResponseHeader), version: text(2), dbSize: int(3), leader: unsignedId(4), raftIndex: int(5), raftTerm: int(6), raftAppliedIndex: int(7), errors: repeated(text(8)), dbSizeInUse: int(9), isLearner: bool(10), dbSizeQuota: int(12) });
+export const StatusResponse = message({
+  header: nested(1, ResponseHeader),
+  version: text(2),
+  dbSize: int(3),
+  leader: unsignedId(4),
+  raftIndex: int(5),
+  raftTerm: int(6),
+  raftAppliedIndex: int(7),
+  errors: repeated(text(8)),
+  dbSizeInUse: int(9),
+  isLearner: bool(10),
+  dbSizeQuota: int(12),
+});
 export type StatusResponse = ValueOf<typeof StatusResponse>;
 
 export const HashKvRequest = message({ revision: int(1) });

@@ -2,7 +2,6 @@
 import { bool, bytes, id, int, message, nested, repeated, type ValueOf } from './field.ts';
 import { ResponseHeader } from './kv.ts';
 
-
 export const LeaseGrantRequest = message({ TTL: int(1), ID: id(2) });
 export type LeaseGrantRequest = ValueOf<typeof LeaseGrantRequest>;
 
@@ -16,7 +15,13 @@ export type LeaseId = ValueOf<typeof LeaseId>;
 export const LeaseTimeToLiveRequest = message({ ID: id(1), keys: bool(2) });
 export type LeaseTimeToLiveRequest = ValueOf<typeof LeaseTimeToLiveRequest>;
 
-export const LeaseTimeToLiveResponse = message({ header: nested(1, ResponseHeader), ID: id(2), TTL: int(3), grantedTTL: int(4), keys: repeated(bytes(5)) });
+export const LeaseTimeToLiveResponse = message({
+  header: nested(1, ResponseHeader),
+  ID: id(2),
+  TTL: int(3),
+  grantedTTL: int(4),
+  keys: repeated(bytes(5)),
+});
 export type LeaseTimeToLiveResponse = ValueOf<typeof LeaseTimeToLiveResponse>;
 
 export const LeaseLeasesResponse = message({ header: nested(1, ResponseHeader), leases: repeated(nested(2, LeaseId)) });

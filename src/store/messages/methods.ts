@@ -1,8 +1,44 @@
 /** The calls of etcd's API that the store's client or server uses. */
+
+import {
+  AlarmRequest,
+  AlarmResponse,
+  AuthenticateRequest,
+  AuthenticateResponse,
+  HashKvRequest,
+  HashKvResponse,
+  MemberAddRequest,
+  MemberAddResponse,
+  MemberId,
+  MemberListRequest,
+  MemberListResponse,
+  MemberUpdateRequest,
+  MoveLeaderRequest,
+  SnapshotResponse,
+  StatusResponse,
+} from './cluster.ts';
 import type { MessageType } from './field.ts';
-import { AlarmRequest, AlarmResponse, AuthenticateRequest, AuthenticateResponse, HashKvRequest, HashKvResponse, MemberAddRequest, MemberAddResponse, MemberId, MemberListRequest, MemberListResponse, MemberUpdateRequest, MoveLeaderRequest, SnapshotResponse, StatusResponse } from './cluster.ts';
-import { CompactionRequest, DeleteRangeRequest, DeleteRangeResponse, EmptyRequest, HeaderResponse, PutRequest, PutResponse, RangeRequest, RangeResponse, TxnRequest, TxnResponse } from './kv.ts';
-import { LeaseGrantRequest, LeaseGrantResponse, LeaseId, LeaseLeasesResponse, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from './lease.ts';
+import {
+  CompactionRequest,
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  EmptyRequest,
+  HeaderResponse,
+  PutRequest,
+  PutResponse,
+  RangeRequest,
+  RangeResponse,
+  TxnRequest,
+  TxnResponse,
+} from './kv.ts';
+import {
+  LeaseGrantRequest,
+  LeaseGrantResponse,
+  LeaseId,
+  LeaseLeasesResponse,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+} from './lease.ts';
 import { WatchRequest, WatchResponse } from './watch.ts';
 
 export interface Method<Request extends object, Response extends object> {
@@ -31,7 +67,12 @@ export const methods = {
   leaseGrant: method('Lease/LeaseGrant', ['lease/grant'], LeaseGrantRequest, LeaseGrantResponse),
   leaseRevoke: method('Lease/LeaseRevoke', ['lease/revoke', 'kv/lease/revoke'], LeaseId, HeaderResponse),
   leaseKeepAlive: method('Lease/LeaseKeepAlive', ['lease/keepalive'], LeaseId, LeaseGrantResponse),
-  leaseTimeToLive: method('Lease/LeaseTimeToLive', ['lease/timetolive', 'kv/lease/timetolive'], LeaseTimeToLiveRequest, LeaseTimeToLiveResponse),
+  leaseTimeToLive: method(
+    'Lease/LeaseTimeToLive',
+    ['lease/timetolive', 'kv/lease/timetolive'],
+    LeaseTimeToLiveRequest,
+    LeaseTimeToLiveResponse,
+  ),
   leaseLeases: method('Lease/LeaseLeases', ['lease/leases', 'kv/lease/leases'], EmptyRequest, LeaseLeasesResponse),
   memberList: method('Cluster/MemberList', ['cluster/member/list'], MemberListRequest, MemberListResponse),
   memberAdd: method('Cluster/MemberAdd', ['cluster/member/add'], MemberAddRequest, MemberAddResponse),
