@@ -1,0 +1,233 @@
+/** The store's state machine: keys, transactions, leases and alarms. The same commands give the same state and answers everywhere. */
+import {
+  AlarmAction,
+  type AlarmMember,
+  type AlarmRequest,
+  type AlarmResponse,
+  AlarmType,
+  type ByteString,
+  type DeleteRangeRequest,
+  type DeleteRangeResponse,
+  ErrorStatus,
+  etcdErrors,
+  GrpcCode,
+  type HeaderResponse,
+  type LeaseGrantRequest,
+  type LeaseGrantResponse,
+  type PutRequest,
+  type PutResponse,
+  type RangeRequest,
+  type RangeResponse,
+  type RequestOp,
+  type ResponseOp,
+  type TxnRequest,
+  type TxnResponse,
+} from '../messages/index.ts';
+import type { Command } from './formats.ts';
+import type { Version } from './key-index.ts';
+import { Keyspace } from './keyspace.ts';
+import { comparisonHolds, readRange } from './reads.ts';
+import { mayPut } from './validate.ts';
+
+export interface Lease {
+  readonly id: bigint;
+  readonly ttlSeconds: number;
+  /** The number of its newest grant or renewal, among those of all leases. */
+  renewal: number;
+  readonly keys: Set<ByteString>;
+}
+
+export type Answer = HeaderResponse | ErrorStatus;
+
+/** The branch that a transaction takes, and those of the transactions within it, by position. */
+interface Branch {
+  readonly succeeded: boolean;
+  readonly operations: readonly RequestOp[];
+  readonly nested: readonly (Branch | undefined)[];
+}
+
+/** The heap that a lease takes. */
+const LEASE_BYTES = 350;
+
+const unknownCommand = new ErrorStatus(GrpcCode.UNIMPLEMENTED, 'the log holds a command that this version does not know');
+
+export class StoreState {
+  readonly keys = new Keyspace();
+  readonly leases = new Map<bigint, Lease>();
+  alarms: readonly AlarmMember[] = [];
+  renewals = 0;
+  /** Tells the server when to restart a lease's timer. It must not change the state. */
+  onRenewal: (lease: Lease) => void = () => {};
+  /** Whether the current command has begun a new revision. */
+  #hasWritten = false;
+
+  get sizeBytes(): number {
+    return this.keys.sizeBytes + this.leases.size * LEASE_BYTES;
+  }
+
+  hasAlarm(type: number): boolean {
+    return this.alarms.some(({ alarm }) => alarm === type);
+  }
+
+  /** The requests must have passed their validation. A command that is refused changes nothing. */
+  apply(command: Command): Answer {
+    this.#hasWritten = false;
+    if (command.alarm) return this.#changeAlarm(command.alarm);
+    if (command.renew) return this.#renew(command.renew.ID ?? 0n);
+    const refusal = this.alarms.length > 0 ? this.#checkAlarms(command) : null;
+    if (refusal) return refusal;
+    if (command.put) return this.#checkPut(command.put) ?? this.#put(command.put);
+    if (command.deleteRange) return this.#delete(command.deleteRange);
+    if (command.txn) return this.#txn(command.txn);
+    if (command.compact) return this.#compact(command.compact.revision ?? 0);
+    if (command.grant) return this.#grant(command.grant);
+    if (command.revoke) return this.#revoke(command.revoke.ID ?? 0n);
+    if (!command.expire) return unknownCommand;
+    const { ID = 0n, renewal } = command.expire;
+    return this.leases.get(ID)?.renewal === renewal ? this.#revoke(ID) : this.#done();
+  }
+
+  range(request: RangeRequest): RangeResponse | ErrorStatus {
+    if (this.hasAlarm(AlarmType.CORRUPT)) return etcdErrors.corrupt;
+    return this.keys.checkReadable(request.revision ?? 0) ?? readRange(this.keys, request);
+  }
+
+  /** Adds a version, and moves its key from the old lease to the new one. */
+  addVersion(version: Version): void {
+    this.keys.add(version);
+    if (version.previous?.lease) this.leases.get(version.previous.lease)?.keys.delete(version.key);
+    if (version.lease) this.leases.get(version.lease)?.keys.add(version.key);
+  }
+
+  #done(): HeaderResponse {
+    return { header: { revision: this.keys.revision } };
+  }
+
+  /** All changes of one command share a revision. */
+  #writeRevision(): number {
+    if (!this.#hasWritten) this.keys.revision++;
+    this.#hasWritten = true;
+    return this.keys.revision;
+  }
+
+  #checkAlarms({ put, grant, txn }: Command): ErrorStatus | null {
+    if (this.hasAlarm(AlarmType.CORRUPT)) return etcdErrors.corrupt;
+    return this.hasAlarm(AlarmType.NOSPACE) && (put || grant || (txn && mayPut(txn))) ? etcdErrors.noSpace : null;
+  }
+
+  #checkPut({ key = '', lease, ignore_value, ignore_lease }: PutRequest): ErrorStatus | null {
+    if (lease && !this.leases.has(lease)) return etcdErrors.leaseNotFound;
+    return (ignore_value || ignore_lease) && this.keys.get(key) === undefined ? etcdErrors.keyNotFound : null;
+  }
+
+  #put(request: PutRequest): PutResponse {
+    const old = this.keys.get(request.key ?? '');
+    const revision = this.#writeRevision();
+    this.addVersion({
+      key: old?.key ?? request.key ?? '',
+      create_revision: old?.create_revision ?? revision,
+      mod_revision: revision,
+      version: (old?.version ?? 0) + 1,
+      value: (request.ignore_value ? old : request)?.value ?? '',
+      lease: (request.ignore_lease ? old : request)?.lease ?? 0n,
+      previous: undefined,
+    });
+    return { header: { revision }, prev_kv: request.prev_kv ? old : undefined };
+  }
+
+  #deleteKey(key: ByteString): void {
+    this.addVersion({
+      key,
+      create_revision: 0,
+      mod_revision: this.#writeRevision(),
+      version: 0,
+      value: '',
+      lease: 0n,
+      previous: undefined,
+    });
+  }
+
+  #delete(request: DeleteRangeRequest): DeleteRangeResponse {
+    const found = this.keys.find(request);
+    for (const { key } of found) this.#deleteKey(key);
+    return { header: { revision: this.keys.revision }, deleted: found.length, prev_kvs: request.prev_kv ? found : undefined };
+  }
+
+  /** All comparisons see the state before the transaction, and all refusals come before its first change. */
+  #txn(request: TxnRequest): TxnResponse | ErrorStatus {
+    const branch = this.#chooseBranch(request);
+    const refusal = this.#checkBranch(branch);
+    if (refusal) return refusal;
+    const response = this.#runBranch(branch);
+    response.header = { revision: this.keys.revision };
+    return response;
+  }
+
+  #chooseBranch({ compare = [], success = [], failure = [] }: TxnRequest): Branch {
+    const succeeded = compare.every((comparison) => comparisonHolds(this.keys, comparison));
+    const operations = succeeded ? success : failure;
+    return { succeeded, operations, nested: operations.map(({ request_txn: txn }) => txn && this.#chooseBranch(txn)) };
+  }
+
+  #checkBranch({ operations, nested }: Branch): ErrorStatus | null {
+    for (const [at, { request_put: put, request_range: range }] of operations.entries()) {
+      const inner = nested[at];
+      const revision = range?.revision ?? 0;
+      // Within a transaction, etcd does not take a negative revision for the current one.
+      if (revision < 0 && revision < this.keys.compacted) return etcdErrors.compacted;
+      const refusal = inner ? this.#checkBranch(inner) : put ? this.#checkPut(put) : this.keys.checkReadable(revision);
+      if (refusal) return refusal;
+    }
+    return null;
+  }
+
+  #runBranch({ succeeded, operations, nested }: Branch): TxnResponse {
+    const responses = operations.map((operation, at): ResponseOp => {
+      const inner = nested[at];
+      if (inner) return { response_txn: this.#runBranch(inner) };
+      if (operation.request_put) return { response_put: this.#put(operation.request_put) };
+      if (operation.request_range) return { response_range: readRange(this.keys, operation.request_range) };
+      return { response_delete_range: this.#delete(operation.request_delete_range ?? {}) };
+    });
+    return { header: {}, succeeded, responses };
+  }
+
+  #compact(revision: number): Answer {
+    if (revision <= this.keys.compacted) return etcdErrors.compacted;
+    if (revision > this.keys.revision) return etcdErrors.futureRevision;
+    this.keys.compacted = revision;
+    return this.#done();
+  }
+
+  #grant({ ID = 0n, TTL = 0 }: LeaseGrantRequest): LeaseGrantResponse | ErrorStatus {
+    if (this.leases.has(ID)) return etcdErrors.leaseExists;
+    this.leases.set(ID, { id: ID, ttlSeconds: TTL, renewal: 0, keys: new Set() });
+    return this.#renew(ID);
+  }
+
+  #renew(ID: bigint): LeaseGrantResponse {
+    const lease = this.leases.get(ID);
+    if (lease) {
+      lease.renewal = ++this.renewals;
+      this.onRenewal(lease);
+    }
+    return { ...this.#done(), ID, TTL: lease?.ttlSeconds };
+  }
+
+  #revoke(id: bigint): Answer {
+    const lease = this.leases.get(id);
+    if (!lease) return etcdErrors.leaseNotFound;
+    for (const key of [...lease.keys].sort()) this.#deleteKey(key);
+    this.leases.delete(id);
+    return this.#done();
+  }
+
+  #changeAlarm({ action = AlarmAction.GET, memberID = 0n, alarm = AlarmType.NONE }: AlarmRequest): AlarmResponse {
+    if (action === AlarmAction.GET) return { ...this.#done(), alarms: this.alarms.filter((raised) => !alarm || raised.alarm === alarm) };
+    const others = this.alarms.filter((raised) => raised.memberID !== memberID || raised.alarm !== alarm);
+    const raises = action === AlarmAction.ACTIVATE && alarm !== AlarmType.NONE;
+    const clears = action === AlarmAction.DEACTIVATE && others.length < this.alarms.length;
+    if (raises || clears) this.alarms = raises ? [...others, { memberID, alarm }] : others;
+    return { ...this.#done(), alarms: raises || clears ? [{ memberID, alarm }] : [] };
+  }
+}
