@@ -1,6 +1,6 @@
 /**
- * What `lightcone watch` costs: itself, with 40 clusters of five members that answer as etcd does, and a real etcd that it
- * watches. CPU time is counted by the kernel, so other work on the machine matters little. To measure etcd without
+ * What `lightcone watch` costs: itself, with 40 clusters of five members that answer as etcd does, or that are PostgreSQL servers, and a real
+ * etcd that it watches. CPU time is counted by the kernel, so other work on the machine matters little. To measure etcd without
  * the watch, the watch is stopped by a signal, and later goes on where it was.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -11,6 +11,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loopbackPorts, managedProcesses, programPath } from '../src/nemesis/index.ts';
+import { missingPrograms, PASSWORD, PostgresServer } from '../tools/drills/table/postgres-servers.ts';
+import { Stage } from '../tools/drills/table/stage.ts';
 import { nodes, serving, startEtcd, url } from './etcd.ts';
 import { type Figure, median } from './measure.ts';
 
@@ -72,7 +74,10 @@ const PACKAGED = `import(${JSON.stringify(new URL('../dist/cli/shell/process-io.
 
 /** Does the work once the watch sees one truth and has settled. */
 async function watching<T>(words: readonly string[], work: (watch: ChildProcess & { readonly pid: number }) => Promise<T>): Promise<T> {
-  const child = spawn(process.execPath, ['--eval', PACKAGED, 'watch', ...words], { stdio: ['ignore', 'pipe', 'ignore'] });
+  const child = spawn(process.execPath, ['--eval', PACKAGED, 'watch', ...words], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+    env: { ...process.env, PGPASSWORD: PASSWORD },
+  });
   const ended = new Promise<string>((resolve) => child.once('close', () => resolve('nothing')));
   try {
     const said = await Promise.race([ended, new Promise<string>((resolve) => child.stdout.on('data', (piece) => resolve(String(piece))))]);
@@ -102,14 +107,12 @@ const openPage = (port: number): Promise<IncomingMessage> =>
     ).on('error', reject);
   });
 
-async function manyServers(): Promise<readonly Figure[]> {
-  const servers: Server[] = [];
+/** `servers`: the addresses of each cluster. */
+async function costOf(what: string, servers: readonly (readonly string[])[], about: string): Promise<readonly Figure[]> {
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-bench-watch-'));
   try {
-    const clusters: { [name: string]: object } = {};
-    for (let cluster = 1; cluster <= CLUSTERS; cluster++)
-      clusters[`c${cluster}`] = { servers: await Promise.all(Array.from({ length: MEMBERS }, (_, i) => member(cluster, i + 1, servers))) };
     const file = join(folder, 'watch.json');
+    const clusters = Object.fromEntries(servers.map((own, i) => [`c${i + 1}`, { servers: own }]));
     writeFileSync(file, JSON.stringify({ watch: 1, clusters }));
     const port = await freePort();
     const [share, memory] = await watching(['--config', file, '--http', String(port)], async ({ pid }) => {
@@ -118,11 +121,11 @@ async function manyServers(): Promise<readonly Figure[]> {
       page.destroy();
       return used;
     });
-    const note = `${CLUSTERS} clusters of ${MEMBERS}, a look a second, with the status page open, for ${MEASURED_MS / 1000} s`;
+    const note = `${about}, a look a second, with the status page open, for ${MEASURED_MS / 1000} s`;
     return [
-      { metric: 'watching 200 servers, of one core', value: share, unit: '%', bar: '<= 10', note },
+      { metric: `watching ${what}, of one core`, value: share, unit: '%', bar: '<= 10', note },
       {
-        metric: 'watching 200 servers, memory',
+        metric: `watching ${what}, memory`,
         value: memory,
         unit: 'MB',
         bar: '<= 200',
@@ -130,8 +133,32 @@ async function manyServers(): Promise<readonly Figure[]> {
       },
     ];
   } finally {
-    for (const server of servers) server.close();
     rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function manyServers(): Promise<readonly Figure[]> {
+  const servers: Server[] = [];
+  try {
+    const cluster = (id: number): Promise<string[]> => Promise.all(Array.from({ length: MEMBERS }, (_, i) => member(id, i + 1, servers)));
+    const clusters = await Promise.all(Array.from({ length: CLUSTERS }, (_, i) => cluster(i + 1)));
+    return await costOf('200 servers', clusters, `${CLUSTERS} clusters of ${MEMBERS}`);
+  } finally {
+    for (const server of servers) server.close();
+  }
+}
+
+async function manyPostgresServers(): Promise<readonly Figure[]> {
+  if (missingPrograms().length > 0) return [];
+  const stage = new Stage(new AbortController().signal);
+  try {
+    const servers = [await PostgresServer.primary(stage)];
+    while (servers.length < MEMBERS) servers.push(await (servers[0] as PostgresServer).standby());
+    const addresses = servers.map((server) => server.address());
+    const about = `a real primary with ${MEMBERS - 1} standbys, watched ${CLUSTERS} times`;
+    return await costOf('200 PostgreSQL addresses', new Array<readonly string[]>(CLUSTERS).fill(addresses), about);
+  } finally {
+    await stage.end();
   }
 }
 
@@ -184,4 +211,4 @@ async function watchedEtcd(): Promise<readonly Figure[]> {
   }
 }
 
-export const run = async (): Promise<Figure[]> => [...(await manyServers()), ...(await watchedEtcd())];
+export const run = async (): Promise<Figure[]> => [...(await manyServers()), ...(await manyPostgresServers()), ...(await watchedEtcd())];

@@ -1,5 +1,6 @@
 /** Asks PostgreSQL servers for their part of the replication graph, all at the same time. It only reads. */
-import { identifier, type PostgresFailure, withPostgres } from '../systems/index.ts';
+import { identifier, openPostgres, type PostgresFailure, postgresFailure } from '../systems/index.ts';
+import { KeptSession } from './kept-session.ts';
 import { commitVerdict, statisticsHidden } from './postgres/commit.ts';
 import { Links, type Reporter } from './postgres/links.ts';
 import { readStatus, type Status } from './postgres/status.ts';
@@ -17,13 +18,18 @@ const POOLER_REFUSALS: readonly (readonly [message: RegExp, silence: string])[] 
   [/unsupported|SSL required|transaction blocks/i, "is a pooler whose settings refuse the watcher's session"],
 ];
 
+/** Whose limit on connections is reached. The message may be translated, but it quotes the role if the limit is the role's. */
+function limitIn({ code, message }: PostgresFailure, user: string): 'server' | 'user' | null {
+  if (code === 'SQL_08P01') return /no more connections/i.test(message) ? 'user' : null;
+  if (code !== 'SQL_53300') return null;
+  return message.split(/\s*["«»]\s*/).includes(user) && !/database/i.test(message) ? 'user' : 'server';
+}
+
 function silenceAfter({ node, login }: PostgresAddress, { code, message }: PostgresFailure): Silence {
   const pooler = code === 'SQL_08P01' ? POOLER_REFUSALS.find(([pattern]) => pattern.test(message)) : undefined;
   if (pooler !== undefined) return { node, silence: pooler[1], cause: 'watcher' };
   if (code === 'SQL_08P01') return { node, silence: 'is a pooler that does not reach its server' };
-  // The message may be translated, but it quotes the role whose limit is reached.
-  if (code === 'SQL_53300' && message.split(/\s*["«»]\s*/).includes(login.user) && !/database/i.test(message))
-    return { node, silence: 'allows this user no more connections', cause: 'watcher' };
+  if (limitIn({ code, message }, login.user) === 'user') return { node, silence: 'allows this user no more connections', cause: 'watcher' };
   if (code !== 'SQL_42501') return silenceOf(node, code);
   const denied = /\bfunction (\w+)/.exec(message)?.[1];
   const privilege = /\bdatabase\b/.test(message)
@@ -111,16 +117,32 @@ export function postgresViews(
   });
 }
 
-/** Returns the function that asks these servers. It remembers which of them are logical subscribers. */
-export function postgresCollector(servers: readonly PostgresAddress[]): (timeoutMs: number) => Promise<readonly View[]> {
+/** Keeps a connection to each server until it is closed, and remembers which of them are logical subscribers. */
+export function postgresCollector(servers: readonly PostgresAddress[]): {
+  look(timeoutMs: number): Promise<readonly View[]>;
+  close(): Promise<void>;
+} {
   const subscribers = new Subscribers();
-  const ask = async (server: PostgresAddress, timeoutMs: number) => {
-    const result = await withPostgres(server, server.login, timeoutMs, readStatus);
-    return 'value' in result ? { node: server.node, status: result.value } : silenceAfter(server, result);
+  const kept = servers.map((server) => ({
+    server,
+    session: new KeptSession({
+      open: (timeLeft) => openPostgres(server, server.login, timeLeft),
+      limitIn: (error) => limitIn(error, server.login.user),
+    }),
+  }));
+  const ask = async ({ server, session }: (typeof kept)[number], timeoutMs: number) => {
+    try {
+      return { node: server.node, status: await session.poll(timeoutMs, ({ query }) => readStatus(query)) };
+    } catch (error) {
+      return silenceAfter(server, postgresFailure(error));
+    }
   };
-  return async (timeoutMs) => postgresViews(await Promise.all(servers.map((server) => ask(server, timeoutMs))), subscribers);
+  return {
+    look: async (timeoutMs) => postgresViews(await Promise.all(kept.map((one) => ask(one, timeoutMs))), subscribers),
+    close: async () => void (await Promise.all(kept.map(({ session }) => session.close()))),
+  };
 }
 
 /** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
 export const lookAtPostgres = (servers: readonly PostgresAddress[], timeoutMs: number): Promise<readonly View[]> =>
-  postgresCollector(servers)(timeoutMs);
+  postgresCollector(servers).look(timeoutMs);

@@ -86,7 +86,7 @@ const postgres: WatchedSystem = {
       addresses.flatMap((address, i) => parsePostgresAddresses(address, i + 1, { ...environment, PGPASSWORD: password }, encryption)),
     );
     return {
-      look: postgresCollector(servers),
+      ...postgresCollector(servers),
       servers: servers.map(({ login, ...server }) => ({ ...server, ...login })),
     };
   },
@@ -102,7 +102,7 @@ const mysql: WatchedSystem = {
   form: 'mysql://USER@HOST:PORT',
   asking(addresses, { environment, password = environment.MYSQL_PWD, ...encryption }) {
     const servers = serversIn(addresses, mysqlForm, { ...encryption, password });
-    return { look: mysqlCollector(servers), servers };
+    return { ...mysqlCollector(servers), servers };
   },
 };
 

@@ -11,7 +11,7 @@ export { loadMongodb, type MongoDocument, MongoSession } from './mongodb/session
 export { mysqlAccount } from './mysql/canary.ts';
 export { loadMysql, type MysqlRow, MysqlSession } from './mysql/session.ts';
 export { Deadline } from './patience.ts';
-export { askPostgres, type PostgresFailure, type PostgresQuery, withPostgres } from './postgres/ask.ts';
+export { askPostgres, openPostgres, type PostgresFailure, type PostgresQuery, postgresFailure, withPostgres } from './postgres/ask.ts';
 export { identifier } from './postgres/protocol.ts';
 export { askRedis } from './redis-sentinel/ask.ts';
 export { RedisConnection } from './redis-sentinel/kept-connection.ts';

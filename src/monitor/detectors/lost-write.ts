@@ -19,21 +19,38 @@ function leaderReads(observation: Observation): readonly CanaryOperation[] {
   return operations.filter(({ f, outcome, node }) => f === 'read' && outcome === 'ok' && node === leader?.node);
 }
 
+/**
+ * Whether somebody deleted the canary's table or key: it is absent at the server that acknowledged it, which has led and only
+ * advanced since. `since` begins before the write. Redis is left out, where FLUSHALL looks the same.
+ */
+function wasDeleted({ write, read }: Loss, since: readonly Observation[]): boolean {
+  const leaders = since.map(leaderIn);
+  const [first] = leaders;
+  if (read.value !== null || read.node !== write.node || first === undefined || first.stored !== undefined) return false;
+  const goesOn = leaders.every(
+    (leader, i) =>
+      leader?.instance === first.instance && leader.epoch === first.epoch && leader.position >= (leaders[i - 1]?.position ?? 0),
+  );
+  return goesOn && (leaders.at(-1)?.position ?? 0) > first.position;
+}
+
 /** The lead may pass on during a look: only what two looks show counts. It is told for as long as the history goes back. */
 function lossesIn(history: readonly Observation[]): readonly Loss[] {
   const losses = new Map<CanaryOperation, Loss>();
   const suspected = new Set<CanaryOperation>();
   let last: CanaryOperation | undefined;
-  for (const observation of history) {
+  let writtenAt = 0;
+  for (const [i, observation] of history.entries()) {
     const write = last;
     const read = leaderReads(observation).find(
       ({ value, calledMs }) => write !== undefined && calledMs > write.answeredMs && (value ?? -1) < (write.value ?? 0),
     );
-    if (write !== undefined && read !== undefined) {
+    if (write !== undefined && read !== undefined && !wasDeleted({ write, read }, history.slice(Math.max(0, writtenAt - 1), i + 1))) {
       if (suspected.has(write) && !losses.has(write)) losses.set(write, { write, read });
       suspected.add(write);
     }
     last = observation.operations?.findLast(({ f, outcome }) => f === 'write' && outcome === 'ok') ?? last;
+    if (last !== write) writtenAt = i;
   }
   return [...losses.values()];
 }

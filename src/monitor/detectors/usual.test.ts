@@ -158,6 +158,21 @@ it('an acknowledged write that the leader does not have is lost; a follower may 
   expect(run([canary(operation(0, 'write', 7)), behind(1), behind(2)])).toEqual([]);
 });
 
+it.each<[string, number | null, (second: number) => Partial<Answer>, boolean]>([
+  ['was deleted at a leader that only advanced', null, () => ({}), false],
+  ['is older at a leader that only advanced', 6, () => ({}), true],
+  ['is absent after a restart', null, (second) => ({ instance: second < 2 ? 'a' : 'restarted' }), true],
+  ['is absent at a leader that went back', null, (second) => ({ position: second === 2 ? 0 : 100 + second }), true],
+  ['is absent in Redis', null, () => ({ stored: { keys: 0 } }), true],
+])("whether it is a lost write if the canary's value %s", (_title, value, more, isLost) => {
+  const operations = [[], [operation(1, 'write', 7)], [operation(2, 'read', value)], [operation(3, 'read', value)]];
+  const looks = operations.map((own, second) => ({
+    views: [server('a', 'primary', 1, { position: 100 + second, ...more(second) })],
+    more: { operations: own },
+  }));
+  expect(run(looks).some(({ kind }) => kind === 'lost-write')).toBe(isLost);
+});
+
 it('writes that nobody acknowledges, three in a row', () => {
   const looks = times(5, (second) => canary(operation(second, 'write', second, { outcome: second < 2 ? 'ok' : 'info' })));
   expect(run(looks)).toMatchObject([{ kind: 'cannot-write', sinceMs: 2010, foundAt: 4 }]);

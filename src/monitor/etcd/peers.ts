@@ -42,6 +42,9 @@ const memberOf = ({ instance }: Answer): string => instance.split(' ')[1] ?? '';
 export class EtcdPeers {
   readonly #members: readonly ServerAddress[];
   #heard: ReadonlyMap<string, Heard> = new Map();
+  #unheard: readonly string[] = [];
+  /** The same by `node`, for these members. Observations share it, which saves memory and garbage collections. */
+  #hears: { readonly members: string; readonly byNode: ReadonlyMap<string, Answer['hears']> } | null = null;
   /** Clusters that are watched from the same moment on are not to be asked at the same moment. */
   #askedMs = performance.now() - Math.random() * EVERY_MS;
   /** Who was silent or not heard at the previous look. */
@@ -54,9 +57,8 @@ export class EtcdPeers {
 
   /** The views, with whom each member hears. */
   async addTo(views: readonly View[], timeoutMs: number): Promise<readonly View[]> {
-    const isQuiet =
-      views.every((view) => hasAnswered(view) && view.receives) && [...this.#heard.values()].flat().every(([, isHeard]) => isHeard);
-    const unheard = [...this.#heard.values()].flat().flatMap(([member, isHeard]) => (isHeard ? [] : member));
+    const unheard = this.#unheard;
+    const isQuiet = unheard.length === 0 && views.every((view) => hasAnswered(view) && view.receives);
     const trouble = unheard.length === 0 ? '' : [...unheard, ...views.map(hasAnswered)].join();
     if (trouble !== this.#trouble && trouble !== '') this.#closeLooks = CLOSE_LOOKS;
     this.#trouble = trouble;
@@ -64,14 +66,24 @@ export class EtcdPeers {
       this.#askedMs = performance.now();
       const answering = this.#members.filter(({ node }) => views.some((view) => view.node === node && hasAnswered(view)));
       this.#heard = new Map(await Promise.all(answering.map(async (member) => [member.node, await heardBy(member, timeoutMs)] as const)));
+      this.#unheard = [...this.#heard.values()].flat().flatMap(([member, isHeard]) => (isHeard ? [] : member));
+      this.#hears = null;
     }
-    const nodes = new Map(views.filter(hasAnswered).map((view) => [memberOf(view), view.node]));
+    const members = views.map((view) => (hasAnswered(view) ? view.instance : '')).join();
+    if (this.#hears?.members !== members) this.#hears = { members, byNode: this.#byNode(views.filter(hasAnswered)) };
+    const { byNode } = this.#hears;
     return views.map((view) => {
-      const heard = (this.#heard.get(view.node) ?? []).flatMap(([member, isHeard]) => {
-        const node = nodes.get(member);
-        return node === undefined ? [] : [[node, isHeard] as const];
-      });
-      return hasAnswered(view) && heard.length > 0 ? { ...view, hears: Object.fromEntries(heard) } : view;
+      const hears = byNode.get(view.node);
+      return hears === undefined ? view : { ...view, hears };
     });
+  }
+
+  #byNode(answers: readonly Answer[]): ReadonlyMap<string, Answer['hears']> {
+    const nodes = new Map(answers.map((answer) => [memberOf(answer), answer.node]));
+    const hearsOf = (own: string): Answer['hears'] => {
+      const heard = (this.#heard.get(own) ?? []).filter(([member]) => nodes.has(member));
+      return heard.length === 0 ? undefined : Object.fromEntries(heard.map(([member, isHeard]) => [nodes.get(member), isHeard]));
+    };
+    return new Map(answers.map(({ node }) => [node, hearsOf(node)]));
   }
 }

@@ -1,5 +1,6 @@
 /** Asks MySQL or MariaDB servers for their part of the replication graph, all at the same time. It only reads. */
-import { Broken, Deadline, loadMysql, MysqlSession, Refused } from '../../systems/index.ts';
+import { Broken, loadMysql, MysqlSession, Refused } from '../../systems/index.ts';
+import { KeptSession } from '../kept-session.ts';
 import type { ServerAddress } from '../server-address.ts';
 import { silenceOf } from '../silence.ts';
 import { steadyUnixTime } from '../steady-time.ts';
@@ -49,28 +50,37 @@ function otherKindOfCluster({ values }: MysqlStatus): string | null {
   return (values.group_replication_group_name ?? '') === '' ? null : 'Group Replication';
 }
 
-async function ask(server: ServerAddress, timeoutMs: number): Promise<MysqlReport | Silence> {
-  const { node, user } = server;
-  const deadline = new Deadline(timeoutMs);
-  let session: MysqlSession | undefined;
+function limitIn({ code }: Refused): 'server' | 'user' | null {
+  if (code === 'MYSQL_1040') return 'server';
+  return code === 'MYSQL_1203' || code === 'MYSQL_1226' ? 'user' : null;
+}
+
+async function ask({ node, user }: ServerAddress, session: KeptSession<MysqlSession>, timeoutMs: number): Promise<MysqlReport | Silence> {
   try {
     // Loading the driver is not the server's time.
     await loadMysql();
-    deadline.begin();
-    session = await MysqlSession.connect(server, deadline.left);
-    const status = await readMysqlStatus(session);
+    const status = await session.poll(timeoutMs, readMysqlStatus);
     const kind = otherKindOfCluster(status);
     return kind === null ? { node, user, status } : { node, silence: `runs ${kind}, which \`watch\` cannot judge`, cause: 'watcher' };
   } catch (error) {
     if (error instanceof Broken || error instanceof Refused) return silenceAfter(node, error.code);
     throw error;
-  } finally {
-    await session?.close();
   }
 }
 
-/** Returns the function that asks these servers. It remembers what moved between two observations. */
-export function mysqlCollector(servers: readonly ServerAddress[]): (timeoutMs: number) => Promise<readonly View[]> {
+/** Keeps a connection to each server until it is closed, and remembers what moved between two observations. */
+export function mysqlCollector(servers: readonly ServerAddress[]): {
+  look(timeoutMs: number): Promise<readonly View[]>;
+  close(): Promise<void>;
+} {
   const views = new MysqlViews();
-  return async (timeoutMs) => views.of(await Promise.all(servers.map((server) => ask(server, timeoutMs))), steadyUnixTime());
+  const kept = servers.map((server) => ({
+    server,
+    session: new KeptSession({ open: (timeLeft) => MysqlSession.connect(server, timeLeft), limitIn }),
+  }));
+  return {
+    look: async (timeoutMs) =>
+      views.of(await Promise.all(kept.map(({ server, session }) => ask(server, session, timeoutMs))), steadyUnixTime()),
+    close: async () => void (await Promise.all(kept.map(({ session }) => session.close()))),
+  };
 }

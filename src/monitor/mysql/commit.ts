@@ -1,5 +1,6 @@
 /** Whether a MySQL or MariaDB source can commit, by its settings and by what its statements wait for. */
 import type { Commit, ReportedFault } from '../view.ts';
+import type { BackupWait } from './activity.ts';
 import type { MysqlStatus } from './status.ts';
 
 /** After a shorter wait, semi-synchronous replication gives up before anybody could act. */
@@ -17,7 +18,7 @@ const blocked: readonly (readonly [state: RegExp, reason: string])[] = [
 /** MariaDB 12 has further values than ON. */
 export const isReadOnly = ({ values }: MysqlStatus): boolean => values.read_only !== 'OFF';
 
-export function commitOf(status: MysqlStatus): Commit {
+export function commitOf(status: MysqlStatus, backupWait: BackupWait | null): Commit {
   const { values, waiting, isMariadb } = status;
   const no = (reason: string): Commit => ({ can: 'no', reason });
   if (isReadOnly(status)) return no('is set to read_only');
@@ -30,15 +31,19 @@ export function commitOf(status: MysqlStatus): Commit {
   if (lacksReplicas && Number(values.rpl_semi_sync_source_timeout) > LONG_WAIT_MS) return no(SEMI_SYNC);
   if (waiting === null) return { can: 'unknown', reason: 'does not show what its statements wait for' };
   // In MariaDB a global read lock shows as the backup lock. In MySQL that one only holds up changes of the schema.
-  if (isMariadb && waiting.some((state) => /backup lock/i.test(state))) return no('holds writes back with a global read lock');
+  if (backupWait === 'all') return no('holds writes back with a global read lock');
   const [, reason] = blocked.find(([pattern]) => waiting.some((state) => pattern.test(state))) ?? [];
   if (reason !== undefined) return no(reason);
+  if (backupWait === 'undecided') return { can: 'unknown', reason: 'has writes that wait for a backup' };
   // One large transaction can take that long, too.
   const isSlow = waiting.some((state) => /handler commit|^commit$|^query end$/i.test(state));
   return isSlow ? { can: 'unknown', reason: 'has commits that have not ended after 3 s' } : { can: 'yes' };
 }
 
-export const sourceFaults = ({ values }: MysqlStatus): readonly ReportedFault[] =>
-  values.rpl_semi_sync_source_enabled === 'ON' && values.rpl_semi_sync_source_status === 'OFF'
-    ? [{ state: 'degraded', reason: 'has fallen back from semi-synchronous to asynchronous replication' }]
-    : [];
+export function sourceFaults({ values }: MysqlStatus, backupWait: BackupWait | null): readonly ReportedFault[] {
+  const hasFallenBack = values.rpl_semi_sync_source_enabled === 'ON' && values.rpl_semi_sync_source_status === 'OFF';
+  return [
+    ...(hasFallenBack ? ['has fallen back from semi-synchronous to asynchronous replication'] : []),
+    ...(backupWait === 'some' ? ['commits, but has writes to MyISAM or Aria tables that wait for a backup'] : []),
+  ].map((reason) => ({ state: 'degraded', reason }));
+}

@@ -9,6 +9,8 @@ export interface Channel {
   readonly sourceId: number;
   readonly receiver: 'running' | 'connecting' | 'stopped';
   readonly isApplying: boolean;
+  /** Whether it has applied all that it has received. */
+  readonly hasAppliedAll?: boolean;
   readonly receiverError: number;
   readonly applierError: number;
   /** Changes whenever something arrives. */
@@ -35,6 +37,13 @@ const VARIABLES = `SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl\\_semi\\_
   'hostname', 'port', 'report_host', 'report_port', 'read_only', 'transaction_read_only', 'tx_read_only',
   'innodb_read_only', 'innodb_force_recovery', 'offline_mode', 'log_bin',
   'log_slave_updates', 'gtid_mode', 'wsrep_on', 'group_replication_group_name')`;
+export const ROW_COUNTERS: readonly string[] = ['handler_write', 'handler_update', 'handler_delete'];
+export const STATEMENT_COUNTERS: readonly string[] = [
+  ...['com_insert', 'com_insert_select', 'com_replace', 'com_replace_select', 'com_load'],
+  ...['com_update', 'com_update_multi', 'com_delete', 'com_delete_multi'],
+];
+
+const WRITE_COUNTERS = `SHOW GLOBAL STATUS WHERE Variable_name IN ('${[...ROW_COUNTERS, ...STATEMENT_COUNTERS].join("', '")}', 'com_create_temporary_table')`;
 const SEMI_SYNC = "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%'";
 /** Without PROCESS the process list silently shows only the user's own sessions. This table needs the same privilege, and refuses. */
 const NEEDS_PROCESS = 'SELECT count(*) FROM information_schema.INNODB_CMP';
@@ -55,6 +64,7 @@ function channelOf(row: MysqlRow): Channel {
     sourceId: Number(row.source_server_id),
     receiver: io === 'Yes' ? 'running' : io === 'No' ? 'stopped' : 'connecting',
     isApplying: row.replica_sql_running === 'Yes',
+    hasAppliedAll: row.relay_source_log_file === row.source_log_file && row.exec_source_log_pos === row.read_source_log_pos,
     receiverError: Number(row.last_io_errno),
     applierError: Number(row.last_sql_errno),
     received: `${row.source_log_file} ${row.read_source_log_pos} ${row.replica_received_heartbeats}`,
@@ -83,9 +93,11 @@ function statementsFor(version: string): { readonly channels: string; readonly r
 
 /** Throws Broken and Refused. */
 export async function readMysqlStatus(session: Pick<MysqlSession, 'query'>): Promise<MysqlStatus> {
-  const pairs = [...(await session.query(VARIABLES)), ...(await session.query(SEMI_SYNC))];
-  const values = Object.fromEntries(pairs.map(({ Variable_name: name, Value: value }) => [modern(name ?? ''), value ?? '']));
+  const show = async (sql: string): Promise<MysqlStatus['values']> =>
+    Object.fromEntries((await session.query(sql)).map(({ Variable_name: name, Value: value }) => [modern(name ?? ''), value ?? '']));
+  const values = { ...(await show(VARIABLES)), ...(await show(SEMI_SYNC)) };
   const isMariadb = /mariadb/i.test(values.version ?? '');
+  if (isMariadb && values.log_bin === 'OFF') Object.assign(values, await show(WRITE_COUNTERS));
   const statements = statementsFor(values.version ?? '');
   // SHOW VARIABLES would cut these off after 1,024 characters.
   const [gtids] = await session.query(

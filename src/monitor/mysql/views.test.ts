@@ -162,3 +162,38 @@ describe('MariaDB', () => {
     expect(findingOf(servers).state).toBe(state);
   });
 });
+
+describe('MariaDB, over several seconds', () => {
+  const stateAfter = (count: number, servers: (second: number) => readonly Partial<MysqlStatus>[]): string =>
+    findingOf(...Array.from({ length: count }, (_, second) => servers(second).map((server) => ({ ...server, isMariadb: true })))).state;
+  const waits = (sequence: number) => [{ logged: `0-1-${sequence}`, waiting: ['Waiting for backup lock'] }];
+
+  it('writes that wait for a backup page only while nothing else commits', () => {
+    expect(stateAfter(2, () => waits(5))).toBe('unverified');
+    expect(stateAfter(3, () => waits(5))).toBe('cannot-write');
+    expect(stateAfter(30, (second) => waits(5 + Math.ceil(second / 8)))).toBe('degraded');
+    expect(stateAfter(14, (second) => waits(5 + Math.min(second, 3)))).toBe('cannot-write');
+  });
+
+  const unlogged = (rows: number, statements: number, { applied = 5, hasAppliedAll = true, temporaryTables = 0 } = {}) => {
+    const counters = { handler_write: `${rows}`, com_insert: `${statements}`, com_create_temporary_table: `${temporaryTables}` };
+    const values = { read_only: 'ON', log_bin: 'OFF', ...counters };
+    return [{ logged: '0-1-99' }, { ...from(1, { hasAppliedAll }), logged: '', applied: `0-1-${applied}`, values }];
+  };
+
+  it.each<[string, (second: number) => readonly Partial<MysqlStatus>[], boolean]>([
+    ['writes of its own', (second) => unlogged(second, second), true],
+    ['replicated writes', (second) => unlogged(second, second, { applied: second }), false],
+    ['replicated writes that are counted late', (second) => unlogged(second >> 1, second >> 1, { applied: (second + 1) >> 1 }), false],
+    ['one long replicated transaction', (second) => unlogged(second, second, { hasAppliedAll: false }), false],
+    ['refused writes', (second) => unlogged(0, second), false],
+    ['temporary tables', (second) => unlogged(second, second, { temporaryTables: 1 }), false],
+  ])('a replica without a binary log, with %s', (_title, servers, isSecondSource) => {
+    const views = new MysqlViews();
+    const roles = Array.from({ length: 10 }, (_, second) => {
+      const reports = reportsOf(servers(second).map((server) => ({ ...server, isMariadb: true })));
+      return views.of(reports, 1000 * second)[1];
+    });
+    expect(roles.at(-1)).toMatchObject({ role: isSecondSource ? 'primary' : 'standby' });
+  });
+});

@@ -4,8 +4,9 @@
  */
 import { mysqlAccount } from '../../systems/index.ts';
 import type { AccessProblem, Answer, Link, ReportedFault, Silence, SkippedComparison, View } from '../view.ts';
+import { Activity } from './activity.ts';
 import { commitOf, isReadOnly, sourceFaults } from './commit.ts';
-import { historyOf, ownWrites, transactionsIn } from './gtid.ts';
+import { historyOf, transactionsIn } from './gtid.ts';
 import { addressOf, type Channel, type MysqlStatus } from './status.ts';
 import { idAlias, instanceOf, type MysqlReport, Topology } from './topology.ts';
 
@@ -15,6 +16,7 @@ const WRITING = { observations: 3, withinMs: 30_000 };
 const UNKNOWN_IDLE_MS = 60_000;
 
 interface Memory {
+  readonly activity: Activity;
   readonly ownWrites: number;
   readonly wroteAtMs: readonly number[];
   readonly received: string;
@@ -69,19 +71,22 @@ export class MysqlViews {
       if (!('status' in report)) return report;
       if (report.status.channels === null) return hidden(report);
       const follows = sources.includes(report) ? null : this.#linkOf(report, topology, nowMs);
-      return answerOf(report, follows, primary ?? report, topology);
+      return answerOf(report, follows, primary ?? report, topology, (this.#memories.get(report.node) as Memory).activity);
     });
   }
 
   #remember(report: MysqlReport, topology: Topology, nowMs: number): void {
     const { node, status } = report;
     const before = this.#memories.get(node);
-    const own = ownWrites(status);
+    const activity = before?.activity ?? new Activity();
+    activity.take(status, nowMs);
+    const own = activity.ownWrites;
     const received = (status.channels ?? []).map((channel) => channel.received).join();
     // What it wrote as a source does not count against it once it replicates.
     const isReplica = !topology.isSource(report) && !this.#keptSources.has(node);
     const wroteAtMs = isReplica ? [...(before?.wroteAtMs ?? []), ...(before !== undefined && own > before.ownWrites ? [nowMs] : [])] : [];
     this.#memories.set(node, {
+      activity,
       ownWrites: own,
       wroteAtMs: wroteAtMs.filter((atMs) => nowMs - atMs < WRITING.withinMs).slice(-WRITING.observations),
       received,
@@ -112,8 +117,9 @@ function hidden(report: MysqlReport): Silence {
 }
 
 /** `follows`: null for a source. */
-function answerOf(report: MysqlReport, follows: Link | null, primary: MysqlReport, topology: Topology): Answer {
+function answerOf(report: MysqlReport, follows: Link | null, primary: MysqlReport, topology: Topology, activity: Activity): Answer {
   const { node, status } = report;
+  const { ownWrites, backupWait } = activity;
   const { server_id: id, hostname, port, report_host: reportedHost, report_port: reportedPort } = status.values;
   const isComparable =
     hasGtids(status) && status.isMariadb === primary.status.isMariadb && (follows === null || status.channels?.length === 1);
@@ -132,7 +138,7 @@ function answerOf(report: MysqlReport, follows: Link | null, primary: MysqlRepor
     receives: follows?.state !== 'down',
     ...(isComparable ? { history } : {}),
     ...(follows === null
-      ? { commit: commitOf(status), committed: ownWrites(status), faults: sourceFaults(status) }
+      ? { commit: commitOf(status, backupWait), committed: ownWrites, faults: sourceFaults(status, backupWait) }
       : { follows, faults: isReadOnly(status) ? [] : [writable], ...(delayMs === 0 ? {} : { delayMs }) }),
     members: topology.unconfiguredAt(report),
     access: accessOf(report),

@@ -1,7 +1,7 @@
 /** Questions to one PostgreSQL server, on a connection of their own, for observers. */
 
 import { completionOf } from '../completion.ts';
-import { Deadline } from '../patience.ts';
+import { Deadline, type Patience } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 import type { Login } from './login.ts';
 import { Postgres, type Row } from './protocol.ts';
@@ -15,6 +15,31 @@ export interface PostgresFailure {
   readonly message: string;
 }
 
+export interface PostgresSession {
+  readonly isOpen: boolean;
+  /** Throws Broken and Refused. */
+  readonly query: PostgresQuery;
+  close(): void;
+}
+
+/** Throws Broken and Refused. */
+export async function openPostgres(address: Destination, login: Login, patience: Patience): Promise<PostgresSession> {
+  const server = await Postgres.connect(address, patience, login);
+  return {
+    get isOpen() {
+      return server.isOpen;
+    },
+    query: async (text) => (await server.query(text)).rows,
+    close: () => server.close(),
+  };
+}
+
+/** Describes an error of a session, or of parsing its JSON. Throws any other error again. */
+export function postgresFailure(error: unknown): PostgresFailure {
+  if (error instanceof SyntaxError) return { code: 'NOT_POSTGRES', message: '' };
+  return { code: completionOf(error, true).code ?? 'ERROR', message: (error as Error).message };
+}
+
 /** Does the work on one connection. `timeoutMs` is for all of it, including the login. */
 export async function withPostgres<T>(
   address: Destination,
@@ -25,15 +50,14 @@ export async function withPostgres<T>(
   const deadline = new Deadline(timeoutMs);
   deadline.begin();
   try {
-    const server = await Postgres.connect(address, deadline.left, login);
+    const server = await openPostgres(address, login, deadline.left);
     try {
-      return { value: await work(async (text) => (await server.query(text)).rows) };
+      return { value: await work(server.query) };
     } finally {
       server.close();
     }
   } catch (error) {
-    if (error instanceof SyntaxError) return { code: 'NOT_POSTGRES', message: '' };
-    return { code: completionOf(error, true).code ?? 'ERROR', message: (error as Error).message };
+    return postgresFailure(error);
   }
 }
 

@@ -46,7 +46,7 @@ const md5 = (...parts: readonly (string | Buffer)[]): string => {
 };
 const hmac = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
 
-/** An observer logs in every second, and the derivation is slow by design. RFC 5802 allows a client to keep the result. */
+/** An observer logs in every few seconds, and the derivation is slow by design. RFC 5802 allows a client to keep the result. */
 const saltedPasswords = new Map<string, Buffer>();
 const MAX_SALTED_PASSWORDS = 1000;
 

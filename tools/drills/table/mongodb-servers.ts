@@ -91,12 +91,18 @@ export async function replicaSet(stage: Stage, third: Document = {}): Promise<Th
   const [primary] = servers;
   await Promise.all(servers.map((one) => one.start()));
   const members = servers.map(({ host }, i) => ({ _id: i, host, ...(i === 2 ? third : {}) }));
-  await primary.run({ replSetInitiate: { _id: 'rs', members } }, { logsIn: false });
+  // Any member could win the first election, unless the others may not stand.
+  const atFirst = members.map((member, i) => (i === 0 ? member : { ...member, priority: 0 }));
+  await primary.run({ replSetInitiate: { _id: 'rs', members: atFirst } }, { logsIn: false });
   await primary.until('it is the primary', (hello) => hello.isWritablePrimary === true);
   await primary.run({ createUser: 'admin', pwd: PASSWORD, roles: ['root'] }, { logsIn: false });
   await primary.run({ createUser: 'watcher', pwd: PASSWORD, roles: ['clusterMonitor', { role: 'readWrite', db: 'lightcone' }] });
   await primary.run({ createUser: 'guest', pwd: PASSWORD, roles: [] });
   for (const other of servers.slice(1))
     await other.until('it has joined', (hello) => hello.secondary === true || hello.arbiterOnly === true);
+  await stage.until('all members may be elected', async () => {
+    const { config } = await primary.run({ replSetGetConfig: 1 });
+    return (await primary.run({ replSetReconfig: { ...config, version: config.version + 1, members } })).ok === 1;
+  });
   return servers;
 }

@@ -1,4 +1,4 @@
-/** The drills of MySQL and of MariaDB. Both have the same rows. */
+/** The drills of MySQL and of MariaDB. Most rows are the same for both. */
 import { type Flavour, INSERT, MysqlServer, PASSWORD, serverBinary } from './mysql-servers.ts';
 import { type DrillRow, pages, quiet, type SystemDrills, ticket } from './row.ts';
 import type { Stage } from './stage.ts';
@@ -153,6 +153,16 @@ const oddities: readonly PairRow[] = [
     },
   },
   {
+    name: 'canary-dropped',
+    situation: "somebody drops the canary's database",
+    expected: quiet(),
+    async run({ stage, source, watch }) {
+      await watch({ canary: true });
+      await stage.until('the canary writes', async () => /canary_writes_total\{.*outcome="ok"/.test(await stage.metrics()));
+      await source.sql('DROP DATABASE lightcone');
+    },
+  },
+  {
     name: 'switchover',
     situation: 'source and replica change places, as planned',
     expected: quiet(),
@@ -167,10 +177,36 @@ const oddities: readonly PairRow[] = [
   },
 ];
 
-const drillsOf = (flavour: Flavour, system: string): SystemDrills => ({
+const mariadbOnly: readonly PairRow[] = [
+  {
+    name: 'backup-holds-myisam',
+    situation: 'a write to a MyISAM table waits for a backup, while other writes commit',
+    expected: ticket('degraded', 'degraded', { says: /MyISAM/ }),
+    async run({ source, watch }) {
+      await source.sql('CREATE TABLE app.old (v INT) ENGINE = MyISAM');
+      await watch();
+      source.keepWriting();
+      await source.hold('BACKUP STAGE START', 'BACKUP STAGE BLOCK_DDL');
+      void source.sql('INSERT INTO app.old VALUES (1)').catch(() => null);
+    },
+  },
+  {
+    name: 'unlogged-replica-takes-writes',
+    situation: 'a privileged client keeps writing to a replica without a binary log',
+    expected: pages('split-brain', 'split-brain', { withinMs: 15_000, needsHistory: true }),
+    async run({ stage, flavour, source, watch }) {
+      const unlogged = await MysqlServer.start(stage, flavour, '--skip-log-bin');
+      await unlogged.follow(source);
+      await watch({ more: [unlogged] });
+      unlogged.keepWriting();
+    },
+  },
+];
+
+const drillsOf = (flavour: Flavour, system: string, own: readonly PairRow[] = []): SystemDrills => ({
   system,
   missing: () => (serverBinary(flavour) === null ? [flavour] : []),
-  rows: [...failures, ...oddities].map(({ name, run, ...row }) => ({
+  rows: [...failures, ...own, ...oddities].map(({ name, run, ...row }) => ({
     ...row,
     name: `${flavour}-${name}`,
     run: async (stage) => await run(await startPair(stage, flavour)),
@@ -178,4 +214,4 @@ const drillsOf = (flavour: Flavour, system: string): SystemDrills => ({
 });
 
 export const mysqlDrills = drillsOf('mysql', 'MySQL');
-export const mariadbDrills = drillsOf('mariadb', 'MariaDB');
+export const mariadbDrills = drillsOf('mariadb', 'MariaDB', mariadbOnly);

@@ -92,11 +92,11 @@ export class MysqlServer {
   }
 
   /** Keeps a session open until the drill ends. */
-  async hold(statement: string): Promise<void> {
+  async hold(...statements: readonly string[]): Promise<void> {
     const connection = await createConnection({ ...ADMIN, port: this.port });
     connection.on('error', () => undefined);
     this.#stage.atEnd(() => connection.destroy());
-    await connection.query(statement);
+    for (const statement of statements) await connection.query(statement);
   }
 
   /** `host`: the name under which this server knows its source. */

@@ -5,6 +5,7 @@ import type { Stage, WatchOptions } from './stage.ts';
 
 const INSERT = "INSERT INTO t VALUES ('x')";
 const CANARY_SCHEMA = 'CREATE SCHEMA lightcone AUTHORIZATION watcher';
+const WATCHER_STAYS = "EXISTS (SELECT FROM pg_stat_activity WHERE usename = 'watcher' AND backend_start < now() - interval '1.5 s')";
 const startsUnhealthy = true;
 
 function watch(
@@ -156,6 +157,17 @@ const outages: readonly DrillRow[] = [
       const [primary, standby] = await pair(stage);
       await watch(stage, [await primary.pooler(), standby]);
       await primary.kill();
+    },
+  },
+  {
+    name: 'postgres-connections-exhausted',
+    situation: "the primary turns new clients away, while the watcher's connection is open",
+    expected: pages('cannot-write', 'cannot-write', { says: /no more connections/ }),
+    async run(stage) {
+      const [primary, standby] = await pair(stage);
+      await watch(stage, [primary, standby]);
+      await primary.until(WATCHER_STAYS);
+      await primary.sql('ALTER DATABASE postgres CONNECTION LIMIT 1');
     },
   },
   {
@@ -361,6 +373,28 @@ const oddities: readonly DrillRow[] = [
       const last = await middle.standby();
       await Promise.all([middle.follow(primary, 'localhost'), last.follow(middle, 'localhost')]);
       await watch(stage, [last, middle, primary]);
+    },
+  },
+  {
+    name: 'postgres-session-ended',
+    situation: "an administrator ends the watcher's session",
+    expected: quiet(),
+    async run(stage) {
+      const primary = await PostgresServer.primary(stage);
+      await watch(stage, [primary]);
+      await primary.until(WATCHER_STAYS);
+      await primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'watcher'");
+    },
+  },
+  {
+    name: 'postgres-canary-dropped',
+    situation: "somebody drops the canary's table",
+    expected: quiet(),
+    async run(stage) {
+      const [primary, standby] = await pair(stage);
+      await watch(stage, [primary, standby], { canary: true });
+      await canaryWrites(stage);
+      await primary.sql('DROP TABLE lightcone.registers');
     },
   },
   {
