@@ -4,12 +4,14 @@
  * the watch, the watch is stopped by a signal, and later goes on where it was.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, get, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ConsensusHealth } from '../src/monitor/index.ts';
 import { loopbackPorts, managedProcesses, programPath } from '../src/nemesis/index.ts';
 import { missingPrograms, PASSWORD, PostgresServer } from '../tools/drills/table/postgres-servers.ts';
 import { Stage } from '../tools/drills/table/stage.ts';
@@ -80,9 +82,14 @@ async function watching<T>(words: readonly string[], work: (watch: ChildProcess 
   });
   const ended = new Promise<string>((resolve) => child.once('close', () => resolve('nothing')));
   try {
-    const said = await Promise.race([ended, new Promise<string>((resolve) => child.stdout.on('data', (piece) => resolve(String(piece))))]);
-    if (!said.includes('One truth')) throw new Error(`the watch does not see one truth: ${said}`);
+    let said = '';
+    child.stdout.on('data', (piece) => {
+      said += String(piece);
+    });
+    await Promise.race([ended, once(child.stdout, 'data')]);
     await sleep(WARM_MS);
+    // The first logins of all clusters may overload this machine.
+    if (!said.includes('One truth')) throw new Error(`the watch does not see one truth: ${said}`);
     return await work(child as typeof child & { readonly pid: number });
   } finally {
     child.kill('SIGCONT');
@@ -119,6 +126,9 @@ async function costOf(what: string, servers: readonly (readonly string[])[], abo
       const page = await openPage(port);
       const used = [await shareOf([pid], MEASURED_MS), megabytesOf(pid)] as const;
       page.destroy();
+      const health = (await (await fetch(`http://127.0.0.1:${port}/health/consensus`)).json()) as ConsensusHealth;
+      const other = Object.values(health.clusters).find(({ state }) => state !== 'one-truth');
+      if (other !== undefined) throw new Error(`the watch does not see one truth: ${other.output}`);
       return used;
     });
     const note = `${about}, a look a second, with the status page open, for ${MEASURED_MS / 1000} s`;

@@ -6,7 +6,7 @@ import { askJson, type Json, object } from './ask-json.ts';
 import { clockReading } from './clock-reading.ts';
 import type { ServerAddress } from './server-address.ts';
 import { silenceOf } from './silence.ts';
-import type { Answer, Link, View } from './view.ts';
+import type { Answer, Link, ReportedFault, View } from './view.ts';
 
 /** Followers are heard every second, and elect another leader after 4 s at the earliest. */
 const HEARD_NS = 3e9;
@@ -19,10 +19,25 @@ interface Told {
   readonly heard: readonly (readonly [name: string, heard: boolean])[];
 }
 
+/** Why JetStream stores nothing at this server. A server shuts it down when its disk is full, and `/varz` keeps its configuration. */
+function whyNoStorage(server: Json, { disabled, storage, config }: Json): string | null {
+  if (disabled === true)
+    return object(server.jetstream).config === undefined ? null : 'has shut down JetStream, as it does when its disk is full';
+  const limit = Number(object(config).max_storage);
+  return limit > 0 && Number(storage) >= limit ? 'has reached its limit on storage (max_file_store)' : null;
+}
+
+function faultsOf(noStorage: string | null, isAlone: boolean, { rescue }: Json): readonly ReportedFault[] {
+  const faults: ReportedFault[] = noStorage === null ? [] : [{ state: isAlone ? 'cannot-write' : 'degraded', reason: noStorage }];
+  return rescue === true ? [...faults, { state: 'degraded', reason: 'has lowered its quorum for a rescue' }] : faults;
+}
+
 function told(node: string, server: Json, stream: Json, clock: Pick<Answer, 'clock'>): Told | View {
   const name = String(server.server_name);
   const meta = object(stream.meta_cluster);
   const isAlone = object(server.cluster).name === undefined;
+  const noStorage = whyNoStorage(server, stream);
+  if (!isAlone && stream.disabled === true && noStorage !== null) return { node, silence: noStorage };
   if (!isAlone && stream.meta_cluster === undefined)
     return { node, silence: 'has no JetStream, so there is no leader to watch', cause: 'watcher' };
   const leads = isAlone || meta.leader === name;
@@ -34,6 +49,7 @@ function told(node: string, server: Json, stream: Json, clock: Pick<Answer, 'clo
   const leader = typeof meta.leader === 'string' && meta.leader !== '' ? meta.leader : null;
   const follows: Link = leader === null ? { server: null, state: 'down', reason: 'knows no leader' } : { server: leader, state: 'live' };
   const votes = 1 + heard.filter(([, is]) => is).length;
+  const quorum = Number(meta.quorum_needed ?? Math.floor(Number(meta.cluster_size ?? 1) / 2) + 1);
   return {
     node,
     name,
@@ -47,9 +63,10 @@ function told(node: string, server: Json, stream: Json, clock: Pick<Answer, 'clo
       epoch: null,
       position: 0,
       role: leads ? 'primary' : 'standby',
-      heldBack: leads && votes <= Number(meta.cluster_size ?? 1) / 2 ? 'deposed' : null,
+      heldBack: leads && votes < quorum ? 'deposed' : null,
       receives: leads || leader !== null,
       ...(leads ? { members: heard.map(([member, live]) => ({ name: member, live })) } : { follows }),
+      faults: faultsOf(noStorage, isAlone, meta),
       ...clock,
     },
   };

@@ -6,7 +6,7 @@ import { askJson, type Json, object } from './ask-json.ts';
 import { jsonView, patroniFields } from './look-at-json.ts';
 import type { ServerAddress } from './server-address.ts';
 import { silenceOf } from './silence.ts';
-import { type Answer, hasAnswered, type Link, type View } from './view.ts';
+import { type Answer, hasAnswered, type Link, type ReportedFault, type View } from './view.ts';
 
 /** A standby calls its link streaming until `wal_receiver_timeout`, so that is no proof that the other end runs. */
 const LINK_IDLE_MS = 60_000;
@@ -47,14 +47,22 @@ function linkOf(own: Json, all: readonly Json[]): Link {
   return behind >= replicas.length - senders ? live : { server: null, state: 'unknown', reason: 'may be the replica that does not stream' };
 }
 
+function faultsOf({ xlog, failsafe_mode_is_active: isFailsafe }: Json): readonly ReportedFault[] {
+  return [
+    ...(object(xlog).paused === true ? ['has paused its replay of WAL'] : []),
+    ...(isFailsafe === true ? ['is in failsafe mode: without its DCS, Patroni cannot fail over'] : []),
+  ].map((reason) => ({ state: 'degraded', reason }));
+}
+
 /** A standby cluster takes no writes by design. Its leader stands in for the primary, unless that is watched too. */
 function asStandbyLeader(view: Answer, own: Json): Answer {
   const isCutOff = showsLink(own) && own.replication_state === undefined;
+  const cutOff: ReportedFault = { state: 'degraded', reason: 'leads a standby cluster, and receives nothing from its source' };
   return {
     ...view,
     role: 'primary',
     notCompared: [{ what: 'history', reason: 'this is a standby cluster, whose source is not watched' }],
-    faults: isCutOff ? [{ state: 'degraded', reason: 'leads a standby cluster, and receives nothing from its source' }] : [],
+    faults: [...faultsOf(own), ...(isCutOff ? [cutOff] : [])],
   };
 }
 
@@ -65,7 +73,7 @@ function viewOf({ node, status: own, waits }: Told, all: readonly Json[]): View 
   const plain = jsonView(node, own, patroniFields);
   if (!hasAnswered(plain)) return plain;
   // Patroni 3.0.2 does not say its name.
-  const view = { ...plain, instance: String(own.postmaster_start_time ?? plain.instance) };
+  const view = { ...plain, instance: String(own.postmaster_start_time ?? plain.instance), faults: faultsOf(own) };
   if (view.role === 'primary') return waits ? { ...view, heldBack: 'no-synchronous-standby' } : view;
   if (own.role === 'standby_leader' && !all.some(isPrimary)) return asStandbyLeader(view, own);
   const follows = linkOf(own, all);

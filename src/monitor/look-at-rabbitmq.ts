@@ -5,7 +5,7 @@
 import { askJson, type Json, object } from './ask-json.ts';
 import type { ServerAddress } from './server-address.ts';
 import { silenceOf } from './silence.ts';
-import type { Answer, Commit, Silence, View } from './view.ts';
+import type { Answer, Commit, ReportedFault, Silence, View } from './view.ts';
 import { listed } from './words.ts';
 
 interface Told {
@@ -25,7 +25,7 @@ function commitOf(health: Json | string, name: string, members: readonly Json[])
   const own = typeof health === 'string' || !Array.isArray(health.alarms) ? [] : health.alarms.map((alarm) => object(alarm).resource);
   const has = (resource: string, field: string): boolean => own.includes(resource) || running.some((member) => member[field] === true);
   if (has('memory', 'mem_alarm')) return { can: 'no', reason: 'blocks publishers because of a memory alarm' };
-  if (has('disk', 'disk_free_alarm')) return { can: 'no', reason: 'blocks publishers because of a disk alarm' };
+  if (has('disk space', 'disk_free_alarm')) return { can: 'no', reason: 'blocks publishers because of a disk alarm' };
   const isClear = object(health).status === 'ok' || running.some((member) => member.name === name && member.mem_alarm === false);
   return isClear ? { can: 'yes' } : { can: 'unknown', reason: 'does not show whether an alarm blocks publishers' };
 }
@@ -34,7 +34,7 @@ async function lookAt(server: ServerAddress, timeoutMs: number): Promise<Told | 
   const { node, user = 'USER' } = server;
   const [about, nodes, health] = await Promise.all([
     askJson(server, '/api/overview?columns=node', timeoutMs),
-    askJson(server, '/api/nodes?columns=name,running,partitions,mem_alarm,disk_free_alarm', timeoutMs),
+    askJson(server, '/api/nodes?columns=name,running,partitions,mem_alarm,disk_free_alarm,being_drained', timeoutMs),
     askJson(server, '/api/health/checks/local-alarms', timeoutMs),
   ]);
   if (typeof about === 'string') return silenceOf(node, about);
@@ -48,11 +48,15 @@ async function lookAt(server: ServerAddress, timeoutMs: number): Promise<Told | 
 
 function viewOf(own: Told, all: readonly Told[]): Answer {
   const { node, name, members, commit } = own;
-  const apart = members.find((member) => member.name === name)?.partitions;
+  const { partitions: apart, being_drained: isDrained } = members.find((member) => member.name === name) ?? {};
   const lost = Array.isArray(apart) ? apart.map(String) : [];
   const lists = (one: Told, other: Told): boolean => one.members.some((member) => member.name === other.name);
   const isSeen = (other: string): boolean =>
     !lost.includes(other) && members.some((member) => member.name === other && member.running === true);
+  const faults: ReportedFault[] = [];
+  // Mnesia reports this when the nodes meet again after both have gone on alone.
+  if (lost.length > 0) faults.push({ state: 'contradiction', reason: `is partitioned from ${listed(lost)}, and both sides run on` });
+  if (isDrained === true) faults.push({ state: 'degraded', reason: 'is in maintenance mode, and serves no clients' });
   return {
     node,
     // A cluster has no id that survives a change of members. Nodes of which neither lists the other belong to different ones.
@@ -68,8 +72,7 @@ function viewOf(own: Told, all: readonly Told[]): Answer {
     // A node without an answer has a name that nobody knows: it is silent, which says enough.
     hears: Object.fromEntries(all.filter((other) => other.name !== name).map((other) => [other.node, isSeen(other.name)])),
     members: members.map((member) => ({ name: String(member.name), live: member.running === true })),
-    // Mnesia reports this when the nodes meet again after both have gone on alone.
-    faults: lost.length === 0 ? [] : [{ state: 'contradiction', reason: `is partitioned from ${listed(lost)}, and both sides run on` }],
+    faults,
   };
 }
 

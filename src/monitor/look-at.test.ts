@@ -67,7 +67,8 @@ it('etcd: whom a member hears, by numbers that are hexadecimal in its metrics', 
 });
 
 it('ZooKeeper: mode and last transaction; a server without a leader serves nobody', async () => {
-  const srvr = (mode: string): string => `Zookeeper version: 3.8.0\nReceived: 5\nZxid: 0x200000007\nMode: ${mode}\nNode count: 12\n`;
+  const srvr = (mode: string): string =>
+    `Zookeeper version: 3.8.0\nReceived: 5\nZxid: 0x200000007\nMode: ${mode}\nNode count: 12${mode === 'leader' ? '\r' : ''}\n`;
   const lost = 'This ZooKeeper instance is not currently serving requests\n';
   const [a, b, c] = await look('zookeeper', [await tcp(srvr('leader')), await tcp(srvr('follower')), await tcp(lost)]);
   expect([a, b]).toMatchObject([
@@ -102,7 +103,7 @@ it('NATS: a leader that hears no majority is deposed, although it does not know'
 it('RabbitMQ: nodes that do not see each other disagree, although nobody leads', async () => {
   const node = (own: string, other: string, running: boolean) => ({
     '/api/overview?columns=node': { node: own },
-    '/api/nodes?columns=name,running,partitions,mem_alarm,disk_free_alarm': [
+    '/api/nodes?columns=name,running,partitions,mem_alarm,disk_free_alarm,being_drained': [
       { name: own, running: true, partitions: [], mem_alarm: false },
       { name: other, running },
     ],
@@ -111,6 +112,33 @@ it('RabbitMQ: nodes that do not see each other disagree, although nobody leads',
     findTruth(await look('rabbitmq', [await http(node('a', 'b', true)), await http(node('b', 'a', running))]), rabbitmqWords);
   expect(await said(true)).toMatchObject({ state: 'one-truth', sentence: 'One truth: all 2 nodes see one cluster.' });
   expect(await said(false)).toMatchObject({ state: 'disagreement', sentence: expect.stringMatching(/: \S+ does not see \S+\.$/) });
+});
+
+it.each([
+  ['a disk alarm without statistics', {}, { status: 'failed', alarms: [{ resource: 'disk space' }] }, /^Cannot write.*disk alarm/],
+  ['maintenance mode', { being_drained: true }, { status: 'ok' }, /is in maintenance mode/],
+])('RabbitMQ: %s', async (_title, more, health, sentence) => {
+  const port = await http({
+    '/api/overview?columns=node': { node: 'a' },
+    '/api/nodes?columns=name,running,partitions,mem_alarm,disk_free_alarm,being_drained': [{ name: 'a', running: true, ...more }],
+    '/api/health/checks/local-alarms': health,
+  });
+  expect(findTruth(await look('rabbitmq', [port]), rabbitmqWords).sentence).toMatch(sentence);
+});
+
+const jetstream = { config: { max_storage: 100 } };
+const rescued = { meta_cluster: { leader: 'n', cluster_size: 3, quorum_needed: 1, rescue: true } };
+
+it.each([
+  ['a single server without JetStream', {}, { disabled: true }, 'one-truth'],
+  ['a single server that has shut JetStream down', { jetstream }, { disabled: true }, 'cannot-write'],
+  ['the same in a cluster', { jetstream, cluster: { name: 'c' } }, { disabled: true }, 'cannot-write'],
+  ['storage below its limit', { jetstream }, { ...jetstream, storage: 99 }, 'one-truth'],
+  ['storage at its limit', { jetstream }, { ...jetstream, storage: 100 }, 'cannot-write'],
+  ['a leader whose quorum was lowered', { jetstream, cluster: { name: 'c' } }, rescued, 'degraded'],
+])('NATS: %s', async (_title, about, jsz, state) => {
+  const port = await http({ '/varz': { server_id: 'ID', server_name: 'n', now: new Date().toISOString(), ...about }, '/jsz': jsz });
+  expect(findTruth(await look('nats', [port])).state).toBe(state);
 });
 
 it("Patroni, and a service of one's own that says in JSON whether it leads", async () => {
@@ -141,6 +169,9 @@ it('Patroni: the remembered role of a stopped PostgreSQL makes no primary, and a
   expect(await said(primary, primary)).toMatch(/^One truth/);
   expect(await said(primary, replica)).toMatch(/follows nobody\.$/);
   expect(await said({ ...primary, replication: [{ state: 'streaming' }] }, replica)).toMatch(/1 standby agrees\.$/);
+  const paused = { ...replica, replication_state: 'streaming', xlog: { replayed_location: 9, paused: true } };
+  expect(await said(primary, paused)).toMatch(/has paused its replay of WAL/);
+  expect(await said({ ...primary, failsafe_mode_is_active: true })).toMatch(/is in failsafe mode/);
   expect(await said({ ...replica, cluster_unlocked: true })).toBe('Nobody leads: every server is a standby.');
 });
 

@@ -18,6 +18,13 @@ const blocked: readonly (readonly [state: RegExp, reason: string])[] = [
 /** MariaDB 12 has further values than ON. */
 export const isReadOnly = ({ values }: MysqlStatus): boolean => values.read_only !== 'OFF';
 
+const lacksReplicas = ({ values }: MysqlStatus): boolean =>
+  values.rpl_semi_sync_source_status === 'ON' &&
+  Number(values.rpl_semi_sync_source_clients) < Number(values.rpl_semi_sync_source_wait_for_replica_count ?? 1);
+
+/** Without this setting commits go on, although MariaDB may keep its status `ON`. */
+const waitsForAbsent = ({ values }: MysqlStatus): boolean => values.rpl_semi_sync_source_wait_no_replica !== 'OFF';
+
 export function commitOf(status: MysqlStatus, backupWait: BackupWait | null): Commit {
   const { values, waiting, isMariadb } = status;
   const no = (reason: string): Commit => ({ can: 'no', reason });
@@ -26,9 +33,7 @@ export function commitOf(status: MysqlStatus, backupWait: BackupWait | null): Co
     return no('has opened InnoDB read-only');
   if ((values.transaction_read_only ?? values.tx_read_only) === 'ON') return no('starts every session read-only (transaction_read_only)');
   if (values.offline_mode === 'ON') return no('is in offline_mode');
-  const needed = Number(values.rpl_semi_sync_source_wait_for_replica_count ?? 1);
-  const lacksReplicas = values.rpl_semi_sync_source_status === 'ON' && Number(values.rpl_semi_sync_source_clients) < needed;
-  if (lacksReplicas && Number(values.rpl_semi_sync_source_timeout) > LONG_WAIT_MS) return no(SEMI_SYNC);
+  if (lacksReplicas(status) && waitsForAbsent(status) && Number(values.rpl_semi_sync_source_timeout) > LONG_WAIT_MS) return no(SEMI_SYNC);
   if (waiting === null) return { can: 'unknown', reason: 'does not show what its statements wait for' };
   // In MariaDB a global read lock shows as the backup lock. In MySQL that one only holds up changes of the schema.
   if (backupWait === 'all') return no('holds writes back with a global read lock');
@@ -40,8 +45,9 @@ export function commitOf(status: MysqlStatus, backupWait: BackupWait | null): Co
   return isSlow ? { can: 'unknown', reason: 'has commits that have not ended after 3 s' } : { can: 'yes' };
 }
 
-export function sourceFaults({ values }: MysqlStatus, backupWait: BackupWait | null): readonly ReportedFault[] {
-  const hasFallenBack = values.rpl_semi_sync_source_enabled === 'ON' && values.rpl_semi_sync_source_status === 'OFF';
+export function sourceFaults(status: MysqlStatus, backupWait: BackupWait | null): readonly ReportedFault[] {
+  const { rpl_semi_sync_source_enabled: isWanted, rpl_semi_sync_source_status: isUsed } = status.values;
+  const hasFallenBack = isWanted === 'ON' && (isUsed === 'OFF' || (lacksReplicas(status) && !waitsForAbsent(status)));
   return [
     ...(hasFallenBack ? ['has fallen back from semi-synchronous to asynchronous replication'] : []),
     ...(backupWait === 'some' ? ['commits, but has writes to MyISAM or Aria tables that wait for a backup'] : []),

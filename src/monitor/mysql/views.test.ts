@@ -88,6 +88,11 @@ describe('MySQL', () => {
     ['every server read-only', [readOnly, replica], 'cannot-write'],
     ['a missing semi-synchronous replica', [{ values: { ...semiSync, rpl_semi_sync_source_timeout: '3600000' } }], 'cannot-write'],
     ['the same with the default time-out', [{ values: { ...semiSync, rpl_semi_sync_source_timeout: '10000' } }], 'one-truth'],
+    [
+      'the same where commits do not wait for absent replicas',
+      [{ values: { ...semiSync, rpl_semi_sync_source_timeout: '3600000', rpl_semi_sync_source_wait_no_replica: 'OFF' } }],
+      'degraded',
+    ],
     ['the fall-back to asynchronous', [{ values: { ...semiSync, rpl_semi_sync_source_status: 'OFF' } }], 'degraded'],
     ['a change of the schema that waits for a backup', [{ waiting: ['Waiting for backup lock'] }], 'one-truth'],
     ['commits that do not end', [{ waiting: ['waiting for handler commit'] }], 'unverified'],

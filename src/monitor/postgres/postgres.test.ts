@@ -86,6 +86,15 @@ it.each<[string, Parameters<typeof sentence>[0], RegExp]>([
     { a: {}, b: { isStandby: true, restoresOnly: true } },
     /^Not known: b:5432 restores WAL/,
   ],
+  [
+    'a subscriber of a standby is no second cluster',
+    {
+      a: { senders: [sender()] },
+      b: { ...streamsFrom('a'), logicalSlots: ['s'] },
+      c: { cluster: '8', subscriptions: [{ name: 's', slot: 's', isRunning: true }] },
+    },
+    /^One truth: a:5432 /,
+  ],
   ['backups are no members', { a: { senders: [sender({ state: 'backup' }), sender({ name: 'pg_receivewal' })] } }, /is the primary\.$/],
   [
     'of two servers that subscribe to each other, the first is the primary',

@@ -67,7 +67,7 @@ export interface Status {
 }
 
 /** A setting of the role or the session hides the server's. So does one of the database `postgres`, which applications do not use. */
-const serverSetting = (name: string): string => `(SELECT setting FROM pg_settings WHERE name = '${name}'
+const serverSetting = (name: string): string => `(SELECT setting FROM settings WHERE name = '${name}'
   AND source NOT IN ('user', 'database user', 'client', 'session') AND (source <> 'database' OR current_database() <> 'postgres'))`;
 
 /** Whether ALTER DATABASE has made every database of applications read-only. `postgres` counts as one only if there is no other. */
@@ -79,12 +79,21 @@ const ALL_DATABASES_READ_ONLY = `(SELECT coalesce(bool_and(read_only) FILTER (WH
 /** One keyword of a connection string. Only that is selected, because the string may hold a password. */
 const keyword = (conninfo: string, name: string): string => `substring(${conninfo} FROM '(?:^| )${name}=''?([^ '']+)')`;
 
+/** `primary_conninfo` may also be a URI, or name its host by `hostaddr`. */
+const URI = '^postgres(?:ql)?://(?:[^@/]*@|(?![^/]*@))';
+const HOST = '[[][0-9a-fA-F:.]+]|[^]@/?:,[]+';
+const SOURCE = `coalesce(substring(conninfo FROM '${URI}(${HOST})(?:[/?:,]|$)'), ${keyword('conninfo', 'host')}, ${keyword('conninfo', 'hostaddr')})
+  || ':' || coalesce(substring(conninfo FROM '${URI}(?:${HOST}):([0-9]+)(?:[/?,]|$)'), ${keyword('conninfo', 'port')}, '5432')`;
+
 /**
  * A standby that streams is on the timeline that it receives. Otherwise the control file gives a lower bound, which is corrected
  * below. `pg_last_wal_replay_lsn()` is also set after crash recovery, but `pg_last_wal_receive_lsn()` only after streaming.
+ * `pg_settings` is read once, because each reading formats all settings.
  */
-const STATUS = `WITH own AS (SELECT pg_is_in_recovery() AS standby, pg_has_role(current_user, 'pg_read_all_stats', 'USAGE') AS sees,
-  (SELECT setting FROM pg_settings WHERE name = 'primary_conninfo') AS conninfo)
+const STATUS = `WITH settings AS (SELECT name, setting, source FROM pg_settings WHERE name IN
+    ('primary_conninfo', 'restore_command', 'recovery_min_apply_delay', 'default_transaction_read_only', 'synchronous_commit')),
+  own AS (SELECT pg_is_in_recovery() AS standby, pg_has_role(current_user, 'pg_read_all_stats', 'USAGE') AS sees,
+  (SELECT setting FROM settings WHERE name = 'primary_conninfo') AS conninfo)
 SELECT row_to_json(status) FROM (SELECT
   (SELECT system_identifier::text FROM pg_control_system()) AS cluster,
   extract(epoch FROM pg_postmaster_start_time())::text AS started,
@@ -100,10 +109,10 @@ SELECT row_to_json(status) FROM (SELECT
       coalesce(${keyword('r.conninfo', 'application_name')}, ${keyword('r.conninfo', 'fallback_application_name')}) AS name,
       round(1000 * extract(epoch FROM clock_timestamp() - last_msg_receipt_time)) AS "idleMs"
     FROM pg_stat_wal_receiver r) receiver) AS receiver,
-  ${keyword('conninfo', 'host')} || ':' || coalesce(${keyword('conninfo', 'port')}, '5432') AS source,
-  coalesce(conninfo = '' AND (SELECT setting FROM pg_settings WHERE name = 'restore_command') <> '', false) AS "restoresOnly",
+  ${SOURCE} AS source,
+  coalesce(conninfo = '' AND (SELECT setting FROM settings WHERE name = 'restore_command') <> '', false) AS "restoresOnly",
   CASE WHEN standby THEN pg_is_wal_replay_paused() ELSE false END AS "isPaused",
-  coalesce((SELECT setting::bigint FROM pg_settings WHERE name = 'recovery_min_apply_delay'), 0) AS "delayMs",
+  coalesce((SELECT setting::bigint FROM settings WHERE name = 'recovery_min_apply_delay'), 0) AS "delayMs",
   (SELECT coalesce(json_agg(sender), '[]') FROM (SELECT application_name AS name, host(client_addr) AS client, state, sync_state AS sync,
       slot_name AS slot, coalesce(slot_type = 'logical', false) AS "isLogical"
     FROM pg_stat_replication LEFT JOIN pg_replication_slots ON active_pid = pid) sender) AS senders,
@@ -113,7 +122,7 @@ SELECT row_to_json(status) FROM (SELECT
     FROM pg_subscription s) subscription) AS subscriptions,
   current_setting('synchronous_standby_names') AS "synchronousNames",
   current_setting('synchronous_standby_names') <> '' AND EXISTS (SELECT FROM pg_stat_activity
-    WHERE wait_event = 'SyncRep' AND query_start < clock_timestamp() - interval '2 seconds') AS "commitsHang",
+    WHERE wait_event_type = 'IPC' AND wait_event = 'SyncRep' AND query_start < clock_timestamp() - interval '2 seconds') AS "commitsHang",
   (SELECT max(age(datfrozenxid)) FROM pg_database) AS "oldestXidAge",
   CASE WHEN ${ALL_DATABASES_READ_ONLY} THEN 'on' ELSE ${serverSetting('default_transaction_read_only')} END AS "readOnly",
   ${serverSetting('synchronous_commit')} AS "synchronousCommit",

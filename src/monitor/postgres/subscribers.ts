@@ -16,13 +16,15 @@ export class Subscribers {
   /** The link of each subscriber to its publisher, by `node`. The physical standbys of a subscriber have null. */
   among(reporters: readonly Reporter[]): ReadonlyMap<string, Link | null> {
     const links = new Map<string, Link | null>();
+    // A standby can publish since PostgreSQL 16. Since 17 it may also have mere copies of its primary's slots.
+    const primariesFirst = reporters.toSorted((a, b) => Number(a.status.isStandby) - Number(b.status.isStandby));
     // Of two servers that subscribe to each other, the one that is named first counts as the primary.
     for (const { node, status } of reporters.toReversed()) {
       const hasSlot = (other: Reporter, slot: string | null): boolean => slot !== null && other.status.logicalSlots.includes(slot);
-      const publisher = reporters.find(
+      const publisher = primariesFirst.find(
         (other) =>
           other.node !== node &&
-          !other.status.isStandby &&
+          !(other.status.isStandby && other.status.cluster === status.cluster) &&
           this.#known.get(other.node)?.publisher !== node &&
           status.subscriptions.some(({ slot }) => hasSlot(other, slot)),
       );

@@ -7,7 +7,7 @@ import { Wire } from '../wire.ts';
 
 const SERVED = /^Mode: ([\w-]+)/m;
 const ZXID = /^Zxid: 0x([0-9a-f]+)/m;
-const END = /^Node count: \d+\n|not currently serving requests/m;
+const END = /^Node count: \d+\r?\n|not currently serving requests/m;
 
 function zxidIn(text: string): number | null {
   const zxid = ZXID.exec(text)?.[1];

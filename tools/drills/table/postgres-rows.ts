@@ -298,6 +298,16 @@ const brokenReplicas: readonly DrillRow[] = [
     },
   },
   {
+    name: 'postgres-replication-login-fails',
+    situation: "a standby's `primary_conninfo` is a URI with a wrong password",
+    expected: ticket('replica-detached', 'replica-detached', { says: /does not stream from 127\.0\.0\.1:\d+/ }),
+    async run(stage) {
+      const [primary, standby] = await pair(stage);
+      await watch(stage, [primary, standby]);
+      await standby.set('primary_conninfo', `postgresql://nobody:wrong@${primary.node}/postgres`);
+    },
+  },
+  {
     name: 'postgres-standby-dead',
     situation: 'an asynchronous standby is killed',
     expected: ticket('server-silent', 'silence'),
