@@ -1,15 +1,15 @@
 /**
  * Records of a replica in one file (`file-format.ts`). A snapshot is written beside the file and then takes its place. A damaged
- * file is refused and left as it is. A second process that opens the file is refused (`file-lock.ts`).
+ * file is refused and left as it is. A second process that opens the file is refused (`../file-lock`).
  */
 import { existsSync, statSync, writeSync } from 'node:fs';
 import { type FileHandle, open, readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { LightconeError } from '../core/index.ts';
+import { FileLock } from '../file-lock/index.ts';
 import { keepDamaged, replaceFile, resolveLinks, syncFolderOf } from './durable-files.ts';
 import { isDiskFull, logError, storageError } from './errors.ts';
 import { frame, HEADER, header, parseFile } from './file-format.ts';
-import { FileLock } from './file-lock.ts';
 import type { Storage } from './saved-replica.ts';
 
 interface FileOptions {

@@ -4,6 +4,7 @@
  * Linux lets us check in /proc. Where that is impossible (another container or machine, another system), the holder's heartbeat
  * decides. A holder that stalls may lose the lock, so it calls `check` around each write.
  */
+import { randomUUID } from 'node:crypto';
 import {
   type BigIntStats,
   closeSync,
@@ -18,7 +19,6 @@ import {
 } from 'node:fs';
 import { hostname } from 'node:os';
 import { LightconeError } from '../core/index.ts';
-import { randomName } from './connects.ts';
 
 const HEARTBEAT_MS = 1000;
 const POLL_MS = 100;
@@ -133,7 +133,7 @@ export class FileLock {
     this.wasTakenOver = wasTakenOver;
     this.#dataPath = dataPath;
     this.#path = path;
-    this.#holder = { token: randomName(), pid: process.pid, fd: openSync(path, 'wx'), scope: pidScope().scope };
+    this.#holder = { token: randomUUID(), pid: process.pid, fd: openSync(path, 'wx'), scope: pidScope().scope };
     try {
       this.#beat();
     } catch (error) {
