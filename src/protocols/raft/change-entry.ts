@@ -13,7 +13,8 @@ export function changeEntry(term: number, kind: EntryKind, change: MembershipCha
 }
 
 function changeValue(change: MembershipChange): Value {
-  return { transition: change.transition, changes: change.changes.map(({ type, node }) => ({ type, node })) };
+  const value = { transition: change.transition, changes: change.changes.map(({ type, node }) => ({ type, node })) };
+  return change.context === undefined ? value : { ...value, context: change.context };
 }
 
 export function changeOf(entry: Entry): MembershipChange {
@@ -30,7 +31,7 @@ const transitions: readonly string[] = ['auto', 'implicit', 'explicit'];
 
 /** Reads a membership change as a client gave it. Returns null if it is not one. */
 export function parseChange(value: { readonly [key: string]: Value }): MembershipChange | null {
-  const { transition = 'auto', changes } = value;
+  const { transition = 'auto', changes, context } = value;
   if (typeof transition !== 'string' || !transitions.includes(transition) || !Array.isArray(changes)) return null;
   const parsed = [];
   for (const item of changes as readonly Value[]) {
@@ -40,5 +41,6 @@ export function parseChange(value: { readonly [key: string]: Value }): Membershi
     if (typeof node !== 'number' || !Number.isSafeInteger(node) || node < 1) return null;
     parsed.push({ type: type as MembershipChange['changes'][number]['type'], node: node as NodeId });
   }
-  return { transition: transition as MembershipChange['transition'], changes: parsed };
+  const change = { transition: transition as MembershipChange['transition'], changes: parsed };
+  return context === undefined ? change : { ...change, context };
 }

@@ -3,7 +3,7 @@
  * through a joint configuration, in which two majorities must agree (4.3). All functions are pure. A learner that is
  * still a voter of the outgoing half waits in `learnersNext` until the group leaves the joint configuration.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId, Value } from '../../core/index.ts';
 
 /** A configuration of the group. All lists are ascending. `outgoing` is empty unless the configuration is joint. */
 export interface Configuration {
@@ -46,6 +46,8 @@ export interface MembershipChange {
   readonly transition: Transition;
   /** The changes. Empty with `auto`: leave the joint configuration. */
   readonly changes: readonly MemberChange[];
+  /** Data of the application that travels in the same log entry, such as the address of a new member. */
+  readonly context?: Value;
 }
 
 /** The reason for refusing a change, in the words of etcd's test cases. */
