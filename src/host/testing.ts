@@ -15,3 +15,4 @@ export async function withFailingDisk<T>(run: () => Promise<T>): Promise<T> {
     syncBuiltinESMExports();
   }
 }
+export { SimulatedDisk } from './testing-disk.ts';
