@@ -1,4 +1,5 @@
 /** What a member needs from its owner, and what it reports. */
+import type { Files } from '../../host/index.ts';
 
 /** The replicated state. All members call `apply` with the same commands in the same order. */
 export interface MemberMachine<Result> {
@@ -61,6 +62,10 @@ export interface MemberOptions<Result> {
   readonly requestTimeoutMs?: number | undefined;
   /** The least growth of the log between two snapshots. Default: 16 MB. */
   readonly snapshotAfterBytes?: number | undefined;
+  /** The size of a log segment. Default: 8 MB. */
+  readonly segmentBytes?: number | undefined;
+  /** Replaces the file system, for tests. The folder is then not locked. */
+  readonly files?: Files | undefined;
   /** 0: there is none. Never called before `open` has returned. */
   onLeader(leader: number): void;
   /** This member was removed from the cluster, and has stopped. */

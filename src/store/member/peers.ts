@@ -1,0 +1,298 @@
+/**
+ * The connections to the other members. Either side dials while there is none, and both send on the same one, so a member can
+ * answer a leader whose address it does not know yet. A connection counts only after both hellos and the peer's first status.
+ * Frames to a peer without a connection are dropped: Raft repeats what matters.
+ */
+import net from 'node:net';
+import { LightconeError, type Reader, type Writer } from '../../core/index.ts';
+import { Connection, type FrameHandler, frameKinds } from './connection.ts';
+import type { MemberTls } from './contract.ts';
+import { type Hello, helloSchema, helloTo, judgeHello, type Refusal, refusalSchema, removal } from './handshake.ts';
+import { findMember, type PeerAddress, parsePeerUrl, type Roster } from './roster.ts';
+import type { MemberStorage } from './storage.ts';
+
+export interface PeerEvents {
+  roster(): Roster;
+  /** An exception ends the connection. */
+  frame(from: number, kind: number, body: Reader): void;
+  connected(id: number): void;
+  /** Returns the handler of a connection that brings a snapshot. */
+  snapshotConnection(from: number, connection: Connection): FrameHandler;
+  removed(): void;
+  staleFolder(why: string): void;
+  log(line: string): void;
+}
+
+/** A tick is a tenth of the election time-out. */
+const STATUS_EVERY_TICKS = 5;
+const SILENT_TICKS = 50;
+const MAX_REDIAL_TICKS = 5;
+const MAX_CONNECTIONS = 256;
+const MAX_LOGGED_PROBLEMS = 64;
+const RELOG_AFTER_MS = 60_000;
+const QUIET_ERRORS: readonly unknown[] = ['ECONNREFUSED', 'ECONNRESET', 'EPIPE'];
+
+class Peer {
+  /** The one that the member with the lower id dialled comes first. Frames are sent on the first. */
+  connections: Connection[] = [];
+  dialling: Connection | null = null;
+  failedDials = 0;
+  dialAtTick = 0;
+  heardAtMs = Number.NEGATIVE_INFINITY;
+  diskFull = false;
+  /** The own durable writes that it was last told. */
+  toldWrites = -1;
+}
+
+export class Peers {
+  /** Set before `listen`'s connections are served. */
+  #storage!: MemberStorage;
+  #events!: PeerEvents;
+  readonly #server: net.Server;
+  readonly #connect: (address: PeerAddress) => net.Socket;
+  readonly #peers = new Map<number, Peer>();
+  readonly #connections = new Set<Connection>();
+  /** Includes those in a TLS handshake. */
+  readonly #sockets = new Set<net.Socket>();
+  readonly #logged = new Map<string, number>();
+  #ticks = 0;
+  #running = false;
+
+  private constructor(server: net.Server, connect: (address: PeerAddress) => net.Socket, event: string) {
+    this.#server = server;
+    this.#connect = connect;
+    server.maxConnections = MAX_CONNECTIONS;
+    server.on('connection', (socket) => {
+      this.#sockets.add(socket);
+      socket.on('close', () => this.#sockets.delete(socket));
+    });
+    server.on(event, (socket: net.Socket) => (this.#running ? this.#accept(socket) : socket.destroy()));
+    server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: net.Socket) => {
+      if (this.#running) this.#report(`refused a peer without a valid certificate (${error.code ?? error.message})`);
+      socket.destroy();
+    });
+  }
+
+  /** Connections are turned away until `start`. */
+  static async listen(address: PeerAddress, credentials: MemberTls | undefined): Promise<Peers> {
+    let peers: Peers;
+    if (credentials === undefined) peers = new Peers(net.createServer(), (to) => net.connect(to), 'connection');
+    else {
+      const tls = await import('node:tls');
+      const secureContext = tls.createSecureContext(credentials);
+      const server = tls.createServer({ ...credentials, requestCert: true, rejectUnauthorized: true, handshakeTimeout: 5000 });
+      peers = new Peers(server, (to) => tls.connect({ ...to, secureContext, rejectUnauthorized: true }), 'secureConnection');
+    }
+    await new Promise<void>((resolve, reject) => {
+      // Later errors are failed accepts, which the peer repeats.
+      peers.#server.on('error', (error: NodeJS.ErrnoException) => {
+        const text = `cannot listen for peers on ${address.host}:${address.port} (${error.code}): choose another address`;
+        reject(new LightconeError('LC_ENVIRONMENT', text, { ...address }, error));
+      });
+      peers.#server.listen(address, resolve);
+    });
+    return peers;
+  }
+
+  get port(): number {
+    return (this.#server.address() as net.AddressInfo).port;
+  }
+
+  start(storage: MemberStorage, events: PeerEvents): void {
+    this.#storage = storage;
+    this.#events = events;
+    this.#running = true;
+    this.tick();
+  }
+
+  isConnected(id: number): boolean {
+    return (this.#peers.get(id)?.connections.length ?? 0) > 0;
+  }
+
+  /** Whether the peer has accepted this member since it started. */
+  hasMet(id: number): boolean {
+    return this.heardAtMs(id) > Number.NEGATIVE_INFINITY;
+  }
+
+  heardAtMs(id: number): number {
+    return this.#peers.get(id)?.heardAtMs ?? Number.NEGATIVE_INFINITY;
+  }
+
+  hasFullDisk(id: number): boolean {
+    return this.#peers.get(id)?.diskFull ?? false;
+  }
+
+  /** Returns false if the frame was certainly not sent. */
+  send(to: number, kind: number, writeBody: (w: Writer) => void): boolean {
+    const peer = this.#peers.get(to);
+    const connection = peer?.connections[0];
+    if (peer === undefined || connection === undefined) return false;
+    // Before any vote or acknowledgement, the peer hears of the write that made it durable.
+    if (peer.toldWrites !== this.#storage.writes) this.#sendStatus(connection);
+    peer.toldWrites = this.#storage.writes;
+    return connection.send(kind, writeBody);
+  }
+
+  tick(): void {
+    this.#ticks++;
+    for (const connection of this.#connections) {
+      if (++connection.idleTicks > SILENT_TICKS) connection.destroy();
+      else if (connection.established && this.#ticks % STATUS_EVERY_TICKS === 0) this.#sendStatus(connection);
+    }
+    const { members, removed } = this.#events.roster();
+    for (const { id } of members) {
+      if (id === this.#storage.identity.id) continue;
+      const peer = this.#peer(id);
+      if (peer.connections.length > 0 || peer.dialling?.open || this.#ticks < peer.dialAtTick) continue;
+      peer.dialAtTick = this.#ticks + Math.min(++peer.failedDials, MAX_REDIAL_TICKS);
+      peer.dialling = this.#dial(id, null);
+    }
+    for (const id of removed) {
+      for (const connection of this.#peers.get(id)?.connections ?? []) this.#refuse(connection, removal(id));
+      this.#peers.delete(id);
+    }
+  }
+
+  /** Opens a connection of its own for a snapshot. It rejects if that ends before it is established. */
+  dialForSnapshot(to: number, handler: FrameHandler): Promise<Connection> {
+    return new Promise((resolve, reject) => {
+      const closed = (problem: Error | null): void => reject(problem ?? new Error('no connection'));
+      const established = (connection: Connection): FrameHandler => {
+        resolve(connection);
+        return handler;
+      };
+      if (!this.#running || this.#dial(to, { established, closed }) === null) closed(null);
+    });
+  }
+
+  close(): void {
+    this.#running = false;
+    this.#server.close();
+    for (const connection of this.#connections) connection.flush();
+    for (const connection of this.#connections) connection.destroy();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #peer(id: number): Peer {
+    const peer = this.#peers.get(id) ?? new Peer();
+    this.#peers.set(id, peer);
+    return peer;
+  }
+
+  #sendStatus(connection: Connection): void {
+    connection.send(frameKinds.status, (w) => {
+      w.uint(this.#storage.writes);
+      w.bool(this.#storage.log.full);
+    });
+  }
+
+  #sendHello(connection: Connection, to: number, snapshot: boolean): void {
+    connection.send(frameKinds.hello, (w) => helloSchema.write(w, helloTo(to, this.#storage, snapshot)));
+  }
+
+  #refuse(connection: Connection, refusal: Refusal): void {
+    connection.send(frameKinds.refusal, (w) => refusalSchema.write(w, refusal));
+    connection.end();
+  }
+
+  #accept(socket: net.Socket): void {
+    this.#open(socket, socket.remoteAddress ?? 'an unknown address', false, null);
+  }
+
+  #dial(id: number, transfer: Transfer | null): Connection | null {
+    const url = findMember(this.#events.roster(), id)?.peerUrl ?? '';
+    const address = parsePeerUrl(url);
+    if (address === null) return null;
+    const connection = this.#open(this.#connect(address), url, true, transfer);
+    this.#sendHello(connection, id, transfer !== null);
+    return connection;
+  }
+
+  #open(socket: net.Socket, where: string, dialled: boolean, transfer: Transfer | null): Connection {
+    let hello: Hello | null = null;
+    let handler: FrameHandler | null = null;
+    const frame = (kind: number, body: Reader): void => {
+      if (kind === frameKinds.refusal) this.#refused(connection, where, refusalSchema.read(body), dialled || hello !== null);
+      else if (hello === null) {
+        if (kind !== frameKinds.hello) throw new Error('it did not start with a hello');
+        hello = helloSchema.read(body);
+        this.#greeted(connection, where, hello, dialled);
+      } else if (kind === frameKinds.status) {
+        const peer = this.#peer(hello.from);
+        this.#storage.notePeerProgress({ member: hello.from, folderId: hello.folderId, writes: body.uint() });
+        peer.diskFull = body.bool();
+        peer.heardAtMs = performance.now();
+        if (handler !== null) return;
+        connection.established = true;
+        if (!hello.snapshot) handler = this.#link(connection, hello.from, dialled);
+        else handler = transfer?.established(connection) ?? this.#events.snapshotConnection(hello.from, connection);
+      } else if (handler === null) throw new Error('it sent a frame before its status');
+      else handler.frame(kind, body);
+    };
+    const closed = (problem: Error | null): void => {
+      this.#connections.delete(connection);
+      if (problem !== null && !QUIET_ERRORS.includes((problem as NodeJS.ErrnoException).code))
+        this.#report(`closed the peer connection with ${where}: ${problem.message}`);
+      (handler ?? transfer)?.closed(problem);
+    };
+    const connection: Connection = new Connection(socket, { frame, closed });
+    this.#connections.add(connection);
+    return connection;
+  }
+
+  #greeted(connection: Connection, where: string, hello: Hello, dialled: boolean): void {
+    const verdict = judgeHello(hello, this.#storage, this.#events.roster());
+    if (verdict.kind === 'own-folder-is-stale') {
+      connection.destroy();
+      this.#events.staleFolder(verdict.text);
+      return;
+    }
+    if (!dialled && (verdict.kind === 'accept' || verdict.greet)) this.#sendHello(connection, hello.from, hello.snapshot);
+    if (verdict.kind === 'accept') this.#sendStatus(connection);
+    else {
+      this.#report(`refused the peer at ${where}: ${verdict.refusal.text}`);
+      this.#refuse(connection, verdict.refusal);
+    }
+  }
+
+  /** `believed`: the sender has checked the cluster id of this member. */
+  #refused(connection: Connection, where: string, { removed, text }: Refusal, believed: boolean): void {
+    connection.destroy();
+    if (removed && believed) this.#events.removed();
+    else this.#report(`the peer at ${where} refused this member: ${text}`);
+  }
+
+  #link(connection: Connection, id: number, dialled: boolean): FrameHandler {
+    const peer = this.#peer(id);
+    // Of two in the same direction, the older one is probably dead.
+    const preferred = dialled === this.#storage.identity.id < id;
+    peer.connections = preferred ? [connection, ...peer.connections] : [...peer.connections, connection];
+    peer.failedDials = 0;
+    peer.dialAtTick = 0;
+    process.nextTick(() => this.#running && this.#events.connected(id));
+    return {
+      frame: (kind, body) => {
+        peer.heardAtMs = performance.now();
+        this.#events.frame(id, kind, body);
+      },
+      closed: () => {
+        peer.connections = peer.connections.filter((other) => other !== connection);
+      },
+    };
+  }
+
+  /** A peer that is refused keeps dialling, so each line is logged once a minute. */
+  #report(problem: string): void {
+    const line = problem.replace(/\p{Cc}/gu, ' ').slice(0, 400);
+    const nowMs = performance.now();
+    for (const [old, atMs] of this.#logged) if (nowMs - atMs > RELOG_AFTER_MS) this.#logged.delete(old);
+    if (this.#logged.has(line) || this.#logged.size >= MAX_LOGGED_PROBLEMS) return;
+    this.#logged.set(line, nowMs);
+    this.#events.log(line);
+  }
+}
+
+interface Transfer {
+  established(connection: Connection): FrameHandler;
+  closed(problem: Error | null): void;
+}
