@@ -20,7 +20,7 @@ import {
 import { applyChange, type Roster, type RosterChange, rosterOf } from './roster.ts';
 
 export class MemberRaft extends Raft {
-  /** False while this member may have forgotten votes or entries. It then takes no part in elections. */
+  /** False while this member may have forgotten votes or entries. It then takes no part in elections. Not state: the member sets it. */
   mayVote = true;
 
   /** Unlike the `compact` request, this neither drops entries nor rewrites the log. */
