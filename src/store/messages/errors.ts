@@ -53,6 +53,7 @@ export const etcdErrors = {
   memberNotFound: status('NOT_FOUND', 'member not found'),
   notLearner: status('FAILED_PRECONDITION', 'can only promote a learner member'),
   learnerNotReady: status('FAILED_PRECONDITION', 'can only promote a learner member which is in sync with leader'),
+  tooManyLearners: status('FAILED_PRECONDITION', 'too many learner members in cluster'),
   notSupportedForLearner: status('FAILED_PRECONDITION', 'rpc not supported for learner'),
   notLeader: status('FAILED_PRECONDITION', 'not leader'),
   badLeaderTransferee: status('FAILED_PRECONDITION', 'bad leader transferee'),

@@ -66,16 +66,15 @@ export class Keyspace {
     if (version.mod_revision >= this.compacted) this.#history.push(version);
   }
 
-  /** The revision from which on everything is known, if `revision` itself is not; else 0. */
-  forgottenUntil(revision: number): number {
-    if (revision < this.compacted) return this.compacted;
+  /** The end of the gap that `revision` is in, or 0. */
+  gapEnd(revision: number): number {
     return this.gaps.find(({ after, before }) => revision > after && revision < before)?.before ?? 0;
   }
 
   /** A revision of 0 or less means the current one. */
   checkReadable(revision: number): ErrorStatus | null {
     if (revision > this.revision) return etcdErrors.futureRevision;
-    return revision > 0 && this.forgottenUntil(revision) > 0 ? etcdErrors.compacted : null;
+    return revision > 0 && (revision < this.compacted || this.gapEnd(revision) > 0) ? etcdErrors.compacted : null;
   }
 
   #historyPosition(revision: number): number {

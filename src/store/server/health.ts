@@ -1,0 +1,71 @@
+/** The pages for health checks: `/livez`, `/readyz`, `/health/consensus`, and etcd's `/health` and `/version`. */
+import { alarmName, ETCD_VERSION } from './maintenance-service.ts';
+import type { ReplicatedStore } from './replicated-store.ts';
+import type { Page } from './routes.ts';
+
+/** Kubernetes gives a probe one second by default. */
+const PROBE_TIMEOUT_MS = 900;
+
+const textPage = (status: number, text: string): Page => ({ status, contentType: 'text/plain; charset=utf-8', body: `${text}\n` });
+const jsonPage = (status: number, value: unknown): Page => ({ status, contentType: 'application/json', body: JSON.stringify(value) });
+
+/** Why a linearizable read fails now, or null. A leader that is merely believed in is no evidence. */
+function checkRead({ member }: ReplicatedStore): Promise<string | null> {
+  if (member.leader === 0) return Promise.resolve('there is no leader');
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, PROBE_TIMEOUT_MS, `a quorum did not confirm a read within ${PROBE_TIMEOUT_MS} ms`);
+    member.barrier((error) => {
+      clearTimeout(timer);
+      resolve(error?.message ?? null);
+    });
+  });
+}
+
+/** Everything that keeps this member from serving reads and writes. */
+async function findProblems(store: ReplicatedStore, electionTimeoutMs: number): Promise<string[]> {
+  const read = await checkRead(store);
+  const { diskFull, pendingFsyncMs } = store.member.stats;
+  return [
+    ...(read === null ? [] : [read]),
+    ...(diskFull ? ['the disk is full'] : []),
+    ...(pendingFsyncMs > electionTimeoutMs ? [`a write to the disk has taken ${Math.round(pendingFsyncMs)} ms so far`] : []),
+    ...store.state.alarms.map(({ memberID, alarm }) => `member ${memberID} raised the alarm ${alarmName(alarm)}`),
+  ];
+}
+
+export function healthPages(store: ReplicatedStore, electionTimeoutMs: number): [string, () => Page | Promise<Page>][] {
+  const { member } = store;
+  const ready = async (): Promise<Page> => {
+    const problem = await checkRead(store);
+    return textPage(problem === null ? 200 : 503, problem ?? 'ok');
+  };
+  const etcdHealth = async (): Promise<Page> => {
+    const problems = await findProblems(store, electionTimeoutMs);
+    return jsonPage(problems.length === 0 ? 200 : 503, { health: String(problems.length === 0), reason: problems.join('; ') });
+  };
+  const consensus = async (): Promise<Page> => {
+    const problems = await findProblems(store, electionTimeoutMs);
+    const { peers } = member.stats;
+    return jsonPage(problems.length === 0 ? 200 : 503, {
+      healthy: problems.length === 0,
+      problems,
+      id: member.id,
+      leader: member.leader || null,
+      term: member.term,
+      revision: store.state.keys.revision,
+      members: member.members.map(({ id, name, learner }) => ({
+        id,
+        name,
+        learner,
+        connected: id === member.id || peers.some((peer) => peer.id === id && peer.connected),
+      })),
+    });
+  };
+  return [
+    ['/livez', () => textPage(200, 'ok')],
+    ['/readyz', ready],
+    ['/health', etcdHealth],
+    ['/health/consensus', consensus],
+    ['/version', () => jsonPage(200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION.replace(/\d+$/, '0') })],
+  ];
+}

@@ -1,0 +1,70 @@
+/** Connects the pure state machine to a member: it decodes commands, encodes snapshots, and frees compacted memory between them. */
+import { decode, encode } from '../etcd/index.ts';
+import type { MemberMachine } from '../member/index.ts';
+import { type Answer, Command, restorePart, SnapshotPart, StoreState, takeSnapshot } from '../state/index.ts';
+
+/** About five milliseconds. */
+const SWEEP_STEPS = 5000;
+
+export class StoreMachine implements MemberMachine<Answer> {
+  state = new StoreState();
+  /** Called soon after commands were applied, and before the history that they compacted is freed. */
+  onChange: () => void = () => {};
+  /** Called when a snapshot has replaced `state`. */
+  onReplace: () => void = () => {};
+  #isScheduled = false;
+  #afterSweep: (() => void)[] = [];
+
+  /** The heap of a version is larger than its bytes in a snapshot. The error only makes snapshots rarer. */
+  get sizeBytes(): number {
+    return this.state.sizeBytes;
+  }
+
+  apply(command: Uint8Array): Answer {
+    this.#schedule();
+    return this.state.apply(decode(Command, command));
+  }
+
+  snapshot(): ReturnType<MemberMachine<Answer>['snapshot']> {
+    const snapshot = takeSnapshot(this.state);
+    return {
+      next() {
+        const part = snapshot.next();
+        return part && encode(SnapshotPart, part);
+      },
+      close: () => {
+        snapshot.close();
+        this.#schedule();
+      },
+    };
+  }
+
+  restore(): ReturnType<MemberMachine<Answer>['restore']> {
+    const state = new StoreState();
+    return {
+      add: (slice) => restorePart(state, decode(SnapshotPart, slice)),
+      finish: () => {
+        this.state = state;
+        this.onReplace();
+        this.#schedule();
+      },
+    };
+  }
+
+  /** Calls `done` when everything that can be freed now is freed. */
+  sweep(done: () => void = () => {}): void {
+    this.#afterSweep.push(done);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      this.onChange();
+      if (this.state.keys.sweep(SWEEP_STEPS)) this.#schedule();
+      else if (this.#afterSweep.length > 0) for (const done of this.#afterSweep.splice(0)) done();
+    });
+  }
+}

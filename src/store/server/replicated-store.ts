@@ -1,0 +1,67 @@
+/** The two ways to the replicated state, a write through the log and a read behind a barrier, with etcd's errors. */
+import { encode } from '../etcd/index.ts';
+import type { Member, MemberError, MemberErrorReason } from '../member/index.ts';
+import { AlarmAction, AlarmType, ErrorStatus, etcdErrors, GrpcCode, type HeaderResponse } from '../messages/index.ts';
+import { type Answer, Command, mayPut, type StoreState } from '../state/index.ts';
+import type { StoreMachine } from './machine.ts';
+import { type Done, MAX_REQUEST_BYTES } from './routes.ts';
+
+const statusOfReason: Readonly<Partial<Record<MemberErrorReason, ErrorStatus>>> = {
+  'no-leader': etcdErrors.noLeader,
+  overloaded: etcdErrors.tooManyRequests,
+  'too-large': etcdErrors.requestTooLarge,
+  'disk-full': etcdErrors.noSpace,
+  stopped: etcdErrors.stopped,
+  timeout: etcdErrors.timeout,
+  'leader-changed': etcdErrors.timeoutAfterLeaderFailure,
+  'not-leader': etcdErrors.notLeader,
+  'member-not-found': etcdErrors.memberNotFound,
+  'peer-url-exists': etcdErrors.peerUrlExists,
+  'bad-peer-url': etcdErrors.badMemberUrls,
+  'not-learner': etcdErrors.notLearner,
+  'learner-behind': etcdErrors.learnerNotReady,
+  'too-many-learners': etcdErrors.tooManyLearners,
+  'would-lose-quorum': etcdErrors.notEnoughStarted,
+  'change-pending': etcdErrors.unhealthy,
+  'bad-transferee': etcdErrors.badLeaderTransferee,
+};
+
+export const statusOf = (error: MemberError): ErrorStatus => statusOfReason[error.reason] ?? new ErrorStatus(GrpcCode.UNKNOWN, error.message);
+
+export class ReplicatedStore {
+  readonly member: Member<Answer>;
+  readonly machine: StoreMachine;
+  readonly quotaBytes: number;
+
+  constructor(member: Member<Answer>, machine: StoreMachine, quotaBytes: number) {
+    this.member = member;
+    this.machine = machine;
+    this.quotaBytes = quotaBytes;
+  }
+
+  get state(): StoreState {
+    return this.machine.state;
+  }
+
+  get isLeader(): boolean {
+    return this.member.leader === this.member.id;
+  }
+
+  write<Response extends HeaderResponse>(command: Command, done: Done<Response>): void {
+    const bytes = encode(Command, command);
+    const grows = command.put || command.grant || (command.txn && mayPut(command.txn));
+    if (bytes.length > MAX_REQUEST_BYTES) done(etcdErrors.requestTooLarge);
+    else if (grows && this.state.sizeBytes + bytes.length > this.quotaBytes) this.#raiseNoSpace(() => done(etcdErrors.noSpace));
+    else this.member.propose(bytes, (error, answer) => done(error ? statusOf(error) : (answer as Response | ErrorStatus)));
+  }
+
+  /** Calls `answer` when the state has every write that was acknowledged before this call. */
+  read<Response>(answer: () => Response | ErrorStatus, done: Done<Response>): void {
+    this.member.barrier((error) => done(!error ? answer() : error.reason === 'leader-changed' ? etcdErrors.leaderChanged : statusOf(error)));
+  }
+
+  #raiseNoSpace(then: () => void): void {
+    if (this.state.hasAlarm(AlarmType.NOSPACE)) then();
+    else this.write({ alarm: { action: AlarmAction.ACTIVATE, memberID: BigInt(this.member.id), alarm: AlarmType.NOSPACE } }, then);
+  }
+}
