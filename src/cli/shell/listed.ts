@@ -11,6 +11,7 @@ export const listed = {
   validate: { name: 'validate', summary: 'Does a protocol, a system or your cluster keep its promises?' },
   plan: { name: 'plan', summary: 'How fast and how available is a cluster that you plan?' },
   watch: { name: 'watch', summary: 'Do the servers of a running cluster agree on who leads?' },
+  up: { name: 'up', summary: 'Where do configuration, locks and the leader live? Runs the store.' },
   gossip: { name: 'gossip', summary: 'Which processes of a group are there, and which are gone?' },
   events: { name: 'events', summary: 'What happened in an event store, and what was its state at any time?' },
   demo: { name: 'demo', summary: 'Find a known bug and explain it with a short example.' },

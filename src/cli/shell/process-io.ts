@@ -143,7 +143,7 @@ const thrifty: ReadonlySet<string> = new Set(['watch']);
 const THRIFTY = { maxYoungGenerationSizeMb: 24 };
 
 /** Commands that take SIGTERM as Ctrl-C: those that run as services, and `validate`, which may have to heal the user's cluster. */
-const services: ReadonlySet<string> = new Set(['watch', 'gossip', 'validate']);
+const services: ReadonlySet<string> = new Set(['watch', 'up', 'gossip', 'validate']);
 
 const entryPoint = (): URL => new URL(`./worker${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
 

@@ -8,6 +8,7 @@ export const verbs: readonly VerbEntry[] = [
   { ...listed.validate, load: async () => (await import('../validate/validate.ts')).validateVerb },
   { ...listed.plan, load: async () => (await import('../plan/plan.ts')).planVerb },
   { ...listed.watch, load: async () => (await import('../watch/watch.ts')).watchVerb },
+  { ...listed.up, load: async () => (await import('../up/up.ts')).upVerb },
   { ...listed.gossip, load: async () => (await import('../gossip/gossip.ts')).gossipVerb },
   { ...listed.events, load: async () => (await import('../events/events.ts')).eventsVerb },
   { ...listed.demo, load: async () => (await import('../demo/demo.ts')).demoVerb },

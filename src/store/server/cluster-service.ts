@@ -23,7 +23,9 @@ function peerUrlOf(urls: readonly string[] = [], hasTls: boolean): string | null
 }
 
 function settle<Response>(work: Promise<Response>, done: Done<Response>): void {
-  work.then(done, (error: Error) => done(error instanceof MemberError ? statusOf(error) : new ErrorStatus(GrpcCode.INTERNAL, error.message)));
+  work.then(done, (error: Error) =>
+    done(error instanceof MemberError ? statusOf(error) : new ErrorStatus(GrpcCode.INTERNAL, error.message)),
+  );
 }
 
 export function clusterRoutes(store: ReplicatedStore, hasTls: boolean): Route[] {
@@ -35,7 +37,10 @@ export function clusterRoutes(store: ReplicatedStore, hasTls: boolean): Route[] 
       const peerUrl = peerUrlOf(peerURLs, hasTls);
       if (peerUrl === null) return done(etcdErrors.badMemberUrls);
       const adding = member.addMember({ peerUrl, learner: isLearner });
-      settle(adding.then((added) => ({ ...list(), member: describeMember(added) })), done);
+      settle(
+        adding.then((added) => ({ ...list(), member: describeMember(added) })),
+        done,
+      );
     }),
     unary(methods.memberUpdate, ({ ID = 0n, peerURLs }, done) => {
       const peerUrl = peerUrlOf(peerURLs, hasTls);
@@ -46,7 +51,11 @@ export function clusterRoutes(store: ReplicatedStore, hasTls: boolean): Route[] 
     unary(methods.memberPromote, ({ ID = 0n }, done) => settle(member.promoteMember(Number(ID)).then(list), done)),
     unary(methods.moveLeader, ({ targetID = 0n }, done) => {
       if (!store.isLeader) done(etcdErrors.notLeader);
-      else settle(member.moveLeader(Number(targetID)).then(() => ({})), done);
+      else
+        settle(
+          member.moveLeader(Number(targetID)).then(() => ({})),
+          done,
+        );
     }),
   ];
 }

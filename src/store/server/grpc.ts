@@ -8,6 +8,7 @@ import { type Api, MAX_MESSAGE_BYTES } from './routes.ts';
 import type { Uploads } from './uploads.ts';
 
 const RESPONSE_HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
+const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
 const OK_TRAILERS = { 'grpc-status': '0' };
 const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 
@@ -17,7 +18,7 @@ const statusHeaders = ({ code, message }: ErrorStatus): Record<string, string> =
 });
 
 function refuse(stream: ServerHttp2Stream, error: ErrorStatus): void {
-  stream.respond({ ...RESPONSE_HEADERS, ...statusHeaders(error) }, { endStream: true, sendDate: false });
+  stream.respond({ ...RESPONSE_HEADERS, ...statusHeaders(error) }, { endStream: true });
 }
 
 class GrpcTransport implements Transport {
@@ -34,7 +35,7 @@ class GrpcTransport implements Transport {
   }
 
   begin(): void {
-    if (!this.output.headersSent && !this.output.closed) this.output.respond(RESPONSE_HEADERS, { waitForTrailers: true, sendDate: false });
+    if (!this.output.headersSent && !this.output.closed) this.output.respond(RESPONSE_HEADERS, WITH_TRAILERS);
   }
 
   encode(response: HeaderResponse): Buffer {

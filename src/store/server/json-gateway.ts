@@ -133,7 +133,9 @@ export function jsonHandler(api: Api, uploads: Uploads, hasTls: boolean): (reque
     if (refusal) refuse(response, refusal);
     else if (route) serveCall(api, uploads, route, request, response);
     else if (page)
-      void Promise.resolve(page()).then(({ status, contentType, body }) => response.destroyed || respond(response, status, contentType, body));
+      void Promise.resolve(page()).then(
+        ({ status, contentType, body }) => response.destroyed || respond(response, status, contentType, body),
+      );
     else {
       const code = path.startsWith('/v3/') ? GrpcCode.UNIMPLEMENTED : GrpcCode.NOT_FOUND;
       refuse(response, new ErrorStatus(code, `unknown method ${request.method} ${path.slice(0, 200)}`));

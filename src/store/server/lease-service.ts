@@ -61,7 +61,9 @@ export class LeaseService {
       unary(methods.leaseRevoke, (revoke, done) => store.write({ revoke }, done)),
       streaming(methods.leaseKeepAlive, (responses) => this.#keepAlive(responses)),
       unary(methods.leaseTimeToLive, (request, done) => store.read(() => this.#timeToLive(request), done)),
-      unary(methods.leaseLeases, (_, done) => store.read(() => ({ leases: Array.from(store.state.leases.keys(), (ID) => ({ ID })) }), done)),
+      unary(methods.leaseLeases, (_, done) =>
+        store.read(() => ({ leases: Array.from(store.state.leases.keys(), (ID) => ({ ID })) }), done),
+      ),
     ];
   }
 

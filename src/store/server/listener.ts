@@ -86,17 +86,21 @@ export async function listenForClients(api: Api, url: string, tls: MemberTls | u
   await listen(server, host, port);
   server.on('error', (error) => api.log(`cannot accept a client: ${error.message}`));
   const closed = new Promise((resolve) => server.once('close', resolve));
+  const stopAccepting = (): void => {
+    if (server.listening) server.close();
+    for (const session of sessions) session.close();
+  };
   return {
-    stopAccepting() {
-      if (server.listening) server.close();
-      for (const session of sessions) session.close();
-    },
+    stopAccepting,
     async close() {
-      this.stopAccepting();
-      const force = setTimeout(() => {
-        for (const session of sessions) session.destroy();
-        for (const socket of sockets) socket.destroy();
-      }, sessions.size > 0 ? CLOSE_WAIT_MS : 10);
+      stopAccepting();
+      const force = setTimeout(
+        () => {
+          for (const session of sessions) session.destroy();
+          for (const socket of sockets) socket.destroy();
+        },
+        sessions.size > 0 ? CLOSE_WAIT_MS : 10,
+      );
       await closed;
       clearTimeout(force);
     },

@@ -52,7 +52,11 @@ async function hashKeys(store: ReplicatedStore, revision: number): Promise<HashK
   const { keys } = store.state;
   const refusal = keys.checkReadable(revision);
   if (refusal) return refusal;
-  const answer = { header: { revision: keys.revision }, compact_revision: keys.compacted, hash_revision: revision > 0 ? revision : keys.revision };
+  const answer = {
+    header: { revision: keys.revision },
+    compact_revision: keys.compacted,
+    hash_revision: revision > 0 ? revision : keys.revision,
+  };
   const { parts, release } = keys.pin(answer.hash_revision);
   const hash = createHash('sha256');
   for (let part = parts.next(); !part.done; part = parts.next()) {

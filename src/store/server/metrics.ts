@@ -8,7 +8,9 @@ type Samples = number | boolean | readonly (readonly [suffixAndLabels: string, v
 
 function family(name: string, help: string, samples: Samples, type = name.endsWith('_total') ? 'counter' : 'gauge'): string {
   const full = `lightcone_store_${name}`;
-  const lines = (typeof samples === 'object' ? samples : [['', samples] as const]).map(([labels, value]) => `${full}${labels} ${Number(value)}\n`);
+  const lines = (typeof samples === 'object' ? samples : [['', samples] as const]).map(
+    ([labels, value]) => `${full}${labels} ${Number(value)}\n`,
+  );
   return `# HELP ${full} ${help}\n# TYPE ${full} ${type}\n${lines.join('')}`;
 }
 

@@ -26,7 +26,8 @@ const statusOfReason: Readonly<Partial<Record<MemberErrorReason, ErrorStatus>>> 
   'bad-transferee': etcdErrors.badLeaderTransferee,
 };
 
-export const statusOf = (error: MemberError): ErrorStatus => statusOfReason[error.reason] ?? new ErrorStatus(GrpcCode.UNKNOWN, error.message);
+export const statusOf = (error: MemberError): ErrorStatus =>
+  statusOfReason[error.reason] ?? new ErrorStatus(GrpcCode.UNKNOWN, error.message);
 
 export class ReplicatedStore {
   readonly member: Member<Answer>;
@@ -57,7 +58,9 @@ export class ReplicatedStore {
 
   /** Calls `answer` when the state has every write that was acknowledged before this call. */
   read<Response>(answer: () => Response | ErrorStatus, done: Done<Response>): void {
-    this.member.barrier((error) => done(!error ? answer() : error.reason === 'leader-changed' ? etcdErrors.leaderChanged : statusOf(error)));
+    this.member.barrier((error) =>
+      done(!error ? answer() : error.reason === 'leader-changed' ? etcdErrors.leaderChanged : statusOf(error)),
+    );
   }
 
   #raiseNoSpace(then: () => void): void {

@@ -1,5 +1,12 @@
 /** etcd's Watch service: the streams, on each of which a client creates and cancels watchers and asks for their progress. */
-import { type ErrorStatus, etcdErrors, methods, type WatchCreateRequest, type WatchRequest, type WatchResponse } from '../messages/index.ts';
+import {
+  type ErrorStatus,
+  etcdErrors,
+  methods,
+  type WatchCreateRequest,
+  type WatchRequest,
+  type WatchResponse,
+} from '../messages/index.ts';
 import type { Keyspace } from '../state/index.ts';
 import { type ResponseStream, type Route, type StreamHandler, streaming } from './routes.ts';
 import { type Watcher, Watchers } from './watchers.ts';

@@ -43,7 +43,12 @@ function deliver(watcher: Watcher, events: readonly WatchEvent[], revision: numb
     const last = events[end - 1]?.kv?.mod_revision as number;
     // The revision in the header is a promise that all before it was sent.
     const header = { revision: end === events.length ? revision : last };
-    watcher.responses.send({ header, watch_id: watcher.id, events: events.slice(start, end), fragment: events[end]?.kv?.mod_revision === last });
+    watcher.responses.send({
+      header,
+      watch_id: watcher.id,
+      events: events.slice(start, end),
+      fragment: events[end]?.kv?.mod_revision === last,
+    });
   }
 }
 
@@ -167,7 +172,7 @@ export class Watchers {
     const keys = this.#keys;
     // A watcher that continues after a revision inside a gap has seen changes that a restore has undone.
     const forgotten = watcher.next < keys.compacted ? keys.compacted : keys.gapEnd(watcher.next - 1);
-    if (forgotten > 0) {
+    if (forgotten > watcher.next) {
       this.remove(watcher);
       watcher.compacted(forgotten);
       return;

@@ -1,0 +1,66 @@
+/** What one member is started with. It is plain JSON, so that it can be passed to another process. */
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { createSecureContext } from 'node:tls';
+import { LightconeError } from '../../core/index.ts';
+import type { MemberInfo, MemberTls } from '../member/index.ts';
+
+export const DEFAULT_ELECTION_TIMEOUT_MS = 1000;
+export const DEFAULT_QUOTA_BYTES = 1024 ** 3;
+/** A member that receives a snapshot holds two states for a while, and the garbage collector needs room too. */
+export const HEAP_PER_QUOTA = 3;
+
+/** The paths of PEM files: this member's certificate, its key, and the authority that signs those of clients and peers. */
+export interface TlsFiles {
+  readonly cert: string;
+  readonly key: string;
+  readonly ca: string;
+}
+
+export interface ServerSettings {
+  readonly tls?: TlsFiles | undefined;
+  readonly electionTimeoutMs?: number | undefined;
+  readonly quotaBytes?: number | undefined;
+  readonly keepRevisions?: number | undefined;
+}
+
+export interface NewCluster {
+  /** A 64-bit number in decimal. */
+  readonly clusterId: string;
+  readonly members: readonly MemberInfo[];
+  /** The backup that the cluster starts from, and its first revision. */
+  readonly restore?: { readonly file: string; readonly revision: number } | undefined;
+}
+
+export interface ServerConfig extends ServerSettings {
+  readonly name: string;
+  readonly dir: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  /** Where to listen for peers, if they reach `peerUrl` through a proxy. */
+  readonly listenPeerUrl?: string | undefined;
+  /** What to do if `dir` has no member: found a cluster with the others, or join through these client URLs. */
+  readonly origin: { readonly found: NewCluster } | { readonly join: readonly string[] };
+}
+
+function readPem(what: string, path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new LightconeError('LC_FILE', `the ${what} ${path} cannot be read (${code}): check the path and its permissions`, { path });
+  }
+}
+
+export function readTls(files: TlsFiles): MemberTls {
+  const tls = { cert: readPem('certificate', files.cert), key: readPem('key', files.key), ca: readPem('authority', files.ca) };
+  try {
+    new X509Certificate(tls.ca);
+    createSecureContext(tls);
+  } catch (error) {
+    const reason = (error as { reason?: string }).reason ?? (error as Error).message;
+    const advice = 'give PEM files, and the unencrypted key of that certificate';
+    throw new LightconeError('LC_KEY', `${files.cert}, ${files.key} and ${files.ca} cannot be used for TLS (${reason}): ${advice}`);
+  }
+  return tls;
+}

@@ -1,0 +1,38 @@
+/** The process of one member. Its argument is a `ServerConfig` in JSON. With an IPC channel it reports there, and ends with its parent. */
+import { exitCodes, LightconeError } from '../../core/index.ts';
+import type { ServerConfig } from './config.ts';
+import type { MemberReport } from './member-processes.ts';
+import { StoreServer } from './store-server.ts';
+
+function report(message: MemberReport, then: () => void = () => {}): void {
+  if (process.connected) process.send?.(message, undefined, {}, then);
+  else process.stderr.write(`${new Date().toISOString()} ${JSON.stringify(message)}\n`, then);
+}
+
+function end(error?: unknown): void {
+  if (error === undefined) report({ kind: 'removed' }, () => process.exit(exitCodes.pass));
+  else {
+    const code = error instanceof LightconeError ? error.code : 'LC_ENVIRONMENT';
+    report({ kind: 'failed', code, message: (error as Error).message }, () => process.exit(exitCodes.environment));
+  }
+}
+
+let server: StoreServer | undefined;
+const stop = (): void => void Promise.resolve(server?.close()).finally(() => process.exit(exitCodes.pass));
+process.on('SIGTERM', stop).on('disconnect', stop);
+// Ctrl-C reaches the whole process group. The parent then stops the members.
+process.on('SIGINT', process.connected ? () => {} : stop);
+process.stderr.on('error', () => {});
+// The parent may have gone while the modules were loading.
+if (process.send !== undefined && !process.connected) stop();
+
+try {
+  server = await StoreServer.start(JSON.parse(process.argv[2] ?? '') as ServerConfig, {
+    log: (line) => report({ kind: 'log', line }),
+    stopped: end,
+  });
+  report({ kind: 'listening' });
+  if (await server.ready()) report({ kind: 'ready' });
+} catch (error) {
+  end(error);
+}
