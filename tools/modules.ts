@@ -49,11 +49,12 @@ export const layers: { readonly [module: string]: number } = {
   verify: 6,
   runner: 6,
   'store/server': 6,
-  catalog: 7,
+  'store/verify': 7,
   programs: 7,
-  validator: 8,
-  cli: 9,
-  api: 9,
+  catalog: 8,
+  validator: 9,
+  cli: 10,
+  api: 10,
 };
 
 /** Folders whose subfolders are the modules. */

@@ -13,6 +13,7 @@ import { raft } from '../protocols/raft/verify/index.ts';
 import { tendermint } from '../protocols/tendermint/verify/index.ts';
 import { vote } from '../protocols/vote/verify/index.ts';
 import type { ProtocolDefinition } from '../simulation/index.ts';
+import { store } from '../store/verify/index.ts';
 
 export const protocols: readonly ProtocolDefinition[] = [
   raft,
@@ -38,5 +39,6 @@ export const protocols: readonly ProtocolDefinition[] = [
   vote,
   causalBroadcast,
   causalStore,
+  store,
   ...replicatedTypes,
 ];

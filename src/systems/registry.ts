@@ -1,6 +1,7 @@
 /** The built-in systems, by name. */
 import { LightconeError } from '../core/index.ts';
 import { etcd } from './etcd/etcd.ts';
+import { lightcone } from './lightcone/lightcone.ts';
 import { nats } from './nats/nats.ts';
 import { postgres } from './postgres/postgres.ts';
 import { rabbitmq } from './rabbitmq/rabbitmq.ts';
@@ -9,7 +10,7 @@ import type { System } from './system.ts';
 import { zookeeper } from './zookeeper/zookeeper.ts';
 
 export const systems: { readonly [name: string]: System } = Object.fromEntries(
-  [etcd, redisSentinel, postgres, zookeeper, nats, rabbitmq].map((system) => [system.name, system]),
+  [etcd, redisSentinel, postgres, zookeeper, nats, rabbitmq, lightcone].map((system) => [system.name, system]),
 );
 
 /** Throws LC_USAGE for an unknown name. */

@@ -10,6 +10,7 @@ import {
   type Node,
   type OrderingIndication,
   type RequestInput,
+  type StateMachine,
   type Value,
 } from '../../core/index.ts';
 import { KeyValue, Replica, type ReplicaConfig } from '../index.ts';
@@ -49,8 +50,8 @@ export function replicaDigest<M, R>(replica: Replica<M, R>): string {
 }
 
 /** `commands` from position 1 on. */
-export function referenceDigest(commands: readonly (Command | null)[], config: ReplicaConfig): string {
-  const replica = new Replica<never, never>(orderedBefore(commands), new KeyValue(), { ...config, snapshotEvery: 0 });
+export function referenceDigest(commands: readonly (Command | null)[], config: ReplicaConfig, machine: StateMachine = new KeyValue()): string {
+  const replica = new Replica<never, never>(orderedBefore(commands), machine, { ...config, snapshotEvery: 0 });
   const op: Value = null;
   const input: RequestInput = { kind: 'request', now: 0, from: 0, request: { id: 1, session: 0, op, mode: 'admin' } };
   replica.step(input, mute);

@@ -24,12 +24,22 @@ const OBSERVE_MS = 1000;
 /** Must be shorter than the time that the nemesis waits for a start. */
 const REJOIN_MS = 25_000;
 
-interface Member {
+export interface Member {
   readonly name: string;
   readonly client: Address;
   readonly peer: Address;
   /** The address of the link by which other nodes reach this one. */
   readonly advertised: string;
+}
+
+/** A program that serves etcd's API. */
+export interface Program {
+  readonly system: string;
+  readonly version: string;
+  /** etcd itself logs its Raft state, and needs somebody else to replace a member that lost its disk. */
+  readonly isEtcd: boolean;
+  /** `rejoins`: the member has lost its disk at some time, so it must not found the cluster again. */
+  command(member: Member, members: readonly Member[], directory: string, rejoins: boolean): { command: string; args: string[] };
 }
 
 /** Ignores an error with this `code`, which is expected. */
@@ -48,12 +58,15 @@ class EtcdCluster implements RunningSystem {
   readonly #observers = new Map<string, Gateway>();
   readonly #logs: ReadonlyMap<string, RaftLog>;
   readonly #wiped = new Set<string>();
+  readonly #replaced = new Set<string>();
+  readonly #program: Program;
 
-  constructor(context: StartContext, version: string, members: readonly Member[]) {
+  constructor(context: StartContext, program: Program, members: readonly Member[]) {
     this.#context = context;
-    this.version = version;
+    this.#program = program;
+    this.version = program.version;
     this.#members = new Map(members.map((member) => [member.name, member]));
-    this.#logs = new Map(members.map(({ name }) => [name, new RaftLog(this.#logFile(name))]));
+    this.#logs = new Map(program.isEtcd ? members.map(({ name }) => [name, new RaftLog(this.#logFile(name))]) : []);
     this.#book = new LinkBook(context.links);
     for (const { name, client } of members) this.#observers.set(name, new Gateway(client, always(OBSERVE_MS)));
   }
@@ -64,15 +77,16 @@ class EtcdCluster implements RunningSystem {
   }
 
   async startNode(node: string): Promise<void> {
-    const rejoins = this.#wiped.has(node);
-    if (rejoins) await this.#replaceMember(node);
+    if (this.#wiped.has(node)) {
+      if (this.#program.isEtcd) await this.#replaceMember(node);
+      this.#replaced.add(node);
+    }
     this.#wiped.delete(node);
     const directory = join(this.#context.directory, node);
     await mkdir(directory, { recursive: true });
     await this.#context.processes.spawn({
       owner: node,
-      command: this.#context.binary('etcd'),
-      args: this.#arguments(this.#member(node), directory, rejoins ? 'existing' : 'new'),
+      ...this.#program.command(this.#member(node), [...this.#members.values()], directory, this.#replaced.has(node)),
       cwd: directory,
       logFile: this.#logFile(node),
     });
@@ -80,7 +94,7 @@ class EtcdCluster implements RunningSystem {
 
   async ready(timeoutMs: number): Promise<void> {
     await allServe([...this.#members.keys()], timeoutMs, {
-      system: 'etcd',
+      system: this.#program.system,
       processes: this.#context.processes,
       signal: this.#context.signal,
       logFile: (node) => this.#logFile(node),
@@ -108,7 +122,7 @@ class EtcdCluster implements RunningSystem {
 
   #member(node: string): Member {
     const member = this.#members.get(node);
-    if (member === undefined) throw new LightconeError('LC_SCENARIO_NODE', `etcd has no node ${JSON.stringify(node)}`, { node });
+    if (member === undefined) throw new LightconeError('LC_SCENARIO_NODE', `${this.#program.system} has no node ${JSON.stringify(node)}`, { node });
     return member;
   }
 
@@ -117,30 +131,7 @@ class EtcdCluster implements RunningSystem {
   }
 
   #logFile(node: string): string {
-    return join(this.#context.directory, node, 'etcd.log');
-  }
-
-  #arguments(member: Member, directory: string, state: 'new' | 'existing'): string[] {
-    const { settings } = this.#context;
-    const client = `http://${hostPort(member.client)}`;
-    const peers = [...this.#members.values()].map(({ name, advertised }) => `${name}=${advertised}`);
-    const options: { readonly [flag: string]: string } = {
-      name: member.name,
-      'data-dir': join(directory, 'data'),
-      'listen-client-urls': client,
-      'advertise-client-urls': client,
-      'listen-peer-urls': `http://${hostPort(member.peer)}`,
-      'initial-advertise-peer-urls': member.advertised,
-      'initial-cluster': peers.join(','),
-      'initial-cluster-state': state,
-      'heartbeat-interval': String(numberSetting(settings, 'heartbeatMs', 50)),
-      'election-timeout': String(numberSetting(settings, 'electionTimeoutMs', 500)),
-      'pre-vote': String(flagSetting(settings, 'preVote', false)),
-      'quota-backend-bytes': String(numberSetting(settings, 'quotaBytes', 0)),
-      logger: 'zap',
-      'log-outputs': 'stderr',
-    };
-    return Object.entries(options).map(([flag, value]) => `--${flag}=${value}`);
+    return join(this.#context.directory, node, `${this.#program.system}.log`);
   }
 
   /** Through any other node that answers: removes the old member, and adds a new one of the same name. */
@@ -168,8 +159,39 @@ class EtcdCluster implements RunningSystem {
   }
 }
 
+function etcdArguments({ settings }: StartContext, member: Member, members: readonly Member[], directory: string, state: 'new' | 'existing'): string[] {
+    const client = `http://${hostPort(member.client)}`;
+    const peers = members.map(({ name, advertised }) => `${name}=${advertised}`);
+    const options: { readonly [flag: string]: string } = {
+      name: member.name,
+      'data-dir': join(directory, 'data'),
+      'listen-client-urls': client,
+      'advertise-client-urls': client,
+      'listen-peer-urls': `http://${hostPort(member.peer)}`,
+      'initial-advertise-peer-urls': member.advertised,
+      'initial-cluster': peers.join(','),
+      'initial-cluster-state': state,
+      'heartbeat-interval': String(numberSetting(settings, 'heartbeatMs', 50)),
+      'election-timeout': String(numberSetting(settings, 'electionTimeoutMs', 500)),
+      'pre-vote': String(flagSetting(settings, 'preVote', false)),
+      'quota-backend-bytes': String(numberSetting(settings, 'quotaBytes', 0)),
+      logger: 'zap',
+      'log-outputs': 'stderr',
+    };
+    return Object.entries(options).map(([flag, value]) => `--${flag}=${value}`);
+  }
+
 export async function startEtcd(context: StartContext): Promise<RunningSystem> {
-  const version = await versionOf(context.binary('etcd'), ['--version'], /etcd Version: (\S+)/);
+  const command = context.binary('etcd');
+  return await startCluster(context, {
+    system: 'etcd',
+    version: await versionOf(command, ['--version'], /etcd Version: (\S+)/),
+    isEtcd: true,
+    command: (member, members, directory, rejoins) => ({ command, args: etcdArguments(context, member, members, directory, rejoins ? 'existing' : 'new') }),
+  });
+}
+
+export async function startCluster(context: StartContext, program: Program): Promise<RunningSystem> {
   const members: Member[] = [];
   for (const name of context.nodes) {
     const client = loopback(await context.ports.take());
@@ -177,7 +199,7 @@ export async function startEtcd(context: StartContext): Promise<RunningSystem> {
     const advertised = `http://${hostPort(await context.links.open({ from: '*', to: name, target: peer, service: 'peer' }))}`;
     members.push({ name, client, peer, advertised });
   }
-  const cluster = new EtcdCluster(context, version, members);
+  const cluster = new EtcdCluster(context, program, members);
   for (const node of context.nodes) await cluster.startNode(node);
   return cluster;
 }

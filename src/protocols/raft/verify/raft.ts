@@ -2,7 +2,7 @@
  * The definition of Raft for the simulator: Raft under a Replica with the key-value machine. Mutants replace its class.
  * Only this file determines which settings occur together, and which invariants hold under them.
  */
-import type { Node, NodeId, OrderingIndication, Random, Request, Schema, Value } from '../../../core/index.ts';
+import type { Node, NodeId, OrderingIndication, Random, Request, Schema, StateMachine, Value } from '../../../core/index.ts';
 import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../ordering/index.ts';
 import { ReadIndexes, referenceDigest, replicaDigest } from '../../../ordering/verify/index.ts';
 import type { Beliefs, WatchedWorld, World } from '../../../simulation/index.ts';
@@ -48,6 +48,8 @@ export interface RaftParts {
     machine: KeyValue,
     config: ReplicaConfig,
   ) => Replica<RaftMessage, RaftRecord>;
+  /** Another state machine than the key-value store. @internal */
+  readonly createMachine?: () => StateMachine;
   /** True: check the protocol's own invariants. False: check only those of every protocol, and the history. */
   readonly invariants?: boolean;
 }
@@ -331,6 +333,7 @@ function mayStall(world: World, beliefs: Beliefs, core: readonly NodeId[]): stri
 export function raftSubject(parts: RaftParts = {}): Subject {
   const RaftClass = parts.raft ?? Raft;
   const ReplicaClass = parts.replica ?? Replica;
+  const { createMachine = () => new KeyValue() } = parts;
   return {
     name: 'raft',
     version: 2,
@@ -349,7 +352,7 @@ export function raftSubject(parts: RaftParts = {}): Subject {
     create(id, peers, settings, version) {
       const full = raftSettings(settings);
       const raft = new RaftClass(id, peers, configOf(full, id, peers, version));
-      return new ReplicaClass(raft, new KeyValue(), replicaConfig(full)) as unknown as AnyNode;
+      return new ReplicaClass(raft, createMachine() as KeyValue, replicaConfig(full)) as unknown as AnyNode;
     },
     client(id, servers, settings, incarnation) {
       const { attemptMs, triesEach, giveUpMs, backoffMs } = raftSettings(settings);
@@ -362,7 +365,7 @@ export function raftSubject(parts: RaftParts = {}): Subject {
     invariants: (reach, world, settings) => new WatchedRaft(reach, world, settings, parts.invariants ?? true),
     watches: (message) => (message as RaftMessage).type === messageTypes.snap,
     stateDigest: (node) => replicaDigest(node as unknown as Replica<RaftMessage, RaftRecord>),
-    stateAfter: (commands, settings = {}) => referenceDigest(commands, replicaConfig(raftSettings(settings))),
+    stateAfter: (commands, settings = {}) => referenceDigest(commands, replicaConfig(raftSettings(settings)), createMachine()),
     mayStall,
     mustConverge(beliefs, node) {
       const configuration = newestConfiguration(beliefs);
