@@ -21,9 +21,9 @@ export interface OwnEtcd {
 
 const url = (port: number): string => `http://127.0.0.1:${port}`;
 
-/** Three nodes; resolves when all of them serve. */
-export async function ownEtcd(folder: string): Promise<OwnEtcd> {
-  const numbers = [0, 1, 2];
+/** Three nodes by default; resolves when all of them serve. */
+export async function ownEtcd(folder: string, { members = 3 } = {}): Promise<OwnEtcd> {
+  const numbers = Array.from({ length: members }, (_, i) => i);
   const free = loopbackPorts();
   const take = (): Promise<number[]> => Promise.all(numbers.map(() => free.take()));
   const [ports, peerPorts] = [await take(), await take()];

@@ -50,7 +50,11 @@ export function replicaDigest<M, R>(replica: Replica<M, R>): string {
 }
 
 /** `commands` from position 1 on. */
-export function referenceDigest(commands: readonly (Command | null)[], config: ReplicaConfig, machine: StateMachine = new KeyValue()): string {
+export function referenceDigest(
+  commands: readonly (Command | null)[],
+  config: ReplicaConfig,
+  machine: StateMachine = new KeyValue(),
+): string {
   const replica = new Replica<never, never>(orderedBefore(commands), machine, { ...config, snapshotEvery: 0 });
   const op: Value = null;
   const input: RequestInput = { kind: 'request', now: 0, from: 0, request: { id: 1, session: 0, op, mode: 'admin' } };

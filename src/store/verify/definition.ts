@@ -33,7 +33,7 @@ export const store = protocolOf<StoreParts>({
     {
       id: 'restore-forgets-old-keys',
       about: 'a restored snapshot lacks the keys that were last written before the compaction',
-      expected: 'state-follows-order',
+      expected: 'equal-states',
       machine: ForgetsOldKeys,
     },
   ],

@@ -21,7 +21,8 @@ export class SimulatedMachine implements StateMachine {
     if (f !== 'write' && f !== 'cas') return this.query(op);
     const key = JSON.stringify(name);
     const put = { key, value: JSON.stringify(value) };
-    const compare = expected === null ? { key, target: CompareTarget.VERSION } : { key, target: CompareTarget.VALUE, value: JSON.stringify(expected) };
+    const compare =
+      expected === null ? { key, target: CompareTarget.VERSION } : { key, target: CompareTarget.VALUE, value: JSON.stringify(expected) };
     const answer = this.state.apply(f === 'write' ? { put } : { txn: { compare: [compare], success: [{ request_put: put }] } });
     const { keys } = this.state;
     if (keys.revision % (2 * KEPT_REVISIONS) === 0) this.state.apply({ compact: { revision: keys.revision - KEPT_REVISIONS } });

@@ -122,7 +122,8 @@ class EtcdCluster implements RunningSystem {
 
   #member(node: string): Member {
     const member = this.#members.get(node);
-    if (member === undefined) throw new LightconeError('LC_SCENARIO_NODE', `${this.#program.system} has no node ${JSON.stringify(node)}`, { node });
+    if (member === undefined)
+      throw new LightconeError('LC_SCENARIO_NODE', `${this.#program.system} has no node ${JSON.stringify(node)}`, { node });
     return member;
   }
 
@@ -159,27 +160,33 @@ class EtcdCluster implements RunningSystem {
   }
 }
 
-function etcdArguments({ settings }: StartContext, member: Member, members: readonly Member[], directory: string, state: 'new' | 'existing'): string[] {
-    const client = `http://${hostPort(member.client)}`;
-    const peers = members.map(({ name, advertised }) => `${name}=${advertised}`);
-    const options: { readonly [flag: string]: string } = {
-      name: member.name,
-      'data-dir': join(directory, 'data'),
-      'listen-client-urls': client,
-      'advertise-client-urls': client,
-      'listen-peer-urls': `http://${hostPort(member.peer)}`,
-      'initial-advertise-peer-urls': member.advertised,
-      'initial-cluster': peers.join(','),
-      'initial-cluster-state': state,
-      'heartbeat-interval': String(numberSetting(settings, 'heartbeatMs', 50)),
-      'election-timeout': String(numberSetting(settings, 'electionTimeoutMs', 500)),
-      'pre-vote': String(flagSetting(settings, 'preVote', false)),
-      'quota-backend-bytes': String(numberSetting(settings, 'quotaBytes', 0)),
-      logger: 'zap',
-      'log-outputs': 'stderr',
-    };
-    return Object.entries(options).map(([flag, value]) => `--${flag}=${value}`);
-  }
+function etcdArguments(
+  { settings }: StartContext,
+  member: Member,
+  members: readonly Member[],
+  directory: string,
+  state: 'new' | 'existing',
+): string[] {
+  const client = `http://${hostPort(member.client)}`;
+  const peers = members.map(({ name, advertised }) => `${name}=${advertised}`);
+  const options: { readonly [flag: string]: string } = {
+    name: member.name,
+    'data-dir': join(directory, 'data'),
+    'listen-client-urls': client,
+    'advertise-client-urls': client,
+    'listen-peer-urls': `http://${hostPort(member.peer)}`,
+    'initial-advertise-peer-urls': member.advertised,
+    'initial-cluster': peers.join(','),
+    'initial-cluster-state': state,
+    'heartbeat-interval': String(numberSetting(settings, 'heartbeatMs', 50)),
+    'election-timeout': String(numberSetting(settings, 'electionTimeoutMs', 500)),
+    'pre-vote': String(flagSetting(settings, 'preVote', false)),
+    'quota-backend-bytes': String(numberSetting(settings, 'quotaBytes', 0)),
+    logger: 'zap',
+    'log-outputs': 'stderr',
+  };
+  return Object.entries(options).map(([flag, value]) => `--${flag}=${value}`);
+}
 
 export async function startEtcd(context: StartContext): Promise<RunningSystem> {
   const command = context.binary('etcd');
@@ -187,7 +194,10 @@ export async function startEtcd(context: StartContext): Promise<RunningSystem> {
     system: 'etcd',
     version: await versionOf(command, ['--version'], /etcd Version: (\S+)/),
     isEtcd: true,
-    command: (member, members, directory, rejoins) => ({ command, args: etcdArguments(context, member, members, directory, rejoins ? 'existing' : 'new') }),
+    command: (member, members, directory, rejoins) => ({
+      command,
+      args: etcdArguments(context, member, members, directory, rejoins ? 'existing' : 'new'),
+    }),
   });
 }
 

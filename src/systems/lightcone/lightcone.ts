@@ -25,7 +25,10 @@ const own = scenarios('lightcone', {
   'replace-member': (time) => ({
     about: 'A follower loses its disk and is replaced by a new member, and then the leader. Every answer stays linearizable.',
     workload: 'cas-register',
-    faults: [time.during(0.1, 0.2, { fault: 'disk-loss', node: 'follower' }), time.during(0.55, 0.7, { fault: 'disk-loss', node: 'leader' })],
+    faults: [
+      time.during(0.1, 0.2, { fault: 'disk-loss', node: 'follower' }),
+      time.during(0.55, 0.7, { fault: 'disk-loss', node: 'leader' }),
+    ],
   }),
 });
 

@@ -9,7 +9,9 @@ import { numberSetting } from '../settings.ts';
 import type { RunningSystem, StartContext } from '../system.ts';
 
 /** It takes a `ServerConfig` in JSON. */
-const script = fileURLToPath(new URL(`../../store/server/member-process${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url));
+const script = fileURLToPath(
+  new URL(`../../store/server/member-process${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url),
+);
 
 const clientUrlOf = ({ client }: Member): string => `http://${hostPort(client)}`;
 
@@ -21,14 +23,22 @@ export function startLightcone(context: StartContext): Promise<RunningSystem> {
     version,
     isEtcd: false,
     command(member, members, directory, rejoins) {
-      const founders = members.map((each, at) => ({ id: at + 1, name: each.name, peerUrl: each.advertised, clientUrls: [clientUrlOf(each)], learner: false }));
+      const founders = members.map((each, at) => ({
+        id: at + 1,
+        name: each.name,
+        peerUrl: each.advertised,
+        clientUrls: [clientUrlOf(each)],
+        learner: false,
+      }));
       const config = {
         name: member.name,
         dir: join(directory, 'data'),
         clientUrl: clientUrlOf(member),
         peerUrl: member.advertised,
         listenPeerUrl: `http://${hostPort(member.peer)}`,
-        origin: rejoins ? { join: members.filter((other) => other !== member).map(clientUrlOf) } : { found: { clusterId, members: founders } },
+        origin: rejoins
+          ? { join: members.filter((other) => other !== member).map(clientUrlOf) }
+          : { found: { clusterId, members: founders } },
         electionTimeoutMs: numberSetting(context.settings, 'electionTimeoutMs', 500),
         quotaBytes: numberSetting(context.settings, 'quotaBytes', 0) || undefined,
       };
