@@ -58,7 +58,9 @@ it('answers seeded requests as etcd does, over gRPC and JSON, and sends the same
   for (let at = 0; at < REQUESTS; at++) {
     const [method, request] = draw(random, commands);
     const json = at % 5 === 0;
-    const [ours, theirs] = await Promise.all(clients.map((client) => (json ? client.tryJson(method, request) : client.try(method, request))));
+    const [ours, theirs] = await Promise.all(
+      clients.map((client) => (json ? client.tryJson(method, request) : client.try(method, request))),
+    );
     expect(comparable(ours), `request ${at}: ${method.grpcPath} ${comparable(request)}`).toBe(comparable(theirs));
     if (ours instanceof ErrorStatus) errors.add(ours.message);
     else commands.revision = (ours as { header: { revision: number } }).header.revision;

@@ -39,7 +39,14 @@ function reflected(type: MessageType<object>, root = new protobuf.Root(), known 
   known.set(type, result);
   root.add(result);
   for (const { name, number, kind, repeated, type: inner } of type.fields)
-    result.add(new protobuf.Field(name, number, kind === 'message' ? reflected(inner(), root, known).name : scalars[kind], repeated ? 'repeated' : 'optional'));
+    result.add(
+      new protobuf.Field(
+        name,
+        number,
+        kind === 'message' ? reflected(inner(), root, known).name : scalars[kind],
+        repeated ? 'repeated' : 'optional',
+      ),
+    );
   return result;
 }
 
@@ -84,7 +91,11 @@ it('protobuf: unknown fields are skipped, packed lists are read, and a field can
 });
 
 it('JSON: names in camel case are read, and text that is not base64 is refused', () => {
-  expect(fromJson(RangeRequest, { rangeEnd: 'AA==', sortOrder: 'DESCEND', limit: 2 })).toEqual({ range_end: '\0', sort_order: 2, limit: 2 });
+  expect(fromJson(RangeRequest, { rangeEnd: 'AA==', sortOrder: 'DESCEND', limit: 2 })).toEqual({
+    range_end: '\0',
+    sort_order: 2,
+    limit: 2,
+  });
   expect(() => fromJson(PutRequest, { key: 'my key' })).toThrow('field key must be a string in base64');
   expect(() => fromJson(PutRequest, { lease: '9223372036854775808' })).toThrow('within 64 bits');
 });
@@ -93,7 +104,8 @@ it('frames are found however the bytes are cut, and one that is too large is ref
   const property = fc.property(fc.array(messagesOf(PutRequest)), fc.integer({ min: 1, max: 60 }), (messages, step) => {
     const bytes = Buffer.concat(messages.map((message) => encodeFrame(PutRequest, message)));
     const [reader, read] = [new FrameReader(1000), [] as object[]];
-    for (let at = 0; at < bytes.length; at += step) reader.push(bytes.subarray(at, at + step), (frame) => read.push(decode(PutRequest, frame)));
+    for (let at = 0; at < bytes.length; at += step)
+      reader.push(bytes.subarray(at, at + step), (frame) => read.push(decode(PutRequest, frame)));
     expect([read, reader.isPartial]).toEqual([messages, false]);
   });
   fc.assert(property, settings);

@@ -51,6 +51,8 @@ export interface MemberOptions<Result> {
   readonly name: string;
   /** Where this member listens, such as `http://127.0.0.1:2380`. Port 0 is allowed for a single member. */
   readonly peerUrl: string;
+  /** Where it listens instead, if peers reach `peerUrl` through a proxy. */
+  readonly listenUrl?: string | undefined;
   readonly clientUrls: readonly string[];
   /** Used only when `dir` is empty. */
   readonly bootstrap: MemberBootstrap;

@@ -16,11 +16,11 @@ function addressOf(url: string): PeerAddress {
 }
 
 /** Returns the address to listen on. */
-export function checkOptions({ peerUrl, electionTimeoutMs = 1000, requestTimeoutMs = 1 }: MemberOptions<unknown>): PeerAddress {
+export function checkOptions({ peerUrl, listenUrl, electionTimeoutMs = 1000, requestTimeoutMs = 1 }: MemberOptions<unknown>): PeerAddress {
   if (!(electionTimeoutMs >= 10 && electionTimeoutMs <= 60_000))
     throw usage(`the election time-out is ${electionTimeoutMs} ms: use 10 to 60000`);
   if (!(requestTimeoutMs > 0)) throw usage(`the request time-out is ${requestTimeoutMs} ms: use a positive number`);
-  return addressOf(peerUrl);
+  return addressOf(listenUrl ?? peerUrl);
 }
 
 export function checkBootstrap({ clusterId, id, members, join: joins }: MemberOptions<unknown>['bootstrap']): void {

@@ -13,6 +13,8 @@ const SLICE_HEADER_BYTES = 8;
 /** In place of a length: the end of the file. */
 const END = 0xffff_ffff;
 export const MAX_SLICE_BYTES = 48 * 1024 * 1024;
+/** etcd's clients expect a backup to end with padding to whole sectors, and a SHA-256. */
+const MAX_BACKUP_TRAILER_BYTES = 512 + 32;
 /** Unsynced data is limited, because flushing it holds up the log's fdatasync on many file systems. */
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
 
@@ -106,7 +108,7 @@ export async function* readSnapshotFile(files: Files, path: string, index: numbe
       const length = header.readUInt32BE(0);
       if (length === END) {
         if (header.readUInt32BE(4) !== checksum) throw damagedFile(path, at, 'the checksum of its end mark is wrong');
-        if ((await file.read(at + SLICE_HEADER_BYTES, 1)).length > 0)
+        if ((await file.read(at + SLICE_HEADER_BYTES + (index === null ? MAX_BACKUP_TRAILER_BYTES : 0), 1)).length > 0)
           throw damagedFile(path, at + SLICE_HEADER_BYTES, 'bytes follow its end mark');
         return;
       }

@@ -24,7 +24,8 @@ async function start(options?: StartStoreOptions) {
   const client = new RawClient(url);
   const close = () => Promise.all([client.close(), store.close()]);
   cleanups.push(close);
-  const metric = async (name: string) => Number(new RegExp(`^lightcone_store_${name} (.*)`, 'm').exec(await (await fetch(`${url}/metrics`)).text())?.[1]);
+  const metric = async (name: string) =>
+    Number(new RegExp(`^lightcone_store_${name} (.*)`, 'm').exec(await (await fetch(`${url}/metrics`)).text())?.[1]);
   return { store, url, client, close, metric };
 }
 
@@ -49,20 +50,39 @@ describe('bad input is refused, and other clients go on', () => {
       call.stream.end(Buffer.from(hex, 'hex'));
       expect((await call.ended)?.message).toBe(message);
     }
-    expect(await client.try({ ...methods.range, grpcPath: '/etcdserverpb.KV/RangeStream' }, {})).toMatchObject({ code: GrpcCode.UNIMPLEMENTED });
+    expect(await client.try({ ...methods.range, grpcPath: '/etcdserverpb.KV/RangeStream' }, {})).toMatchObject({
+      code: GrpcCode.UNIMPLEMENTED,
+    });
     const post = async (path: string, body: string, headers = {}) => (await fetch(url + path, { method: 'POST', body, headers })).status;
-    const answers = [post('/v3/kv/put', '{"key":'), post('/v3/kv/put', '[]'), post('/v3/auth/enable', '{}'), post('/v3/kv/put', '{"key":"YQ=="}', { origin: 'https://example.test' })];
+    const answers = [
+      post('/v3/kv/put', '{"key":'),
+      post('/v3/kv/put', '[]'),
+      post('/v3/auth/enable', '{}'),
+      post('/v3/kv/put', '{"key":"YQ=="}', { origin: 'https://example.test' }),
+    ];
     expect(await Promise.all(answers)).toEqual([400, 400, 501, 403]);
-    expect((await once(get(`${url}/version`, { headers: { host: 'example.test' }, agent: false }), 'response'))[0].resume().statusCode).toBe(403);
+    expect(
+      (await once(get(`${url}/version`, { headers: { host: 'example.test' }, agent: false }), 'response'))[0].resume().statusCode,
+    ).toBe(403);
     for (const garbage of ['PRI but not HTTP/2, and long enough', '\x16\x03\x01 a TLS greeting'])
-      await once(connect(Number(new URL(url).port), '127.0.0.1').resume().end(garbage), 'close');
+      await once(
+        connect(Number(new URL(url).port), '127.0.0.1')
+          .resume()
+          .end(garbage),
+        'close',
+      );
     expect(await client.call(methods.put, { key: 'a' })).toMatchObject({ header: { revision: 2 } });
   });
 
   it("a full quota, until it is freed as etcd's manual says", async () => {
     const { client, url } = await start({ quotaBytes: 100_000 });
     const put = () => client.try(methods.put, { key: 'k', value: 'x'.repeat(30_000) });
-    expect([await put(), await put(), await put(), await put()].map((answer) => answer instanceof ErrorStatus)).toEqual([false, false, false, true]);
+    expect([await put(), await put(), await put(), await put()].map((answer) => answer instanceof ErrorStatus)).toEqual([
+      false,
+      false,
+      false,
+      true,
+    ]);
     expect(await client.try(methods.put, { key: 'small' })).toEqual(etcdErrors.noSpace);
     const health = await fetch(`${url}/health/consensus`);
     expect([health.status, await health.json()]).toMatchObject([503, { problems: ['member 1 raised the alarm NOSPACE'] }]);

@@ -1,5 +1,11 @@
 /** A bare client of etcd's API for tests: no retries, and errors come back as values. */
-import { type ClientHttp2Session, type ClientHttp2Stream, connect, type IncomingHttpHeaders, type SecureClientSessionOptions } from 'node:http2';
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  connect,
+  type IncomingHttpHeaders,
+  type SecureClientSessionOptions,
+} from 'node:http2';
 import { decode, encodeFrame, FrameReader, fromJson, toJson } from '../etcd/index.ts';
 import { ErrorStatus, GrpcCode, type Method } from '../messages/index.ts';
 
@@ -42,13 +48,19 @@ export class RawClient {
     this.#options = options;
   }
 
-  open<Request extends object, Response extends object>(method: Method<Request, Response>, headers?: Record<string, string>): RawStream<Request, Response> {
+  open<Request extends object, Response extends object>(
+    method: Method<Request, Response>,
+    headers?: Record<string, string>,
+  ): RawStream<Request, Response> {
     if (!this.#session || this.#session.closed || this.#session.destroyed)
       this.#session = connect(this.#url, { maxSessionMemory: 1000, ...this.#options }).on('error', () => {});
     return new RawStream(this.#session, method, headers);
   }
 
-  async try<Request extends object, Response extends object>(method: Method<Request, Response>, request: Request): Promise<Response | ErrorStatus> {
+  async try<Request extends object, Response extends object>(
+    method: Method<Request, Response>,
+    request: Request,
+  ): Promise<Response | ErrorStatus> {
     const call = this.open(method);
     call.stream.end(encodeFrame(method.request, request));
     return (await call.ended) ?? (call.responses[0] as Response);
@@ -61,8 +73,14 @@ export class RawClient {
     return answer;
   }
 
-  async tryJson<Request extends object, Response extends object>(method: Method<Request, Response>, request: Request): Promise<Response | ErrorStatus> {
-    const response = await fetch(this.#url + method.jsonPaths.at(-1), { method: 'POST', body: JSON.stringify(toJson(method.request, request)) });
+  async tryJson<Request extends object, Response extends object>(
+    method: Method<Request, Response>,
+    request: Request,
+  ): Promise<Response | ErrorStatus> {
+    const response = await fetch(this.#url + method.jsonPaths.at(-1), {
+      method: 'POST',
+      body: JSON.stringify(toJson(method.request, request)),
+    });
     const json = (await response.json()) as { code: number; message: string };
     return response.ok ? fromJson(method.response, json) : new ErrorStatus(json.code, json.message);
   }

@@ -46,7 +46,8 @@ it('each watcher gets every change once and in order, or a prefix of them and th
       const action = random.below(20);
       const watch = watches[random.below(watches.length + 1)];
       const start_revision = Math.max(1, before + 3 - random.below(15));
-      if (action === 0) watches.push(open(service, { key: random.pick(['a', 'b']), range_end: random.pick(['', 'c', '\0']), start_revision }));
+      if (action === 0)
+        watches.push(open(service, { key: random.pick(['a', 'b']), range_end: random.pick(['', 'c', '\0']), start_revision }));
       else if (action < 4 && watch) {
         watch.responses.congested = action === 1;
         if (action > 1) watch.handler.drained();
@@ -69,7 +70,9 @@ it('each watcher gets every change once and in order, or a prefix of them and th
       const due = log.filter(({ revision, key }) => revision >= (request.start_revision ?? 0) && contains(request, key));
       const isCompacted = received.some(({ compact_revision: revision }) => revision);
       outcomes.add(isCompacted ? 'compacted' : 'complete');
-      expect(changes(), `seed ${seed}`).toEqual(due.slice(0, isCompacted ? changes().length : undefined).map(({ revision, key }) => `${revision} ${key}`));
+      expect(changes(), `seed ${seed}`).toEqual(
+        due.slice(0, isCompacted ? changes().length : undefined).map(({ revision, key }) => `${revision} ${key}`),
+      );
       let count = 0;
       for (const { header, events = [], created, canceled } of received) {
         count += events.length;

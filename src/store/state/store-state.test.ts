@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
 import { Random } from '../../core/index.ts';
-import { AlarmAction, AlarmType, etcdErrors, type KeyValue, type RangeResponse } from '../messages/index.ts';
+import { AlarmAction, AlarmType, etcdErrors, type RangeResponse } from '../messages/index.ts';
 import { continueAt, restorePart, type SnapshotPart, StoreState, takeSnapshot, validateTxn } from './index.ts';
 import { RandomCommands } from './testing.ts';
 
@@ -42,7 +42,10 @@ it('a snapshot that is read while commands and sweeps go on gives a state that a
     snapshot.close();
     for (const { command, answer } of later) expect(text(restored.apply(command)) === answer, `seed ${seed}`).toBe(true);
     expect(contents(restored) === contents(original), `seed ${seed}`).toBe(true);
-    for (const state of [original, restored]) state.keys.sweep(Number.POSITIVE_INFINITY);
+    for (const state of [original, restored]) {
+      state.apply({ compact: { revision: state.keys.revision } });
+      state.keys.sweep(Number.POSITIVE_INFINITY);
+    }
     expect(restored.sizeBytes).toBe(original.sizeBytes);
   }
 });
@@ -73,7 +76,10 @@ it('ranges and counts over thousands of keys agree with a plain map, now and at 
       const [from = '', to = ''] = [drawKey(), drawKey()].sort();
       const keys = [...then.keys()].filter((known) => known >= from && known < to).sort();
       const { kvs = [], count } = state.range({ key: from, range_end: to, revision, limit: 5 }) as RangeResponse;
-      expect([kvs.map((kv) => [kv.key, kv.value]), count]).toEqual([keys.slice(0, 5).map((known) => [known, then.get(known)]), keys.length]);
+      expect([kvs.map((kv) => [kv.key, kv.value]), count]).toEqual([
+        keys.slice(0, 5).map((known) => [known, then.get(known)]),
+        keys.length,
+      ]);
     }
   }
   expect(state.keys.keyCount).toBe(model.size);
@@ -123,7 +129,7 @@ it('after a restore the history stays readable, and the revisions that the lost 
   const state = new StoreState();
   for (const value of ['1', '2']) state.apply({ put: { key: 'a', value } });
   continueAt(state, 1000);
-  const valueAt = (revision: number) => ((state.range({ key: 'a', revision }) as RangeResponse).kvs?.[0] as KeyValue).value;
+  const valueAt = (revision: number) => (state.range({ key: 'a', revision }) as RangeResponse).kvs?.[0]?.value;
   expect([valueAt(2), valueAt(3), valueAt(1000)]).toEqual(['1', '2', '2']);
   expect(state.range({ key: 'a', revision: 4 })).toBe(etcdErrors.compacted);
   expect(state.apply({ put: { key: 'a' } })).toMatchObject({ header: { revision: 1001 } });

@@ -88,7 +88,11 @@ export class RandomCommands {
 
   #txn(depth: number): TxnRequest {
     const some = <T>(most: number, draw: () => T): T[] => Array.from({ length: this.#random.below(most + 1) }, draw);
-    return { compare: some(2, () => this.#compare()), success: some(3, () => this.#operation(depth)), failure: some(2, () => this.#operation(depth)) };
+    return {
+      compare: some(2, () => this.#compare()),
+      success: some(3, () => this.#operation(depth)),
+      failure: some(2, () => this.#operation(depth)),
+    };
   }
 
   command(): Command {
