@@ -14,6 +14,34 @@ export type {
   ReportMeta,
 } from './html-payload.ts';
 export { type DiagramEvent, messageDiagram } from './message-diagram.ts';
+export { commandEntry, SHOWN_ENTRIES, shortValue } from './recorded-states.ts';
+export type {
+  MessageChange,
+  MessageLook,
+  NodeState,
+  RecordedFault,
+  RecordedMessage,
+  RecordedNode,
+  RecordedOperation,
+  RecordedState,
+  RecordedViolation,
+  Recording,
+  StateEntry,
+  TraceDetails,
+} from './recording.ts';
+export { RecordingBuilder, recordingOf } from './recording-builder.ts';
+export {
+  deliveredBy,
+  electionsOf,
+  faultsAt,
+  liarsBy,
+  lightCone,
+  NO_NEWS,
+  nameOf,
+  serversOf,
+  stateAt,
+  timerLeft,
+} from './recording-queries.ts';
 export { type CheckOutcome, countsOf, exitCodeOf, type HistoryCounts, type HistoryReport, overall } from './report.ts';
 export { jsonReport, REPORT_VERSION, renderJson } from './report-json.ts';
 export { escapeXml, renderJunit } from './report-junit.ts';

@@ -12,7 +12,15 @@ export { defineScenario, parseScenario, type ScenarioInput } from './parse.ts';
 export { fields as schemaFields, scenarioReference } from './reference.ts';
 export type { FaultInput } from './repeat.ts';
 export { faultTargets, isResolved, type ResolvedFault, resolveFault } from './resolve.ts';
-export { type CheckSpec, type NodeSpec, type RoundTripSpec, SCENARIO_VERSION, type Scenario, type WorkloadSpec } from './scenario.ts';
+export {
+  type CheckSpec,
+  type NodeSpec,
+  type RoundTripSpec,
+  SCENARIO_VERSION,
+  type Scenario,
+  type ScriptedOperation,
+  type WorkloadSpec,
+} from './scenario.ts';
 export {
   type FaultContext,
   type FaultGenerator,

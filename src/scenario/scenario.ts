@@ -4,6 +4,16 @@ import type { Fault } from './fault.ts';
 
 export const SCENARIO_VERSION = 1;
 
+/** An operation that a client asks of one node at a given time. */
+export interface ScriptedOperation {
+  readonly atMs: number;
+  readonly node: string;
+  /** `read`, `write`, or one of the protocol's own operations, such as `add` and `remove` of a cart. */
+  readonly f: string;
+  readonly key?: string | number;
+  readonly value?: string | number;
+}
+
 export interface WorkloadSpec {
   /** register, cas-register, kv, counter, set, queue, mutex ... */
   readonly kind: string;

@@ -26,6 +26,9 @@ export interface Making<S, P> {
 type Kept = Pick<
   Subject,
   | 'messageTypes'
+  | 'describe'
+  | 'describeMessage'
+  | 'actions'
   | 'service'
   | 'epochs'
   | 'speech'
@@ -146,7 +149,7 @@ const fields = [
   ...(['name', 'message', 'record', 'settings', 'settingRules', 'drawn', 'parts', 'create', 'client', 'model', 'invariants'] as const),
   ...(['explore', 'messageTypes', 'service', 'epochs', 'speech', 'survivesLiars', 'backends', 'drawAdmin', 'operation'] as const),
   ...(['withoutCas', 'promises', 'stateDigest', 'stateAfter', 'load', 'beyond', 'watches', 'mustConverge', 'mayStall', 'differs'] as const),
-  'clientsAskAll' as const,
+  ...(['clientsAskAll', 'describe', 'describeMessage', 'actions'] as const),
 ];
 
 function refuse(what: string): never {

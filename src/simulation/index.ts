@@ -52,9 +52,10 @@ export { type Catch, type Hunt, type HuntBudget, hunt, huntBudget, type Quarry }
 export { AsynchronousRun, type Process } from './impossibility/asynchronous-run.ts';
 export { isBivalent, type Kept, keepUndecided } from './impossibility/bivalent-scheduler.ts';
 export type { KnownBug } from './known-bug.ts';
+export { messageFaultsSchema } from './message-faults.ts';
 export type { Observer, OperationHalf, Payload, WatchedWorld } from './observer.ts';
 export { oneServer } from './one-server.ts';
-export type { Distances, LivenessPlan, Plan, PlannedOperation, WorkloadPlan } from './plan.ts';
+export type { Distances, LivenessPlan, MessageFault, Plan, PlannedOperation, WorkloadPlan } from './plan.ts';
 export {
   type ComparedProtocol,
   comparedTimes,
@@ -66,15 +67,17 @@ export {
   protocolOf,
   third,
 } from './protocol-definition.ts';
+export { type RecordedRun, recordRun } from './record-run.ts';
 export { Recorder } from './recorder.ts';
 export { parseReplay, REPLAY_VERSION, type ReplayFile, replayOf } from './replay-file.ts';
 export { type JudgedScenario, judgeScenario } from './scenario-checks.ts';
+export { operationNames, withScript } from './script.ts';
 export { type Drawn, drawSettings, type SettingRules, settingsOf } from './settings.ts';
 export { failsAlike, type ShrinkOptions, type Shrunk, shrink } from './shrink.ts';
 export { type JudgedRun, type RunControls, type RunOptions, type RunResult, simulate, type Violation } from './simulate.ts';
 export { delayMs, planOf, runScenario, type ScenarioRun, type SimulatedScenario, syncMs } from './simulated-scenario.ts';
 export { smallerScenario } from './smaller-scenario.ts';
-export { type AnyNode, type Goal, Invariants, type LyingSpeech, type Reach, type Settings, type Subject } from './subject.ts';
+export { type Action, type AnyNode, type Goal, Invariants, type LyingSpeech, type Reach, type Settings, type Subject } from './subject.ts';
 export { drawPlan, type SwarmOptions } from './swarm.ts';
 export { SymbolicCrypto } from './symbolic-crypto.ts';
 export { withLeasesAndVersions, withoutLeases } from './tolerated-faults.ts';

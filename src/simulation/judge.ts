@@ -36,10 +36,12 @@ export interface HistoryFindings {
   readonly broken: string | null;
   /** Checks without an answer, because their budget ran out. */
   readonly undecided: readonly string[];
+  /** The rows of the offending operations, if the check names them. */
+  readonly operations?: readonly number[];
 }
 
 const holds: HistoryFindings = { broken: null, undecided: [] };
-const breaks = (broken: string): HistoryFindings => ({ broken, undecided: [] });
+const breaks = (broken: string, operations: readonly number[] = []): HistoryFindings => ({ broken, undecided: [], operations });
 const undecidedBy = (check: string): string => `${check} could not be decided within the budget`;
 
 /** Checks a history against the protocol's model and promises. */
@@ -60,8 +62,10 @@ export function judgeHistory(
   if (stale !== null) return breaks(stale);
   const view = viewOf(staleReads.length > 0 ? without(staleReads, history) : history, model);
   const { result, explain } = decideLinearizability(view, { model, budget });
-  if (result.verdict === 'violation')
-    return breaks(`linearizability: ${explain().anomalies[0]?.message ?? 'the history is not linearizable'}`);
+  if (result.verdict === 'violation') {
+    const [anomaly] = explain().anomalies;
+    return breaks(`linearizability: ${anomaly?.message ?? 'the history is not linearizable'}`, anomaly?.operations);
+  }
   return result.stats.objectsUndecided === 0 ? holds : { broken: null, undecided: [undecidedBy('linearizability')] };
 }
 
@@ -72,7 +76,7 @@ export function judgeWorkload({ checks, model, initial }: WorkloadKind, history:
   const undecided: string[] = [];
   for (const name of checks) {
     const { verdict, anomalies, reason } = checkers[name as CheckerName].check(trace, defaultBudget);
-    if (verdict === 'violation') return breaks(`${name}: ${anomalies[0]?.message ?? 'the history breaks it'}`);
+    if (verdict === 'violation') return breaks(`${name}: ${anomalies[0]?.message ?? 'the history breaks it'}`, anomalies[0]?.operations);
     if (verdict === 'unknown' && untested(trace) === null) undecided.push(`${name}: ${reason}`);
   }
   return { broken: null, undecided };

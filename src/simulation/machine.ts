@@ -58,6 +58,8 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
   readonly #world: World;
   readonly #queue: EventQueue;
   readonly #invariants: Invariants;
+  /** The observer, if it wants to see the steps of this machine. */
+  readonly #stepObserver: Observer | null;
   readonly #place: number;
   /** Differs from the place for the twin of a server. */
   readonly #id: NodeId;
@@ -81,6 +83,7 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
     this.#place = place;
     this.#id = around.world.identity(place);
     this.judged = place <= plan.nodes;
+    this.#stepObserver = this.judged && around.observer?.stepped !== undefined ? around.observer : null;
     const random = new Random(plan.seed, 'clock', place);
     this.localClock = this.judged
       ? new LocalClock(random.below(plan.clockOffsetUs + 1), random.between(-plan.clockDriftPpm, plan.clockDriftPpm))
@@ -98,6 +101,10 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
 
   get running(): RunningNode<unknown, unknown, unknown> | null {
     return this.#host.running;
+  }
+
+  get isRunning(): boolean {
+    return this.#host.node !== null;
   }
 
   // What the world does to the machine.
@@ -151,6 +158,8 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
   }
 
   stepped(hosted: AnyNode): void {
+    if (this.#stepObserver !== null)
+      this.#stepObserver.stepped?.(this.#id, this.#world.nodes[this.#place - 1] as AnyNode, this.#host.timers);
     if (this.judged) {
       const node = this.#throughWorld ? (this.#world.nodes[this.#place - 1] as AnyNode) : hosted;
       synchronous(this.#invariants.stepped(this.#place, node), '`stepped` of the invariants');

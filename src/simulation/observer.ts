@@ -3,6 +3,8 @@
  * hash with and without one.
  */
 import type { NodeId, Outcome, Unchecked, Value } from '../core/index.ts';
+import type { MessageFault } from './plan.ts';
+import type { AnyNode } from './subject.ts';
 
 export type Payload = 'message' | 'request' | 'reply';
 
@@ -26,15 +28,29 @@ export interface OperationHalf {
   readonly code?: string;
 }
 
+/** What the link does with a message. */
+export interface Route {
+  /** The time of arrival, or null if the link loses the message. */
+  readonly dueUs: number | null;
+  readonly fault: MessageFault | undefined;
+  /** What arrives. It differs from what was sent after a rewrite. */
+  readonly payload: unknown;
+}
+
 export interface Observer {
   /** The run begins. */
   begin?(world: WatchedWorld): void;
-  sent(from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number): void;
+  sent(from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number, route?: Route): void;
   dropped(from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number): void;
   delivered(from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number): void;
   believed(node: NodeId, kind: string, value: Value, epoch: number): void;
   indicated(node: NodeId, indication: unknown): void;
-  operation?(half: OperationHalf): void;
+  /** `via`: the server that a scripted operation was given to. */
+  operation?(half: OperationHalf, via?: NodeId): void;
+  /** A server made a step. `timers` has the local times of those that are set. */
+  stepped?(id: NodeId, node: AnyNode, timers: ReadonlyMap<number, number>): void;
+  /** `operations`: the rows of the history that contradict each other, if the check names them. */
+  violated?(invariant: string, message: string, operations: readonly number[]): void;
   fault(phase: 'start' | 'end', fault: string, detail: Value): void;
   note(text: string): void;
 }

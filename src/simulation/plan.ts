@@ -2,7 +2,7 @@
  * The plan of one run: all inputs of the simulator except the protocol definition. It is a JSON value, and its seed
  * determines the rest.
  */
-import type { Value } from '../core/index.ts';
+import type { NodeId, Value } from '../core/index.ts';
 import type { Fault } from '../scenario/index.ts';
 import type { DiskPlan } from './disk.ts';
 import type { LinkPlan } from './network.ts';
@@ -19,11 +19,27 @@ export interface PlannedOperation {
   readonly value: number;
   /** For cas: the expected value. */
   readonly expected: number | null;
-  /** For admin and call: the operation. A call is one of the workload's `kind`. */
+  /** For admin and call: the operation. A call is one of the workload's `kind`, or else one of the protocol's `actions`. */
   readonly op?: Value;
   /** For stale reads: the oldest allowed revision. The default is 0. */
   readonly minRevision?: number;
+  /** The server that `client` is pinned to. If that client is busy, the next one of the same server takes the operation. */
+  readonly via?: NodeId;
 }
+
+/** Drops, delays or rewrites message `number`, counted from 1, of those that server `from` sends to server `to`. */
+export type MessageFault = {
+  readonly from: string;
+  readonly to: string;
+  readonly number: number;
+  /** The moment during its flight from which pictures show the fault. It does not affect the run. */
+  readonly atMs?: number;
+} & (
+  | { readonly action: 'drop' }
+  | { readonly action: 'delay'; readonly byMs: number }
+  /** Each variant is another lie. The sender counts as Byzantine. */
+  | { readonly action: 'rewrite'; readonly variant: number }
+);
 
 export interface WorkloadPlan {
   /**
@@ -102,4 +118,7 @@ export interface Plan {
   /** All messages and records go through the protocol's encoded bytes. */
   readonly encoded: boolean;
   readonly liveness: LivenessPlan | null;
+  readonly messageFaults?: readonly MessageFault[];
+  /** With `continue` the run goes on to its end and reports its first violation. A node whose code throws is killed. */
+  readonly afterViolation?: 'stop' | 'continue';
 }

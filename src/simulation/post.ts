@@ -8,6 +8,8 @@ import type { Copy, TwinRouter } from './adversaries/twins.ts';
 import type { ByteWire } from './byte-wire.ts';
 import { MESSAGE, REPLY, REQUEST } from './event-kinds.ts';
 import type { EventQueue } from './event-queue.ts';
+import { faultUs } from './link-faults.ts';
+import type { MessageFaults } from './message-faults.ts';
 import type { Network } from './network.ts';
 import type { Observer, Payload } from './observer.ts';
 import type { Plan } from './plan.ts';
@@ -27,6 +29,8 @@ export class Post {
   watchedInFlight = 0;
   /** Decides which copy of a server receives a message, if servers run twice. */
   twins: TwinRouter | null = null;
+  /** The faults of single messages, if the plan has any. @internal */
+  faults: MessageFaults | null = null;
   /** Which copy of its identity is sending. */
   #copy: Copy = 0;
   readonly #subject: Subject;
@@ -97,19 +101,38 @@ export class Post {
     if (this.twins !== null && !this.twins.heard(from, this.#copy, to)) return;
     const id = ++this.#count;
     const payload = this.#encoded && kind === MESSAGE ? this.#wire.through(this.#subject.message, original) : original;
-    if (this.#observer !== null) this.#observer.sent(from, to, payloadNames[kind] as Payload, payload, id);
     const { now } = this.#queue;
     if (from === to) {
+      if (this.#observer !== null) this.#observer.sent(from, to, payloadNames[kind] as Payload, payload, id);
       this.#enqueue(now, kind, from, to, id, payload);
       return;
     }
     const link = this.#network.link(from, to);
     const lateUs = this.targeted !== 0 && (from === this.targeted || to === this.targeted) ? extraUs + this.targetedUs : extraUs;
     const at = this.#network.send(link, now);
+    if (this.faults !== null && kind === MESSAGE && this.#applyFault(this.faults, from, to, id, payload, at < 0 ? at : at + lateUs)) return;
+    if (this.#observer !== null)
+      this.#observer.sent(from, to, payloadNames[kind] as Payload, payload, id, {
+        dueUs: at < 0 ? null : at + lateUs,
+        fault: undefined,
+        payload,
+      });
     if (at >= 0) this.#enqueue(at + lateUs, kind, from, to, id, payload);
     else if (this.#observer !== null) this.#observer.dropped(from, to, payloadNames[kind] as Payload, payload, id);
     const copyAt = this.#network.copyAt(link, now);
     if (copyAt >= 0) this.#enqueue(copyAt + lateUs, kind, from, to, id, payload);
+  }
+
+  /** Returns false if the message has no fault of its own, or if its link loses it anyway (`at` < 0). */
+  #applyFault(faults: MessageFaults, from: NodeId, to: NodeId, id: number, original: unknown, at: number): boolean {
+    const fault = faults.next(from, to);
+    if (fault === undefined || at < 0) return false;
+    const dueUs = fault.action === 'delay' ? at + faultUs(fault.byMs) : at;
+    const payload = fault.action === 'rewrite' ? faults.rewrite(from, original, fault.variant) : original;
+    this.#observer?.sent(from, to, 'message', original, id, { dueUs, fault, payload });
+    if (fault.action === 'drop') this.#observer?.dropped(from, to, 'message', original, id);
+    else this.#enqueue(dueUs, MESSAGE, from, to, id, payload);
+    return true;
   }
 
   #enqueue(at: number, kind: number, from: NodeId, to: NodeId, id: number, payload: unknown): void {

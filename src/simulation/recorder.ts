@@ -1,26 +1,42 @@
-/** Writes a run as trace records, for replays: operations, messages, faults, beliefs, applied commands and notes. */
+/**
+ * Writes a run as trace records: operations, messages, faults, beliefs, applied commands and notes. A detailed trace adds what
+ * pictures need, in fields and beliefs that begin with `x-`: the state of each server, arrival times and violations.
+ */
 import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from '../core/index.ts';
+import type { MessageChange, TraceDetails } from '../report/index.ts';
 import { TRACE_VERSION, type TraceRecord } from '../trace/index.ts';
+import { faultUs } from './link-faults.ts';
 import { namesOf } from './names.ts';
-import type { Observer, OperationHalf, Payload, WatchedWorld } from './observer.ts';
+import type { Observer, OperationHalf, Payload, Route, WatchedWorld } from './observer.ts';
 import type { Plan } from './plan.ts';
-import type { Subject } from './subject.ts';
+import { actionOf } from './script.ts';
+import type { AnyNode, Subject } from './subject.ts';
 
 type Phase = 'send' | 'deliver' | 'drop';
+
+export interface RecorderOptions {
+  /** Adds what pictures need. */
+  readonly detailed?: boolean;
+}
 
 export class Recorder implements Observer {
   readonly #subject: Subject;
   readonly #names: readonly string[];
-  readonly #write: (record: TraceRecord) => void;
+  readonly #write: (record: TraceRecord & TraceDetails) => void;
+  readonly #detailed: boolean;
+  /** By server: the last state that was written, as JSON, and the local time of its timer. */
+  readonly #states = new Map<NodeId, string>();
+  readonly #timers = new Map<NodeId, number | undefined>();
   #world: WatchedWorld = { now: 0, localNow: () => 0 };
   #seq = 0;
 
   /** `write` receives the records one after another, the header first. */
-  constructor(subject: Subject, plan: Plan, write: (record: TraceRecord) => void) {
+  constructor(subject: Subject, plan: Plan, write: (record: TraceRecord) => void, { detailed = false }: RecorderOptions = {}) {
     this.#subject = subject;
     this.#names = namesOf(plan);
     this.#write = write;
-    write({
+    this.#detailed = detailed;
+    this.#write({
       type: 'header',
       trace: TRACE_VERSION,
       seed: plan.seed,
@@ -28,6 +44,7 @@ export class Recorder implements Observer {
       ...(subject.model === null ? {} : { model: subject.model }),
       ...(subject.epochs === undefined ? {} : { epochs: subject.epochs }),
       nodes: this.#names.slice(0, plan.nodes),
+      ...(detailed ? { 'x-toleratedLiars': subject.survivesLiars?.(plan.nodes, plan.settings) ?? 0 } : {}),
     });
   }
 
@@ -43,8 +60,9 @@ export class Recorder implements Observer {
     return this.#names[id - 1] as string;
   }
 
-  #message(phase: Phase, from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number): void {
-    this.#write({ type: 'msg', ...this.#at(), phase, from: this.#name(from), to: this.#name(to), id, body: this.#body(kind, payload) });
+  #message(phase: Phase, from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number, details?: TraceDetails): void {
+    const body = this.#body(kind, payload);
+    this.#write({ type: 'msg', ...this.#at(), phase, from: this.#name(from), to: this.#name(to), id, body, ...details });
   }
 
   #body(kind: Payload, payload: unknown): string {
@@ -57,8 +75,45 @@ export class Recorder implements Observer {
     return `reply ${session}/${id} ${outcome}${code === undefined ? '' : ` ${code}`}${value === undefined ? '' : ` ${JSON.stringify(value)}`}`;
   }
 
-  sent(from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number): void {
-    this.#message('send', from, to, kind, payload, id);
+  sent(from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number, route?: Route): void {
+    this.#message(
+      'send',
+      from,
+      to,
+      kind,
+      payload,
+      id,
+      this.#detailed && route !== undefined ? this.#details(kind, payload, route) : undefined,
+    );
+  }
+
+  #details(kind: Payload, payload: unknown, route: Route): TraceDetails {
+    const { describeMessage, messageTypes } = this.#subject;
+    const look = kind === 'message' ? { ...(messageTypes && { type: messageTypes.of(payload) }), ...describeMessage?.(payload) } : {};
+    const change = this.#change(route);
+    return { 'x-look': look, ...(route.dueUs === null ? {} : { 'x-dueUs': route.dueUs }), ...(change && { 'x-change': change }) };
+  }
+
+  #change({ fault, payload }: Route): MessageChange | undefined {
+    if (fault === undefined) return undefined;
+    const atUs = Math.max(this.#world.now, faultUs(fault.atMs ?? 0));
+    return { action: fault.action, atUs, ...(fault.action === 'rewrite' ? { text: this.#body('message', payload) } : {}) };
+  }
+
+  stepped(id: NodeId, node: AnyNode, timers: ReadonlyMap<number, number>): void {
+    if (!this.#detailed) return;
+    const state = this.#subject.describe?.(node) ?? {};
+    const json = JSON.stringify(state);
+    if (json !== this.#states.get(id)) this.believed(id, 'x-state', JSON.parse(json) as Value, 0);
+    this.#states.set(id, json);
+    const localUs = timers.get(this.#subject.timers.indexOf(state.timer ?? ''));
+    if (localUs !== this.#timers.get(id))
+      this.believed(id, 'x-timer', localUs === undefined ? null : localUs - this.#world.localNow(id) + this.#world.now, 0);
+    this.#timers.set(id, localUs);
+  }
+
+  violated(invariant: string, text: string, operations: readonly number[]): void {
+    if (this.#detailed) this.#write({ type: 'note', ...this.#at(), text, 'x-violation': { invariant, operations } });
   }
 
   dropped(from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number): void {
@@ -93,7 +148,7 @@ export class Recorder implements Observer {
     });
   }
 
-  operation(half: OperationHalf): void {
+  operation(half: OperationHalf, via?: NodeId): void {
     const { phase, process, f, key, value, server, revision, code } = half;
     this.#write({
       type: 'op',
@@ -106,10 +161,19 @@ export class Recorder implements Observer {
       ...(server === 0 ? {} : { node: this.#name(server) }),
       ...(revision === undefined ? {} : { revision }),
       ...(code === undefined ? {} : { code }),
+      ...(this.#detailed ? this.#operationDetails(half, via) : {}),
     });
   }
 
+  #operationDetails({ phase, f, value = null }: OperationHalf, via: NodeId | undefined): TraceDetails {
+    const action = actionOf(this.#subject, f);
+    if (phase === 'ok') return action?.result === undefined ? {} : { 'x-result': action.result(value) };
+    return { ...(via === undefined ? {} : { 'x-via': this.#name(via) }), ...(action && { 'x-reads': action.reads === true }) };
+  }
+
   fault(phase: 'start' | 'end', fault: string, detail: Value): void {
+    // A server that restarts is described anew, even if it looks as before.
+    this.#states.clear();
     this.#write({ type: 'fault', ...this.#at(), phase, fault, detail });
   }
 

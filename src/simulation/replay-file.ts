@@ -3,7 +3,8 @@
  * same history, byte for byte. It contains the faults that took place, with resolved targets.
  */
 import { LightconeError } from '../core/index.ts';
-import { defineScenario } from '../scenario/index.ts';
+import { defineScenario, Validator } from '../scenario/index.ts';
+import { messageFaultsSchema } from './message-faults.ts';
 import { namesOf } from './names.ts';
 import type { Plan } from './plan.ts';
 import type { RunResult, Violation } from './simulate.ts';
@@ -115,6 +116,9 @@ export function parseReplay(value: unknown, source = 'replay file'): ReplayFile 
       `${source}: plan.backends must name fewer than ${count} nodes, not ${JSON.stringify(backends)}`,
     );
   if (file.plan.distances !== undefined) checkShape(file.plan.distances, { servers: 'array', clients: 'array' }, 'plan.distances', source);
+  const validator = new Validator(source);
+  validator.check(messageFaultsSchema, file.plan.messageFaults ?? [], 'plan.messageFaults');
+  validator.check({ enum: ['stop', 'continue'] }, file.plan.afterViolation ?? 'stop', 'plan.afterViolation');
   const nodes = namesOf({ nodes: count, clients: 0, backends });
   // Faults are a scenario's faults: checked by the same rules, in the same words.
   defineScenario({ name: source, target: file.subject, nodes, faults, seed, workload: { kind: 'kv', clients: 1, operations: 1 } });

@@ -29,6 +29,7 @@ import type { Director } from './director.ts';
 import { endUs, FaultDriver, type FaultListener, LIAR_WAKES } from './fault-driver.ts';
 import { compareStates } from './final-states.ts';
 import { judgeHistory, judgeWorkload } from './judge.ts';
+import { lenientInvariants } from './lenient-invariants.ts';
 import { faultUs } from './link-faults.ts';
 import { backlogUs, chooseCore, freezeFaults, mayRefuse } from './liveness.ts';
 import { nodeName } from './names.ts';
@@ -146,13 +147,15 @@ class Run implements Director, FaultListener, WatchedWorld {
   #stalled: string | null = null;
   #thawed = false;
   #undecided: readonly string[] = [];
+  #firstViolation: Violation | null = null;
 
   constructor(subject: Subject, plan: Plan, options: RunOptions) {
     const observer = options.observer ?? null;
     this.#subject = subject;
     this.#plan = plan;
     this.#options = options;
-    this.#invariants = subject.invariants?.(this.#coverage.reach, this, plan.settings) ?? new Invariants();
+    const invariants = subject.invariants?.(this.#coverage.reach, this, plan.settings) ?? new Invariants();
+    this.#invariants = this.#continues ? lenientInvariants(invariants, (error) => this.#report(error)) : invariants;
     this.#world = new World(subject, plan, this, observer, this.#invariants);
     observer?.begin?.(this.#world);
     this.#beliefs = new Beliefs(plan.nodes);
@@ -171,19 +174,20 @@ class Run implements Director, FaultListener, WatchedWorld {
   }
 
   run(): JudgedRun {
-    let violation: Violation | null = null;
     beginRun(this.#plan.seed);
     try {
       this.#begin();
-      this.#world.run(this.#options.maxSteps ?? Number.POSITIVE_INFINITY);
+      this.#runWorld();
       this.#finish();
     } catch (error) {
-      violation = this.#violation(error);
+      this.#report(error);
     } finally {
       endRun();
     }
     const history = this.#workload.history();
-    if (violation === null && this.#options.skipHistory !== true) violation = this.#judge(history);
+    const judges = (this.#firstViolation === null || this.#continues) && this.#options.skipHistory !== true;
+    const ofHistory = judges ? this.#judge(history) : null;
+    const violation = this.#firstViolation ?? ofHistory;
     const evidence = this.#evidence(history);
     return {
       ...conclude(violation === null ? 'pass' : 'violation', evidence),
@@ -201,6 +205,32 @@ class Run implements Director, FaultListener, WatchedWorld {
       history,
       stalled: this.#stalled ?? (this.#thawed ? NEEDS_ALL : null),
     };
+  }
+
+  get #continues(): boolean {
+    return this.#plan.afterViolation === 'continue';
+  }
+
+  #runWorld(): void {
+    const world = this.#world;
+    for (;;) {
+      try {
+        world.run(this.#options.maxSteps ?? Number.POSITIVE_INFINITY);
+        return;
+      } catch (error) {
+        const failed = this.#continues ? world.failedNode() : 0;
+        if (failed === 0) throw error;
+        this.#report(error);
+        this.#options.observer?.fault('start', 'kill', { fault: 'kill', node: nodeName(failed, this.#plan.nodes), atMs: world.now / 1000 });
+        this.died(failed, world.crash(failed, 'drop'));
+      }
+    }
+  }
+
+  /** A check of all protocols has failed within a step. */
+  #checkFailed(error: unknown): void {
+    if (!this.#continues) throw error;
+    this.#report(error);
   }
 
   #evidence(history: History): Evidence {
@@ -239,18 +269,25 @@ class Run implements Director, FaultListener, WatchedWorld {
   }
 
   /** A bug of a protocol shows as a broken invariant, or as whatever its code threw. */
-  #violation(error: unknown): Violation {
+  #report(error: unknown): void {
     if (error instanceof LightconeError && error.code.startsWith('LC_SCENARIO')) throw error;
-    return { ...nodeFailure(error), step: this.#world.steps, timeUs: this.#world.now };
+    const { invariant, message } = nodeFailure(error);
+    if (this.#firstViolation !== null) return;
+    this.#firstViolation = { invariant, message, step: this.#world.steps, timeUs: this.#world.now };
+    this.#options.observer?.violated?.(invariant, message, []);
   }
 
   #judge(history: History): Violation | null {
     const { kind, staleReads } = this.#workload;
-    const { broken: message, undecided } =
-      kind === null ? judgeHistory(this.#subject, this.#plan.settings, staleReads, history) : judgeWorkload(kind, history);
+    const {
+      broken: message,
+      undecided,
+      operations = [],
+    } = kind === null ? judgeHistory(this.#subject, this.#plan.settings, staleReads, history) : judgeWorkload(kind, history);
     this.#undecided = undecided;
     if (message === null) return null;
     const invariant = message.slice(0, message.indexOf(':'));
+    this.#options.observer?.violated?.(invariant, message, operations);
     return { invariant, message, step: this.#world.steps, timeUs: this.#world.now };
   }
 
@@ -297,7 +334,11 @@ class Run implements Director, FaultListener, WatchedWorld {
     const { kind } = indication as { kind?: string };
     if (kind === 'apply' || kind === 'restore') {
       if (kind === 'restore' && this.#order.applied(node) > 0) this.#coverage.reach('snapshot-restored');
-      this.#order.indicated(node, indication as OrderingIndication);
+      try {
+        this.#order.indicated(node, indication as OrderingIndication);
+      } catch (error) {
+        this.#checkFailed(error);
+      }
     }
     synchronous(this.#invariants.indicated(node, indication), '`indicated` of the invariants');
   }
@@ -308,7 +349,11 @@ class Run implements Director, FaultListener, WatchedWorld {
     const { liars } = this.#world;
     const lies = liars.has(node);
     const epochBefore = beliefs.epoch[node - 1] as number;
-    beliefs.believed(node, kind, value, epoch, lies);
+    try {
+      beliefs.believed(node, kind, value, epoch, lies);
+    } catch (error) {
+      this.#checkFailed(error);
+    }
     if (lies) return;
     if (liars.size > 0 && (beliefs.epoch[node - 1] as number) > epochBefore && liars.has(beliefs.leaderIn(epochBefore)))
       this.#coverage.reach('epoch-changed-under-liar');

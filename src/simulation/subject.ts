@@ -4,6 +4,7 @@
  */
 import type { Command, Node, NodeId, Proof, Random, Reply, Request, Schema, Value } from '../core/index.ts';
 import type { Service } from '../ordering/index.ts';
+import type { MessageLook, NodeState } from '../report/index.ts';
 import type { FaultKind } from '../scenario/index.ts';
 import type { TraceView } from '../trace/index.ts';
 import type { Beliefs } from './beliefs.ts';
@@ -89,6 +90,18 @@ export interface LyingSpeech<M = unknown> {
   lie(random: Random, message: M, from: NodeId, node: AnyNode | null): M | null;
 }
 
+/** An operation of a protocol that scripts and the lab ask for by its name. */
+export interface Action {
+  /** The types of its arguments. Absent: it has none. */
+  readonly takes?: { readonly key?: 'string' | 'number'; readonly value?: 'string' | 'number' };
+  /** It changes nothing. */
+  readonly reads?: boolean;
+  /** The `op` of the client's request. `via` is the server that is asked. */
+  request(asked: { readonly key: Value; readonly value: Value; readonly via: NodeId }): Value;
+  /** A successful answer in a few words. The default is the value for a read, else `done`. */
+  result?(answer: Value): string;
+}
+
 export interface Subject<M = unknown, R = unknown, I = unknown> {
   readonly name: string;
   /** The newest version of the protocol. Servers start with it, unless a `version` fault changes it. */
@@ -98,6 +111,12 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   /** The names of the message types, for adversaries that are limited by `types`. Absent: the field `type` of a message, unchecked. */
   readonly messageTypes?: { readonly all: readonly string[]; of(message: M): string };
   readonly timers: readonly string[];
+  /** The state of a server for pictures. It must not change the node. Absent: what the server reports as beliefs. */
+  describe?(node: AnyNode): NodeState;
+  /** How pictures show a message. */
+  describeMessage?(message: M): MessageLook;
+  /** The operations that scripts and the lab ask for by name. Absent: `read` and `write`. */
+  readonly actions?: { readonly [name: string]: Action };
   /**
    * The operations of the replicated state machine. They determine which kinds of `lightcone/workloads` fit. Absent: only reads,
    * writes and compare-and-set.

@@ -12,7 +12,9 @@ import { namesOf } from './names.ts';
 import type { Observer, OperationHalf } from './observer.ts';
 import { pinnedServer } from './placement.ts';
 import type { PlannedOperation, WorkloadPlan } from './plan.ts';
+import { actionOf } from './script.ts';
 import type { StaleRead } from './stale-reads.ts';
+import type { Action } from './subject.ts';
 import type { World } from './world.ts';
 
 /** Values of client c are c * OWN + 1, c * OWN + 2, ... */
@@ -181,17 +183,34 @@ export class Workload {
   /** Starts the next operation of client `index`. `what` is the director's code for `next`. */
   next(index: number, what: number): void {
     const client = this.#clients[index] as Client;
-    if (!this.running || client.open !== null || (this.#alone && index > 0)) return;
+    if (!this.running || (this.#alone && index > 0)) return;
+    if (client.open !== null) {
+      this.#handOver(index, client);
+      return;
+    }
     const operation = this.#waitsForOthers() ? undefined : this.#nextOf(index, client);
     if (operation !== undefined) this.#invoke(client, operation);
     else if (this.#mayHaveLater(client)) this.#world.schedule(this.#world.now + IDLE_US, what, index);
   }
 
+  /** Gives the due operation of a busy client to an idle client of the same server, if the operation allows that. */
+  #handOver(index: number, { waiting }: Client): void {
+    const [operation] = waiting;
+    if (operation?.via === undefined || operation.atUs > this.#world.now) return;
+    const servers = this.#world.asked.length;
+    const idle = this.#clients.findIndex(({ open }, i) => open === null && i % servers === index % servers);
+    if (idle < 0) return;
+    waiting.shift();
+    this.#invoke(this.#clients[idle] as Client, { ...operation, client: idle });
+  }
+
   #nextOf(index: number, client: Client): PlannedOperation | undefined {
     const generated = this.#generated;
     if (generated !== null && (generated.prepares || generated.asksFinalQuestions)) return this.#generate(generated, index);
-    const draws = this.#alone || this.#plan.planned === undefined;
-    return draws ? this.#draw(index, client) : client.waiting.shift();
+    if (this.#alone || this.#plan.planned === undefined) return this.#draw(index, client);
+    const [first] = client.waiting;
+    // The operation that this call was scheduled for may have been handed over.
+    return first?.via !== undefined && first.atUs > this.#world.now ? undefined : client.waiting.shift();
   }
 
   /** The final questions come after all other operations, which may still be under way. */
@@ -257,15 +276,17 @@ export class Workload {
     if (recorded && world.now >= this.freshSinceUs) this.invokedFresh++;
     const asked = told(operation);
     client.row = recorded ? this.#history.count : NONE;
-    if (recorded) this.#record('invoke', client.process, asked, asked, 0);
-    const reads = operation.f !== 'admin' && onlyReads(asked);
+    if (recorded) this.#record('invoke', client.process, asked, asked, 0, operation.via);
+    const action = operation.f === 'call' && this.#generated === null ? actionOf(world.subject, asked.f) : undefined;
+    const reads = action === undefined ? operation.f !== 'admin' && onlyReads(asked) : action.reads === true;
     const mode = operation.f === 'admin' ? 'admin' : !reads ? 'write' : this.#plan.staleReads ? 'stale' : 'linearizable';
     const { minRevision = 0 } = operation;
-    const request = { id: ++client.requests, session: 0, op: this.#op(operation, asked), mode } as const;
+    const request = { id: ++client.requests, session: 0, op: this.#op(operation, asked, action), mode } as const;
     world.invoke(client.id, minRevision > 0 ? { ...request, minRevision } : request);
   }
 
-  #op(operation: PlannedOperation, asked: Operation): Value {
+  #op(operation: PlannedOperation, asked: Operation, action: Action | undefined): Value {
+    if (action !== undefined) return action.request({ key: asked.key ?? null, value: asked.value ?? null, via: operation.via ?? 1 });
     if (operation.f === 'admin') return operation.op ?? null;
     if (this.#generated !== null) return this.#generated.request(asked);
     const { subject } = this.#world;
@@ -317,7 +338,14 @@ export class Workload {
   }
 
   /** All records have all fields, because objects of one shape are faster. */
-  #record(phase: 'invoke' | Outcome, process: number, { f, key }: Operation, answer: Partial<Completion>, server: NodeId): void {
+  #record(
+    phase: 'invoke' | Outcome,
+    process: number,
+    { f, key }: Operation,
+    answer: Partial<Completion>,
+    server: NodeId,
+    via?: NodeId,
+  ): void {
     const { value, revision, code } = answer;
     const node = server > 0 ? this.#names[server - 1] : undefined;
     const timeNs = this.#world.now * 1000;
@@ -338,7 +366,7 @@ export class Workload {
     } as OperationRecord);
     if (this.#observer === null) return;
     const half = Object.entries({ phase, process, f, key, value, server, revision, code }).filter(([, field]) => field !== undefined);
-    this.#observer.operation?.(Object.fromEntries(half) as unknown as OperationHalf);
+    this.#observer.operation?.(Object.fromEntries(half) as unknown as OperationHalf, via);
   }
 
   history(): History {

@@ -25,6 +25,7 @@ import { CONTROL, REPLY, TIMER } from './event-kinds.ts';
 import { EventQueue } from './event-queue.ts';
 import type { LocalClock } from './local-clock.ts';
 import { Machine } from './machine.ts';
+import { MessageFaults } from './message-faults.ts';
 import { Network } from './network.ts';
 import type { Observer } from './observer.ts';
 import { pinnedServer } from './placement.ts';
@@ -97,6 +98,7 @@ export class World implements Effects<unknown, unknown, unknown> {
     this.paused = new Uint8Array(places);
     const [queue, wire] = [this.#queue, new ByteWire(this.hash)];
     this.post = new Post(subject, plan, queue, this.network, wire, observer, invariants);
+    if (plan.messageFaults !== undefined && plan.messageFaults.length > 0) this.post.faults = new MessageFaults(this, plan.messageFaults);
     const around = { world: this, queue, wire, director, observer, invariants, forgeries: new ForgeryWatch(subject.speech, this.crypto) };
     for (let place = 1; place <= places; place++) {
       const machine = new Machine(place, around);
@@ -148,6 +150,11 @@ export class World implements Effects<unknown, unknown, unknown> {
       } else if (this.paused[index] !== 0) (this.#held[index] as Held[]).push({ kind, a, b, payload });
       else this.#machine(index + 1).happen(kind, a, b, payload);
     }
+  }
+
+  /** The server whose last step threw an error and that was not crashed yet, or 0. @internal */
+  failedNode(): NodeId {
+    return this.servers.find((id) => this.isUp(id) && !this.#machine(id).isRunning) ?? 0;
   }
 
   // What is done to nodes.

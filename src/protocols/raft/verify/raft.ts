@@ -29,6 +29,7 @@ import {
   raftProtocol,
   recordSchema,
 } from '../index.ts';
+import { raftDescription } from './description.ts';
 import { RaftQuorums } from './raft-quorums.ts';
 import { RaftRules } from './raft-rules.ts';
 import { type RaftSettings, raftSettings } from './raft-settings.ts';
@@ -341,6 +342,7 @@ export function raftSubject(parts: RaftParts = {}): Subject {
     messageTypes: { all: messageNames, of: (message) => messageNames[(message as RaftMessage).type] as string },
     record: recordSchema as Schema<unknown>,
     timers: raftProtocol.timers,
+    ...raftDescription,
     service: keyValue,
     model: 'kv',
     epochs: 'term {}',

@@ -1,0 +1,19 @@
+/** Runs a plan and keeps it as a recording, for the lab and for reports. */
+import { type Recording, RecordingBuilder } from '../report/index.ts';
+import type { Plan } from './plan.ts';
+import { Recorder } from './recorder.ts';
+import { type JudgedRun, type RunOptions, simulate } from './simulate.ts';
+import type { Subject } from './subject.ts';
+
+export interface RecordedRun {
+  readonly recording: Recording;
+  /** The same result, with the same hash, as without a recording. */
+  readonly result: JudgedRun;
+}
+
+export function recordRun(subject: Subject, plan: Plan, options: Omit<RunOptions, 'observer'> = {}): RecordedRun {
+  const builder = new RecordingBuilder();
+  const observer = new Recorder(subject, plan, (record) => builder.add(record), { detailed: true });
+  const result = simulate(subject, plan, { ...options, observer });
+  return { recording: builder.build(result.timeUs), result };
+}
