@@ -9,7 +9,7 @@ const dist = join(root, 'dist');
 function prune(): void {
   if (!existsSync(dist)) return;
   for (const path of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
-    const match = /^(?!\.info)(.*)\.(?:js|d\.ts)(?:\.map)?$/.exec(path);
+    const match = /^(?!\.info|lab[/\\])(.*)\.(?:js|d\.ts)(?:\.map)?$/.exec(path);
     if (match !== null && !existsSync(join(root, 'src', `${match[1]}.ts`))) rmSync(join(dist, path));
   }
 }

@@ -11,6 +11,7 @@ export const verbs: readonly VerbEntry[] = [
   { ...listed.up, load: async () => (await import('../up/up.ts')).upVerb },
   { ...listed.gossip, load: async () => (await import('../gossip/gossip.ts')).gossipVerb },
   { ...listed.events, load: async () => (await import('../events/events.ts')).eventsVerb },
+  { ...listed.lab, load: async () => (await import('../lab/lab.ts')).labVerb },
   { ...listed.demo, load: async () => (await import('../demo/demo.ts')).demoVerb },
   { ...listed.doctor, load: async () => (await import('../doctor/doctor.ts')).doctorVerb },
   { ...listed.init, load: async () => (await import('../init/init.ts')).initVerb },

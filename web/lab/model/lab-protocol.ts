@@ -1,0 +1,68 @@
+/** What the playground needs of a protocol besides its definition. Each file of `protocols` exports one as its default. */
+import type { NodeId, Value } from '../../../src/core/index.ts';
+import type { ScriptedOperation } from '../../../src/scenario/index.ts';
+import { operationNames, type ProtocolDefinition, type Settings } from '../../../src/simulation/index.ts';
+import type { LegendWords } from '../../shared/knowledge.tsx';
+import type { Story } from './story.ts';
+
+/** A setting that the user may change. A shared run can have no other values than these. */
+export interface Control {
+  readonly setting: string;
+  readonly label: string;
+  /** False and true make a switch. */
+  readonly choices: readonly Value[];
+}
+
+export type OperationButton = Omit<ScriptedOperation, 'atMs' | 'node'> & { readonly label: string };
+
+export interface LabProtocol {
+  readonly definition: ProtocolDefinition;
+  /** The numbers of servers that the user may choose. */
+  readonly sizes: readonly number[];
+  /** Settings that suit links of 55 to 90 ms, on which flight is visible. */
+  readonly settings: Settings;
+  readonly controls: readonly Control[];
+  /** The operations that a node offers. `next` is a number that no earlier operation has as its value. */
+  operations(next: number): readonly OperationButton[];
+  readonly legend: LegendWords;
+  /** One line on how to read the stage. */
+  readonly hint: string;
+  /** The run with which the playground opens, in the middle of its story. */
+  readonly opening: Partial<Omit<Story, 'protocol'>> & { readonly atMs: number; readonly selected: NodeId };
+}
+
+export const readAndWrite = (next: number): readonly OperationButton[] => [
+  { label: `Write x = ${next}`, f: 'write', value: next },
+  { label: 'Read', f: 'read' },
+];
+
+/** A button for each action of the protocol, with made-up arguments. */
+function actionButtons(definition: ProtocolDefinition): LabProtocol['operations'] {
+  const subject = definition.subject();
+  if (subject.actions === undefined) return readAndWrite;
+  return (next) =>
+    operationNames(subject).map((f) => {
+      const { key, value } = subject.actions?.[f]?.takes ?? {};
+      return {
+        label: `${f.charAt(0).toUpperCase()}${f.slice(1)}${value === undefined ? '' : ` ${next}`}`,
+        f,
+        ...(key && { key: key === 'number' ? 0 : 'x' }),
+        ...(value && { value: value === 'number' ? next : String(next) }),
+      };
+    });
+}
+
+/** Any protocol can be played with. `parts` replaces the defaults. */
+export function labProtocol(definition: ProtocolDefinition, parts: Partial<Omit<LabProtocol, 'definition'>> = {}): LabProtocol {
+  return {
+    definition,
+    sizes: [3, 4, 5, 7],
+    settings: {},
+    controls: [],
+    operations: actionButtons(definition),
+    legend: { settled: 'committed', unsettled: 'not committed', routine: 'bookkeeping' },
+    hint: '',
+    opening: { atMs: 0, selected: 1 },
+    ...parts,
+  };
+}

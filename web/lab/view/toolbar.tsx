@@ -1,0 +1,148 @@
+/** The controls that apply to the whole run: its settings and its mutant, undo, and sharing. */
+import type { JSX, TargetedEvent } from 'preact';
+import { useRef } from 'preact/hooks';
+import type { Value } from '../../../src/core/index.ts';
+import { resized } from '../model/gestures.ts';
+import type { Control } from '../model/lab-protocol.ts';
+import { fragmentOf, MOST_LINK_CHARACTERS } from '../model/sharing.ts';
+import { exportOf, MOST_STEPS } from '../model/story.ts';
+import type { Session } from './use-session.ts';
+
+export interface Notice {
+  readonly text: string;
+  /** Something to copy. */
+  readonly code?: string;
+  readonly isError?: boolean;
+}
+
+type Props = Pick<Session, 'protocol' | 'story' | 'run' | 'canUndo' | 'commands'>;
+
+function Setting({
+  control: { label, choices },
+  value,
+  set,
+}: {
+  readonly control: Control;
+  readonly value: Value | undefined;
+  readonly set: (value: Value) => void;
+}): JSX.Element {
+  if (typeof choices[0] === 'boolean')
+    return (
+      <label class="switch">
+        <input type="checkbox" checked={value === true} onChange={(event) => set(event.currentTarget.checked)} />
+        {label}
+      </label>
+    );
+  return (
+    <label class="choice">
+      {label}
+      <select
+        aria-label={label}
+        value={choices.indexOf(value ?? null)}
+        onChange={(event) => set(choices[Number(event.currentTarget.value)] as Value)}
+      >
+        {choices.map((choice, i) => (
+          <option key={i} value={i}>
+            {String(choice)}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+export function Setup({ protocol, story, run, commands: { retell } }: Props): JSX.Element {
+  const { definition, controls, sizes } = protocol;
+  const { mutant, ...correct } = story;
+  const values = { ...definition.defaultSettings, ...run.plan.settings };
+  const mutants = definition.mutants.filter(({ id, harmless }) => harmless === undefined || id === mutant);
+  return (
+    <fieldset class="setup" aria-label="Settings of the run">
+      <Setting
+        control={{ setting: '', label: 'Nodes', choices: sizes }}
+        value={story.nodes}
+        set={(nodes) => retell(resized(story, Number(nodes)))}
+      />
+      {controls.map((control) => (
+        <Setting
+          key={control.setting}
+          control={control}
+          value={values[control.setting]}
+          set={(value) => retell({ ...story, settings: { ...story.settings, [control.setting]: value } })}
+        />
+      ))}
+      {mutants.length > 0 && (
+        <select
+          class={mutant === undefined ? 'mutant' : 'mutant red'}
+          aria-label="Mutant"
+          value={mutant ?? ''}
+          onChange={({ currentTarget: { value } }) => retell(value === '' ? correct : { ...correct, mutant: value })}
+        >
+          <option value="">Without bugs</option>
+          {mutants.map(({ id, about }) => (
+            <option key={id} value={id} title={about}>
+              Bug: {id}
+            </option>
+          ))}
+        </select>
+      )}
+    </fieldset>
+  );
+}
+
+async function share({ commands }: Props): Promise<Notice> {
+  const fragment = fragmentOf(commands.scene());
+  if (fragment.length > MOST_LINK_CHARACTERS) return { text: 'This run is too long for a link. Export it instead.', isError: true };
+  history.replaceState(null, '', `#${fragment}`);
+  try {
+    await navigator.clipboard.writeText(location.href);
+    return { text: 'Copied a link to this moment of the run.' };
+  } catch {
+    return { text: 'The address bar now has a link to this moment of the run. Copy it from there.' };
+  }
+}
+
+function download({ story, run, commands }: Props): Notice {
+  if (run.result.steps >= MOST_STEPS)
+    return { text: `This run was cut short after ${MOST_STEPS} steps, so a replay would differ. Share a link instead.`, isError: true };
+  const link = document.createElement('a');
+  link.download = `${story.protocol.replace(/[^\w-]/g, '-')}.replay.json`;
+  link.href = URL.createObjectURL(
+    new Blob([`${JSON.stringify(exportOf(commands.scene(), run), null, 2)}\n`], { type: 'application/json' }),
+  );
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
+  return {
+    text: `Exported run ${run.result.hash}. To repeat it:`,
+    code: `npx lightcone simulate ${story.protocol} --scenario ${link.download}`,
+  };
+}
+
+export function RunButtons(
+  props: Props & { readonly notify: (notice: Notice) => void; readonly onFile: (file: File) => void },
+): JSX.Element {
+  const { canUndo, commands, notify, onFile } = props;
+  const picker = useRef<HTMLInputElement>(null);
+  const picked = ({ currentTarget }: TargetedEvent<HTMLInputElement>): void => {
+    const [file] = currentTarget.files ?? [];
+    if (file !== undefined) onFile(file);
+    currentTarget.value = '';
+  };
+  return (
+    <div class="run-buttons">
+      <button type="button" aria-disabled={!canUndo} onClick={commands.undo}>
+        Undo
+      </button>
+      <button type="button" onClick={() => void share(props).then(notify)}>
+        Share
+      </button>
+      <button type="button" onClick={() => notify(download(props))}>
+        Export
+      </button>
+      <button type="button" onClick={() => picker.current?.click()}>
+        Open
+      </button>
+      <input type="file" accept=".json,application/json" hidden ref={picker} onChange={picked} />
+    </div>
+  );
+}

@@ -1,0 +1,110 @@
+/** A moment in words: what a node believes, the most important fact outside its light cone, and the verdict so far. */
+import type { NodeId } from '../../src/core/index.ts';
+import {
+  electionsOf,
+  faultsAt,
+  liarsBy,
+  NO_NEWS,
+  type NodeState,
+  nameOf,
+  type RecordedViolation,
+  type Recording,
+  serversOf,
+  stateAt,
+} from '../../src/report/index.ts';
+import { duration } from './drawing.ts';
+
+/** A moment of a run, as one node can know it. */
+export interface Viewpoint {
+  readonly recording: Recording;
+  readonly atUs: number;
+  readonly selected: NodeId;
+  readonly cone: readonly number[];
+}
+
+const gist = ({ role, epoch, value, entries = [] }: NodeState): string =>
+  [role, epoch, value, ...entries.map(({ id, settled }) => `${id} ${settled}`)].join('\n');
+
+/** Whether two states look the same. */
+export const looksSame = (known: (NodeState & { readonly down?: boolean }) | null, truth: typeof known): boolean =>
+  known === truth || (known !== null && truth !== null && known.down === truth.down && gist(known) === gist(truth));
+
+export function beliefOf({ recording, atUs, selected }: Viewpoint): string {
+  const name = nameOf(recording, selected);
+  const { down, belief, leads, leader, value } = stateAt(recording, selected, atUs) ?? { atUs };
+  if (down === true) return `${name} is down.`;
+  if (belief !== undefined) return `${name} ${belief}.`;
+  if (leads === true) return `${name} believes it leads.`;
+  if (leader !== undefined) return leader === 0 ? `${name} knows of no leader.` : `${name} believes ${nameOf(recording, leader)} leads.`;
+  return value === undefined ? `${name} knows only what has reached it.` : `${name} has ${value}.`;
+}
+
+const elections = new WeakMap<Recording, ReturnType<typeof electionsOf>>();
+
+/** The newest election or completed write that the node cannot know of. */
+function hiddenEvent({ recording, atUs, selected, cone }: Viewpoint): string | null {
+  const isHidden = (node: NodeId, us: number): boolean => us <= atUs && us > (cone[node - 1] as number);
+  const ownEpoch = stateAt(recording, selected, atUs)?.epoch ?? 0;
+  if (!elections.has(recording)) elections.set(recording, electionsOf(recording));
+  const won = elections.get(recording)?.findLast(({ node, atUs: us, epoch }) => isHidden(node, us) && epoch >= ownEpoch);
+  if (won !== undefined) return `${nameOf(recording, won.node)} took the lead ${duration(atUs - won.atUs)} ago`;
+  // A client that asks all servers tells them of its operation itself.
+  const heardFromClient = (sinceUs: number): boolean => cone.slice(recording.servers).some((us) => us >= sinceUs);
+  const done = recording.operations.findLast(
+    ({ node, reads, outcome, startUs, endUs }) =>
+      !reads && outcome === 'ok' && (endUs as number) <= atUs && node !== 0 && isHidden(node, startUs) && !heardFromClient(startUs),
+  );
+  if (done === undefined) return null;
+  return `${nameOf(recording, done.node)} confirmed “${done.text}” ${duration(atUs - (done.endUs as number))} ago`;
+}
+
+export function truthOf(viewpoint: Viewpoint): string {
+  const { recording, atUs, selected, cone } = viewpoint;
+  const name = (node: NodeId): string => nameOf(recording, node);
+  if (stateAt(recording, selected, atUs)?.down === true) return 'Only its disk remembers anything.';
+  const faults = faultsAt(recording, atUs);
+  if (faults.some(({ kind, node }) => kind === 'pause' && node === selected))
+    return 'It is paused, and will not notice that time has passed.';
+  const event = hiddenEvent(viewpoint);
+  if (event !== null) return `${event}, and ${name(selected)} cannot know.`;
+  const others = serversOf(recording).filter((node) => node !== selected);
+  const dead = others.find((node) => stateAt(recording, node, atUs)?.down === true);
+  if (dead !== undefined) return `${name(dead)} is down, which looks the same as slow.`;
+  const liar = liarsBy(recording, atUs).find((node) => node !== selected);
+  if (liar !== undefined) return `${name(liar)} is a traitor, and a lie looks like any other message.`;
+  const paused = faults.find(({ kind }) => kind === 'pause');
+  if (paused !== undefined) return `${name(paused.node)} is paused, which looks the same as dead.`;
+  for (const node of others) {
+    const { value } = stateAt(recording, node, atUs) ?? {};
+    const isNew = value !== stateAt(recording, node, Math.max(0, cone[node - 1] as number))?.value;
+    if (value !== undefined && isNew && value !== stateAt(recording, selected, atUs)?.value)
+      return `${name(node)} now has ${value}, and ${name(selected)} cannot know.`;
+  }
+  const [oldest] = others.sort((a, b) => (cone[a - 1] as number) - (cone[b - 1] as number));
+  if (oldest === undefined) return 'It is alone, so it knows everything.';
+  const newsUs = cone[oldest - 1] as number;
+  return newsUs === NO_NEWS ? `It has had no news of ${name(oldest)}.` : `Its news of ${name(oldest)} is ${duration(atUs - newsUs)} old.`;
+}
+
+export interface Verdict {
+  readonly verdict: 'pass' | 'violation' | 'unknown';
+  readonly text: string;
+  readonly violation: RecordedViolation | null;
+}
+
+/** The verdict on the run up to this time. */
+export function verdictAt(recording: Recording, atUs: number): Verdict {
+  const violation = recording.violations.findLast((each) => each.atUs <= atUs) ?? null;
+  if (violation !== null) return { verdict: 'violation', text: `Broken: ${violation.invariant}`, violation };
+  const liars = liarsBy(recording, atUs).length;
+  const { toleratedLiars } = recording;
+  if (liars <= toleratedLiars) return { verdict: 'pass', text: 'No rule broken', violation };
+  return { verdict: 'unknown', text: `No promise: ${liars} lied, ${toleratedLiars} may`, violation };
+}
+
+/** The message of a violation as a sentence, without the name of its invariant. */
+export function contradictionOf({ invariant, message }: RecordedViolation): string {
+  const text = message.startsWith(`${invariant}: `) ? message.slice(invariant.length + 2) : message;
+  const sentence = /^[a-z]+ /.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
+  return sentence.endsWith('.') ? sentence : `${sentence}.`;
+}
