@@ -12,6 +12,7 @@ export const listed = {
   plan: { name: 'plan', summary: 'How fast and how available is a cluster that you plan?' },
   watch: { name: 'watch', summary: 'Do the servers of a running cluster agree on who leads?' },
   up: { name: 'up', summary: 'Where do configuration, locks and the leader live? Runs the store.' },
+  config: { name: 'config', summary: 'What is in the store, and how did it change?' },
   gossip: { name: 'gossip', summary: 'Which processes of a group are there, and which are gone?' },
   events: { name: 'events', summary: 'What happened in an event store, and what was its state at any time?' },
   lab: { name: 'lab', summary: 'What can each node know? Play with protocols in your browser.' },

@@ -42,11 +42,11 @@ export function writeOutput(path: string, content: string | Uint8Array): void {
 }
 
 /** Writes what comes piece by piece, for output that is larger than the memory. */
-export async function writeOutputPieces(path: string, pieces: AsyncIterable<string>): Promise<void> {
+export async function writeOutputPieces(path: string, pieces: AsyncIterable<string | Uint8Array>, mode = 0o666): Promise<void> {
   refuseExisting(path);
   const temporary = temporaryFor(path);
   try {
-    const file = await open(temporary, 'wx');
+    const file = await open(temporary, 'wx', mode);
     try {
       // Unlike `write`, this fails if the disk takes only a part.
       for await (const piece of pieces) await file.appendFile(piece);

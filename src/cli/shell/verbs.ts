@@ -9,6 +9,7 @@ export const verbs: readonly VerbEntry[] = [
   { ...listed.plan, load: async () => (await import('../plan/plan.ts')).planVerb },
   { ...listed.watch, load: async () => (await import('../watch/watch.ts')).watchVerb },
   { ...listed.up, load: async () => (await import('../up/up.ts')).upVerb },
+  { ...listed.config, load: async () => (await import('../config/config.ts')).configVerb },
   { ...listed.gossip, load: async () => (await import('../gossip/gossip.ts')).gossipVerb },
   { ...listed.events, load: async () => (await import('../events/events.ts')).eventsVerb },
   { ...listed.lab, load: async () => (await import('../lab/lab.ts')).labVerb },

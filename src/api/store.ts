@@ -1,0 +1,13 @@
+/** The entry point `lightcone/store`. */
+export {
+  type Change,
+  type Condition,
+  type Config,
+  connectStore,
+  type Entry,
+  type Lease,
+  type Lock,
+  type ReadOptions,
+  type Store,
+  type StoreOptions,
+} from '../store/client/index.ts';

@@ -1,0 +1,150 @@
+/** The leases, locks and elections of one client, and their orderly end when it closes. */
+import type { LightconeError } from '../../core/index.ts';
+import { toWire } from './entry.ts';
+import { hasCode, isOutage, warn } from './failure.ts';
+import { DEFAULT_TTL_MS, RenewedLease } from './lease.ts';
+import { Contender, type Lock, lockName } from './lock.ts';
+import { checkFields, misuse } from './options.ts';
+import { backoffMs, childController, onAbort, pause } from './signals.ts';
+import type { Transport } from './transport.ts';
+
+/** The options of a lock. */
+export interface LockOptions {
+  /** How long the lock outlives a holder that died. Default: 10,000. */
+  readonly ttlMs?: number | undefined;
+  /** What `leader()` and `etcdctl elect --listen` show, such as the holder's address. */
+  readonly value?: string | undefined;
+  /** Ends the waiting. In `lead` it also aborts the signal of the work. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The options of an election. */
+export interface LeadOptions extends LockOptions {
+  /** Called once for each outage that keeps this instance from campaigning. Default: a process warning. */
+  readonly onError?: ((error: LightconeError) => void) | undefined;
+}
+
+interface Held {
+  readonly contender: Contender;
+  readonly lease: RenewedLease;
+}
+
+const lockFields = ['ttlMs', 'value', 'signal'];
+
+export class Coordinator {
+  readonly #transport: Transport;
+  readonly #closing: AbortSignal;
+  /** The leases that `close` revokes at once. That of a leader is revoked when its work has ended. */
+  readonly #leases = new Set<RenewedLease>();
+  readonly #leading = new Set<RenewedLease>();
+  /** What `close` waits for. */
+  readonly #pending = new Set<Promise<unknown>>();
+
+  constructor(transport: Transport, closing: AbortSignal) {
+    this.#transport = transport;
+    this.#closing = closing;
+  }
+
+  async lease(ttlMs = DEFAULT_TTL_MS, signal = this.#closing): Promise<RenewedLease> {
+    const lease = await RenewedLease.grant(this.#transport, ttlMs, signal);
+    this.#leases.add(lease);
+    onAbort(lease.signal, () => this.#leases.delete(lease));
+    return lease;
+  }
+
+  async lock(name: string, options: LockOptions, wait: boolean): Promise<Lock | null> {
+    checkFields('the options of a lock', options, lockFields);
+    return (await this.#track(this.#acquire(name, options, wait)))?.contender.toLock() ?? null;
+  }
+
+  async lead(name: string, work: (lock: Lock) => unknown, options: LeadOptions): Promise<void> {
+    checkFields('the options of lead', options, [...lockFields, 'onError']);
+    if (typeof work !== 'function') throw misuse('lead needs a function that does the work of the leader');
+    this.#closing.throwIfAborted();
+    const stop = childController(this.#closing, options.signal);
+    try {
+      for (let failures = 0; !stop.signal.aborted; ) {
+        const held = await this.#track(this.#acquire(name, options, true)).catch(async (error) => {
+          if (stop.signal.aborted) return null;
+          if (!isOutage(error)) throw error;
+          if (failures === 0) (options.onError ?? warn)(error);
+          await pause(backoffMs(failures++), stop.signal);
+          return null;
+        });
+        if (held === null) continue;
+        failures = 0;
+        if (await this.#track(this.#serve(held, work, stop.signal))) return;
+      }
+    } finally {
+      stop.abort();
+    }
+  }
+
+  /** Waits at most `graceMs` for work and revocations. A lease that is left expires. */
+  async close(graceMs: number): Promise<void> {
+    const waiting = new AbortController();
+    const revocations = [...this.#leases].map((lease) => {
+      lease.abandon(this.#closing.reason);
+      return lease.revoke();
+    });
+    await Promise.race([Promise.allSettled([...revocations, ...this.#pending]), pause(graceMs, waiting.signal)]);
+    waiting.abort();
+    for (const lease of [...this.#leading, ...this.#leases]) lease.abandon(this.#closing.reason);
+  }
+
+  #track<T>(promise: Promise<T>): Promise<T> {
+    this.#pending.add(promise);
+    return promise.finally(() => this.#pending.delete(promise));
+  }
+
+  /** A waiter that loses its lease or its key joins the queue again. One that gives up leaves it. */
+  async #acquire(name: string, { ttlMs, value = '', signal }: LockOptions, wait: boolean): Promise<Held | null> {
+    const [wireName, wireValue] = [lockName(name), toWire(value, 'the value')];
+    const stop = childController(this.#closing, signal);
+    let wasQueued = false;
+    try {
+      for (let failures = 0; ; failures++) {
+        let lease: RenewedLease | undefined;
+        let attempt: AbortController | undefined;
+        try {
+          lease = await this.lease(ttlMs, stop.signal);
+          attempt = childController(stop.signal, lease.signal);
+          const contender = new Contender(this.#transport, lease, wireName);
+          await contender.enqueue(wireValue, attempt.signal);
+          wasQueued = true;
+          if (await contender.reachFront(wait, attempt.signal)) return { contender, lease };
+          await lease.revoke();
+          return null;
+        } catch (error) {
+          await lease?.revoke();
+          stop.signal.throwIfAborted();
+          if (!wait || !(hasCode(error, 'LC_LEASE_LOST') || (wasQueued && isOutage(error)))) throw error;
+          await pause(backoffMs(failures), stop.signal);
+        } finally {
+          attempt?.abort();
+        }
+      }
+    } finally {
+      stop.abort();
+    }
+  }
+
+  /** One term as the leader. True if the work has finished, false if it ended because its signal aborted. */
+  async #serve({ contender, lease }: Held, work: (lock: Lock) => unknown, stop: AbortSignal): Promise<boolean> {
+    const lock = contender.toLock(stop);
+    this.#leases.delete(lease);
+    this.#leading.add(lease);
+    try {
+      if (!lock.signal.aborted) await work(lock);
+      return !lock.signal.aborted;
+    } catch (error) {
+      // A fenced write may learn of the loss before the signal does.
+      if (hasCode(error, 'LC_CONDITION')) await contender.verify().catch(() => {});
+      if (lock.signal.aborted) return false;
+      throw error;
+    } finally {
+      await lease.revoke();
+      this.#leading.delete(lease);
+    }
+  }
+}

@@ -1,0 +1,112 @@
+/**
+ * A lease that renews itself. The server counts a lease's time from when it handles a renewal, which is after the client
+ * sent it. So the client counts from the sending, on the monotonic clock, and gives up a tenth of the time early.
+ */
+import { LightconeError } from '../../core/index.ts';
+import { methods } from '../messages/index.ts';
+import { hasCode } from './failure.ts';
+import { checkDuration } from './options.ts';
+import { backoffMs, checkOnRead, childController, pause } from './signals.ts';
+import type { Transport } from './transport.ts';
+
+/** A lease that the client renews. Its keys are deleted when it ends. */
+export interface Lease {
+  /** In hexadecimal, as `etcdctl` shows it. */
+  readonly id: string;
+  /** What the server granted: whole seconds, and at least its minimum. */
+  readonly ttlMs: number;
+  /** Aborts when the lease is revoked, and before it can expire for lack of renewals. */
+  readonly signal: AbortSignal;
+  /** Ends the lease. It never rejects: a lease that cannot be revoked expires. */
+  revoke(): Promise<void>;
+}
+
+/** Says whether a renewal that a member of this Raft term acknowledged counts. */
+export type RenewalCheck = (term: number, attemptMs: number) => Promise<boolean>;
+
+export const DEFAULT_TTL_MS = 10_000;
+const TRUSTED_SHARE = 0.9;
+const RENEWALS_PER_TTL = 4;
+
+export class RenewedLease implements Lease {
+  readonly id: string;
+  readonly wireId: bigint;
+  readonly ttlMs: number;
+  readonly signal: AbortSignal;
+  checkRenewal: RenewalCheck | null = null;
+  readonly #transport: Transport;
+  readonly #controller = childController();
+  #renewedAt: number;
+  #timer: NodeJS.Timeout | undefined;
+  #revoking: Promise<void> | null = null;
+
+  static async grant(transport: Transport, ttlMs: number, signal: AbortSignal): Promise<RenewedLease> {
+    const request = { TTL: Math.ceil(checkDuration('ttlMs', ttlMs, 1000) / 1000) };
+    // Sent like a read: the lease of a lost attempt has no keys, and expires.
+    const { response, sentAt } = await transport.request(methods.leaseGrant, request, { kind: 'read', signal });
+    return new RenewedLease(transport, response.ID ?? 0n, 1000 * (response.TTL ?? 0), sentAt);
+  }
+
+  constructor(transport: Transport, id: bigint, ttlMs: number, grantedAt: number) {
+    this.#transport = transport;
+    this.wireId = id;
+    this.id = id.toString(16);
+    this.ttlMs = ttlMs;
+    this.#renewedAt = grantedAt;
+    this.signal = this.#controller.signal;
+    checkOnRead(this.signal, () => this.#checkDeadline());
+    this.#armTimer();
+    void this.#keepAlive();
+  }
+
+  /** Aborts the signal and stops the renewals. */
+  abandon(reason: unknown): void {
+    clearTimeout(this.#timer);
+    this.#controller.abort(reason);
+  }
+
+  lose(why: string): void {
+    this.abandon(new LightconeError('LC_LEASE_LOST', `lease ${this.id} has ended: ${why}`, { lease: this.id }));
+  }
+
+  revoke(): Promise<void> {
+    this.lose('it was released');
+    const timeoutMs = Math.min(this.ttlMs, this.#transport.settings.timeoutMs);
+    this.#revoking ??= this.#transport.request(methods.leaseRevoke, { ID: this.wireId }, { kind: 'repeatable', timeoutMs }).then(
+      () => {},
+      () => {},
+    );
+    return this.#revoking;
+  }
+
+  get #leftMs(): number {
+    return this.#renewedAt + TRUSTED_SHARE * this.ttlMs - performance.now();
+  }
+
+  #checkDeadline(): void {
+    if (this.#leftMs <= 0) this.lose(`it could not be renewed within its ${this.ttlMs} ms`);
+  }
+
+  #armTimer(): void {
+    if (!this.signal.aborted) this.#timer = setTimeout(() => this.#armTimer(), Math.max(1, this.#leftMs));
+  }
+
+  async #keepAlive(): Promise<void> {
+    const { signal } = this;
+    const intervalMs = this.ttlMs / RENEWALS_PER_TTL;
+    const attemptMs = Math.min(intervalMs, this.#transport.settings.probeTimeoutMs);
+    for (let failures = 0; !signal.aborted; ) {
+      await pause(failures > 0 ? backoffMs(failures - 1) : this.#renewedAt + intervalMs - performance.now(), signal);
+      failures++;
+      try {
+        const options = { kind: 'read', signal, attemptMs } as const;
+        const { response, sentAt, term } = await this.#transport.request(methods.leaseKeepAlive, { ID: this.wireId }, options);
+        if ((response.TTL ?? 0) <= 0) this.lose('it was revoked, or has expired');
+        else if (((await this.checkRenewal?.(term, attemptMs)) ?? true) && !signal.aborted) [this.#renewedAt, failures] = [sentAt, 0];
+      } catch (error) {
+        // Any other error is retried until the deadline ends the lease.
+        if (hasCode(error, 'LC_LEASE_LOST', 'LC_CLOSED')) this.abandon(error);
+      }
+    }
+  }
+}

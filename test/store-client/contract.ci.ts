@@ -1,0 +1,32 @@
+/** The contract of the store's client. The same tests run against each server. */
+import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
+import type { Store } from '../../src/api/store.ts';
+import { commandContract, configContract } from './contract-config.ts';
+import { keysContract, watchContract } from './contract-keys.ts';
+import { electionContract, lockContract } from './contract-locks.ts';
+import { lacksEtcd, Scope, type Server, startEtcd } from './servers.ts';
+
+const servers: readonly (readonly [name: string, start: () => Promise<Server>])[] = [['etcd', startEtcd]];
+
+describe.skipIf(lacksEtcd).each(servers)('the client on %s (needs etcd and etcdctl)', (_name, start) => {
+  const scope = new Scope();
+  const setting = {
+    scope,
+    server: undefined as unknown as Server,
+    store: undefined as unknown as Store,
+    async another(): Promise<Server> {
+      const server = await start();
+      scope.defer(() => server.close());
+      return server;
+    },
+  };
+  beforeAll(async () => {
+    setting.server = await start();
+  });
+  beforeEach(() => {
+    setting.store = scope.client(setting.server.endpoints);
+  });
+  afterEach(() => scope.end());
+  afterAll(() => setting.server.close());
+  for (const part of [keysContract, watchContract, lockContract, electionContract, configContract, commandContract]) part(setting);
+});
