@@ -111,7 +111,9 @@ export function commandContract(t: Setting): void {
     expect(await config(t.server, 'history', 'cli/h')).toEqual({ code: 0, out: `${first + 5} put cli/h = b\n`, err });
     expect((await config(t.server, 'rollback', 'cli/h')).err).toMatch(/^LC_REFUSED: "cli\/h" has no earlier value/);
   });
+}
 
+export function moveContract(t: Setting): void {
   it('config copy moves one revision, leaves leased keys behind, and refuses a target with other keys', async () => {
     const target = await t.another();
     const client = t.scope.client(target.endpoints);

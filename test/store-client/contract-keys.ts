@@ -72,7 +72,9 @@ export function keysContract(t: Setting): void {
     await expect(t.store.transaction({ run: [twice, twice] })).rejects.toMatchObject(refused);
     await expect(t.store.put('big', '', { lease: { id: 'abc' } })).rejects.toMatchObject({ code: 'LC_LEASE_LOST', definite: true });
   });
+}
 
+export function failureContract(t: Setting): void {
   it('a write whose answer is lost is uncertain, and is not sent again', async () => {
     const proxy = await t.scope.proxy(t.server);
     proxy.loseAnswerTo = 'lost/put';
@@ -88,7 +90,9 @@ export function keysContract(t: Setting): void {
     await client.put('failover', 'x');
     expect([(await t.store.get('failover')).entry?.version, down.connections > 0, silent.connections > 0]).toEqual([1, true, true]);
   });
+}
 
+export function readContract(t: Setting): void {
   it('a list in many pages shows one revision although keys change meanwhile', async () => {
     await fill(t.store, 'many/', 1500);
     const proxy = await t.scope.proxy(t.server);

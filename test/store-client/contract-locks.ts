@@ -65,7 +65,9 @@ export function lockContract(t: Setting): void {
     await holder.release();
     expect((await waiter).token).toBeGreaterThan(revision);
   });
+}
 
+export function lockLossContract(t: Setting): void {
   it('a holder learns that its key was deleted or its lease revoked, and its fence fails', async () => {
     const removals = [(key: string) => t.store.delete(key), (key: string) => etcdctl(t.server, 'lease', 'revoke', key.split('/')[1] ?? '')];
     for (const remove of removals) {

@@ -1,9 +1,9 @@
 /** The contract of the store's client. The same tests run against each server. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import type { Store } from '../../src/api/store.ts';
-import { commandContract, configContract } from './contract-config.ts';
-import { keysContract, watchContract } from './contract-keys.ts';
-import { electionContract, lockContract } from './contract-locks.ts';
+import { commandContract, configContract, moveContract } from './contract-config.ts';
+import { failureContract, keysContract, readContract, watchContract } from './contract-keys.ts';
+import { electionContract, lockContract, lockLossContract } from './contract-locks.ts';
 import { lacksEtcd, Scope, type Server, startEtcd } from './servers.ts';
 
 const servers: readonly (readonly [name: string, start: () => Promise<Server>])[] = [['etcd', startEtcd]];
@@ -28,5 +28,7 @@ describe.skipIf(lacksEtcd).each(servers)('the client on %s (needs etcd and etcdc
   });
   afterEach(() => scope.end());
   afterAll(() => setting.server.close());
-  for (const part of [keysContract, watchContract, lockContract, electionContract, configContract, commandContract]) part(setting);
+  for (const part of [keysContract, failureContract, readContract, watchContract]) part(setting);
+  for (const part of [lockContract, lockLossContract, electionContract]) part(setting);
+  for (const part of [configContract, commandContract, moveContract]) part(setting);
 });

@@ -160,10 +160,10 @@ export const configVerb: Verb = {
   ],
   options: [{ name: 'json', kind: 'flag', summary: 'print one JSON object on each line' }, ...connectionOptions, ...actionOptions],
   examples: [
-    ['lightcone config set shop/limit 100', 'write a key'],
-    ['lightcone config get shop/ --prefix', 'read all keys with a prefix'],
-    ['lightcone config rollback shop/limit', 'undo the last change of a key'],
-    ['lightcone config backup store.backup', 'save the whole store in a file'],
+    ['config set shop/limit 100', 'write a key'],
+    ['config get shop/ --prefix', 'read all keys with a prefix'],
+    ['config rollback shop/limit', 'undo the last change of a key'],
+    ['config backup store.backup', 'save the whole store in a file'],
   ],
   async run(args, io) {
     const [name = '', ...words] = args.positionals;

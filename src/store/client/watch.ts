@@ -1,6 +1,6 @@
 /**
  * A watch that survives connections. It remembers the revision up to which it has delivered everything, and asks the next
- * member to start at that revision, not after it: etcd before 3.5.16 silently drops a delete at the very revision of a compaction.
+ * member to start at that revision, not after it: older versions of etcd silently drop a delete at the very revision of a compaction.
  * Before it resumes, it checks that the store still has the history that it followed.
  */
 import { LightconeError } from '../../core/index.ts';
