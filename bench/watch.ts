@@ -1,10 +1,9 @@
 /**
- * What `lightcone watch` costs: itself, with 40 clusters of five members that answer as etcd does, or that are PostgreSQL servers, and a real
+ * What `lightcone watch` costs: itself, with 40 clusters of five members that answer as etcd or PostgreSQL does, and a real
  * etcd that it watches. CPU time is counted by the kernel, so other work on the machine matters little. To measure etcd without
  * the watch, the watch is stopped by a signal, and later goes on where it was.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, get, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -13,10 +12,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConsensusHealth } from '../src/monitor/index.ts';
 import { loopbackPorts, managedProcesses, programPath } from '../src/nemesis/index.ts';
-import { missingPrograms, PASSWORD, PostgresServer } from '../tools/drills/table/postgres-servers.ts';
-import { Stage } from '../tools/drills/table/stage.ts';
 import { nodes, serving, startEtcd, url } from './etcd.ts';
 import { type Figure, median } from './measure.ts';
+import { postgresStandIn } from './postgres-stand-in.ts';
 
 export const name = 'watch';
 
@@ -78,18 +76,13 @@ const PACKAGED = `import(${JSON.stringify(new URL('../dist/cli/shell/process-io.
 async function watching<T>(words: readonly string[], work: (watch: ChildProcess & { readonly pid: number }) => Promise<T>): Promise<T> {
   const child = spawn(process.execPath, ['--eval', PACKAGED, 'watch', ...words], {
     stdio: ['ignore', 'pipe', 'ignore'],
-    env: { ...process.env, PGPASSWORD: PASSWORD },
+    env: { ...process.env, PGPASSWORD: 'example' },
   });
   const ended = new Promise<string>((resolve) => child.once('close', () => resolve('nothing')));
   try {
-    let said = '';
-    child.stdout.on('data', (piece) => {
-      said += String(piece);
-    });
-    await Promise.race([ended, once(child.stdout, 'data')]);
-    await sleep(WARM_MS);
-    // The first logins of all clusters may overload this machine.
+    const said = await Promise.race([ended, new Promise<string>((resolve) => child.stdout.on('data', (piece) => resolve(String(piece))))]);
     if (!said.includes('One truth')) throw new Error(`the watch does not see one truth: ${said}`);
+    await sleep(WARM_MS);
     return await work(child as typeof child & { readonly pid: number });
   } finally {
     child.kill('SIGCONT');
@@ -159,16 +152,22 @@ async function manyServers(): Promise<readonly Figure[]> {
 }
 
 async function manyPostgresServers(): Promise<readonly Figure[]> {
-  if (missingPrograms().length > 0) return [];
-  const stage = new Stage(new AbortController().signal);
+  const servers: ReturnType<typeof postgresStandIn>[] = [];
+  const cluster = async (): Promise<readonly string[]> => {
+    const ports: number[] = [];
+    while (ports.length < MEMBERS) {
+      const server = postgresStandIn(ports.length, ports[0] ?? null, MEMBERS - 1);
+      servers.push(server);
+      await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+      ports.push((server.address() as AddressInfo).port);
+    }
+    return ports.map((port) => `postgres://watcher@127.0.0.1:${port}`);
+  };
   try {
-    const servers = [await PostgresServer.primary(stage)];
-    while (servers.length < MEMBERS) servers.push(await (servers[0] as PostgresServer).standby());
-    const addresses = servers.map((server) => server.address());
-    const about = `a real primary with ${MEMBERS - 1} standbys, watched ${CLUSTERS} times`;
-    return await costOf('200 PostgreSQL addresses', new Array<readonly string[]>(CLUSTERS).fill(addresses), about);
+    const clusters = await Promise.all(Array.from({ length: CLUSTERS }, cluster));
+    return await costOf('200 PostgreSQL addresses', clusters, `${CLUSTERS} clusters of ${MEMBERS} stand-ins with SCRAM logins`);
   } finally {
-    await stage.end();
+    for (const server of servers) server.close();
   }
 }
 

@@ -1,0 +1,45 @@
+/** A server that logs in and answers the watcher as PostgreSQL does. Two cores cannot do the work of 200 real ones. */
+import { createServer, type Server } from 'node:net';
+import type { Status } from '../src/monitor/postgres/status.ts';
+
+function message(type: string, ...parts: readonly (string | number)[]): Buffer {
+  const int = (value: number): Buffer => Buffer.from(value.toString(16).padStart(8, '0'), 'hex');
+  const body = Buffer.concat(parts.map((part) => (typeof part === 'number' ? int(part) : Buffer.from(part))));
+  return Buffer.concat([Buffer.from(type), int(4 + body.length), body]);
+}
+
+const READY = message('Z', 'I');
+const PARAMETERS = Array.from({ length: 14 }, (_, i) => message('S', `parameter_${i}\0value\0`));
+
+/** `primaryPort`: null for the primary, which has `standbys`. `id` tells the servers of a cluster apart. */
+function statusOf(id: number, primaryPort: number | null, standbys: number): Status {
+  const sender = { name: 'walreceiver', client: '127.0.0.1', state: 'streaming', sync: 'async', slot: null, isLogical: false };
+  const receiver = { status: 'streaming', host: '127.0.0.1', port: primaryPort, slot: null, name: 'walreceiver', idleMs: 20 };
+  return {
+    ...{ cluster: '7588123456789012345', started: `1798258123.12345${id}`, user: 'watcher', host: '127.0.0.1', port: 5432 },
+    ...{ isStandby: primaryPort !== null, seesStatistics: true, position: 50_331_976, committed: 735, timeline: 1 },
+    ...{ promotedAt: null, historyFile: null, restoresOnly: false, isPaused: false, delayMs: 0, logicalSlots: [], subscriptions: [] },
+    ...{ synchronousNames: '', commitsHang: false, oldestXidAge: 19, readOnly: 'off', synchronousCommit: 'on' },
+    receiver: primaryPort === null ? null : receiver,
+    source: primaryPort === null ? null : `127.0.0.1:${primaryPort}`,
+    senders: primaryPort === null ? new Array(standbys).fill(sender) : [],
+  };
+}
+
+/** It takes each piece that arrives for one message, and every proof of SCRAM for right. */
+export function postgresStandIn(id: number, primaryPort: number | null, standbys: number): Server {
+  const json = JSON.stringify(statusOf(id, primaryPort, standbys));
+  const row = Buffer.concat([message('T', '\0\0'), message('D', '\0\x01', json.length, json), message('C', 'SELECT 1\0'), READY]);
+  return createServer((socket) => {
+    let step = 0;
+    socket.on('error', () => undefined);
+    socket.on('data', (piece) => {
+      const text = piece.toString('latin1');
+      step++;
+      if (step === 1) socket.write(message('R', 10, 'SCRAM-SHA-256\0\0'));
+      else if (step === 2) socket.write(message('R', 11, `r=${text.split(',r=')[1]}server,s=c2FsdA==,i=4096`));
+      else if (step === 3) socket.write(Buffer.concat([message('R', 12, 'v='), message('R', 0), ...PARAMETERS, READY]));
+      else if (text.startsWith('Q')) socket.write(row);
+    });
+  });
+}
