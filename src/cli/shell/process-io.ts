@@ -140,7 +140,7 @@ function endedEarly(code: number): readonly [text: string, exit: number] {
 
 /** Commands that run for days beside other services: they collect garbage early, and so need less memory. */
 const thrifty: ReadonlySet<string> = new Set(['watch']);
-const THRIFTY = { maxYoungGenerationSizeMb: 24 };
+const THRIFTY = { maxYoungGenerationSizeMb: 12 };
 
 /** Commands that take SIGTERM as Ctrl-C: those that run as services, and `validate`, which may have to heal the user's cluster. */
 const services: ReadonlySet<string> = new Set(['watch', 'up', 'gossip', 'validate']);

@@ -51,8 +51,9 @@ function beyond({ over, below }: Threshold, value: number): string | null {
 
 function thresholdMatches(threshold: Threshold, severity: Severity, { atMs }: Observation, measures: readonly Measure[]): Match[] {
   const wanted = Object.entries(threshold.labels ?? {});
-  return measures.flatMap(({ name, labels, value }) => {
-    if (name !== threshold.measure || wanted.some(([label, text]) => labels[label] !== text)) return [];
+  const own = measures.filter(({ name }) => name === threshold.measure);
+  return own.flatMap(({ name, labels, value }) => {
+    if (wanted.some(([label, text]) => labels[label] !== text)) return [];
     const how = beyond(threshold, value);
     if (how === null) return [];
     const whose = Object.values(labels).length === 0 ? '' : ` (${Object.values(labels).join(', ')})`;

@@ -67,7 +67,7 @@ export class EtcdMember {
     if (this.#refused !== null && performance.now() < this.#refused.untilMs) return this.#refused.code;
     this.#timeoutMs = timeoutMs;
     const isNew = this.#gateway === null;
-    this.#gateway ??= new Gateway(this.#address, () => this.#timeoutMs, { login: this.#login });
+    this.#gateway ??= new Gateway(this.#address, () => this.#timeoutMs, { login: this.#login, polls: true });
     try {
       return await this.#gateway.call(path, {});
     } catch (error) {

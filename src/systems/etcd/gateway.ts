@@ -5,6 +5,7 @@
 import { Broken, beforehand, codeOf, Refused } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
 import { HttpExchange } from '../http-exchange.ts';
+import { HttpPoll } from '../http-poll.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import type { Patience } from '../patience.ts';
 import type { Destination } from '../tls.ts';
@@ -70,15 +71,17 @@ export const FORGOTTEN: ReadonlySet<string> = new Set(['INVALID_AUTH_TOKEN', 'RE
 export interface Access {
   readonly prefix?: string;
   readonly login?: Login | undefined;
+  /** True if the requests are short and safe to repeat, as an observer's are. */
+  readonly polls?: boolean;
 }
 
 export class Gateway {
-  readonly #http: HttpExchange;
+  readonly #http: HttpExchange | HttpPoll;
   readonly #prefix: string;
   readonly #login: Login | undefined;
 
-  constructor(address: Destination, patience: Patience, { prefix = '', login }: Access = {}) {
-    this.#http = new HttpExchange(address, patience);
+  constructor(address: Destination, patience: Patience, { prefix = '', login, polls = false }: Access = {}) {
+    this.#http = polls ? new HttpPoll(address, patience) : new HttpExchange(address, patience);
     this.#prefix = prefix;
     this.#login = login;
   }
