@@ -1,4 +1,4 @@
-/** The servers that only `npm run test:all` needs: Debian's MariaDB, and conda-forge's MySQL and MongoDB, which Debian lacks. */
+/** The servers that only `npm run test:all` needs: Debian's MariaDB, and conda-forge's MySQL, MongoDB and Kubernetes. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -8,7 +8,7 @@ import { install } from './servers.ts';
 
 export const mariadb: Requirement = { binary: 'mariadbd', paths: ['/usr/sbin'], package: 'mariadb-server' };
 
-const fromConda = { mysql: { binary: 'mysqld', package: 'mysql-server>=8.4' }, mongodb: { binary: 'mongod', package: 'mongodb=8.0' } };
+const fromConda = { mysql: { binary: 'mysqld', package: 'mysql-server>=8.4' }, mongodb: { binary: 'mongod', package: 'mongodb=8.0' }, kubernetes: { binary: 'kube-apiserver', package: 'kubernetes-server' } };
 type CondaServer = keyof typeof fromConda;
 
 const prefixOf = (name: CondaServer): string => join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'lightcone', 'servers', name);

@@ -15,14 +15,15 @@ const clocks: Requirement = { binary: 'libfaketimeMT.so.1', paths: ['/usr/lib/*/
 /** Checks rules for Prometheus. */
 const promtool: Requirement = { binary: 'promtool', package: 'prometheus' };
 export const pgbouncer: Requirement = { binary: 'pgbouncer', paths: ['/usr/sbin'], package: 'pgbouncer' };
-const patroni: Requirement = { binary: 'patroni', package: 'patroni' };
+export const patroni: Requirement = { binary: 'patroni', package: 'patroni' };
+export const etcdctl: Requirement = { binary: 'etcdctl', package: 'etcd-client' };
 
 /** dpkg asks it whether a service may be started; 101: no. */
 const POLICY = '/usr/sbin/policy-rc.d';
 const CLUSTERS = '/etc/postgresql-common/createcluster.conf';
 
 export interface Missing {
-  /** A system, `browser`, `clocks`, `promtool`, `patroni` or `pgbouncer`. */
+  /** A system, `browser`, `clocks`, `promtool`, `patroni`, `pgbouncer` or `etcdctl`. */
   readonly name: string;
   readonly packages: readonly string[];
 }
@@ -31,7 +32,7 @@ export function missingServers(): Missing[] {
   const lacking: Missing[] = doctor(Object.values(systems))
     .filter(({ missing }) => missing.length > 0)
     .map(({ system, missing }) => ({ name: system, packages: [...new Set(missing.map((requirement) => requirement.package))] }));
-  for (const [name, requirement] of Object.entries({ browser, clocks, promtool, patroni, pgbouncer }))
+  for (const [name, requirement] of Object.entries({ browser, clocks, promtool, patroni, pgbouncer, etcdctl }))
     if (findBinary(requirement) === null) lacking.push({ name, packages: [requirement.package] });
   return lacking;
 }

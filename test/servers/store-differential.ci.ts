@@ -29,7 +29,7 @@ const comparable = (answer: unknown): string =>
   JSON.stringify(answer, (name, value) => {
     if (['cluster_id', 'member_id', 'raft_term'].includes(name)) return undefined;
     if (name === 'TTL' && value > 3000) return 'about an hour';
-    if (name === 'keys') return value.toSorted();
+    if (name === 'keys' && Array.isArray(value)) return value.toSorted();
     return typeof value === 'bigint' ? `${value}` : value;
   });
 
@@ -38,6 +38,8 @@ function draw(random: Random, commands: RandomCommands): [Method<object, object>
   if (random.below(30) === 0) return [methods.leaseTimeToLive, { ID: commands.lease(), keys: true }];
   const { put, txn, deleteRange, compact, grant, revoke } = commands.command();
   if (put) return [methods.put, put];
+  // etcd panics on a put that keeps the value or lease of a key which its transaction has just deleted.
+  if (txn && /request_delete_range/.test(comparable(txn)) && /ignore_/.test(comparable(txn))) return draw(random, commands);
   if (txn) return [methods.txn, txn];
   if (deleteRange) return [methods.deleteRange, deleteRange];
   if (compact) return [methods.compact, { ...compact, physical: true }];

@@ -1,0 +1,101 @@
+/** `lightcone up` as an operator uses it, with Debian's `etcdctl` as the client. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { expect, it, onTestFinished } from 'vitest';
+import { begin, lightcone, ownFolder, processesOf } from '../support/command-line.ts';
+import { makeCertificates } from '../support/own-certificates.ts';
+
+const PATIENT = { timeout: 90_000, interval: 50 };
+const SLOW = { timeout: 240_000 };
+const folder = ownFolder('up');
+const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_COMMAND_TIMEOUT: '30s', ETCDCTL_DIAL_TIMEOUT: '30s' };
+
+interface Up {
+  readonly endpoints: readonly string[];
+  readonly members: readonly { readonly name: string; readonly pid: number }[];
+}
+
+async function up(line: string) {
+  const command = begin(folder, ['up', '--json', ...line.split(' ')]);
+  const stop = (signal: NodeJS.Signals = 'SIGTERM') => {
+    command.child.kill(signal);
+    return command.ended;
+  };
+  onTestFinished(async () => void (await stop()));
+  await expect.poll(command.said, PATIENT).toMatch(/"kind":"up".*\n/);
+  const { endpoints, members } = JSON.parse(/.*"kind":"up".*/.exec(command.said())?.[0] ?? '') as Up;
+  return { ...command, endpoints, members, stop };
+}
+
+async function etcdctl(endpoints: readonly (string | undefined)[], line: string): Promise<string> {
+  const { stdout } = await promisify(execFile)('etcdctl', [`--endpoints=${endpoints}`, ...line.split(' ')], { env, cwd: folder });
+  return stdout.trim();
+}
+
+const leaderOf = async (endpoints: readonly string[]): Promise<number> =>
+  (await etcdctl(endpoints, 'endpoint status')).split('\n').findIndex((line) => /, true, false,/.test(line));
+
+it('serves etcdctl through a kill of the leader, a kill of everything, and a lost folder', SLOW, async () => {
+  const first = await up('--dir main --port 0');
+  const { endpoints } = first;
+  expect(await etcdctl(endpoints, 'put greeting hello')).toBe('OK');
+  expect(await etcdctl(endpoints, 'lock job echo held')).toBe('held');
+  const elect = spawn('etcdctl', [`--endpoints=${endpoints}`, 'elect', 'chief', 'me'], { env });
+  onTestFinished(() => void elect.kill('SIGKILL'));
+  expect(String(await once(elect.stdout, 'data'))).toMatch(/^chief\//);
+  elect.kill('SIGINT');
+  await once(elect, 'exit');
+  expect(await etcdctl(endpoints, 'get --prefix chief')).toBe('');
+
+  const leader = await leaderOf(endpoints);
+  await etcdctl([endpoints[leader]], `move-leader ${((leader + 1) % 3) + 1}`);
+  process.kill(first.members[(leader + 1) % 3]?.pid as number, 'SIGKILL');
+  await expect.poll(() => etcdctl(endpoints, 'get greeting'), PATIENT).toBe('greeting\nhello');
+  await expect.poll(first.said, PATIENT).toMatch(/"kind":"died"[\s\S]*"kind":"ready"/);
+
+  await first.stop('SIGKILL');
+  await expect.poll(() => processesOf(`${folder}/main`), PATIENT).toEqual([]);
+  rmSync(`${folder}/main/n2`, { recursive: true });
+  const second = await up('--dir main');
+  expect(second.endpoints).toEqual(endpoints);
+  expect(await etcdctl([endpoints[1]], 'get --consistency=s greeting')).toBe('greeting\nhello');
+  expect((await etcdctl(endpoints, 'member list')).match(/^\w+, started, n\d.*false$/gm)?.map((line) => line[0])).toEqual(['1', '3', '4']);
+  expect(await second.stop()).toMatchObject({ code: 0, err: '' });
+});
+
+it('a member joins and is removed, and a backup starts a new store above the old revisions', SLOW, async () => {
+  const first = await up('--dir one --nodes 1 --port 0');
+  await etcdctl(first.endpoints, 'put kept 1');
+  const joined = await up(`--dir joined --port 0 --join ${first.endpoints}`);
+  await etcdctl(joined.endpoints, 'snapshot save backup');
+  await etcdctl(joined.endpoints, 'put lost 1');
+  await expect.poll(() => etcdctl(first.endpoints, 'member remove 2'), PATIENT).toContain('removed');
+  expect(await joined.ended).toMatchObject({ code: 0, out: expect.stringContaining('"kind":"removed"') });
+
+  const damaged = readFileSync(`${folder}/backup`);
+  writeFileSync(`${folder}/damaged`, damaged.fill(0xff, 30, 31));
+  const refused = await lightcone(folder, 'up --dir restored --port 0 --restore damaged'.split(' '));
+  expect(refused).toMatchObject({ code: 2, err: expect.stringMatching(/LC_FILE: .*damaged.* 20\b/) });
+  const restored = await up('--dir restored --port 0 --restore backup');
+  const { header, kvs } = JSON.parse(await etcdctl(restored.endpoints, 'get --from-key a -w json'));
+  expect([header.revision > 1e12, kvs.length, kvs[0].key]).toEqual([true, 1, btoa('kept')]);
+  await restored.stop();
+  expect((await lightcone(folder, 'up --dir restored --restore backup'.split(' '))).err).toContain('holds a store already');
+  expect((await lightcone(folder, 'up --dir restored --nodes 5'.split(' '))).err).toContain('holds 3 members, not 5');
+  expect((await lightcone(folder, 'up --dir restored/n1'.split(' '))).err).toContain('holds a member, but');
+});
+
+it('with TLS it serves only clients whose certificate its authority signed; without, only loopback', SLOW, async () => {
+  makeCertificates(folder);
+  const { endpoints } = await up('--dir tls --nodes 2 --port 0 --cert server.pem --key server.key --ca ca.pem');
+  const as = (name: string): string => `--cacert ca.pem --cert ${name}.pem --key ${name}.key`;
+  expect(await etcdctl(endpoints, `${as('client')} put a 1`)).toBe('OK');
+  const curl = (line: string) => promisify(execFile)('curl', ['-sS', ...line.split(' '), `${endpoints[0]}/readyz`], { cwd: folder });
+  for (const version of ['--http1.1', '--http2']) expect((await curl(`${as('client')} ${version}`)).stdout).toBe('ok\n');
+  await expect(curl(as('stranger'))).rejects.toThrow();
+  await expect(curl('--cacert ca.pem')).rejects.toThrow();
+  expect((await lightcone(folder, 'up --dir open --host store.invalid'.split(' '))).err).toContain('needs mutual TLS');
+  expect((await lightcone(folder, 'up --dir open --cert server.pem --key client.key --ca ca.pem'.split(' '))).err).toContain('LC_KEY');
+});
