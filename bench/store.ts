@@ -37,7 +37,9 @@ function jsonPutter(url: string): Connection {
   const agent = new Agent({ keepAlive: true });
   const send = (key: string) =>
     new Promise((resolve, reject) => {
-      request(`${url}/v3/kv/put`, { method: 'POST', agent }, (response) => response.resume().on('end', response.statusCode === 200 ? resolve : reject))
+      request(`${url}/v3/kv/put`, { method: 'POST', agent }, (response) =>
+        response.resume().on('end', response.statusCode === 200 ? resolve : reject),
+      )
         .on('error', reject)
         .end(JSON.stringify({ key: btoa(key), value: btoa(VALUE) }));
     });
@@ -63,7 +65,13 @@ function sumOver({ processes }: Cluster, file: string, read: (text: string) => n
 
 /** User and system time, in ticks of 10 ms. */
 const cpuUs = (cluster: Cluster): number =>
-  sumOver(cluster, 'stat', (text) => text.replace(/.*\) /, '').split(' ').slice(11, 13).reduce((sum, ticks) => sum + Number(ticks) * 10_000, 0));
+  sumOver(cluster, 'stat', (text) =>
+    text
+      .replace(/.*\) /, '')
+      .split(' ')
+      .slice(11, 13)
+      .reduce((sum, ticks) => sum + Number(ticks) * 10_000, 0),
+  );
 
 const residentMb = (cluster: Cluster): number => sumOver(cluster, 'status', (text) => Number(/VmRSS:\s*(\d+)/.exec(text)?.[1]) / 1024) / 3;
 
@@ -98,9 +106,23 @@ async function compare(ours: Cluster, theirs: Cluster): Promise<Figure[]> {
       return `${of('cpuUs').toFixed(0)} µs, ${of('perSecond').toFixed(0)}/s, p50 ${of('p50').toFixed(1)} ms, p99 ${of('p99').toFixed(1)} ms`;
     };
     const value = median(measured.map(([a, b]) => a.cpuUs / b.cpuUs));
-    figures.push({ metric: `${label}, ${CLIENTS} connections: CPU beside etcd`, value, unit: 'x', bar, note: `${describe(0)}; etcd: ${describe(1)}` });
+    figures.push({
+      metric: `${label}, ${CLIENTS} connections: CPU beside etcd`,
+      value,
+      unit: 'x',
+      bar,
+      note: `${describe(0)}; etcd: ${describe(1)}`,
+    });
   }
-  return [...figures, { metric: 'memory of a member after these runs', value: residentMb(ours), unit: 'MB', note: `etcd: ${residentMb(theirs).toFixed(0)} MB` }];
+  return [
+    ...figures,
+    {
+      metric: 'memory of a member after these runs',
+      value: residentMb(ours),
+      unit: 'MB',
+      note: `etcd: ${residentMb(theirs).toFixed(0)} MB`,
+    },
+  ];
 }
 
 async function failOver(store: OwnStore): Promise<Figure> {
@@ -113,7 +135,13 @@ async function failOver(store: OwnStore): Promise<Figure> {
     times.push((performance.now() - startMs) / ELECTION_TIMEOUT_MS);
     store.startMember(leader);
   }
-  return { metric: 'from `kill -9` of the leader to the next write', value: median(times), unit: 'election time-outs', bar: '<= 2', note: 'median of 9' };
+  return {
+    metric: 'from `kill -9` of the leader to the next write',
+    value: median(times),
+    unit: 'election time-outs',
+    bar: '<= 2',
+    note: 'median of 9',
+  };
 }
 
 /** Of the built package, as users run it. */
@@ -141,7 +169,13 @@ async function startTimes(folder: string): Promise<Figure[]> {
   }
   return [
     { metric: 'first write after `lightcone up`, three members', value: median(ofUp), unit: 'ms', bar: '<= 2000', note: 'median of 5' },
-    { metric: 'first write after `startStore()`', value: median(ofStartStore), unit: 'ms', bar: '<= 300', note: 'median of 5 new processes' },
+    {
+      metric: 'first write after `startStore()`',
+      value: median(ofStartStore),
+      unit: 'ms',
+      bar: '<= 300',
+      note: 'median of 5 new processes',
+    },
   ];
 }
 
@@ -155,7 +189,12 @@ export async function run(): Promise<Figure[]> {
     const costs = await compare(store, { endpoints: etcd.addresses.split(','), processes: etcd.processes });
     const snapshots = /snapshots_written_total (\d+)/.exec(await (await fetch(`${store.endpoints[0]}/metrics`)).text())?.[1];
     const note = `beside etcd ${(await etcd.ask('maintenance/status', {})).version}; ${KEYS} keys of 256 B, median of ${ROUNDS} rounds of ${OPERATIONS}`;
-    return [...costs, { metric: 'snapshots that a member wrote during these runs', value: Number(snapshots), unit: '', bar: '>= 1', note }, await failOver(store), ...starts];
+    return [
+      ...costs,
+      { metric: 'snapshots that a member wrote during these runs', value: Number(snapshots), unit: '', bar: '>= 1', note },
+      await failOver(store),
+      ...starts,
+    ];
   } finally {
     await Promise.all([store.end(), etcd.end()]);
     rmSync(folder, { recursive: true, force: true });

@@ -8,7 +8,11 @@ import { install } from './servers.ts';
 
 export const mariadb: Requirement = { binary: 'mariadbd', paths: ['/usr/sbin'], package: 'mariadb-server' };
 
-const fromConda = { mysql: { binary: 'mysqld', package: 'mysql-server>=8.4' }, mongodb: { binary: 'mongod', package: 'mongodb=8.0' }, kubernetes: { binary: 'kube-apiserver', package: 'kubernetes-server' } };
+const fromConda = {
+  mysql: { binary: 'mysqld', package: 'mysql-server>=8.4' },
+  mongodb: { binary: 'mongod', package: 'mongodb=8.0' },
+  kubernetes: { binary: 'kube-apiserver', package: 'kubernetes-server' },
+};
 type CondaServer = keyof typeof fromConda;
 
 const prefixOf = (name: CondaServer): string => join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'lightcone', 'servers', name);

@@ -11,3 +11,4 @@ export {
   type Store,
   type StoreOptions,
 } from '../store/client/index.ts';
+export { type RunningStore, type StartStoreOptions, startStore } from '../store/server/index.ts';

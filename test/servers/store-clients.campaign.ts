@@ -27,7 +27,10 @@ interface KubernetesObject {
 
 async function startKubernetes(own: OwnServers, store: OwnStore) {
   const port = await own.ports.take();
-  own.write('accounts.key', generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ type: 'pkcs1', format: 'pem' }) as string);
+  own.write(
+    'accounts.key',
+    generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ type: 'pkcs1', format: 'pem' }) as string,
+  );
   own.write('tokens', 'test-token,admin,1,system:masters');
   const line = `--etcd-servers=${store.endpoints} --etcd-compaction-interval=5s --bind-address=127.0.0.1 --advertise-address=127.0.0.1
     --secure-port=${port} --endpoint-reconciler-type=none --service-cluster-ip-range=127.0.1.0/24 --token-auth-file=tokens
@@ -40,41 +43,53 @@ async function startKubernetes(own: OwnServers, store: OwnStore) {
       request({ host: '127.0.0.1', port, path, method, ca, headers }, resolve).on('error', reject).end(JSON.stringify(body));
     });
   await expect.poll(async () => (await open('GET', '/readyz')).resume().statusCode, PATIENT).toBe(200);
-  return { open, call: async (method: string, path: string, body?: object) => (await json(await open(method, path, body))) as KubernetesObject };
+  return {
+    open,
+    call: async (method: string, path: string, body?: object) => (await json(await open(method, path, body))) as KubernetesObject,
+  };
 }
 
-it('Kubernetes lists in pages and watches through compactions, a kill of the leader and a kill of all', SLOW, async ({ onTestFinished }) => {
-  const own = new OwnServers();
-  const store = await OwnStore.start(own.path('store'));
-  onTestFinished(() => store.end().finally(() => own.end()));
-  const { open, call } = await startKubernetes(own, store);
-  const names = Array.from({ length: 25 }, (_, at) => `map-${at + 10}`);
-  for (const name of names) await expect.poll(async () => (await call('POST', MAPS, { metadata: { name } })).kind, PATIENT).toBe('ConfigMap');
-  const seen: string[] = [];
-  const watch = await open('GET', `${MAPS}?watch=1&resourceVersion=${(await call('GET', MAPS)).metadata.resourceVersion}`);
-  createInterface(watch).on('error', () => {}).on('line', (line) => seen.push(`${JSON.parse(line).type} ${JSON.parse(line).object.data?.n}`));
-  const update = async (n: string): Promise<void> => {
-    await expect.poll(async () => (await call('PUT', `${MAPS}/map-10`, { metadata: { name: 'map-10' }, data: { n } })).data?.n, PATIENT).toBe(n);
-    await expect.poll(() => seen.at(-1), PATIENT).toBe(`MODIFIED ${n}`);
-    const listed: string[] = [];
-    for (let next: string | undefined = ''; next !== undefined; ) {
-      const page = await call('GET', `${MAPS}?limit=7&continue=${next}`);
-      listed.push(...page.items.map(({ metadata }) => metadata.name));
-      next = page.metadata.continue;
-    }
-    expect(listed).toEqual(names);
-  };
-  await update('1');
-  await expect.poll(() => store.clients[0]?.try(methods.range, { key: 'a', revision: 5 }), PATIENT).toEqual(etcdErrors.compacted);
-  const leader = await store.leader();
-  await store.kill(leader);
-  await update('2');
-  await Promise.all([0, 1, 2].map((at) => store.kill(at)));
-  for (const at of [0, 1, 2]) store.startMember(at);
-  await update('3');
-  await call('DELETE', `${MAPS}/map-10`);
-  await expect.poll(() => seen, PATIENT).toEqual(['MODIFIED 1', 'MODIFIED 2', 'MODIFIED 3', 'DELETED 3']);
-});
+it(
+  'Kubernetes lists in pages and watches through compactions, a kill of the leader and a kill of all',
+  SLOW,
+  async ({ onTestFinished }) => {
+    const own = new OwnServers();
+    const store = await OwnStore.start(own.path('store'));
+    onTestFinished(() => store.end().finally(() => own.end()));
+    const { open, call } = await startKubernetes(own, store);
+    const names = Array.from({ length: 25 }, (_, at) => `map-${at + 10}`);
+    for (const name of names)
+      await expect.poll(async () => (await call('POST', MAPS, { metadata: { name } })).kind, PATIENT).toBe('ConfigMap');
+    const seen: string[] = [];
+    const watch = await open('GET', `${MAPS}?watch=1&resourceVersion=${(await call('GET', MAPS)).metadata.resourceVersion}`);
+    createInterface(watch)
+      .on('error', () => {})
+      .on('line', (line) => seen.push(`${JSON.parse(line).type} ${JSON.parse(line).object.data?.n}`));
+    const update = async (n: string): Promise<void> => {
+      await expect
+        .poll(async () => (await call('PUT', `${MAPS}/map-10`, { metadata: { name: 'map-10' }, data: { n } })).data?.n, PATIENT)
+        .toBe(n);
+      await expect.poll(() => seen.at(-1), PATIENT).toBe(`MODIFIED ${n}`);
+      const listed: string[] = [];
+      for (let next: string | undefined = ''; next !== undefined; ) {
+        const page = await call('GET', `${MAPS}?limit=7&continue=${next}`);
+        listed.push(...page.items.map(({ metadata }) => metadata.name));
+        next = page.metadata.continue;
+      }
+      expect(listed).toEqual(names);
+    };
+    await update('1');
+    await expect.poll(() => store.clients[0]?.try(methods.range, { key: 'a', revision: 5 }), PATIENT).toEqual(etcdErrors.compacted);
+    const leader = await store.leader();
+    await store.kill(leader);
+    await update('2');
+    await Promise.all([0, 1, 2].map((at) => store.kill(at)));
+    for (const at of [0, 1, 2]) store.startMember(at);
+    await update('3');
+    await call('DELETE', `${MAPS}/map-10`);
+    await expect.poll(() => seen, PATIENT).toEqual(['MODIFIED 1', 'MODIFIED 2', 'MODIFIED 3', 'DELETED 3']);
+  },
+);
 
 async function startPatroni(own: OwnServers, name: string, store: OwnStore): Promise<(path: string) => Promise<number>> {
   const [api, sql] = [`127.0.0.1:${await own.ports.take()}`, `127.0.0.1:${await own.ports.take()}`];
@@ -100,29 +115,33 @@ async function startPatroni(own: OwnServers, name: string, store: OwnStore): Pro
   return async (path) => (await fetch(`http://${api}${path}`)).status;
 }
 
-it('Patroni keeps its primary through a kill of our leader, and promotes the replica when the primary dies', SLOW, async ({ onTestFinished }) => {
-  const own = new OwnServers();
-  own.giveToPostgres();
-  const store = await OwnStore.start(own.path('store'));
-  const crash = async (name: string): Promise<void> => {
-    // Patroni detaches its PostgreSQL.
-    await own.processes.kill(name);
-    const pgCtl = join(dirname(binary('postgres', 'postgres')), 'pg_ctl');
-    await (await own.start('tool', pgCtl, `stop -m immediate -D ${name}`, { user: 'postgres' })).exited;
-  };
-  onTestFinished(async () => {
-    for (const name of ['p1', 'p2']) await crash(name);
-    await store.end().finally(() => own.end());
-  });
-  const first = await startPatroni(own, 'p1', store);
-  await expect.poll(() => first('/primary'), PATIENT).toBe(200);
-  const second = await startPatroni(own, 'p2', store);
-  await expect.poll(() => second('/replica'), PATIENT).toBe(200);
-  const holder = async () => (await store.clients[await store.leader()]?.call(methods.range, { key: '/service/main/leader' }))?.kvs?.[0];
-  const before = await holder();
-  await store.kill(await store.leader());
-  expect([await holder(), await first('/primary')]).toEqual([{ ...before, value: 'p1' }, 200]);
-  await crash('p1');
-  await expect.poll(() => second('/primary'), PATIENT).toBe(200);
-  expect((await holder())?.value).toBe('p2');
-});
+it(
+  'Patroni keeps its primary through a kill of our leader, and promotes the replica when the primary dies',
+  SLOW,
+  async ({ onTestFinished }) => {
+    const own = new OwnServers();
+    own.giveToPostgres();
+    const store = await OwnStore.start(own.path('store'));
+    const crash = async (name: string): Promise<void> => {
+      // Patroni detaches its PostgreSQL.
+      await own.processes.kill(name);
+      const pgCtl = join(dirname(binary('postgres', 'postgres')), 'pg_ctl');
+      await (await own.start('tool', pgCtl, `stop -m immediate -D ${name}`, { user: 'postgres' })).exited;
+    };
+    onTestFinished(async () => {
+      for (const name of ['p1', 'p2']) await crash(name);
+      await store.end().finally(() => own.end());
+    });
+    const first = await startPatroni(own, 'p1', store);
+    await expect.poll(() => first('/primary'), PATIENT).toBe(200);
+    const second = await startPatroni(own, 'p2', store);
+    await expect.poll(() => second('/replica'), PATIENT).toBe(200);
+    const holder = async () => (await store.clients[await store.leader()]?.call(methods.range, { key: '/service/main/leader' }))?.kvs?.[0];
+    const before = await holder();
+    await store.kill(await store.leader());
+    expect([await holder(), await first('/primary')]).toEqual([{ ...before, value: 'p1' }, 200]);
+    await crash('p1');
+    await expect.poll(() => second('/primary'), PATIENT).toBe(200);
+    expect((await holder())?.value).toBe('p2');
+  },
+);

@@ -52,7 +52,9 @@ class Load {
   }
 }
 
-it(`${KILLS} kills lose no acknowledged write, apply no refused one, and leave a linearizable history`, { timeout: 3_600_000 }, async ({ onTestFinished }) => {
+it(`${KILLS} kills lose no acknowledged write, apply no refused one, and leave a linearizable history`, { timeout: 3_600_000 }, async ({
+  onTestFinished,
+}) => {
   const store = await OwnStore.start(folder, { electionTimeoutMs: byLevel({ test: 500, all: 300 }), keepRevisions: 200 });
   onTestFinished(() => store.end());
   const load = new Load();

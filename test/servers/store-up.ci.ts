@@ -92,6 +92,7 @@ it('with TLS it serves only clients whose certificate its authority signed; with
   const { endpoints } = await up('--dir tls --nodes 2 --port 0 --cert server.pem --key server.key --ca ca.pem');
   const as = (name: string): string => `--cacert ca.pem --cert ${name}.pem --key ${name}.key`;
   expect(await etcdctl(endpoints, `${as('client')} put a 1`)).toBe('OK');
+  expect(await etcdctl(endpoints, `${as('client')} endpoint hashkv`)).toMatch(/^\S+, \d+\n\S+, \d+$/);
   const curl = (line: string) => promisify(execFile)('curl', ['-sS', ...line.split(' '), `${endpoints[0]}/readyz`], { cwd: folder });
   for (const version of ['--http1.1', '--http2']) expect((await curl(`${as('client')} ${version}`)).stdout).toBe('ok\n');
   await expect(curl(as('stranger'))).rejects.toThrow();

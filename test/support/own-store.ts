@@ -23,7 +23,14 @@ export class OwnStore {
     const members = [];
     for (const id of [1, 2, 3]) members.push({ id, name: `n${id}`, peerUrl: await url(), clientUrls: [await url()], learner: false });
     const origin = { found: { clusterId: '7', members } };
-    const configs = members.map(({ name, peerUrl, clientUrls: [clientUrl = ''] }) => ({ name, peerUrl, clientUrl, dir: `${folder}/${name}`, origin, ...settings }));
+    const configs = members.map(({ name, peerUrl, clientUrls: [clientUrl = ''] }) => ({
+      name,
+      peerUrl,
+      clientUrl,
+      dir: `${folder}/${name}`,
+      origin,
+      ...settings,
+    }));
     const store = new OwnStore(configs, () => ports.close());
     await store.leader();
     return store;

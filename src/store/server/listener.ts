@@ -6,6 +6,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import type { MemberTls } from '../member/index.ts';
 import { addressOf, listen } from './addresses.ts';
 import { grpcHandler } from './grpc.ts';
+import { readHttp2Start } from './http2-start.ts';
 import { jsonHandler } from './json-gateway.ts';
 import type { Api } from './routes.ts';
 import { Uploads } from './uploads.ts';
@@ -74,7 +75,7 @@ export async function listenForClients(api: Api, url: string, tls: MemberTls | u
       if (!isHttp2) socket.resume();
     };
     socket.on('error', ignore).once('close', () => clearTimeout(silent));
-    detectProtocol(socket, serve);
+    detectProtocol(socket, (isHttp2) => (isHttp2 ? readHttp2Start(socket, () => serve(true)) : serve(false)));
   };
   const tcpOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 30_000 };
   const server = tls

@@ -3,7 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
-import type { StoreServer } from './store-server.ts';
+import { ClusterFolder } from './cluster-folder.ts';
+import { StoreServer } from './store-server.ts';
 
 export interface StartStoreOptions {
   /** The number of members, from 1 to 9. Default: 1, or as many as `dir` has. */
@@ -51,8 +52,6 @@ function checkOptions(options: StartStoreOptions): void {
 }
 
 async function startMembers(options: StartStoreOptions, dir: string, servers: StoreServer[]): Promise<string[]> {
-  // Programs that only use the client do not load the server.
-  const [{ ClusterFolder }, { StoreServer }] = await Promise.all([import('./cluster-folder.ts'), import('./store-server.ts')]);
   const folder = await ClusterFolder.open({ ...options, dir }, { nodes: 1, port: 0 });
   let fail: ((error: Error) => void) | undefined;
   const failed = new Promise<never>((_, reject) => {

@@ -7,6 +7,7 @@ import { addressOf, findFreePorts } from './addresses.ts';
 import { clusterRoutes } from './cluster-service.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_QUOTA_BYTES, HEAP_PER_QUOTA, readTls, type ServerConfig } from './config.ts';
 import { healthPages } from './health.ts';
+import { joinCluster } from './join.ts';
 import { kvRoutes } from './kv-service.ts';
 import { LeaseService } from './lease-service.ts';
 import { type Listener, listenForClients } from './listener.ts';
@@ -40,7 +41,7 @@ async function bootstrapOf(
     // Joining replaces an earlier member at this address, which must not be one that still runs.
     const { host, port } = addressOf(config.listenPeerUrl ?? peerUrl);
     await findFreePorts(host, [port]);
-    return await (await import('./join.ts')).joinCluster(origin.join, peerUrl, tls, events.log);
+    return await joinCluster(origin.join, peerUrl, tls, events.log);
   }
   const { clusterId, members, restore } = origin.found;
   if (restore) {
