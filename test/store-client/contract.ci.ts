@@ -1,12 +1,16 @@
 /** The contract of the store's client. The same tests run against each server. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import type { Store } from '../../src/api/store.ts';
+import { startStore } from '../../src/store/server/index.ts';
 import { commandContract, configContract, moveContract } from './contract-config.ts';
 import { failureContract, keysContract, readContract, watchContract } from './contract-keys.ts';
 import { electionContract, lockContract, lockLossContract } from './contract-locks.ts';
 import { lacksEtcd, Scope, type Server, startEtcd } from './servers.ts';
 
-const servers: readonly (readonly [name: string, start: () => Promise<Server>])[] = [['etcd', startEtcd]];
+const servers: readonly (readonly [name: string, start: () => Promise<Server>])[] = [
+  ['lightcone', startStore],
+  ['etcd', startEtcd],
+];
 
 describe.skipIf(lacksEtcd).each(servers)('the client on %s (needs etcd and etcdctl)', (_name, start) => {
   const scope = new Scope();

@@ -1,0 +1,124 @@
+/** The client against a scripted server, for answers that a real one gives only by chance, and against bad input. */
+import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
+import { createServer } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { afterEach, expect, it } from 'vitest';
+import { connectStore, type StoreOptions } from '../../src/api/store.ts';
+import { decode, encodeFrame } from '../../src/store/etcd/index.ts';
+import { ErrorStatus, etcdErrors, type Method, methods } from '../../src/store/messages/index.ts';
+import { aborted } from './contract-locks.ts';
+import { config, Scope } from './servers.ts';
+
+const scope = new Scope();
+afterEach(() => scope.end());
+
+type Fields = Record<string, unknown>;
+type Script = { readonly [name in keyof typeof methods]?: (request: Fields) => object };
+const header = (revision: number, term = 1) => ({ cluster_id: 1n, revision, raft_term: term });
+
+/** Calls without a script stay unanswered. */
+async function scripted(script: Script): Promise<{ readonly endpoints: readonly string[] }> {
+  const server = createServer();
+  server.on('stream', (stream, headers) => {
+    const [name, method] = Object.entries(methods).find(([, { grpcPath }]) => grpcPath === headers[':path']) as [
+      keyof Script,
+      Method<object, object>,
+    ];
+    stream.on('error', () => {});
+    stream.once('data', (frame: Buffer) => {
+      const request = decode(method.request, frame.subarray(5)) as Fields;
+      const isProbe = name === 'txn' && Object.keys(request).length === 0;
+      const answer = isProbe ? { header: header(1) } : script[name]?.(request);
+      if (answer instanceof ErrorStatus)
+        stream.respond({ 'grpc-status': answer.code, 'grpc-message': answer.message }, { endStream: true });
+      else if (answer !== undefined) {
+        stream.respond({}, { waitForTrailers: true });
+        stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': 0 })).end(encodeFrame(method.response, answer));
+      }
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  // It closes only when the client has closed its connections.
+  scope.defer(() => new Promise((resolve) => server.close(resolve)));
+  return { endpoints: [`127.0.0.1:${(server.address() as AddressInfo).port}`] };
+}
+
+it.each(['timeout', 'timeoutAfterLeaderFailure', 'leaderChanged', 'stopped', 'noSpace', 'corrupt'] as const)(
+  'a write that gets the error %s is uncertain, and is sent once',
+  async (name) => {
+    let writes = 0;
+    const { endpoints } = await scripted({ txn: () => (writes++ === 0 ? etcdErrors[name] : { header: header(2), succeeded: true }) });
+    await expect(scope.client(endpoints).put('k', 'v')).rejects.toMatchObject({ code: 'LC_UNCERTAIN', definite: false });
+    expect(writes).toBe(1);
+  },
+);
+
+it.each(['noLeader', 'tooManyRequests'] as const)('a write that gets the error %s is sent again', async (name) => {
+  let writes = 0;
+  const { endpoints } = await scripted({ txn: () => (writes++ === 0 ? etcdErrors[name] : { header: header(2), succeeded: true }) });
+  expect((await scope.client(endpoints).put('k', 'v')).revision).toBe(2);
+});
+
+it('a member that is behind answers neither a session read nor a local read', async () => {
+  const { endpoints } = await scripted({
+    range: ({ serializable }) => ({ header: header(serializable ? 4 : 5), kvs: [{ key: 'k', value: serializable ? 'old' : 'new' }] }),
+  });
+  const store = scope.client(endpoints);
+  const fresh = { value: 'new', consistency: 'linearizable' };
+  expect(await store.get('k', { consistency: 'session', session: '1.4' })).toMatchObject({ value: 'old', consistency: 'session' });
+  expect(await store.get('k', { consistency: 'session', session: '1.5' })).toMatchObject(fresh);
+  expect(await store.get('k', { consistency: 'session' })).toMatchObject(fresh);
+  expect(await store.get('k', { consistency: 'local', maxAgeMs: 600_000 })).toMatchObject(fresh);
+});
+
+it('renewals that only a deposed leader acknowledges do not extend a lock', async () => {
+  const lease = { header: header(2), ID: 7n, TTL: 2 };
+  const { endpoints } = await scripted({
+    leaseGrant: () => lease,
+    leaseKeepAlive: () => lease,
+    leaseRevoke: () => lease,
+    txn: () => ({ header: header(2), succeeded: true }),
+    range: () => ({ header: header(2, 2), kvs: [{ key: 'job/7', create_revision: 2, lease: 7n }] }),
+  });
+  const { signal } = await scope.client(endpoints).lock('job');
+  await aborted(signal);
+  expect(signal.reason.message).toContain('could not be renewed');
+});
+
+it('a backup with a wrong checksum leaves no file', async () => {
+  const server = await scripted({ range: () => ({ header: header(1) }), snapshot: () => ({ blob: 'x'.repeat(100) }) });
+  const folder = scope.folder();
+  const { code, err } = await config(server, 'backup', join(folder, 'backup'));
+  expect([code, err, readdirSync(folder)]).toEqual([5, expect.stringContaining('does not match its SHA-256'), []]);
+});
+
+it.each<[object, string]>([
+  [{ endpoints: 'https://root:se,cret@127.0.0.1:1' }, 'an endpoint must not contain a login: give the user and the password separately'],
+  [{ endpoints: '' }, 'the list of endpoints is empty'],
+  [{ endpoints: 'http://127.0.0.1:1/v3' }, 'is not of the form'],
+  [{ endpoints: 'http://127.0.0.1:1', tls: {} }, 'is not encrypted, but TLS is configured'],
+  [{ tls: { ca: '/etc/ca.pem' } }, 'give the contents of a PEM file'],
+  [{ user: 'root' }, 'needs both a user and a password'],
+  [{ hosts: [] }, '"hosts" is unknown'],
+  [{ timeoutMs: Number.NaN }, 'timeoutMs must be'],
+])('connectStore refuses %j', (options, message) => {
+  expect(() => connectStore(options as StoreOptions)).toThrow(message);
+});
+
+it('bad arguments are refused before anything is sent', async () => {
+  const server = await scripted({});
+  const store = scope.client(server.endpoints);
+  await expect(store.put('k', '\ud800')).rejects.toThrow('half a surrogate pair');
+  await expect(store.put('k', 5 as never)).rejects.toThrow('must be a string or a Uint8Array');
+  await expect(store.put('k', '', { fence: {} } as never)).rejects.toThrow('"fence" is unknown');
+  await expect(store.put('k', '', { when: [{ key: 'k' } as never] })).rejects.toThrow('exactly one of');
+  await expect(store.delete('', { prefix: true })).rejects.toThrow('the key to delete is empty');
+  await expect(store.get('k', { consistency: 'local' } as never)).rejects.toThrow('needs a maxAgeMs');
+  await expect(store.get('k', { consistency: 'session', session: 'x' })).rejects.toThrow('token is malformed');
+  await expect(store.lock('job', { ttlMs: 10 })).rejects.toThrow('ttlMs must be');
+  expect((await config(server, 'set', 'k')).err).toContain('either a VALUE or --file');
+  expect((await config(server, 'set', 'k', 'v', '--prefix')).err).toContain('config set has no option --prefix');
+  expect((await config(server, 'get', 'k', '--user', 'u', '--password', 'secret')).err).toMatch(/^LC_USAGE: --password takes env:NAME/);
+});
