@@ -8,6 +8,7 @@ import { afterEach, expect, it } from 'vitest';
 import { connectStore, type StoreOptions } from '../../src/api/store.ts';
 import { decode, encodeFrame } from '../../src/store/etcd/index.ts';
 import { ErrorStatus, etcdErrors, type Method, methods } from '../../src/store/messages/index.ts';
+import { take } from './contract-keys.ts';
 import { aborted } from './contract-locks.ts';
 import { config, Scope } from './servers.ts';
 
@@ -15,7 +16,7 @@ const scope = new Scope();
 afterEach(() => scope.end());
 
 type Fields = Record<string, unknown>;
-type Script = { readonly [name in keyof typeof methods]?: (request: Fields) => object };
+type Script = { readonly [name in keyof typeof methods]?: (request: Fields) => object | undefined };
 const header = (revision: number, term = 1) => ({ cluster_id: 1n, revision, raft_term: term });
 
 /** Calls without a script stay unanswered. */
@@ -85,6 +86,21 @@ it('renewals that only a deposed leader acknowledges do not extend a lock', asyn
   const { signal } = await scope.client(endpoints).lock('job');
   await aborted(signal);
   expect(signal.reason.message).toContain('could not be renewed');
+});
+
+it('a watch leaves a member that answers probes but applies nothing', async () => {
+  let isStuck = false;
+  const stuck = await scripted({
+    range: () => (isStuck ? undefined : { header: header(1) }),
+    watch: () => {
+      isStuck = true;
+      return undefined;
+    },
+  });
+  const events = [{ kv: { key: 'k', value: 'v', mod_revision: 2 } }];
+  const healthy = await scripted({ range: () => ({ header: header(2) }), watch: () => ({ header: header(2), events }) });
+  const changes = await scope.client([...stuck.endpoints, ...healthy.endpoints], { probeTimeoutMs: 200 }).watch('k', { after: 1 });
+  expect(await take(changes, 1)).toEqual(['put k v']);
 });
 
 it('a backup with a wrong checksum leaves no file', async () => {

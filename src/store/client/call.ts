@@ -75,6 +75,10 @@ export class Call<Request extends object, Response extends object> {
     return response;
   }
 
+  onClose(listener: () => void): void {
+    this.#stream.once('close', listener);
+  }
+
   cancel(failure: Failure = broken('cancelled')): void {
     this.#outcome ??= failure;
     if (!this.#stream.closed && !this.#stream.destroyed) this.#stream.close(constants.NGHTTP2_CANCEL);

@@ -14,6 +14,8 @@ import type { Settings } from './options.ts';
 
 const TICKS_PER_TIMEOUT = 4;
 const TICKS_PER_PROBE = 2;
+/** A connection has 2^31 stream ids. It is replaced well before they run out. */
+const LAST_STREAM_ID = 2 ** 30;
 const WINDOW_BYTES = 4 * 1024 * 1024;
 
 export interface CallOptions {
@@ -98,10 +100,11 @@ export class Connection {
     // An idle connection does not keep the process alive.
     if (this.#calls.size === 0) this.#socket.ref();
     this.#calls.set(call, options);
-    stream.once('close', () => {
+    call.onClose(() => {
       this.#calls.delete(call);
       if (this.#calls.size === 0 && this.#failure === null) this.#socket.unref();
     });
+    if ((stream.id ?? 0) > LAST_STREAM_ID) this.#session.close();
     return call;
   }
 

@@ -5,7 +5,7 @@ import { hasCode, isOutage, warn } from './failure.ts';
 import { DEFAULT_TTL_MS, RenewedLease } from './lease.ts';
 import { Contender, type Lock, lockName } from './lock.ts';
 import { checkFields, misuse } from './options.ts';
-import { backoffMs, childController, onAbort, pause } from './signals.ts';
+import { atMost, backoffMs, childController, onAbort, pause } from './signals.ts';
 import type { Transport } from './transport.ts';
 
 /** The options of a lock. */
@@ -82,13 +82,11 @@ export class Coordinator {
 
   /** Waits at most `graceMs` for work and revocations. A lease that is left expires. */
   async close(graceMs: number): Promise<void> {
-    const waiting = new AbortController();
     const revocations = [...this.#leases].map((lease) => {
       lease.abandon(this.#closing.reason);
       return lease.revoke();
     });
-    await Promise.race([Promise.allSettled([...revocations, ...this.#pending]), pause(graceMs, waiting.signal)]);
-    waiting.abort();
+    await atMost(graceMs, Promise.allSettled([...revocations, ...this.#pending]));
     for (const lease of [...this.#leading, ...this.#leases]) lease.abandon(this.#closing.reason);
   }
 
@@ -116,7 +114,7 @@ export class Coordinator {
           await lease.revoke();
           return null;
         } catch (error) {
-          await lease?.revoke();
+          await lease?.revoke(this.#transport.settings.probeTimeoutMs);
           stop.signal.throwIfAborted();
           if (!wait || !(hasCode(error, 'LC_LEASE_LOST') || (wasQueued && isOutage(error)))) throw error;
           await pause(backoffMs(failures), stop.signal);

@@ -49,6 +49,7 @@ export function failureOfStatus({ code, message }: ErrorStatus): Failure {
   if (next !== undefined) return { reason, mayHaveApplied: false, next };
   if (code === GrpcCode.UNIMPLEMENTED || message.startsWith('grpc: received message larger than max'))
     return { reason, mayHaveApplied: false, next: 'LC_REFUSED' };
+  if (message === etcdErrors.noSpace.message) return { reason, mayHaveApplied: true, next: 'LC_UNAVAILABLE' };
   return { reason, mayHaveApplied: true, next: transientCodes.includes(code) ? 'retry' : 'LC_REFUSED' };
 }
 

@@ -5,8 +5,8 @@
 import { LightconeError } from '../../core/index.ts';
 import { methods } from '../messages/index.ts';
 import { hasCode } from './failure.ts';
-import { checkDuration } from './options.ts';
-import { backoffMs, checkOnRead, childController, pause } from './signals.ts';
+import { checkDuration, MAX_MS } from './options.ts';
+import { atMost, backoffMs, checkOnRead, childController, pause } from './signals.ts';
 import type { Transport } from './transport.ts';
 
 /** A lease that the client renews. Its keys are deleted when it ends. */
@@ -38,7 +38,7 @@ export class RenewedLease implements Lease {
   readonly #controller = childController();
   #renewedAt: number;
   #timer: NodeJS.Timeout | undefined;
-  #revoking: Promise<void> | null = null;
+  #revoking: Promise<unknown> | null = null;
 
   static async grant(transport: Transport, ttlMs: number, signal: AbortSignal): Promise<RenewedLease> {
     const request = { TTL: Math.ceil(checkDuration('ttlMs', ttlMs, 1000) / 1000) };
@@ -69,14 +69,12 @@ export class RenewedLease implements Lease {
     this.abandon(new LightconeError('LC_LEASE_LOST', `lease ${this.id} has ended: ${why}`, { lease: this.id }));
   }
 
-  revoke(): Promise<void> {
+  /** Waits at most `waitMs`. The attempts go on for as long as the lease could block others. */
+  async revoke(waitMs = this.#transport.settings.timeoutMs): Promise<void> {
     this.lose('it was released');
-    const timeoutMs = Math.min(this.ttlMs, this.#transport.settings.timeoutMs);
-    this.#revoking ??= this.#transport.request(methods.leaseRevoke, { ID: this.wireId }, { kind: 'repeatable', timeoutMs }).then(
-      () => {},
-      () => {},
-    );
-    return this.#revoking;
+    const options = { kind: 'repeatable', timeoutMs: Math.min(this.ttlMs, MAX_MS) } as const;
+    this.#revoking ??= this.#transport.request(methods.leaseRevoke, { ID: this.wireId }, options).catch(() => {});
+    await atMost(waitMs, this.#revoking);
   }
 
   get #leftMs(): number {

@@ -36,7 +36,7 @@ export interface Settings {
 
 export const DEFAULT_ENDPOINTS = '127.0.0.1:2379,127.0.0.1:2381,127.0.0.1:2383';
 /** Timers of Node.js overflow beyond it. */
-const MAX_MS = 2 ** 31 - 1;
+export const MAX_MS = 2 ** 31 - 1;
 
 export const misuse = (message: string): LightconeError => new LightconeError('LC_USAGE', message);
 

@@ -66,6 +66,7 @@ export class Reader {
 
   constructor(transport: Transport) {
     this.#transport = transport;
+    transport.onReply = (reply) => this.observe(reply);
   }
 
   /** Takes note of a position for session reads. */
@@ -111,7 +112,6 @@ export class Reader {
   }
 
   #result(reply: Reply<RangeResponse>, consistency: ReadResult['consistency'], ageMs: number): ReadResult & { kvs: readonly KeyValue[] } {
-    this.observe(reply);
     return { kvs: reply.response.kvs ?? [], consistency, revision: reply.revision, ageMs, session: sessionToken(reply) };
   }
 }

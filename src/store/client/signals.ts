@@ -33,6 +33,12 @@ export function pause(ms: number, signal: AbortSignal): Promise<void> {
   });
 }
 
+/** Waits for `promise`, but not longer than `ms`. */
+export async function atMost(ms: number, promise: Promise<unknown>): Promise<void> {
+  const waiting = new AbortController();
+  await Promise.race([promise, pause(ms, waiting.signal)]).finally(() => waiting.abort());
+}
+
 /** Exponential, with jitter so that clients do not return in step. */
 export const backoffMs = (round: number): number => Math.min(500, 25 * 2 ** round) * (0.5 + Math.random() / 2);
 

@@ -3,11 +3,11 @@
  * earlier attempt certainly had no effect, or if the request is built so that it can apply only once.
  */
 import { LightconeError } from '../../core/index.ts';
-import { etcdErrors, type Method, methods, type ResponseHeader } from '../messages/index.ts';
+import { type ByteString, etcdErrors, type Method, methods, type ResponseHeader } from '../messages/index.ts';
 import type { Call } from './call.ts';
 import { Connection } from './connection.ts';
 import { AttemptFailed, broken, type Failure } from './failure.ts';
-import type { Settings } from './options.ts';
+import { MAX_MS, type Settings } from './options.ts';
 import { backoffMs, childController, onAbort, pause } from './signals.ts';
 
 export interface RequestOptions {
@@ -41,6 +41,7 @@ type Answered = { readonly header?: ResponseHeader | undefined };
 
 /** After so many new tokens in one request, the server is taken to refuse the user. */
 const MAX_LOGINS = 5;
+const PROBES_PER_WATCH_CHECK = 3;
 const DONE = Symbol('done');
 
 export const closedError = (): LightconeError => new LightconeError('LC_CLOSED', 'the client of the store is closed');
@@ -59,6 +60,11 @@ export class Transport {
   /** Also those that are replaced and still finish their calls. */
   readonly #connections = new Set<Connection>();
   readonly #logins = new Map<Connection, Promise<void>>();
+  /** The open watches, each with a key that the user may read. */
+  readonly #watches = new Map<Pick<Call<object, object>, 'cancel'>, { readonly connection: Connection; readonly key: ByteString }>();
+  #watchCheck: NodeJS.Timeout | undefined;
+  /** Is told of every answer. */
+  onReply: (reply: Reply<object>) => void = () => {};
   #index = 0;
   /** Null: a login is due. Undefined: the server needs none. */
   #token: string | null | undefined;
@@ -87,7 +93,11 @@ export class Transport {
       const limitMs = kind === 'write' ? leftMs : Math.min(leftMs, attemptMs * 2 ** Math.min(round, 10));
       const connection = this.#connection();
       const outcome = await this.#attempt(connection, method, request, options, limitMs);
-      if ('response' in outcome) return { ...outcome, isRepeat };
+      if ('response' in outcome) {
+        const reply = { ...outcome, isRepeat };
+        this.onReply(reply);
+        return reply;
+      }
       isRepeat ||= outcome.mayHaveApplied && kind !== 'read';
       if (limitMs < leftMs || !failures.has(connection.endpoint) || outcome.reason !== 'no answer in time')
         failures.set(connection.endpoint, outcome);
@@ -108,18 +118,46 @@ export class Transport {
   }
 
   /** Opens a stream at the member that answered last; a request must precede it. Throws `AttemptFailed`. */
-  stream<Request extends object, Response extends object>(method: Method<Request, Response>): OpenStream<Request, Response> {
+  stream<Request extends object, Response extends object>(
+    method: Method<Request, Response>,
+    watchedKey?: ByteString,
+  ): OpenStream<Request, Response> {
     this.#closer.signal.throwIfAborted();
     const connection = this.#connection();
     const token = this.#token ?? undefined;
-    return { call: connection.open(method, { token, movable: true }), report: (failure) => this.#report(connection, token, failure) };
+    const call = connection.open(method, { token, movable: true });
+    if (watchedKey !== undefined) {
+      this.#watches.set(call, { connection, key: watchedKey });
+      call.onClose(() => this.#watches.delete(call));
+      this.#scheduleWatchCheck();
+    }
+    return { call, report: (failure) => this.#report(connection, token, failure) };
   }
 
   async close(): Promise<void> {
     this.#closer.abort(closedError());
+    clearTimeout(this.#watchCheck);
     const connections = [...this.#connections];
     for (const connection of connections) connection.destroy(broken('the client was closed'));
     await Promise.all(connections.map(({ closed }) => closed));
+  }
+
+  /**
+   * A member whose disk hangs answers probes and knows a leader, but applies nothing. Only a linearizable read shows that. So one
+   * is made now and then, and watches follow it to the member that answers.
+   */
+  #scheduleWatchCheck(): void {
+    this.#watchCheck ??= setTimeout(
+      async () => {
+        const [watch] = this.#watches.values();
+        if (watch !== undefined) await this.request(methods.range, { key: watch.key, count_only: true }, { kind: 'read' }).catch(() => {});
+        const current = this.settings.endpoints[this.#index];
+        for (const [call, { connection }] of this.#watches) if (connection.endpoint !== current) call.cancel(broken('the member was left'));
+        this.#watchCheck = undefined;
+        if (this.#watches.size > 0 && !this.#closer.signal.aborted) this.#scheduleWatchCheck();
+      },
+      Math.min(MAX_MS, PROBES_PER_WATCH_CHECK * this.settings.probeTimeoutMs),
+    ).unref();
   }
 
   #connection(): Connection {

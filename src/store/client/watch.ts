@@ -75,7 +75,7 @@ export class Watcher {
   }
 
   async *#follow(signal: AbortSignal): AsyncGenerator<WatchEvent, void, undefined> {
-    const { call, report } = this.#transport.stream(methods.watch);
+    const { call, report } = this.#transport.stream(methods.watch, this.#range.key);
     const removeListener = onAbort(signal, () => call.cancel());
     try {
       call.send({ create_request: { ...this.#range, start_revision: Math.max(1, this.#revision), progress_notify: true } }, false);
