@@ -1,6 +1,6 @@
 /** A server that logs in and answers the watcher as PostgreSQL does. Two cores cannot do the work of 200 real ones. */
 import { createServer, type Server } from 'node:net';
-import type { Status } from '../src/monitor/postgres/status.ts';
+import type { PostgresStatus } from '../src/monitor/testing.ts';
 
 function message(type: string, ...parts: readonly (string | number)[]): Buffer {
   const int = (value: number): Buffer => Buffer.from(value.toString(16).padStart(8, '0'), 'hex');
@@ -12,7 +12,7 @@ const READY = message('Z', 'I');
 const PARAMETERS = Array.from({ length: 14 }, (_, i) => message('S', `parameter_${i}\0value\0`));
 
 /** `primaryPort`: null for the primary, which has `standbys`. `id` tells the servers of a cluster apart. */
-function statusOf(id: number, primaryPort: number | null, standbys: number): Status {
+function statusOf(id: number, primaryPort: number | null, standbys: number): PostgresStatus {
   const sender = { name: 'walreceiver', client: '127.0.0.1', state: 'streaming', sync: 'async', slot: null, isLogical: false };
   const receiver = { status: 'streaming', host: '127.0.0.1', port: primaryPort, slot: null, name: 'walreceiver', idleMs: 20 };
   return {
