@@ -20,10 +20,10 @@ export interface ShownResult {
 
 /**
  * Commands with an IP address need somebody's cluster, and an incident has to be recorded first (src/cli/watch tests that).
- * `events tail` and `gossip join` run until Ctrl-C (src/cli/events and src/cli/gossip test them).
+ * `events tail`, `gossip join` and `up` run until Ctrl-C (src/cli/events, src/cli/gossip and test/servers/store-up.ci.ts test them).
  */
 export const isRunnable = (words: readonly string[]): boolean =>
-  !words.some((word) => /\d+\.\d+\.\d+\.\d+|^incident/.test(word)) && words[1] !== 'tail' && words[1] !== 'join';
+  !words.some((word) => /\d+\.\d+\.\d+\.\d+|^incident/.test(word)) && words[1] !== 'tail' && words[1] !== 'join' && words[0] !== 'up';
 
 const line = (start: string): RegExp => new RegExp(`^${start}`, 'm');
 
