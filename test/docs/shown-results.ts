@@ -60,6 +60,8 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
 
   // Real processes.
   'check etcd --time 20s': { ...keeps('etcd'), ci: '--time 3s' },
+  'check lightcone --time 20s': { ...keeps('lightcone'), ci: '--time 3s' },
+  'simulate store --seeds 100': { ...noViolation, ci: '--seeds 5' },
   'check redis-sentinel': { ...breaks('redis-sentinel'), ci: '--time 3s' },
   'check etcd --runs 50 --parallel 2': { ...keeps('etcd'), ci: '--runs 1 --time 2s --shrink no', all: '--runs 2' },
   'check redis-sentinel --runs 20 --scenario kill-primary': {

@@ -274,7 +274,7 @@ it('doctor names every system, and the faults that need something of their own',
     systems: { system: string; missing: unknown[] }[];
     faults: { fault: string; lacks: string | null }[];
   };
-  expect(systems.map(({ system }) => system)).toEqual(['etcd', 'redis-sentinel', 'postgres', 'zookeeper', 'nats', 'rabbitmq']);
+  expect(systems.map(({ system }) => system)).toEqual(['etcd', 'redis-sentinel', 'postgres', 'zookeeper', 'nats', 'rabbitmq', 'lightcone']);
   expect(faults.map(({ fault }) => fault)).toEqual(['disk-full', 'slow-disk', 'clock-jump', '--links namespaces']);
   expect(code).toBe(systems.every(({ missing }) => missing.length === 0) ? 0 : 5);
   const path = process.env.PATH;

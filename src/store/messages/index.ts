@@ -1,8 +1,72 @@
 /** etcd's API as data: its messages, calls and errors. */
-export * from './cluster.ts';
-export * from './errors.ts';
-export * from './field.ts';
-export * from './kv.ts';
-export * from './lease.ts';
-export * from './methods.ts';
-export * from './watch.ts';
+export {
+  AlarmAction,
+  AlarmMember,
+  AlarmRequest,
+  AlarmResponse,
+  AlarmType,
+  AuthenticateRequest,
+  AuthenticateResponse,
+  ClusterMember,
+  HashKvRequest,
+  HashKvResponse,
+  MemberAddRequest,
+  MemberAddResponse,
+  MemberId,
+  MemberListRequest,
+  MemberListResponse,
+  MemberUpdateRequest,
+  MoveLeaderRequest,
+  SnapshotResponse,
+  StatusResponse,
+} from './cluster.ts';
+export { ErrorStatus, etcdErrors, GrpcCode } from './errors.ts';
+export {
+  type ByteString,
+  bool,
+  bytes,
+  enumerated,
+  type Field,
+  type FieldKind,
+  id,
+  int,
+  type MessageType,
+  message,
+  nested,
+  repeated,
+  text,
+  unsignedId,
+  type ValueOf,
+} from './field.ts';
+export {
+  CompactionRequest,
+  Compare,
+  CompareResult,
+  CompareTarget,
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  EmptyRequest,
+  HeaderResponse,
+  KeyValue,
+  PutRequest,
+  PutResponse,
+  RangeRequest,
+  RangeResponse,
+  RequestOp,
+  ResponseHeader,
+  ResponseOp,
+  SortOrder,
+  SortTarget,
+  TxnRequest,
+  TxnResponse,
+} from './kv.ts';
+export {
+  LeaseGrantRequest,
+  LeaseGrantResponse,
+  LeaseId,
+  LeaseLeasesResponse,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+} from './lease.ts';
+export { type Method, methods } from './methods.ts';
+export { EventType, WatchCancelRequest, WatchCreateRequest, WatchEvent, WatchFilter, WatchRequest, WatchResponse } from './watch.ts';

@@ -18,10 +18,12 @@ const FIRST_RESTART_MS = 1000;
 const LAST_RESTART_MS = 30_000;
 const STOP_TIMEOUT_MS = 4000;
 
+const siblingModule = (name: string): string =>
+  fileURLToPath(new URL(`./${name}${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url));
+
 /** The arguments of Node.js that run a member. */
 export function memberArguments(config: ServerConfig): string[] {
-  const script = fileURLToPath(new URL(`./member-process${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url));
-  return [script, JSON.stringify(config)];
+  return [siblingModule('member-process'), JSON.stringify(config)];
 }
 
 export class MemberProcess {

@@ -26,12 +26,12 @@ export class MemberNames {
   }
 }
 
-/** Without a log, the term of a node's role is unknown. Then no terms are reported. */
+/** `terms`: where the term of a node's role is found. etcd's status has an older one, so without its log no terms are reported. */
 export async function beliefsOf(
   node: string,
   gateway: Gateway,
   names: MemberNames,
-  log: RaftLog | null = null,
+  terms: RaftLog | 'status' | null = null,
 ): Promise<readonly ObservedBelief[]> {
   let status: Awaited<ReturnType<Gateway['status']>>;
   try {
@@ -45,7 +45,10 @@ export async function beliefsOf(
   const position: ObservedBelief = { kind: 'position', value: Number(status.raftAppliedIndex ?? status.raftIndex ?? 0) };
   const named = (leader: string | null): string | null => (leader === null ? null : (names.nameOf(leader) ?? `member ${leader}`));
   const learner = status.isLearner === true;
-  const state = log?.read() ?? null;
+  const leader = String(status.leader ?? '0');
+  const role = leader === id ? 'leader' : learner ? 'learner' : leader === '0' ? 'candidate' : 'follower';
+  const reported = { role, term: Number(status.raftTerm ?? 0), leader: leader === '0' ? null : leader };
+  const state = terms === 'status' ? reported : (terms?.read() ?? null);
   if (state !== null) {
     const { role, term: epoch, leader } = state;
     return [
@@ -55,7 +58,5 @@ export async function beliefsOf(
       position,
     ];
   }
-  const leader = String(status.leader ?? '0');
-  const role = leader === id ? 'leader' : learner ? 'learner' : leader === '0' ? 'candidate' : 'follower';
-  return [{ kind: 'role', value: role }, { kind: 'leader', value: named(leader === '0' ? null : leader) }, position];
+  return [{ kind: 'role', value: role }, { kind: 'leader', value: named(reported.leader) }, position];
 }

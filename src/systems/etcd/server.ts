@@ -107,7 +107,7 @@ class EtcdCluster implements RunningSystem {
   }
 
   async beliefs(node: string): Promise<readonly ObservedBelief[]> {
-    return await beliefsOf(node, this.#observer(node), this.#names, this.#logs.get(node));
+    return await beliefsOf(node, this.#observer(node), this.#names, this.#logs.get(node) ?? 'status');
   }
 
   async wipe(node: string): Promise<void> {
