@@ -35,7 +35,13 @@ export interface ReplicaConfig {
   readonly maxSessions: number;
   /** Reads that wait for a position at most. Beyond that, the one that waits for the highest revision gets LC_OVERLOADED. */
   readonly maxWaitingReads: number;
+  /** A request that has waited this long ends with LC_TIMEOUT: `info` for a write, `fail` for a read. The default is 30 seconds. */
+  readonly requestTimeoutUs?: number;
 }
+
+const REQUEST_TIMEOUT_US = 30_000_000;
+/** Waiting requests are looked at this often within a time-out. */
+const SWEEPS_PER_TIMEOUT = 8;
 
 export const defaultReplicaConfig: ReplicaConfig = { snapshotEvery: 1000, maxSessions: 10_000, maxWaitingReads: 10_000 };
 
@@ -77,6 +83,14 @@ interface Waiting {
   readonly ordered: Request;
   /** Answer once this position is applied; Infinity until the ordering protocol says which. */
   index: number;
+  readonly sinceUs: number;
+}
+
+/** A write or an admin request. */
+interface Pending {
+  readonly from: NodeId;
+  readonly id: number;
+  readonly sinceUs: number;
 }
 
 /** What a snapshot of a replica holds. */
@@ -108,8 +122,14 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
   /** By how many bytes the log must still grow before the next snapshot. */
   #logBytesLeft = 0;
   /** Writes and admin requests under way here, by session; those of session 0 by -id. */
-  #pending = new Map<number, { readonly from: NodeId; readonly id: number }>();
+  #pending = new Map<number, Pending>();
   #reads: Waiting[] = [];
+  /** The time of the last input. Not encoded: the explorer leaves out the expiry of requests, which only adds an answer. */
+  #nowUs = 0;
+  /** The time since the start, without jumps of the clock. Not encoded: as above. */
+  #ageUs = 0;
+  /** The age at which expired requests were last ended. Not encoded: as above. */
+  #sweptAtUs = 0;
   /** The host's effects. Not state: each step sets them. */
   #out: Effects<M, R, OrderingIndication> | null = null;
 
@@ -127,10 +147,26 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
 
   step(input: Input<M, R>, out: Effects<M, R, OrderingIndication>): void {
     this.#out = out;
+    if (input.kind !== 'start' && input.kind !== 'clock' && input.now > this.#nowUs) this.#ageUs += input.now - this.#nowUs;
+    this.#nowUs = input.now;
     if (input.kind === 'request') this.#request(input);
     else this.ordering.step(input, this);
     if (this.snapshotDue()) this.#compact(input.now);
+    this.#expire();
     this.#out = null;
+  }
+
+  /** Ends requests whose answer was lost, for example with a leader. It needs no timer: the protocol's timers cause steps. */
+  #expire(): void {
+    const timeoutUs = this.config.requestTimeoutUs ?? REQUEST_TIMEOUT_US;
+    if ((this.#ageUs - this.#sweptAtUs) * SWEEPS_PER_TIMEOUT < timeoutUs) return;
+    this.#sweptAtUs = this.#ageUs;
+    const isExpired = ({ sinceUs }: Pending | Waiting): boolean => this.#ageUs - sinceUs >= timeoutUs;
+    for (const { from, request } of this.#reads.filter(isExpired))
+      this.#host().reply(from, { id: request.id, session: request.session, outcome: 'fail', code: 'LC_TIMEOUT' });
+    this.#reads = this.#reads.filter((read) => !isExpired(read));
+    for (const [key, pending] of this.#pending)
+      if (isExpired(pending)) this.#answer(key, { id: pending.id, session: Math.max(key, 0), outcome: 'info', code: 'LC_TIMEOUT' });
   }
 
   /** Decision: is it time for a snapshot? */
@@ -178,17 +214,17 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
     if (request === null) return;
     const ordered = request.mode === 'linearizable' ? numbered(request) : request;
     if (request.mode === 'stale') {
-      this.#wait({ from, request, ordered, index: request.minRevision ?? 0 });
+      this.#wait({ from, request, ordered, index: request.minRevision ?? 0, sinceUs: this.#ageUs });
       return;
     }
     if (request.mode === 'linearizable') {
-      if (!this.#wait({ from, request, ordered, index: Number.POSITIVE_INFINITY })) return;
+      if (!this.#wait({ from, request, ordered, index: Number.POSITIVE_INFINITY, sinceUs: this.#ageUs })) return;
     } else if (request.mode === 'write' && request.session !== 0 && this.sessions.standing(request.session, request.id) === 'duplicate') {
       const { value, index } = this.sessions.answer(request.session);
       this.#host().reply(from, writeReply(request, value, index));
       return;
     } else {
-      this.#pending.set(request.session === 0 ? -request.id : request.session, { from, id: request.id });
+      this.#pending.set(request.session === 0 ? -request.id : request.session, { from, id: request.id, sinceUs: this.#ageUs });
     }
     if (isCompact(request)) this.#compactOnRequest(request, now);
     else this.ordering.step({ kind: 'request', now, from: 0, request: ordered }, this);
@@ -361,6 +397,9 @@ export class Replica<M, R> implements Node<M, R, OrderingIndication>, Effects<M,
     copy.snapshotProblem = this.snapshotProblem;
     copy.#snapshotIndex = this.#snapshotIndex;
     copy.#logBytesLeft = this.#logBytesLeft;
+    copy.#nowUs = this.#nowUs;
+    copy.#ageUs = this.#ageUs;
+    copy.#sweptAtUs = this.#sweptAtUs;
     copy.#pending = new Map(this.#pending);
     copy.#reads = this.#reads.map((read) => ({ ...read }));
     return copy;
