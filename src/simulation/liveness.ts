@@ -60,6 +60,8 @@ export function freezeFaults(freeze: LivenessPlan['freeze'], rest: readonly stri
       return rest.map((node) => ({ fault: 'kill', node, atMs }));
     case 'pause':
       return rest.map((node) => ({ fault: 'pause', node, atMs }));
+    case 'disk':
+      return rest.map((node) => ({ fault: 'disk-full', node, atMs }));
     case 'one-way-in':
       // They speak and are heard, but hear nothing: the core must not let them disturb it.
       return [{ fault: 'partition', shape: 'one-way', from: [...core], to: [...rest], atMs }];

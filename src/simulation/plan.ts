@@ -88,8 +88,8 @@ export interface LivenessPlan {
    * too short, one client continues alone for as long again, plus the time that all earlier requests may take.
    */
   readonly boundMs: number;
-  /** What happens to the servers outside the core. */
-  readonly freeze: 'nobody' | 'kill' | 'pause' | 'one-way-in' | 'one-way-out' | 'cut';
+  /** What happens to the servers outside the core. `disk`: they run and answer, but their disks hang. */
+  readonly freeze: 'nobody' | 'kill' | 'pause' | 'one-way-in' | 'one-way-out' | 'cut' | 'disk';
 }
 
 export interface Plan {

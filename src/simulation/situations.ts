@@ -1,8 +1,8 @@
 /**
  * Situations that random plans hardly ever reach. Each is added to some of the seeds: minorities that rotate while
- * clients write, reads that may be old, full tables of sessions, and disks that write several records at once. A
- * protocol gets the situations that are possible for it. Each situation has its own random numbers, so the plans of
- * other seeds do not change.
+ * clients write, reads that may be old, full tables of sessions, disks that write several records at once or
+ * hang, and slow snapshots. A protocol gets the situations that are possible for it. Each situation has its own random
+ * numbers, so the plans of other seeds do not change.
  */
 import { Random } from '../core/index.ts';
 import { type Fault, type FaultContext, type FaultKind, rotatingMinorities, writersFall } from '../scenario/index.ts';
@@ -85,7 +85,24 @@ const diskWritesForMany: Situation = (random, plan, latitude) => {
   return { ...plan, ...busy(plan, 2000), settings, disk, faults: under(plan, faults) };
 };
 
-const situations: readonly Situation[] = [minoritiesRotate, readsMayBeOld, sessionsAreFull, diskWritesForMany];
+/** A leader whose disk hangs still sends heartbeats, so the others see no reason to replace it. */
+const disksHang: Situation = (random, plan, { subject, kinds, timeoutMs }) => {
+  if (plan.liveness === null || !kinds.includes('disk-full') || subject.outlastsHungDisks?.(plan.settings) !== true) return null;
+  const hang: Fault = {
+    fault: 'disk-full',
+    node: 'leader',
+    atMs: random.between(0, Math.floor(plan.durationMs / 2)),
+    forMs: 8 * timeoutMs,
+  };
+  const faults = [...plan.faults, hang].sort((a, b) => a.atMs - b.atMs);
+  return { ...plan, faults, liveness: { ...plan.liveness, freeze: 'disk', restart: false } };
+};
+
+/** Heartbeats overtake a snapshot that is under way for a long time. */
+const bulkIsSlow: Situation = (random, plan, { subject, timeoutMs }) =>
+  subject.outlastsSlowBulk === true ? { ...plan, bulkUs: timeoutMs * 1000 * random.pick([4, 8]) } : null;
+
+const situations: readonly Situation[] = [minoritiesRotate, readsMayBeOld, sessionsAreFull, diskWritesForMany, disksHang, bulkIsSlow];
 
 export function withSituation(plan: Plan, latitude: Latitude): Plan {
   const random = new Random(plan.seed, 'situation');

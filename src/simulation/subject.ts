@@ -138,6 +138,10 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
    * one is refused. Absent: there is no limit.
    */
   readonly fullSessions?: 'evict' | 'refuse';
+  /** With these settings, a quorum makes progress while the disks of the other servers hang. Some seeds then test that. */
+  outlastsHungDisks?(settings: Settings): boolean;
+  /** The protocol copes with bulky messages (`watches`) that take several time-outs. Some seeds then test that. */
+  readonly outlastsSlowBulk?: boolean;
   /** The faults that the protocol tolerates. Random plans use these. */
   tolerates(settings: Settings): readonly FaultKind[];
   /** The number of Byzantine servers among `nodes` that the protocol tolerates, for safety and liveness. Absent: none. */
