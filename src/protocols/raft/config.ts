@@ -24,8 +24,8 @@ export interface RaftConfig {
    */
   readonly retryVotes: boolean;
   /**
-   * A leader that does not hear from a quorum steps down, and a node that hears from a leader ignores candidates (thesis
-   * 6.2, 4.2.3).
+   * A leader steps down if it does not hear from a quorum, or if its disk hangs while a quorum's do not. A node that hears from a
+   * leader ignores candidates (thesis 6.2, 4.2.3).
    */
   readonly checkQuorum: boolean;
   /**

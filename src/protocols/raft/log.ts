@@ -96,6 +96,13 @@ export class RaftLog {
     return this.#entries.slice(start, end);
   }
 
+  /** The size of the operations in [lo, hi). */
+  bytesBetween(lo: number, hi: number): number {
+    let bytes = 0;
+    for (let index = lo; index < hi; index++) bytes += this.entry(index).size;
+    return bytes;
+  }
+
   /** Returns the first index at which this log differs from `entries`, which start at `first`. 0: the log holds all of them. */
   findConflict(first: number, entries: readonly Entry[]): number {
     for (let i = 0; i < entries.length; i++) if (this.term(first + i) !== (entries[i] as Entry).term) return first + i;

@@ -88,6 +88,10 @@ export class Progress {
   pendingSnapshot = 0;
   /** The number of quorum checks since the snapshot was sent. */
   snapshotChecks = 0;
+  /** After this many checks the snapshot counts as lost. 0: the follower has answered every snapshot. */
+  snapshotPatience = 0;
+  /** The index of the oldest snapshot from which the follower may still be catching up. 0: none. */
+  catchUpFrom = 0;
   /** The leader has heard from the follower since the last quorum check. */
   active = false;
   /** The leader waits for the answer to a heartbeat before it sends again. */
@@ -138,6 +142,13 @@ export class Progress {
     this.sentCommit = index;
   }
 
+  /** A snapshot was sent that may need `checks` quorum checks on a slow link. Each repetition doubles the wait, up to eight times. */
+  awaitSnapshot(checks: number): void {
+    const first = 2 + checks;
+    this.snapshotPatience = Math.min(Math.max(first, 2 * this.snapshotPatience), 8 * first);
+    if (this.catchUpFrom <= this.match) this.catchUpFrom = this.pendingSnapshot;
+  }
+
   /** The snapshot did not arrive. The leader probes from the last known index, after the answer to a heartbeat. */
   snapshotFailed(): void {
     this.pendingSnapshot = 0;
@@ -174,6 +185,7 @@ export class Progress {
   update(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
+    if (this.state !== 'snapshot' || index >= this.catchUpFrom) this.snapshotPatience = 0;
     if (this.next <= index) this.next = index + 1;
     this.flowPaused = false;
     return true;
@@ -205,6 +217,8 @@ export class Progress {
     copy.state = this.state;
     copy.pendingSnapshot = this.pendingSnapshot;
     copy.snapshotChecks = this.snapshotChecks;
+    copy.snapshotPatience = this.snapshotPatience;
+    copy.catchUpFrom = this.catchUpFrom;
     copy.active = this.active;
     copy.flowPaused = this.flowPaused;
     copy.learner = this.learner;
@@ -223,6 +237,8 @@ export class Progress {
     w.u8(stateNumbers[this.state]);
     w.uint(this.pendingSnapshot);
     w.uint(this.snapshotChecks);
+    w.uint(this.snapshotPatience);
+    w.uint(this.catchUpFrom);
     w.bool(this.active);
     w.bool(this.flowPaused);
     w.bool(this.learner);

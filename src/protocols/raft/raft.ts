@@ -63,6 +63,12 @@ const roleNumbers: Record<Role, number> = { follower: 0, 'pre-candidate': 1, can
 /** A vote request with this context comes from the leader's own wish: it overrides leases. */
 const BY_ORDER = 1;
 
+/** A snapshot is not sent again before a link of this speed would have carried it, or before this time has passed. */
+const SLOW_LINK_BYTES_PER_US = 0.064;
+const LONGEST_FIRST_WAIT_US = 60_000_000;
+/** For a follower that gets a snapshot, the leader keeps entries up to this size, or twice the snapshot's. */
+const CATCH_UP_BYTES = 4_194_304;
+
 interface AwaitedChange extends Asker {
   readonly index: number;
   readonly term: number;
@@ -141,6 +147,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   protected awaitedTransfer: AwaitedTransfer | null = null;
   /** TimeoutNow was sent in this term, so a node may start an election in spite of a lease. @deprecated */
   protected orderedCampaign = false;
+  /** The first entry that was committed, but not durable here, at the last quorum check. 0: none. */
+  #unwrittenAtCheck = 0;
 
   // State of the storage.
 
@@ -408,6 +416,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.group.forget(this.log.last);
     this.pendingChangeIndex = 0;
     this.uncommittedBytes = 0;
+    this.#unwrittenAtCheck = 0;
     this.forgetOwnAcknowledgements();
   }
 
@@ -659,6 +668,8 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (snapshot === null) return false;
     const sent = this.group.isWitness(member.id) ? snapshotForWitness(snapshot, member.id) : snapshot;
     member.becomeSnapshot(snapshot.index);
+    const slowLinkUs = Math.min(valueBytes(sent.data) / SLOW_LINK_BYTES_PER_US, LONGEST_FIRST_WAIT_US);
+    member.awaitSnapshot(Math.floor(slowLinkUs / this.config.electionTimeoutUs));
     this.send(member.id, this.message(messageTypes.snap, this.term, 0, 0, 0, false, 0, 0, NO_ENTRIES, sent));
     return true;
   }
@@ -902,9 +913,26 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   protected compact(snapshot: Snapshot): void {
     const { log } = this;
     log.snapshot = snapshot;
-    log.compactTo(Math.max(log.base, snapshot.index - this.config.retainedEntries));
+    log.compactTo(this.compactionLimit(Math.max(log.base, snapshot.index - this.config.retainedEntries)));
     this.checkpointDue = true;
     this.group.history.forgetBefore(snapshot.index);
+  }
+
+  /**
+   * How far the log is dropped, at most to `wanted`. A leader keeps the entries after a snapshot that it has sent, until that
+   * follower has caught up. Otherwise every slow snapshot would be out of date when it arrives.
+   */
+  protected compactionLimit(wanted: number): number {
+    const { log } = this;
+    let limit = wanted;
+    for (const member of this.members) {
+      if (this.role !== 'leader' || member.catchUpFrom === 0) continue;
+      const needed = Math.max(member.catchUpFrom, member.match);
+      const mostBytes = Math.max(CATCH_UP_BYTES, 2 * valueBytes(log.snapshot?.data ?? null));
+      if (member.match >= wanted || needed < log.base || log.bytesBetween(needed + 1, wanted + 1) > mostBytes) member.catchUpFrom = 0;
+      else limit = Math.min(limit, needed);
+    }
+    return limit;
   }
 
   /** The snapshot for a follower that needs entries which the log has dropped. It must cover all of them. */
@@ -1471,10 +1499,10 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (this.electionElapsedUs < this.config.electionTimeoutUs) return;
     this.clock.waitAnew();
     if (this.config.checkQuorum) {
-      if (!this.quorumActive()) this.becomeFollower(this.term, 0);
+      if (!this.quorumActive() || this.diskHangs()) this.becomeFollower(this.term, 0);
       for (const member of this.members) if (member.id !== this.id) member.active = false;
     }
-    // A snapshot that the network lost is not reported. After a whole election time-out it is sent again.
+    // A snapshot that the network lost is not reported. It is sent again, each time after a longer wait.
     for (const member of this.members) if (member.state === 'snapshot' && this.snapshotSeemsLost(member)) member.snapshotFailed();
     // A transfer that took longer than this has failed: take proposals again.
     if (this.role === 'leader') this.abortTransfer();
@@ -1487,6 +1515,17 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
       return member !== null && !member.learner && member.active;
     };
     return jointVote(this.configuration.voters, this.outgoingVoters(), active) === 'won';
+  }
+
+  /**
+   * Has this leader's disk failed, for a whole election time-out, to store an entry that a quorum of others holds? The leader
+   * applies only what it has stored, so it answers nobody, while its heartbeats keep the others from electing a better one.
+   */
+  protected diskHangs(): boolean {
+    const { committed, offset } = this.log;
+    const before = this.#unwrittenAtCheck;
+    this.#unwrittenAtCheck = committed >= offset ? offset : 0;
+    return before !== 0 && before === this.#unwrittenAtCheck;
   }
 
   /** Does hearing from a live leader forbid to take part in an election (thesis 4.2.3, 6.4.1, 9.6)? */
@@ -1616,6 +1655,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     copy.transferee = this.transferee;
     copy.awaitedTransfer = this.awaitedTransfer;
     copy.orderedCampaign = this.orderedCampaign;
+    copy.#unwrittenAtCheck = this.#unwrittenAtCheck;
     copy.restoreDue = this.restoreDue;
     copy.copyTimers(this);
     copy.#reports.copy(this.#reports);
@@ -1693,7 +1733,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     w.uint(this.uncommittedBytes);
     w.uint(this.groupVersion);
     w.uint(this.leaderlessTerms);
-    w.bool(this.orderedCampaign);
+    w.uint(this.#unwrittenAtCheck * 2 + Number(this.orderedCampaign));
     w.uint(this.campaigns ? this.campaignContext : 0);
   }
 
@@ -1763,7 +1803,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** @deprecated */
   protected snapshotSeemsLost(member: Progress): boolean {
-    return ++member.snapshotChecks >= 2;
+    return ++member.snapshotChecks >= Math.max(2, member.snapshotPatience);
   }
 
   /** @deprecated Use `group.enter`. */

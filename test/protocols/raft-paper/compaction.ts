@@ -160,5 +160,22 @@ export const compaction: Theme = {
         lab.equal(lab.applied(3).at(-1), 'x', 'the follower after the loss was reported');
       },
     },
+    {
+      section: 'README',
+      claim: 'a leader keeps the entries after a snapshot that is on its way',
+      run(lab) {
+        behind(lab, 3);
+        lab.order(1, compact(3, 'state'));
+        lab.heal();
+        lab.beat(1);
+        lab.deliver('heartbeat', 1, 3);
+        lab.deliver('heartbeatResp', 3);
+        const slow = lab.take('snap', 1, 3);
+        lab.order(1, compact(4, 'newer state'));
+        lab.hand(slow);
+        lab.settle();
+        lab.equal(lab.applied(3).slice(-2), [{ restored: 'state', index: 3 }, 'v3'], 'what the follower holds');
+      },
+    },
   ],
 };

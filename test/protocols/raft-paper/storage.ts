@@ -190,5 +190,17 @@ export const storage: Theme = {
         lab.equal(lab.terms(1), [1], 'its log');
       },
     },
+    {
+      section: 'README',
+      claim: 'with check-quorum, a leader whose disk hangs while a quorum stores its entries steps down',
+      run(lab) {
+        lab.start(3, { config: { checkQuorum: true } });
+        lab.elect(1);
+        lab.host(1).slow = true;
+        lab.propose(1, 'x');
+        lab.pass(3 * lab.raft(1).config.electionTimeoutUs);
+        lab.holds(lab.raft(1).role !== 'leader', 'it no longer leads');
+      },
+    },
   ],
 };

@@ -1,6 +1,6 @@
 /**
  * Check-quorum (thesis 6.2): a leader that a quorum does not answer steps down after one or two election time-outs. A
- * leader that a quorum answers does not step down on its own. All times are on the leader's own clock.
+ * leader that a quorum answers does not step down on its own, unless its disk hangs. All times are on the leader's own clock.
  */
 import type { NodeId } from '../../../core/index.ts';
 import { fail } from '../../../core/index.ts';
@@ -25,6 +25,9 @@ class Reign {
    */
   overdueUs = 0;
   passedUs = NEVER;
+  /** The first entry that a quorum holds and its own disk does not, and for how long it has led like that. */
+  unwritten = 0;
+  unwrittenUs = 0;
 }
 
 export class QuorumContact {
@@ -67,6 +70,8 @@ export class QuorumContact {
   #steppedDown(node: Raft, reign: Reign): void {
     const { id, term, configuration, config } = node;
     if (!configuration.voters.includes(id) && !configuration.outgoing.includes(id)) return;
+    // Its disk lags behind a quorum's.
+    if (node.log.committed >= node.log.offset) return;
     if (reign.configuration !== configuration || !this.#isHeard(node, reign, NEVER, config.electionTimeoutUs / 2)) return;
     fail('leads-on-with-quorum', `n${id} steps down in term ${term} although a quorum answers it (thesis 6.2)`);
   }
@@ -79,10 +84,20 @@ export class QuorumContact {
     const now = this.#world.localNow(node.id);
     const ranUs = Math.min(now - reign.passedUs, heartbeatUs);
     reign.passedUs = now;
+    this.#checkDisk(node, reign, ranUs);
     if (this.#isHeard(node, reign, reign.sinceUs, 2 * electionTimeoutUs)) reign.overdueUs = 0;
     else reign.overdueUs += ranUs;
     if (reign.overdueUs > 2 * electionTimeoutUs)
       fail('leads-with-quorum', `n${node.id} leads term ${node.term}, and no quorum has answered for four election time-outs (thesis 6.2)`);
+  }
+
+  /** Clients with sessions get their answers from followers by retrying, so the liveness check alone does not show this. */
+  #checkDisk({ id, term, log, config }: Raft, reign: Reign, ranUs: number): void {
+    const unwritten = log.committed >= log.offset ? log.offset : 0;
+    reign.unwrittenUs = unwritten !== 0 && unwritten === reign.unwritten ? reign.unwrittenUs + ranUs : 0;
+    reign.unwritten = unwritten;
+    if (reign.unwrittenUs > 4 * config.electionTimeoutUs)
+      fail('leads-with-disk', `n${id} leads term ${term}, and its disk has not stored entry ${unwritten} for four election time-outs`);
   }
 
   #isHeard({ id, configuration }: Raft, reign: Reign, sinceUs: number, withinUs: number): boolean {

@@ -85,6 +85,7 @@ export class RaftConduct {
     }
     if (role !== 'leader' || before.role !== 'leader' || node.term !== before.term) return;
     if (node.log.committed > before.committed) this.#committed(node);
+    this.#keepsLog(node);
     if (node.log.last > before.last) this.#appended(node, before);
     if (node.log.applied > before.applied && node.log.applied === node.log.last) this.#allApplied(node);
   }
@@ -107,6 +108,14 @@ export class RaftConduct {
       fail('pre-vote-keeps-term', `n${id} asks for pre-votes and goes from term ${before.term} to ${term} (thesis 9.6)`);
     if (before.role === 'follower' && before.leader !== 0 && this.#receiver.hears(node, before.term))
       fail('campaign-after-time-out', `n${id} campaigns within an election time-out of hearing from n${before.leader} (Raft 5.2)`);
+  }
+
+  /** A snapshot is useless if the entries after it are gone when it arrives. Simulated logs stay below the leader's limit. */
+  #keepsLog({ id, log, members }: Raft): void {
+    for (const { id: to, state, pendingSnapshot } of members) {
+      if (state === 'snapshot' && pendingSnapshot < log.base)
+        fail('log-kept-for-snapshot', `n${id} drops its log up to ${log.base} while snapshot ${pendingSnapshot} is on its way to n${to}`);
+    }
   }
 
   /** Raft 5.4.2, figure 8. */

@@ -347,6 +347,8 @@ export function raftSubject(parts: RaftParts = {}): Subject {
     model: 'kv',
     epochs: 'term {}',
     fullSessions: 'evict',
+    outlastsHungDisks: (settings) => raftSettings(settings).checkQuorum,
+    outlastsSlowBulk: true,
     // A lease trusts clocks not to drift apart by more than its margin.
     tolerates: (settings) => (settings.readMode === 'lease' ? withLeasesAndVersions : [...withLeasesAndVersions, 'clock-drift']),
     // Version 1 has no witnesses.

@@ -1,5 +1,5 @@
 /** Mutants of batching, pipelining and flow control (thesis 10.2): they cost time, or break a limit on memory and traffic. */
-import { messageTypes } from '../../index.ts';
+import { messageTypes, Raft } from '../../index.ts';
 import { harmlessMutant, hearing, type Mutant, raftMutant, withSettings } from './mutant.ts';
 
 export const flowMutants: readonly Mutant[] = [
@@ -32,6 +32,26 @@ export const flowMutants: readonly Mutant[] = [
     'sends one entry in a message, however much the follower lacks (no batching)',
     'more messages, the same order',
     withSettings(() => ({ maxMessageBytes: 1 })),
+  ),
+  raftMutant(
+    'compacts-during-transfer',
+    'drops the entries that a follower will need after the snapshot that is on its way',
+    'log-kept-for-snapshot',
+    class extends Raft {
+      protected override compactionLimit(wanted: number): number {
+        return wanted;
+      }
+    },
+  ),
+  raftMutant(
+    'leads-with-hung-disk',
+    'keeps leading although its disk hangs',
+    'leads-with-disk',
+    class extends Raft {
+      protected override diskHangs(): boolean {
+        return false;
+      }
+    },
   ),
   raftMutant(
     'takes-any-amount',
