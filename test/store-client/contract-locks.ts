@@ -138,6 +138,7 @@ export function electionContract(t: Setting): void {
     let leaderWhileStopping: unknown;
     const work = async ({ signal }: Lock): Promise<void> => {
       await aborted(signal);
+      await client.put('stopping', 'a write that a revocation would precede');
       leaderWhileStopping = (await t.store.leader('closing'))?.value;
     };
     await t.store.lock('closing-other', LONG);
