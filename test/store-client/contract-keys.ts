@@ -155,7 +155,7 @@ export function watchContract(t: Setting): void {
     const { revision } = await t.store.put('compacted', 'x');
     await t.store.compact((await t.store.delete('compacted')).revision);
     const changes = await t.store.watch('compacted', { after: revision });
-    await expect(changes.next()).rejects.toMatchObject({ code: 'LC_COMPACTED', data: { compactRevision: revision + 1 } });
+    await expect(changes.next()).rejects.toMatchObject({ code: 'LC_COMPACTED', data: { revision } });
     await expect(t.store.get('compacted', { revision })).rejects.toMatchObject({ code: 'LC_COMPACTED' });
   });
 

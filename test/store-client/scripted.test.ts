@@ -103,6 +103,14 @@ it('a watch leaves a member that answers probes but applies nothing', async () =
   expect(await take(changes, 1)).toEqual(['put k v']);
 });
 
+it('a watch does not continue from a revision that a restore has skipped', async () => {
+  const { endpoints } = await scripted({
+    range: ({ revision }) => (revision === 5 ? etcdErrors.compacted : { header: header(1000) }),
+    watch: () => ({ header: header(1000), events: [{ kv: { key: 'k', mod_revision: 1000 } }] }),
+  });
+  await expect((await scope.client(endpoints).watch('k', { after: 5 })).next()).rejects.toMatchObject({ code: 'LC_COMPACTED' });
+});
+
 it('a backup with a wrong checksum leaves no file', async () => {
   const server = await scripted({ range: () => ({ header: header(1) }), snapshot: () => ({ blob: 'x'.repeat(100) }) });
   const folder = scope.folder();

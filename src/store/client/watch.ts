@@ -84,7 +84,7 @@ export class Watcher {
         checkWatchResponse(response);
         const { header, events = [], created, compact_revision: compactRevision } = response;
         if (header?.cluster_id !== undefined && header.cluster_id !== this.#clusterId) throw this.#replaced('another cluster answers');
-        if (compactRevision) throw this.#compacted(compactRevision);
+        if (compactRevision) throw this.#compacted();
         if (created) continue;
         this.#failures = 0;
         const delivered = this.#revision;
@@ -112,6 +112,11 @@ export class Watcher {
     if (now.revision < this.#revision) throw this.#replaced(`the store is at revision ${now.revision}`);
     if (now.term < this.#term) throw this.#replaced(`the store went back from term ${this.#term} to ${now.term}`);
     this.#term = now.term;
+    // A restore may skip revisions. A read at one of them says so, also at the first, from which a watch would just continue.
+    if (this.#revision > 0 && this.#revision < now.revision)
+      await readRange(this.#transport, { key: this.#range.key, count_only: true, revision: this.#revision }, signal).catch((error) => {
+        throw hasCode(error, 'LC_COMPACTED') ? this.#compacted() : error;
+      });
     const { type, kv } = this.#lastEvent ?? {};
     if (kv === undefined) return;
     try {
@@ -129,9 +134,8 @@ export class Watcher {
     return new LightconeError('LC_REPLACED', message, { revision: this.#revision });
   }
 
-  #compacted(compactRevision: number): LightconeError {
-    const what = `the watch of ${quoted(this.#range.key)} cannot continue after revision ${this.#revision}`;
-    const data = { revision: this.#revision, compactRevision };
-    return new LightconeError('LC_COMPACTED', `${what}: the history before revision ${compactRevision} is compacted`, data);
+  #compacted(): LightconeError {
+    const message = `the watch of ${quoted(this.#range.key)} cannot continue after revision ${this.#revision}, which is compacted`;
+    return new LightconeError('LC_COMPACTED', message, { revision: this.#revision });
   }
 }
