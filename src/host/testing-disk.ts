@@ -37,7 +37,7 @@ export class SimulatedDisk {
   /** Awaited by each sync of a file. It can make the sync hang or fail. */
   beforeSync: () => Promise<void> | void = () => {};
   /** Called before each operation. It can cut the power. */
-  beforeOperation: () => void = () => {};
+  beforeOperation: (syscall: string, path: string) => void = () => {};
   #names = new Map<string, Inode | 'directory'>([['/', 'directory']]);
   #syncedNames = new Map(this.#names);
   #changes: NameChange[] = [];
@@ -77,7 +77,7 @@ export class SimulatedDisk {
     const life = this.#life;
     const run = async <T>(syscall: string, path: string, operation: () => T): Promise<T> => {
       await new Promise(setImmediate);
-      if (life === this.#life) this.beforeOperation();
+      if (life === this.#life) this.beforeOperation(syscall, path);
       if (life !== this.#life) throw systemError('EIO', syscall, path);
       return operation();
     };

@@ -16,3 +16,12 @@ export async function withFailingDisk<T>(run: () => Promise<T>): Promise<T> {
   }
 }
 export { SimulatedDisk } from './testing-disk.ts';
+
+/** `Promise.withResolvers`, which Node.js 20 lacks. */
+export function deferred<T = void>(): { readonly promise: Promise<T>; resolve(value: T): void } {
+  let resolve: (value: T) => void = () => {};
+  const promise = new Promise<T>((settle) => {
+    resolve = settle;
+  });
+  return { promise, resolve };
+}

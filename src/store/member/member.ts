@@ -18,6 +18,8 @@ import { Snapshots } from './snapshots.ts';
 import { MemberStorage } from './storage.ts';
 
 const TICKS_PER_ELECTION_TIMEOUT = 10;
+/** How often the lock is checked, and what is known of the peers' folders is saved. */
+const CHECK_EVERY_MS = 1000;
 const SNAPSHOT_AFTER_BYTES = 16 * 1024 * 1024;
 /** A leader's answers to a forwarded batch, by their number on the wire. Null: send it again. */
 const BATCH_REFUSALS: readonly (MemberErrorReason | null)[] = [null, 'disk-full'];
@@ -46,6 +48,7 @@ export class Member<Result> {
   #closed: Promise<void> | null = null;
   #ticker: NodeJS.Timeout | undefined;
   #ticks = 0;
+  #checkedAtMs = performance.now();
   #firstTerm = 0;
   #reportedLeader = 0;
   #leaderChanges = 0;
@@ -350,7 +353,8 @@ export class Member<Result> {
     const { log } = this.#storage;
     this.#ticks++;
     if (this.#consensus.roster.removed.includes(this.id)) return this.#removed();
-    if (this.#ticks % TICKS_PER_ELECTION_TIMEOUT === 0) {
+    if (performance.now() - this.#checkedAtMs >= CHECK_EVERY_MS) {
+      this.#checkedAtMs = performance.now();
       if (!this.#holdsLock())
         return this.#fail(new LightconeError('LC_FILE', `${this.#options.dir} was removed, or taken over by another process`));
       this.#storage.savePeerProgress();
@@ -393,6 +397,8 @@ export class Member<Result> {
   #connected(): void {
     this.#checkStanding();
     this.#campaignEarly(0);
+    // A read that nobody waits for makes a leader send its heartbeats now.
+    if (this.#consensus.leads) this.#consensus.read(0);
     this.#proposals.resume();
     this.#barriers.retry();
   }
