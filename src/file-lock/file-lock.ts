@@ -15,8 +15,10 @@ import {
   readlinkSync,
   rmSync,
   statSync,
+  write,
   writeSync,
 } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { LightconeError } from '../core/index.ts';
 
@@ -128,8 +130,10 @@ export class FileLock {
   readonly #holder: Holder;
   readonly #heartbeat: ReturnType<typeof setInterval>;
   #beats = 0;
+  #isWriting = false;
+  #isReleased = false;
 
-  private constructor(dataPath: string, path: string, wasTakenOver: boolean) {
+  private constructor(dataPath: string, path: string, wasTakenOver: boolean, inBackground: boolean) {
     this.wasTakenOver = wasTakenOver;
     this.#dataPath = dataPath;
     this.#path = path;
@@ -143,19 +147,20 @@ export class FileLock {
     }
     this.#heartbeat = setInterval(() => {
       try {
-        this.#beat();
+        if (inBackground) this.#beatInBackground();
+        else this.#beat();
       } catch {
         // The next beat tries again. If the lock is taken over meanwhile, `check` reports it.
       }
     }, HEARTBEAT_MS).unref();
   }
 
-  /** Throws LC_FILE if the file is open elsewhere. A stale lock is taken over. */
-  static async acquire(dataPath: string): Promise<FileLock> {
+  /** Throws LC_FILE if the file is open elsewhere. A stale lock is taken over. `inBackground`: heartbeats never block. */
+  static async acquire(dataPath: string, { inBackground = false } = {}): Promise<FileLock> {
     const path = `${dataPath}.lock`;
     for (let isRetry = false; ; isRetry = true) {
       try {
-        return new FileLock(dataPath, path, isRetry);
+        return new FileLock(dataPath, path, isRetry, inBackground);
       } catch (error) {
         if (codeOf(error) !== 'EEXIST') throw error;
       }
@@ -174,6 +179,14 @@ export class FileLock {
     return readLock(this.#path)?.includes(this.#holder.token) === true;
   }
 
+  /** Whether the lock was certainly removed or taken over. It does not block, and an error of the disk proves nothing. */
+  isLost(): Promise<boolean> {
+    return readFile(this.#path, 'utf8').then(
+      (text) => !text.includes(this.#holder.token),
+      (error) => codeOf(error) === 'ENOENT',
+    );
+  }
+
   /** Throws LC_FILE if the lock was removed or taken over. */
   check(): void {
     if (!this.isHeld)
@@ -188,12 +201,28 @@ export class FileLock {
 
   release(): void {
     clearInterval(this.#heartbeat);
-    closeSync(this.#holder.fd);
+    this.#isReleased = true;
+    // A write under way must not meet a descriptor that was reused.
+    if (!this.#isWriting) closeSync(this.#holder.fd);
     if (this.isHeld) rmSync(this.#path, { force: true });
   }
 
   /** The text never gets shorter, so it overwrites the last one completely. */
+  #nextText(): string {
+    return JSON.stringify({ ...this.#holder, beats: this.#beats++ });
+  }
+
   #beat(): void {
-    writeSync(this.#holder.fd, JSON.stringify({ ...this.#holder, beats: this.#beats++ }), 0);
+    writeSync(this.#holder.fd, this.#nextText(), 0);
+  }
+
+  /** Even a write to the page cache can wait for the file system's journal. */
+  #beatInBackground(): void {
+    if (this.#isWriting) return;
+    this.#isWriting = true;
+    write(this.#holder.fd, this.#nextText(), 0, () => {
+      this.#isWriting = false;
+      if (this.#isReleased) closeSync(this.#holder.fd);
+    });
   }
 }

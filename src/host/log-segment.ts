@@ -69,15 +69,17 @@ function headerChecksum(bytes: Buffer, at: number, { logId, number }: SegmentHea
   return crc32(bytes.subarray(at, at + 12), (logId ^ Math.imul(number, 0x9e3779b1) ^ offset) >>> 0);
 }
 
-/** `oldest`: the oldest segment that the log needs. `continues`: this frame ends its segment. */
+/** `oldest`: the oldest segment that the log needs. `continues`: this frame ends its segment. It is built in `scratch` if it fits. */
 export function encodeFrame(
+  scratch: Buffer,
   segment: SegmentHeader,
   offset: number,
   records: readonly Uint8Array[],
   oldest: number,
   continues: boolean,
 ): Buffer {
-  const frame = Buffer.allocUnsafe(frameBytes(records));
+  const size = frameBytes(records);
+  const frame = size <= scratch.length ? scratch.subarray(0, size) : Buffer.allocUnsafe(size);
   let at = FRAME_HEADER_BYTES;
   for (const record of records) {
     frame.writeUInt32BE(record.length, at);

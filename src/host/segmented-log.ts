@@ -53,6 +53,7 @@ export class SegmentedLog {
   readonly #options: SegmentedLogOptions;
   readonly #files: Files;
   readonly #segments: SegmentHeader[];
+  readonly #scratch = Buffer.allocUnsafeSlow(512 * 1024);
   #file: OpenFile;
   #end: number;
   #spare: SegmentHeader | null;
@@ -199,7 +200,7 @@ export class SegmentedLog {
 
   async #writeFrame(records: readonly Uint8Array[], continues: boolean): Promise<void> {
     const oldest = this.#oldest;
-    const frame = encodeFrame(this.#active, this.#end, records, oldest, continues);
+    const frame = encodeFrame(this.#scratch, this.#active, this.#end, records, oldest, continues);
     for (;;) {
       const startMs = performance.now();
       try {

@@ -76,6 +76,16 @@ export class Connection {
     return true;
   }
 
+  /** Sends a large body without copying it. The caller waits for `drained`. */
+  sendBulk(kind: number, body: Uint8Array): void {
+    this.flush();
+    const header = Buffer.alloc(HEADER_BYTES + 1, kind);
+    header.writeUInt32BE(1 + body.length, 0);
+    header.writeUInt32BE(crc32(body, crc32(header.subarray(HEADER_BYTES))), 4);
+    this.socket.write(header);
+    this.socket.write(body);
+  }
+
   readonly flush = (): void => {
     const w = this.#out;
     if (w.length === 0 || !this.#open) return;

@@ -56,6 +56,7 @@ export function raftConfig(electionTimeoutMs: number): RaftConfig {
     heartbeatUs: Math.round(electionTimeoutMs * 100),
     electionSlots: 1024,
     maxMessageBytes: 256 * 1024,
+    maxInflightPersists: 1,
     maxInflightMessages: 64,
     maxInflightBytes: 4 * 1024 * 1024,
     maxUncommittedBytes: 16 * 1024 * 1024,

@@ -44,20 +44,21 @@ const stateSchema = schema.struct<FolderState>({
 const RAFT = 1;
 const STATE = 2;
 
-function encode<T>(kind: number, recordType: Schema<T>, value: T, capacity: number): Uint8Array {
-  const w = new Writer(capacity);
+function encode<T>(kind: number, recordType: Schema<T>, value: T, w: Writer): Uint8Array {
+  w.reset();
   w.u8(kind);
   recordType.write(w, value);
   return w.bytes.subarray(0, w.length);
 }
 
-export function encodeRaftRecord(record: RaftRecord): Uint8Array {
+/** The result may be a view of `scratch`. */
+export function encodeRaftRecord(record: RaftRecord, scratch: Writer): Uint8Array {
   let capacity = 64;
   for (const { size } of record.entries) capacity += size + 48;
-  return encode(RAFT, recordSchema, record, capacity);
+  return encode(RAFT, recordSchema, record, capacity <= scratch.bytes.length ? scratch : new Writer(capacity));
 }
 
-export const encodeState = (state: FolderState): Uint8Array => encode(STATE, stateSchema, state, 512);
+export const encodeState = (state: FolderState): Uint8Array => encode(STATE, stateSchema, state, new Writer());
 
 export function afterRaftRecord(state: FolderState, { term, vote, commit, snapshot }: RaftRecord): FolderState {
   const next = { ...state, own: { ...state.own, writes: state.own.writes + 1 }, term, vote, commit };

@@ -123,7 +123,7 @@ describe('snapshots', () => {
     }
     const [bytes, file] = [Buffer.concat(parts), join(cluster.root, 'backup')];
     const untouched = new ListMachine();
-    const withoutSlice = Buffer.concat(parts.toSpliced(2, 1));
+    const withoutSlice = Buffer.concat(parts.toSpliced(3, 2));
     for (const damaged of [
       bytes.subarray(0, -1),
       bytes.subarray(0, -8),
@@ -241,6 +241,13 @@ describe('folders', () => {
     await cluster.start(2, { dir: `${cluster.dir(2)}.moved` });
     await cluster.at(2).member.moveLeader(2);
     expect(cluster.at(2).member.leader).toBe(2);
+  });
+
+  test('a member that loses its lock stops', async () => {
+    const cluster = await started(1);
+    rmSync(join(cluster.dir(1), 'member.lock'));
+    await until(() => cluster.at(1).failures.length > 0);
+    expect(cluster.at(1).failures[0]?.message).toContain('was removed, or taken over by another process');
   });
 
   test('a folder in use, a taken port and each kind of damage are refused by name, and leave nothing locked', async () => {

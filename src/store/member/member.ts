@@ -49,6 +49,7 @@ export class Member<Result> {
   #ticker: NodeJS.Timeout | undefined;
   #ticks = 0;
   #checkedAtMs = performance.now();
+  #checksLock = false;
   #firstTerm = 0;
   #reportedLeader = 0;
   #leaderChanges = 0;
@@ -355,8 +356,7 @@ export class Member<Result> {
     if (this.#consensus.roster.removed.includes(this.id)) return this.#removed();
     if (performance.now() - this.#checkedAtMs >= CHECK_EVERY_MS) {
       this.#checkedAtMs = performance.now();
-      if (!this.#holdsLock())
-        return this.#fail(new LightconeError('LC_FILE', `${this.#options.dir} was removed, or taken over by another process`));
+      void this.#checkLock();
       this.#storage.savePeerProgress();
     }
     if (log.full !== this.#reportedFull)
@@ -374,13 +374,12 @@ export class Member<Result> {
     this.#barriers.tick();
   }
 
-  #holdsLock(): boolean {
-    try {
-      return this.#lock?.isHeld ?? true;
-    } catch {
-      // For example, no file descriptor is free. That says nothing about the lock.
-      return true;
-    }
+  async #checkLock(): Promise<void> {
+    if (this.#checksLock) return;
+    this.#checksLock = true;
+    if (await this.#lock?.isLost())
+      this.#fail(new LightconeError('LC_FILE', `${this.#options.dir} was removed, or taken over by another process`));
+    this.#checksLock = false;
   }
 
   #reachesQuorum(): boolean {

@@ -41,7 +41,7 @@ export function checkBootstrap({ clusterId, id, members, join: joins }: MemberOp
 
 export async function lockFolder(dir: string): Promise<FileLock> {
   try {
-    return await FileLock.acquire(join(dir, 'member'));
+    return await FileLock.acquire(join(dir, 'member'), { inBackground: true });
   } catch (error) {
     if (!(error instanceof LightconeError)) throw error;
     const { pid } = error.data;

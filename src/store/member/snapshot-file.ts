@@ -31,7 +31,7 @@ function sliceHeader(length: number, checksum: number): Buffer {
   return header;
 }
 
-async function* encodeSnapshot(index: number, slices: Slices): AsyncGenerator<Buffer> {
+async function* encodeSnapshot(index: number, slices: Slices): AsyncGenerator<Uint8Array> {
   const header = Buffer.alloc(HEADER_BYTES);
   MAGIC.copy(header);
   header.writeUInt16BE(FORMAT, 6);
@@ -42,10 +42,10 @@ async function* encodeSnapshot(index: number, slices: Slices): AsyncGenerator<Bu
   for await (const slice of slices) {
     if (slice.length > MAX_SLICE_BYTES)
       throw new LightconeError('LC_VALUE', `a snapshot slice has ${slice.length} bytes: the limit is ${MAX_SLICE_BYTES}`);
-    const bytes = Buffer.concat([sliceHeader(slice.length, 0), slice]);
-    checksum = crc32(slice, crc32(bytes.subarray(0, 4), checksum));
-    bytes.writeUInt32BE(checksum, 4);
-    yield bytes;
+    checksum = crc32(slice, crc32(sliceHeader(slice.length, 0).subarray(0, 4), checksum));
+    // The slice is not copied: large buffers make V8 collect the whole heap more often.
+    yield sliceHeader(slice.length, checksum);
+    yield slice;
   }
   yield sliceHeader(END, checksum);
 }
@@ -65,20 +65,20 @@ export async function writeSnapshotFile(
   slices: Slices,
 ): Promise<WrittenSnapshot> {
   let bytes = 0;
-  let checksum = 0;
+  let endMark: Uint8Array = Buffer.alloc(SLICE_HEADER_BYTES);
   const fill = async (file: OpenFile): Promise<void> => {
     let syncedBytes = 0;
     for await (const part of encodeSnapshot(index, slices)) {
       await file.write(part, bytes);
       bytes += part.length;
-      checksum = part.readUInt32BE(4);
+      endMark = part;
       if (bytes - syncedBytes < SYNC_EVERY_BYTES) continue;
       await file.sync();
       syncedBytes = bytes;
     }
   };
   await writeAtomically(files, path, fill, temporary);
-  return { bytes, checksum };
+  return { bytes, checksum: Buffer.from(endMark).readUInt32BE(4) };
 }
 
 /** Returns the checksum of the header. */

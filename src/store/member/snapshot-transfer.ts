@@ -29,7 +29,7 @@ export async function sendSnapshot(
     let count = 0;
     for await (const slice of storage.readSnapshot(message.snapshot?.index ?? 0)) {
       if (!wanted()) throw new Error('it is no longer needed');
-      connection.send(frameKinds.slice, (w) => w.raw(slice));
+      connection.sendBulk(frameKinds.slice, slice);
       count++;
       await connection.drained();
     }

@@ -4,7 +4,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { type HostJournal, LightconeError } from '../../core/index.ts';
+import { type HostJournal, LightconeError, Writer } from '../../core/index.ts';
 import { type Files, readWholeFile, SegmentedLog, TEMPORARY, writeAtomically } from '../../host/index.ts';
 import type { RaftRecord } from '../../protocols/raft/index.ts';
 import type { MemberBootstrap, MemberMachine } from './contract.ts';
@@ -78,6 +78,8 @@ export class MemberStorage implements HostJournal<RaftRecord> {
   readonly #segments: SegmentIndexes;
   readonly #stamp: string;
   readonly #peers: Map<number, FolderProgress>;
+  /** Raft has one write under way at a time. */
+  readonly #scratch = new Writer(512 * 1024);
   #peersChanged = false;
   /** Includes what is not durable yet. */
   #state: FolderState;
@@ -204,7 +206,7 @@ export class MemberStorage implements HostJournal<RaftRecord> {
 
   write(record: RaftRecord, _checkpoint: boolean, done: () => void): void {
     this.#state = afterRaftRecord(this.#state, record);
-    this.log.append(encodeRaftRecord(record), (segment) => {
+    this.log.append(encodeRaftRecord(record, this.#scratch), (segment) => {
       this.#segments.note(segment, record);
       this.writes++;
       done();
