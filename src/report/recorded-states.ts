@@ -20,7 +20,7 @@ export function commandEntry(id: string, op: Value, settled: boolean, epoch?: nu
   return { id, text: routine ? '·' : shortValue(value, 8), title, settled, routine, ...(epoch === undefined ? {} : { epoch }) };
 }
 
-export class NodeTrack implements RecordedNode {
+export class NodeTrack implements Omit<RecordedNode, 'home'> {
   readonly name: string;
   readonly states: RecordedState[] = [{ atUs: 0 }];
   readonly timers: { readonly atUs: number; readonly dueUs: number | null }[] = [];

@@ -62,7 +62,7 @@ export class RecordingBuilder {
     const usualUs = this.#usualDelayUs();
     for (const message of this.#messages) if (message.dueUs === UNKNOWN) message.dueUs = message.sentUs + usualUs;
     return {
-      nodes: this.#nodes.map(({ name, states, timers }) => ({ name, states, timers })),
+      nodes: this.#nodes.map(({ name, states, timers }) => ({ name, home: this.#server(this.#header['x-homes']?.[name]), states, timers })),
       servers: this.#servers.length,
       messages: this.#messages,
       deliveries: this.#deliveries,
@@ -124,7 +124,18 @@ export class RecordingBuilder {
     this.#messageIndexes.set(record.id, this.#messages.length);
     const { body: text, 'x-look': look, 'x-dueUs': dueUs = UNKNOWN, 'x-change': change } = record;
     const type = look?.type ?? /^[\w-]*/.exec(text)?.[0] ?? '';
-    const message = { ...look, from, to, number, type, text, sentUs: this.#nowUs, dueUs, deliveredUs: null, fate: 'open' as const };
+    const message = {
+      ...look,
+      from,
+      to,
+      number,
+      type,
+      text: look?.text ?? text,
+      sentUs: this.#nowUs,
+      dueUs,
+      deliveredUs: null,
+      fate: 'open' as const,
+    };
     this.#messages.push(change === undefined ? message : { ...message, change });
   }
 
@@ -135,7 +146,7 @@ export class RecordingBuilder {
       const given = value === undefined || value === null ? [] : [shortValue(value)];
       const operation = {
         node: this.#server(record['x-via'] ?? record.node),
-        text: [f, [...named, ...given].join(' = ')].join(' ').trim(),
+        text: [f, [...named, ...given].join(f === 'write' ? ' = ' : ' ')].join(' ').trim(),
         reads: record['x-reads'] ?? f === 'read',
         startUs: this.#nowUs,
         endUs: null,

@@ -45,6 +45,8 @@ export interface NodeState {
 export interface MessageLook {
   /** The default is the first word of the rendered message. */
   readonly type?: string;
+  /** The message in words. The default is the rendered message. */
+  readonly text?: string;
   /** Chooses the colour. */
   readonly epoch?: number;
   /** A heartbeat or other bookkeeping. It is drawn faintly. */
@@ -60,6 +62,8 @@ export interface RecordedState extends NodeState {
 
 export interface RecordedNode {
   readonly name: string;
+  /** The server beside which a client stands, or 0. */
+  readonly home: NodeId;
   /** Each change of the state, in order. */
   readonly states: readonly RecordedState[];
   /** Each change of the timer that is shown. `dueUs` is null while it is not set. */
@@ -147,6 +151,7 @@ export interface Recording {
 export interface TraceDetails {
   /** Header. */
   readonly 'x-toleratedLiars'?: number;
+  readonly 'x-homes'?: { readonly [client: string]: string };
   /** A message that is sent. */
   readonly 'x-look'?: MessageLook;
   readonly 'x-dueUs'?: number;

@@ -97,7 +97,7 @@ test.each<[unknown, string]>([
   [{ ...base, seed: 1.5 }, 'LC_SCENARIO f.yaml: `seed` must be an integer, not 1.5'],
   [
     { ...base, sed: 1 },
-    'LC_SCENARIO f.yaml: `sed` does not exist; the fields here are scenario, name, about, target, nodes, workload, faults, checks, seed, roundTrips, durationMs, settings',
+    'LC_SCENARIO f.yaml: `sed` does not exist; the fields here are scenario, name, about, target, nodes, workload, script, faults, checks, seed, roundTrips, durationMs, settings',
   ],
   [
     withFault({ fault: 'explode', atMs: 1 }),

@@ -24,12 +24,17 @@ export type ScenarioInput = Omit<Scenario, 'scenario' | 'nodes' | 'faults' | 'ch
 export function parseScenario(value: unknown, source = 'scenario'): Scenario {
   const validator = new Validator(source);
   validator.check(scenarioSchema, value, '');
-  const input = value as ScenarioInput;
+  const input = withWorkload(value as Partial<ScenarioInput>, validator);
   const nodes = expandNodes(input.nodes);
   checkNodes(nodes, validator);
   checkRegions(input, nodes, validator);
   const faults = input.faults ?? [];
   const names = nodes.map((node) => node.name);
+  input.script?.forEach(({ node, atMs }, i) => {
+    validator.check({ enum: names }, node, `script[${i}].node`);
+    if (atMs >= (input.durationMs ?? Number.POSITIVE_INFINITY))
+      validator.refuse(`script[${i}].atMs`, `must be less than durationMs, ${input.durationMs}`, atMs);
+  });
   faults.forEach((fault, i) => {
     checkFault(fault, `faults[${i}]`, names, source, validator);
     checkRepetition(fault, `faults[${i}]`, validator);
@@ -55,8 +60,17 @@ export function parseScenario(value: unknown, source = 'scenario'): Scenario {
  * });
  * ```
  */
-export function defineScenario(input: ScenarioInput): Scenario {
+export function defineScenario(input: ScenarioInput | (Omit<ScenarioInput, 'workload'> & Required<Pick<Scenario, 'script'>>)): Scenario {
   return parseScenario({ scenario: SCENARIO_VERSION, ...input }, `scenario ${show(input.name)}`);
+}
+
+/** A script stands for a workload of kind `script`, which no real system accepts. */
+function withWorkload(input: Partial<ScenarioInput>, validator: Validator): ScenarioInput {
+  const { workload, script } = input;
+  if (script === undefined)
+    return workload === undefined ? validator.refuse('workload', 'is required', undefined) : (input as ScenarioInput);
+  if (workload !== undefined && workload.kind !== 'script') validator.refuse('workload', 'must be left out beside a `script`', undefined);
+  return { ...input, workload: { kind: 'script', clients: 1, operations: script.length } } as ScenarioInput;
 }
 
 function expandNodes(nodes: ScenarioInput['nodes']): NodeSpec[] {

@@ -65,6 +65,8 @@ export interface Scenario {
   readonly target: string;
   readonly nodes: readonly NodeSpec[];
   readonly workload: WorkloadSpec;
+  /** Exactly these operations, on the simulator only. The `kind` of the workload is then `script`. */
+  readonly script?: readonly ScriptedOperation[];
   readonly faults: readonly Fault[];
   readonly checks: readonly CheckSpec[];
   readonly seed: number;

@@ -147,7 +147,7 @@ const node = object(
 );
 
 const workload = object(
-  'what the clients do',
+  'what the clients do; required unless there is a `script`',
   {
     kind: name('register, cas-register, kv, counter, set, queue, mutex ...'),
     clients: count('concurrent clients', 1, 100_000),
@@ -183,6 +183,32 @@ const workload = object(
   ['kind', 'clients', 'operations'],
 );
 
+const argument = (description: string): JsonSchema => ({
+  description,
+  oneOf: [
+    { type: 'number', description: 'a number' },
+    { type: 'string', description: 'a text' },
+  ],
+});
+
+const script: JsonSchema = {
+  type: 'array',
+  minItems: 1,
+  maxItems: 100_000,
+  description: 'exactly these operations instead of a `workload`; on the simulator only',
+  items: object(
+    'an operation',
+    {
+      atMs: ms('when it is asked'),
+      node: name('the node that it goes through'),
+      f: name('read, write, or an operation that the protocol names (add, remove, attack ...)'),
+      key: argument('its key, if it takes one'),
+      value: argument('its value, if it takes one'),
+    },
+    ['atMs', 'node', 'f'],
+  ),
+};
+
 export const scenarioSchema: JsonSchema = {
   $schema: 'https://json-schema.org/draft/2020-12/schema',
   $id: 'urn:lightcone:scenario:1',
@@ -208,6 +234,7 @@ export const scenarioSchema: JsonSchema = {
         ],
       },
       workload,
+      script,
       faults: { type: 'array', items: { oneOf: faults }, default: [], description: 'the fault schedule' },
       checks: {
         type: 'array',
@@ -253,6 +280,6 @@ export const scenarioSchema: JsonSchema = {
         description: 'protocol and network settings (electionTimeoutMs, mutant ...)',
       },
     },
-    ['scenario', 'name', 'target', 'nodes', 'workload'],
+    ['scenario', 'name', 'target', 'nodes'],
   ),
 };

@@ -3,9 +3,11 @@
  * plus every active change, in the order in which the changes began. Only the links that a fault affects are computed
  * again.
  */
+import type { NodeId } from '../core/index.ts';
 import { cutLinks, type Fault } from '../scenario/index.ts';
 import { namesOf } from './names.ts';
 import type { LinkPlan, Network } from './network.ts';
+import { homeOf } from './placement.ts';
 import type { Distances, Plan } from './plan.ts';
 
 export const faultUs = (ms: number): number => Math.round(ms * 1000);
@@ -31,7 +33,7 @@ export class LinkFaults {
   begin(fault: Fault): void {
     if (fault.fault === 'partition') {
       const id = (name: string): number => this.#names.indexOf(name) + 1;
-      const links = cutLinks(fault, this.#names.slice(0, this.#plan.nodes)).map(([from, to]) => this.#network.link(id(from), id(to)));
+      const links = cutLinks(fault, this.#names.slice(0, this.#plan.nodes)).flatMap(([from, to]) => this.#linksBetween(id(from), id(to)));
       this.#partitions.push({ fault, links });
       for (const link of links) this.#cut(link, 1);
     } else {
@@ -54,6 +56,17 @@ export class LinkFaults {
     }
   }
 
+  /** The link between two servers, and those of the clients that stand beside them. */
+  #linksBetween(from: NodeId, to: NodeId): number[] {
+    const links = [this.#network.link(from, to)];
+    if (this.#plan.clientsAtServers !== true) return links;
+    for (let client = this.#plan.nodes + 1; client <= this.#network.size; client++) {
+      if (homeOf(this.#plan, client) === from) links.push(this.#network.link(client, to));
+      if (homeOf(this.#plan, client) === to) links.push(this.#network.link(from, client));
+    }
+    return links;
+  }
+
   #cut(link: number, by: number): void {
     const count = (this.#cuts[link] as number) + by;
     this.#cuts[link] = count;
@@ -61,7 +74,7 @@ export class LinkFaults {
   }
 
   #configure(): void {
-    const { nodes, links, clientLinks, distances } = this.#plan;
+    const { nodes, links, clientLinks, distances, clientsAtServers } = this.#plan;
     const { size } = this.#network;
     const changes = this.#changes;
     // Most changes are about all links: worked out once, not for each of them.
@@ -71,7 +84,8 @@ export class LinkFaults {
     for (let from = 1; from <= size; from++) {
       for (let to = 1; to <= size; to++) {
         if (from === to || (from > nodes && to > nodes)) continue;
-        const plan = far(from <= nodes && to <= nodes ? between : withClients, distances, nodes, from, to);
+        const isRemote = clientsAtServers === true ? homeOf(this.#plan, from) !== homeOf(this.#plan, to) : from <= nodes && to <= nodes;
+        const plan = far(isRemote ? between : withClients, distances, nodes, from, to);
         this.#network.configure(
           this.#network.link(from, to),
           alike ? plan : changed(plan, changes, `${this.#names[from - 1]}->${this.#names[to - 1]}`),

@@ -10,16 +10,23 @@ import type { Subject } from './subject.ts';
  */
 export function pinnedServer(
   subject: Subject,
-  { workload, faults, nodes }: Plan,
+  { workload, faults, nodes, clientsAtServers }: Plan,
   servers: readonly NodeId[],
   index: number,
 ): NodeId | null {
   const server = servers[index % servers.length];
   if (server === undefined || workload.placement !== 'pinned' || subject.clientsAskAll === true) return null;
   if (subject.survivesLiars === undefined) return server;
+  // The faults of a script's future must not change its past, so only the protocol decides: must answers be right despite liars?
+  if (clientsAtServers === true) return subject.model === null ? server : null;
   // A target such as `leader` may turn out to be any server.
   const mayLie = faults.some(
     (fault) => fault.fault === 'adversary' && (fault.node === nodeName(server, nodes) || !/^n\d+$/.test(fault.node)),
   );
   return mayLie ? null : server;
+}
+
+/** The server beside which a client stands. Every other node is its own home. */
+export function homeOf({ nodes, backends = [], clientsAtServers }: Plan, id: NodeId): NodeId {
+  return clientsAtServers === true && id > nodes ? ((id - nodes - 1) % (nodes - backends.length)) + 1 : id;
 }

@@ -118,6 +118,8 @@ export interface Plan {
   /** All messages and records go through the protocol's encoded bytes. */
   readonly encoded: boolean;
   readonly liveness: LivenessPlan | null;
+  /** Client i stands beside server i modulo the number of servers. It reaches the others by that server's links, and shares its cuts. */
+  readonly clientsAtServers?: boolean;
   readonly messageFaults?: readonly MessageFault[];
   /** With `continue` the run goes on to its end and reports its first violation. A node whose code throws is killed. */
   readonly afterViolation?: 'stop' | 'continue';

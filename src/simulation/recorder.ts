@@ -3,11 +3,12 @@
  * pictures need, in fields and beliefs that begin with `x-`: the state of each server, arrival times and violations.
  */
 import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from '../core/index.ts';
-import type { MessageChange, TraceDetails } from '../report/index.ts';
+import type { MessageChange, NodeState, TraceDetails } from '../report/index.ts';
 import { TRACE_VERSION, type TraceRecord } from '../trace/index.ts';
 import { faultUs } from './link-faults.ts';
 import { namesOf } from './names.ts';
 import type { Observer, OperationHalf, Payload, Route, WatchedWorld } from './observer.ts';
+import { homeOf } from './placement.ts';
 import type { Plan } from './plan.ts';
 import { actionOf } from './script.ts';
 import type { AnyNode, Subject } from './subject.ts';
@@ -26,6 +27,9 @@ export class Recorder implements Observer {
   readonly #detailed: boolean;
   /** By server: the last state that was written, as JSON, and the local time of its timer. */
   readonly #states = new Map<NodeId, string>();
+  /** By server: its node, what that has indicated, and what it has indicated in the current step. */
+  readonly #lives = new Map<NodeId, { readonly node: AnyNode; readonly indications: unknown[] }>();
+  readonly #indicatedNow = new Map<NodeId, unknown[]>();
   readonly #timers = new Map<NodeId, number | undefined>();
   #world: WatchedWorld = { now: 0, localNow: () => 0 };
   #seq = 0;
@@ -44,8 +48,15 @@ export class Recorder implements Observer {
       ...(subject.model === null ? {} : { model: subject.model }),
       ...(subject.epochs === undefined ? {} : { epochs: subject.epochs }),
       nodes: this.#names.slice(0, plan.nodes),
-      ...(detailed ? { 'x-toleratedLiars': subject.survivesLiars?.(plan.nodes, plan.settings) ?? 0 } : {}),
+      ...(detailed ? this.#headerDetails(plan) : {}),
     });
+  }
+
+  #headerDetails(plan: Plan): TraceDetails {
+    const homes = this.#names.flatMap((name, i) =>
+      homeOf(plan, i + 1) === i + 1 ? [] : [[name, this.#name(homeOf(plan, i + 1))] as const],
+    );
+    return { 'x-toleratedLiars': this.#subject.survivesLiars?.(plan.nodes, plan.settings) ?? 0, 'x-homes': Object.fromEntries(homes) };
   }
 
   begin(world: WatchedWorld): void {
@@ -97,12 +108,23 @@ export class Recorder implements Observer {
   #change({ fault, payload }: Route): MessageChange | undefined {
     if (fault === undefined) return undefined;
     const atUs = Math.max(this.#world.now, faultUs(fault.atMs ?? 0));
-    return { action: fault.action, atUs, ...(fault.action === 'rewrite' ? { text: this.#body('message', payload) } : {}) };
+    return {
+      action: fault.action,
+      atUs,
+      ...(fault.action === 'rewrite' ? { text: this.#subject.describeMessage?.(payload).text ?? this.#body('message', payload) } : {}),
+    };
   }
 
   stepped(id: NodeId, node: AnyNode, timers: ReadonlyMap<number, number>): void {
     if (!this.#detailed) return;
-    const state = this.#subject.describe?.(node) ?? {};
+    let life = this.#lives.get(id);
+    if (life?.node !== node) {
+      life = { node, indications: [] };
+      this.#lives.set(id, life);
+      this.#states.delete(id);
+    }
+    life.indications.push(...(this.#indicatedNow.get(id)?.splice(0) ?? []));
+    const state = this.#describe(node, life.indications);
     const json = JSON.stringify(state);
     if (json !== this.#states.get(id)) this.believed(id, 'x-state', JSON.parse(json) as Value, 0);
     this.#states.set(id, json);
@@ -110,6 +132,15 @@ export class Recorder implements Observer {
     if (localUs !== this.#timers.get(id))
       this.believed(id, 'x-timer', localUs === undefined ? null : localUs - this.#world.localNow(id) + this.#world.now, 0);
     this.#timers.set(id, localUs);
+  }
+
+  /** A mistake in a description must not change the run. */
+  #describe(node: AnyNode, indications: readonly unknown[]): NodeState {
+    try {
+      return this.#subject.describe?.(node, indications) ?? {};
+    } catch (error) {
+      return { role: 'unknown', belief: `cannot be shown, because \`describe\` threw ${String(error)}` };
+    }
   }
 
   violated(invariant: string, text: string, operations: readonly number[]): void {
@@ -139,6 +170,7 @@ export class Recorder implements Observer {
   }
 
   indicated(node: NodeId, indication: unknown): void {
+    if (this.#detailed) this.#indicatedNow.set(node, [...(this.#indicatedNow.get(node) ?? []), indication]);
     const { kind } = indication as { kind?: string };
     if (kind === 'restore') this.#note(`${this.#name(node)} restored a snapshot of ${(indication as { index: number }).index} positions`);
     if (kind !== 'apply') return;
@@ -172,8 +204,6 @@ export class Recorder implements Observer {
   }
 
   fault(phase: 'start' | 'end', fault: string, detail: Value): void {
-    // A server that restarts is described anew, even if it looks as before.
-    this.#states.clear();
     this.#write({ type: 'fault', ...this.#at(), phase, fault, detail });
   }
 

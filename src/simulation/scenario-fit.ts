@@ -26,7 +26,7 @@ export function checkFit(scenario: Scenario, subject: Subject): void {
   const { nodes, workload, settings = {}, faults } = scenario;
   const { name } = subject;
   const kinds = subject.service?.workloads ?? (subject.withoutCas === true ? ['kv', 'register'] : ['kv', 'register', 'cas-register']);
-  if (!kinds.includes(workload.kind))
+  if (scenario.script === undefined && !kinds.includes(workload.kind))
     refuse(
       'LC_SCENARIO',
       `\`workload.kind\` of a simulated ${name} must be one of ${kinds.join(', ')}, not ${JSON.stringify(workload.kind)}`,

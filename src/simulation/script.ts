@@ -51,9 +51,13 @@ export function withScript(subject: Subject, plan: Plan, script: readonly Script
   const servers = namesOf(plan).slice(0, plan.nodes - (plan.backends?.length ?? 0));
   const planned = script.map((each, i) => plannedOperation(subject, servers, each, i)).sort((a, b) => a.atUs - b.atUs);
   const { kind: _, ...workload } = plan.workload;
+  const clients = servers.length * CLIENTS_PER_SERVER;
+  const ways = plan.distances?.servers;
   return {
     ...plan,
-    clients: servers.length * CLIENTS_PER_SERVER,
+    ...(ways && { distances: { servers: ways, clients: Array.from({ length: clients }, (_, i) => ways[i % servers.length] ?? []) } }),
+    clients,
+    clientsAtServers: true,
     settings: { ...subject.pinnedSettings, ...plan.settings },
     workload: { ...workload, placement: 'pinned', operations: planned.length, planned },
   };

@@ -20,6 +20,7 @@ import { workloads } from '../workloads/index.ts';
 import { renamedReceivers } from './adversaries/behaviour.ts';
 import type { Observer, OperationHalf } from './observer.ts';
 import type { Distances, Plan } from './plan.ts';
+import { withScript } from './script.ts';
 import type { JudgedRun, RunResult } from './simulate.ts';
 import { simulate } from './simulate.ts';
 import type { Settings, Subject } from './subject.ts';
@@ -80,7 +81,8 @@ function distancesOf({ nodes, workload: { clients, regions }, roundTrips }: Scen
  * the operations are those that a real system is asked, else they are drawn by the simulator.
  */
 export function planOf(scenario: Scenario, names: ReadonlyMap<string, string>, generated = false): Plan {
-  const { workload, faults, seed, nodes, durationMs = 30_000, settings = {} } = scenario;
+  const { workload, faults, seed, nodes, script = [], settings = {} } = scenario;
+  const { durationMs = 30_000 + Math.ceil(script.reduce((last, { atMs }) => Math.max(last, atMs), 0)) } = scenario;
   const { clients, operations, ratePerSecond, keys = 1, readShare = 0.5, kind } = workload;
   const pauseUs = ratePerSecond === undefined ? 1 : Math.max(1, Math.round((clients * 1_000_000) / ratePerSecond));
   const changing = Math.round((1 - readShare) * 1_000_000);
@@ -287,7 +289,9 @@ export function runScenario(
   const names = new Map(own.map((name, i) => [name, `n${i + 1}`]));
   const back = new Map(own.map((name, i) => [`n${i + 1}`, name]));
   const pinned = generated && scenario.workload.placement === 'pinned' ? subject.pinnedSettings : {};
-  const plan = planOf({ ...scenario, settings: { ...pinned, ...scenario.settings } }, names, generated);
+  const drawn = planOf({ ...scenario, settings: { ...pinned, ...scenario.settings } }, names, generated);
+  const script = scenario.script?.map((operation) => ({ ...operation, node: names.get(operation.node) ?? operation.node }));
+  const plan = script === undefined ? drawn : withScript(subject, drawn, script);
   const { model = 'kv', initial = null } = generated ? (workloads[scenario.workload.kind] ?? {}) : {};
   const header: Header = {
     type: 'header',

@@ -111,8 +111,11 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   /** The names of the message types, for adversaries that are limited by `types`. Absent: the field `type` of a message, unchecked. */
   readonly messageTypes?: { readonly all: readonly string[]; of(message: M): string };
   readonly timers: readonly string[];
-  /** The state of a server for pictures. It must not change the node. Absent: what the server reports as beliefs. */
-  describe?(node: AnyNode): NodeState;
+  /**
+   * The state of a server for pictures, after each step. `indications` are all that it has sent since it started. It must not
+   * change the node. Absent: what the server reports as beliefs.
+   */
+  describe?(node: AnyNode, indications: readonly unknown[]): NodeState;
   /** How pictures show a message. */
   describeMessage?(message: M): MessageLook;
   /** The operations that scripts and the lab ask for by name. Absent: `read` and `write`. */

@@ -331,7 +331,7 @@ export class Workload {
   #complete(index: number, client: Client, operation: PlannedOperation, reply: Reply, server: NodeId): void {
     const generated = this.#generated;
     const asked: Operation = operation.f === 'call' ? told(operation) : operation;
-    const completion = generated === null ? completionOf(operation, reply) : generated.completion(reply);
+    const completion = generated === null ? completionOf(asked, reply) : generated.completion(reply);
     if (client.row !== NONE) this.#record(completion.outcome, client.process, asked, completion, server);
     if (completion.outcome === 'info') client.process = this.#processes++;
     generated?.completed(index, asked, completion);
@@ -381,6 +381,6 @@ function told({ f, key, value, expected, op }: PlannedOperation): Operation {
   return { f, key, value: f === 'cas' ? [expected, value] : value };
 }
 
-function completionOf({ f }: PlannedOperation, { outcome, value = null, revision, code }: Reply): Completion {
+function completionOf({ f }: Operation, { outcome, value = null, revision, code }: Reply): Completion {
   return { outcome, value: outcome === 'ok' && f !== 'write' ? value : undefined, revision, code } as Completion;
 }

@@ -20,10 +20,14 @@ export interface ShownResult {
 
 /**
  * Commands with an IP address need somebody's cluster, and an incident has to be recorded first (src/cli/watch tests that).
- * `events tail`, `gossip join` and `up` run until Ctrl-C (src/cli/events, src/cli/gossip and test/servers/store-up.ci.ts test them).
+ * `events tail`, `gossip join`, `lab` and `up` run until Ctrl-C (their folders in src/cli and test/servers/store-up.ci.ts test them).
  */
 export const isRunnable = (words: readonly string[]): boolean =>
-  !words.some((word) => /\d+\.\d+\.\d+\.\d+|^incident/.test(word)) && words[1] !== 'tail' && words[1] !== 'join' && words[0] !== 'up';
+  !words.some((word) => /\d+\.\d+\.\d+\.\d+|^incident/.test(word)) &&
+  words[1] !== 'tail' &&
+  words[1] !== 'join' &&
+  words[0] !== 'up' &&
+  (words[0] !== 'lab' || words.includes('--out'));
 
 const line = (start: string): RegExp => new RegExp(`^${start}`, 'm');
 
@@ -42,6 +46,8 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   // Simulated programs. They take longest, and so they start first.
   'simulate ./examples/notes-service/program.ts': { ...finds('linearizability') },
   'simulate ./examples/locked-notes/program.ts': { ...finds('linearizability'), ci: '--seed 6' },
+  'lab --out site': { code: 0, prints: line('Wrote the lab to site'), writes: 'site/index.html' },
+  'simulate cart --scenario examples/cart/script.yaml': holds('convergence'),
   'simulate ./examples/locked-notes/fenced.ts': { ...noViolation, ci: '--seeds 2' },
   'simulate ./examples/orders/program.ts': { ...finds('linearizability'), ci: '--seed 37' },
   'simulate ./examples/orders/once.ts': { code: 0, prints: /^PASS +no violation in [\s\S]*^ +Not tested: isolation/m, ci: '--seeds 1' },

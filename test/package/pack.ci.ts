@@ -26,6 +26,8 @@ describe('the published package', () => {
         'bin/lightcone.js',
         'dist/cli/shell/process-io.js',
         'dist/cli/shell/worker.js',
+        'dist/lab/index.html',
+        'dist/lab/licences.txt',
         'dist/report/dashboard.html',
         'dist/report/template.html',
       ]),
@@ -64,6 +66,17 @@ describe('the published package', () => {
   it('runs `npx lightcone --version`', () => {
     const { code, out, err } = command('npx', ['--no', 'lightcone', '--version'], home);
     expect([code, out, err.replace(/^npm warn .*\n/gm, '')]).toEqual([0, expect.stringMatching(/^\d+\.\d+\.\d+\n$/), '']);
+  });
+
+  it('writes the lab with every file that its page names', () => {
+    const site = join(folder, 'lab-site');
+    const { code, out } = command('npx', ['--no', 'lightcone', 'lab', '--out', site], home);
+    expect([code, out]).toEqual([0, expect.stringContaining('Wrote the lab to')]);
+    const named = [...readFileSync(join(site, 'index.html'), 'utf8').matchAll(/(?:src|href)="(?!data:)([^"]+)"/g)].map(
+      ([, path]) => path as string,
+    );
+    expect(named.length).toBeGreaterThanOrEqual(2);
+    expect(named.filter((path) => !path.startsWith('./') || !existsSync(join(site, path)))).toEqual([]);
   });
 
   it('runs `npx lightcone demo`, which finds its bug (exit code 0)', () => {

@@ -22,6 +22,15 @@ export interface Viewpoint {
   readonly cone: readonly number[];
 }
 
+/** What the looks of entries mean for a protocol. A look without a word is left out. */
+export interface LegendWords {
+  readonly settled?: string;
+  readonly unsettled?: string;
+  readonly routine?: string;
+  /** What the colours stand for. */
+  readonly hues?: string;
+}
+
 const gist = ({ role, epoch, value, entries = [] }: NodeState): string =>
   [role, epoch, value, ...entries.map(({ id, settled }) => `${id} ${settled}`)].join('\n');
 
@@ -46,13 +55,16 @@ function hiddenEvent({ recording, atUs, selected, cone }: Viewpoint): string | n
   const isHidden = (node: NodeId, us: number): boolean => us <= atUs && us > (cone[node - 1] as number);
   const ownEpoch = stateAt(recording, selected, atUs)?.epoch ?? 0;
   if (!elections.has(recording)) elections.set(recording, electionsOf(recording));
-  const won = elections.get(recording)?.findLast(({ node, atUs: us, epoch }) => isHidden(node, us) && epoch >= ownEpoch);
+  const won = elections
+    .get(recording)
+    ?.findLast(({ node, atUs: us, epoch }) => isHidden(node, us) && epoch >= ownEpoch && stateAt(recording, node, atUs)?.leads === true);
   if (won !== undefined) return `${nameOf(recording, won.node)} took the lead ${duration(atUs - won.atUs)} ago`;
   // A client that asks all servers tells them of its operation itself.
-  const heardFromClient = (sinceUs: number): boolean => cone.slice(recording.servers).some((us) => us >= sinceUs);
+  const heardFromClient = (node: NodeId, sinceUs: number): boolean =>
+    recording.nodes.some(({ home }, i) => i >= recording.servers && (home === 0 || home === node) && (cone[i] as number) >= sinceUs);
   const done = recording.operations.findLast(
     ({ node, reads, outcome, startUs, endUs }) =>
-      !reads && outcome === 'ok' && (endUs as number) <= atUs && node !== 0 && isHidden(node, startUs) && !heardFromClient(startUs),
+      !reads && outcome === 'ok' && (endUs as number) <= atUs && node !== 0 && isHidden(node, startUs) && !heardFromClient(node, startUs),
   );
   if (done === undefined) return null;
   return `${nameOf(recording, done.node)} confirmed “${done.text}” ${duration(atUs - (done.endUs as number))} ago`;

@@ -5,7 +5,7 @@ export const clamp = (value: number, least: number, most: number): number => Mat
 
 export const classes = (...names: readonly (string | false | undefined)[]): string => names.filter(Boolean).join(' ');
 
-const HUES = 4;
+const HUES = 5;
 
 /** The class that sets `--hue` for an epoch. */
 export const hueOf = (epoch: number | undefined): string =>

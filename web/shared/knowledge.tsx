@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { NodeId } from '../../src/core/index.ts';
 import { NO_NEWS, nameOf, type RecordedState, type Recording, serversOf, stateAt } from '../../src/report/index.ts';
-import { looksSame, type Viewpoint } from './caption.ts';
+import { type LegendWords, looksSame, type Viewpoint } from './caption.ts';
 import { classes, duration, hueOf } from './drawing.ts';
 import './knowledge.css';
 
@@ -96,15 +96,6 @@ function State({ state, known }: { readonly state: RecordedState | null; readonl
       </span>
     </div>
   );
-}
-
-/** What the looks of entries mean for a protocol. A look without a word is left out. */
-export interface LegendWords {
-  readonly settled?: string;
-  readonly unsettled?: string;
-  readonly routine?: string;
-  /** What the colours stand for. */
-  readonly hues?: string;
 }
 
 export function Legend({

@@ -42,7 +42,7 @@ const lifeClass = ({ down, leads, role, epoch }: RecordedState): string =>
 
 /** The line of each server, in the colour of its epoch, with its pauses, its elections and a ring where its value changes. */
 export function Lifelines({ recording, layout }: LayerProps): JSX.Element {
-  const { x, y, fromUs, toUs, lanes } = layout;
+  const { x, y, left, fromUs, toUs, lanes } = layout;
   const inView = (us: number): number => x(Math.min(toUs, Math.max(fromUs, us)));
   const shows = ({ atUs }: { readonly atUs: number }): boolean => atUs >= fromUs && atUs <= toUs;
   const bands = recording.faults.filter(({ kind }) => kind === 'pause' || kind === 'adversary');
@@ -81,7 +81,7 @@ export function Lifelines({ recording, layout }: LayerProps): JSX.Element {
       {electionsOf(recording)
         .filter(shows)
         .map(({ node, atUs, epoch }, i) => (
-          <g key={`elected ${i}`} class={`elected ${hueOf(epoch)}`} transform={`translate(${x(atUs)} ${y(node)})`}>
+          <g key={`elected ${i}`} class={`elected ${hueOf(epoch)}`} transform={`translate(${Math.max(left + 10, x(atUs))} ${y(node)})`}>
             <circle r={10} />
             <path class="cover" d={CROWN} transform="scale(.7)" />
           </g>
@@ -155,7 +155,8 @@ export function Operations({
     const text = (isMarked ? '✕ ' : '') + operationText(operation, atUs);
     const width = text.length * 6 + 14;
     const from = Math.max(left, Math.min(x(startUs), right - width - 4));
-    const places = [y(node) - 8 - LABEL_HEIGHT, y(node) + 8];
+    // The words about the cone stand above the first lane.
+    const places = node === 1 ? [y(node) + 8, y(node) - 8 - LABEL_HEIGHT] : [y(node) - 8 - LABEL_HEIGHT, y(node) + 8];
     const isFree = (top: number): boolean =>
       !taken.some((other) => Math.abs(other.top - top) < LABEL_HEIGHT && from < other.to && other.from < from + width);
     const top = places.find(isFree) ?? (isMarked ? places[0] : undefined);

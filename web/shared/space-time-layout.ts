@@ -15,7 +15,7 @@ export interface Layout extends Size {
   /** The names of the lanes. A last one, `clients`, is for all clients. */
   readonly lanes: readonly string[];
   x(us: number): number;
-  /** Clients, and 0 for an unknown server, are on the last lane. */
+  /** A client is on the lane of its home. Other clients, and 0 for an unknown server, are on the last lane. */
   y(node: NodeId): number;
 }
 
@@ -24,7 +24,7 @@ export function lanesOf({ nodes, servers, messages, operations }: Recording): re
   const asked = new Map<NodeId, NodeId>();
   const roams = messages.some(({ from, to }) => {
     if (from > servers && !asked.has(from)) asked.set(from, to);
-    return from > servers && asked.get(from) !== to;
+    return from > servers && nodes[from - 1]?.home === 0 && asked.get(from) !== to;
   });
   const names = nodes.slice(0, servers).map(({ name }) => name);
   return roams || operations.some(({ node }) => node === 0) ? [...names, 'clients'] : names;
@@ -32,13 +32,14 @@ export function lanesOf({ nodes, servers, messages, operations }: Recording): re
 
 export const marginOf = (lanes: readonly string[]): number => Math.min(130, 32 + 7 * Math.max(2, ...lanes.map((name) => name.length)));
 
-export function layoutOf({ width, height }: Size, lanes: readonly string[], fromUs: number, toUs: number): Layout {
+export function layoutOf({ nodes }: Recording, { width, height }: Size, lanes: readonly string[], fromUs: number, toUs: number): Layout {
   const [left, bottom] = [marginOf(lanes), height - AXIS];
   const gap = (bottom - TOP - 54) / Math.max(1, lanes.length - 1);
   return {
     ...{ width, height, fromUs, toUs, left, bottom, lanes },
     x: (us) => Math.round((left + ((us - fromUs) / (toUs - fromUs)) * (width - left)) * 10) / 10,
-    y: (node) => Math.round(TOP + 38 + ((node === 0 ? lanes.length : Math.min(node, lanes.length)) - 1) * gap) + 0.5,
+    y: (node) =>
+      Math.round(TOP + 38 + ((node === 0 ? lanes.length : Math.min(nodes[node - 1]?.home || node, lanes.length)) - 1) * gap) + 0.5,
   };
 }
 
@@ -54,10 +55,13 @@ export function ticksOf({ fromUs, toUs, width, left, x }: Layout): readonly { re
     .map((us) => ({ us, text: `${(us / unitUs).toFixed(digits)} ${unit}` }));
 }
 
-export const visibleMessages = ({ messages, servers }: Recording, { fromUs, toUs, lanes }: Layout): readonly RecordedMessage[] =>
+export const visibleMessages = ({ messages, servers, nodes }: Recording, { fromUs, toUs, lanes, y }: Layout): readonly RecordedMessage[] =>
   messages.filter(
     ({ from, to, sentUs, dueUs, deliveredUs }) =>
-      sentUs <= toUs && (deliveredUs ?? dueUs) >= fromUs && (lanes.length > servers || Math.max(from, to) <= servers),
+      sentUs <= toUs &&
+      (deliveredUs ?? dueUs) >= fromUs &&
+      y(from) !== y(to) &&
+      (lanes.length > servers || nodes[Math.max(from, to) - 1]?.home !== 0 || Math.max(from, to) <= servers),
   );
 
 /** One path for each class, because a shape for each message would be slow. A lost message is a cross where it ends. */

@@ -56,7 +56,7 @@ function useRange({ recording, atUs, range, usPerPixel = 2900 }: SpaceTimeProps,
 function Diagram(props: SpaceTimeProps & { readonly size: Size; readonly lanes: readonly string[] }): JSX.Element {
   const { recording, label, selected, marked = NONE, hideFuture = false, onPick, size, lanes, atUs = recording.endUs } = props;
   const [fromUs, toUs] = useRange(props, size);
-  const layout = useMemo(() => layoutOf(size, lanes, fromUs, toUs), [size, lanes, fromUs, toUs]);
+  const layout = useMemo(() => layoutOf(recording, size, lanes, fromUs, toUs), [recording, size, lanes, fromUs, toUs]);
   const { x, y, left, width, height, bottom } = layout;
   const messages = useMemo(() => visibleMessages(recording, layout), [recording, layout]);
   const faultsUntilUs = hideFuture ? atUs : Number.POSITIVE_INFINITY;
@@ -155,12 +155,12 @@ function ConeRim(props: ConeProps): JSX.Element {
     <g>
       <path class="rim" d={`M${rimOf(props)}`} />
       {x(atUs) - top > 290 && (
-        <text class="aside" x={x(atUs) - 16} y={TOP + 16}>
+        <text class="aside" x={x(atUs) - 16} y={TOP + 22}>
           has happened, but {name} cannot know
         </text>
       )}
       {top > left + 170 && (
-        <text class="aside amber" x={top - 24} y={TOP + 16}>
+        <text class="aside amber" x={top - 24} y={TOP + 22}>
           {name}’s past light cone
         </text>
       )}

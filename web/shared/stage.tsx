@@ -34,7 +34,7 @@ const FADE_US = 700_000;
 /** Clockwise from the top. Two and four nodes are turned, so that their labels have room. */
 function placeOf(node: NodeId, servers: number): Point {
   const angle = ((node - (servers % 2 === 0 ? 1.5 : 1)) / servers) * 2 * Math.PI;
-  const centreY = servers === 3 ? 218 : servers % 2 === 0 ? 182 : 194;
+  const centreY = servers === 3 ? 218 : servers % 2 === 0 ? 196 : 194;
   const stretch = servers === 4 ? 1.12 : 1;
   return [Math.round(270 + 146 * stretch * Math.sin(angle)), Math.round(centreY - 138 * stretch * Math.cos(angle))];
 }
@@ -183,6 +183,7 @@ function Server(props: StageProps & { readonly node: NodeId; readonly lies: bool
       transform={`translate(${x} ${y})`}
       {...(onSelect && { ...pressable(label, () => onSelect(node)), 'aria-pressed': node === selected })}
     >
+      <rect class="reach" x={side < 0 ? -RADIUS - 60 : 0} y={-RADIUS} width={RADIUS + 60} height={2 * RADIUS} />
       <circle class="focus" r={RADIUS + 11} />
       {node === selected && <circle class="selected" r={RADIUS + 7} />}
       <circle class="body" r={RADIUS} />
@@ -201,7 +202,7 @@ function Server(props: StageProps & { readonly node: NodeId; readonly lies: bool
       )}
       <g transform={`translate(${side * (RADIUS + 15)} ${textY})`} text-anchor={side < 0 ? 'end' : 'start'}>
         <text class="value" y={(trouble ?? role) === '' ? 5 : -2}>
-          {shortened(value ?? '', 12)}
+          {shortened(value ?? '', recording.servers <= 4 ? 16 : 12)}
         </text>
         <text class={classes(trouble !== null && 'trouble')} y={value === undefined ? 5 : 15}>
           {shortened(trouble ?? role, 14)}

@@ -3,6 +3,7 @@
  * After every change the promises are checked: replicas that know the same operations show the same value, this value
  * follows from the meaning of the type, and messages come after what their authors saw.
  */
+
 import { CausalOrder, type ReplicaStep, StrongConvergence } from '../../checkers/index.ts';
 import { InvariantViolation, LightconeError, type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
 import { GameClient } from '../../protocols/broadcast/index.ts';
@@ -17,6 +18,7 @@ import {
   type Subject,
   withoutLeases,
 } from '../../simulation/index.ts';
+import { crdtDescription } from './description.ts';
 import type { Meaning, Operation } from './history.ts';
 import type { ReplicatedKind } from './kinds.ts';
 import { ReplicaNode, replicaMessage, replicaTimers, type Shown } from './replica-node.ts';
@@ -131,6 +133,7 @@ export function crdtSubject(kind: ReplicatedKind): Subject {
     message: replicaMessage as Schema<unknown>,
     record: replicaMessage as Schema<unknown>,
     timers: replicaTimers,
+    ...crdtDescription(kind.keys ?? items),
     model: null,
     tolerates(settings) {
       // A plan is drawn with this, so a wrong setting is refused before a run.

@@ -124,6 +124,11 @@ export class ReplicaNode implements Node<ReplicaMessage, ReplicaMessage, Shown> 
     this.#seen = believe(how, this.#copy, this.#ids, this.#seen, out);
   }
 
+  /** What its user sees. */
+  get value(): Value {
+    return this.#copy.value;
+  }
+
   get #ids(): readonly number[] {
     return [...this.#known].sort((a, b) => a - b);
   }

@@ -64,6 +64,11 @@ export class CausalBroadcast
     return this.state.own.log.length;
   }
 
+  /** The messages that arrived before their causes. @internal */
+  get heldBack(): readonly Item[] {
+    return this.state.early.flatMap(({ items }) => items);
+  }
+
   request(asker: Asker, _now: number, out: CausalOut<Item>): void {
     const { client, request } = asker;
     const { id, session, op = null } = request;

@@ -2,7 +2,7 @@
 import type { NodeId, Value } from '../../../src/core/index.ts';
 import type { ScriptedOperation } from '../../../src/scenario/index.ts';
 import { operationNames, type ProtocolDefinition, type Settings } from '../../../src/simulation/index.ts';
-import type { LegendWords } from '../../shared/knowledge.tsx';
+import type { LegendWords } from '../../shared/caption.ts';
 import type { Story } from './story.ts';
 
 /** A setting that the user may change. A shared run can have no other values than these. */
@@ -11,6 +11,8 @@ export interface Control {
   readonly label: string;
   /** False and true make a switch. */
   readonly choices: readonly Value[];
+  /** Another setting, whose value this one cannot exceed. */
+  readonly atMost?: string;
 }
 
 export type OperationButton = Omit<ScriptedOperation, 'atMs' | 'node'> & { readonly label: string };
@@ -24,6 +26,8 @@ export interface LabProtocol {
   readonly controls: readonly Control[];
   /** The operations that a node offers. `next` is a number that no earlier operation has as its value. */
   operations(next: number): readonly OperationButton[];
+  /** The scale of the diagram. */
+  readonly usPerPixel: number;
   readonly legend: LegendWords;
   /** One line on how to read the stage. */
   readonly hint: string;
@@ -61,6 +65,7 @@ export function labProtocol(definition: ProtocolDefinition, parts: Partial<Omit<
     controls: [],
     operations: actionButtons(definition),
     legend: { settled: 'committed', unsettled: 'not committed', routine: 'bookkeeping' },
+    usPerPixel: 2900,
     hint: '',
     opening: { atMs: 0, selected: 1 },
     ...parts,

@@ -80,6 +80,7 @@ export function Playground({ opened, navigation, notify, onFile }: PlaygroundPro
             selected={selected}
             marked={verdict.violation?.operations ?? []}
             onPick={pick}
+            usPerPixel={protocol.usPerPixel}
             label={`Space-time diagram with the past light cone of n${selected}`}
           />
           <Scrubber recording={recording} playhead={playhead} endUs={run.endUs}>
@@ -120,7 +121,7 @@ function World({ session, viewpoint, verdict }: PanelProps): JSX.Element {
   return (
     <section class="panel world" aria-label="The cluster">
       <div class="stage-notes">
-        <p class="soft">Click a node to see as it sees, a link to cut it, a message to change it.</p>
+        <p class="soft">Click a node, a link or a message in flight.</p>
         <p class={`verdict ${verdict.verdict}`} aria-live="polite">
           {verdict.text}
         </p>
@@ -130,6 +131,9 @@ function World({ session, viewpoint, verdict }: PanelProps): JSX.Element {
     </section>
   );
 }
+
+/** Checkers name key 0 by its number, and the playground calls it x. */
+const withKeyName = (sentence: string): string => sentence.replace(/\b(read|write) 0=/gi, '$1 x\u00a0=\u00a0');
 
 function Insight({ session: { protocol, story, run, playhead }, viewpoint, verdict: { violation } }: PanelProps): JSX.Element {
   const { recording, selected } = viewpoint;
@@ -148,7 +152,11 @@ function Insight({ session: { protocol, story, run, playhead }, viewpoint, verdi
     <section class="panel insight" aria-label="Knowledge and truth">
       <h1 class="headline" aria-live={playhead.playing ? 'off' : 'polite'}>
         <span class="amber">{beliefOf(viewpoint)}</span>{' '}
-        {violation === null ? <span>{truthOf(viewpoint)}</span> : <span class="red contradiction">{contradictionOf(violation)}</span>}
+        {violation === null ? (
+          <span>{truthOf(viewpoint)}</span>
+        ) : (
+          <span class="red contradiction">{withKeyName(contradictionOf(violation))}</span>
+        )}
       </h1>
       <Knowledge {...viewpoint} />
       {footer}

@@ -2,6 +2,7 @@
 import type { JSX, TargetedEvent } from 'preact';
 import { useRef } from 'preact/hooks';
 import type { Value } from '../../../src/core/index.ts';
+import type { Settings } from '../../../src/simulation/index.ts';
 import { resized } from '../model/gestures.ts';
 import type { Control } from '../model/lab-protocol.ts';
 import { fragmentOf, MOST_LINK_CHARACTERS } from '../model/sharing.ts';
@@ -51,6 +52,17 @@ function Setting({
   );
 }
 
+/** A control without the choices that exceed its bound. The protocol treats a larger value as the bound. */
+function withinBound(control: Control, values: Settings): { readonly control: Control; readonly value: Value | undefined } {
+  const value = values[control.setting];
+  if (control.atMost === undefined) return { control, value };
+  const most = Number(values[control.atMost]);
+  return {
+    control: { ...control, choices: control.choices.filter((choice) => Number(choice) <= most) },
+    value: Math.min(most, Number(value)),
+  };
+}
+
 export function Setup({ protocol, story, run, commands: { retell } }: Props): JSX.Element {
   const { definition, controls, sizes } = protocol;
   const { mutant, ...correct } = story;
@@ -66,8 +78,7 @@ export function Setup({ protocol, story, run, commands: { retell } }: Props): JS
       {controls.map((control) => (
         <Setting
           key={control.setting}
-          control={control}
-          value={values[control.setting]}
+          {...withinBound(control, values)}
           set={(value) => retell({ ...story, settings: { ...story.settings, [control.setting]: value } })}
         />
       ))}

@@ -11,12 +11,14 @@ export interface GameSettings {
   readonly deck: number;
   /** The time between two repetitions of a message in reliable broadcast. */
   readonly resendMs: number;
+  /** 1: games with more faulty players than the protocol tolerates are checked too, to show how it fails. */
+  readonly judgeAll?: number;
 }
 
 export const defaultGameSettings: GameSettings = { traitors: -1, roundMs: 400, deck: 13, resendMs: 100 };
 
 /** @throws LC_USAGE naming a setting that these games do not have or that is no whole number */
-export const gameSettings = settingsOf('the game', defaultGameSettings, { whole: true });
+export const gameSettings = settingsOf<GameSettings>('the game', { ...defaultGameSettings, judgeAll: 0 }, { whole: true });
 
 export const drawGameSettings = (random: Random): Settings => ({ roundMs: random.pick([400, 600]), deck: random.pick([8, 13, 52]) });
 

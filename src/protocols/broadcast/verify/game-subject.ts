@@ -71,7 +71,8 @@ export function gameSubject(parts: GameParts, invariants: boolean): Subject {
       return new GameWatch(reach, world, {
         message: parts.message,
         listens: parts.listens === true,
-        survives: (players) => parts.survives(players, own),
+        judgesEarly: own.judgeAll === 1,
+        survives: (players) => (own.judgeAll === 1 ? players : parts.survives(players, own)),
         lastsUs: (players) => lastsUs(players, own),
         judge: invariants ? parts.judge : () => null,
       });

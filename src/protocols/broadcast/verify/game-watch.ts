@@ -27,6 +27,8 @@ export interface GamePromise {
   survives(players: number): number;
   /** `judge` asks what was said. */
   readonly listens?: boolean;
+  /** A game is judged as soon as all who do not lie have decided, and not only when its time is over. */
+  readonly judgesEarly?: boolean;
   /** The time in microseconds until every correct player has decided. */
   lastsUs(players: number): number;
   /** The broken invariant, and a sentence about it. */
@@ -119,7 +121,11 @@ export class GameWatch extends Invariants {
     if (this.#unheard(game, id)) game.faulty.add(id);
     game.decided.set(id, value);
     this.#reach('decided');
-    if (game.decided.size === game.players) this.#judge(game);
+    const liars =
+      this.#promise.judgesEarly === true
+        ? Array.from({ length: game.players }, (_, i) => i + 1).filter((each) => this.lies(each) && !game.decided.has(each))
+        : [];
+    if (game.decided.size + liars.length === game.players) this.#judge(game);
   }
 
   #unheard = (game: Watched, id: NodeId): boolean => [...(game.underway.get(id)?.values() ?? [])].some((words) => words.size > 0);

@@ -2,6 +2,7 @@
  * The definitions of the Byzantine generals for the simulator, with oral and with signed messages (Lamport, Shostak,
  * Pease 1982).
  */
+
 import type { NodeId, Random, Schema, Value } from '../../../core/index.ts';
 import type { AnyNode, Goal, LyingSpeech, PlannedOperation, Reach, Subject } from '../../../simulation/index.ts';
 import {
@@ -20,6 +21,7 @@ import {
 import { type GameSettings, oralTraitors, signedTraitors } from './game-settings.ts';
 import { gameSubject } from './game-subject.ts';
 import { disagreement, type Played } from './game-watch.ts';
+import { generalsDescription } from './generals-description.ts';
 
 export type OralClass = new (id: NodeId, peers: readonly NodeId[], config: OralConfig) => OralGenerals;
 export type SignedClass = new (id: NodeId, peers: readonly NodeId[], config: SignedConfig) => SignedGenerals;
@@ -34,10 +36,12 @@ const goals: readonly Goal[] = [
 /** One of three orders; retreat is one of them. */
 const order = ({ f, key, value }: PlannedOperation): Value => ({ f: 'attack', order: (f === 'read' ? key : value) % ORDERS });
 
-/** Chooses a commander. Only the commander is told the order. */
+/** Chooses a commander, unless the operation names one. Only the commander is told the order. */
 const deal: Deal = (op, players, choose) => {
-  const commander = players[choose(players.length)] as NodeId;
-  const { order: given } = op as { readonly order: Value };
+  const { order: given, commander = players[choose(players.length)] as NodeId } = op as {
+    readonly order: Value;
+    readonly commander?: NodeId;
+  };
   return new Map(players.map((player) => [player, { f: 'attack', commander, ...(player === commander ? { order: given } : {}) }]));
 };
 
@@ -97,7 +101,7 @@ export interface GeneralsParts {
 
 export function generalsSubject(parts: GeneralsParts = {}): Subject {
   const NodeClass = parts.node ?? OralGenerals;
-  return gameSubject(
+  const subject = gameSubject(
     {
       name: 'generals',
       message: oralSchema as Schema<unknown>,
@@ -113,6 +117,7 @@ export function generalsSubject(parts: GeneralsParts = {}): Subject {
     },
     parts.invariants ?? true,
   );
+  return { ...subject, ...generalsDescription };
 }
 
 export function signedGeneralsSubject(parts: { readonly node?: SignedClass; readonly invariants?: boolean } = {}): Subject {

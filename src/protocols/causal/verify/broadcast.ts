@@ -1,4 +1,5 @@
 /** Causal broadcast as one value: how it is simulated and explored, and its mutants. */
+
 import { InvariantViolation, type NodeId } from '../../../core/index.ts';
 import { formula } from '../../../planner/index.ts';
 import { type AnyNode, defineProtocol, type HistoryObserver, withoutLeases } from '../../../simulation/index.ts';
@@ -14,6 +15,7 @@ import {
   next,
 } from '../index.ts';
 import { CausalObserver, CausalWatch, differing, type Shown, type Telling } from './causal-order.ts';
+import { broadcastDescription } from './description.ts';
 import { AtOnce, OwnCausesOnly } from './order-mutants.ts';
 
 /** No message replaces another one. */
@@ -84,6 +86,7 @@ export const causalBroadcast = defineProtocol<
   message: broadcastMessages,
   record: broadcastRecords,
   timers: broadcastTimers,
+  ...broadcastDescription,
   settings: { exchangeMs: 200, window: 100 },
   drawn: { exchangeMs: [50, 200, 1000], window: [2, 10, 100] },
   survives: withoutLeases,

@@ -3,6 +3,7 @@
  * transaction writes all copies or none. Clients see a key-value store that must be linearizable. Two-phase commit
  * blocks: a participant in doubt may wait for ever if no reachable node knows the outcome (Bernstein et al. 1987, 7.4).
  */
+
 import type { NodeId, Schema } from '../../../core/index.ts';
 import type { AnyNode, Goal, Subject, World } from '../../../simulation/index.ts';
 import { withoutLeases } from '../../../simulation/index.ts';
@@ -11,6 +12,7 @@ import {
   type CommitClientConfig,
   type CommitConfig,
   commitTimers,
+  coordinated,
   keyOf,
   type Ledger,
   LocalCommit,
@@ -21,6 +23,7 @@ import {
 } from '../index.ts';
 import { type CommitSettings, commitSettings, drawCommitSettings } from './commit-settings.ts';
 import { CommitWatch } from './commit-watch.ts';
+import { commitDescription, throughChosenSite } from './description.ts';
 
 export type CommitClass = new (id: NodeId, peers: readonly NodeId[], config: CommitConfig) => LocalCommit;
 
@@ -95,13 +98,16 @@ export function commitSubject(parts: CommitParts = {}): Subject {
     message: messageSchema as Schema<unknown>,
     record: recordSchema as Schema<unknown>,
     timers: commitTimers,
+    ...commitDescription,
     model: 'kv',
     sharded: true,
     withoutCas: true,
     tolerates: () => withoutLeases,
     create: (id, peers, settings) => new NodeClass(id, peers, configOf(commitSettings(settings))) as unknown as AnyNode,
-    client: (id, servers, settings, incarnation) =>
-      new CommitClient(id, clientOf(commitSettings(settings), servers, incarnation)) as unknown as AnyNode,
+    client(id, servers, settings, incarnation) {
+      const config = clientOf(commitSettings(settings), servers, incarnation);
+      return new CommitClient(id, config, throughChosenSite(coordinated(id, config))) as unknown as AnyNode;
+    },
     clientsAskAll: true,
     drawSettings: drawCommitSettings,
     invariants: (reach, world, settings) => new CommitWatch(reach, parts.invariants ?? true, world, commitSettings(settings)),

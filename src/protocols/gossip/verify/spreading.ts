@@ -1,4 +1,5 @@
 /** Rumours, anti-entropy and both together, each as one value: how it is simulated and explored, and its mutants. */
+
 import { equalValues, InvariantViolation, type NodeId, schema, type Value } from '../../../core/index.ts';
 import { formula } from '../../../planner/index.ts';
 import {
@@ -26,6 +27,7 @@ import {
   spreadingRecords,
   spreadingTimers,
 } from '../index.ts';
+import { spreadingDescription } from './description.ts';
 
 type Out = Parameters<Spreading['step']>[1];
 
@@ -156,6 +158,7 @@ const spreading = (name: string, without: Partial<SpreadingConfig>, mutant: Know
   message: spreadingMessages,
   record: spreadingRecords,
   timers: spreadingTimers,
+  ...spreadingDescription,
   settings: { timeoutMs: 300 },
   drawn: { timeoutMs: [100, 300, 1000] },
   survives: withoutLeases,

@@ -3,6 +3,7 @@
  * payment must stay. Sometimes two clients pay with the same coin. Its promises do not show in a history, so its own
  * invariants check them.
  */
+
 import type { NodeId, Schema, Value } from '../../../core/index.ts';
 import type { FaultKind } from '../../../scenario/index.ts';
 import type { AnyNode, Goal, LyingSpeech, PlannedOperation, Subject } from '../../../simulation/index.ts';
@@ -10,6 +11,7 @@ import { ChainClient, type ChainConfig, chainTimers, messageSchema, Nakamoto, re
 import { chainConfigOf, chainSettings, drawChainSettings } from './chain-settings.ts';
 import { chainSpeech } from './chain-speech.ts';
 import { ChainWatch } from './chain-watch.ts';
+import { chainDescription } from './description.ts';
 
 export type NakamotoClass = new (id: NodeId, peers: readonly NodeId[], config: ChainConfig) => Nakamoto;
 
@@ -76,6 +78,7 @@ export function nakamotoSubject(parts: NakamotoParts = {}): Subject {
     message: messageSchema as Schema<unknown>,
     record: recordSchema as Schema<unknown>,
     timers: chainTimers,
+    ...chainDescription,
     model: null,
     withoutCas: true,
     operation: payment,

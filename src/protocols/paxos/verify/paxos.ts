@@ -2,6 +2,7 @@
  * The definition of Multi-Paxos for the simulator: Multi-Paxos under a Replica with the key-value machine. Mutants
  * replace its class. Only this file determines which settings occur together, and which invariants hold under them.
  */
+
 import type { Node, NodeId, OrderingIndication, Random, Schema, Value } from '../../../core/index.ts';
 import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../ordering/index.ts';
 import { referenceDigest, replicaDigest } from '../../../ordering/verify/index.ts';
@@ -22,6 +23,7 @@ import {
   paxosProtocol,
   recordSchema,
 } from '../index.ts';
+import { paxosDescription } from './description.ts';
 import { type PaxosSettings, paxosSettings } from './paxos-settings.ts';
 import { WatchedPaxos } from './paxos-watch.ts';
 
@@ -178,6 +180,7 @@ export function paxosSubject(parts: PaxosParts = {}): Subject {
     messageTypes: { all: messageNames, of: (message) => messageNames[(message as PaxosMessage).type] as string },
     record: recordSchema as Schema<unknown>,
     timers: paxosProtocol.timers,
+    ...paxosDescription,
     service: keyValue,
     model: 'kv',
     epochs: ballots,

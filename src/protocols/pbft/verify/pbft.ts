@@ -2,6 +2,7 @@
  * The definition of PBFT for the simulator, with the key-value machine. It tolerates f Byzantine servers among 3f + 1,
  * and crashes and partitions that leave a quorum. Mutants replace its class.
  */
+
 import { type Command, digest, type NodeId, type Random, type Schema, type Value, Writer } from '../../../core/index.ts';
 import { KeyValue, keyValue } from '../../../ordering/index.ts';
 import type { AnyNode, LyingSpeech, Settings, Subject, World } from '../../../simulation/index.ts';
@@ -21,6 +22,7 @@ import {
   recordSchema,
   Service,
 } from '../index.ts';
+import { pbftDescription } from './description.ts';
 import { drawPbftSettings, pbftConfig, pbftSettings } from './pbft-settings.ts';
 import { pbftSpeech } from './pbft-speech.ts';
 import { PbftWatch, pbftGoals } from './pbft-watch.ts';
@@ -82,6 +84,7 @@ export function pbftSubject(parts: PbftParts = {}): Subject {
     messageTypes: { all: messageNames, of: (message) => messageNames[(message as PbftMessage).type] as string },
     record: recordSchema as Schema<unknown>,
     timers: pbftProtocol.timers,
+    ...pbftDescription,
     service: keyValue,
     model: 'kv',
     epochs: 'view {}',

@@ -1,4 +1,5 @@
 /** The store as one value: how it is simulated and explored, and its mutants. */
+import type { Value } from '../../../core/index.ts';
 import { formula } from '../../../planner/index.ts';
 import { type ComparedProtocol, defineProtocol } from '../../../simulation/index.ts';
 import {
@@ -14,6 +15,7 @@ import {
   quorumTimers,
 } from '../index.ts';
 import { quorumClient } from './client.ts';
+import { quorumDescription } from './description.ts';
 import { differs, QuorumInvariants, QuorumObserver } from './invariants.ts';
 
 class AnybodyCounts extends Quorum {
@@ -50,6 +52,16 @@ interface QuorumSettings {
   readonly level: string;
   /** Each request chooses the number of copies. */
   readonly anyCopies: boolean;
+  /** R and W, at most the number of copies. If one is more than 0, they replace `level`, and one that is 0 is a majority. */
+  readonly reads?: number;
+  readonly writes?: number;
+}
+
+/** The levels from which each request chooses one. */
+function levelsOf({ level, copies, reads = 0, writes = 0 }: QuorumSettings): readonly Value[] {
+  if (reads <= 0 && writes <= 0) return level === 'any' ? levelNames : [level];
+  const count = (wanted: number): number => (wanted > 0 ? Math.min(wanted, copies) : Math.floor(copies / 2) + 1);
+  return [{ reads: count(reads), writes: count(writes) }];
 }
 
 /** Two rounds of questions, and then each server with a copy asks the others whether they have the same. */
@@ -74,15 +86,21 @@ export const quorum = defineProtocol<QuorumMessage, QuorumRecord, never, QuorumS
   message: quorumMessages,
   record: quorumRecords,
   timers: quorumTimers,
-  settings: { copies: 3, patienceMs: 100, journal: 1000, level: 'any', anyCopies: false },
+  ...quorumDescription,
+  settings: { copies: 3, patienceMs: 100, journal: 1000, level: 'any', anyCopies: false, reads: 0, writes: 0 },
   settingRules: { choices: { level: ['any', ...levelNames] } },
   drawn: { copies: [1, 2, 3, 3, 3, 5], patienceMs: [50, 100, 300], journal: [5, 1000], anyCopies: [false, false, true] },
   survives: ['partition', 'loss', 'delay', 'reorder', 'kill', 'pause', 'restart', 'slow-disk', 'clock-jump'],
   parts: { node: Quorum },
   create: (id, peers, { settings: { copies, patienceMs, journal }, parts }) =>
     new parts.node(id, peers, { copies: Math.min(copies, peers.length), patienceUs: patienceMs * 1000, journal }),
-  client: (id, servers, { settings: { level, anyCopies }, incarnation }) =>
-    quorumClient(id, { servers, ...clientTimes, incarnation, duplicates: false }, level === 'any' ? levelNames : [level], anyCopies),
+  client: (id, servers, { settings, incarnation }) =>
+    quorumClient(
+      id,
+      { servers, ...clientTimes, incarnation, duplicates: false },
+      levelsOf(settings),
+      settings.anyCopies && !settings.reads && !settings.writes,
+    ),
   // Every seventh write deletes.
   operation: ({ f, key, value }) => (f === 'read' ? { f, key } : { f: value % 7 === 0 ? 'delete' : 'write', key, value }),
   withoutCas: true,

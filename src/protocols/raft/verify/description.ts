@@ -1,5 +1,5 @@
 /** How pictures show the servers and messages of Raft. */
-import type { KeyValue, Replica } from '../../../ordering/index.ts';
+import { KeyValue, type Replica } from '../../../ordering/index.ts';
 import { commandEntry, SHOWN_ENTRIES, shortValue } from '../../../report/index.ts';
 import type { Subject } from '../../../simulation/index.ts';
 import { messageNames, type Raft, type RaftMessage, type RaftRecord } from '../index.ts';
@@ -19,7 +19,8 @@ export const raftDescription: Pick<Subject, 'describe' | 'describeMessage'> = {
       leader,
       epoch: term,
       epochText: `T${term}`,
-      value: `x = ${shortValue((machine as KeyValue).get(0))}`,
+      // Other subjects run other machines on this Raft.
+      ...(machine instanceof KeyValue ? { value: `x = ${shortValue(machine.get(0))}` } : {}),
       entries,
       ...(role === 'leader' ? {} : { timer: 'election' }),
     };

@@ -3,6 +3,7 @@
  * the settings, the promises, the reasons for a stalled run, and the lies of Byzantine validators. Mutants replace its
  * class.
  */
+
 import type { Node, NodeId, OrderingIndication, Random, Schema, Value } from '../../../core/index.ts';
 import { KeyValue, keyValue, QuorumClient, Replica, type ReplicaConfig } from '../../../ordering/index.ts';
 import { referenceDigest, replicaDigest } from '../../../ordering/verify/index.ts';
@@ -19,6 +20,7 @@ import {
   type TendermintRecord,
   tendermintProtocol,
 } from '../index.ts';
+import { tendermintDescription } from './description.ts';
 import {
   configOf,
   drawTendermintSettings,
@@ -130,6 +132,7 @@ export function tendermintSubject(parts: TendermintParts = {}): Subject {
     messageTypes: tendermintTypes as NonNullable<Subject['messageTypes']>,
     record: recordSchema as Schema<unknown>,
     timers: tendermintProtocol.timers,
+    ...tendermintDescription,
     service: keyValue,
     model: 'kv',
     epochs: heightsAndRounds,
