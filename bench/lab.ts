@@ -4,8 +4,8 @@
  * again and drawing the result. Needs `chromium`.
  */
 import { gzipSync } from 'node:zlib';
-import { serveSite } from '../src/cli/lab/server.ts';
-import { labSite, type Site } from '../src/cli/lab/site.ts';
+import { serveSite } from '../src/report/node/index.ts';
+import { labSite, type Site } from '../src/report/node/index.ts';
 import { Browser, type OpenPage } from '../web/browser.ts';
 import { type Figure, median } from './measure.ts';
 

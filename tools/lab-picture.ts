@@ -1,7 +1,7 @@
 /** `npm run lab:picture`: takes the picture of the playground that the README shows. Needs `chromium`. */
 import { join } from 'node:path';
-import { serveSite } from '../src/cli/lab/server.ts';
-import { labSite } from '../src/cli/lab/site.ts';
+import { serveSite } from '../src/report/node/index.ts';
+import { labSite } from '../src/report/node/index.ts';
 import { Browser } from '../web/browser.ts';
 import { root } from './modules.ts';
 

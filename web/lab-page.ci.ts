@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { afterAll, describe, expect, it } from 'vitest';
-import { labSite } from '../src/cli/lab/site.ts';
+import { labSite } from '../src/report/node/index.ts';
 import { root } from '../tools/modules.ts';
 import { browserMissing } from './browser.ts';
 import { fragmentOf, openFragment } from './lab/model/sharing.ts';

@@ -8,8 +8,8 @@ import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { fileError } from '../shell/output-file.ts';
 import type { Io, Verb } from '../shell/verb.ts';
-import { type LabServer, serveSite } from './server.ts';
-import { labSite, type Site } from './site.ts';
+import { type LabServer, serveSite } from '../../report/node/index.ts';
+import { labSite, type Site } from '../../report/node/index.ts';
 
 /** A fixed port keeps links to runs working from one start to the next. */
 const DEFAULT_PORT = 7420;

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { extname } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
-import type { Site } from './site.ts';
+import type { Site } from './lab-site.ts';
 
 export interface LabServer {
   readonly url: string;

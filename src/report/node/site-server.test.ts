@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type LabServer, serveSite } from './server.ts';
+import { type LabServer, serveSite } from './site-server.ts';
 
 describe('the server of the lab', () => {
   const site = new Map([
