@@ -2,7 +2,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { MemberStats } from '../../src/store/member/index.ts';
 import type { ServerConfig } from '../../src/store/server/index.ts';
-import { StoreServer } from '../../src/store/server/store-server.ts';
+import { StoreServer } from '../../src/store/server/testing.ts';
 
 export interface Report extends MemberStats {
   readonly isLeader: boolean;

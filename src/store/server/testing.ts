@@ -89,3 +89,5 @@ export class RawClient {
     this.#session?.destroy();
   }
 }
+
+export { StoreServer } from './store-server.ts';
