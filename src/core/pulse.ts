@@ -28,6 +28,9 @@ export function beginRun(seed: number): void {
   words[RUNNING] = seed === EXPLORING ? AN_EXPLORATION : A_SEED;
 }
 
+/** The seed of the run that this thread began last. */
+export const runningSeed = (): number => (words[SEED] as number) >>> 0;
+
 export function endRun(): void {
   words[RUNNING] = NOTHING;
 }

@@ -40,13 +40,12 @@ export async function checkProgram({ seed, seeds, ...definition }: CheckProgramO
   const range = seedsOfTest({ seed, seeds }, PROGRAM_SEEDS);
   const simulated = simulatedProgram(definition, 'checkProgram', pathToFileURL(`${process.cwd()}/`));
   const searched = await searchProgram(simulated, range);
-  if (searched.verdict === 'pass') {
-    warnNotTested(simulated.subject);
-    return searched.result;
-  }
+  const { engines } = simulated.subject;
+  warnNotTested(simulated.subject);
+  if (searched.verdict === 'pass') return engines === undefined ? searched.result : { ...searched.result, engines };
   const told =
     searched.verdict === 'unknown' ? `Nothing was tested: ${searched.reason}` : await failureInWords(simulated, searched.failure);
-  throw errorAt(frames, `${told}\n\n${againInWords(searched.seed, frames)}`);
+  throw errorAt(frames, `${told}\n\n${againInWords(searched.seed, frames, simulated.subject)}`);
 }
 
 async function failureInWords(simulated: SimulatedProgram, failure: Failure): Promise<string> {

@@ -7,7 +7,7 @@ afterAll(createFolder());
 
 const env: ProgramDefinition['env'] = (_self, _all, { redis }) => ({ URL: redis.url });
 const onRedis = (file: string, source: string, trial: Trial = {}): ReturnType<typeof run> =>
-  run(file, source, { ...trial, more: { databases: ['redis'], env } });
+  run(file, source, { ...trial, more: { databases: ['redis'], engine: 'stand-in', env } });
 
 /** A store in Redis; `connect` makes the client, `more` is done for each request. */
 const store = (connect: string, more = ''): string => `import { createServer } from 'node:http';
@@ -29,7 +29,7 @@ const ioredis = `import { Redis } from '${import.meta.resolve('ioredis')}'; cons
 const nodeRedis = `import { createClient } from '${import.meta.resolve('redis')}';
 const client = createClient({ url: process.env.URL }); client.connect();`;
 
-describe('services with Redis', () => {
+describe('services with the stand-in for Redis', () => {
   // This file needs its own process, so that nothing ran before this test.
   it('repeat to the byte, alone and after others', async () => {
     const others = byLevel({ test: 3, all: 50 });

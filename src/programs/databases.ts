@@ -1,70 +1,102 @@
-/** The databases that a program can ask for. Each is a node of its own, which serves the others under its name. */
-import type { Socket } from 'node:net';
-import { addressOf } from './host.ts';
-import { current, type Life, refuse } from './life.ts';
-import { prepareEngine, readyEngine } from './postgres/engine.ts';
-import { POSTGRES_PORT } from './postgres/in-words.ts';
-import { createPostgres } from './postgres/server.ts';
-import { REDIS_PORT } from './redis/in-words.ts';
-import { createRedis } from './redis/server.ts';
-import { hostOf } from './tcp-handle.ts';
+/** The databases that a program can ask for, and the choice of their engines. Each is a node that serves the others under its name. */
+import { LightconeError } from '../core/index.ts';
+import type { Plan } from '../simulation/index.ts';
+import type { Engine } from './engine.ts';
+import { realEngine } from './lockstep/engine.ts';
+import { postgresServer, redisServer, type ServerKind } from './lockstep/servers.ts';
+import { postgresStandIn, redisStandIn } from './stand-ins.ts';
 
 interface Database {
   readonly port: number;
   /** What a client library is given to connect. */
   url(host: string, port: number): string;
-  /** What its stand-in cannot show. */
-  readonly notTested?: string;
-  /** What takes time and has to be there before the first run. */
-  prepare?(): Promise<void>;
-  /** What its simulated process does first. `again`: it ran before in this run. */
-  start(again: boolean): void;
+  readonly server: ServerKind;
+  readonly standIn: Engine;
 }
-
-/** The node at the other end of a connection. */
-function nodeBehind({ remoteAddress }: Socket): string {
-  const { names } = hostOf(current() as Life);
-  return [...names].find(([, id]) => addressOf(id) === remoteAddress)?.[0] ?? String(remoteAddress);
-}
-
-const refuses =
-  (database: string) =>
-  (client: Socket, what: string, instead = 'do without it, or switch it off by a variable in the `env` of the program'): never => {
-    throw refuse(nodeBehind(client), `${what} of ${database}`, instead);
-  };
 
 export type DatabaseName = 'redis' | 'postgres';
 
 export const databases: { readonly [name in DatabaseName]: Database } = {
-  redis: {
-    port: REDIS_PORT,
-    url: (host, port) => `redis://${host}:${port}`,
-    start(): void {
-      createRedis(refuses('Redis')).listen(this.port);
-    },
-  },
+  redis: { port: redisServer.port, url: (host, port) => `redis://${host}:${port}`, server: redisServer, standIn: redisStandIn },
   postgres: {
-    port: POSTGRES_PORT,
+    port: postgresServer.port,
     url: (host, port) => `postgres://postgres@${host}:${port}/postgres`,
-    notTested: 'isolation and locks of PostgreSQL, because PGlite runs one transaction at a time',
-    prepare: prepareEngine,
-    start(again): void {
-      const engine = readyEngine();
-      if (!again) engine.restore();
-      createPostgres(engine, refuses('PostgreSQL')).listen(this.port);
-    },
+    server: postgresServer,
+    standIn: postgresStandIn,
   },
 };
 export const databaseNames = Object.keys(databases) as readonly DatabaseName[];
 
-const needed = new Set<DatabaseName>();
+type EngineName = 'real' | 'stand-in';
+/** For all databases, or for each. */
+export type EngineChoice = EngineName | { readonly [name in DatabaseName]?: EngineName };
 
-/** The next runs need these. */
-export function needDatabases(names: readonly DatabaseName[]): void {
-  for (const name of names) needed.add(name);
+const VARIABLE = 'LIGHTCONE_ENGINE';
+const isEngineName = (value: unknown): value is EngineName => value === 'real' || value === 'stand-in';
+
+export const isEngineChoice = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null
+    ? Object.entries(value).every(([name, engine]) => Object.hasOwn(databases, name) && isEngineName(engine))
+    : isEngineName(value);
+
+function engineFromEnvironment(): EngineName | undefined {
+  const value = process.env[VARIABLE] || undefined;
+  if (value === undefined || isEngineName(value)) return value;
+  throw new LightconeError('LC_USAGE', `${VARIABLE} must be real or stand-in, not ${JSON.stringify(value)}`, { value });
 }
 
-/** Rejects with LC_ENVIRONMENT where one is not installed. */
+/** The real server where it can run, unless one was chosen. Throws LC_USAGE or LC_ENVIRONMENT. */
+export function chooseEngine(name: DatabaseName, choice: EngineChoice | undefined): Engine {
+  const { server, standIn } = databases[name];
+  const chosen = (typeof choice === 'object' ? choice[name] : choice) ?? engineFromEnvironment();
+  if (chosen === 'stand-in') return standIn;
+  const real = realEngine(server);
+  if (!(real instanceof Error)) return real;
+  const reason = `the real ${server.title} cannot run here: ${real.message}`;
+  // Who names a binary wants that one.
+  if (chosen === 'real' || process.env[server.variable]) throw new LightconeError('LC_ENVIRONMENT', reason, { database: name });
+  return { ...standIn, notTested: `${standIn.notTested}; ${reason}` };
+}
+
+/** The settings of a plan name its real servers. Runs that were saved before there were any name none. */
+export const enginesOfPlan = ({ backends = [], settings }: Plan): EngineChoice =>
+  Object.fromEntries(databaseNames.filter((name) => backends.includes(name)).map((name) => [name, name in settings ? 'real' : 'stand-in']));
+
+export interface EngineDiagnosis {
+  readonly database: DatabaseName;
+  /** The engine that a simulation gets by default. */
+  readonly engine: string;
+  /** Why the real server cannot run; null if it can. */
+  readonly lacks: string | null;
+}
+
+/** For `doctor`. Compiles the C code if that has not been done. */
+export function diagnoseEngine(database: DatabaseName): EngineDiagnosis {
+  const { server, standIn } = databases[database];
+  const real = realEngine(server);
+  return real instanceof Error ? { database, engine: standIn.label, lacks: real.message } : { database, engine: real.label, lacks: null };
+}
+
+const needed = new Set<Engine>();
+
+/** The next runs need these. */
+export function needEngines(engines: Iterable<Engine>): void {
+  for (const engine of engines) needed.add(engine);
+}
+
+/** Rejects with LC_ENVIRONMENT where one cannot run. */
 export async function databasesReady(): Promise<void> {
-  for (const name of needed) await databases[name].prepare?.();
+  for (const engine of needed) {
+    try {
+      await engine.prepare?.();
+    } catch (error) {
+      // Later programs of this process may not need it.
+      needed.delete(engine);
+      throw error;
+    }
+  }
+}
+
+export function stopDatabases(): void {
+  for (const engine of needed) engine.stop?.();
 }

@@ -4,7 +4,7 @@ import { basename, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../core/index.ts';
 import type { FaultKind } from '../scenario/index.ts';
-import { type DatabaseName, databaseNames } from './databases.ts';
+import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from './databases.ts';
 
 /** Where a node of the program is reached by the others and by clients. */
 export interface NodeAddress {
@@ -31,6 +31,11 @@ export interface ServiceDefinition {
   readonly nodes?: number;
   /** Built-in databases. Each is an additional node with the name that it has here. */
   readonly databases?: readonly DatabaseName[];
+  /**
+   * What answers as the databases: the `real` servers or their `stand-in`s, for all or for each by name. The default is
+   * `LIGHTCONE_ENGINE`, or else the real server where it can run.
+   */
+  readonly engine?: EngineChoice;
   /**
    * Environment variables in addition to `PORT` (the port to listen on), `HOSTNAME` and `DATA_DIR` (the node's `folder`). A
    * function receives the addresses of this node, of all nodes, and of the databases.
@@ -95,7 +100,7 @@ export const isProgram = (value: unknown): boolean => typeof value === 'object' 
 
 type Given = { readonly [field: string]: unknown };
 
-const ofService = ['name', 'entry', 'nodes', 'databases', 'env'];
+const ofService = ['name', 'entry', 'nodes', 'databases', 'engine', 'env'];
 const ofProgram = [...ofService, 'faults', 'model', 'write', 'read'];
 const MOST_NODES = 15;
 
@@ -117,6 +122,8 @@ export function checkedService(given: Given, source: string, base: URL, known = 
   const unknown: unknown = databases.find((database) => !databaseNames.includes(database));
   if (unknown !== undefined)
     return refuse(source, `\`databases\` does not know ${JSON.stringify(unknown)}; there are: ${databaseNames.join(', ')}`);
+  if (given.engine !== undefined && !isEngineChoice(given.engine))
+    return refuse(source, `\`engine\` must be real or stand-in, for all databases or by name, not ${JSON.stringify(given.engine)}`);
   if (env !== undefined && typeof env !== 'function' && (typeof env !== 'object' || env === null))
     return refuse(source, '`env` must be an object or a function');
   const url = typeof entry === 'string' && !entry.startsWith('file:') ? pathToFileURL(resolve(folderOf(base), entry)) : new URL(entry);

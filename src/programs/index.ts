@@ -1,4 +1,5 @@
 export { type CheckProgramOptions, checkProgram } from './check-program.ts';
+export { databaseNames, diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases.ts';
 export {
   type CheckedProgram,
   defineProgram,

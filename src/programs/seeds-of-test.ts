@@ -30,8 +30,8 @@ export function seedsOfTest({ seed = 1, seeds }: SeedsOfTest, preset: number): {
 }
 
 /** The last line of a failure. `frames`: where the test called, as `callersOf` gives it. */
-export const againInWords = (seed: number, frames: string): string =>
-  `Seed ${seed}, Node.js ${process.version}; again: ${VARIABLE}=${seed} ${commandOfTest(frames)}`;
+export const againInWords = (seed: number, frames: string, { engines = {} }: Pick<Subject, 'engines'> = {}): string =>
+  `Seed ${seed}, ${[`Node.js ${process.version}`, ...Object.values(engines)].join(', ')}; again: ${VARIABLE}=${seed} ${commandOfTest(frames)}`;
 
 /** An error that points to the test, wherever it was made. */
 export function errorAt(frames: string, message: string): Error {
@@ -42,7 +42,7 @@ export function errorAt(frames: string, message: string): Error {
 
 const warned = new Set<string>();
 
-/** A test that passes shows no result, so what it could not test is a warning, once in a process. */
+/** A test shows no result, so what it could not test is a warning, once in a process. */
 export function warnNotTested({ notTested = [] }: Pick<Subject, 'notTested'>): void {
   for (const what of notTested) {
     if (!warned.has(what)) process.emitWarning(`Not tested: ${what}.`, 'LightconeWarning');

@@ -68,15 +68,16 @@ export async function simulateProgram<T>(
   const range = seedsOfTest({ seed, seeds }, 1);
   const base = pathToFileURL(`${process.cwd()}/`);
   const service = prepared(() => checkedService(definition, 'simulateProgram', base));
+  const subject = serviceSubject(service);
+  warnNotTested(subject);
   let value: T | undefined;
   for (let next = range.firstSeed; next < range.firstSeed + range.seeds; next++) {
     const ended = await new Scenario(service, next, limitMs, scenario).run();
-    const again = againInWords(next, frames);
+    const again = againInWords(next, frames, subject);
     if (typeof ended === 'string') throw errorAt(frames, `${ended}\n\n${again}`);
     if ('error' in ended) throw withLine(ended.error, again);
     value = ended.value;
   }
-  warnNotTested(serviceSubject(service));
   return value as T;
 }
 

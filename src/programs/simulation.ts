@@ -5,7 +5,7 @@ import { LightconeError } from '../core/index.ts';
 import type { Subject } from '../simulation/index.ts';
 import { confineCallbacks } from './callbacks.ts';
 import { simulateClock } from './clock.ts';
-import { databasesReady } from './databases.ts';
+import { databasesReady, stopDatabases } from './databases.ts';
 import { type CheckedProgram, checkedProgram } from './definition.ts';
 import { removeDisks } from './disks.ts';
 import { simulateFiles } from './file-system.ts';
@@ -131,6 +131,7 @@ export async function inTurn<T>(work: () => T): Promise<T> {
       } catch (error) {
         reject(error);
       } finally {
+        stopDatabases();
         removeDisks();
       }
     });

@@ -4,7 +4,8 @@ import vm from 'node:vm';
 import { LightconeError, type NodeId, Random, type Reply, type Request, schema, synchronous } from '../core/index.ts';
 import { type Fault, type FaultKind, resolveFault, targetResolver } from '../scenario/index.ts';
 import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../simulation/index.ts';
-import { type DatabaseName, databaseNames, databases, needDatabases } from './databases.ts';
+import { backendsOf } from './backends.ts';
+import { type DatabaseName, databaseNames, databases } from './databases.ts';
 import { type CheckedProgram, type CheckedService, type DatabaseAddresses, type NodeAddress, programFaults } from './definition.ts';
 import { DATA_FOLDER } from './disk.ts';
 import { diskOf, removeDisks } from './disks.ts';
@@ -82,7 +83,7 @@ export function serviceSubject(program: CheckedService): Subject {
       stopRun(new LightconeError('LC_FILE', `${program.name} cannot be started: ${inWords(error).split('\n')[0]}`));
     });
   };
-  needDatabases(program.databases);
+  const backends = backendsOf(program);
   const subject: Subject = {
     name: program.name,
     version: 1,
@@ -93,7 +94,7 @@ export function serviceSubject(program: CheckedService): Subject {
     withoutCas: true,
     goals: [],
     tolerates: () => programFaults,
-    drawSettings: () => ({ timeoutMs: TIMEOUT_MS }),
+    drawSettings: () => ({ timeoutMs: TIMEOUT_MS, ...backends.settings }),
     mustConverge: () => false,
     invariants() {
       started.clear();
@@ -106,14 +107,13 @@ export function serviceSubject(program: CheckedService): Subject {
       else if (fault === 'power-loss' && phase === 'start') disk.losePower();
       else if (fault === 'disk-loss' && phase === 'start') disk.lose();
     },
-    backends: program.databases,
-    notTested: program.databases.flatMap((name) => databases[name].notTested ?? []),
+    ...backends.ofSubject,
     create(id, { length }) {
       const services = length - program.databases.length;
       const names = namesOf(services, program.databases);
       const database = program.databases[id - 1 - services];
       if (database !== undefined) {
-        const start = (): void => databases[database].start(again(id));
+        const start = (life: Life): void => backends.start(database, life, again(id));
         return new NodeOfProgram({ id, name: database, env: { HOSTNAME: database }, names, start });
       }
       const all = [...names.keys()].slice(0, services).map((name) => ({ ...addressOf(name), folder: DATA_FOLDER }));

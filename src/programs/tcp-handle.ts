@@ -42,6 +42,8 @@ export class TcpHandle implements End {
   /** What arrived and was not read: data, the end, or an error. */
   #inbox: (Uint8Array | number)[] = [];
   #flushing = false;
+  /** The buffer of `net.connect({ onread })`, into which data is read. */
+  #userBuffer: Uint8Array | null = null;
   // Names that node:net knows.
   reading = false;
   bytesRead = 0;
@@ -50,7 +52,7 @@ export class TcpHandle implements End {
   readonly fd = -1;
   /** False: `http` then parses what the socket gives it, and asks no libuv stream. */
   readonly isStreamBase = false;
-  onread: (buffer?: ArrayBufferLike) => void = () => undefined;
+  onread: (buffer?: ArrayBufferLike) => Uint8Array | undefined = () => undefined;
   onconnection: ((status: number, client: TcpHandle) => void) | null = null;
 
   constructor(life: Life) {
@@ -135,6 +137,10 @@ export class TcpHandle implements End {
     this.#flush();
   }
 
+  useUserBuffer(buffer: Uint8Array): void {
+    this.#userBuffer = buffer;
+  }
+
   readStart(): number {
     this.reading = true;
     if (this.#flushing || this.#inbox.length === 0) return 0;
@@ -159,6 +165,16 @@ export class TcpHandle implements End {
       if (typeof what === 'number') {
         state[kReadBytesOrError] = what;
         this.onread();
+      } else if (this.#userBuffer !== null) {
+        const piece = what.subarray(0, this.#userBuffer.length);
+        if (piece.length < what.length) this.#inbox.unshift(what.subarray(piece.length));
+        this.#userBuffer.set(piece);
+        this.bytesRead += piece.length;
+        state[kReadBytesOrError] = piece.length;
+        inFlow(() => {
+          // If `buffer` is a function, Node.js returns the one for the next read.
+          this.#userBuffer = this.onread() ?? this.#userBuffer;
+        }, this.#flow);
       } else {
         this.bytesRead += what.length;
         state[kReadBytesOrError] = what.length;

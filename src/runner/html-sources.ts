@@ -92,7 +92,7 @@ export function failureDocument(subject: Subject, { replay, after }: SmallFailur
     scenario: { faults, plan },
     seed: plan.seed,
     rerun,
-    versions: ownVersions(),
+    versions: { ...ownVersions(), ...subject.engines },
     environment: { target: `${protocol} (simulated, made small)`, ...machine() },
     logs: messageLogs(records),
   };

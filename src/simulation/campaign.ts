@@ -59,7 +59,10 @@ export interface SeedResults extends CampaignResult {
 }
 
 /** A campaign with its verdict. One without failures is `unknown` if its runs did not test what was asked for. */
-export interface JudgedCampaign extends SeedResults, Conclusion {}
+export interface JudgedCampaign extends SeedResults, Conclusion {
+  /** Of a program with databases: the name and version of each one's engine. */
+  readonly engines?: { readonly [database: string]: string };
+}
 
 /** Simulates a protocol with many seeds. Each seed draws its own faults and workload. It stops at the first violation unless `keepGoing`. */
 export function campaign(options: CampaignOptions): JudgedCampaign {

@@ -164,6 +164,8 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   client(id: NodeId, servers: readonly NodeId[], settings: Settings, incarnation: number): AnyNode | null;
   /** Additional servers that serve only the other servers, such as a database. They come last in plans. */
   readonly backends?: readonly string[];
+  /** The name and version of the software that runs as each backend. Every verdict names them. */
+  readonly engines?: { readonly [backend: string]: string };
   /**
    * The settings under which a server also serves clients that ask no other one. Scenarios with such clients begin with them.
    * Absent: the defaults.

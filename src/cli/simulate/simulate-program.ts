@@ -3,7 +3,15 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { exitCodes } from '../../core/index.ts';
-import { inTurn, programFaults, type SimulatedProgram, searchProgram, simulatedProgram, smallFailure } from '../../programs/index.ts';
+import {
+  enginesOfPlan,
+  inTurn,
+  programFaults,
+  type SimulatedProgram,
+  searchProgram,
+  simulatedProgram,
+  smallFailure,
+} from '../../programs/index.ts';
 import { htmlReport } from '../../report/node/index.ts';
 import { failureDocument, readReplayFile } from '../../runner/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
@@ -40,8 +48,8 @@ export async function simulateProgram(file: string, exported: unknown, asked: Pr
   const strange = asked.faults?.find((kind) => !programFaults.includes(kind));
   if (strange !== undefined)
     throw usageError(`--faults ${strange} cannot be done to a program; there are: ${programFaults.join(', ')}`, { kind: strange });
+  if (args.has('scenario')) return repeatSaved(file, exported as object, args, io);
   const simulated = simulatedProgram(exported, file, pathToFileURL(resolve(file)));
-  if (args.has('scenario')) return repeatSaved(file, simulated, args, io);
   const same = { nodes: args.integer('nodes'), faults: args.text('faults'), jitter: args.has('jitter') };
   return searchSeeds({ file, simulated, asked, args, io, again: (options) => rerunCommand(['simulate', file], { ...options, ...same }) });
 }
@@ -69,7 +77,7 @@ async function searchSeeds(run: Search): Promise<number> {
   const { result } = searched;
   if (searched.verdict === 'violation') return failed(run, searched.failure, result.runs);
   const again = run.again({ seed: args.has('seed') ? firstSeed : undefined, seeds: result.runs });
-  return reportSearched(io, args, result, { asked, seconds, again });
+  return reportSearched(io, args, result, { asked, seconds, again, engines: simulated.subject.engines });
 }
 
 async function failed({ file, simulated, args, io, again }: Search, failure: Failure, seeds: number): Promise<number> {
@@ -80,8 +88,9 @@ async function failed({ file, simulated, args, io, again }: Search, failure: Fai
   const small = await smallFailure(simulated, failure);
   const seconds = (io.nowMs() - startMs) / 1000;
   const repeat = again({ seed: failure.seed });
+  const backends = subject.engines === undefined ? {} : { engines: subject.engines, not_tested: subject.notTested };
   const [save, html] = [args.text('save'), args.text('html')];
-  if (args.has('json')) io.out(JSON.stringify(failureJson(failure, small, repeat, seeds), null, 2));
+  if (args.has('json')) io.out(JSON.stringify({ ...failureJson(failure, small, repeat, seeds), ...backends }, null, 2));
   else await inTurn(() => showFailure(io, subject, { failure, small, again: repeat, seeds, seconds }));
   annotate(io, `lightcone simulate ${file}`, failure.result.violation?.message ?? 'violation');
   if (save !== undefined) writeOutput(save, `${JSON.stringify(small.replay, null, 2)}\n`);
@@ -90,10 +99,11 @@ async function failed({ file, simulated, args, io, again }: Search, failure: Fai
 }
 
 /** Repeats a run that `--save` wrote, for `--scenario`. */
-async function repeatSaved(file: string, { subject }: SimulatedProgram, args: Arguments, io: Io): Promise<number> {
+async function repeatSaved(file: string, definition: object, args: Arguments, io: Io): Promise<number> {
   const path = args.text('scenario') as string;
   const saved = await readReplayFile(path);
   if (saved === null) throw usageError(`${path} was not written by --save: a program takes no other scenario`, { path });
+  const { subject } = simulatedProgram({ ...definition, engine: enginesOfPlan(saved.plan) }, file, pathToFileURL(resolve(file)));
   if (saved.subject !== subject.name) throw usageError(`${path} is a run of ${saved.subject}, not of ${subject.name}`, { path });
   const asProtocol = { name: file, called: file, subject: () => subject };
   return inTurn(() => runReplay(asProtocol, path, { ...saved, subject: file }, args, io));

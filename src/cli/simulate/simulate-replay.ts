@@ -7,7 +7,7 @@ import { annotate, counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 import type { CalledProtocol } from './protocols.ts';
-import { showNotTested, tellSmall } from './simulate-report.ts';
+import { showEngines, showNotTested, tellSmall } from './simulate-report.ts';
 
 export function runReplay(
   protocol: Pick<CalledProtocol, 'name' | 'called' | 'subject'>,
@@ -40,6 +40,7 @@ export function runReplay(
           verdict,
           reason,
           not_tested: notTested,
+          engines: subject.engines,
           violation,
           hash,
           as_saved: same,
@@ -57,12 +58,19 @@ export function runReplay(
     if (result.violation === null) {
       const found = `no violation in ${counted(result.steps, 'step')}`;
       io.out(verdict === 'pass' ? `PASS    ${found}` : wrapped(`UNKNOWN ${found}, but ${reason}`, '', io.width));
+      showEngines(io, subject.engines, '        ');
       showNotTested(io, notTested, '        ');
     } else {
       io.out(`VIOLATION  ${result.violation.invariant} at step ${figure(result.violation.step)}`);
+      showEngines(io, subject.engines, '  ');
+      if (subject.engines !== undefined) showNotTested(io, subject.notTested, '  ');
       tellSmall(io, subject, { replay: { ...saved, violation: result.violation } });
     }
     io.out(same ? 'The run is the one that was saved, to the byte.' : `The run differs from the saved one, which ${was(saved)}.`);
+    for (const [name, engine] of Object.entries(subject.engines ?? {})) {
+      const savedEngine = saved.plan.settings[name] ?? engine;
+      if (savedEngine !== engine) io.out(`It was saved with ${savedEngine}, and this is ${engine}.`);
+    }
     io.out(`Again: ${again}`);
   }
   if (result.violation !== null) annotate(io, `lightcone simulate ${protocol.called}`, result.violation.message);

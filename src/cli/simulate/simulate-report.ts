@@ -15,6 +15,7 @@ export interface Searched {
   readonly asked: SeedsAsked;
   readonly seconds: number;
   readonly again: string;
+  readonly engines?: Subject['engines'];
 }
 
 interface Ended extends Searched {
@@ -40,6 +41,10 @@ export function showNotTested(io: Io, notTested: readonly string[] = [], indent 
   for (const line of notTestedLines(notTested)) io.out(wrapped(line, indent, io.width));
 }
 
+export function showEngines(io: Io, engines: Subject['engines'], indent = ''): void {
+  if (engines !== undefined) io.out(wrapped(`databases: ${Object.values(engines).join(', ')}`, indent, io.width));
+}
+
 /** Reports a search without a violation, as text or as JSON. Returns the exit code. */
 export function reportSearched(io: Io, args: Arguments, judged: Judged, searched: Searched): number {
   const isPartial = judged.runs < searched.asked.seeds;
@@ -54,7 +59,7 @@ export function reportSearched(io: Io, args: Arguments, judged: Judged, searched
   return exitCodeOf(result.verdict, interrupted);
 }
 
-function showSearched(io: Io, result: Judged, { asked, seconds, again, interrupted, cutShort }: Ended): void {
+function showSearched(io: Io, result: Judged, { asked, seconds, again, interrupted, cutShort, engines }: Ended): void {
   const { firstSeed } = asked;
   const hours = result.simulatedUs / 3.6e9;
   const simulated =
@@ -75,6 +80,7 @@ function showSearched(io: Io, result: Judged, { asked, seconds, again, interrupt
   if (never.length > 0) io.out(wrapped(`never reached: ${never.join(', ')}`, '        ', io.width));
   for (const [reason, count] of result.stalled)
     io.out(wrapped(`progress was not checked in ${counted(count, 'run')}: ${reason}`, '        ', io.width));
+  showEngines(io, engines, '        ');
   showNotTested(io, result.notTested, '        ');
   if (cutShort) {
     const covered = `${figure(result.runs)} of ${counted(asked.seeds, 'seed')}`;
@@ -112,6 +118,8 @@ export function showFailure(io: Io, subject: Subject, { failure, small, again, s
     `VIOLATION  ${violation?.invariant} at seed ${failure.seed}, step ${figure(violation?.step ?? 0)} (${counted(seeds, 'seed')} tried)`,
   );
   io.out(wrapped(violation?.message ?? '', '  ', io.width));
+  showEngines(io, subject.engines, '  ');
+  if (subject.engines !== undefined) showNotTested(io, subject.notTested, '  ');
   io.out('');
   const { before, after } = small;
   const parts = [
@@ -149,11 +157,12 @@ export function failureJson(failure: Failure, small: SmallFailure, rerun: string
   };
 }
 
-function searchJson(result: Judged, { again: rerun, interrupted, cutShort }: Ended): object {
+function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engines }: Ended): object {
   return {
     verdict: result.verdict,
     reason: result.reason,
     not_tested: result.notTested,
+    engines,
     interrupted,
     stopped_by_default_limit: cutShort,
     seeds: result.runs,

@@ -2,6 +2,9 @@
  * PostgreSQL itself, as PGlite: one instance for all runs of this process, which begins each run as it was at first. It works
  * at once, as part of the process that calls it, so that its clock and its randomness are those of the simulation.
  */
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import { firstState, type Machine } from './first-state.ts';
 import { query, startup } from './messages.ts';
@@ -21,6 +24,16 @@ export interface Engine {
 const [KEY, READY] = [13, 6];
 const PACKAGE = '@electric-sql/pglite';
 
+export function pgliteVersion(): string {
+  try {
+    // The package does not export its package.json.
+    const file = join(createRequire(import.meta.url).resolve(PACKAGE), '..', '..', 'package.json');
+    return (JSON.parse(readFileSync(file, 'utf8')) as { readonly version: string }).version;
+  } catch {
+    return '(not installed)';
+  }
+}
+
 /** PostgreSQL wants to be woken later for its statistics, which nobody reads. */
 function withoutTimers<T>(work: () => T): T {
   const { setTimeout } = globalThis;
@@ -36,7 +49,7 @@ async function make(): Promise<Engine> {
   const { PGlite } = await import('@electric-sql/pglite').catch((error: unknown) => {
     throw new LightconeError(
       'LC_ENVIRONMENT',
-      `the database postgres needs the package ${PACKAGE}: run \`npm install --save-dev ${PACKAGE}\``,
+      `the database postgres needs the real server (see \`npx lightcone doctor\`) or the package ${PACKAGE}: run \`npm install --save-dev ${PACKAGE}\``,
       {
         cause: String(error),
       },

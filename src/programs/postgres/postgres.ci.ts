@@ -30,7 +30,7 @@ describe('services with PostgreSQL', () => {
   const ask = (sql: string, trial: Trial = {}): ReturnType<typeof run> =>
     run('asks.mjs', store(`${connect} try { await pool.query("${sql}"); } catch {}`), {
       ...trial,
-      more: { databases: ['postgres'], env: (_self, _all, { postgres }) => ({ URL: postgres.url }) },
+      more: { databases: ['postgres'], engine: 'stand-in', env: (_self, _all, { postgres }) => ({ URL: postgres.url }) },
     });
 
   // This file needs its own process, so that nothing ran before this test.
@@ -50,7 +50,9 @@ describe('services with PostgreSQL', () => {
     const during = (work: string, ending = ''): string =>
       store(`${connect} const own = await pool.connect();
         try { await own.query('BEGIN'); ${work}; await own.query('COMMIT'); } catch (error) { response.statusCode = 500; } finally { own.release(); } ${ending}`);
-    const trial: Trial = { more: { databases: ['postgres'], env: (_self, _all, { postgres }) => ({ URL: postgres.url }) } };
+    const trial: Trial = {
+      more: { databases: ['postgres'], engine: 'stand-in', env: (_self, _all, { postgres }) => ({ URL: postgres.url }) },
+    };
     const slow = await run('slow.mjs', during('await new Promise((resolve) => setTimeout(resolve, 250))'), trial);
     expect([slow.violation, slow.acknowledged > 5]).toEqual([null, true]);
     expect(slow).toMatchObject({ notTested: [expect.stringContaining('isolation')] });
@@ -89,6 +91,7 @@ describe('orders', () => {
         entry: new URL('../../../examples/orders/server.js', import.meta.url),
         nodes: 1,
         databases: ['postgres'],
+        engine: 'stand-in',
         seeds,
         env: (_self, _all, { postgres }) => ({ DATABASE_URL: postgres.url, ...env }),
       },

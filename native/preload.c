@@ -1,0 +1,318 @@
+/*
+ * Preloaded into an unchanged server. Its processes run one at a time, and give up their turn wherever they would block.
+ * The clock, alarms, signals, randomness and pids are the simulation's. Nothing here knows SQL or the Redis protocol.
+ * Only main threads take turns: the background threads of Redis just free memory and close files.
+ */
+#include "world.h"
+#include "sandbox.h"
+#include <dlfcn.h>
+#include <netdb.h>
+#include <semaphore.h>
+#include <stdarg.h>
+#include <sys/epoll.h>
+#include <sys/resource.h>
+#include <sys/select.h>
+#include <sys/shm.h>
+#include <sys/time.h>
+
+/* The C library's own function of that name. */
+#define REAL(name) ({ static __typeof__(name) *real; real ? real : (real = dlsym(RTLD_NEXT, #name)); })
+
+static World *world;
+static Process *self;
+static __thread int takes_turns;
+static int64_t alarm_us = NEVER;
+
+/* ---- Turns ---- */
+
+static void await_turn(void) {
+  while (!__atomic_exchange_n(&self->has_turn, 0, __ATOMIC_SEQ_CST)) syscall(SYS_futex, &self->has_turn, FUTEX_WAIT, 0, 0, 0, 0);
+}
+
+__attribute__((constructor)) static void join_world(void) {
+  World *shared = mmap(NULL, sizeof *world, PROT_READ | PROT_WRITE, MAP_SHARED, WORLD_FD, 0);
+  if (shared == MAP_FAILED || enter_sandbox() != 0) {
+    perror("cannot join the simulation");
+    _exit(1);
+  }
+  close(WORLD_FD);
+  close(LIBRARY_FD);
+  world = shared;
+  self = world->processes;
+  takes_turns = 1;
+  await_turn();
+}
+
+static sigset_t block_signals(void) {
+  sigset_t all, before;
+  sigfillset(&all);
+  sigprocmask(SIG_SETMASK, &all, &before);
+  return before;
+}
+
+/* Ends the turn and waits for the next, which comes at `until_us` at the latest. Returns whether a signal was delivered. */
+static int yield(int64_t until_us) {
+  sigset_t before = block_signals(), pending;
+  prctl(PR_SET_PDEATHSIG, SIGKILL); /* PostgreSQL asks for another signal, which a waiting process would never handle. */
+  self->wake_us = until_us < alarm_us ? until_us : alarm_us;
+  syscall(SYS_write, TURN_OVER_FD, &(uint64_t){1}, sizeof(uint64_t));
+  await_turn();
+
+  uint64_t signals = self->signals;
+  self->signals = 0;
+  if (world->now_us >= alarm_us) {
+    alarm_us = NEVER;
+    signals |= 1ULL << SIGALRM;
+  }
+  int interrupted = 0;
+  for (int number = 1; number < 64; number++)
+    if (signals >> number & 1) syscall(SYS_kill, self->real_pid, number);
+  sigpending(&pending);
+  for (int number = 1; number < 64; number++) interrupted |= sigismember(&pending, number) == 1 && !sigismember(&before, number);
+  sigprocmask(SIG_SETMASK, &before, NULL);
+  return interrupted;
+}
+
+/* ---- Waiting ---- */
+
+/* Repeats `attempt`, which does not block, once in each turn until it is not 0. A negative timeout never ends. */
+#define RETURN_WHEN_READY(timeout_us, attempt)                                           \
+  for (int64_t span = (timeout_us), end_us = span < 0 ? NEVER : world->now_us + span;;) { \
+    int result = (attempt);                                                              \
+    if (result != 0 || world->now_us >= end_us) return result;                           \
+    if (yield(end_us)) return errno = EINTR, -1;                                         \
+  }
+
+int epoll_wait(int fd, struct epoll_event *events, int count, int ms) {
+  if (!takes_turns) return REAL(epoll_wait)(fd, events, count, ms);
+  RETURN_WHEN_READY(ms * 1000LL, REAL(epoll_wait)(fd, events, count, 0))
+}
+
+int poll(struct pollfd *fds, nfds_t count, int ms) {
+  if (!takes_turns) return REAL(poll)(fds, count, ms);
+  RETURN_WHEN_READY(ms * 1000LL, REAL(poll)(fds, count, 0))
+}
+
+static int select_now(int count, fd_set *sets[3], const fd_set asked[3]) {
+  for (int i = 0; i < 3; i++)
+    if (sets[i]) *sets[i] = asked[i];
+  return REAL(select)(count, sets[0], sets[1], sets[2], &(struct timeval){0});
+}
+
+int select(int count, fd_set *reads, fd_set *writes, fd_set *errors, struct timeval *timeout) {
+  if (!takes_turns) return REAL(select)(count, reads, writes, errors, timeout);
+  fd_set *sets[3] = {reads, writes, errors}, asked[3];
+  for (int i = 0; i < 3; i++)
+    if (sets[i]) asked[i] = *sets[i];
+  RETURN_WHEN_READY(timeout ? timeout->tv_sec * 1000000LL + timeout->tv_usec : -1, select_now(count, sets, asked))
+}
+
+int nanosleep(const struct timespec *duration, struct timespec *left) {
+  if (!takes_turns) return REAL(nanosleep)(duration, left);
+  int64_t end_us = world->now_us + duration->tv_sec * 1000000LL + (duration->tv_nsec + 999) / 1000;
+  while (world->now_us < end_us)
+    if (yield(end_us) && world->now_us < end_us) {
+      if (left) *left = (struct timespec){(end_us - world->now_us) / 1000000, (end_us - world->now_us) % 1000000 * 1000};
+      return errno = EINTR, -1;
+    }
+  return 0;
+}
+
+int usleep(useconds_t us) { return nanosleep(&(struct timespec){us / 1000000, us % 1000000 * 1000}, NULL); }
+
+int sem_wait(sem_t *semaphore) {
+  if (!takes_turns) return REAL(sem_wait)(semaphore);
+  while (sem_trywait(semaphore) != 0) {
+    self->semaphore = semaphore;
+    yield(NEVER);
+  }
+  self->semaphore = NULL;
+  return 0;
+}
+
+int sem_post(sem_t *semaphore) {
+  if (takes_turns) FOR_EACH_PROCESS(p) p->runnable |= p->semaphore == semaphore;
+  return REAL(sem_post)(semaphore);
+}
+
+/* A commit takes 0.2 to 2.2 ms, in which others do not see it yet. That is what lets single statements race. */
+int fdatasync(int fd) {
+  if (!takes_turns || !world->booted) return 0;
+  for (int64_t end_us = world->now_us + 200 + draw(world) % 2000; world->now_us < end_us;) yield(end_us);
+  return 0;
+}
+
+/* The files need not survive the real machine. */
+int fsync(int fd) { return 0; }
+int sync_file_range(int fd, off64_t offset, off64_t length, unsigned flags) { return 0; }
+
+/* ---- Time. No dlsym here: jemalloc reads the clock before the loader is ready. ---- */
+
+int clock_gettime(clockid_t clock, struct timespec *time) {
+  if (!takes_turns) return syscall(SYS_clock_gettime, clock, time);
+  *time = (struct timespec){world->now_us / 1000000, world->now_us % 1000000 * 1000};
+  return 0;
+}
+
+int gettimeofday(struct timeval *time, void *zone) {
+  struct timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  *time = (struct timeval){now.tv_sec, now.tv_nsec / 1000};
+  return 0;
+}
+
+time_t time(time_t *seconds) {
+  struct timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  if (seconds) *seconds = now.tv_sec;
+  return now.tv_sec;
+}
+
+int setitimer(__itimer_which_t which, const struct itimerval *timer, struct itimerval *old) {
+  int64_t us = timer->it_value.tv_sec * 1000000LL + timer->it_value.tv_usec;
+  alarm_us = us > 0 ? world->now_us + us : NEVER;
+  if (old) memset(old, 0, sizeof *old);
+  return 0;
+}
+
+int getrusage(__rusage_who_t who, struct rusage *usage) {
+  memset(usage, 0, sizeof *usage);
+  return 0;
+}
+
+/* ---- Randomness: of the kernel, of OpenSSL (PostgreSQL), and of libuuid (uuid-ossp) ---- */
+
+ssize_t getrandom(void *bytes, size_t length, unsigned flags) {
+  if (!takes_turns) return syscall(SYS_getrandom, bytes, length, flags);
+  for (size_t i = 0; i < length; i++) ((unsigned char *)bytes)[i] = draw(world);
+  return length;
+}
+
+int getentropy(void *bytes, size_t length) { return getrandom(bytes, length, 0) < 0 ? -1 : 0; }
+int RAND_bytes(unsigned char *bytes, int length) { return getrandom(bytes, length, 0) == length; }
+int RAND_status(void) { return 1; }
+int RAND_poll(void) { return 1; }
+
+static int is_random_device(const char *path) { return takes_turns && (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random")); }
+
+static int open_random_device(void) {
+  char bytes[4096];
+  int fd = memfd_create("random", MFD_CLOEXEC);
+  return pwrite(fd, bytes, getrandom(bytes, sizeof bytes, 0), 0) < 0 ? -1 : fd;
+}
+
+int open(const char *path, int flags, ...) {
+  va_list rest;
+  va_start(rest, flags);
+  int mode = va_arg(rest, int); /* The kernel ignores it unless a file is created. */
+  va_end(rest);
+  return is_random_device(path) ? open_random_device() : syscall(SYS_openat, AT_FDCWD, path, flags, mode);
+}
+
+FILE *fopen(const char *path, const char *mode) { return is_random_device(path) ? fdopen(open_random_device(), "r") : REAL(fopen)(path, mode); }
+FILE *fopen64(const char *path, const char *mode) { return fopen(path, mode); }
+
+void uuid_generate_random(unsigned char uuid[16]) {
+  getrandom(uuid, 16, 0);
+  uuid[6] = (uuid[6] & 0x0f) | 0x40;
+  uuid[8] = (uuid[8] & 0x3f) | 0x80;
+}
+
+/* Version 1 (RFC 9562, 5.1): tenths of microseconds since 1582, and a random node. */
+void uuid_generate_time(unsigned char uuid[16]) {
+  static const int shifts[8] = {24, 16, 8, 0, 40, 32, 56, 48};
+  uint64_t stamp = (world->now_us * 10 + 0x01b21dd213814000) | 1ULL << 60;
+  uuid_generate_random(uuid);
+  for (int i = 0; i < 8; i++) uuid[i] = stamp >> shifts[i];
+}
+
+/* ---- Processes ---- */
+
+pid_t getpid(void) { return self ? self->pid : syscall(SYS_getpid); }
+
+pid_t fork(void) {
+  Process *child = world->processes;
+  while (child < world->processes + world->count && child->state != UNUSED) child++;
+  if (child == world->processes + MAX_PROCESSES) return errno = EAGAIN, -1;
+  if (child == world->processes + world->count) world->count++;
+  *child = (Process){.pid = FIRST_PID + ++world->forks, .parent = self - world->processes, .connection = world->accepted, .runnable = 1};
+
+  sigset_t before = block_signals();
+  pid_t parent = self->real_pid, real_pid = REAL(fork)();
+  if (real_pid == 0) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent) _exit(1);
+    self = child;
+    alarm_us = NEVER;
+    await_turn();
+  } else if (real_pid > 0) {
+    child->real_pid = real_pid;
+    child->state = ALIVE;
+  }
+  sigprocmask(SIG_SETMASK, &before, NULL);
+  return real_pid > 0 ? child->pid : real_pid;
+}
+
+/* Reaches only the server's own processes. Each of them is its own process group. */
+int kill(pid_t pid, int number) {
+  if (abs(pid) == self->pid) return syscall(SYS_kill, self->real_pid, number);
+  FOR_EACH_PROCESS(p) {
+    if (p->state == UNUSED || p->pid != abs(pid)) continue;
+    if (number > 0 && number < 64) {
+      p->signals |= 1ULL << number;
+      p->runnable = 1;
+    }
+    return 0;
+  }
+  return errno = ESRCH, -1;
+}
+
+pid_t waitpid(pid_t pid, int *status, int options) {
+  for (;; yield(NEVER)) {
+    int has_children = 0;
+    FOR_EACH_PROCESS(p) {
+      if (p == self || p->state == UNUSED || world->processes + p->parent != self || (pid > 0 && p->pid != pid)) continue;
+      has_children = 1;
+      if (p->state != EXITED) continue;
+      REAL(waitpid)(p->real_pid, status, 0);
+      p->state = UNUSED;
+      return p->pid;
+    }
+    if (!has_children) return errno = ECHILD, -1;
+    if (options & WNOHANG) return 0;
+  }
+}
+
+/* Connections are accepted in the order in which the conductor opened them, so their count identifies them. */
+int accept4(int fd, __SOCKADDR_ARG address, socklen_t *length, int flags) {
+  int accepted = REAL(accept4)(fd, address, length, flags);
+  if (accepted >= 0) world->accepted++;
+  return accepted;
+}
+
+int accept(int fd, __SOCKADDR_ARG address, socklen_t *length) { return accept4(fd, address, length, 0); }
+
+/* A killed PostgreSQL would leave its System V segment behind. This one goes with the last process that uses it. */
+int shmget(key_t key, size_t size, int flags) {
+  int id = REAL(shmget)(IPC_PRIVATE, size, flags);
+  if (id >= 0 && shmat(id, NULL, SHM_RDONLY) != (void *)-1) shmctl(id, IPC_RMID, NULL);
+  return id;
+}
+
+/* ---- The sandbox denies these anyway. Here they also end the run, so that no service can take the error for an answer. ---- */
+
+static int refuse(enum Failure failure) {
+  if (world && world->booted) world->failure = failure;
+  return errno = EPERM, -1;
+}
+
+int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length) { return refuse(CONNECTS_OUT); }
+int socket(int domain, int type, int protocol) { return domain == AF_UNIX ? REAL(socket)(domain, type, protocol) : refuse(CONNECTS_OUT); }
+int execve(const char *path, char *const arguments[], char *const environment[]) { return refuse(STARTS_PROGRAM); }
+int system(const char *command) { return refuse(STARTS_PROGRAM); }
+FILE *popen(const char *command, const char *mode) { return refuse(STARTS_PROGRAM), NULL; }
+
+int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints, struct addrinfo **found) {
+  if (hints && hints->ai_flags & AI_NUMERICHOST) return REAL(getaddrinfo)(host, service, hints, found);
+  return refuse(CONNECTS_OUT), EAI_FAIL;
+}

@@ -1,0 +1,61 @@
+/* The memory that the conductor shares with all processes of one server. Only the process whose turn it is touches it. */
+#define _GNU_SOURCE
+#undef _FORTIFY_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/futex.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+/* Descriptors that a server inherits: this memory, the eventfd that ends a turn, and the preloaded library. */
+enum { WORLD_FD = 200, TURN_OVER_FD, LIBRARY_FD };
+enum { MAX_PROCESSES = 2048 };
+/* Above the largest pid of Linux, so a simulated pid that reaches the kernel names no process. */
+enum { FIRST_PID = 5000000 };
+#define NEVER INT64_MAX
+
+enum State { UNUSED, ALIVE, EXITED };
+/* Why a run cannot go on. The same list is in src/programs/lockstep/conductor.ts. */
+enum Failure { NO_FAILURE, SERVER_ENDED, ENDLESS, CONNECTS_OUT, STARTS_PROGRAM };
+
+typedef struct {
+  enum State state;
+  int has_turn;     /* the futex on which it waits */
+  int real_pid, pid;
+  int parent;       /* an index of `processes` */
+  int connection;   /* the last one that was accepted before it was forked */
+  int runnable;     /* something has happened that it may be waiting for */
+  uint64_t signals; /* sent to it, and delivered in its next turn */
+  void *semaphore;  /* the one that it waits for */
+  int64_t wake_us;
+} Process;
+
+typedef struct {
+  int64_t now_us; /* since 1970 */
+  uint64_t random;
+  int booted, forks, accepted;
+  enum Failure failure;
+  int count; /* the slots of `processes` that were ever used */
+  Process processes[MAX_PROCESSES];
+} World;
+
+#define FOR_EACH_PROCESS(p) for (Process *p = world->processes; p < world->processes + world->count; p++)
+
+/* SplitMix64 (Steele, Lea and Flood, 2014). */
+static inline uint64_t draw(World *world) {
+  uint64_t z = (world->random += 0x9e3779b97f4a7c15);
+  z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;
+  z = (z ^ (z >> 27)) * 0x94d049bb133111eb;
+  return z ^ (z >> 31);
+}

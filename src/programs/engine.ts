@@ -1,0 +1,16 @@
+/** What answers as a program's database: the real server (`lockstep`), or a stand-in (`stand-ins.ts`). */
+import type { Life } from './life.ts';
+
+export interface Engine {
+  readonly isReal: boolean;
+  /** Its name and version, for verdicts. */
+  readonly label: string;
+  /** What it cannot show. */
+  readonly notTested?: string;
+  /** What takes time and has to be there before a run. Rejects with LC_ENVIRONMENT. */
+  prepare?(): Promise<void>;
+  /** What its simulated process does first. `again`: it ran before in this run. */
+  start(life: Life, again: boolean): void;
+  /** Ends its real processes after a run. */
+  stop?(): void;
+}

@@ -1,0 +1,58 @@
+/** The user's cache folder, for what takes seconds to make: the compiled C code, and an empty PostgreSQL cluster. */
+import { createHash } from 'node:crypto';
+import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
+import { isAbsolute, join } from 'node:path';
+
+const UNFINISHED = 'unfinished-';
+const ABANDONED_AFTER_MS = 3_600_000;
+const WRITABLE_BY_OTHERS = 0o022;
+
+/** Programs are run from the cache, so nobody else may be able to write to it. */
+function createPrivateFolder(path: string): string {
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  accessSync(path, constants.W_OK);
+  const { uid, mode } = statSync(path);
+  if (uid !== process.getuid?.() || (mode & WRITABLE_BY_OTHERS) !== 0) throw new Error(`other users can write to ${path}`);
+  return path;
+}
+
+/** Containers often run as a user without a home folder. */
+function cacheFolder(): string {
+  const { XDG_CACHE_HOME: chosen = '' } = process.env;
+  try {
+    return createPrivateFolder(join(isAbsolute(chosen) ? chosen : join(homedir(), '.cache'), 'lightcone', 'lockstep'));
+  } catch {
+    return createPrivateFolder(join(tmpdir(), `lightcone-cache-${process.getuid?.()}`));
+  }
+}
+
+function removeAbandoned(cache: string): void {
+  for (const name of readdirSync(cache).filter((entry) => entry.startsWith(UNFINISHED))) {
+    const changedMs = statSync(join(cache, name), { throwIfNoEntry: false })?.ctimeMs ?? Date.now();
+    if (Date.now() - changedMs > ABANDONED_AFTER_MS) rmSync(join(cache, name), { recursive: true, force: true });
+  }
+}
+
+/**
+ * The folder that `fill` made for these inputs, now or earlier. It appears by one rename, so processes and threads need no lock:
+ * each makes its own, and the first one wins.
+ */
+export function cached(name: string, inputs: readonly (string | Buffer)[], fill: (folder: string) => void): string {
+  const hash = createHash('sha256');
+  for (const input of inputs) hash.update(input).update('\0');
+  const cache = cacheFolder();
+  const folder = join(cache, `${name}-${hash.digest('hex').slice(0, 16)}`);
+  if (existsSync(folder)) return folder;
+  removeAbandoned(cache);
+  const draft = mkdtempSync(join(cache, UNFINISHED));
+  try {
+    fill(draft);
+    renameSync(draft, folder);
+  } catch (error) {
+    if (!existsSync(folder)) throw error;
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
+  return folder;
+}

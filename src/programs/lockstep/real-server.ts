@@ -1,0 +1,119 @@
+/** A real server and its files. One instance serves all runs of a thread, one after the other; each run starts new processes. */
+import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { LightconeError } from '../../core/index.ts';
+import { EPOCH_MS } from '../life.ts';
+import { Conductor, type Order, type Outcome } from './conductor.ts';
+import { restoreFolder } from './folders.ts';
+import { buildNativeCode, type NativeCode } from './native.ts';
+import { findServer, type InstalledServer, type ServerKind } from './servers.ts';
+
+const STUCK_SECONDS = 20;
+const SHUTDOWN_LIMIT_US = 600_000_000;
+
+/** The CPU time that a server may use without any simulated time passing. */
+export function stuckSeconds(): number {
+  const seconds = Number(process.env.LIGHTCONE_STUCK_SECONDS);
+  return seconds > 0 ? seconds : STUCK_SECONDS;
+}
+
+/** Its methods use real files and processes: simulated code calls them through `outside`. */
+export class RealServer {
+  readonly kind: ServerKind;
+  readonly installed: InstalledServer;
+  readonly #native: NativeCode;
+  #conductor: Conductor | null = null;
+  #empty = '';
+  /** The template that the data folder was last made from. */
+  #restoredFrom = '';
+  #snapshots = 0;
+  #isRunning = false;
+  #nowUs = 0;
+
+  /** Throws an Error that says what this machine lacks. */
+  constructor(kind: ServerKind) {
+    if (process.platform !== 'linux') throw new Error(`this needs Linux, not ${process.platform}`);
+    this.kind = kind;
+    this.installed = findServer(kind);
+    this.#native = buildNativeCode();
+  }
+
+  get label(): string {
+    return `${this.kind.title} ${this.installed.version}`;
+  }
+
+  /** Throws LC_ENVIRONMENT. */
+  prepare(): void {
+    if (this.#conductor?.isClosed === false) return;
+    try {
+      this.#conductor = new Conductor(this.#native);
+      this.#empty = this.kind.createEmpty(this.installed.binary, this.#conductor);
+    } catch (error) {
+      this.#conductor?.close();
+      throw this.cannotRun((error as Error).message);
+    }
+  }
+
+  /** Kills the server, and puts back the files of a snapshot, or those of an empty database. */
+  reset(snapshot: string = this.#empty): void {
+    this.stop();
+    if (snapshot !== this.#restoredFrom) rmSync(this.#path('data'), { recursive: true, force: true });
+    this.#restoredFrom = snapshot;
+    restoreFolder(snapshot, this.#path('data'));
+  }
+
+  /** Starts on the files that are there. A server that still runs is killed first, so the new one recovers from a crash. */
+  start(seed: number, nowUs: number): Outcome {
+    this.stop();
+    const { socket, args, lockFiles } = this.kind;
+    for (const name of lockFiles) rmSync(this.#path('data', name), { force: true });
+    const words = [Math.ceil(stuckSeconds() * 1000), this.#path('data'), socket, this.#path('server.log'), this.installed.binary, ...args];
+    return this.carryOut({ kind: 'start', id: seed, data: Buffer.from(`${words.join('\0')}\0`) }, nowUs);
+  }
+
+  /** `nowUs` is simulated time. Throws LC_ENVIRONMENT. */
+  carryOut(order: Order, nowUs: number): Outcome {
+    this.#nowUs = nowUs;
+    this.#isRunning = false;
+    try {
+      const outcome = (this.#conductor as Conductor).carryOut(order, EPOCH_MS * 1000 + nowUs);
+      this.#isRunning = order.kind !== 'stop' && outcome.failure === null;
+      return outcome;
+    } catch (error) {
+      throw this.cannotRun((error as Error).message);
+    }
+  }
+
+  stop(): void {
+    try {
+      if (this.#isRunning) this.carryOut({ kind: 'stop' }, this.#nowUs);
+    } catch {
+      // The server has ended with its conductor.
+    }
+  }
+
+  /** Shuts the server down in order, and returns a copy of its files for `reset`. */
+  snapshot(): string {
+    const limitUs = this.#nowUs + SHUTDOWN_LIMIT_US;
+    let outcome = this.carryOut({ kind: 'signal', id: this.kind.shutdownSignal }, this.#nowUs);
+    while (outcome.wakeInUs !== null && this.#nowUs < limitUs) outcome = this.carryOut({ kind: 'tick' }, this.#nowUs + outcome.wakeInUs);
+    if (outcome.failure?.kind !== 'ended') throw this.cannotRun(`it does not shut down: ${this.lastLogLine()}`);
+    const copy = this.#path(`snapshot-${++this.#snapshots}`);
+    cpSync(this.#path('data'), copy, { recursive: true });
+    return copy;
+  }
+
+  lastLogLine(): string {
+    const lines = readFileSync(this.#path('server.log'), 'utf8').trim().split('\n');
+    return lines.slice(-5).findLast((line) => /FATAL|PANIC/.test(line)) ?? lines.at(-1) ?? '';
+  }
+
+  cannotRun(reason: string): LightconeError {
+    const advice = "run `npx lightcone doctor`, or choose `engine: 'stand-in'`";
+    return new LightconeError('LC_ENVIRONMENT', `${this.label} cannot run in the simulator (${reason}): ${advice}`, { engine: this.label });
+  }
+
+  #path(...names: readonly string[]): string {
+    return join((this.#conductor as Conductor).folder, ...names);
+  }
+}
