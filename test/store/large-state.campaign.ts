@@ -106,13 +106,8 @@ test('a million keys: snapshot and catch-up under load, with no election and no 
     () => late.now.snapshotsReceived > 0 && late.now.appliedIndex >= leader.now.appliedIndex - 50,
   );
   const reports = all.map(({ now }) => now);
-  const figures = reports.map(({ longestPauseMs, rssMb, diskMb, snapshotsWritten }) => ({
-    longestPauseMs,
-    rssMb,
-    diskMb,
-    snapshotsWritten,
-  }));
-  await annotate(`filled in ${filled} s, caught up in ${seconds(sinceMs)} s beside ${puts} puts: ${JSON.stringify(figures)}`);
+  const figures = reports.map((r) => `pause ${r.longestPauseMs} ms, CPU in a turn ${r.longestTurnCpuMs} ms, ${r.rssMb} MB`);
+  await annotate(`filled in ${filled} s, caught up in ${seconds(sinceMs)} s beside ${puts} puts: ${figures.join('; ')}`);
   expect(reports.map((report) => report.term)).toEqual([term, term, term]);
   expect([leader.now.snapshotsSent, late.now.snapshotsReceived]).toEqual([1, 1]);
   expect(await hashOf(late)).toEqual({ ...((await hashOf(leader)) as object), count: keys });

@@ -10,6 +10,8 @@ export interface Report extends MemberStats {
   readonly appliedIndex: number;
   readonly written: number;
   readonly longestPauseMs: number;
+  /** The most CPU time that the main thread used in one turn. Unlike a pause, it does not include waiting for a core. */
+  readonly longestTurnCpuMs: number;
   readonly rssMb: number;
   readonly diskMb: number;
 }
@@ -28,6 +30,14 @@ const server = await StoreServer.start(JSON.parse(process.argv[2] as string) as 
 });
 const pauses = monitorEventLoopDelay({ resolution: 2 });
 pauses.enable();
+let longestTurnCpuMs = 0;
+let cpuMs: number | undefined;
+setInterval(() => {
+  const { user, system } = process.threadCpuUsage();
+  const nowMs = Math.round((user + system) / 1000);
+  longestTurnCpuMs = Math.max(longestTurnCpuMs, nowMs - (cpuMs ?? nowMs));
+  cpuMs = nowMs;
+}, 2);
 let order: Order = { writers: 0, keys: 1 };
 let next = 0;
 let written = 0;
@@ -57,6 +67,7 @@ setInterval(() => {
     term,
     appliedIndex,
     written,
+    longestTurnCpuMs,
     longestPauseMs: Math.round(pauses.max / 1e6),
   } satisfies Report);
 }, 100);
