@@ -51,7 +51,7 @@ export function mayRefuse({ subject, plan }: World): string | null {
   return full ? 'there are fewer sessions than clients' : null;
 }
 
-export function freezeFaults(freeze: LivenessPlan['freeze'], rest: readonly string[], core: readonly string[], atMs: number): Fault[] {
+export function freezeFaults({ freeze, disksOnly }: LivenessPlan, rest: readonly string[], core: readonly string[], atMs: number): Fault[] {
   if (rest.length === 0) return [];
   switch (freeze) {
     case 'nobody':
@@ -59,9 +59,7 @@ export function freezeFaults(freeze: LivenessPlan['freeze'], rest: readonly stri
     case 'kill':
       return rest.map((node) => ({ fault: 'kill', node, atMs }));
     case 'pause':
-      return rest.map((node) => ({ fault: 'pause', node, atMs }));
-    case 'disk':
-      return rest.map((node) => ({ fault: 'disk-full', node, atMs }));
+      return rest.map((node) => ({ fault: disksOnly ? 'disk-full' : 'pause', node, atMs }));
     case 'one-way-in':
       // They speak and are heard, but hear nothing: the core must not let them disturb it.
       return [{ fault: 'partition', shape: 'one-way', from: [...core], to: [...rest], atMs }];

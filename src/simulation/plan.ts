@@ -88,8 +88,10 @@ export interface LivenessPlan {
    * too short, one client continues alone for as long again, plus the time that all earlier requests may take.
    */
   readonly boundMs: number;
-  /** What happens to the servers outside the core. `disk`: they run and answer, but their disks hang. */
-  readonly freeze: 'nobody' | 'kill' | 'pause' | 'one-way-in' | 'one-way-out' | 'cut' | 'disk';
+  /** What happens to the servers outside the core. */
+  readonly freeze: 'nobody' | 'kill' | 'pause' | 'one-way-in' | 'one-way-out' | 'cut';
+  /** With `pause`: only their disks pause. The servers run and answer. */
+  readonly disksOnly?: boolean;
 }
 
 export interface Plan {

@@ -95,7 +95,7 @@ const disksHang: Situation = (random, plan, { subject, kinds, timeoutMs }) => {
     forMs: 8 * timeoutMs,
   };
   const faults = [...plan.faults, hang].sort((a, b) => a.atMs - b.atMs);
-  return { ...plan, faults, liveness: { ...plan.liveness, freeze: 'disk', restart: false } };
+  return { ...plan, faults, liveness: { ...plan.liveness, freeze: 'pause', disksOnly: true, restart: false } };
 };
 
 /** Heartbeats overtake a snapshot that is under way for a long time. */
