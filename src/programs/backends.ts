@@ -1,9 +1,11 @@
 /** The databases of one program, each with its engine. */
+import type { LightconeError } from '../core/index.ts';
 import type { Settings, Subject } from '../simulation/index.ts';
 import { chooseEngine, type DatabaseName, needEngines } from './databases.ts';
-import type { CheckedService } from './definition.ts';
-import type { Engine } from './engine.ts';
-import type { Life } from './life.ts';
+import type { CheckedService, DatabaseAddresses } from './definition.ts';
+import type { Engine, Snapshot } from './engine.ts';
+import { type Life, stopRun } from './life.ts';
+import type { Setup } from './setup.ts';
 
 export interface Backends {
   readonly ofSubject: Pick<Subject, 'backends' | 'engines' | 'notTested'>;
@@ -13,6 +15,31 @@ export interface Backends {
   start(name: DatabaseName, life: Life, again: boolean): void;
 }
 
+export interface PendingSetup {
+  readonly program: CheckedService;
+  readonly setup: Setup<DatabaseAddresses>;
+  readonly engines: ReadonlyMap<DatabaseName, Engine>;
+  result: ReadonlyMap<DatabaseName, Snapshot> | LightconeError | null;
+}
+
+/** By the setup itself, because a program may get a new subject for each seed. */
+const setups = new WeakMap<Setup<DatabaseAddresses>, PendingSetup>();
+const pendingSetups: PendingSetup[] = [];
+
+/** Those that have to run before the next simulation. */
+export const takePendingSetups = (): readonly PendingSetup[] => pendingSetups.splice(0);
+
+function scheduleSetup(program: CheckedService, engines: ReadonlyMap<DatabaseName, Engine>): PendingSetup | undefined {
+  const { checkedSetup: setup } = program;
+  if (setup === undefined) return undefined;
+  if (!setups.has(setup)) {
+    const pending = { program, setup, engines, result: null };
+    setups.set(setup, pending);
+    pendingSetups.push(pending);
+  }
+  return setups.get(setup);
+}
+
 const labelsOf = (engines: readonly (readonly [DatabaseName, Engine])[]): { readonly [name: string]: string } =>
   Object.fromEntries(engines.map(([name, { label }]) => [name, label]));
 
@@ -20,6 +47,7 @@ const labelsOf = (engines: readonly (readonly [DatabaseName, Engine])[]): { read
 export function backendsOf(program: CheckedService): Backends {
   const engines = new Map(program.databases.map((name) => [name, chooseEngine(name, program.engine)]));
   needEngines(engines.values());
+  const setup = scheduleSetup(program, engines);
   return {
     ofSubject: {
       backends: program.databases,
@@ -27,6 +55,10 @@ export function backendsOf(program: CheckedService): Backends {
       ...(engines.size === 0 ? {} : { engines: labelsOf([...engines]) }),
     },
     settings: labelsOf([...engines].filter(([, { isReal }]) => isReal)),
-    start: (name, life, again) => engines.get(name)?.start(life, again),
+    start(name, life, again) {
+      const result = setup?.result;
+      if (result instanceof Error) stopRun(result);
+      else engines.get(name)?.start(life, again, result?.get(name));
+    },
   };
 }

@@ -3,6 +3,7 @@ import { LightconeError } from '../core/index.ts';
 import type { Plan } from '../simulation/index.ts';
 import type { Engine } from './engine.ts';
 import { realEngine } from './lockstep/engine.ts';
+import { RealServer } from './lockstep/real-server.ts';
 import { postgresServer, redisServer, type ServerKind } from './lockstep/servers.ts';
 import { postgresStandIn, redisStandIn } from './stand-ins.ts';
 
@@ -64,17 +65,22 @@ export const enginesOfPlan = ({ backends = [], settings }: Plan): EngineChoice =
 
 export interface EngineDiagnosis {
   readonly database: DatabaseName;
-  /** The engine that a simulation gets by default. */
+  /** The real server if it can run, or else its stand-in. */
   readonly engine: string;
   /** Why the real server cannot run; null if it can. */
   readonly lacks: string | null;
 }
 
-/** For `doctor`. Compiles the C code if that has not been done. */
+/** For `doctor`. Compiles the C code if that has not been done, and starts the server once. */
 export function diagnoseEngine(database: DatabaseName): EngineDiagnosis {
   const { server, standIn } = databases[database];
-  const real = realEngine(server);
-  return real instanceof Error ? { database, engine: standIn.label, lacks: real.message } : { database, engine: real.label, lacks: null };
+  try {
+    const real = new RealServer(server);
+    real.tryOut();
+    return { database, engine: real.label, lacks: null };
+  } catch (error) {
+    return { database, engine: standIn.label, lacks: (error as Error).message };
+  }
 }
 
 const needed = new Set<Engine>();

@@ -5,6 +5,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../core/index.ts';
 import type { FaultKind } from '../scenario/index.ts';
 import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from './databases.ts';
+import { checkedSetup, type Setup } from './setup.ts';
 
 /** Where a node of the program is reached by the others and by clients. */
 export interface NodeAddress {
@@ -36,6 +37,11 @@ export interface ServiceDefinition {
    * `LIGHTCONE_ENGINE`, or else the real server where it can run.
    */
   readonly engine?: EngineChoice;
+  /**
+   * Prepares the databases once; every run starts from the result. A `.sql` file, a folder of them, a script that gets the
+   * environment of the first node, or a function. A text is a path, like `entry`.
+   */
+  readonly setup?: string | URL | ((databases: DatabaseAddresses) => unknown);
   /**
    * Environment variables in addition to `PORT` (the port to listen on), `HOSTNAME` and `DATA_DIR` (the node's `folder`). A
    * function receives the addresses of this node, of all nodes, and of the databases.
@@ -85,6 +91,7 @@ export interface CheckedService extends ServiceDefinition {
   readonly entry: URL;
   readonly nodes: number;
   readonly databases: readonly DatabaseName[];
+  readonly checkedSetup?: Setup<DatabaseAddresses> | undefined;
 }
 
 export interface CheckedProgram extends ProgramDefinition, CheckedService {
@@ -100,7 +107,7 @@ export const isProgram = (value: unknown): boolean => typeof value === 'object' 
 
 type Given = { readonly [field: string]: unknown };
 
-const ofService = ['name', 'entry', 'nodes', 'databases', 'engine', 'env'];
+const ofService = ['name', 'entry', 'nodes', 'databases', 'engine', 'setup', 'env'];
 const ofProgram = [...ofService, 'faults', 'model', 'write', 'read'];
 const MOST_NODES = 15;
 
@@ -130,7 +137,8 @@ export function checkedService(given: Given, source: string, base: URL, known = 
   if (url.protocol !== 'file:' || !existsSync(url))
     throw new LightconeError('LC_FILE', `${source}: \`entry\` ${String(entry)} cannot be read: there is no such file`, { source });
   const service = given as unknown as ServiceDefinition;
-  return { ...service, name: name ?? basename(fileURLToPath(url)), entry: url, nodes: nodes as number, databases };
+  const setup = given.setup === undefined ? {} : { checkedSetup: checkedSetup<DatabaseAddresses>(given.setup, databases, source, base) };
+  return { ...service, ...setup, name: name ?? basename(fileURLToPath(url)), entry: url, nodes: nodes as number, databases };
 }
 
 const folderOf = (base: URL): string => fileURLToPath(new URL('.', base));

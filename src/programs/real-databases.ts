@@ -1,13 +1,19 @@
 /** The databases of a program on real processes: the servers that the simulated ones stand for. */
+import { execFile } from 'node:child_process';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { LightconeError } from '../core/index.ts';
 import { type Requirement, type StartContext, systemNamed } from '../systems/index.ts';
 import { type DatabaseName, databases } from './databases.ts';
-import type { DatabaseAddresses } from './definition.ts';
+import type { CheckedService, DatabaseAddresses } from './definition.ts';
 import { HOST, listens } from './listening.ts';
+import { runSqlFiles } from './setup.ts';
 
 /** How long a database has to start. */
 const START_MS = 10_000;
+const SETUP_MS = 600_000;
 
 interface RealDatabase {
   readonly requires: readonly Requirement[];
@@ -49,4 +55,26 @@ export async function startDatabases(names: readonly DatabaseName[], context: St
     started[name] = { name, host, port, url: databases[name].url(host, port) };
   }
   return started as DatabaseAddresses;
+}
+
+/** Runs the `setup` of a program, if it has one. A script gets `env`. Throws LC_FILE. */
+export async function setUpDatabases(
+  { name, checkedSetup: setup }: CheckedService,
+  addresses: DatabaseAddresses,
+  env: { readonly [name: string]: string },
+  { directory, signal }: StartContext,
+): Promise<void> {
+  try {
+    if (setup?.kind === 'function') await setup.run(addresses);
+    else if (setup?.kind === 'sql') await runSqlFiles(setup.files, addresses.postgres.url, (await import('pg')).Client);
+    else if (setup?.kind === 'module') {
+      const options = { cwd: directory, env: { ...process.env, ...env }, signal, timeout: SETUP_MS, maxBuffer: Number.POSITIVE_INFINITY };
+      await promisify(execFile)(process.execPath, [fileURLToPath(setup.url)], options);
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    const lines = (error instanceof Error ? error.message : String(error)).split('\n');
+    const reason = lines.find((line) => /^\w*error\b/i.test(line)) ?? lines[0];
+    throw new LightconeError('LC_FILE', `the \`setup\` of ${name} failed: ${reason}`, {}, error);
+  }
 }

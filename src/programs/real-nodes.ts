@@ -20,7 +20,7 @@ import type {
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from './definition.ts';
 import { accepts, HOST, listens } from './listening.ts';
 import { carriedOut, noteRequests } from './operation.ts';
-import { realDatabases, startDatabases } from './real-databases.ts';
+import { realDatabases, setUpDatabases, startDatabases } from './real-databases.ts';
 
 const STOP_MS = 1000;
 /** How long a client waits for an answer, unless a scenario says otherwise. */
@@ -124,6 +124,7 @@ async function startProgram(program: CheckedProgram, context: StartContext): Pro
     places.set(name, { port, address, logFile: join(directory, name, 'service.log') });
   }
   const running = new RealNodes(program, context, places, await startDatabases(program.databases, context));
+  await running.setUp(nodes[0] as string);
   await Promise.all(nodes.map((node) => running.startNode(node)));
   return running;
 }
@@ -149,18 +150,27 @@ class RealNodes implements RunningSystem {
     return this.#places.get(node) as Place;
   }
 
-  async startNode(node: string): Promise<void> {
-    const { port, address, logFile } = this.#place(node);
-    const { env, entry } = this.#program;
+  #environmentOf(node: string): { readonly [name: string]: string } {
+    const { port, address } = this.#place(node);
+    const { env } = this.#program;
     const all = [...this.#places.values()].map((place) => place.address);
     const own = typeof env === 'function' ? synchronous(env(address, all, this.#databases), '`env` of a program') : env;
+    return { HOSTNAME: node, PORT: String(port), DATA_DIR: address.folder, ...own };
+  }
+
+  setUp(node: string): Promise<void> {
+    return setUpDatabases(this.#program, this.#databases, this.#environmentOf(node), this.#context);
+  }
+
+  async startNode(node: string): Promise<void> {
+    const { address, logFile } = this.#place(node);
     await mkdir(address.folder, { recursive: true });
     await this.#context.processes.spawn({
       owner: node,
       command: process.execPath,
-      args: [fileURLToPath(entry)],
+      args: [fileURLToPath(this.#program.entry)],
       cwd: address.folder,
-      env: { HOSTNAME: node, PORT: String(port), DATA_DIR: address.folder, ...own },
+      env: this.#environmentOf(node),
       logFile,
     });
   }

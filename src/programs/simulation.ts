@@ -22,6 +22,7 @@ import { undoingPatches } from './patches.ts';
 import { simulateProcess } from './process.ts';
 import { simulateRandomness } from './randomness.ts';
 import { refuseTheRest, watched } from './refusals.ts';
+import { runPendingSetups } from './setup-run.ts';
 import { simulateSqlite } from './sqlite/simulate-sqlite.ts';
 import { simulateStackTraces } from './stack-traces.ts';
 import { programSubject } from './subject.ts';
@@ -124,7 +125,11 @@ export async function inTurn<T>(work: () => T): Promise<T> {
     setImmediate(() => {
       try {
         takeRefusal();
-        const result = undoingPatches(() => watched(() => listening(() => inOwnTimeZone(work))));
+        const afterSetups = (): T => {
+          runPendingSetups();
+          return work();
+        };
+        const result = undoingPatches(() => watched(() => listening(() => inOwnTimeZone(afterSetups))));
         const why = takeRefusal();
         if (why !== null) throw why;
         resolve(result);

@@ -36,9 +36,10 @@ export const postgresStandIn: Engine = {
   },
   notTested: 'isolation and locks of PostgreSQL, because PGlite runs one transaction at a time',
   prepare: prepareEngine,
-  start(_life, again) {
+  snapshot: () => readyEngine().snapshot(),
+  start(_life, again, snapshot) {
     const engine = readyEngine();
-    if (!again) engine.restore();
+    if (!again) (snapshot ?? engine.restore)();
     createPostgres(engine, refuses('PostgreSQL')).listen(POSTGRES_PORT);
   },
 };

@@ -23,7 +23,7 @@ const TIMEOUT_MS = 500;
 const OPERATIONS = 100;
 
 /** By the loader of Node.js itself, also where a test runner has its own `import`. */
-function load(url: string): Promise<unknown> {
+export function load(url: string): Promise<unknown> {
   const importModuleDynamically = vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER;
   return vm.compileFunction('return import(url)', ['url'], { importModuleDynamically })(url);
 }
@@ -59,11 +59,20 @@ function addressOf(name: string): DatabaseAddresses[DatabaseName] {
 
 export const urlOf = (name: string): string => addressOf(name).url;
 
-const databaseAddresses = Object.fromEntries(databaseNames.map((name) => [name, addressOf(name)])) as DatabaseAddresses;
+export const databaseAddresses = Object.fromEntries(databaseNames.map((name) => [name, addressOf(name)])) as DatabaseAddresses;
 
 /** Nodes by their names: the services, and behind them the databases. */
 export const namesOf = (services: number, backends: readonly string[] = []): ReadonlyMap<string, NodeId> =>
   new Map([...Array.from({ length: services }, (_, i) => `n${i + 1}`), ...backends].map((name, i) => [name, i + 1]));
+
+/** The environment of one of `services` instances. */
+export function environmentOf(program: CheckedService, id: NodeId, services: number): { readonly [name: string]: string } {
+  const all = [...namesOf(services).keys()].map((name) => ({ ...addressOf(name), folder: DATA_FOLDER }));
+  const self = all[id - 1] as NodeAddress;
+  const env =
+    typeof program.env === 'function' ? synchronous(program.env(self, all, databaseAddresses), '`env` of a program') : program.env;
+  return { HOSTNAME: self.name, PORT: String(PORT), DATA_DIR: self.folder, ...env };
+}
 
 /** The nodes alone, without clients. */
 export function serviceSubject(program: CheckedService): Subject {
@@ -116,12 +125,7 @@ export function serviceSubject(program: CheckedService): Subject {
         const start = (life: Life): void => backends.start(database, life, again(id));
         return new NodeOfProgram({ id, name: database, env: { HOSTNAME: database }, names, start });
       }
-      const all = [...names.keys()].slice(0, services).map((name) => ({ ...addressOf(name), folder: DATA_FOLDER }));
-      const self = all[id - 1] as NodeAddress;
-      const env =
-        typeof program.env === 'function' ? synchronous(program.env(self, all, databaseAddresses), '`env` of a program') : program.env;
-      const own = { HOSTNAME: self.name, PORT: String(PORT), DATA_DIR: self.folder, ...env };
-      return new NodeOfProgram({ id, name: self.name, env: own, names, start: (life) => begin(life, id) });
+      return new NodeOfProgram({ id, name: `n${id}`, env: environmentOf(program, id, services), names, start: (life) => begin(life, id) });
     },
     client: () => null,
   };

@@ -1,9 +1,10 @@
 /**
- * `lightcone doctor` lists the systems that can be tested on this machine, the faults that are not possible, and the
- * commands that install what is missing.
+ * `lightcone doctor` lists the systems that can be tested on this machine, the faults that are not possible, the
+ * databases that simulated services get, and the commands that install what is missing.
  */
 import { exitCodes } from '../../core/index.ts';
 import { faultTools } from '../../nemesis/index.ts';
+import { databaseNames, diagnoseEngine, type EngineDiagnosis } from '../../programs/index.ts';
 import { doctor, systems } from '../../systems/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { suggestion, usageError } from '../shell/arguments.ts';
@@ -19,6 +20,15 @@ export const doctorVerb: Verb = {
   run: async (args, io) => diagnose(args, io),
 };
 
+function showEngines(io: Io, engines: readonly EngineDiagnosis[]): void {
+  if (engines.length > 0) io.out('Databases of simulated services:');
+  const width = Math.max(...databaseNames.map((name) => name.length)) + 2;
+  for (const { database, engine, lacks } of engines) {
+    const what = lacks === null ? `the real server, ${engine}` : `only ${engine}; the real server cannot run: ${lacks}`;
+    io.out(`  ${database.padEnd(width)}${wrapped(what, ' '.repeat(width + 2), io.width).trimStart()}`);
+  }
+}
+
 function diagnose(args: Arguments, io: Io): number {
   const [only] = args.positionals;
   if (only !== undefined && !Object.hasOwn(systems, only))
@@ -28,9 +38,14 @@ function diagnose(args: Arguments, io: Io): number {
   const packages = [...new Set(missing.map((requirement) => requirement.package))];
   const install = packages.length === 0 ? null : `apt-get install -y --no-install-recommends ${packages.join(' ')}`;
   const faults = faultTools();
+  const engines = databaseNames.filter((name) => only === undefined || name === only).map(diagnoseEngine);
   if (args.has('json'))
     io.out(
-      JSON.stringify({ node: process.version, platform: `${process.platform}-${process.arch}`, systems: found, install, faults }, null, 2),
+      JSON.stringify(
+        { node: process.version, platform: `${process.platform}-${process.arch}`, systems: found, install, faults, engines },
+        null,
+        2,
+      ),
     );
   else {
     const width = Math.max(...found.map(({ system }) => system.length)) + 2;
@@ -48,6 +63,7 @@ function diagnose(args: Arguments, io: Io): number {
     else io.out('Not possible on this machine:');
     const wide = Math.max(...names.map((name) => name.length)) + 2;
     for (const { fault, lacks } of cannot) io.out(`  ${fault.padEnd(wide)}${lacks}`);
+    showEngines(io, engines);
     if (install !== null)
       io.out(`To install what is missing (Debian, Ubuntu): ${install}\nSome of these packages start a server: stop and disable it.`);
   }

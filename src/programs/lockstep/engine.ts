@@ -12,7 +12,11 @@ function createEngine(kind: ServerKind): Engine {
     isReal: true,
     label: server.label,
     prepare: async () => server.prepare(),
-    start: (life, again) => new ServerNode(server, life).start(() => again || server.reset()),
+    start: (life, again, snapshot = () => server.reset()) => new ServerNode(server, life).start(() => again || snapshot()),
+    snapshot() {
+      const files = server.shutDown();
+      return () => server.reset(files);
+    },
     stop: () => server.stop(),
   };
 }

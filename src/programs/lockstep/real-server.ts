@@ -1,10 +1,10 @@
 /** A real server and its files. One instance serves all runs of a thread, one after the other; each run starts new processes. */
-import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import { EPOCH_MS } from '../life.ts';
 import { Conductor, type Order, type Outcome } from './conductor.ts';
-import { restoreFolder } from './folders.ts';
+import { captureFolder, type FileTree, NO_FILES, restoreFolder } from './folders.ts';
 import { buildNativeCode, type NativeCode } from './native.ts';
 import { findServer, type InstalledServer, type ServerKind } from './servers.ts';
 
@@ -23,10 +23,8 @@ export class RealServer {
   readonly installed: InstalledServer;
   readonly #native: NativeCode;
   #conductor: Conductor | null = null;
-  #empty = '';
-  /** The template that the data folder was last made from. */
-  #restoredFrom = '';
-  #snapshots = 0;
+  #empty = NO_FILES;
+  #restoredFrom = NO_FILES;
   #isRunning = false;
   #nowUs = 0;
 
@@ -54,12 +52,14 @@ export class RealServer {
     }
   }
 
-  /** Kills the server, and puts back the files of a snapshot, or those of an empty database. */
-  reset(snapshot: string = this.#empty): void {
+  /** Kills the server, and replaces its files. The default is an empty database. */
+  reset(files: FileTree = this.#empty): void {
     this.stop();
-    if (snapshot !== this.#restoredFrom) rmSync(this.#path('data'), { recursive: true, force: true });
-    this.#restoredFrom = snapshot;
-    restoreFolder(snapshot, this.#path('data'));
+    const origin = this.#restoredFrom;
+    // In case that it fails half way.
+    this.#restoredFrom = NO_FILES;
+    restoreFolder(this.#path('data'), files, origin);
+    this.#restoredFrom = files;
   }
 
   /** Starts on the files that are there. A server that still runs is killed first, so the new one recovers from a crash. */
@@ -92,15 +92,26 @@ export class RealServer {
     }
   }
 
-  /** Shuts the server down in order, and returns a copy of its files for `reset`. */
-  snapshot(): string {
+  /** Shuts the server down in order, and returns its files for `reset`. */
+  shutDown(): FileTree {
     const limitUs = this.#nowUs + SHUTDOWN_LIMIT_US;
     let outcome = this.carryOut({ kind: 'signal', id: this.kind.shutdownSignal }, this.#nowUs);
     while (outcome.wakeInUs !== null && this.#nowUs < limitUs) outcome = this.carryOut({ kind: 'tick' }, this.#nowUs + outcome.wakeInUs);
     if (outcome.failure?.kind !== 'ended') throw this.cannotRun(`it does not shut down: ${this.lastLogLine()}`);
-    const copy = this.#path(`snapshot-${++this.#snapshots}`);
-    cpSync(this.#path('data'), copy, { recursive: true });
-    return copy;
+    return captureFolder(this.#path('data'), this.#restoredFrom);
+  }
+
+  /** Starts the server once, and leaves nothing behind. Throws an Error that says why it does not start. */
+  tryOut(): void {
+    try {
+      this.prepare();
+      this.reset();
+      if (this.start(1, 0).failure !== null) throw new Error(`it does not start: ${this.lastLogLine()}`);
+    } catch (error) {
+      throw error instanceof LightconeError ? new Error(String(error.data.reason)) : error;
+    } finally {
+      this.#conductor?.close();
+    }
   }
 
   lastLogLine(): string {
@@ -110,7 +121,10 @@ export class RealServer {
 
   cannotRun(reason: string): LightconeError {
     const advice = "run `npx lightcone doctor`, or choose `engine: 'stand-in'`";
-    return new LightconeError('LC_ENVIRONMENT', `${this.label} cannot run in the simulator (${reason}): ${advice}`, { engine: this.label });
+    return new LightconeError('LC_ENVIRONMENT', `${this.label} cannot run in the simulator (${reason}): ${advice}`, {
+      engine: this.label,
+      reason,
+    });
   }
 
   #path(...names: readonly string[]): string {

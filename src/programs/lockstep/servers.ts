@@ -1,5 +1,5 @@
 /** How PostgreSQL and Redis are found, created and started. Their settings are the defaults, except where a comment says why not. */
-import { cpSync, mkdirSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { cpSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { findBinary, type Requirement } from '../../systems/index.ts';
@@ -7,7 +7,7 @@ import { POSTGRES_PORT, postgresInWords } from '../postgres/in-words.ts';
 import { REDIS_PORT, redisInWords } from '../redis/in-words.ts';
 import { cached } from './cache.ts';
 import type { Conductor } from './conductor.ts';
-import { createServerFolder, isRoot, NOBODY } from './folders.ts';
+import { createServerFolder, type FileTree, isRoot, listFolder, NO_FILES, NOBODY } from './folders.ts';
 import { runTool } from './native.ts';
 import { InfoFilter } from './redis-info.ts';
 
@@ -28,8 +28,8 @@ export interface ServerKind {
   /** When the server probes an idle connection. */
   readonly keepAliveMs: number;
   readonly shutdownSignal: number;
-  /** Returns a folder with the files of an empty database. */
-  createEmpty(binary: string, conductor: Conductor): string;
+  /** Returns the files of an empty database. */
+  createEmpty(binary: string, conductor: Conductor): FileTree;
   describeRequest(data: Buffer): string;
   createFilter?(): Pick<InfoFilter, 'request' | 'reply'>;
 }
@@ -107,7 +107,7 @@ export const postgresServer: ServerKind = {
   lockFiles: ['postmaster.pid', `.s.PGSQL.${POSTGRES_PORT}.lock`],
   keepAliveMs: 7_200_000,
   shutdownSignal: constants.signals.SIGINT,
-  createEmpty: createCluster,
+  createEmpty: (binary, conductor) => listFolder(createCluster(binary, conductor)),
   describeRequest: (data) => postgresInWords(data, true),
 };
 
@@ -127,11 +127,7 @@ export const redisServer: ServerKind = {
   lockFiles: [],
   keepAliveMs: 300_000,
   shutdownSignal: constants.signals.SIGTERM,
-  createEmpty(_binary, conductor) {
-    const folder = join(conductor.folder, 'empty');
-    mkdirSync(folder);
-    return folder;
-  },
+  createEmpty: () => NO_FILES,
   describeRequest: (data) => redisInWords(data.toString('latin1')),
   createFilter: () => new InfoFilter(),
 };

@@ -18,6 +18,8 @@ export interface Engine {
   readonly idle: boolean;
   /** Forgets all that happened since it was made. */
   restore(): void;
+  /** Returns what forgets all that happens from now on. */
+  snapshot(): () => void;
 }
 
 /** The last messages of a greeting, in bytes: a random key, which clients can do without, and that it is ready. */
@@ -69,17 +71,22 @@ async function make(): Promise<Engine> {
   const greeting = execute(startup('postgres'));
   // It reads what each query reads. It may draw nothing at random: that would differ between two processes.
   execute(query('SELECT now()'));
-  const restore = firstState(postgres.Module as unknown as Machine);
+  const snapshot = (): (() => void) => {
+    if (status !== 'I') execute(query('ROLLBACK'));
+    const restore = firstState(postgres.Module as unknown as Machine);
+    return () => {
+      restore();
+      status = 'I';
+    };
+  };
   return {
     execute,
     welcome: Buffer.concat([greeting.subarray(0, -KEY - READY), greeting.subarray(-READY)]),
     get idle() {
       return status === 'I';
     },
-    restore() {
-      restore();
-      status = 'I';
-    },
+    restore: snapshot(),
+    snapshot,
   };
 }
 

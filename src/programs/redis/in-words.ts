@@ -2,6 +2,14 @@
 
 export const REDIS_PORT = 6379;
 
+/** A script or a large value must leave room for the arguments behind it. */
+const LONGEST_WORD = 40;
+
+function shortened(word: string): string {
+  const line = word.replace(/\s+/g, ' ');
+  return line.length > LONGEST_WORD ? `${line.slice(0, LONGEST_WORD - 3)}...` : line;
+}
+
 export function redisInWords(bytes: string): string {
   const words: string[] = [];
   for (let at = 0; at < bytes.length; ) {
@@ -9,11 +17,12 @@ export function redisInWords(bytes: string): string {
     if (end < 0) return [...words, bytes.slice(at)].join(' ');
     const [mark, rest] = [bytes.charAt(at), bytes.slice(at + 1, end)];
     at = end + 2;
-    if (mark === '_' || rest === '-1') words.push('nil');
-    else if (mark === '$') {
-      words.push(bytes.slice(at, at + Number(rest)));
+    if (mark === '_' || ('$*'.includes(mark) && rest === '-1')) words.push('nil');
+    else if ('$=!'.includes(mark) && /^\d+$/.test(rest)) {
+      words.push(shortened(bytes.slice(at, at + Number(rest))));
       at += Number(rest) + 2;
-    } else if ('+-:,'.includes(mark)) words.push(rest);
+    } else if ('*%~'.includes(mark) && rest === '0') words.push('(empty)');
+    else if ('+-:,#('.includes(mark)) words.push(rest);
   }
   return words.join(' ');
 }

@@ -1,0 +1,71 @@
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { createFolder } from '../testing.ts';
+import { connectRedis, withServer } from './testing.ts';
+
+afterAll(createFolder());
+afterEach(() => void vi.unstubAllEnvs());
+
+describe('the real Redis in the simulator', () => {
+  it('blocks, expires and numbers stream entries in simulated time', async () => {
+    const seen = await withServer('redis', async (sim) => {
+      const [reader, writer] = [connectRedis(), connectRedis()];
+      await writer.set('lock', 1, 'PX', 20_000);
+      const read = reader.xread('BLOCK', 0, 'STREAMS', 'events', '$');
+      await sim.sleep(15_000);
+      const id = await writer.eval("return redis.call('xadd', KEYS[1], '*', 'lock', redis.call('get', 'lock'))", 1, 'events');
+      const entries = (await read)?.[0]?.[1];
+      return { id, entries, popped: await reader.blpop('nothing', 10), lock: await writer.get('lock') };
+    });
+    expect(seen).toEqual({
+      id: expect.stringMatching(/^1893456015\d{3}-0$/),
+      entries: [[seen.id, ['lock', '1']]],
+      popped: null,
+      lock: null,
+    });
+  });
+
+  it('keeps its writes when it is killed, and begins the next seed empty', async () => {
+    const scenario: Parameters<typeof withServer>[1] = async (sim) => {
+      await connectRedis().incr('n');
+      sim.kill('redis');
+      await sim.sleep(100);
+      sim.start('redis');
+      return connectRedis().get('n');
+    };
+    expect(await withServer('redis', scenario, { seeds: 2 })).toBe('1');
+  });
+
+  it('repeats random members and INFO', async () => {
+    const scenario = async (): Promise<unknown[]> => {
+      const client = connectRedis();
+      await client.sadd('s', ...Array.from({ length: 200 }, (_, i) => `m${i}`));
+      return [await client.spop('s', 5), await client.smembers('s'), await client.info('everything')];
+    };
+    const [first, other, again] = [
+      await withServer('redis', scenario),
+      await withServer('redis', scenario, { seed: 2 }),
+      await withServer('redis', scenario),
+    ];
+    expect(again).toEqual(first);
+    expect(other[0]).not.toEqual(first[0]);
+    expect(first[2]).toMatch(/redis_version:\d.*used_memory_rss:0\r.*db0:keys=1,/s);
+  });
+
+  it('reads a long pipeline to its end, and answers a client that has closed its side', async () => {
+    const value = 'x'.repeat(1_000_000);
+    const answers = await withServer('redis', () =>
+      text(connect(6379, 'redis').end(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${value.length}\r\n${value}\r\nSTRLEN k\r\n`)),
+    );
+    expect(answers).toBe('+OK\r\n:1000000\r\n');
+  });
+
+  it('gives up on an endless script', async () => {
+    vi.stubEnv('LIGHTCONE_STUCK_SECONDS', '0.3');
+    await expect(withServer('redis', () => connectRedis().eval('while true do end', 0))).rejects.toMatchObject({
+      code: 'LC_STUCK',
+      message: expect.stringMatching(/^Redis \S+ does not finish a request.*while true do end/),
+    });
+  });
+});
