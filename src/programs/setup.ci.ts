@@ -1,11 +1,14 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { Redis } from 'ioredis';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import { connectPostgres, connectRedis, selectOne, withServer } from './lockstep/testing.ts';
+import { connectPostgres, selectOne, withServer } from './lockstep/testing.ts';
 import type { SimulateProgramOptions } from './simulate-program.ts';
 import { createFolder, folder } from './testing.ts';
 
 afterAll(createFolder());
 vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+
+const connectRedis = (): Redis => new Redis('redis://redis:6379').on('error', () => undefined);
 
 function file(name: string, text: string): URL {
   const url = new URL(name, folder);

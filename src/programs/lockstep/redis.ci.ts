@@ -1,11 +1,14 @@
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { Redis } from 'ioredis';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { createFolder } from '../testing.ts';
-import { connectRedis, withServer } from './testing.ts';
+import { withServer } from './testing.ts';
 
 afterAll(createFolder());
 afterEach(() => void vi.unstubAllEnvs());
+
+const connectRedis = (): Redis => new Redis('redis://redis:6379').on('error', () => undefined);
 
 describe('the real Redis in the simulator', () => {
   it('blocks, expires and numbers stream entries in simulated time', async () => {

@@ -1,6 +1,5 @@
 /** For tests: scenarios that talk to a real server themselves. */
 import { writeFileSync } from 'node:fs';
-import { Redis } from 'ioredis';
 import pg from 'pg';
 import type { DatabaseName } from '../databases.ts';
 import { type SimulateProgramOptions, type Simulation, simulateProgram } from '../simulate-program.ts';
@@ -26,5 +25,3 @@ export async function connectPostgres(): Promise<pg.Client> {
 /** The first column of the first row. */
 export const selectOne = async (client: pg.Client, sql: string): Promise<unknown> =>
   (await client.query({ text: sql, rowMode: 'array' })).rows[0]?.[0];
-
-export const connectRedis = (): Redis => new Redis('redis://redis:6379').on('error', () => undefined);
