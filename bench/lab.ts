@@ -4,14 +4,13 @@
  * again and drawing the result. Needs `chromium`.
  */
 import { gzipSync } from 'node:zlib';
-import { serveSite } from '../src/report/node/index.ts';
-import { labSite, type Site } from '../src/report/node/index.ts';
+import { labSite, type Site, serveSite } from '../src/report/node/index.ts';
 import { Browser, type OpenPage } from '../web/browser.ts';
 import { type Figure, median } from './measure.ts';
 
 export const name = 'lab';
 
-const FRAMES = 120;
+const FRAMES = 90;
 const gestures = ['.actions .primary', '.link', '.actions .primary', '.link', '.actions .primary', '.actions .last', '.link'];
 
 /** Scripts for the page, as text: this file is compiled without the types of the DOM. */

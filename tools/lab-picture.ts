@@ -1,7 +1,6 @@
 /** `npm run lab:picture`: takes the picture of the playground that the README shows. Needs `chromium`. */
 import { join } from 'node:path';
-import { serveSite } from '../src/report/node/index.ts';
-import { labSite } from '../src/report/node/index.ts';
+import { labSite, serveSite } from '../src/report/node/index.ts';
 import { Browser } from '../web/browser.ts';
 import { root } from './modules.ts';
 

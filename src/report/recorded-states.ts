@@ -8,16 +8,26 @@ export const SHOWN_ENTRIES = 8;
 
 /** A value in a few characters. */
 export function shortValue(value: Value | undefined, most = 24): string {
-  const text = value === null || value === undefined ? '–' : typeof value === 'string' ? value : JSON.stringify(value);
+  const text = value === null || value === undefined ? '–' : typeof value === 'object' ? JSON.stringify(value) : String(value);
   return text.length > most ? `${text.slice(0, most - 1)}…` : text;
 }
 
+/** A log is described after every step, and its commands stay the same. */
+const titles = new WeakMap<object, string>();
+
+function titleOf(op: Value): string {
+  if (op === null) return 'an empty entry';
+  if (typeof op !== 'object') return shortValue(op, 80);
+  if (!titles.has(op)) titles.set(op, shortValue(op, 80));
+  return titles.get(op) as string;
+}
+
 /** The entry for a command of a key-value store. Only writes are more than bookkeeping. */
-export function commandEntry(id: string, op: Value, settled: boolean, epoch?: number): StateEntry {
+export function commandEntry(id: string, op: Value, settled: boolean, epoch = 0): StateEntry {
   const { f, value } = (op ?? {}) as { readonly f?: Value; readonly value?: Value };
   const routine = value === undefined || f === 'read';
-  const title = op === null ? 'an empty entry' : shortValue(op, 80);
-  return { id, text: routine ? '·' : shortValue(value, 8), title, settled, routine, ...(epoch === undefined ? {} : { epoch }) };
+  const title = titleOf(op);
+  return { id, text: routine ? '·' : shortValue(value, 8), title, settled, routine, epoch };
 }
 
 export class NodeTrack implements Omit<RecordedNode, 'home'> {

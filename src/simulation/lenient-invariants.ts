@@ -10,11 +10,13 @@ const bookkeeping: ReadonlySet<PropertyKey> = new Set(['lies', 'lied']);
  */
 export function lenientInvariants(invariants: Invariants, report: (error: unknown) => void): Invariants {
   let broken = false;
+  const guarded = new Map<PropertyKey, unknown>();
   return new Proxy(invariants, {
     get(target, name) {
+      if (guarded.has(name)) return guarded.get(name);
       const member: unknown = Reflect.get(target, name);
       if (typeof member !== 'function') return member;
-      return (...args: unknown[]): unknown => {
+      const call = (...args: unknown[]): unknown => {
         if (broken && !bookkeeping.has(name)) return undefined;
         try {
           return member.apply(target, args);
@@ -24,6 +26,8 @@ export function lenientInvariants(invariants: Invariants, report: (error: unknow
           return undefined;
         }
       };
+      guarded.set(name, call);
+      return call;
     },
   });
 }

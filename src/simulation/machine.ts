@@ -158,14 +158,17 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
   }
 
   stepped(hosted: AnyNode): void {
-    if (this.#stepObserver !== null)
-      this.#stepObserver.stepped?.(this.#id, this.#world.nodes[this.#place - 1] as AnyNode, this.#host.timers);
+    if (this.#stepObserver !== null) this.#showStep(this.#stepObserver);
     if (this.judged) {
       const node = this.#throughWorld ? (this.#world.nodes[this.#place - 1] as AnyNode) : hosted;
       synchronous(this.#invariants.stepped(this.#place, node), '`stepped` of the invariants');
       if (this.#world.post.forgeries > 0) this.#around.forgeries.stepped(this.#place, node);
     }
     if (this.#wrote) this.beginSync();
+  }
+
+  #showStep(observer: Observer): void {
+    observer.stepped?.(this.#id, this.#world.nodes[this.#place - 1] as AnyNode, () => this.#host.timers);
   }
 
   choose(n: number): number {

@@ -47,8 +47,8 @@ export interface Observer {
   indicated(node: NodeId, indication: unknown): void;
   /** `via`: the server that a scripted operation was given to. */
   operation?(half: OperationHalf, via?: NodeId): void;
-  /** A server made a step. `timers` has the local times of those that are set. */
-  stepped?(id: NodeId, node: AnyNode, timers: ReadonlyMap<number, number>): void;
+  /** A server made a step. `timers` returns the local times of those that are set. */
+  stepped?(id: NodeId, node: AnyNode, timers: () => ReadonlyMap<number, number>): void;
   /** `operations`: the rows of the history that contradict each other, if the check names them. */
   violated?(invariant: string, message: string, operations: readonly number[]): void;
   fault(phase: 'start' | 'end', fault: string, detail: Value): void;

@@ -2,7 +2,7 @@
  * Writes a run as trace records: operations, messages, faults, beliefs, applied commands and notes. A detailed trace adds what
  * pictures need, in fields and beliefs that begin with `x-`: the state of each server, arrival times and violations.
  */
-import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from '../core/index.ts';
+import { type ApplyIndication, type BeliefKind, equalValues, type NodeId, type Reply, type Request, type Value } from '../core/index.ts';
 import type { MessageChange, NodeState, TraceDetails } from '../report/index.ts';
 import { TRACE_VERSION, type TraceRecord } from '../trace/index.ts';
 import { faultUs } from './link-faults.ts';
@@ -15,6 +15,14 @@ import type { AnyNode, Subject } from './subject.ts';
 
 type Phase = 'send' | 'deliver' | 'drop';
 
+/** A server from its start to its crash. */
+interface Life {
+  readonly node: AnyNode;
+  readonly indications: unknown[];
+  /** The last description that was written. */
+  state?: Value;
+}
+
 export interface RecorderOptions {
   /** Adds what pictures need. */
   readonly detailed?: boolean;
@@ -25,12 +33,13 @@ export class Recorder implements Observer {
   readonly #names: readonly string[];
   readonly #write: (record: TraceRecord & TraceDetails) => void;
   readonly #detailed: boolean;
-  /** By server: the last state that was written, as JSON, and the local time of its timer. */
-  readonly #states = new Map<NodeId, string>();
-  /** By server: its node, what that has indicated, and what it has indicated in the current step. */
-  readonly #lives = new Map<NodeId, { readonly node: AnyNode; readonly indications: unknown[] }>();
+  readonly #lives = new Map<NodeId, Life>();
+  /** By server: what it has indicated in the current step. */
   readonly #indicatedNow = new Map<NodeId, unknown[]>();
+  /** By server: the local time of the timer that is shown. */
   readonly #timers = new Map<NodeId, number | undefined>();
+  /** The text of each payload. A message is often sent to several nodes, and written again when it arrives. */
+  readonly #bodies = new WeakMap<object, string>();
   #world: WatchedWorld = { now: 0, localNow: () => 0 };
   #seq = 0;
 
@@ -72,8 +81,25 @@ export class Recorder implements Observer {
   }
 
   #message(phase: Phase, from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number, details?: TraceDetails): void {
-    const body = this.#body(kind, payload);
-    this.#write({ type: 'msg', ...this.#at(), phase, from: this.#name(from), to: this.#name(to), id, body, ...details });
+    const [seq, timeNs] = [this.#seq++, this.#world.now * 1000];
+    const record = {
+      type: 'msg',
+      seq,
+      timeNs,
+      phase,
+      from: this.#name(from),
+      to: this.#name(to),
+      id,
+      body: this.#cachedBody(kind, payload),
+    } as const;
+    this.#write(details === undefined ? record : Object.assign(record, details));
+  }
+
+  #cachedBody(kind: Payload, payload: unknown): string {
+    if (!this.#detailed || typeof payload !== 'object' || payload === null) return this.#body(kind, payload);
+    const body = this.#bodies.get(payload) ?? this.#body(kind, payload);
+    this.#bodies.set(payload, body);
+    return body;
   }
 
   #body(kind: Payload, payload: unknown): string {
@@ -115,20 +141,22 @@ export class Recorder implements Observer {
     };
   }
 
-  stepped(id: NodeId, node: AnyNode, timers: ReadonlyMap<number, number>): void {
+  stepped(id: NodeId, node: AnyNode, timers: () => ReadonlyMap<number, number>): void {
     if (!this.#detailed) return;
     let life = this.#lives.get(id);
     if (life?.node !== node) {
       life = { node, indications: [] };
       this.#lives.set(id, life);
-      this.#states.delete(id);
     }
-    life.indications.push(...(this.#indicatedNow.get(id)?.splice(0) ?? []));
+    for (const indication of this.#indicatedNow.get(id) ?? []) life.indications.push(indication);
+    this.#indicatedNow.delete(id);
     const state = this.#describe(node, life.indications);
-    const json = JSON.stringify(state);
-    if (json !== this.#states.get(id)) this.believed(id, 'x-state', JSON.parse(json) as Value, 0);
-    this.#states.set(id, json);
-    const localUs = timers.get(this.#subject.timers.indexOf(state.timer ?? ''));
+    if (life.state === undefined || !equalValues(state as Value, life.state)) {
+      // A copy, because a description may contain parts of the node.
+      life.state = JSON.parse(JSON.stringify(state)) as Value;
+      this.believed(id, 'x-state', life.state, 0);
+    }
+    const localUs = state.timer === undefined ? undefined : timers().get(this.#subject.timers.indexOf(state.timer));
     if (localUs !== this.#timers.get(id))
       this.believed(id, 'x-timer', localUs === undefined ? null : localUs - this.#world.localNow(id) + this.#world.now, 0);
     this.#timers.set(id, localUs);

@@ -63,7 +63,9 @@ function Row({ recording, atUs, selected, cone, node }: Viewpoint & { readonly n
       <th scope="row" class={classes(node === selected && 'amber')}>
         {nameOf(recording, node)}
       </th>
-      <td class="lit age">{node === selected ? 'itself' : newsUs === NO_NEWS ? 'none yet' : `${duration(atUs - newsUs)} old`}</td>
+      <td class="lit">
+        <span class="age">{node === selected ? 'itself' : newsUs === NO_NEWS ? 'none yet' : `${duration(atUs - newsUs)} old`}</span>
+      </td>
       {states}
     </tr>
   );

@@ -61,7 +61,9 @@ export function Scrubber({ recording, playhead, endUs, children }: ScrubberProps
       <button type="button" aria-label="Next message" onClick={() => step(recording, playhead, 1)}>
         {icon('M11.5 2H14v12h-2.5zM2 2v12l9-6z')}
       </button>
-      <span class="clock">{(atUs / 1_000_000).toFixed(3)} s</span>
+      <div>
+        <span class="clock">{(atUs / 1_000_000).toFixed(3)} s</span>
+      </div>
       <div class="track" ref={track}>
         <div class="played" style={{ transform: `scaleX(${atUs / endUs})` }} />
         {moments}

@@ -60,49 +60,51 @@ export function Stage(props: StageProps): JSX.Element {
   const cutsKey = [...cuts].join();
   const links = useMemo(() => <Links {...props} cuts={cuts} />, [recording, cutsKey, selected, props.onLink]);
   return (
-    // biome-ignore lint/a11y/useSemanticElements: an SVG cannot be a fieldset
-    <svg class="stage" viewBox="0 0 540 364" role="group" aria-label="Nodes, links and messages in flight">
-      <radialGradient id={glow}>
-        <stop stop-opacity={0.42} />
-        <stop offset={0.5} stop-opacity={0.12} />
-        <stop offset={1} stop-opacity={0} />
-      </radialGradient>
-      {servers.map((node) => {
-        const [x, y] = placeOf(node, servers.length);
-        const newsUs = cone[node - 1] as number;
-        const light = newsUs === NO_NEWS ? 0 : clamp(1 - (atUs - newsUs) / FADE_US, 0, 1);
-        return (
-          <circle
-            key={node}
-            class="halo"
-            cx={x}
-            cy={y}
-            r={node === selected ? 100 : 74}
-            fill={`url(#${glow})`}
-            fill-opacity={light.toFixed(2)}
-          />
-        );
-      })}
-      <g>
-        {servers.map((node) => (
-          <Server
-            key={node}
-            {...props}
-            node={node}
-            lies={liars.includes(node)}
-            paused={faults.some((fault) => fault.kind === 'pause' && fault.node === node)}
-          />
-        ))}
-      </g>
-      {links}
-      <g>
-        {recording.messages
-          .filter((message) => isInFlight(message, atUs))
-          .map((message) => (
-            <Message key={`${message.from} ${message.to} ${message.number} ${message.dueUs}`} {...props} message={message} />
+    <div class="stage-box">
+      {/* biome-ignore lint/a11y/useSemanticElements: an SVG cannot be a fieldset */}
+      <svg class="stage" viewBox="0 0 540 364" role="group" aria-label="Nodes, links and messages in flight">
+        <radialGradient id={glow}>
+          <stop stop-opacity={0.42} />
+          <stop offset={0.5} stop-opacity={0.12} />
+          <stop offset={1} stop-opacity={0} />
+        </radialGradient>
+        {servers.map((node) => {
+          const [x, y] = placeOf(node, servers.length);
+          const newsUs = cone[node - 1] as number;
+          const light = newsUs === NO_NEWS ? 0 : clamp(1 - (atUs - newsUs) / FADE_US, 0, 1);
+          return (
+            <circle
+              key={node}
+              class="halo"
+              cx={x}
+              cy={y}
+              r={node === selected ? 100 : 74}
+              fill={`url(#${glow})`}
+              fill-opacity={light.toFixed(2)}
+            />
+          );
+        })}
+        <g>
+          {servers.map((node) => (
+            <Server
+              key={node}
+              {...props}
+              node={node}
+              lies={liars.includes(node)}
+              paused={faults.some((fault) => fault.kind === 'pause' && fault.node === node)}
+            />
           ))}
-      </g>
-    </svg>
+        </g>
+        {links}
+        <g>
+          {recording.messages
+            .filter((message) => isInFlight(message, atUs))
+            .map((message) => (
+              <Message key={`${message.from} ${message.to} ${message.number} ${message.dueUs}`} {...props} message={message} />
+            ))}
+        </g>
+      </svg>
+    </div>
   );
 }
 

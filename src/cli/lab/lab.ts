@@ -4,12 +4,11 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { exitCodes, LightconeError } from '../../core/index.ts';
+import { type LabServer, labSite, type Site, serveSite } from '../../report/node/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { fileError } from '../shell/output-file.ts';
 import type { Io, Verb } from '../shell/verb.ts';
-import { type LabServer, serveSite } from '../../report/node/index.ts';
-import { labSite, type Site } from '../../report/node/index.ts';
 
 /** A fixed port keeps links to runs working from one start to the next. */
 const DEFAULT_PORT = 7420;

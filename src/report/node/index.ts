@@ -1,4 +1,4 @@
 export { htmlReport } from './html-report.ts';
-export { type PageName, pageTemplate } from './page-template.ts';
 export { labSite, type Site } from './lab-site.ts';
+export { type PageName, pageTemplate } from './page-template.ts';
 export { type LabServer, serveSite } from './site-server.ts';

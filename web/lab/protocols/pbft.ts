@@ -11,6 +11,7 @@ export default labProtocol(pbft, {
   hint: 'A client stands beside its node, and asks all replicas. Four survive one traitor: find it under More.',
   opening: {
     nodes: 4,
+    durationMs: 7000,
     faults: during(1100, 3000, split([1], 4)),
     operations: [
       { atMs: 400, node: 'n2', f: 'write', value: 1 },
