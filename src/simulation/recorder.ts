@@ -2,8 +2,8 @@
  * Writes a run as trace records: operations, messages, faults, beliefs, applied commands and notes. A detailed trace adds what
  * pictures need, in fields and beliefs that begin with `x-`: the state of each server, arrival times and violations.
  */
-import { type ApplyIndication, type BeliefKind, equalValues, type NodeId, type Reply, type Request, type Value } from '../core/index.ts';
-import type { MessageChange, NodeState, TraceDetails } from '../report/index.ts';
+import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from '../core/index.ts';
+import type { MessageChange, NodeState, StateEntry, TraceDetails } from '../report/index.ts';
 import { TRACE_VERSION, type TraceRecord } from '../trace/index.ts';
 import { faultUs } from './link-faults.ts';
 import { namesOf } from './names.ts';
@@ -20,7 +20,17 @@ interface Life {
   readonly node: AnyNode;
   readonly indications: unknown[];
   /** The last description that was written. */
-  state?: Value;
+  state?: NodeState;
+}
+
+const isSameEntry = (a: StateEntry, b: StateEntry | undefined): boolean =>
+  a.id === b?.id && a.settled === b.settled && a.text === b.text && a.epoch === b.epoch && a.routine === b.routine && a.title === b.title;
+
+/** Compares field by field, because it runs after every step. */
+function isSameState(a: NodeState, b: NodeState): boolean {
+  if (a.role !== b.role || a.leads !== b.leads || a.leader !== b.leader || a.epoch !== b.epoch || a.epochText !== b.epochText) return false;
+  if (a.value !== b.value || a.belief !== b.belief || a.timer !== b.timer || a.entries?.length !== b.entries?.length) return false;
+  return a.entries?.every((entry, i) => isSameEntry(entry, b.entries?.[i])) ?? true;
 }
 
 export interface RecorderOptions {
@@ -151,10 +161,10 @@ export class Recorder implements Observer {
     for (const indication of this.#indicatedNow.get(id) ?? []) life.indications.push(indication);
     this.#indicatedNow.delete(id);
     const state = this.#describe(node, life.indications);
-    if (life.state === undefined || !equalValues(state as Value, life.state)) {
+    if (life.state === undefined || !isSameState(state, life.state)) {
       // A copy, because a description may contain parts of the node.
-      life.state = JSON.parse(JSON.stringify(state)) as Value;
-      this.believed(id, 'x-state', life.state, 0);
+      life.state = JSON.parse(JSON.stringify(state)) as NodeState;
+      this.believed(id, 'x-state', life.state as Value, 0);
     }
     const localUs = state.timer === undefined ? undefined : timers().get(this.#subject.timers.indexOf(state.timer));
     if (localUs !== this.#timers.get(id))

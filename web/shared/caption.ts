@@ -67,7 +67,7 @@ function hiddenEvent({ recording, atUs, selected, cone }: Viewpoint): string | n
       !reads && outcome === 'ok' && (endUs as number) <= atUs && node !== 0 && isHidden(node, startUs) && !heardFromClient(node, startUs),
   );
   if (done === undefined) return null;
-  return `${nameOf(recording, done.node)} confirmed “${done.text}” ${duration(atUs - (done.endUs as number))} ago`;
+  return `${nameOf(recording, done.node)} confirmed “${done.text}”`;
 }
 
 export function truthOf(viewpoint: Viewpoint): string {

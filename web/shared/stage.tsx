@@ -50,61 +50,97 @@ function along(from: NodeId, to: NodeId, servers: number, share: number, side = 
 export const isInFlight = ({ number, sentUs, dueUs }: RecordedMessage, atUs: number): boolean =>
   number > 0 && sentUs <= atUs && atUs < dueUs;
 
+const VIEW = '0 0 540 364';
+
+/** Three layers. The one with text changes seldom, because a browser lays out all text of a scaled SVG again when anything in it moves. */
 export function Stage(props: StageProps): JSX.Element {
-  const { recording, atUs, selected, cone } = props;
-  const glow = useId();
-  const servers = serversOf(recording);
+  const { recording, atUs, selected } = props;
   const faults = faultsAt(recording, atUs);
   const cuts = new Set(faults.flatMap((fault) => fault.cuts.map(([from, to]) => `${from} ${to}`)));
   const liars = liarsBy(recording, atUs);
   const cutsKey = [...cuts].join();
   const links = useMemo(() => <Links {...props} cuts={cuts} />, [recording, cutsKey, selected, props.onLink]);
+  const isPaused = (node: NodeId): boolean => faults.some((fault) => fault.kind === 'pause' && fault.node === node);
   return (
-    <div class="stage-box">
-      {/* biome-ignore lint/a11y/useSemanticElements: an SVG cannot be a fieldset */}
-      <svg class="stage" viewBox="0 0 540 364" role="group" aria-label="Nodes, links and messages in flight">
-        <radialGradient id={glow}>
-          <stop stop-opacity={0.42} />
-          <stop offset={0.5} stop-opacity={0.12} />
-          <stop offset={1} stop-opacity={0} />
-        </radialGradient>
-        {servers.map((node) => {
-          const [x, y] = placeOf(node, servers.length);
-          const newsUs = cone[node - 1] as number;
-          const light = newsUs === NO_NEWS ? 0 : clamp(1 - (atUs - newsUs) / FADE_US, 0, 1);
-          return (
-            <circle
-              key={node}
-              class="halo"
-              cx={x}
-              cy={y}
-              r={node === selected ? 100 : 74}
-              fill={`url(#${glow})`}
-              fill-opacity={light.toFixed(2)}
-            />
-          );
-        })}
-        <g>
-          {servers.map((node) => (
-            <Server
-              key={node}
-              {...props}
-              node={node}
-              lies={liars.includes(node)}
-              paused={faults.some((fault) => fault.kind === 'pause' && fault.node === node)}
-            />
+    <div class="stage">
+      <div class="layer moving">
+        <Halos {...props} />
+      </div>
+      <div class="layer">
+        {/* biome-ignore lint/a11y/useSemanticElements: an SVG cannot be a fieldset */}
+        <svg viewBox={VIEW} role="group" aria-label="Nodes and links">
+          {serversOf(recording).map((node) => (
+            <Server key={node} {...props} node={node} lies={liars.includes(node)} paused={isPaused(node)} />
           ))}
-        </g>
-        {links}
-        <g>
-          {recording.messages
-            .filter((message) => isInFlight(message, atUs))
-            .map((message) => (
-              <Message key={`${message.from} ${message.to} ${message.number} ${message.dueUs}`} {...props} message={message} />
-            ))}
-        </g>
-      </svg>
+          {links}
+        </svg>
+      </div>
+      <div class="layer moving">
+        {/* biome-ignore lint/a11y/useSemanticElements: an SVG cannot be a fieldset */}
+        <svg viewBox={VIEW} role="group" aria-label="Messages in flight">
+          {serversOf(recording).map((node) => (
+            <Timer key={node} recording={recording} node={node} atUs={atUs} />
+          ))}
+          <g>
+            {recording.messages
+              .filter((message) => isInFlight(message, atUs))
+              .map((message) => (
+                <Message key={`${message.from} ${message.to} ${message.number} ${message.dueUs}`} {...props} message={message} />
+              ))}
+          </g>
+        </svg>
+      </div>
     </div>
+  );
+}
+
+/** A node glows while the selected one has fresh news of it. */
+function Halos({ recording, atUs, selected, cone }: Viewpoint): JSX.Element {
+  const glow = useId();
+  return (
+    <svg viewBox={VIEW} aria-hidden="true">
+      <radialGradient id={glow}>
+        <stop stop-opacity={0.42} />
+        <stop offset={0.5} stop-opacity={0.12} />
+        <stop offset={1} stop-opacity={0} />
+      </radialGradient>
+      {serversOf(recording).map((node) => {
+        const [x, y] = placeOf(node, recording.servers);
+        const newsUs = cone[node - 1] as number;
+        const light = newsUs === NO_NEWS ? 0 : clamp(1 - (atUs - newsUs) / FADE_US, 0, 1);
+        return <circle key={node} cx={x} cy={y} r={node === selected ? 100 : 74} fill={`url(#${glow})`} fill-opacity={light.toFixed(2)} />;
+      })}
+    </svg>
+  );
+}
+
+/** The share of its ring that a node has left, or null if it shows none. The ring of a paused node stands still. */
+function ringOf(recording: Recording, node: NodeId, atUs: number): number | null {
+  const { down, leads } = stateAt(recording, node, atUs) ?? {};
+  const pause = faultsAt(recording, atUs).find((fault) => fault.kind === 'pause' && fault.node === node);
+  return down === true || leads === true ? null : timerLeft(recording, node, pause?.startUs ?? atUs);
+}
+
+function Timer({
+  recording,
+  node,
+  atUs,
+}: {
+  readonly recording: Recording;
+  readonly node: NodeId;
+  readonly atUs: number;
+}): JSX.Element | null {
+  const left = ringOf(recording, node, atUs);
+  if (left === null) return null;
+  const place = `translate(${placeOf(node, recording.servers)}) rotate(-90)`;
+  return (
+    <circle
+      class={`timer ${hueOf(stateAt(recording, node, atUs)?.epoch)}`}
+      r={RADIUS}
+      pathLength={1}
+      stroke-dasharray={`${left.toFixed(3)} 1`}
+      transform={place}
+    />
   );
 }
 
@@ -175,13 +211,13 @@ function Server(props: StageProps & { readonly node: NodeId; readonly lies: bool
   const [x, y] = placeOf(node, recording.servers);
   const side = x < 260 ? -1 : 1;
   const name = nameOf(recording, node);
-  const left = down || leads ? null : timerLeft(recording, node, pausedSince(recording, node, atUs));
   const trouble = down ? 'down' : paused ? 'paused' : lies ? 'traitor' : null;
   const label = [name, trouble ?? role, value].filter(Boolean).join(', ');
+  const lines = linesOf(value ?? '');
   const textY = y < 70 && recording.servers % 2 === 1 ? -14 : 0;
   return (
     <g
-      class={classes('node', hueOf(epoch), leads && 'leads', down && 'down', left === null && 'untimed')}
+      class={classes('node', hueOf(epoch), leads && 'leads', down && 'down', ringOf(recording, node, atUs) === null && 'untimed')}
       transform={`translate(${x} ${y})`}
       {...(onSelect && { ...pressable(label, () => onSelect(node)), 'aria-pressed': node === selected })}
     >
@@ -189,23 +225,22 @@ function Server(props: StageProps & { readonly node: NodeId; readonly lies: bool
       <circle class="focus" r={RADIUS + 11} />
       {node === selected && <circle class="selected" r={RADIUS + 7} />}
       <circle class="body" r={RADIUS} />
-      {left !== null && (
-        <circle class="timer" r={RADIUS} pathLength={1} stroke-dasharray={`${left.toFixed(3)} 1`} transform="rotate(-90)" />
-      )}
       {leads && <path class="crown" d={CROWN} transform="translate(0 -11)" />}
       <text class="name" y={leads ? 12 : 5.5}>
         {shortened(name, 6)}
       </text>
       {(paused || lies) && (
-        <g class="badge" transform={`translate(${-side * 21} -21)`}>
+        <g class="badge" transform={`translate(${-side * 29} -29)`}>
           <circle r={10} />
           <path d={paused ? PAUSE_SIGN : LIAR_SIGN} />
         </g>
       )}
       <g transform={`translate(${side * (RADIUS + 15)} ${textY})`} text-anchor={side < 0 ? 'end' : 'start'}>
-        <text class="value" y={(trouble ?? role) === '' ? 5 : -2}>
-          {shortened(value ?? '', recording.servers <= 4 ? 16 : 12)}
-        </text>
+        {lines.map((line, i) => (
+          <text key={i} class="value" y={((trouble ?? role) === '' ? 5 : -2) - 18 * (lines.length - 1 - i)}>
+            {shortened(line, 12)}
+          </text>
+        ))}
         <text class={classes(trouble !== null && 'trouble')} y={value === undefined ? 5 : 15}>
           {shortened(trouble ?? role, 14)}
         </text>
@@ -214,6 +249,8 @@ function Server(props: StageProps & { readonly node: NodeId; readonly lies: bool
   );
 }
 
-/** The ring of a paused node stands still. */
-const pausedSince = (recording: Recording, node: NodeId, atUs: number): number =>
-  faultsAt(recording, atUs).find((fault) => fault.kind === 'pause' && fault.node === node)?.startUs ?? atUs;
+/** A long list gets two lines. */
+function linesOf(value: string): readonly string[] {
+  const [first = '', ...rest] = value.split(', ');
+  return value.length <= 12 || rest.length === 0 ? [value] : [first, rest.join(', ')];
+}

@@ -15,7 +15,7 @@ export default labProtocol(paxos, {
       { atMs: 2350, node: 'n5', f: 'write', value: 2 },
       { atMs: 3800, node: 'n4', f: 'write', value: 3 },
     ],
-    atMs: 4250,
+    atMs: 4320,
     selected: 5,
   },
 });
