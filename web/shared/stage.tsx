@@ -15,6 +15,7 @@ import {
 } from '../../src/report/index.ts';
 import type { Viewpoint } from './caption.ts';
 import { CROWN, clamp, classes, cross, hueOf, pressable, shortened } from './drawing.ts';
+import { type Size, useSize } from './hooks.ts';
 import './stage.css';
 
 export interface StageProps extends Viewpoint {
@@ -55,6 +56,8 @@ const VIEW = '0 0 540 364';
 /** Three layers. The one with text changes seldom, because a browser lays out all text of a scaled SVG again when anything in it moves. */
 export function Stage(props: StageProps): JSX.Element {
   const { recording, atUs, selected } = props;
+  // With a size in percent, each measuring pass of the page would scale the layers, and so lay out their text again.
+  const [box, size] = useSize();
   const faults = faultsAt(recording, atUs);
   const cuts = new Set(faults.flatMap((fault) => fault.cuts.map(([from, to]) => `${from} ${to}`)));
   const liars = liarsBy(recording, atUs);
@@ -62,43 +65,37 @@ export function Stage(props: StageProps): JSX.Element {
   const links = useMemo(() => <Links {...props} cuts={cuts} />, [recording, cutsKey, selected, props.onLink]);
   const isPaused = (node: NodeId): boolean => faults.some((fault) => fault.kind === 'pause' && fault.node === node);
   return (
-    <div class="stage">
-      <div class="layer moving">
-        <Halos {...props} />
-      </div>
-      <div class="layer">
-        {/* biome-ignore lint/a11y/useSemanticElements: an SVG cannot be a fieldset */}
-        <svg viewBox={VIEW} role="group" aria-label="Nodes and links">
-          {serversOf(recording).map((node) => (
-            <Server key={node} {...props} node={node} lies={liars.includes(node)} paused={isPaused(node)} />
-          ))}
-          {links}
-        </svg>
-      </div>
-      <div class="layer moving">
-        {/* biome-ignore lint/a11y/useSemanticElements: an SVG cannot be a fieldset */}
-        <svg viewBox={VIEW} role="group" aria-label="Messages in flight">
-          {serversOf(recording).map((node) => (
-            <Timer key={node} recording={recording} node={node} atUs={atUs} />
-          ))}
-          <g>
-            {recording.messages
-              .filter((message) => isInFlight(message, atUs))
-              .map((message) => (
-                <Message key={`${message.from} ${message.to} ${message.number} ${message.dueUs}`} {...props} message={message} />
-              ))}
-          </g>
-        </svg>
-      </div>
+    <div class="stage" ref={box}>
+      <Halos {...props} size={size} />
+      {/* biome-ignore lint/a11y/useSemanticElements: an SVG cannot be a fieldset */}
+      <svg viewBox={VIEW} {...size} role="group" aria-label="Nodes and links">
+        {serversOf(recording).map((node) => (
+          <Server key={node} {...props} node={node} lies={liars.includes(node)} paused={isPaused(node)} />
+        ))}
+        {links}
+      </svg>
+      {/* biome-ignore lint/a11y/useSemanticElements: an SVG cannot be a fieldset */}
+      <svg viewBox={VIEW} {...size} class="moving" role="group" aria-label="Messages in flight">
+        {serversOf(recording).map((node) => (
+          <Timer key={node} recording={recording} node={node} atUs={atUs} />
+        ))}
+        <g>
+          {recording.messages
+            .filter((message) => isInFlight(message, atUs))
+            .map((message) => (
+              <Message key={`${message.from} ${message.to} ${message.number} ${message.dueUs}`} {...props} message={message} />
+            ))}
+        </g>
+      </svg>
     </div>
   );
 }
 
 /** A node glows while the selected one has fresh news of it. */
-function Halos({ recording, atUs, selected, cone }: Viewpoint): JSX.Element {
+function Halos({ recording, atUs, selected, cone, size }: Viewpoint & { readonly size: Size | null }): JSX.Element {
   const glow = useId();
   return (
-    <svg viewBox={VIEW} aria-hidden="true">
+    <svg viewBox={VIEW} {...size} class="moving" aria-hidden="true">
       <radialGradient id={glow}>
         <stop stop-opacity={0.42} />
         <stop offset={0.5} stop-opacity={0.12} />
