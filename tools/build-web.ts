@@ -1,5 +1,5 @@
 /**
- * Builds the page of the HTML report (`web/report`) and that of the watch (`web/dashboard`), each as one file with
+ * Builds the page of the HTML report (`web/report`), that of the watch (`web/dashboard`) and that of a plan, each as one file with
  * everything inside. A policy (CSP) allows the one script and the one style sheet by their hashes, and nothing else: no
  * request leaves the report, and the other page asks only the watch that it came from.
  */
@@ -19,6 +19,7 @@ interface Page {
 const built: readonly Page[] = [
   { folder: join(root, 'web', 'report'), file: 'template.html', more: '' },
   { folder: join(root, 'web', 'dashboard'), file: 'dashboard.html', more: "; connect-src 'self'" },
+  { folder: join(root, 'web', 'plan'), file: 'plan.html', more: '' },
 ];
 const target = join(root, 'dist', 'report');
 /** What the page contains of others' code, whose licence asks for its text. */

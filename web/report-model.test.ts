@@ -7,10 +7,9 @@ import { agreement } from './report/model/beliefs.ts';
 import { buckets } from './report/model/buckets.ts';
 import { checkFigures } from './report/model/check-figures.ts';
 import { decodeColumn, decodeReport, type Report } from './report/model/decode.ts';
-import { axisMarks, showDuration, showMoment } from './report/model/format.ts';
 import { everything, operationAt, shownOperations } from './report/model/lanes.ts';
-import { realTimeOrder } from './report/model/real-time.ts';
-import { agreementColours, contrast, faultColour, inkOn, okabeIto, statusColours, themes, verdictColours } from './report/view/palette.ts';
+import { axisMarks, showDuration, showMoment } from './shared/format.ts';
+import { contrast, faultColour, inkOn, okabeIto, statusColours } from './shared/palette.ts';
 import { hostile, passing, violating } from './testing-reports.ts';
 
 const opened = (document: ReportDocument): Promise<Report> => decodeReport(htmlReport(document, '%%LIGHTCONE_DATA%%'));
@@ -112,18 +111,6 @@ describe('latency, rate and order', () => {
     expect(Math.round(counted)).toBeGreaterThanOrEqual(meta.count - 2);
   });
 
-  it('arrows stand only between operations of which one was answered before the other was asked', async () => {
-    const { operations, meta } = await opened(violating());
-    const rows = meta.checks.flatMap(({ counterexample }) => counterexample?.operations ?? []);
-    expect(rows.length).toBeGreaterThan(1);
-    const order = realTimeOrder(operations, rows);
-    expect(order.arrows.length).toBeGreaterThan(0);
-    for (const [before, after] of order.arrows) {
-      const [a, b] = [order.placed[before]?.row as number, order.placed[after]?.row as number];
-      expect(operations.complete[a]).toBeLessThan(operations.invoke[b] as number);
-    }
-  });
-
   it('a filter leaves its lanes only, and finds what is under a point', async () => {
     const { operations } = await opened(passing());
     const shown = shownOperations(operations, { ...everything, process: 3 });
@@ -151,16 +138,8 @@ describe('words and colours', () => {
     expect(axisMarks(0, 10_000_000, 5, true).map(({ text }) => text)).toEqual(['0 s', '2 s', '4 s', '6 s', '8 s', '10 s']);
   });
 
-  it.each(['light', 'dark'] as const)('texts have a contrast of 4.5 on both grounds (%s)', (name) => {
-    const theme = themes[name];
-    for (const ground of [theme.ground, theme.raised]) {
-      for (const text of [theme.text, theme.muted, theme.accent])
-        expect([text, ground, contrast(text, ground) >= 4.5]).toEqual([text, ground, true]);
-    }
-  });
-
   it('words on a colour have a contrast of 4.5', () => {
-    const used = [...Object.values(verdictColours), ...Object.values(agreementColours), ...statusColours, faultColour, okabeIto.blue];
+    const used = [...Object.values(okabeIto), ...statusColours, faultColour];
     expect(used.filter((colour) => contrast(inkOn(colour), colour) < 4.5)).toEqual([]);
   });
 });

@@ -30,13 +30,13 @@ describe.skipIf(browserMissing)('the report in Chromium (skipped where /usr/bin/
 
   it('tells the verdict in words, the seed, the command and the versions, and copies the command', async () => {
     const { page, trouble } = await browser.open(report);
-    expect(await page.locator('header .verdict').innerText()).toMatch(/✕ FAIL\s+This run breaks linearizability\./);
+    expect(await page.locator('#opening .words').innerText()).toMatch(/^FAIL linearizability.*was acknowledged to/s);
     expect(await page.locator('.facts').innerText()).toMatch(/seed\s+8\s+again\s+npx lightcone simulate raft/);
     await page.getByRole('button', { name: 'Copy', exact: true }).click();
     await page.getByText('Copied').waitFor();
     expect(await page.evaluate(() => navigator.clipboard.readText())).toContain('--mutant follower-reads-alone --seed 8');
     await page.getByText('Versions, environment, scenario').click();
-    expect(await page.locator('header details').innerText()).toMatch(/lightcone\s+\d+\.\d+\.\d+\s+node\s+v\d+/);
+    expect(await page.locator('#run details').innerText()).toMatch(/lightcone\s+\d+\.\d+\.\d+\s+node\s+v\d+/);
     expect(trouble).toEqual([]);
     await page.close();
   });
@@ -47,7 +47,7 @@ describe.skipIf(browserMissing)('the report in Chromium (skipped where /usr/bin/
     const count = await page.locator('#counterexample .operations li').count();
     expect(count).toBeGreaterThan(1);
     expect(await page.locator('#counterexample .story li').last().innerText()).toContain('was acknowledged to');
-    expect(await page.locator('#counterexample .arrow').count()).toBeGreaterThan(0);
+    expect(await page.locator('#opening .label.marked').count()).toBeGreaterThanOrEqual(count);
     await page.getByLabel('Show only these operations in the timeline').check();
     expect(await page.locator('#timeline fieldset output').innerText()).toBe(`${count} operations shown`);
     await page.locator('#counterexample .operations button').first().click();
@@ -137,7 +137,7 @@ describe.skipIf(browserMissing)('the report in Chromium (skipped where /usr/bin/
     const { page } = await browser.open(report, { scheme: 'light' });
     await page.getByLabel('dark').check();
     await page.waitForSelector('html[data-theme=dark]');
-    expect(await page.evaluate(() => getComputedStyle(document.body).backgroundColor)).toBe('rgb(18, 22, 27)');
+    expect(await page.evaluate(() => getComputedStyle(document.body).backgroundColor)).toBe('rgb(9, 12, 19)');
     expect(await page.evaluate(contrastComplaints)).toEqual([]);
     await page.getByLabel('auto').check();
     await page.waitForSelector('html[data-theme=light]');
@@ -196,7 +196,7 @@ describe.skipIf(browserMissing)('the report in Chromium (skipped where /usr/bin/
     ];
     for (const [i, document] of documents.entries()) {
       const { page, trouble } = await browser.open(write(`other-${i}`, htmlReport(document)));
-      expect([i, await page.locator('main > section').count(), trouble]).toEqual([i, 6, []]);
+      expect([i, await page.locator('main > section').count(), trouble]).toEqual([i, [8, 8, 2][i], []]);
       await page.close();
     }
   });

@@ -48,7 +48,7 @@ function simulated(seed: number, mutant: string | null, kind?: string): ReportDo
   const scenario = partitioned(seed, kind);
   const judged = judgeScenario(scenario, subject);
   const rerun = `npx lightcone simulate raft --scenario cut.yaml${mutant === null ? '' : ` --mutant ${mutant}`} --seed ${seed}`;
-  return { ...scenarioDocument(scenario, judged, rerun), logs: logsOf(judged.trace) };
+  return { ...scenarioDocument(scenario, judged, rerun, subject), logs: logsOf(judged.trace) };
 }
 
 export const passing = (): ReportDocument => simulated(6, null, 'cas-register');

@@ -95,6 +95,10 @@ export class Store extends StateNode<{ kept: { [key: number]: Version }; tasks: 
     out.reply(client, { id, session, outcome: 'ok', value: mode === 'write' ? null : newest.value });
   }
 
+  valueOfKey(key: number): number | null {
+    return (this.state.kept[key] ?? nothing).value;
+  }
+
   isMajority(nodes: readonly NodeId[]): boolean {
     return nodes.length * 2 > this.peers.length;
   }
@@ -118,5 +122,7 @@ export default defineProtocol({
   survives: ['partition', 'loss', 'delay', 'kill', 'pause', 'restart', 'slow-disk'],
   // Any majority has to go on while the other nodes stay down.
   mayStall: () => null,
+  // What `npx lightcone lab` shows beside each node.
+  describe: (node) => ({ value: `x = ${(node as Store).valueOfKey(0) ?? '–'}` }),
   mutants: [{ id: 'one-is-enough', about: 'one node counts as a majority', expected: 'linearizability', node: OneIsEnough }],
 });

@@ -40,6 +40,14 @@ function update(held: Held, kind: string, record: BeliefRecord): void {
   if (typeof epoch === 'number') held.epoch = epoch;
 }
 
+/** A node may report its role and epoch as beliefs about itself. They are compared with those of its group. */
+function groupOf(beliefs: readonly BeliefRecord[]): string {
+  const shared = new Set(
+    beliefs.filter(({ node, subject, kind }) => subject !== node && told.has(beliefSource(kind).kind)).map(({ subject }) => subject),
+  );
+  return (shared.size === 1 ? [...shared][0] : undefined) ?? 'group';
+}
+
 /** `place` gives the position of a record on the time axis. The result follows the order of `nodes`. */
 export function reportBeliefs(
   beliefs: readonly BeliefRecord[],
@@ -49,12 +57,14 @@ export function reportBeliefs(
   header: Pick<Header, 'epochs'> = {},
 ): { readonly beliefs: readonly ReportBeliefs[]; readonly leftOut: number } {
   const all = new Map<string, Held>();
+  const group = groupOf(beliefs);
   let kept = 0;
   let leftOut = 0;
   for (const record of beliefs) {
     const { module, kind } = beliefSource(record.kind);
     if (!told.has(kind)) continue;
-    const subject = module === '' ? record.subject : `${record.subject}/${module}`;
+    const about = record.subject === record.node ? group : record.subject;
+    const subject = module === '' ? about : `${about}/${module}`;
     const name = JSON.stringify([record.node, subject]);
     let held = all.get(name);
     if (held === undefined) {

@@ -1,6 +1,8 @@
 /** The data of the HTML report. Operations and log lines beyond the limits are left out, and the data say so. */
 import type { Verdict } from '../checkers/index.ts';
 import type { NoteRecord, TraceRecord, TraceView } from '../trace/index.ts';
+import { offendingRows } from './contradiction.ts';
+import { type CheckedRun, type Excerpt, excerptOf } from './excerpt.ts';
 import { MOST_SEGMENTS, reportBeliefs } from './html-beliefs.ts';
 import { reportFaults } from './html-faults.ts';
 import { type NodeLog, reportLogs } from './html-logs.ts';
@@ -8,12 +10,11 @@ import { operationColumns, type Selection, selectRows } from './html-operations.
 import type { ReportCheck, ReportMeta } from './html-payload.ts';
 import { type CheckOutcome, countsOf } from './report.ts';
 import { figure } from './report-text.ts';
+import { placement, withTimesOfRecords } from './time-axis.ts';
 
-export interface ReportDocument {
+export interface ReportDocument extends CheckedRun {
   readonly title: string;
   readonly verdict: Verdict;
-  readonly checks: readonly CheckOutcome[];
-  readonly view: TraceView;
   /** A plain value, shown as JSON. */
   readonly scenario: unknown;
   readonly seed: number | string | null;
@@ -27,6 +28,8 @@ export interface ReportDocument {
 
 const MOST_ANOMALIES = 200;
 const MOST_CITED = 100;
+const DIAGRAM_OPERATIONS = 40;
+const DIAGRAM_RECORDS = 6000;
 
 export interface PageLimits {
   readonly operations: number;
@@ -63,22 +66,6 @@ function reportCheck(
     anomalyCount: result.anomalies.length,
     counterexample: counterexample === null ? null : { operations: rows(counterexample.operations), story: counterexample.story },
     stats: result.stats,
-  };
-}
-
-/** The position of a record on the time axis. Times of other clocks are corrected by their known offset. */
-function placement({ history, timed }: TraceView): (record: { seq: number; timeNs?: number; offsetNs?: number }) => number {
-  return ({ seq, timeNs, offsetNs = 0 }) => {
-    if (!timed) return seq;
-    if (timeNs !== undefined) return Math.round((timeNs + offsetNs) / 1000);
-    let low = 0;
-    let high = history.count;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((history.invoke[middle] as number) <= seq) low = middle + 1;
-      else high = middle;
-    }
-    return low === 0 ? 0 : Math.round((history.invokeNs[low - 1] as number) / 1000);
   };
 }
 
@@ -121,14 +108,24 @@ function leftOutWords(total: number, { rows, everyNth }: Selection, lines: numbe
   return said;
 }
 
+/** A long run without a violation is drawn as a whole, with only its leaders and faults. */
+function diagramOf(document: ReportDocument, limits: PageLimits): Excerpt {
+  const records = Math.min(DIAGRAM_RECORDS, Math.ceil(limits.operations / 10));
+  const { view, checks, verdict } = document;
+  if (verdict === 'violation' || view.history.count <= DIAGRAM_OPERATIONS)
+    return excerptOf(document, { records, operations: DIAGRAM_OPERATIONS });
+  return excerptOf({ view: { ...view, others: [] }, checks }, { records, operations: 0 });
+}
+
 /** What the page shows, and the columns of its operations. */
 export function pageData(
   document: ReportDocument,
   limits: PageLimits,
 ): { readonly meta: ReportMeta; readonly columns: readonly Uint8Array[] } {
-  const { view, checks } = document;
+  const { checks } = document;
+  const view = withTimesOfRecords(document.view);
   const selection = selectRows(view.history.count, citedBy(checks), limits.operations);
-  const columns = operationColumns(view, selection);
+  const columns = operationColumns(view, selection, offendingRows(checks));
   const place = placement(view);
   const nodes = [...new Set([...(view.header.nodes ?? []), ...view.beliefs.map(({ node }) => node)])];
   const faults = reportFaults(view.faults, nodes, place);
@@ -136,7 +133,10 @@ export function pageData(
   const { leftOut: linesLeftOut, ...logs } = reportLogs(document.logs, momentsOf(view, faults, checks), limits.logCharacters);
   const notes = view.others.filter(isNote).map((record) => [place(record), record.text.slice(0, 500)] as const);
   const index = new Map(Array.from(selection.rows, (row, i) => [row, i]));
-  const otherTimes = [...faults.map(({ from, to }) => to ?? from), ...notes.map(([x]) => x)];
+  const excerpt = diagramOf(document, limits);
+  // A margin shows the state in which a run ends.
+  const endUs = view.timed ? excerpt.recording.endUs * (document.verdict === 'violation' ? 1.02 : 1) : 0;
+  const otherTimes = [endUs, ...faults.map(({ from, to }) => to ?? from), ...notes.map(([x]) => x)];
   const meta: ReportMeta = {
     title: document.title,
     verdict: document.verdict,
@@ -152,6 +152,7 @@ export function pageData(
     leftOut: leftOutWords(view.history.count, selection, linesLeftOut, beliefsLeftOut),
     ...extent(view, [...otherTimes, ...beliefs.map(({ segments }) => segments.at(-1)?.[0] ?? 0)]),
     checks: checks.map((outcome) => reportCheck(outcome, index, columns.keyOf)),
+    excerpt,
     faults,
     notes,
     beliefs,

@@ -5,6 +5,7 @@
  * and page are built together, so the format may change at any time.
  */
 import type { Verdict } from '../checkers/index.ts';
+import type { Excerpt } from './excerpt.ts';
 
 /** The encoding of a column; every number is a zigzag varint. */
 export type ColumnCoding =
@@ -23,7 +24,8 @@ export interface ColumnPart {
 
 /**
  * `begin` is the start as x, and `lasting` the time until the answer (-1: no answer). `invoke` and `span` are the same
- * in the trace's order. An absent column is -1 throughout. `row` exists only if operations were left out.
+ * in the trace's order. An absent column is -1 throughout. `row` exists only if operations were left out. `offends` is 1
+ * for an operation that a violated check names.
  */
 export type ColumnName =
   | 'row'
@@ -34,6 +36,7 @@ export type ColumnName =
   | 'expected'
   | 'result'
   | 'status'
+  | 'offends'
   | 'invoke'
   | 'span'
   | 'begin'
@@ -112,6 +115,7 @@ export interface ReportMeta {
   readonly from: number;
   readonly to: number;
   readonly checks: readonly ReportCheck[];
+  readonly excerpt: Excerpt;
   readonly faults: readonly ReportFault[];
   readonly notes: readonly (readonly [x: number, text: string])[];
   readonly beliefs: readonly ReportBeliefs[];

@@ -1,4 +1,5 @@
 export { effectsInWords, evidenceOf, type FaultBite, NO_TARGET, RUN_OVER, skippedChecks } from './evidence.ts';
+export { type CheckedRun, type Excerpt, excerptOf } from './excerpt.ts';
 export { faultInWords } from './fault-words.ts';
 export { type PageLimits, pageData, type ReportDocument } from './html-data.ts';
 export type { LogLine, NodeLog } from './html-logs.ts';
@@ -13,6 +14,7 @@ export type {
   ReportFault,
   ReportMeta,
 } from './html-payload.ts';
+export type { LabFile, SavedRun } from './lab-file.ts';
 export { type DiagramEvent, messageDiagram } from './message-diagram.ts';
 export { commandEntry, SHOWN_ENTRIES, shortValue } from './recorded-states.ts';
 export type {
@@ -46,3 +48,4 @@ export { type CheckOutcome, countsOf, exitCodeOf, type HistoryCounts, type Histo
 export { jsonReport, REPORT_VERSION, renderJson } from './report-json.ts';
 export { escapeXml, renderJunit } from './report-junit.ts';
 export { duration, notTestedLines, plural, renderCheck, renderText } from './report-text.ts';
+export { shellWord } from './shell-word.ts';

@@ -2,6 +2,7 @@
  * Checks a recorded history. It reads the file in pieces, recognises its format and model from the content, and runs
  * every checker for which the trace has records. The verdict depends only on the content, the options and the budget.
  */
+import { stat } from 'node:fs/promises';
 import {
   type Budget,
   type BudgetLimits,
@@ -68,6 +69,8 @@ export interface CheckHistoryOptions {
   /** Allows negative balances in a bank. */
   readonly negativeBalances?: boolean;
   readonly budget?: BudgetLimits;
+  /** Keeps the messages of a trace of up to 32 MB, for a diagram. */
+  readonly keepMessages?: boolean;
   /** Called after each piece read and before each checker; may throw to stop. */
   readonly progress?: (progress: CheckProgress) => void | Promise<void>;
   /** Returns true when the caller wants to stop. The check then answers with what is decided so far. */
@@ -163,11 +166,23 @@ interface ReadHistory {
   readonly leftOut: ReadonlyMap<string, number>;
 }
 
-async function readHistory(options: CheckHistoryOptions): Promise<ReadHistory> {
+/** Messages are kept only for a file of at most this size. */
+const MOST_BYTES_WITH_MESSAGES = 32_000_000;
+
+/** Reads a history without checking it. */
+export async function readHistory(options: CheckHistoryOptions): Promise<ReadHistory> {
   const { path, format, keyed, failedCasCompared, timeUnit, progress } = options;
   const source = path === '-' ? 'standard input' : path;
+  const size =
+    options.keepMessages === true && path !== '-'
+      ? await stat(path).then(
+          ({ size }) => size,
+          () => 0,
+        )
+      : Number.POSITIVE_INFINITY;
   const reader = new TraceReader({
     source,
+    ...(size <= MOST_BYTES_WITH_MESSAGES ? { keep: ['fault', 'belief', 'apply', 'event', 'note', 'msg'] as const } : {}),
     ...(format === undefined ? {} : { format }),
     ...(keyed === undefined ? {} : { keyed }),
     ...(failedCasCompared === undefined ? {} : { failedCasCompared }),

@@ -2,11 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism, release } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import type { HistoryReport, LogLine, NodeLog, ReportDocument } from '../report/index.ts';
+import { linearizability, parseBudget, startBudget } from '../checkers/index.ts';
+import { LightconeError } from '../core/index.ts';
+import type { CheckOutcome, HistoryReport, LogLine, NodeLog, ReportDocument } from '../report/index.ts';
 import type { Scenario } from '../scenario/index.ts';
-import type { JudgedScenario, Subject } from '../simulation/index.ts';
-import { failureStory } from '../simulation/index.ts';
-import { buildView, type TraceRecord } from '../trace/index.ts';
+import { failureStory, type JudgedScenario, Recorder, type Subject, simulate, traceRun } from '../simulation/index.ts';
+import type { TraceRecord, TraceView } from '../trace/index.ts';
 import type { SmallFailure } from './search.ts';
 
 /** Versions of Lightcone and its runtime. The caller adds those of the system under test. */
@@ -42,14 +43,18 @@ export function historyDocument(report: HistoryReport): ReportDocument {
   };
 }
 
-/** A scenario that ran on the simulator. */
-export function scenarioDocument(scenario: Scenario, judged: JudgedScenario, rerun: string): ReportDocument {
-  const { trace, checks, verdict, result, notTested } = judged;
+/** A scenario that ran on the simulator. With its `subject`, the diagram also has the messages. */
+export function scenarioDocument(scenario: Scenario, judged: JudgedScenario, rerun: string, subject?: Subject): ReportDocument {
+  const { trace, checks, verdict, result, notTested, plan } = judged;
   return {
     title: scenario.name,
     verdict,
     checks,
     view: trace,
+    ...(subject && {
+      detailedTrace: (write) =>
+        void simulate(subject, plan, { observer: new Recorder(subject, plan, write, { detailed: true }), skipHistory: true }),
+    }),
     scenario,
     seed: scenario.seed,
     rerun,
@@ -77,18 +82,47 @@ function messageLogs(records: readonly TraceRecord[]): NodeLog[] {
   return [...logs].map(([node, lines]) => ({ node, lines }));
 }
 
+/** The time to look for the explanation of a simulated history. */
+const EXPLAIN_BUDGET = '2s';
+
+/** The simulator only names the operations of a history that is not linearizable. The checker also explains them. */
+export function withExplanation(outcome: CheckOutcome, view: TraceView): CheckOutcome {
+  if (outcome.check !== linearizability.name || outcome.result.anomalies[0]?.operations.length === 0) return outcome;
+  try {
+    const { counterexample } = linearizability.check(
+      view,
+      startBudget(parseBudget(EXPLAIN_BUDGET), () => performance.now()),
+    );
+    // The simulator may allow stale reads, so a counterexample of other operations does not explain its verdict.
+    const named = outcome.result.anomalies[0]?.operations ?? [];
+    return counterexample?.operations.some((row) => named.includes(row))
+      ? { ...outcome, result: { ...outcome.result, counterexample } }
+      : outcome;
+  } catch (error) {
+    // A protocol's own model is unknown to the checker.
+    if (error instanceof LightconeError) return outcome;
+    throw error;
+  }
+}
+
 /** A failure found by the simulator, as its shrunk run. */
 export function failureDocument(subject: Subject, { replay, after }: SmallFailure, protocol: string, rerun: string): ReportDocument {
   const { violation, plan } = replay;
   const { records, faults } = failureStory(subject, replay);
   const invariant = violation?.invariant ?? 'failure';
-  const anomalies = violation === null || violation === undefined ? [] : [{ kind: invariant, message: violation.message, operations: [] }];
+  const { view, checks, detailedTrace } = traceRun(subject, plan);
   const stats = { step: violation?.step ?? 0, steps: after.steps };
+  // A run that does not repeat is still reported as it was found.
+  const found = { kind: invariant, message: violation?.message ?? invariant, operations: [] };
+  const anomalies = checks[0]?.result.anomalies ?? [found];
   return {
     title: `${protocol}: ${invariant} at seed ${plan.seed}`,
     verdict: 'violation',
-    checks: [{ check: invariant, result: { verdict: 'violation', anomalies, counterexample: null, stats }, durationMs: 0 }],
-    view: buildView(records),
+    checks: [
+      withExplanation({ check: invariant, result: { verdict: 'violation', anomalies, counterexample: null, stats }, durationMs: 0 }, view),
+    ],
+    view,
+    detailedTrace,
     scenario: { faults, plan },
     seed: plan.seed,
     rerun,

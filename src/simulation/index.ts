@@ -81,5 +81,6 @@ export { type Action, type AnyNode, type Goal, Invariants, type LyingSpeech, typ
 export { drawPlan, type SwarmOptions } from './swarm.ts';
 export { SymbolicCrypto } from './symbolic-crypto.ts';
 export { withLeasesAndVersions, withoutLeases } from './tolerated-faults.ts';
+export { type TracedRun, traceRun } from './trace-run.ts';
 export { decided, promisedChecks, runChecks } from './workload-checks.ts';
 export { World } from './world.ts';

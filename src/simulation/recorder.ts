@@ -160,16 +160,21 @@ export class Recorder implements Observer {
     }
     for (const indication of this.#indicatedNow.get(id) ?? []) life.indications.push(indication);
     this.#indicatedNow.delete(id);
-    const state = this.#describe(node, life.indications);
+    const state = this.#writeState(id, life);
+    const localUs = state.timer === undefined ? undefined : timers().get(this.#subject.timers.indexOf(state.timer));
+    if (localUs !== this.#timers.get(id))
+      this.believed(id, 'x-timer', localUs === undefined ? null : localUs - this.#world.localNow(id) + this.#world.now, 0);
+    this.#timers.set(id, localUs);
+  }
+
+  #writeState(id: NodeId, life: { readonly node: AnyNode; readonly indications: readonly unknown[]; state?: NodeState }): NodeState {
+    const state = this.#describe(life.node, life.indications);
     if (life.state === undefined || !isSameState(state, life.state)) {
       // A copy, because a description may contain parts of the node.
       life.state = JSON.parse(JSON.stringify(state)) as NodeState;
       this.believed(id, 'x-state', life.state as Value, 0);
     }
-    const localUs = state.timer === undefined ? undefined : timers().get(this.#subject.timers.indexOf(state.timer));
-    if (localUs !== this.#timers.get(id))
-      this.believed(id, 'x-timer', localUs === undefined ? null : localUs - this.#world.localNow(id) + this.#world.now, 0);
-    this.#timers.set(id, localUs);
+    return state;
   }
 
   /** A mistake in a description must not change the run. */
@@ -182,6 +187,8 @@ export class Recorder implements Observer {
   }
 
   violated(invariant: string, text: string, operations: readonly number[]): void {
+    // A violation ends its step early, before the state that caused it was written.
+    for (const [id, life] of this.#lives) this.#writeState(id, life);
     if (this.#detailed) this.#write({ type: 'note', ...this.#at(), text, 'x-violation': { invariant, operations } });
   }
 

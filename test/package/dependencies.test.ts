@@ -59,14 +59,16 @@ describe('dependencies', () => {
     }
   });
 
-  it('at run time there are eight, and what they bring along', () => {
+  it('at run time there are ten, and what they bring along', () => {
     expect(Object.keys(manifest.dependencies ?? {})).toEqual([
       '@nats-io/jetstream',
       '@nats-io/transport-node',
       '@noble/hashes',
       'amaro',
+      'esbuild-wasm',
       'highs',
       'pg',
+      'protobufjs',
       'ws',
       'yaml',
     ]);

@@ -26,9 +26,12 @@ describe('the published package', () => {
         'bin/lightcone.js',
         'dist/cli/shell/process-io.js',
         'dist/cli/shell/worker.js',
+        'dist/lab-file/api/simulation.js',
+        'dist/lab-file/index.html',
         'dist/lab/index.html',
         'dist/lab/licences.txt',
         'dist/report/dashboard.html',
+        'dist/report/plan.html',
         'dist/report/template.html',
       ]),
     );

@@ -1,16 +1,17 @@
 /** Opens the report: unpacks what the page carries, draws it, and marks when all of it has been painted. */
 import { render } from 'preact';
 import { decodeReport } from './model/decode.ts';
-import './styles.css';
+import '../shared/theme.css';
+import '../shared/page.css';
+import './report.css';
+import { markPainted } from '../shared/painted.ts';
+import { keptTheme } from '../shared/theme.ts';
 import { App } from './view/app.tsx';
-import { markPainted } from './view/painted.ts';
 import { Store } from './view/state.ts';
-import { applyTheme, keptTheme, themeOf } from './view/theme.ts';
 
 async function open(): Promise<void> {
   const app = document.getElementById('app') as HTMLElement;
   const theme = keptTheme();
-  applyTheme(themeOf(theme));
   try {
     const report = await decodeReport(document.getElementById('report-data')?.textContent ?? '');
     performance.mark('report-decoded');

@@ -115,7 +115,7 @@ export function verdictAt(recording: Recording, atUs: number): Verdict {
 }
 
 /** The message of a violation as a sentence, without the name of its invariant. */
-export function contradictionOf({ invariant, message }: RecordedViolation): string {
+export function contradictionOf({ invariant, message }: Pick<RecordedViolation, 'invariant' | 'message'>): string {
   const text = message.startsWith(`${invariant}: `) ? message.slice(invariant.length + 2) : message;
   const sentence = /^[a-z]+ /.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
   return sentence.endsWith('.') ? sentence : `${sentence}.`;

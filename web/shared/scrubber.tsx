@@ -7,12 +7,19 @@ import { type Playhead, useSize } from './hooks.ts';
 import { momentsOf, withRoom } from './moments.ts';
 import './scrubber.css';
 
+/** A run without messages is stepped through by the starts and ends of its operations and faults. */
+function stepByOperation({ operations, faults, endUs }: Recording, { atUs, seek }: Playhead, direction: 1 | -1): void {
+  const times = [...operations, ...faults].flatMap((each) => [each.startUs, each.endUs ?? each.startUs]).sort((a, b) => a - b);
+  seek(direction > 0 ? (times.find((us) => us > atUs) ?? endUs) : (times.findLast((us) => us < atUs) ?? 0));
+}
+
 /** Moves the playhead to the next delivery of a message (1), or to the one before (-1). */
 export function step(recording: Recording, playhead: Playhead, direction: 1 | -1): void {
   const position = direction > 0 ? deliveredBy(recording, playhead.atUs) : deliveredBy(recording, playhead.atUs - 1) - 1;
   const message = recording.messages[recording.deliveries[position] ?? -1];
   playhead.play(false);
-  playhead.seek(message?.deliveredUs ?? (direction > 0 ? recording.endUs : 0));
+  if (recording.deliveries.length === 0) stepByOperation(recording, playhead, direction);
+  else playhead.seek(message?.deliveredUs ?? (direction > 0 ? recording.endUs : 0));
 }
 
 export function togglePlay({ atUs, playing, play, seek }: Playhead, endUs: number): void {
@@ -38,6 +45,7 @@ export function Scrubber({ recording, playhead, endUs, children }: ScrubberProps
   const { atUs, playing, seek } = playhead;
   const [track, size] = useSize();
   const width = size?.width ?? 0;
+  const stepMs = endUs < 1_000_000 ? 1 : 10;
   const moments = useMemo(() => {
     const x = (us: number): number => (Math.min(us, endUs) / endUs) * width;
     return (
@@ -71,8 +79,8 @@ export function Scrubber({ recording, playhead, endUs, children }: ScrubberProps
           type="range"
           aria-label="Time"
           aria-valuetext={duration(atUs)}
-          max={Math.ceil(endUs / 10_000) * 10}
-          step={10}
+          max={Math.ceil(endUs / 1000 / stepMs) * stepMs}
+          step={stepMs}
           value={atUs / 1000}
           onInput={(event) => seek(event.currentTarget.valueAsNumber * 1000)}
         />

@@ -114,7 +114,7 @@ export function Axes({ layout, selected }: { readonly layout: Layout; readonly s
     <g>
       <rect class="cover" y={TOP - 4} width={left} height={height} />
       {ticksOf(layout).map(({ us, text }) => (
-        <text key={text} x={x(us)} y={height - 7}>
+        <text key={text} class="tick" x={x(us)} y={height - 7}>
           {text}
         </text>
       ))}
@@ -157,9 +157,10 @@ export function Operations({
     const from = Math.max(left, Math.min(x(startUs), right - width - 4));
     // The words about the cone stand above the first lane.
     const places = node === 1 ? [y(node) + 8, y(node) - 8 - LABEL_HEIGHT] : [y(node) - 8 - LABEL_HEIGHT, y(node) + 8];
+    const farther = [y(node) - 10 - 2 * LABEL_HEIGHT, y(node) + 10 + LABEL_HEIGHT];
     const isFree = (top: number): boolean =>
       !taken.some((other) => Math.abs(other.top - top) < LABEL_HEIGHT && from < other.to && other.from < from + width);
-    const top = places.find(isFree) ?? (isMarked ? places[0] : undefined);
+    const top = places.find(isFree) ?? (isMarked ? (farther.find(isFree) ?? places[0]) : undefined);
     if (top !== undefined) taken.push({ top, from, to: from + width + 2 });
     const edge = y(node) + (top !== undefined && top > y(node) ? 8 : -8);
     return (

@@ -89,7 +89,7 @@ function Diagram(props: SpaceTimeProps & { readonly size: Size; readonly lanes: 
       {cone !== null && <ConeRim {...cone} />}
       <Operations recording={recording} layout={layout} atUs={atUs} marked={marked} />
       {axes}
-      {props.atUs !== undefined && (
+      {props.atUs !== undefined && !recording.violations.some((violation) => violation.atUs === atUs) && (
         <g class="label ok" transform={`translate(${x(atUs)} 0)`}>
           <path d={`M0 ${TOP - 6}V${bottom}`} />
           <rect x={-20} y={TOP - 25} width={40} height={19} rx={9.5} />

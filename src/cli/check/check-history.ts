@@ -38,6 +38,7 @@ export async function checkRecorded(path: string, args: Arguments, io: Io): Prom
     ...(args.has('negative-balances') ? { negativeBalances: true } : {}),
     ...(initial === undefined ? {} : { initial }),
     ...(limits === undefined ? {} : { budget: limits }),
+    keepMessages: html !== undefined,
     rerun: rerun(path, args),
     nowMs: () => io.nowMs(),
     stopped: () => io.signal.aborted,

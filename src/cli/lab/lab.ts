@@ -1,4 +1,4 @@
-/** `lightcone lab` serves the playground on this machine, or writes it as a static site. */
+/** `lightcone lab` serves the playground or a user's file on this machine, or writes it as a static site. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
@@ -15,8 +15,11 @@ const DEFAULT_PORT = 7420;
 
 export const labVerb: Verb = {
   ...listed.lab,
-  positionals: [],
+  positionals: [
+    { name: 'file', required: false, summary: 'your own protocol, or a saved run: a replay file, a trace or the folder of a run' },
+  ],
   options: [
+    { name: 'module', kind: 'text', value: 'FILE', summary: 'your protocol or service, if the replay file is a run of it' },
     {
       name: 'port',
       kind: 'integer',
@@ -36,12 +39,17 @@ export const labVerb: Verb = {
   ],
   examples: [
     ['lab', 'opens the playground in your browser'],
+    ['lab ./my-protocol.ts', 'plays with your own protocol'],
+    ['lab run.json', 'steps through a failure that `simulate --save` wrote'],
     ['lab --out site', 'writes it as files for any web server'],
   ],
   async run(args, io) {
     const folder = args.text('out');
-    if (folder === undefined) await serve(labSite(), args, io);
-    else write(labSite(), folder, io);
+    const [file] = args.positionals;
+    if (file === undefined && args.has('module')) throw usageError('--module needs a saved run: lab run.json --module FILE');
+    const site = file === undefined ? labSite() : await (await import('./file-site.ts')).fileSite(file, args.text('module'), io);
+    if (folder === undefined) await serve(site, args, io);
+    else write(site, folder, io);
     return exitCodes.pass;
   },
 };

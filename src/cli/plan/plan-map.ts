@@ -15,15 +15,6 @@ const CHARACTER_WIDTH = 6.4;
 const LINE_HEIGHT = 14;
 const MAX_NAME = 28;
 
-export const mapStyle = `
-figure { margin: 0; } .map { width: 100%; height: auto; border: 1px solid #8886; } .land { fill: #8884; }
-.way { stroke: #06c; fill: none; stroke-width: 1.5; } .pointer { stroke: currentColor; stroke-width: .5; }
-.node { fill: #06c; } .leader { fill: #c30; } .client { fill: none; stroke: #080; stroke-width: 1.5; }
-text { font: 10.5px ui-monospace, monospace; fill: currentColor; stroke: Canvas; stroke-width: 2.5; paint-order: stroke; }
-figcaption { font-size: .85rem; } figcaption span { display: inline-block; margin-right: 1.2rem; }
-figcaption svg { width: 1.1rem; height: 1.1rem; vertical-align: -.2rem; margin-right: .3rem; }
-@media (prefers-color-scheme: dark) { .way { stroke: #6af; } .node { fill: #6af; } .leader { fill: #f96; } .client { stroke: #6c6; } }`;
-
 interface Point {
   readonly x: number;
   readonly y: number;

@@ -25,7 +25,7 @@ import type { Io } from '../shell/verb.ts';
 import { seedsInThreads } from './program-threads.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 import { runReplay } from './simulate-replay.ts';
-import { announceSearch, failureJson, reportSearched, showFailure } from './simulate-report.ts';
+import { announceSearch, failureJson, reportSearched, saveFailure, showFailure } from './simulate-report.ts';
 
 export interface ProgramSeeds extends SeedsAsked {
   /** undefined: the faults that the program itself names. */
@@ -89,11 +89,11 @@ async function failed({ file, simulated, args, io, again }: Search, failure: Fai
   const seconds = (io.nowMs() - startMs) / 1000;
   const repeat = again({ seed: failure.seed });
   const backends = subject.engines === undefined ? {} : { engines: subject.engines, not_tested: subject.notTested };
-  const [save, html] = [args.text('save'), args.text('html')];
+  const html = args.text('html');
   if (args.has('json')) io.out(JSON.stringify({ ...failureJson(failure, small, repeat, seeds), ...backends }, null, 2));
   else await inTurn(() => showFailure(io, subject, { failure, small, again: repeat, seeds, seconds }));
   annotate(io, `lightcone simulate ${file}`, failure.result.violation?.message ?? 'violation');
-  if (save !== undefined) writeOutput(save, `${JSON.stringify(small.replay, null, 2)}\n`);
+  saveFailure(io, args, file, small);
   if (html !== undefined) writeOutput(html, await inTurn(() => htmlReport(failureDocument(subject, small, subject.name, repeat))));
   return exitCodes.violation;
 }

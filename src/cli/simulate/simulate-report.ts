@@ -5,7 +5,10 @@ import type { SmallFailure } from '../../runner/index.ts';
 import type { CampaignResult, Failure, Subject } from '../../simulation/index.ts';
 import { failureStory, leaderGoals } from '../../simulation/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
+import { writeOutput } from '../shell/output-file.ts';
 import { counted, figure, wrapped } from '../shell/report.ts';
+import { rerunCommand } from '../shell/rerun.ts';
+import { isModule } from '../shell/user-module.ts';
 import type { Io } from '../shell/verb.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 
@@ -173,4 +176,13 @@ function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engin
     not_held_to_progress: Object.fromEntries(result.stalled),
     rerun,
   };
+}
+
+/** Writes the file of `--save`, and says how to open it in the lab. `called` is the name or the file of the protocol or service. */
+export function saveFailure(io: Io, args: Arguments, called: string, { replay }: SmallFailure): void {
+  const path = args.text('save');
+  if (path === undefined) return;
+  writeOutput(path, `${JSON.stringify(replay, null, 2)}\n`);
+  const command = rerunCommand(['lab', path], { module: isModule(called) ? called : undefined });
+  (args.has('json') ? io.err : io.out)(`Step through it: ${command}`);
 }

@@ -66,7 +66,7 @@ export async function runScenarioFile(protocol: CalledProtocol, args: Arguments,
   const broken = judged.checks.find(({ result }) => result.verdict === 'violation')?.check;
   showJudged(scenario, judged, again, args.has('json'), io);
   if (broken !== undefined && !args.has('json')) showFewerFaults(scenario, subject, broken, io);
-  if (html !== undefined) writeOutput(html, htmlReport(scenarioDocument(scenario, judged, again)));
+  if (html !== undefined) writeOutput(html, htmlReport(scenarioDocument(scenario, judged, again, subject)));
   return exitCodeOf(judged.verdict);
 }
 

@@ -31,7 +31,7 @@ import { type CalledProtocol, protocolNamed, protocolNames } from './protocols.t
 import { DEFAULT_LIMIT_MS, LAST_SEED, seedsAsked, untilMs } from './seeds-asked.ts';
 import { exploreProtocolOnce } from './simulate-explore.ts';
 import { simulateProgram } from './simulate-program.ts';
-import { announceSearch, failureJson, reportSearched, showFailure } from './simulate-report.ts';
+import { announceSearch, failureJson, reportSearched, saveFailure, showFailure } from './simulate-report.ts';
 import { runScenarioFile } from './simulate-scenario.ts';
 
 const DEFAULT_SEEDS = huntBudget.seeds;
@@ -145,13 +145,13 @@ function failed(protocol: CalledProtocol, failure: Failure, { io, args, again, s
   const startMs = io.nowMs();
   const small = makeSmall(subject, failure);
   const seconds = (io.nowMs() - startMs) / 1000;
-  const [save, html] = [args.text('save'), args.text('html')];
+  const html = args.text('html');
   if (args.has('json')) io.out(JSON.stringify(failureJson(failure, small, again, seeds), null, 2));
   else showFailure(io, subject, { failure, small, again, seeds, seconds });
   annotate(io, `lightcone simulate ${protocol.called}`, failure.result.violation?.message ?? 'violation');
   if (isModule(protocol.called) && simulate(subject, failure.plan).hash !== failure.result.hash)
     io.err(`Seed ${failure.seed} ran differently the second time: nodes must not use Math.random, Date or variables outside their state.`);
-  if (save !== undefined) writeOutput(save, `${JSON.stringify(small.replay, null, 2)}\n`);
+  saveFailure(io, args, protocol.called, small);
   if (html !== undefined) writeOutput(html, htmlReport(failureDocument(subject, small, protocol.name, again)));
   return exitCodes.violation;
 }

@@ -12,14 +12,12 @@ import { LightconeError } from '../../core/index.ts';
 export type Site = ReadonlyMap<string, Uint8Array>;
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const folder = join(root, 'dist', 'lab');
-const page = join(folder, 'index.html');
 const inCheckout = fileURLToPath(import.meta.url).startsWith(join(root, 'src') + sep);
 
 const pathsIn = (parent: string): string[] => readdirSync(parent, { recursive: true, encoding: 'utf8' });
 
 /** The site contains the simulator and the protocols, so a change of `src` outdates it too. */
-function isStale(): boolean {
+function isStale(page: string): boolean {
   if (!inCheckout) return false;
   if (!existsSync(page)) return true;
   const builtMs = statSync(page).mtimeMs;
@@ -28,11 +26,16 @@ function isStale(): boolean {
   );
 }
 
-/** @throws LC_ENVIRONMENT if the site is missing and cannot be built */
-export function labSite(): Site {
+/**
+ * `lab` is the playground with the built-in protocols, and `lab-file` the page for a user's file.
+ * @throws LC_ENVIRONMENT if the site is missing and cannot be built
+ */
+export function labSite(name: 'lab' | 'lab-file' = 'lab'): Site {
+  const folder = join(root, 'dist', name);
+  const page = join(folder, 'index.html');
   let reason = '';
-  if (isStale()) {
-    const built = spawnSync(process.execPath, [join(root, 'tools', 'run.js'), join('tools', 'build-lab.ts')], {
+  if (isStale(page)) {
+    const built = spawnSync(process.execPath, [join(root, 'tools', 'run.js'), join('tools', 'build-lab.ts'), name], {
       cwd: root,
       encoding: 'utf8',
     });

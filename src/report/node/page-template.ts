@@ -8,8 +8,8 @@ import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
 
-/** `template`: the HTML report. `dashboard`: the status page of the watch. */
-export type PageName = 'template' | 'dashboard';
+/** `template`: the HTML report. `dashboard`: the status page of the watch. `plan`: the page of a plan. */
+export type PageName = 'template' | 'dashboard' | 'plan';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const sources = join(root, 'web');

@@ -1,7 +1,16 @@
 /** The result of a run on a real system, as a value and as text. */
 
 import type { HistoryReport } from '../../report/index.ts';
-import { duration, effectsInWords, type FaultBite, jsonReport, notTestedLines, plural, renderCheck } from '../../report/index.ts';
+import {
+  duration,
+  effectsInWords,
+  type FaultBite,
+  jsonReport,
+  notTestedLines,
+  plural,
+  renderCheck,
+  shellWord,
+} from '../../report/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
 import { outcomeInWords, type RunCounts } from './run-counts.ts';
 import type { RunFacts } from './run-on-system.ts';
@@ -34,6 +43,7 @@ export function systemReportText(report: SystemReport): string {
     conclusion(report),
     ...notTestedLines(report.notTested),
     `Run: ${facts.directory.path}`,
+    ...(report.verdict === 'violation' ? [`Step through it: npx lightcone lab ${shellWord(facts.directory.path)}`] : []),
     `Seed ${scenario.seed}; again: ${report.rerun}`,
   );
   return lines.join('\n');

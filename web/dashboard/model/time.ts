@@ -1,5 +1,5 @@
 /** Times of day in the zone that the reader chose. */
-import { showDuration } from '../../report/model/format.ts';
+import { showDuration } from '../../shared/format.ts';
 
 export const localZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC';
 

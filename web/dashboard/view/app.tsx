@@ -1,9 +1,9 @@
 /** The status page: every cluster at a glance, the alerts, and then each cluster in detail. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { markPainted } from '../../report/view/painted.ts';
-import type { ViewState } from '../../report/view/state.ts';
-import { keepTheme, keptTheme, useTheme } from '../../report/view/theme.ts';
-import { ThemeSwitch } from '../../report/view/theme-switch.tsx';
+import { Brand } from '../../shared/brand.tsx';
+import { markPainted } from '../../shared/painted.ts';
+import { keepTheme, keptTheme, type ThemeChoice, useTheme } from '../../shared/theme.ts';
+import { ThemeSwitch } from '../../shared/theme-switch.tsx';
 import { headline, marks, toneOf } from '../model/status.ts';
 import { clockIn } from '../model/time.ts';
 import { ClusterCard } from './cluster.tsx';
@@ -22,7 +22,7 @@ export function App() {
   const query = new URLSearchParams([['minutes', String(period.minutes)], ...(opened ?? []).map((name) => ['history', name])]);
   const { watch, isLost } = useWatch(query.toString());
   const { tone, text } = headline(watch?.clusters ?? [], isLost);
-  const choose = (next: ViewState['theme']): void => {
+  const choose = (next: ThemeChoice): void => {
     keepTheme(next);
     setChosen(next);
   };
@@ -39,7 +39,7 @@ export function App() {
       <header>
         <div class="top">
           <h1>
-            Lightcone <span class="muted">watch</span>
+            <Brand page="watch" />
           </h1>
           <PeriodControls period={period} choose={setPeriod} />
           <ThemeSwitch theme={chosen} choose={choose} />

@@ -2,8 +2,8 @@
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { okabeIto, type Theme } from '../../report/view/palette.ts';
-import { useWidth } from '../../report/view/state.ts';
+import { okabeIto, type Theme } from '../../shared/palette.ts';
+import { useWidth } from '../../shared/use-width.ts';
 import { type Clock, minuteMarks } from '../model/time.ts';
 
 export interface TimeAxis {

@@ -1,5 +1,5 @@
 /** One cluster: its state, who follows whom, what is wrong with each server, and on request its history. */
-import { figure } from '../../report/model/format.ts';
+import { figure } from '../../shared/format.ts';
 import { anchorOf, type Cluster, labelOf, marks, type Tone } from '../model/status.ts';
 import { showSeconds } from '../model/time.ts';
 import type { TimeAxis } from './chart.tsx';

@@ -1,5 +1,5 @@
 /** A cluster over the chosen time range: its state, each server's role, and the charts. */
-import { figure } from '../../report/model/format.ts';
+import { figure } from '../../shared/format.ts';
 import { type Cluster, stateWords } from '../model/status.ts';
 import { minuteMarks, showSeconds } from '../model/time.ts';
 import { Chart, type TimeAxis } from './chart.tsx';

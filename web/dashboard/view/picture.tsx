@@ -1,7 +1,7 @@
 /** Who follows whom: a box for each member, and an arrow in the direction in which the data flow. */
 import { useRef } from 'preact/hooks';
-import { showDuration } from '../../report/model/format.ts';
-import { useWidth } from '../../report/view/state.ts';
+import { showDuration } from '../../shared/format.ts';
+import { useWidth } from '../../shared/use-width.ts';
 import { BOX_HEIGHT, type Edge, layoutOf } from '../model/layout.ts';
 import type { Cluster, Member } from '../model/status.ts';
 

@@ -1,5 +1,5 @@
 /** The first screen: a tile for every cluster, and the alerts. The watch sends both worst first. */
-import { counted } from '../../report/model/format.ts';
+import { counted } from '../../shared/format.ts';
 import { type Alert, anchorOf, labelOf, marks, toneOf, type Watch } from '../model/status.ts';
 import type { Clock } from '../model/time.ts';
 

@@ -26,6 +26,10 @@ export interface LabProtocol {
   readonly controls: readonly Control[];
   /** The operations that a node offers. `next` is a number that no earlier operation has as its value. */
   operations(next: number): readonly OperationButton[];
+  /** The least and the most time that a link takes. The default is 55 to 90 ms. */
+  readonly linkUs?: readonly [minUs: number, maxUs: number];
+  /** The file of a user's protocol, by which commands name it. */
+  readonly path?: string;
   /** The scale of the diagram. */
   readonly usPerPixel: number;
   readonly legend: LegendWords;

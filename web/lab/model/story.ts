@@ -80,14 +80,14 @@ const links = (minUs: number, maxUs: number): Plan['links'] => ({
   reorderPpm: 0,
 });
 
-function planOf({ settings }: LabProtocol, subject: Subject, story: Story): Plan {
+function planOf({ settings, linkUs = [55_000, 90_000] }: LabProtocol, subject: Subject, story: Story): Plan {
   const plan: Plan = {
     seed: story.seed,
     nodes: story.nodes,
     clients: 0,
     durationMs: story.durationMs,
     settings: { ...settings, ...story.settings },
-    links: links(55_000, 90_000),
+    links: links(...linkUs),
     clientLinks: links(4000, 6000),
     disk: { syncMinUs: 1000, syncMaxUs: 4000 },
     clockOffsetUs: 0,

@@ -2,6 +2,7 @@
 import type { JSX, TargetedEvent } from 'preact';
 import { useRef } from 'preact/hooks';
 import type { Value } from '../../../src/core/index.ts';
+import { shellWord } from '../../../src/report/index.ts';
 import type { Settings } from '../../../src/simulation/index.ts';
 import { resized } from '../model/gestures.ts';
 import type { Control } from '../model/lab-protocol.ts';
@@ -113,7 +114,7 @@ async function share({ commands }: Props): Promise<Notice> {
   }
 }
 
-function download({ story, run, commands }: Props): Notice {
+function download({ protocol: { path }, story, run, commands }: Props): Notice {
   if (run.result.steps >= MOST_STEPS)
     return { text: `This run was cut short after ${MOST_STEPS} steps, so a replay would differ. Share a link instead.`, isError: true };
   const link = document.createElement('a');
@@ -125,7 +126,7 @@ function download({ story, run, commands }: Props): Notice {
   setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
   return {
     text: `Exported run ${run.result.hash}. To repeat it:`,
-    code: `npx lightcone simulate ${story.protocol} --scenario ${link.download}`,
+    code: `npx lightcone simulate ${path === undefined ? story.protocol : shellWord(path)} --scenario ${link.download}`,
   };
 }
 

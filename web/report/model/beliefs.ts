@@ -24,7 +24,7 @@ export interface Stretch {
 function agreementOf(held: readonly (BeliefSegment | null)[]): Agreement {
   // One that is down holds nothing true, and what a silent one holds is not known.
   const known = held.filter((segment) => segment !== null && segment[1] !== 'down' && segment[1] !== 'silent') as BeliefSegment[];
-  const leading = known.filter((segment) => segment[1] === 'leader');
+  const leading = known.filter((segment) => ['leader', 'primary', 'master'].includes(segment[1]));
   const epochs = new Set(leading.map((segment) => segment[3]));
   if (leading.length > epochs.size) return 'split-brain';
   if (leading.length > 1) return 'two-leaders';
@@ -44,7 +44,8 @@ export function agreement(rows: readonly ReportBeliefs[], to: number): Stretch[]
     held[row] = segment;
     const [from] = segment;
     const until = events[i + 1]?.segment[0] ?? to;
-    if (until === from) return;
+    // The beliefs with which a run ends count, because it may end at their violation.
+    if (until === from && i < events.length - 1) return;
     const now = agreementOf(held);
     const last = stretches.at(-1);
     if (last !== undefined && last.agreement === now && last.to === from) last.to = until;

@@ -1,5 +1,5 @@
 /** The figures of a check: those that tell a reader what was judged and found, and the checker's own, which tell how it worked. */
-import { counted, figure, showDuration } from './format.ts';
+import { counted, figure, showDuration } from '../../shared/format.ts';
 
 type Words = (value: number) => string;
 const of =

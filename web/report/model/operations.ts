@@ -1,6 +1,6 @@
 /** The operations of a report as columns, and each of them in words. */
 import type { ColumnName, ReportMeta } from '../../../src/report/index.ts';
-import { showDuration, showMoment } from './format.ts';
+import { showDuration, showMoment } from '../../shared/format.ts';
 
 export type ColumnSet = { readonly [N in ColumnName]?: Int32Array | Float64Array };
 
@@ -40,6 +40,7 @@ export class Operations {
   readonly begin: Float64Array;
   readonly end: Float64Array;
   readonly revision: Float64Array;
+  readonly #offends: Int32Array;
   readonly #row: Float64Array | undefined;
   readonly #meta: ReportMeta;
 
@@ -64,6 +65,7 @@ export class Operations {
     this.status = new Uint8Array(integers('status'));
     this.node = integers('node');
     this.code = integers('code');
+    this.#offends = integers('offends');
     this.invoke = numbers('invoke');
     this.complete = after(this.invoke, numbers('span'));
     this.begin = numbers('begin');
@@ -80,6 +82,19 @@ export class Operations {
   /** -1 where no operation in the report has that number. */
   indexOf(number: number): number {
     return this.#row === undefined ? (number >= 0 && number < this.count ? number : -1) : this.#row.indexOf(number);
+  }
+
+  /** Whether a violated check names it. */
+  offends(i: number): boolean {
+    return this.#offends[i] === 1;
+  }
+
+  /** `● ok`, `✕ failed (LC_TIMEOUT)`, `‼ part of a violation; answer: ok`. */
+  outcome(i: number): string {
+    const status = this.status[i] as number;
+    const code = this.codeText(i);
+    const words = `${statusWords[status]}${code === '' ? '' : ` (${code})`}`;
+    return this.offends(i) ? `‼ part of a violation; answer: ${words}` : `${statusMarks[status]} ${words}`;
   }
 
   function(i: number): string {
@@ -127,12 +142,10 @@ export class Operations {
 
   /** Everything in one line, as it is read out. */
   line(i: number): string {
-    const status = this.status[i] as number;
     const node = this.nodeText(i);
-    const code = this.codeText(i);
     const parts = [
       `p${this.process[i]} ${this.action(i)}`,
-      `${statusMarks[status]} ${statusWords[status]}${code === '' ? '' : ` (${code})`}`,
+      this.outcome(i),
       `from ${this.moment(this.begin[i] as number)}, ${this.lasting(i)}`,
     ];
     if (node !== '') parts.push(`by ${node}`);

@@ -1,61 +1,63 @@
 /** The whole page: one store, the views below each other, in the order in which one asks. */
-import type { Report } from '../model/decode.ts';
+import { Fragment } from 'preact';
+import { useMemo } from 'preact/hooks';
+import type { ReportMeta } from '../../../src/report/index.ts';
+import type { Theme } from '../../shared/palette.ts';
+import { useTheme } from '../../shared/theme.ts';
 import { Beliefs } from './beliefs.tsx';
 import { Charts } from './charts.tsx';
 import { Checks } from './checks.tsx';
 import { Counterexamples } from './counterexample.tsx';
-import { Header } from './header.tsx';
+import { Facts, Header } from './header.tsx';
 import { Logs } from './logs.tsx';
+import { Opening } from './opening.tsx';
 import { OperationsTable } from './operations-table.tsx';
 import { type Store, StoreContext, useStore } from './state.ts';
-import { useTheme } from './theme.ts';
 import { Timeline } from './timeline.tsx';
 
-const parts = [
-  ['checks', 'Checks'],
-  ['counterexample', 'The contradiction'],
-  ['timeline', 'Timeline'],
-  ['charts', 'Latency and rate'],
-  ['beliefs', 'Beliefs'],
-  ['logs', 'Logs'],
-  ['operations', 'Operations'],
-] as const;
+/** Fewer operations make no curve. */
+const CHARTED_OPERATIONS = 20;
 
-function Parts({ report }: { readonly report: Report }) {
-  const contradicted = report.meta.checks.some(({ counterexample }) => counterexample !== null);
-  return (
-    <nav aria-label="Parts of the report">
-      <ul>
-        {parts
-          .filter(([id]) => id !== 'counterexample' || contradicted)
-          .map(([id, name]) => (
-            <li key={id}>
-              <a href={`#${id}`}>{name}</a>
-            </li>
-          ))}
-      </ul>
-    </nav>
-  );
+/** The sections that have something to show. */
+// biome-ignore-start lint/correctness/useJsxKeyInIterable: the page gives each view its key
+function partsOf({ checks, count, beliefs, logs, notes }: ReportMeta, theme: Theme) {
+  const all = [
+    ['counterexample', 'Why', checks.some(({ counterexample }) => counterexample !== null) && <Counterexamples />],
+    ['run', 'The run', <Facts />],
+    ['checks', 'Checks', checks.length > 0 && <Checks />],
+    ['timeline', 'Timeline', count > 0 && <Timeline theme={theme} />],
+    ['charts', 'Latency and rate', count >= CHARTED_OPERATIONS && <Charts theme={theme} />],
+    ['beliefs', 'Beliefs', beliefs.length > 0 && <Beliefs theme={theme} />],
+    ['logs', 'Logs', logs.length + notes.length > 0 && <Logs />],
+    ['operations', 'Operations', count > 0 && <OperationsTable />],
+  ] as const;
+  return all.filter(([, , view]) => view !== false);
 }
+// biome-ignore-end lint/correctness/useJsxKeyInIterable: see above
 
 function Page() {
   const store = useStore();
   const theme = useTheme(store.state.theme);
+  const { meta } = store.report;
+  const parts = partsOf(meta, theme);
+  const opening = useMemo(() => <Opening meta={meta} />, [meta]);
   return (
     <>
-      <a class="skip" href="#timeline">
-        To the timeline
-      </a>
       <Header />
-      <Parts report={store.report} />
       <main>
-        <Checks />
-        <Counterexamples />
-        <Timeline theme={theme} />
-        <Charts theme={theme} />
-        <Beliefs theme={theme} />
-        <Logs />
-        <OperationsTable />
+        {opening}
+        <nav aria-label="Parts of the report">
+          <ul>
+            {parts.map(([id, name]) => (
+              <li key={id}>
+                <a href={`#${id}`}>{name}</a>
+              </li>
+            ))}
+          </ul>
+        </nav>
+        {parts.map(([id, , view]) => (
+          <Fragment key={id}>{view}</Fragment>
+        ))}
       </main>
       <footer>Made by Lightcone {report(store)}. This file holds everything that it shows and asks the network for nothing.</footer>
     </>

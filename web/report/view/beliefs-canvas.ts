@@ -1,12 +1,20 @@
 /** The belief matrix as a drawing: above, whether the nodes agree; below, a lane a node with role, leader and epoch. */
 import type { BeliefSegment, ReportBeliefs, ReportFault } from '../../../src/report/index.ts';
-import { agreementWords, beliefWords, type Stretch } from '../model/beliefs.ts';
-import { axisMarks } from '../model/format.ts';
+import { axisMarks } from '../../shared/format.ts';
+import { faultColour, inkOn, okabeIto, roleColour, type Theme } from '../../shared/palette.ts';
+import { type Agreement, agreementWords, beliefWords, type Stretch } from '../model/beliefs.ts';
 import { type Axis, drawGutterText, FONT, fitted, hatch } from './canvas.ts';
-import { agreementColours, faultColour, inkOn, roleColour, type Theme } from './palette.ts';
 
 export const ROW = 26;
 export const HEAD = 24;
+
+const agreementColours: { readonly [A in Agreement]: string } = {
+  agree: okabeIto.green,
+  none: okabeIto.sky,
+  differ: okabeIto.yellow,
+  'two-leaders': okabeIto.orange,
+  'split-brain': okabeIto.vermillion,
+};
 
 export interface Matrix {
   readonly rows: readonly ReportBeliefs[];

@@ -1,12 +1,13 @@
 /** What each node held true over time, on the timeline's stretch of time, and where the nodes disagreed. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ReportBeliefs } from '../../../src/report/index.ts';
-import { type Agreement, agreement, agreementWords, beliefAt, beliefWords } from '../model/beliefs.ts';
-import { counted, showMoment } from '../model/format.ts';
+import { counted, showMoment } from '../../shared/format.ts';
+import type { Theme } from '../../shared/palette.ts';
+import { useWidth } from '../../shared/use-width.ts';
+import { type Agreement, agreement, agreementWords, beliefAt, beliefWords, type Stretch } from '../model/beliefs.ts';
 import { drawMatrix, matrixHeight } from './beliefs-canvas.ts';
 import { Axis, gutterFor, prepared } from './canvas.ts';
-import type { Theme } from './palette.ts';
-import { useStore, useWidth } from './state.ts';
+import { useStore } from './state.ts';
 
 /** Rows of the table of changes. */
 const MOST_ROWS = 300;
@@ -47,6 +48,13 @@ function ChangesTable({ rows }: { readonly rows: readonly ReportBeliefs[] }) {
   );
 }
 
+/** `isWhole`: there are nodes to compare, no belief is left out, and no check contradicts the comparison. */
+function summaryOf(quarrels: readonly Stretch[], isWhole: boolean): string {
+  if (quarrels.some((stretch) => stretch.agreement === 'split-brain')) return '‼ Two nodes led the same epoch at one time.';
+  if (quarrels.length > 0) return `≠ The nodes disagreed in ${counted(quarrels.length, 'stretch', 'stretches')} of time.`;
+  return isWhole ? '= The recorded beliefs never name different leaders at one time.' : '';
+}
+
 function Subject({ rows, theme, width }: { readonly rows: readonly ReportBeliefs[]; readonly theme: Theme; readonly width: number }) {
   const store = useStore();
   const canvas = useRef<HTMLCanvasElement>(null);
@@ -63,14 +71,12 @@ function Subject({ rows, theme, width }: { readonly rows: readonly ReportBeliefs
   });
   const quarrels = stretches.filter((stretch) => disputed.has(stretch.agreement));
   const worst = quarrels.find((stretch) => stretch.agreement === 'split-brain') ?? quarrels[0];
-  const x = pointed ?? store.state.moment ?? from;
+  const x = pointed ?? store.state.moment ?? (worst?.agreement === 'split-brain' ? worst.from : from);
   return (
     <>
       {rows[0] !== undefined && rows[0].subject !== 'group' && <h3>{rows[0].subject}</h3>}
       <p>
-        {quarrels.length === 0
-          ? '= The nodes never named different leaders at one time.'
-          : `≠ The nodes disagreed in ${counted(quarrels.length, 'stretch', 'stretches')} of time.`}{' '}
+        {summaryOf(quarrels, rows.length > 1 && meta.verdict !== 'violation' && meta.leftOut.length === 0)}{' '}
         {worst !== undefined && (
           <button type="button" onClick={() => store.show(worst.from - (worst.to - worst.from), worst.to + (worst.to - worst.from))}>
             Show: {agreementWords[worst.agreement].words} from {showMoment(worst.from, meta.timed, 3)}
@@ -106,37 +112,34 @@ export function Beliefs({ theme }: { readonly theme: Theme }) {
   const { beliefs } = store.report.meta;
   const subjects = useMemo(() => [...Map.groupBy(beliefs, ({ subject }) => subject).values()], [beliefs]);
   return (
-    <section aria-labelledby="beliefs-title" id="beliefs">
+    <section class="card" aria-labelledby="beliefs-title" id="beliefs">
       <h2 id="beliefs-title">What the nodes held true</h2>
       <div ref={holder} class="aligned">
-        {beliefs.length === 0 && <p>The trace has no beliefs of nodes.</p>}
         {subjects.map((rows) => (
           <Subject key={rows[0]?.subject} rows={rows} theme={theme} width={width} />
         ))}
       </div>
-      {beliefs.length > 0 && (
-        <ul class="legend" aria-label="Colours and letters of beliefs">
-          <li>
-            <span class="swatch role-leader" aria-hidden="true" />L leader
+      <ul class="legend" aria-label="Colours and letters of beliefs">
+        <li>
+          <span class="swatch role-leader" aria-hidden="true" />L leader
+        </li>
+        <li>
+          <span class="swatch role-candidate" aria-hidden="true" />C candidate, P pre-candidate
+        </li>
+        <li>
+          <span class="swatch role-follower" aria-hidden="true" />F follower; the number is the epoch
+        </li>
+        <li>
+          <span class="swatch fault-edges" aria-hidden="true" />
+          fault
+        </li>
+        {Object.entries(agreementWords).map(([name, { mark, words }]) => (
+          <li key={name}>
+            <span class={`swatch agreement-${name}`} aria-hidden="true" />
+            {mark} {words}
           </li>
-          <li>
-            <span class="swatch role-candidate" aria-hidden="true" />C candidate, P pre-candidate
-          </li>
-          <li>
-            <span class="swatch role-follower" aria-hidden="true" />F follower; the number is the epoch
-          </li>
-          <li>
-            <span class="swatch fault-edges" aria-hidden="true" />
-            fault
-          </li>
-          {Object.entries(agreementWords).map(([name, { mark, words }]) => (
-            <li key={name}>
-              <span class={`swatch agreement-${name}`} aria-hidden="true" />
-              {mark} {words}
-            </li>
-          ))}
-        </ul>
-      )}
+        ))}
+      </ul>
     </section>
   );
 }

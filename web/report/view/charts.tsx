@@ -2,11 +2,12 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
+import { figure, showDuration } from '../../shared/format.ts';
+import { okabeIto, statusColours, type Theme } from '../../shared/palette.ts';
+import { useWidth } from '../../shared/use-width.ts';
 import { type Buckets, buckets } from '../model/buckets.ts';
-import { figure, showDuration } from '../model/format.ts';
 import { Axis, drawFaultBands, gutterFor } from './canvas.ts';
-import { okabeIto, statusColours, type Theme } from './palette.ts';
-import { type Store, useRested, useStore, useWidth } from './state.ts';
+import { type Store, useRested, useStore } from './state.ts';
 
 const HEIGHT = 180;
 /** Drawing all of it costs more than a frame: it follows once the timeline has come to rest. */
@@ -175,18 +176,16 @@ export function Charts({ theme }: { readonly theme: Theme }) {
   const rate = useMemo((): ChartData => [data.x, ...data.rates], [data]);
   const estimated = meta.everyNth > 1 ? ' Rates are estimated from the operations that are here.' : '';
   return (
-    <section aria-labelledby="charts-title" id="charts">
+    <section class="card" aria-labelledby="charts-title" id="charts">
       <h2 id="charts-title">Latency and rate</h2>
       <div ref={holder} class="aligned">
-        {meta.timed ? (
+        {meta.timed && (
           <figure>
             <figcaption>
               Latency of operations that ended ok, logarithmic: p50 (line), p99 (dashed), maximum (dotted). Drag over it to zoom.
             </figcaption>
             <Chart kind="latency" data={latency} theme={theme} width={width} />
           </figure>
-        ) : (
-          <p>The trace has no times, so there are no latencies; the axis is the trace's own order.</p>
         )}
         <figure>
           <figcaption>

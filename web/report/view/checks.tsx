@@ -2,20 +2,15 @@
 import { useState } from 'preact/hooks';
 import type { Verdict } from '../../../src/checkers/index.ts';
 import type { ReportAnomaly, ReportCheck } from '../../../src/report/index.ts';
+import { counted, figure, showDuration } from '../../shared/format.ts';
 import { checkFigures } from '../model/check-figures.ts';
-import { counted, figure, showDuration } from '../model/format.ts';
 import { goToTimeline } from './counterexample.tsx';
 import { useStore } from './state.ts';
 
-export const verdictMarks: { readonly [V in Verdict]: string } = { pass: '✓', violation: '✕', unknown: '?', skip: '–' };
 export const verdictNames: { readonly [V in Verdict]: string } = { pass: 'PASS', violation: 'FAIL', unknown: 'UNKNOWN', skip: 'SKIP' };
 
 export function VerdictBadge({ verdict }: { readonly verdict: Verdict }) {
-  return (
-    <span class={`badge verdict-${verdict}`}>
-      <span aria-hidden="true">{verdictMarks[verdict]}</span> {verdictNames[verdict]}
-    </span>
-  );
+  return <span class={`verdict ${verdict}`}>{verdictNames[verdict]}</span>;
 }
 
 function Figures({ check }: { readonly check: ReportCheck }) {
@@ -109,7 +104,7 @@ function Anomalies({ check }: { readonly check: ReportCheck }) {
 export function Checks() {
   const { meta } = useStore().report;
   return (
-    <section aria-labelledby="checks-title" id="checks">
+    <section class="card" aria-labelledby="checks-title" id="checks">
       <h2 id="checks-title">Checks</h2>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keys */}
       <section class="scrolling wide" tabIndex={0} aria-label="Checks and their verdicts">
@@ -130,7 +125,7 @@ export function Checks() {
                   <VerdictBadge verdict={check.verdict} />
                 </td>
                 <th scope="row">{check.check}</th>
-                <td class="brief">{showDuration(check.durationMs)}</td>
+                <td class="brief">{check.durationMs > 0 && showDuration(check.durationMs)}</td>
                 <td>
                   <Figures check={check} />
                 </td>

@@ -1,6 +1,6 @@
 /** Which operations are shown: by process, key, function and status. */
 import { useMemo } from 'preact/hooks';
-import { counted } from '../model/format.ts';
+import { counted } from '../../shared/format.ts';
 import { everything, type Filter, isFiltered } from '../model/lanes.ts';
 import { statusMarks, statusWords } from '../model/operations.ts';
 import { useStore } from './state.ts';

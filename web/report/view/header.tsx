@@ -1,30 +1,11 @@
-/** What it is, how it ended, and how to do it again. */
+/** The head of the page, and the facts of the run: its size, and how to repeat it. */
 import { useState } from 'preact/hooks';
-import type { Verdict } from '../../../src/checkers/index.ts';
 import type { ReportMeta } from '../../../src/report/index.ts';
-import { counted, figure, showMoment } from '../model/format.ts';
-import { VerdictBadge } from './checks.tsx';
+import { Brand } from '../../shared/brand.tsx';
+import { counted, figure, showDuration } from '../../shared/format.ts';
+import { keepTheme } from '../../shared/theme.ts';
+import { ThemeSwitch } from '../../shared/theme-switch.tsx';
 import { useStore, type ViewState } from './state.ts';
-import { keepTheme } from './theme.ts';
-import { ThemeSwitch } from './theme-switch.tsx';
-
-function conclusion({ verdict, checks }: ReportMeta): string {
-  const named = (wanted: Verdict): string =>
-    checks
-      .filter((check) => check.verdict === wanted)
-      .map(({ check }) => check)
-      .join(', ');
-  switch (verdict) {
-    case 'pass':
-      return 'Every check that applies holds.';
-    case 'violation':
-      return `This run breaks ${named('violation')}.`;
-    case 'unknown':
-      return `Not everything could be decided: ${named('unknown')} ran out of its budget.`;
-    case 'skip':
-      return 'No check applies, so nothing was decided.';
-  }
-}
 
 /** Where the clipboard is denied, the text is at least marked, ready to be copied by hand. */
 async function copied(text: string, element: HTMLElement | null): Promise<boolean> {
@@ -61,7 +42,7 @@ function Pairs({ title, pairs }: { readonly title: string; readonly pairs: Repor
   if (pairs.length === 0) return null;
   return (
     <div>
-      <h2 class="minor">{title}</h2>
+      <h3>{title}</h3>
       <dl>
         {pairs.map(([name, value]) => (
           <div key={name}>
@@ -76,26 +57,30 @@ function Pairs({ title, pairs }: { readonly title: string; readonly pairs: Repor
 
 export function Header() {
   const store = useStore();
-  const { meta } = store.report;
   const choose = (theme: ViewState['theme']): void => {
     keepTheme(theme);
     store.set({ theme });
   };
+  return (
+    <header class="top">
+      <Brand page="report" />
+      <ThemeSwitch theme={store.state.theme} choose={choose} />
+    </header>
+  );
+}
+
+export function Facts() {
+  const { meta } = useStore().report;
   const { operations, ok, fail, info, processes, keys } = meta.counts;
   return (
-    <header>
-      <div class="title">
-        <h1>{meta.title}</h1>
-        <ThemeSwitch theme={store.state.theme} choose={choose} />
-      </div>
-      <p class="verdict">
-        <VerdictBadge verdict={meta.verdict} /> {conclusion(meta)}
-      </p>
+    <section class="card" aria-labelledby="run-title" id="run">
+      <h2 id="run-title">The run</h2>
       <p>
-        {counted(operations, 'operation')} of {counted(processes, 'process', 'processes')}
-        {keys > 0 && ` on ${counted(keys, 'key')}`}: {figure(ok)} ok, {figure(fail)} failed, {figure(info)} of unknown outcome;{' '}
+        {operations === 0 ? 'No operations' : `${counted(operations, 'operation')} of ${counted(processes, 'process', 'processes')}`}
+        {keys > 0 && ` on ${counted(keys, 'key')}`}
+        {operations > 0 && `: ${figure(ok)} ok, ${figure(fail)} failed, ${figure(info)} of unknown outcome`};{' '}
         {counted(meta.faults.length, 'fault')}
-        {meta.timed && `; ${showMoment(meta.to - meta.from, true, 1)} long`}.
+        {meta.timed && meta.excerpt.runUs > 1 && `; ${showDuration(meta.excerpt.runUs / 1000)} long`}.
       </p>
       {meta.leftOut.map((sentence) => (
         <p key={sentence} class="warning">
@@ -122,7 +107,7 @@ export function Header() {
         </div>
         {meta.scenario !== null && (
           <>
-            <h2 class="minor">Scenario</h2>
+            <h3>Scenario</h3>
             {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keys */}
             <pre class="scrolling" tabIndex={0}>
               {meta.scenario}
@@ -130,6 +115,6 @@ export function Header() {
           </>
         )}
       </details>
-    </header>
+    </section>
   );
 }

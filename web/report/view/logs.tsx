@@ -1,7 +1,7 @@
 /** The nodes' logs around a moment: that of the chosen operation, of a fault, or one that is typed in. */
 import { useMemo, useState } from 'preact/hooks';
 import type { ReportMeta } from '../../../src/report/index.ts';
-import { counted, showMoment } from '../model/format.ts';
+import { counted, showMoment } from '../../shared/format.ts';
 import { useStore } from './state.ts';
 
 const AROUND = [0.1, 0.5, 1, 2, 5, 10, 60] as const;
@@ -81,13 +81,14 @@ export function Logs() {
   const [around, setAround] = useState(1);
   const [node, setNode] = useState('');
   const all = useMemo(() => allLines(meta), [meta]);
-  const moment = store.state.moment ?? meta.faults[0]?.from ?? meta.from;
+  const moment =
+    store.state.moment ?? (meta.timed ? meta.excerpt.recording.violations[0]?.atUs : undefined) ?? meta.faults[0]?.from ?? meta.from;
   const reach = meta.timed ? around * 1e6 : around * 100;
   const lines = all.filter(
     ({ x, node: own, kind }) => (node === '' || own === node || kind !== 'log') && (x === null || Math.abs(x - moment) <= reach),
   );
   return (
-    <section aria-labelledby="logs-title" id="logs">
+    <section class="card" aria-labelledby="logs-title" id="logs">
       <h2 id="logs-title">Logs around a moment</h2>
       <div class="bar">
         <MomentInput moment={moment} />

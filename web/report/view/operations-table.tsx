@@ -1,8 +1,7 @@
 /** The timeline as a table, page by page: the same filter, the same stretch of time, the same choice. */
 import { useState } from 'preact/hooks';
-import { counted, figure } from '../model/format.ts';
+import { counted, figure } from '../../shared/format.ts';
 import { before } from '../model/lanes.ts';
-import { statusMarks, statusWords } from '../model/operations.ts';
 import { goToTimeline } from './counterexample.tsx';
 import { useStore } from './state.ts';
 
@@ -12,8 +11,6 @@ const columns = ['number', 'process', 'operation', 'outcome', 'from', 'took', 'n
 function Row({ row }: { readonly row: number }) {
   const store = useStore();
   const { operations } = store.report;
-  const status = operations.status[row] as number;
-  const code = operations.codeText(row);
   return (
     <tr aria-selected={store.state.chosen === row}>
       <td>
@@ -28,10 +25,7 @@ function Row({ row }: { readonly row: number }) {
       </td>
       <td>p{operations.process[row]}</td>
       <td>{operations.action(row)}</td>
-      <td>
-        <span class={`mark-${status}`}>{statusMarks[status]}</span> {statusWords[status]}
-        {code === '' ? '' : ` (${code})`}
-      </td>
+      <td class={operations.offends(row) ? 'red' : ''}>{operations.outcome(row)}</td>
       <td>{operations.moment(operations.begin[row] as number)}</td>
       <td>{operations.lasting(row)}</td>
       <td>{operations.nodeText(row)}</td>
@@ -50,7 +44,7 @@ export function OperationsTable() {
   const at = Math.min(page, pages - 1);
   const shown = Array.from(rows.subarray(first + at * PAGE, Math.min(last, first + (at + 1) * PAGE)));
   return (
-    <section aria-labelledby="operations-title" id="operations">
+    <section class="card" aria-labelledby="operations-title" id="operations">
       <h2 id="operations-title">Operations as a table</h2>
       <div class="bar">
         <button type="button" disabled={at === 0} onClick={() => setPage(at - 1)}>

@@ -1,6 +1,6 @@
 /** What the views share: the stretch of time that is shown, what is chosen, what is filtered. One object, one change at a time. */
 import { createContext } from 'preact';
-import { useContext, useEffect, useMemo, useState } from 'preact/hooks';
+import { useContext, useEffect, useState } from 'preact/hooks';
 import type { Report } from '../model/decode.ts';
 import { everything, type Filter, type Shown, shownOperations } from '../model/lanes.ts';
 
@@ -106,18 +106,4 @@ export function useRested<T>(value: T, restMs: number): T {
     return () => clearTimeout(timer);
   }, [value, rested, restMs]);
   return rested;
-}
-
-/** Width of an element in CSS pixels, 0 until it is known. */
-export function useWidth(element: { readonly current: HTMLElement | null }): number {
-  const [width, setWidth] = useState(0);
-  const observer = useMemo(() => new ResizeObserver(([entry]) => setWidth(Math.floor(entry?.contentRect.width ?? 0))), []);
-  useEffect(() => {
-    const { current } = element;
-    if (current === null) return undefined;
-    setWidth(Math.floor(current.clientWidth));
-    observer.observe(current);
-    return () => observer.disconnect();
-  }, [element, observer]);
-  return width;
 }

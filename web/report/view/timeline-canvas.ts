@@ -3,11 +3,11 @@
  * become one column, in which those that failed (above) and those of unknown outcome (below) are never lost.
  */
 import type { ReportFault } from '../../../src/report/index.ts';
-import { axisMarks } from '../model/format.ts';
+import { axisMarks } from '../../shared/format.ts';
+import { faultColour, inkOn, statusColours, type Theme } from '../../shared/palette.ts';
 import { before, type Lane, operationAt } from '../model/lanes.ts';
 import { FAIL, INFO, OK, type Operations } from '../model/operations.ts';
 import { type Axis, drawFaultBands, drawGutterText, FONT, fitted, hatch } from './canvas.ts';
-import { faultColour, inkOn, statusColours, type Theme } from './palette.ts';
 
 export const LANE = 22;
 export const AXIS = 24;
@@ -34,7 +34,6 @@ export interface Drawing {
   readonly timed: boolean;
   readonly chosen: number | null;
   readonly pointed: number | null;
-  readonly marked: ReadonlySet<number>;
 }
 
 /** Faults that overlap stand below each other. */
@@ -123,6 +122,18 @@ function drawBar(context: CanvasRenderingContext2D, drawing: Drawing, row: numbe
   context.fillText(text, left + 5, top + BAR / 2 + 0.5);
 }
 
+/** An operation that a violated check names is taller than the others, and visible at every zoom. */
+function drawOffending(context: CanvasRenderingContext2D, { operations, axis, theme, end }: Drawing, row: number, top: number): void {
+  const left = axis.clamped(operations.begin[row] as number);
+  const width = Math.max(4, axis.clamped(Math.min(operations.end[row] as number, end)) - left);
+  context.fillStyle = theme.fault;
+  context.fillRect(left, top - 3, width, BAR + 6);
+  if (width < 28) return;
+  context.fillStyle = theme.ground;
+  context.textBaseline = 'middle';
+  context.fillText(fitted(context, `‼ ${operations.action(row)}`, width - 8), left + 5, top + BAR / 2 + 0.5);
+}
+
 function drawLane(context: CanvasRenderingContext2D, drawing: Drawing, lane: Lane, middle: number): void {
   const { operations, axis, end } = drawing;
   const top = Math.round(middle - BAR / 2);
@@ -131,29 +142,32 @@ function drawLane(context: CanvasRenderingContext2D, drawing: Drawing, lane: Lan
   const columns = new Columns(axis.width);
   const pixelWidth = axis.width / (axis.to - axis.from);
   const wide: number[] = [];
+  const offending: number[] = [];
   for (let at = first; at < lane.rows.length; at++) {
     const row = lane.rows[at] as number;
     const begin = operations.begin[row] as number;
     if (begin > axis.to) break;
     const until = Math.min(operations.end[row] as number, end);
     if (until < axis.from) continue;
-    if ((until - begin) * pixelWidth >= OWN_BAR) wide.push(row);
+    if (operations.offends(row)) offending.push(row);
+    else if ((until - begin) * pixelWidth >= OWN_BAR) wide.push(row);
     else columns.add((begin - axis.from) * pixelWidth, operations.status[row] as number);
   }
   columns.draw(context, axis.left, top);
   for (const row of wide) drawBar(context, drawing, row, top);
+  for (const row of offending) drawOffending(context, drawing, row, top);
 }
 
 function drawRings(context: CanvasRenderingContext2D, drawing: Drawing, lane: Lane, middle: number): void {
-  const { operations, axis, marked, chosen, pointed, theme, end } = drawing;
-  for (const row of [...marked, pointed, chosen]) {
+  const { operations, axis, chosen, pointed, theme, end } = drawing;
+  for (const row of [pointed, chosen]) {
     if (row === null || operations.process[row] !== lane.process) continue;
     const begin = operations.begin[row] as number;
     const until = Math.min(operations.end[row] as number, end);
     if (begin > axis.to || until < axis.from) continue;
     const left = axis.clamped(begin);
     const width = Math.max(6, axis.clamped(until) - left);
-    context.strokeStyle = row === chosen || row === pointed ? theme.text : theme.accent;
+    context.strokeStyle = theme.text;
     context.lineWidth = row === chosen ? 3 : 2;
     context.strokeRect(left - 2, middle - BAR / 2 - 3, width + 4, BAR + 6);
     context.lineWidth = 1;

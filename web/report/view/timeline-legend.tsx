@@ -1,5 +1,5 @@
 /** What stands around the timeline: buttons that move it, and what its colours and shapes mean. */
-import { showMoment } from '../model/format.ts';
+import { showMoment } from '../../shared/format.ts';
 import { statusMarks, statusWords } from '../model/operations.ts';
 import { useStore } from './state.ts';
 
@@ -77,8 +77,7 @@ export function StatusLegend() {
         <span class="swatch fault" aria-hidden="true" />⚡ fault (slanted lines)
       </li>
       <li>
-        <span class="swatch cited" aria-hidden="true" />
-        framed: of a counterexample
+        <span class="swatch cited" aria-hidden="true" />‼ part of a violation (tall)
       </li>
     </ul>
   );

@@ -3,11 +3,12 @@
  * mouse does the keyboard does too, and what is under the cursor is told in words as well (`role="status"`).
  */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { counted } from '../model/format.ts';
+import { counted } from '../../shared/format.ts';
+import type { Theme } from '../../shared/palette.ts';
+import { useWidth } from '../../shared/use-width.ts';
 import { Axis, gutterFor, prepared } from './canvas.ts';
 import { Filters } from './filters.tsx';
-import type { Theme } from './palette.ts';
-import { type Store, useStore, useWidth } from './state.ts';
+import { type Store, useStore } from './state.ts';
 import { type Drawing, drawTimeline, headHeight, LANE, stripRows } from './timeline-canvas.ts';
 import { onKey, stepFrom } from './timeline-keys.ts';
 import { RangeButtons, StatusLegend } from './timeline-legend.tsx';
@@ -15,16 +16,10 @@ import { usePointer } from './timeline-pointer.ts';
 
 const MOST_HEIGHT = 420;
 
-export function markedOf(store: Store): Set<number> {
-  const { checks } = store.report.meta;
-  return new Set(checks.flatMap(({ counterexample }) => counterexample?.operations ?? []));
-}
-
 function useDrawing(store: Store, theme: Theme, width: number, scrolled: number, pointed: number | null): Drawing {
   const { meta, operations } = store.report;
   const { from, to, chosen } = store.state;
   const strips = useMemo(() => stripRows(meta.faults), [meta]);
-  const marked = useMemo(() => markedOf(store), [store]);
   const stripCount = Math.min(5, Math.max(0, ...strips.map((row) => row + 1)));
   const { lanes } = store.shown;
   const gutter = gutterFor(width);
@@ -43,7 +38,6 @@ function useDrawing(store: Store, theme: Theme, width: number, scrolled: number,
     timed: meta.timed,
     chosen,
     pointed,
-    marked,
   };
 }
 
@@ -86,7 +80,7 @@ export function Timeline({ theme }: { readonly theme: Theme }) {
 
   const total = headHeight(drawing) + lanes.length * LANE + 4;
   return (
-    <section aria-labelledby="timeline-title" id="timeline">
+    <section class="card" aria-labelledby="timeline-title" id="timeline">
       <h2 id="timeline-title">Timeline</h2>
       <Filters />
       <RangeButtons />

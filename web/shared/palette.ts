@@ -1,6 +1,4 @@
-/** Okabe-Ito colours on two grounds. Whatever has a colour has a mark, a shape or a word as well. */
-import type { Verdict } from '../../../src/checkers/index.ts';
-import type { Agreement } from '../model/beliefs.ts';
+/** The colours of data on canvases and in charts (Okabe-Ito). Whatever has a colour has a mark, a shape or a word as well. */
 
 export const okabeIto = {
   black: '#000000',
@@ -13,6 +11,7 @@ export const okabeIto = {
   purple: '#cc79a7',
 } as const;
 
+/** Colours of the style sheet, for a canvas. */
 export interface Theme {
   readonly name: 'light' | 'dark';
   readonly ground: string;
@@ -23,46 +22,12 @@ export interface Theme {
   readonly line: string;
   /** Links, focus, what is chosen. */
   readonly accent: string;
+  readonly fault: string;
 }
 
-export const themes: { readonly [name in Theme['name']]: Theme } = {
-  light: {
-    name: 'light',
-    ground: '#ffffff',
-    raised: '#f4f6f8',
-    text: '#16191d',
-    muted: '#535b64',
-    line: '#c9d0d6',
-    accent: '#0063a0',
-  },
-  dark: {
-    name: 'dark',
-    ground: '#12161b',
-    raised: '#1c2229',
-    text: '#e8ebee',
-    muted: '#a3adb8',
-    line: '#3a434d',
-    accent: '#6cc0f0',
-  },
-};
-
-export const statusColours = [okabeIto.green, okabeIto.vermillion, okabeIto.orange] as const;
+/** For ok, failed and unknown. An answer is not green, because only the checks know whether it was right. */
+export const statusColours = [okabeIto.sky, okabeIto.vermillion, okabeIto.orange] as const;
 export const faultColour = okabeIto.purple;
-
-export const verdictColours: { readonly [V in Verdict]: string } = {
-  pass: okabeIto.green,
-  violation: okabeIto.vermillion,
-  unknown: okabeIto.orange,
-  skip: okabeIto.sky,
-};
-
-export const agreementColours: { readonly [A in Agreement]: string } = {
-  agree: okabeIto.green,
-  none: okabeIto.sky,
-  differ: okabeIto.yellow,
-  'two-leaders': okabeIto.orange,
-  'split-brain': okabeIto.vermillion,
-};
 
 /** A role's colour; null for those that need none. */
 export function roleColour(role: string): string | null {

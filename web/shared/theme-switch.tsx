@@ -1,7 +1,7 @@
 /** Light, dark, or as the system says. */
-import type { ViewState } from './state.ts';
+import type { ThemeChoice } from './theme.ts';
 
-export function ThemeSwitch({ theme, choose }: { readonly theme: ViewState['theme']; choose(theme: ViewState['theme']): void }) {
+export function ThemeSwitch({ theme, choose }: { readonly theme: ThemeChoice; choose(theme: ThemeChoice): void }) {
   return (
     <fieldset class="themes">
       <legend class="unseen">Light or dark</legend>

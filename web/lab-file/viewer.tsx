@@ -1,0 +1,151 @@
+/** Steps through a saved run. It opens at the violation, seen by the server that caused it. */
+import type { JSX } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { lightCone, NO_NEWS, nameOf, type SavedRun } from '../../src/report/index.ts';
+import { Brand } from '../shared/brand.tsx';
+import { beliefOf, contradictionOf, truthOf, type Viewpoint } from '../shared/caption.ts';
+import { classes, shortened } from '../shared/drawing.ts';
+import { excerptNotes, offenderOf } from '../shared/excerpt.ts';
+import { type Playhead, usePlayhead } from '../shared/hooks.ts';
+import { Knowledge } from '../shared/knowledge.tsx';
+import { Scrubber, step, togglePlay } from '../shared/scrubber.tsx';
+import { SpaceTime } from '../shared/space-time.tsx';
+import { Stage } from '../shared/stage.tsx';
+import { Events } from './events.tsx';
+
+/** More servers do not fit on the stage. */
+const MOST_ON_STAGE = 9;
+/** The time in which the clock runs through one width of the diagram. */
+const WIDTH_US = 10_000_000;
+const verdictNames = { pass: 'No rule broken', violation: 'Violation', unknown: 'Not decided', skip: 'Not decided' } as const;
+
+function useKeys(file: SavedRun, playhead: Playhead, select: (node: number) => void): void {
+  const newest = useRef(playhead);
+  newest.current = playhead;
+  useEffect(() => {
+    const { recording } = file.excerpt;
+    const listen = (event: KeyboardEvent): void => {
+      const { key, ctrlKey, metaKey, altKey, target, defaultPrevented } = event;
+      const within = (selector: string): boolean => target instanceof Element && target.closest(selector) !== null;
+      if (defaultPrevented || ctrlKey || metaKey || altKey) return;
+      if (/^[1-9]$/.test(key) && Number(key) <= recording.servers) select(Number(key));
+      else if (key === ' ' && !within('button')) togglePlay(newest.current, recording.endUs);
+      else if ((key === 'ArrowLeft' || key === 'ArrowRight') && !within('input, .events'))
+        step(recording, newest.current, key === 'ArrowLeft' ? -1 : 1);
+      else return;
+      event.preventDefault();
+    };
+    addEventListener('keydown', listen);
+    return () => removeEventListener('keydown', listen);
+  }, [file]);
+}
+
+function Insight({
+  file,
+  viewpoint,
+  hasCone,
+}: {
+  readonly file: SavedRun;
+  readonly viewpoint: Viewpoint;
+  readonly hasCone: boolean;
+}): JSX.Element {
+  const { excerpt, verdict, notes } = file;
+  const { contradiction, recording, runUs } = excerpt;
+  const sentence = contradiction && shortened(contradictionOf({ invariant: contradiction.check, message: contradiction.message }), 500);
+  const isShown = viewpoint.atUs >= (recording.violations[0]?.atUs ?? 0);
+  return (
+    <section class="panel insight" aria-label="Knowledge and truth">
+      <h1 class="headline">
+        {hasCone && <span class="amber">{beliefOf(viewpoint)}</span>}{' '}
+        {sentence !== null && (isShown || !hasCone) ? (
+          <span class="red contradiction">{sentence}</span>
+        ) : (
+          <span>{hasCone ? truthOf(viewpoint) : `${verdictNames[verdict]}.`}</span>
+        )}
+      </h1>
+      {hasCone && recording.servers <= MOST_ON_STAGE && <Knowledge {...viewpoint} />}
+      <p class="footnotes soft">
+        {[
+          ...notes,
+          ...(recording.messages.length === 0 ? ['No messages were recorded, so there is no light cone.'] : []),
+          ...excerptNotes(excerpt, [0, runUs]),
+        ].join(' ')}
+      </p>
+    </section>
+  );
+}
+
+function Header({ file, atUs, seek }: { readonly file: SavedRun } & Pick<Playhead, 'atUs' | 'seek'>): JSX.Element {
+  const { contradiction, recording, complete } = file.excerpt;
+  const [violation] = recording.violations;
+  const isAhead = violation !== undefined && atUs < violation.atUs;
+  return (
+    <header>
+      <Brand page="lab" />
+      <code class="path">{file.path}</code>
+      <p class={classes('verdict', isAhead ? 'unknown' : file.verdict === 'skip' ? 'unknown' : file.verdict)} aria-live="polite">
+        {contradiction === null ? verdictNames[file.verdict] : `${isAhead ? 'Breaks later' : 'Broken'}: ${contradiction.check}`}
+      </p>
+      <nav class="moments" aria-label="Moments of the run">
+        <button type="button" onClick={() => seek(complete[0])}>
+          Go to the start
+        </button>{' '}
+        {violation !== undefined && (
+          <button type="button" onClick={() => seek(violation.atUs)}>
+            Go to the violation
+          </button>
+        )}
+      </nav>
+    </header>
+  );
+}
+
+export function Viewer({ file }: { readonly file: SavedRun }): JSX.Element {
+  const { recording, range, marked, complete, timed } = file.excerpt;
+  const [spanUs, setSpanUs] = useState((range[1] - range[0]) * 1.25);
+  const playhead = usePlayhead(recording.violations[0]?.atUs ?? recording.endUs, recording.endUs, spanUs / WIDTH_US);
+  const [selected, select] = useState(offenderOf(recording) || 1);
+  useKeys(file, playhead, select);
+  const { atUs, seek } = playhead;
+  const hasCone = recording.messages.length > 0 && recording.servers > 0 && atUs >= complete[0];
+  const cone = hasCone ? lightCone(recording, selected, atUs) : recording.nodes.map(() => NO_NEWS);
+  const viewpoint = { recording, atUs, selected, cone };
+  const hasStage = recording.servers > 0 && recording.servers <= MOST_ON_STAGE && !file.excerpt.lanesAreProcesses;
+  const pick = (node: number, us: number): void => {
+    select(node);
+    seek(us);
+  };
+  return (
+    <>
+      <Header file={file} atUs={atUs} seek={seek} />
+      <main class={classes('playground viewer', !hasStage && 'stageless', !timed && 'untimed')}>
+        {hasStage && (
+          <section class="panel world" aria-label="The cluster">
+            <Stage {...viewpoint} onSelect={select} />
+          </section>
+        )}
+        <Insight file={file} viewpoint={viewpoint} hasCone={hasCone} />
+        <section class="panel time" aria-label="The run over time">
+          <SpaceTime
+            recording={recording}
+            atUs={atUs}
+            marked={marked}
+            usPerPixel={spanUs / Math.max(760, innerWidth)}
+            label={hasCone ? `Space-time diagram with the past light cone of ${nameOf(recording, selected)}` : 'Space-time diagram'}
+            {...(hasCone ? { selected } : {})}
+            {...(recording.servers > 0 ? { onPick: pick } : {})}
+          />
+          <Scrubber recording={recording} playhead={playhead} endUs={recording.endUs}>
+            <button type="button" class="zoom" aria-label="Zoom out" onClick={() => setSpanUs(Math.min(spanUs * 2, recording.endUs * 4))}>
+              −
+            </button>
+            <button type="button" class="zoom" aria-label="Zoom in" onClick={() => setSpanUs(Math.max(spanUs / 2, 100))}>
+              +
+            </button>
+          </Scrubber>
+        </section>
+        <Events excerpt={file.excerpt} atUs={atUs} seek={seek} />
+      </main>
+    </>
+  );
+}

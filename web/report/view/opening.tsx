@@ -1,0 +1,86 @@
+/** What the report opens with: the verdict, the contradiction in one sentence, and the space-time diagram around it. */
+import type { Verdict } from '../../../src/checkers/index.ts';
+import { type Excerpt, electionsOf, type ReportMeta } from '../../../src/report/index.ts';
+import { contradictionOf } from '../../shared/caption.ts';
+import { classes, shortened } from '../../shared/drawing.ts';
+import { excerptNotes, offenderOf } from '../../shared/excerpt.ts';
+import { MessageTable } from '../../shared/message-table.tsx';
+import { SpaceTime } from '../../shared/space-time.tsx';
+import { VerdictBadge } from './checks.tsx';
+
+const LONG_SENTENCE = 150;
+const LONGEST_SENTENCE = 500;
+const MOST_LISTED = 200;
+
+function conclusion({ verdict, checks, excerpt: { contradiction } }: ReportMeta): string {
+  if (contradiction !== null) return contradictionOf({ invariant: contradiction.check, message: contradiction.message });
+  const undecided = checks.find((check) => check.verdict === 'unknown');
+  const sentences: { readonly [V in Verdict]: string } = {
+    pass: 'Every check that applies holds.',
+    violation: 'This run has a violation.',
+    unknown: `Not everything could be decided${undecided === undefined ? '' : ` (${undecided.check}: ${undecided.reason ?? 'unknown'})`}.`,
+    skip: 'No check applies, so nothing was decided.',
+  };
+  return sentences[verdict];
+}
+
+const hasPicture = ({ recording }: Excerpt): boolean =>
+  recording.operations.length + recording.messages.length + electionsOf(recording).length > 0;
+
+/** The faults that began before the picture does, and so have no mark in it. */
+function earlierFaults({ faults, timed, excerpt: { range } }: ReportMeta): string {
+  const lasting = faults.filter(({ from, to }) => timed && from < range[0] && (to === null || to > range[0]));
+  return lasting.length === 0
+    ? ''
+    : `In effect at the left edge: ${shortened(lasting.map(({ words }) => words).join('; '), LONGEST_SENTENCE)}. `;
+}
+
+function Diagram({ meta }: { readonly meta: ReportMeta }) {
+  const { excerpt } = meta;
+  const { recording, range, marked, complete, timed } = excerpt;
+  const listed = recording.messages.filter(({ sentUs, dueUs, text }) => text !== '' && dueUs >= range[0] && sentUs <= range[1]);
+  const [violation] = recording.violations;
+  // A light cone is right only if no message in the picture is missing.
+  const selected = recording.servers > 1 && listed.length > 0 && complete[0] <= range[0] ? offenderOf(recording) : 0;
+  const cone = violation === undefined || selected === 0 ? {} : { selected, atUs: violation.atUs };
+  return (
+    <>
+      <div class={classes(!timed && 'untimed')}>
+        <SpaceTime recording={recording} range={range} marked={marked} label="Space-time diagram of the run" {...cone} />
+      </div>
+      <div class="below">
+        <p class="hint">
+          <span class="red">{earlierFaults(meta)}</span>
+          {marked.length > 0 && '✕ marks the offending operations. '}
+          {listed.length > 0 && 'Slanted lines are messages, and small crosses are lost ones. '}
+          {electionsOf(recording).length > 0 && 'A thick line is a leader, in the colour of its term. '}
+          {excerptNotes(excerpt, range).join(' ')}
+        </p>
+        {listed.length > 0 && (
+          <details>
+            <summary>{listed.length > MOST_LISTED ? `The last ${MOST_LISTED} messages` : 'The messages'} as a table</summary>
+            <MessageTable recording={recording} messages={listed.slice(-MOST_LISTED)} />
+          </details>
+        )}
+      </div>
+    </>
+  );
+}
+
+export function Opening({ meta }: { readonly meta: ReportMeta }) {
+  const { excerpt, verdict, title, checks } = meta;
+  const sentence = shortened(conclusion(meta), LONGEST_SENTENCE);
+  const broken = checks.filter((check) => check.verdict === 'violation').map(({ check }) => check);
+  return (
+    <section class="card panel opening" aria-label="The verdict" id="opening">
+      <div class="words">
+        <p>
+          <VerdictBadge verdict={verdict} /> {broken.length > 0 && <span class="red">{broken.join(', ')}</span>}{' '}
+          <span class="soft">· {title}</span>
+        </p>
+        <h1 class={classes('headline', sentence.length > LONG_SENTENCE && 'long')}>{sentence}</h1>
+      </div>
+      {hasPicture(excerpt) ? <Diagram meta={meta} /> : <p />}
+    </section>
+  );
+}
