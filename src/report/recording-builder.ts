@@ -163,7 +163,7 @@ export class RecordingBuilder {
     operation.node ||= this.#server(record.node);
     operation.endUs = this.#nowUs;
     operation.outcome = phase;
-    if (phase !== 'ok') operation.result = phase === 'fail' && record.code !== 'LC_TIMEOUT' ? 'refused' : 'no answer';
+    if (phase !== 'ok') operation.result = record.code === 'LC_TIMEOUT' ? 'no answer' : phase === 'fail' ? 'refused' : 'unknown';
     else operation.result = record['x-result'] ?? (!operation.reads ? 'done' : (value ?? null) === null ? 'nothing' : shortValue(value));
   }
 

@@ -48,12 +48,18 @@ export const commitDescription: Pick<Subject, 'describe' | 'describeMessage' | '
 
 const viaOf = ({ request }: Asking): NodeId | undefined => (request.op as { readonly via?: Value } | null)?.via as NodeId | undefined;
 
-/** The same client, which asks only the server that an operation names as `via`. */
-export const throughChosenSite = <M extends { coordinator: NodeId }>(rule: ClientRule<M>): ClientRule<M> => ({
+/**
+ * The same client, which asks only the server that an operation names as `via`. Such an operation opens a new session, because
+ * one from before a restart of the coordinator would leave its outcome unknown.
+ */
+export const throughChosenSite = <M extends { coordinator: NodeId; sessions: object }>(rule: ClientRule<M>): ClientRule<M> => ({
   ...rule,
   begin(asking, memory, out) {
     rule.begin?.(asking, memory, out);
-    memory.coordinator = viaOf(asking) ?? memory.coordinator;
+    const via = viaOf(asking);
+    if (via === undefined) return;
+    memory.coordinator = via;
+    memory.sessions = {};
   },
   asks: (asking, memory, out) => (viaOf(asking) === undefined ? rule.asks(asking, memory, out) : [memory.coordinator]),
 });
