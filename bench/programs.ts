@@ -1,11 +1,14 @@
 /**
  * An ordinary Node.js service in the simulator: the notes of `examples/notes-service` on three servers, in the partitions that
  * each seed draws. What the servers ask each other for a client comes on top, and is not counted.
+ * Then a lost update, on the real PostgreSQL and on PGlite.
  */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { defaultExportOf } from '../src/cli/index.ts';
-import { drawProgramPlan, inTurn, simulatedProgram } from '../src/programs/index.ts';
+import { family } from '../src/nemesis/index.ts';
+import { drawProgramPlan, inTurn, type Simulation, simulatedProgram, simulateProgram } from '../src/programs/index.ts';
 import { simulate } from '../src/simulation/index.ts';
 import { root } from '../tools/modules.ts';
 import { type Figure, median } from './measure.ts';
@@ -19,7 +22,66 @@ const WARM_UP = 2;
 
 const file = join(root, 'examples', 'notes-service', 'program.ts');
 
+const DATABASE_ROUNDS = 6;
+const DEPOSITS = 12;
+/** The unit of /proc/PID/stat. */
+const TICK_MS = 10;
+
+/** Of this process and of the servers below it, including those that have ended. */
+function cpuMs(): number {
+  const ticks = family([process.pid]).flatMap(
+    ({ pid }) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ').slice(11, 15) ?? [],
+  );
+  return TICK_MS * ticks.reduce((sum, count) => sum + Number(count), 0);
+}
+
+async function losesUpdate(sim: Simulation): Promise<boolean> {
+  await sim.sleep(100);
+  const deposit = async (_: unknown, i: number): Promise<void> => {
+    await sim.sleep(sim.random.between(0, 50));
+    await (await fetch(sim.url(`n${(i % 3) + 1}`), { method: 'POST' })).text();
+  };
+  await Promise.all(Array.from({ length: DEPOSITS }, deposit));
+  return (await (await fetch(sim.url('n1'))).json()) !== DEPOSITS;
+}
+
+/** The engines take turns, so that both meet the same machine. The first round of each is a warm-up. */
+async function lostUpdate(): Promise<Figure[]> {
+  const folder = join(root, 'bench', 'lost-update');
+  const service = { entry: join(folder, 'server.mjs'), setup: join(folder, 'schema.sql'), databases: ['postgres'] as const };
+  const [real, standIn] = [
+    { engine: 'real' as const, cpu: [] as number[], wall: [] as number[], found: 0 },
+    { engine: 'stand-in' as const, cpu: [] as number[], wall: [] as number[], found: 0 },
+  ];
+  for (let round = 0; round < DATABASE_ROUNDS; round++)
+    for (const side of [real, standIn]) {
+      const options = { ...service, engine: side.engine, seed: 1 + round * SEEDS_OF_ROUND, seeds: SEEDS_OF_ROUND };
+      const [cpuBefore, wallBefore] = [cpuMs(), performance.now()];
+      await simulateProgram({ ...options, env: (_self, _all, { postgres }) => ({ DATABASE_URL: postgres.url }) }, async (sim) => {
+        if (await losesUpdate(sim)) side.found++;
+      });
+      if (round === 0) continue;
+      side.cpu.push((cpuMs() - cpuBefore) / SEEDS_OF_ROUND);
+      side.wall.push((performance.now() - wallBefore) / SEEDS_OF_ROUND);
+    }
+  const told = ({ cpu, wall, found }: typeof real | typeof standIn): string =>
+    `${Math.round(median(cpu))} ms of CPU and ${Math.round(median(wall))} ms in all, found in ${found} of ${DATABASE_ROUNDS * SEEDS_OF_ROUND} seeds`;
+  return [
+    {
+      metric: 'a seed of a lost update on the real PostgreSQL',
+      value: Math.round((100 * median(real.cpu)) / median(standIn.cpu)) / 100,
+      unit: 'times the CPU time on PGlite',
+      bar: '<= 1.5',
+      note: `with the server's processes: ${told(real)}; PGlite: ${told(standIn)}`,
+    },
+  ];
+}
+
 export async function run(): Promise<Figure[]> {
+  return [...(await notesService()), ...(await lostUpdate())];
+}
+
+async function notesService(): Promise<Figure[]> {
   const { program, subject } = simulatedProgram(await defaultExportOf(file), file, pathToFileURL(file));
   const rounds: { readonly requests: number; readonly seconds: number }[] = [];
   for (let first = 1; first <= SEEDS; first += SEEDS_OF_ROUND) {

@@ -299,6 +299,11 @@ int shmget(key_t key, size_t size, int flags) {
   return id;
 }
 
+/* On arm64, Redis tests MADV_FREE with a child and a blocking read, unless the kernel does not know that advice. */
+int madvise(void *address, size_t length, int advice) {
+  return advice == MADV_FREE ? (errno = EINVAL, -1) : syscall(SYS_madvise, address, length, advice);
+}
+
 /* ---- The sandbox denies these anyway. Here they also end the run, so that no service can take the error for an answer. ---- */
 
 static int refuse(enum Failure failure) {

@@ -49,8 +49,8 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'lab --out site': { code: 0, prints: line('Wrote the lab to site'), writes: 'site/index.html' },
   'simulate cart --scenario examples/cart/script.yaml': holds('convergence'),
   'simulate ./examples/locked-notes/fenced.ts': { ...noViolation, ci: '--seeds 2' },
-  'simulate ./examples/orders/program.ts': { ...finds('linearizability'), ci: '--seed 37' },
-  'simulate ./examples/orders/once.ts': { code: 0, prints: /^PASS +no violation in [\s\S]*^ +Not tested: isolation/m, ci: '--seeds 1' },
+  'simulate ./examples/orders/program.ts': { ...finds('linearizability'), ci: '--seed 10' },
+  'simulate ./examples/orders/once.ts': { code: 0, prints: /^PASS +no violation in [\s\S]*^ +databases: PostgreSQL \d/m, ci: '--seeds 1' },
   'init program': { code: 0, prints: /^wrote lightcone\/program\.mjs$/m, cwd: 'new-program' },
   'simulate ./lightcone/program.mjs': { ...finds('linearizability'), cwd: 'new-program', after: 'init program' },
   'simulate ./lightcone/program.mjs --faults kill,pause --seeds 50': {

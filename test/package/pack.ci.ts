@@ -33,6 +33,8 @@ describe('the published package', () => {
         'dist/report/dashboard.html',
         'dist/report/plan.html',
         'dist/report/template.html',
+        'native/conductor.c',
+        'native/preload.c',
       ]),
     );
     const program = files.filter((path) => !/^(docs|examples)\/|^bench\/README\.md$/.test(path));

@@ -1,0 +1,1 @@
+CREATE TABLE account AS SELECT 0 AS balance;
