@@ -161,3 +161,8 @@ test('a long trace leaves in pieces of whole lines', () => {
   expect(pieces.every((piece) => piece.endsWith('\n') && piece.length < 70_000)).toBe(true);
   expect(readTrace(pieces.join('')).others).toHaveLength(5000);
 });
+
+test('a written header keeps the nodes of the processes, which operations leave out', () => {
+  const header = { type: 'header', trace: 1, processNodes: ['a', 'b'] } as const;
+  expect(JSON.parse(formatRecord(header))).toEqual(header);
+});

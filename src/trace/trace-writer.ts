@@ -9,7 +9,7 @@ import { type OperationRecord, TRACE_VERSION, type TraceRecord } from './records
 
 /** The fields of all records except operations: `type`, then the order, then the content. */
 const fieldOrder = [
-  ...['type', 'trace', 'seed', 'source', 'model', 'nodes', 'initial', 'scenario'],
+  ...['type', 'trace', 'seed', 'source', 'model', 'nodes', 'processNodes', 'initial', 'scenario'],
   ...['seq', 'timeNs', 'clock', 'offsetNs', 'uncertaintyNs', 'phase', 'from', 'to', 'id', 'body'],
   ...['fault', 'detail', 'node', 'subject', 'kind', 'subscription', 'index', 'op', 'value'],
   ...['epoch', 'localNs', 'text'],
