@@ -43,6 +43,11 @@ describe('the excerpt of a long run', () => {
     expect(recording.nodes[0]?.states.at(-1)).toMatchObject({ leads: true, epoch: 1 });
   });
 
+  it('gives a still picture only the offending operations if those between them do not fit', () => {
+    const { recording } = excerptOf({ view, checks: violated('stale', [450, 500]) }, { ...limits, allOrNone: true });
+    expect(recording.operations.map(({ result }) => result)).toEqual(['450', '500']);
+  });
+
   it('finds a split brain in the beliefs', () => {
     const { recording, range } = excerptOf({ view, checks: violated('split-brain', []) }, limits);
     expect(recording.violations[0]?.atUs).toBe(700_000);

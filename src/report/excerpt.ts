@@ -22,6 +22,8 @@ export interface ExcerptLimits {
   /** Records of messages, states and faults. */
   readonly records: number;
   readonly operations: number;
+  /** Leaves out all other operations if those during the contradiction do not fit. A still picture of some would mislead. */
+  readonly allOrNone?: boolean;
 }
 
 export interface Excerpt {
@@ -88,11 +90,13 @@ function gather({ view, detailedTrace }: CheckedRun, most: number, untilUs: numb
 }
 
 /** The cited rows, and then those that begin nearest to the end of the contradiction. */
-function rowsAround(view: TraceView, cited: readonly number[], atUs: number, most: number): number[] {
+function rowsAround(view: TraceView, cited: readonly number[], [fromUs, atUs]: Excerpt['range'], limits: ExcerptLimits): number[] {
+  const { operations: most, allOrNone = false } = limits;
   const { count } = view.history;
   let next = 0;
   while (next < count && timesOf(view, next).startUs <= atUs) next++;
   const first = Math.max(0, Math.min(count - most, next - Math.ceil(most * 0.8)));
+  if (allOrNone && first > 0 && timesOf(view, first - 1).startUs >= fromUs) return [...cited];
   return [...new Set([...cited, ...Array.from({ length: Math.min(most, count) }, (_, i) => first + i)])];
 }
 
@@ -131,7 +135,7 @@ export function excerptOf(run: CheckedRun, limits: ExcerptLimits): Excerpt {
   const { header, records, brokenUs, lastUs, hasMessages, fromUs, toUs } = gather({ ...run, view }, limits.records, untilUs);
   const moment = known ?? (contradiction === null || brokenUs === null ? null : ([brokenUs, brokenUs] as const));
   const endUs = Math.max(1, lastUs, hullOf(view, history.process.subarray(0, history.count).keys())[1]);
-  const important = rowsAround(view, cited, moment?.[1] ?? endUs, limits.operations);
+  const important = rowsAround(view, cited, moment ?? [0, endUs], limits);
   const lanes = lanesFor(view, important, hasMessages);
   const rows = important.filter((row) => !lanes.areProcesses || lanes.of(row) > 0 || cited.includes(row)).sort((a, b) => a - b);
   const builder = new RecordingBuilder();

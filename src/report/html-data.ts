@@ -113,7 +113,7 @@ function diagramOf(document: ReportDocument, limits: PageLimits): Excerpt {
   const records = Math.min(DIAGRAM_RECORDS, Math.ceil(limits.operations / 10));
   const { view, checks, verdict } = document;
   if (verdict === 'violation' || view.history.count <= DIAGRAM_OPERATIONS)
-    return excerptOf(document, { records, operations: DIAGRAM_OPERATIONS });
+    return excerptOf(document, { records, operations: DIAGRAM_OPERATIONS, allOrNone: true });
   return excerptOf({ view: { ...view, others: [] }, checks }, { records, operations: 0 });
 }
 

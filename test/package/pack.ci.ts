@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
 import { command, dependencies, installedPackage, systemNode } from '../support/installed-package.ts';
@@ -57,6 +57,20 @@ describe('the published package', () => {
     // A slow machine adds a line of progress.
     const quiet = expect.stringMatching(/^(1 seed, .*\n)*$/);
     expect(lightcone('simulate', 'raft', '--seeds', '1')).toMatchObject({ code: 0, out: expect.stringMatching(/^PASS /m), err: quiet });
+  });
+
+  it("opens a user's protocol and its saved failure in the lab, on the system's own Node.js", () => {
+    const project = join(home, 'own-protocol');
+    mkdirSync(project);
+    const bin = join(installed, 'bin', 'lightcone.js');
+    const lightcone = (words: string) => command(systemNode, [bin, ...words.split(' ')], project, { PATH: dirname(systemNode) });
+    const file = './lightcone/my-protocol.ts';
+    expect(lightcone('init protocol').code).toBe(0);
+    expect(lightcone(`lab ${file} --out play`)).toMatchObject({ code: 0, err: '' });
+    expect(readFileSync(join(project, 'play', 'protocol.js'), 'utf8')).toContain('from "./api/simulation.js"');
+    expect(lightcone(`simulate ${file} --seed 53 --save run.json`).out).toContain(`lightcone lab run.json --module ${file}`);
+    expect(lightcone(`lab run.json --module ${file} --out run`).code).toBe(0);
+    expect(JSON.parse(readFileSync(join(project, 'run', 'file.json'), 'utf8'))).toMatchObject({ verdict: 'violation', notes: [] });
   });
 
   it('opens every module, with types', () => {

@@ -35,6 +35,11 @@ function earlierFaults({ faults, timed, excerpt: { range } }: ReportMeta): strin
     : `In effect at the left edge: ${shortened(lasting.map(({ words }) => words).join('; '), LONGEST_SENTENCE)}. `;
 }
 
+/** A validation has several runs and keeps the trace of one. It explains only the violation of its own test. */
+function isOfOtherTest({ environment, excerpt: { contradiction } }: ReportMeta): boolean {
+  return contradiction !== null && environment.some(([name, test]) => name === 'timeline of' && test !== contradiction.check);
+}
+
 function Diagram({ meta }: { readonly meta: ReportMeta }) {
   const { excerpt } = meta;
   const { recording, range, marked, complete, timed } = excerpt;
@@ -80,7 +85,7 @@ export function Opening({ meta }: { readonly meta: ReportMeta }) {
         </p>
         <h1 class={classes('headline', sentence.length > LONG_SENTENCE && 'long')}>{sentence}</h1>
       </div>
-      {hasPicture(excerpt) ? <Diagram meta={meta} /> : <p />}
+      {hasPicture(excerpt) && !isOfOtherTest(meta) ? <Diagram meta={meta} /> : <p />}
     </section>
   );
 }
