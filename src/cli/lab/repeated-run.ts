@@ -41,10 +41,14 @@ async function traceSaved(path: string, saved: ReplayFile, module: string | unde
     checkName(path, saved, exported.name);
     return traceProtocol(exported, saved);
   }
-  const { inTurn, isProgram, simulatedProgram } = await import('../../programs/index.ts');
+  const { enginesOfPlan, inTurn, isProgram, simulatedProgram } = await import('../../programs/index.ts');
   if (!isProgram(exported))
     throw usageError(`${module} needs \`export default defineProtocol({ ... })\` or \`export default defineProgram({ ... })\``);
-  const { subject } = simulatedProgram(exported, module, pathToFileURL(resolve(module)));
+  const { subject } = simulatedProgram(
+    { ...(exported as object), engine: enginesOfPlan(saved.plan) },
+    module,
+    pathToFileURL(resolve(module)),
+  );
   checkName(path, saved, subject.name);
   return inTurn(() => trace(subject, saved));
 }

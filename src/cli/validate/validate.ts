@@ -158,6 +158,7 @@ async function run(args: Arguments, io: Io): Promise<number> {
   if (json) io.out(JSON.stringify(validationJson(suite.report), null, 2));
   else {
     show(io, target.scenarioTarget, results);
+    if (suite.report.engines !== undefined) io.out(`Databases: ${Object.values(suite.report.engines).join(', ')}`);
     for (const limit of suite.report.notTested ?? []) io.out(wrapped(`Not tested: ${limit}`, '', io.width));
     const count = (verdict: string): number => results.filter((result) => result.verdict === verdict).length;
     const sums = ['PASS', 'FAIL', 'UNKNOWN', 'SKIP'].map((verdict) => `${count(verdict)} ${verdict}`).join(', ');

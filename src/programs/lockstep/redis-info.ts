@@ -1,6 +1,7 @@
 /** The answer to `INFO` describes the real machine, such as its memory and its paths. A run that saw that would not repeat. */
 
-const ASKS_INFO = /\*\d+\r\n\$4\r\ninfo\r\n/gi;
+/** As the first word of an array, or as an inline command. */
+const ASKS_INFO = /\*\d+\r\n\$4\r\ninfo\r\n|(?<!\$\d+\r\n)^info( .*)?$/gim;
 /** A bulk string or a verbatim string that begins with the title of a section. */
 const INFO_REPLY = /([$=])(\d+)\r\n(?=(?:txt:)?# [A-Z]\w+\r\n)/g;
 const SIMULATED_FIELDS = new RegExp(

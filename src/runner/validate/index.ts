@@ -42,8 +42,9 @@ export async function validate(target: ValidationTarget, options: ValidateOption
     results.push(result);
     options.onResult?.(result);
   }
-  const { notTested = [] } = target.profile ?? {};
-  return { target: target.name, nodes: target.nodes, seed, rerun: options.rerun, results, ...(notTested.length > 0 ? { notTested } : {}) };
+  const { notTested = [], engines } = target.profile ?? {};
+  const limits = { ...(notTested.length > 0 ? { notTested } : {}), ...(engines === undefined ? {} : { engines }) };
+  return { target: target.name, nodes: target.nodes, seed, rerun: options.rerun, results, ...limits };
 }
 
 export { eventualConsistencyBounds } from './bounds.ts';

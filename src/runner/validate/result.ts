@@ -23,6 +23,8 @@ export interface ValidationReport {
   /** The command that repeats this run. */
   readonly rerun: string;
   readonly results: readonly TestResult[];
+  /** The name and version of the engine of each simulated database. */
+  readonly engines?: { readonly [database: string]: string };
   /** What the verdicts say nothing about. */
   readonly notTested?: readonly string[];
 }
@@ -74,12 +76,13 @@ function snakeKeys(value: unknown): unknown {
 
 /** The report as JSON, with one object for each test. `verdict` is the last field of each. */
 export function validationJson(report: ValidationReport): object {
-  const { target, nodes, seed, rerun, results, notTested } = report;
+  const { target, nodes, seed, rerun, results, notTested, engines } = report;
   return {
     target,
     nodes,
     seed,
     rerun,
+    ...(engines === undefined ? {} : { engines }),
     ...(notTested === undefined ? {} : { not_tested: notTested }),
     results: results.map(({ framework, test, reason, fields, notTested: untested, verdict }) => ({
       framework,

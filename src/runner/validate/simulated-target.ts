@@ -63,6 +63,7 @@ export function simulatedTarget(subject: Subject, options: SimulatedTargetOption
     strict: kind === 'consensus',
     faults,
     notTested: subject.notTested ?? [],
+    ...(subject.engines === undefined ? {} : { engines: subject.engines }),
     ...(subject.survivesLiars === undefined ? {} : { liars: subject.survivesLiars(nodes, {}), lacks: unchecked ? { liars } : {} }),
   };
   const perform = (scenario: Scenario, request: RunRequest = {}) => around(() => performNow(subject, options, scenario, request));

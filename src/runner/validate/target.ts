@@ -33,6 +33,8 @@ export interface TargetProfile {
   readonly liars?: number;
   /** What no test of this target can show, such as the isolation of a simulated database. */
   readonly notTested?: readonly string[];
+  /** The name and version of the engine of each simulated database. */
+  readonly engines?: { readonly [database: string]: string };
   /** Why the tests that need operations, partitions or Byzantine nodes cannot run. */
   readonly lacks?: { readonly [need in 'operations' | 'partitions' | 'liars']?: string };
 }

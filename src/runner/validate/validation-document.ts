@@ -30,7 +30,7 @@ function outcomeOf(result: TestResult, isShown: boolean, durationMs: number): Ch
 
 /** `durationsMs`: the wall time of each test. */
 export function validationDocument(
-  { target, results, seed, rerun }: ValidationReport,
+  { target, results, seed, rerun, engines }: ValidationReport,
   facts: { readonly [name: string]: string },
   durationsMs: readonly number[],
 ): ReportDocument {
@@ -45,7 +45,7 @@ export function validationDocument(
     scenario: null,
     seed,
     rerun,
-    versions: ownVersions(),
+    versions: { ...ownVersions(), ...engines },
     environment: { target, ...facts, ...(shown === undefined ? {} : { 'timeline of': shown.test }) },
     logs: [],
   };
