@@ -87,7 +87,7 @@ it.each([
   ['addon.later(overwrite)', 'real'],
   ['addon.readOnly(overwrite)', 'real'],
   ['addon.promise().then(() => { try { overwrite(); } catch {} })', 'real'],
-  ['addon.threadSafe(overwrite)', 'LC_NOT_SIMULATED'],
+  ['addon.threadSafe(overwrite)', 'real'],
 ])('%s leaves the real file alone', async (call, seen) => {
   const file = fileURLToPath(new URL('data', folder));
   writeFileSync(file, 'real');

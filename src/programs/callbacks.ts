@@ -5,6 +5,7 @@
  */
 import asyncHooks from 'node:async_hooks';
 import diagnostics from 'node:diagnostics_channel';
+import { callAddon } from './addon-work.ts';
 import { current, isSimulating } from './life.ts';
 import { whileSimulated } from './replace.ts';
 
@@ -37,7 +38,7 @@ const confinedArguments = (args: unknown[]): unknown[] => (current() === null ? 
 const guards = new WeakMap<object, object>();
 
 /** Returns the exports of an addon, with functions, classes and methods that confine the callbacks which they are given. */
-export function guardAddon(exported: unknown): unknown {
+export function guardAddon(exported: unknown, file: string, names: readonly string[] = []): unknown {
   if (typeof exported !== 'function' && (typeof exported !== 'object' || exported === null || ArrayBuffer.isView(exported)))
     return exported;
   const known = guards.get(exported);
@@ -45,7 +46,7 @@ export function guardAddon(exported: unknown): unknown {
   const guard: object =
     typeof exported === 'function'
       ? new Proxy(exported as Callable, {
-          apply: (target, self, args) => Reflect.apply(target, self, confinedArguments(args)),
+          apply: (target, self, args) => callAddon({ file, names }, args, () => Reflect.apply(target, self, confinedArguments(args))),
           construct: (target, args, made) => Reflect.construct(target, confinedArguments(args), made === guard ? target : made) as object,
         })
       : exported;
@@ -53,7 +54,7 @@ export function guardAddon(exported: unknown): unknown {
   const fields = Object.getOwnPropertyDescriptors(exported);
   let hasFixedFunction = false;
   for (const [name, field] of Object.entries(fields)) {
-    const guarded = guardAddon(field.value);
+    const guarded = guardAddon(field.value, file, [...names, name]);
     if (guarded === field.value) continue;
     field.value = guarded;
     if (!Reflect.defineProperty(exported, name, field)) hasFixedFunction = true;

@@ -20,6 +20,12 @@ const LONGEST_US = 120_000_000;
 /** After six tries to open a connection Linux gives up. */
 const PATIENCE_US = 64_000_000;
 
+/** Linux gives an open connection up after so many retransmissions, about 15 minutes (`tcp_retries2`). */
+const RETRIES = 15;
+/** Node.js sends ten keep-alive probes, one a second. */
+const PROBE_US = 1_000_000;
+const PROBES = 10;
+
 export type Name = Pick<Segment, 'fromOpener' | 'life' | 'takenBy' | 'port' | 'target'>;
 
 export class Connection {
@@ -39,6 +45,11 @@ export class Connection {
   readonly #early = new Map<number, Segment>();
   #resend: Scheduled | null = null;
   #waitUs: number;
+  #retries = 0;
+  /** The silence after which keep-alive probes begin. Null: keep-alive is off. */
+  #idleUs: number | null = null;
+  #heardUs = 0;
+  #probe: Scheduled | null = null;
 
   /** `name`: as this side sends it. `over`: there is nothing left to be said or heard. */
   constructor(life: Life, peer: NodeId, name: Name, send: (to: NodeId, segment: Segment) => void, over: () => void) {
@@ -58,6 +69,32 @@ export class Connection {
     this.#watch();
   }
 
+  /** The segment that resets this connection. */
+  get resetSegment(): Segment {
+    return { ...this.#name, kind: 'reset', number: 0, data: NOTHING };
+  }
+
+  /** Probes the peer after `idleUs` of silence, and gives the connection up if it does not answer. Null turns that off. */
+  keepAlive(idleUs: number | null): void {
+    if (this.#probe !== null) this.#probe.run = null;
+    this.#idleUs = idleUs;
+    this.#heardUs = this.#life.nowUs;
+    if (idleUs !== null) this.#probeAfter(idleUs, 0);
+  }
+
+  #probeAfter(delayUs: number, unanswered: number): void {
+    this.#probe = this.#life.schedule(delayUs, () => {
+      const idleUs = this.#idleUs as number;
+      const leftUs = this.#heardUs + idleUs - this.#life.nowUs;
+      if (leftUs > 0) return this.#probeAfter(leftUs, 0);
+      // Retransmission watches a connection with data in flight.
+      if (this.#unacknowledged.length > 0) return this.#probeAfter(idleUs, 0);
+      if (unanswered === PROBES) return this.#lose('timeout');
+      this.#tell('data', 0);
+      this.#probeAfter(PROBE_US, unanswered + 1);
+    });
+  }
+
   /** The program closes it; `reset`: at once, with whatever was under way. */
   close(reset: boolean, ended: boolean): void {
     if (this.#closed) return;
@@ -71,6 +108,7 @@ export class Connection {
 
   receive(segment: Segment): void {
     const { kind, takenBy } = segment;
+    this.#heardUs = this.#life.nowUs;
     if (this.#open && this.#name.fromOpener && takenBy !== this.#name.takenBy) {
       // A late copy of the first piece reached the host after it had started again.
       if (kind !== 'reset') this.#send(this.peer, { ...this.#name, takenBy, kind: 'reset', number: 0, data: NOTHING });
@@ -110,12 +148,13 @@ export class Connection {
     if (left.length === this.#unacknowledged.length) return;
     this.#unacknowledged = left;
     this.#waitUs = RESEND_US;
+    this.#retries = 0;
     this.#unwatch();
     if (left.length > 0) this.#watch();
     else if (this.#closed) this.#finish();
   }
 
-  #tell(kind: 'ack' | 'reset', number: number): void {
+  #tell(kind: 'ack' | 'reset' | 'data', number: number): void {
     this.#send(this.peer, { ...this.#name, kind, number, data: NOTHING });
   }
 
@@ -123,6 +162,7 @@ export class Connection {
     this.#resend ??= this.#life.schedule(this.#waitUs, () => {
       this.#resend = null;
       if (!this.#open && this.#waitUs >= PATIENCE_US) return this.#lose('timeout');
+      if (++this.#retries > RETRIES) return this.#lose('timeout');
       this.#waitUs = Math.min(LONGEST_US, 2 * this.#waitUs);
       for (const segment of this.#unacknowledged) this.#send(this.peer, segment);
       this.#watch();
@@ -140,6 +180,7 @@ export class Connection {
   }
 
   #finish(): void {
+    this.keepAlive(null);
     this.#unwatch();
     this.#unacknowledged = [];
     this.#over();

@@ -4,16 +4,24 @@
  */
 import type { NodeId } from '../core/index.ts';
 import { Connection, type End, type Name } from './connection.ts';
+import { type Addressed, answerTo, answerToStranger, type Kernel, ORPHANED } from './kernel.ts';
 import type { Life } from './life.ts';
-import { NOTHING, type Segment } from './segment.ts';
+import type { Segment } from './segment.ts';
 
 /** Takes a connection, and sets its `end`. */
 export type Accept = (connection: Connection, peer: { readonly address: string; readonly port: number }) => void;
 
 interface Listener {
   readonly accept: Accept;
-  /** Bound to the loopback interface: others are refused. */
+  /** Bound to the loopback interface: other nodes are refused, but not the clients of the test. */
   readonly local: boolean;
+}
+
+export interface HostOptions {
+  /** Absent in runs that earlier releases saved: there a killed process is silent, and keep-alive does nothing. */
+  readonly kernel?: Kernel | undefined;
+  /** The keep-alive time of all connections that the host accepts. */
+  readonly keepAliveUs?: number | undefined;
 }
 
 const FIRST_FREE_PORT = 32_768;
@@ -37,9 +45,17 @@ export class Host {
   readonly #connections = new Map<string, Connection>();
   /** Connections that were: a late copy of their first piece opens no new one. */
   readonly #past = new Set<string>();
+  readonly #options: HostOptions;
   #port = FIRST_FREE_PORT;
 
-  constructor(id: NodeId, names: ReadonlyMap<string, NodeId>, life: Life, send: (to: NodeId, segment: Segment) => void) {
+  constructor(
+    id: NodeId,
+    names: ReadonlyMap<string, NodeId>,
+    life: Life,
+    send: (to: NodeId, segment: Segment) => void,
+    options: HostOptions = {},
+  ) {
+    this.#options = options;
     this.id = id;
     this.address = addressOf(id);
     this.names = names;
@@ -49,6 +65,17 @@ export class Host {
       if (to === id) life.schedule(LOOPBACK_US, () => this.receive(id, segment));
       else send(to, segment);
     };
+    options.kernel?.repeatResets(life, send);
+  }
+
+  /** The process was killed. Returns the resets of its connections. */
+  killed(): readonly Addressed[] {
+    const remote = [...this.#connections.values()].filter(({ peer }) => peer !== this.id);
+    return this.#options.kernel?.adopt(remote.map(({ peer, resetSegment }) => ({ to: peer, message: resetSegment }))) ?? [];
+  }
+
+  keepAlive(connection: Connection, idleUs: number | null): void {
+    if (this.#options.kernel !== undefined) connection.keepAlive(idleUs);
   }
 
   freePort(): number {
@@ -92,24 +119,36 @@ export class Host {
 
   receive(from: NodeId, segment: Segment): void {
     const { kind, fromOpener, life, takenBy, port, target, number } = segment;
+    const { kernel } = this.#options;
+    if (kernel?.acknowledges(from, segment) === true) return;
     // An answer to what an earlier life asked.
-    if (!fromOpener && life !== this.#number) return;
+    if (!fromOpener && life !== this.#number) {
+      const answer = kernel === undefined ? null : answerToStranger(segment);
+      if (answer !== null) this.#send(from, answer);
+      return;
+    }
+    if (kind === 'reset' && number === ORPHANED) this.#send(from, answerTo(segment, 'ack'));
     const isOther = fromOpener && takenBy !== 0 && takenBy !== this.#number;
     const key = fromOpener ? `${from} ${life} ${port}` : `own ${port}`;
     const known = this.#connections.get(key);
     if (known !== undefined && !isOther) return known.receive(segment);
     if (kind === 'reset' || kind === 'ack') return;
     const listener = this.#listeners.get(target);
-    if (kind === 'open' && !this.#past.has(key) && listener !== undefined && (!listener.local || from === this.id))
+    if (kind === 'open' && !this.#past.has(key) && listener !== undefined && (!listener.local || this.#isBeside(from)))
       return this.#accept(from, segment, key, listener);
     // The last word of a connection that is over here is no error.
-    const answer = kind === 'end' && !isOther ? { kind: 'ack' as const, number } : { kind: 'reset' as const, number: 0 };
-    this.#send(from, { ...answer, fromOpener: !fromOpener, life, takenBy, port, target, data: NOTHING });
+    this.#send(from, kind === 'end' && !isOther ? answerTo(segment, 'ack', number) : answerTo(segment, 'reset'));
+  }
+
+  /** The clients of the test have no names. They reach a service as if they ran on its machine. */
+  #isBeside(from: NodeId): boolean {
+    return from === this.id || ![...this.names.values()].includes(from);
   }
 
   #accept(from: NodeId, segment: Segment, key: string, { accept }: Listener): void {
     const { life, port, target } = segment;
     const connection = this.#connection(from, { fromOpener: false, life, takenBy: this.#number, port, target }, key);
+    this.keepAlive(connection, this.#options.keepAliveUs ?? null);
     accept(connection, { address: addressOf(from), port });
     connection.receive(segment);
     connection.say('opened');

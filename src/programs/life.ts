@@ -6,6 +6,7 @@
  */
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { LightconeError, Random } from '../core/index.ts';
+import { callingPackages } from './calling-packages.ts';
 import { drain, uncaught } from './node-internals.ts';
 
 export interface Scheduled {
@@ -68,8 +69,12 @@ export function stopRun(error: LightconeError): LightconeError {
 }
 
 /** A program asked for something that is not simulated; `instead` is the way out. */
-export const refuse = (who: string, what: string, instead: string): LightconeError =>
-  stopRun(new LightconeError('LC_NOT_SIMULATED', `${who} uses ${what}, which is not simulated: ${instead}`, { node: who, what }));
+export function refuse(who: string, what: string, instead: string): LightconeError {
+  const packages = callingPackages();
+  const caller = packages.length === 0 ? '' : ` (called by the package ${packages.join(', for ')})`;
+  const message = `${who} uses ${what}${caller}, which is not simulated: ${instead}`;
+  return stopRun(new LightconeError('LC_NOT_SIMULATED', message, { node: who, what, ...(packages.length === 0 ? {} : { packages }) }));
+}
 
 /** The error that made the run invalid, or null. */
 export const refusal = (): LightconeError | null => refused;

@@ -5,6 +5,7 @@
 import os from 'node:os';
 import perfHooks from 'node:perf_hooks';
 import v8 from 'node:v8';
+import workerThreads from 'node:worker_threads';
 import { HOME_FOLDER } from './disk.ts';
 import type { Life } from './life.ts';
 import { FREE, GIB, MEMORY, PROCESSORS, RESIDENT } from './machine-files.ts';
@@ -43,11 +44,12 @@ const answers = (): readonly (readonly [owner: object, { readonly [name: string]
       getPriority: 0,
     },
   ],
+  // Before `memoryUsage` itself, whose replacement copies it.
+  [process.memoryUsage, { rss: memoryUsage.rss }],
   [process, { memoryUsage, constrainedMemory: MEMORY, availableMemory: FREE, resourceUsage: zeros(process.resourceUsage()) }],
   [process, { cpuUsage: { user: 0, system: 0 }, threadCpuUsage: { user: 0, system: 0 } }],
   [process, { getuid: USER, geteuid: USER, getgid: USER, getegid: USER, getgroups: [USER] }],
   [process, { getActiveResourcesInfo: [], _getActiveHandles: [], _getActiveRequests: [] }],
-  [process.memoryUsage, { rss: memoryUsage.rss }],
   [v8, { getHeapStatistics: zeros(v8.getHeapStatistics(), heap), getHeapCodeStatistics: zeros(v8.getHeapCodeStatistics()) }],
   [v8, { getHeapSpaceStatistics: v8.getHeapSpaceStatistics().map((space) => zeros(space)) }],
 ];
@@ -93,7 +95,8 @@ function loopDelays({ resolution = 10 }: perfHooks.EventLoopMonitorOptions = {})
 
 function simulateEventLoop(): void {
   whileSimulated(perfHooks, 'monitorEventLoopDelay', (_, [options]) => loopDelays(options as perfHooks.EventLoopMonitorOptions));
-  whileSimulated(performance, 'eventLoopUtilization', ({ nowUs }) => ({ idle: nowUs / 1000, active: 0, utilization: 0 }));
+  for (const owner of [performance, perfHooks].filter((one) => 'eventLoopUtilization' in one))
+    whileSimulated(owner, 'eventLoopUtilization', ({ nowUs }) => ({ idle: nowUs / 1000, active: 0, utilization: 0 }));
   // Of garbage collections, which come when they like.
   whileSimulated(perfHooks.PerformanceObserver.prototype, 'observe', () => undefined);
 }
@@ -140,4 +143,8 @@ export function simulateMachine(): void {
   simulateReport();
   simulateValue(process, 'pid', ({ pid }) => pid);
   simulateValue(process, 'ppid', () => 1);
+  // The simulation may run in a thread, or in a child process of a test runner.
+  for (const [name, value] of Object.entries({ threadId: 0, isMainThread: true, parentPort: null, workerData: null }))
+    simulateValue(workerThreads, name, () => value);
+  if (process.send !== undefined) whileSimulated(process, 'send', () => true);
 }

@@ -14,14 +14,15 @@ import {
 } from '../core/index.ts';
 import { diskOf } from './disks.ts';
 import { mount } from './file-system.ts';
-import { Host } from './host.ts';
+import { Host, type HostOptions } from './host.ts';
+import type { Addressed } from './kernel.ts';
 import { Life, type Listener, refusal } from './life.ts';
 import type { Segment } from './segment.ts';
 import { placeOn } from './tcp-handle.ts';
 
 type Out = Effects<Segment, null, never>;
 
-export interface Program {
+export interface Program extends HostOptions {
   readonly id: NodeId;
   readonly name: string;
   readonly env: { readonly [name: string]: string };
@@ -69,7 +70,7 @@ export class NodeOfProgram implements Node<Segment, null, never> {
     const { id, name, env, names, listener } = this.#program;
     const life = new Life(name, env, out.choose(2 ** 32), now, listener);
     this.#life = life;
-    this.#host = new Host(id, names, life, (to, segment) => this.#out?.send(to, segment, 0));
+    this.#host = new Host(id, names, life, (to, segment) => this.#out?.send(to, segment, 0), this.#program);
     placeOn(life, this.#host);
     mount(life, diskOf(id), (done) => this.#sync(done));
     life.run(() => this.#program.start(life));
@@ -90,6 +91,11 @@ export class NodeOfProgram implements Node<Segment, null, never> {
   #ask(life: Life, request: Request): void {
     const { id, session } = request;
     life.run(() => this.#program.ask?.(life, request, (reply) => this.#out?.reply(0, { id, session, ...reply })));
+  }
+
+  /** Returns the resets of the killed process's connections. */
+  killed(): readonly Addressed[] {
+    return this.#host?.killed() ?? [];
   }
 
   clone(): never {

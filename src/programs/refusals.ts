@@ -13,6 +13,7 @@ import nodeModule from 'node:module';
 import tls from 'node:tls';
 import v8 from 'node:v8';
 import workerThreads from 'node:worker_threads';
+import { addonBeganWork } from './addon-work.ts';
 import { current, refuse } from './life.ts';
 import { binding } from './node-internals.ts';
 import { refuseWhileSimulated, whileSimulated } from './replace.ts';
@@ -86,12 +87,7 @@ const watcher = createHook.bind(null, {
     const life = current();
     if (life === null || type === 'TickObject' || resource instanceof AsyncResource) return;
     // Addons choose the names of their asynchronous work and of their thread-safe functions.
-    if (!(/^[A-Z0-9]+$/.test(type) || type === 'Timeout' || type === 'Immediate'))
-      return void refuse(
-        life.name,
-        `asynchronous work of a native addon${type === 'undefined' ? '' : ` (${type})`}`,
-        'use its synchronous functions, such as bcrypt.hashSync',
-      );
+    if (!(/^[A-Z0-9]+$/.test(type) || type === 'Timeout' || type === 'Immediate')) return addonBeganWork(life, type);
     if (HARMLESS.has(type) || CRYPTO.test(type)) return;
     if (type === 'Timeout' && OWN_TIMERS.has(resource._onTimeout?.name ?? '')) return;
     escaped = true;

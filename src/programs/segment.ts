@@ -16,7 +16,7 @@ export interface Segment {
   readonly port: number;
   /** The port that was asked for. */
   readonly target: number;
-  /** The number of this piece in its direction; of an `ack` the last piece that arrived. */
+  /** The number of this piece in its direction; of an `ack` the last piece that arrived. `data` with 0 is a keep-alive probe. */
   readonly number: number;
   readonly data: Uint8Array;
 }
@@ -73,5 +73,5 @@ function inWords(segment: Segment): string {
 /** What only keeps a connection going is told as nothing: a diagram leaves it out. */
 export const segments: Schema<Segment> = {
   ...fields,
-  render: (segment) => (segment.kind === 'data' ? inWords(segment) : segment.kind === 'open' ? 'connects' : ''),
+  render: (segment) => (segment.kind === 'data' && segment.number > 0 ? inWords(segment) : segment.kind === 'open' ? 'connects' : ''),
 };

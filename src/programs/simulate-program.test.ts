@@ -28,7 +28,7 @@ describe('a scenario by hand', () => {
       await sim.sleep(360_000);
       return { before, killed, paused, after: [await read(one), await read(two)], dateMs: Date.now() };
     });
-    expect(seen).toMatchObject({ before: ['b', ''], killed: 'TimeoutError', paused: 'TimeoutError', after: ['', ''] });
+    expect(seen).toMatchObject({ before: ['b', ''], killed: 'TypeError', paused: 'TimeoutError', after: ['', ''] });
     expect([seen.dateMs > startedMs, Date.now() < seen.dateMs]).toEqual([true, true]);
   });
 

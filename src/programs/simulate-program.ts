@@ -8,6 +8,7 @@ import { callersOf } from '../runner/index.ts';
 import type { FaultAction } from '../scenario/index.ts';
 import { type Plan, type RunControls, type Subject, simulate } from '../simulation/index.ts';
 import { type CheckedService, checkedService, programFaults, type ServiceDefinition } from './definition.ts';
+import { Kernel } from './kernel.ts';
 import type { Life } from './life.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { againInWords, errorAt, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
@@ -149,6 +150,7 @@ class Scenario<T> implements Simulation {
       // Where and in which language a test runs must not matter.
       env: { ...(process.env as { [name: string]: string }), TZ: 'UTC', LC_ALL: 'en_US.UTF-8' },
       names: this.#names,
+      kernel: new Kernel(),
       listener: { printed: (method, text) => this.#printed.push({ method, text }), failed: (error) => end({ error }) },
       start,
     });

@@ -9,10 +9,11 @@ import { type DatabaseName, databaseNames, databases } from './databases.ts';
 import { type CheckedProgram, type CheckedService, type DatabaseAddresses, type NodeAddress, programFaults } from './definition.ts';
 import { DATA_FOLDER } from './disk.ts';
 import { diskOf, removeDisks } from './disks.ts';
+import { Kernel } from './kernel.ts';
 import { type Life, stopRun } from './life.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { carriedOut, type Operation } from './operation.ts';
-import { segments } from './segment.ts';
+import { type Segment, segments } from './segment.ts';
 
 const PORT = 8080;
 /** How long a client waits for an answer. */
@@ -21,6 +22,9 @@ const PATIENCE_US = 3_000_000;
 const TIMEOUT_MS = 500;
 /** Operations of one run, about. */
 const OPERATIONS = 100;
+
+/** When the databases begin to probe an idle connection, with their default settings. */
+const KEEP_ALIVE_US: { readonly [name in DatabaseName]: number } = { postgres: 7_200_000_000, redis: 300_000_000 };
 
 /** By the loader of Node.js itself, also where a test runner has its own `import`. */
 export function load(url: string): Promise<unknown> {
@@ -83,6 +87,7 @@ export function serviceSubject(program: CheckedService): Subject {
     started.add(id);
     return before;
   };
+  const kernels = new Map<NodeId, Kernel>();
   const main = realpathSync(program.entry);
   const begin = (life: Life, id: NodeId): void => {
     const isFirst = !again(id);
@@ -103,29 +108,50 @@ export function serviceSubject(program: CheckedService): Subject {
     withoutCas: true,
     goals: [],
     tolerates: () => programFaults,
-    drawSettings: () => ({ timeoutMs: TIMEOUT_MS, ...backends.settings }),
+    drawSettings: () => ({ timeoutMs: TIMEOUT_MS, tcpResets: true, ...backends.settings }),
     mustConverge: () => false,
     invariants() {
       started.clear();
+      kernels.clear();
       removeDisks();
       return new Invariants();
     },
     faulted(id, fault, phase) {
       const disk = diskOf(id);
+      if (fault === 'power-loss' || fault === 'disk-loss') kernels.get(id)?.[phase === 'start' ? 'powerOff' : 'powerOn']();
       if (fault === 'disk-full') disk.full += phase === 'start' ? 1 : -1;
       else if (fault === 'power-loss' && phase === 'start') disk.losePower();
       else if (fault === 'disk-loss' && phase === 'start') disk.lose();
     },
+    afterKill: (node) => (node as NodeOfProgram).killed(),
+    answerWhileDown: (id, segment) => kernels.get(id)?.answer(segment as Segment) ?? null,
     ...backends.ofSubject,
-    create(id, { length }) {
+    create(id, { length }, { tcpResets }) {
+      if (tcpResets === true && !kernels.has(id)) kernels.set(id, new Kernel());
+      const kernel = kernels.get(id);
       const services = length - program.databases.length;
       const names = namesOf(services, program.databases);
       const database = program.databases[id - 1 - services];
       if (database !== undefined) {
         const start = (life: Life): void => backends.start(database, life, again(id));
-        return new NodeOfProgram({ id, name: database, env: { HOSTNAME: database }, names, start });
+        return new NodeOfProgram({
+          id,
+          name: database,
+          env: { HOSTNAME: database },
+          names,
+          start,
+          kernel,
+          keepAliveUs: KEEP_ALIVE_US[database],
+        });
       }
-      return new NodeOfProgram({ id, name: `n${id}`, env: environmentOf(program, id, services), names, start: (life) => begin(life, id) });
+      return new NodeOfProgram({
+        id,
+        name: `n${id}`,
+        env: environmentOf(program, id, services),
+        names,
+        kernel,
+        start: (life) => begin(life, id),
+      });
     },
     client: () => null,
   };
@@ -135,12 +161,13 @@ export function serviceSubject(program: CheckedService): Subject {
 export const programSubject = (program: CheckedProgram): Subject => ({
   ...serviceSubject(program),
   model: program.model,
-  client(id, [server = 1]) {
+  client(id, [server = 1], { tcpResets }) {
     const url = urlOf(`n${server}`);
     return new NodeOfProgram({
       id,
       name: `the client of n${server}`,
       env: {},
+      kernel: tcpResets === true ? new Kernel() : undefined,
       names: new Map([[`n${server}`, server]]),
       start: () => undefined,
       ask: (life, request, answer) => ask(program, url, life, request, answer),

@@ -15,6 +15,9 @@ interface HandleRequest {
 }
 type Address = { address?: string; port?: number; family?: string };
 
+/** The default of Linux (`tcp_keepalive_time`). */
+const KEEP_ALIVE_SECONDS = 7200;
+
 /** The host of each life: set when it begins. */
 const hosts = new WeakMap<Life, Host>();
 export const placeOn = (life: Life, host: Host): void => void hosts.set(life, host);
@@ -275,20 +278,28 @@ export class TcpHandle implements End {
     return 0;
   }
 
+  setKeepAlive(enable: boolean, seconds = 0): number {
+    const idleUs = (seconds > 0 ? seconds : KEEP_ALIVE_SECONDS) * 1_000_000;
+    if (this.#connection !== null) this.#host.keepAlive(this.#connection, enable ? idleUs : null);
+    return 0;
+  }
+
   // What makes no difference here.
 
   asyncReset(): void {}
   getProviderType(): number {
     return 0;
   }
+  getAsyncContextFrameForDebuggingOnly(): void {}
   getAsyncId(): number {
     return 0;
   }
   setNoDelay(): number {
     return 0;
   }
-  setKeepAlive(): number {
-    return 0;
+  /** A descriptor would be one of the real process. */
+  open(): number {
+    throw refuse(this.#life.name, 'a socket on a file descriptor', 'listen on a port');
   }
   setTypeOfService(): number {
     return 0;

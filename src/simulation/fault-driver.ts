@@ -8,6 +8,7 @@ import { type Fault, momentaryFaults, resolveFault, type Target, targetResolver 
 import { Liars } from './adversaries/liars.ts';
 import type { Beliefs } from './beliefs.ts';
 import type { CrashMode, Disk } from './disk.ts';
+import { MESSAGE } from './event-kinds.ts';
 import { faultUs, LinkFaults } from './link-faults.ts';
 import type { LocalClock } from './local-clock.ts';
 import { namesOf } from './names.ts';
@@ -158,6 +159,7 @@ export class FaultDriver {
     const world = this.#world;
     const index = id - 1;
     const disk = world.disks[index] as Disk;
+    if (fault.fault === 'kill' || fault.fault === 'restart') this.#sendAfterKill(id);
     switch (fault.fault) {
       case 'kill':
       case 'torn-write':
@@ -251,6 +253,12 @@ export class FaultDriver {
     this.#kill(id, 'drop');
     (this.#world.disks[id - 1] as Disk).journal = [...journal];
     if (this.#down[id - 1] === 0) this.#world.start(id);
+  }
+
+  #sendAfterKill(id: NodeId): void {
+    const { nodes, subject, post } = this.#world;
+    const node = nodes[id - 1] ?? null;
+    if (node !== null) for (const { to, message } of subject.afterKill?.(node) ?? []) post.depart(MESSAGE, id, to, message);
   }
 
   #kill(id: NodeId, mode: CrashMode): void {

@@ -221,7 +221,11 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
   #arrive(kind: number, from: NodeId, mark: number, payload: unknown): void {
     const isUp = this.#world.isUp(this.#place);
     this.#world.post.arrive(kind, from, this.#id, mark, payload, isUp);
-    if (!isUp) return;
+    if (!isUp) {
+      const answer = kind === MESSAGE ? (this.#world.subject.answerWhileDown?.(this.#id, payload) ?? null) : null;
+      if (answer !== null) this.send(from, answer);
+      return;
+    }
     this.#mark = mark;
     if (kind === MESSAGE) {
       if (this.judged) synchronous(this.#invariants.received(this.#place, from, payload), '`received` of the invariants');

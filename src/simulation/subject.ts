@@ -196,6 +196,10 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   newKey?(indication: I): { readonly node: NodeId; readonly number: number; readonly proof: Value } | null;
   /** A fault of this server begins or ends. For servers that keep more than the simulator's journal: their own files. */
   faulted?(id: NodeId, fault: FaultKind, phase: 'start' | 'end'): void;
+  /** The messages that a server's machine sends when the process is killed and the power stays on, such as TCP resets. */
+  afterKill?(node: AnyNode): Iterable<{ readonly to: NodeId; readonly message: M }>;
+  /** What the machine of a server that is down answers to a message, or null if it is silent. */
+  answerWhileDown?(id: NodeId, message: M): M | null;
   /** Answers the effect `load`. */
   load?(records: readonly unknown[], query: Value): unknown;
   /** Creates the invariants of a run. The world's clocks are available from the first event on. */

@@ -233,6 +233,6 @@ export function simulateSqlite(): void {
     // Many addons create a thread-safe function as they load, and never call the service with it. That is not refused.
     outside(() => markSimulated(() => original(...args)));
     if (/better[-_]sqlite3/.test(name)) simulateBetterSqlite(module.exports as Addon);
-    else module.exports = guardAddon(module.exports);
+    else module.exports = guardAddon(module.exports, path);
   });
 }
