@@ -9,6 +9,8 @@ import { cached } from './cache.ts';
 export interface NativeCode {
   readonly conductor: string;
   readonly library: string;
+  /** For `initdb`, where the user has no name. */
+  readonly userNameLibrary: string;
 }
 
 /** Returns the output of a program. Throws an Error of one line if it fails. */
@@ -30,6 +32,7 @@ function compile(sources: string, folder: string): void {
   };
   build('conductor.c', 'conductor');
   build('preload.c', 'preload.so', '-shared', '-fPIC', '-ftls-model=initial-exec', '-ldl', '-pthread');
+  build('user-name.c', 'user-name.so', '-shared', '-fPIC');
 }
 
 /** Throws an Error that says what this machine lacks. */
@@ -41,7 +44,7 @@ export function buildNativeCode(): NativeCode {
   const folder = cached('native', [process.arch, libcVersion(), ...texts], (draft) => compile(sources, draft));
   const conductor = join(folder, 'conductor');
   runTool(conductor, []);
-  return { conductor, library: join(folder, 'preload.so') };
+  return { conductor, library: join(folder, 'preload.so'), userNameLibrary: join(folder, 'user-name.so') };
 }
 
 /** A home folder may be shared by containers with different C libraries. */

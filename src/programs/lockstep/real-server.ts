@@ -45,7 +45,7 @@ export class RealServer {
     if (this.#conductor?.isClosed === false) return;
     try {
       this.#conductor = new Conductor(this.#native);
-      this.#empty = this.kind.createEmpty(this.installed.binary, this.#conductor);
+      this.#empty = this.kind.createEmpty(this.installed.binary, this.#conductor, this.#native);
     } catch (error) {
       this.#conductor?.close();
       throw this.cannotRun((error as Error).message);

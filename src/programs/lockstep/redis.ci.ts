@@ -1,7 +1,8 @@
-import { connect } from 'node:net';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { Redis } from 'ioredis';
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createFolder } from '../testing.ts';
 import { withServer } from './testing.ts';
 
@@ -62,6 +63,21 @@ describe('the real Redis in the simulator', () => {
       text(connect(6379, 'redis').end(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${value.length}\r\n${value}\r\nSTRLEN k\r\n`)),
     );
     expect(answers).toBe('+OK\r\n:1000000\r\n');
+  });
+
+  it('cannot connect to a real port', async () => {
+    const accepted = vi.fn();
+    const listener = createServer(accepted).listen(0, '127.0.0.1');
+    onTestFinished(() => void listener.close());
+    await once(listener, 'listening');
+    const { port } = listener.address() as AddressInfo;
+    const run = withServer('redis', (sim) =>
+      connectRedis()
+        .replicaof('127.0.0.1', port)
+        .then(() => sim.sleep(2000)),
+    );
+    await expect(run).rejects.toThrow(/^Redis \S+ uses a connection to another server.*replicaof/);
+    expect(accepted).not.toHaveBeenCalled();
   });
 
   it('gives up on an endless script', async () => {

@@ -1,6 +1,6 @@
 /** How PostgreSQL and Redis are found, created and started. Their settings are the defaults, except where a comment says why not. */
 import { cpSync, realpathSync, rmSync, statSync } from 'node:fs';
-import { constants } from 'node:os';
+import { constants, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { findBinary, type Requirement } from '../../systems/index.ts';
 import { POSTGRES_PORT, postgresInWords } from '../postgres/in-words.ts';
@@ -8,7 +8,7 @@ import { REDIS_PORT, redisInWords } from '../redis/in-words.ts';
 import { cached } from './cache.ts';
 import type { Conductor } from './conductor.ts';
 import { createServerFolder, type FileTree, isRoot, listFolder, NO_FILES, NOBODY } from './folders.ts';
-import { runTool } from './native.ts';
+import { type NativeCode, runTool } from './native.ts';
 import { InfoFilter } from './redis-info.ts';
 
 export interface ServerKind {
@@ -29,7 +29,7 @@ export interface ServerKind {
   readonly keepAliveMs: number;
   readonly shutdownSignal: number;
   /** Returns the files of an empty database. */
-  createEmpty(binary: string, conductor: Conductor): FileTree;
+  createEmpty(binary: string, conductor: Conductor, native: NativeCode): FileTree;
   describeRequest(data: Buffer): string;
   createFilter?(): Pick<InfoFilter, 'request' | 'reply'>;
 }
@@ -57,7 +57,15 @@ export function findServer({ title, requirement, variable, version: pattern, old
 /** Small WAL segments, because each run copies one. */
 const INITDB = ['--username=postgres', '--auth=trust', '--encoding=UTF8', '--no-sync', '--wal-segsize=1'];
 
-function createCluster(binary: string, conductor: Conductor): string {
+function hasUserName(): boolean {
+  try {
+    return userInfo().username !== '';
+  } catch {
+    return false;
+  }
+}
+
+function createCluster(binary: string, conductor: Conductor, native: NativeCode): string {
   const real = realpathSync(binary);
   const { size, mtimeMs } = statSync(real);
   return cached('postgres', [real, `${size} ${mtimeMs}`, ...INITDB], (draft) => {
@@ -67,7 +75,7 @@ function createCluster(binary: string, conductor: Conductor): string {
       runTool(join(dirname(real), 'initdb'), [...INITDB, `--locale=${locale}`, folder], {
         ...serverUser(),
         cwd: '/',
-        env: { TZ: 'UTC', PATH: '/usr/bin:/bin' },
+        env: { TZ: 'UTC', PATH: '/usr/bin:/bin', ...(hasUserName() ? {} : { LD_PRELOAD: native.userNameLibrary }) },
         stdio: ['ignore', 'pipe', 'pipe', conductor.input],
       });
     try {
@@ -107,7 +115,7 @@ export const postgresServer: ServerKind = {
   lockFiles: ['postmaster.pid', `.s.PGSQL.${POSTGRES_PORT}.lock`],
   keepAliveMs: 7_200_000,
   shutdownSignal: constants.signals.SIGINT,
-  createEmpty: (binary, conductor) => listFolder(createCluster(binary, conductor)),
+  createEmpty: (binary, conductor, native) => listFolder(createCluster(binary, conductor, native)),
   describeRequest: (data) => postgresInWords(data, true),
 };
 
