@@ -9,7 +9,7 @@ import { type Requirement, type StartContext, systemNamed } from '../systems/ind
 import { type DatabaseName, databases } from './databases.ts';
 import type { CheckedService, DatabaseAddresses } from './definition.ts';
 import { HOST, listens } from './listening.ts';
-import { runSqlFiles } from './setup.ts';
+import { runSqlFiles } from './setup-sql.ts';
 
 /** How long a database has to start. */
 const START_MS = 10_000;

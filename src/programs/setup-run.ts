@@ -14,7 +14,8 @@ import type { Snapshot } from './engine.ts';
 import { type Life, takeRefusal } from './life.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import type { Segment } from './segment.ts';
-import { runSqlFiles, type Setup } from './setup.ts';
+import type { Setup } from './setup.ts';
+import { runSqlFiles } from './setup-sql.ts';
 import { databaseAddresses, drawProgramPlan, environmentOf, load, namesOf, serviceSubject } from './subject.ts';
 
 const LIMIT_MS = 600_000;

@@ -2,11 +2,10 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type { Client } from 'pg';
 import { LightconeError } from '../core/index.ts';
 import type { DatabaseName } from './databases.ts';
 
-interface SqlFile {
+export interface SqlFile {
   readonly path: string;
   readonly sql: string;
 }
@@ -49,21 +48,4 @@ export function checkedSetup<Addresses>(given: unknown, databases: readonly Data
   const paths = found.isDirectory() ? sqlFilesIn(path) : [path];
   if (paths.length === 0) throw invalid('LC_FILE', `${String(given)} has no .sql files: name a module that runs your migrations`);
   return { kind: 'sql', files: paths.map(readSql) };
-}
-
-/** Runs each file as one query of a new session, and names the file and line of an error. */
-export async function runSqlFiles(files: readonly SqlFile[], url: string, PgClient: typeof Client): Promise<void> {
-  for (const { path, sql } of files) {
-    const client = new PgClient({ connectionString: url, ssl: false });
-    await client.connect();
-    try {
-      await client.query(sql);
-    } catch (error) {
-      const { message, position } = error as Error & { readonly position?: string };
-      const line = position === undefined ? '' : `:${sql.slice(0, Number(position)).split('\n').length}`;
-      throw new Error(`${path}${line}: ${message}`, { cause: error });
-    } finally {
-      await client.end();
-    }
-  }
 }
