@@ -7,9 +7,10 @@ import { callersOf } from '../runner/index.ts';
 import type { Failure, JudgedCampaign } from '../simulation/index.ts';
 import { failureStory } from '../simulation/index.ts';
 import type { ProgramDefinition } from './definition.ts';
+import type { OperationsDefinition } from './operations/definition.ts';
 import { PROGRAM_SEEDS, searchProgram, smallFailure } from './search.ts';
 import { againInWords, errorAt, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
-import { inTurn, type SimulatedProgram, simulatedProgram } from './simulation.ts';
+import { inTurn, type SearchedProgram, searchedProgram } from './simulation.ts';
 import { takeTime } from './time-in-vitest.ts';
 
 // While the file of the test is being loaded: once the test is defined, its time stands.
@@ -20,6 +21,7 @@ export interface CheckProgramOptions extends ProgramDefinition, SeedsOfTest {}
 
 /** The size of the diagram in a message. */
 const DIAGRAM = { rows: 14, width: 100 };
+const LOG_LINES = 8;
 
 /**
  * Simulates a Node.js service under the faults of many seeds, and resolves if it kept its promise. Throws an Error with a small
@@ -35,22 +37,26 @@ const DIAGRAM = { rows: 14, width: 100 };
  * await checkProgram({ ...program, seeds: 100 });
  * ```
  */
-export async function checkProgram({ seed, seeds, ...definition }: CheckProgramOptions): Promise<JudgedCampaign> {
+export function checkProgram(options: CheckProgramOptions): Promise<JudgedCampaign>;
+/** The same for services with your own `operations` and `check`. */
+export function checkProgram<State = undefined>(options: OperationsDefinition<State> & SeedsOfTest): Promise<JudgedCampaign>;
+export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest): Promise<JudgedCampaign> {
   const frames = callersOf(checkProgram);
   const range = seedsOfTest({ seed, seeds }, PROGRAM_SEEDS);
-  const simulated = simulatedProgram(definition, 'checkProgram', pathToFileURL(`${process.cwd()}/`));
+  const simulated = searchedProgram(definition, 'checkProgram', pathToFileURL(`${process.cwd()}/`));
   const searched = await searchProgram(simulated, range);
   const { engines } = simulated.subject;
-  warnNotTested(simulated.subject);
+  warnNotTested(simulated.subject.model === null && searched.verdict === 'pass' ? searched.result : simulated.subject);
   if (searched.verdict === 'pass') return engines === undefined ? searched.result : { ...searched.result, engines };
   const told =
     searched.verdict === 'unknown' ? `Nothing was tested: ${searched.reason}` : await failureInWords(simulated, searched.failure);
   throw errorAt(frames, `${told}\n\n${againInWords(searched.seed, frames, simulated.subject)}`);
 }
 
-async function failureInWords(simulated: SimulatedProgram, failure: Failure): Promise<string> {
+async function failureInWords(simulated: SearchedProgram, failure: Failure): Promise<string> {
   const { replay } = await smallFailure(simulated, failure);
-  const { faults, diagram } = await inTurn(() => failureStory(simulated.subject, replay, DIAGRAM));
+  const { faults, diagram, logs = [] } = await inTurn(() => failureStory(simulated.subject, replay, DIAGRAM));
   const why = faults.length === 0 ? ['No fault is needed.'] : ['Faults that are enough:', ...faults.map((line) => `  ${line}`)];
-  return [replay.violation?.message, '', ...why, 'The last messages:', ...diagram.map((line) => `  ${line}`)].join('\n');
+  const printed = logs.length === 0 ? [] : ['The last lines of the logs:', ...logs.slice(-LOG_LINES).map((line) => `  ${line}`)];
+  return [replay.violation?.message, '', ...why, ...printed, 'The last messages:', ...diagram.map((line) => `  ${line}`)].join('\n');
 }

@@ -28,6 +28,14 @@ export const databases: { readonly [name in DatabaseName]: Database } = {
 };
 export const databaseNames = Object.keys(databases) as readonly DatabaseName[];
 
+const URL_VARIABLES = { postgres: 'DATABASE_URL', redis: 'REDIS_URL' };
+
+/** The environment variables by which services usually find their databases. */
+export const databaseVariables = (
+  names: readonly DatabaseName[],
+  addresses: { readonly [name in DatabaseName]: { readonly url: string } },
+): { readonly [name: string]: string } => Object.fromEntries(names.map((name) => [URL_VARIABLES[name], addresses[name].url]));
+
 type EngineName = 'real' | 'stand-in';
 /** For all databases, or for each. */
 export type EngineChoice = EngineName | { readonly [name in DatabaseName]?: EngineName };

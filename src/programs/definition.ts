@@ -1,11 +1,20 @@
 /** A program to be simulated, as its user describes it: a file's default export, or an argument in a test. */
-import { existsSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { LightconeError } from '../core/index.ts';
+import { basename } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { FaultKind } from '../scenario/index.ts';
 import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from './databases.ts';
+import {
+  type CheckedHost,
+  checkedHosts,
+  checkedInstances,
+  checkedStart,
+  type Instance,
+  type NamedService,
+  refuseDefinition as refuse,
+} from './deployment.ts';
+import type { OperationsDefinition } from './operations/definition.ts';
 import { checkedSetup, type Setup } from './setup.ts';
+import type { HostStub } from './stubbed-host.ts';
 
 /** Where a node of the program is reached by the others and by clients. */
 export interface NodeAddress {
@@ -30,6 +39,8 @@ export interface ServiceDefinition {
   readonly entry: string | URL;
   /** The number of instances. The default is 3. */
   readonly nodes?: number;
+  /** The port that the service listens on. The default is 8080, which it also finds in `PORT`. */
+  readonly port?: number;
   /** Built-in databases. Each is an additional node with the name that it has here. */
   readonly databases?: readonly DatabaseName[];
   /**
@@ -43,10 +54,21 @@ export interface ServiceDefinition {
    */
   readonly setup?: string | URL | ((databases: DatabaseAddresses) => unknown);
   /**
-   * Environment variables in addition to `PORT` (the port to listen on), `HOSTNAME` and `DATA_DIR` (the node's `folder`). A
-   * function receives the addresses of this node, of all nodes, and of the databases.
+   * Environment variables in addition to `PORT` (the port to listen on), `HOSTNAME`, `DATA_DIR` (the node's `folder`),
+   * and `DATABASE_URL` and `REDIS_URL` for its databases. A function receives the addresses of this node, of all nodes, and of the databases.
    */
   readonly env?: Environment | ((self: NodeAddress, all: readonly NodeAddress[], databases: DatabaseAddresses) => Environment);
+}
+
+/** One service (`entry`) or several (`services`), with the third-party APIs that they call. */
+export interface DeploymentDefinition<State = undefined> extends Omit<ServiceDefinition, 'entry'> {
+  readonly entry?: string | URL;
+  /** Different services by name, in place of `entry`. Clients ask the first. The program's `env` is for all of them. */
+  readonly services?: { readonly [name: string]: NamedService };
+  /** Makes what the stubs and the test's own code remember. It is called for each run, so that no run sees another's data. */
+  readonly state?: () => State;
+  /** Stubs of third-party APIs, by origin: `'https://payments.example': (request) => Response.json({})`. */
+  readonly hosts?: { readonly [origin: string]: HostStub<State> };
 }
 
 export interface ProgramDefinition extends ServiceDefinition {
@@ -84,13 +106,22 @@ export const programFaults: readonly FaultKind[] = [
  * });
  * ```
  */
-export const defineProgram = (definition: ProgramDefinition): ProgramDefinition => definition;
+export function defineProgram(definition: ProgramDefinition): ProgramDefinition;
+/** Describes services with your own `operations`, and the invariant that `check` asserts after the faults have healed. */
+export function defineProgram<State = undefined>(definition: OperationsDefinition<State>): OperationsDefinition<State>;
+export function defineProgram(definition: object): object {
+  return definition;
+}
 
 export interface CheckedService extends ServiceDefinition {
   readonly name: string;
   readonly entry: URL;
   readonly nodes: number;
   readonly databases: readonly DatabaseName[];
+  /** Of a program with `services`. Its `entry` is that of the first. */
+  readonly instances?: readonly Instance[];
+  readonly checkedHosts?: readonly CheckedHost[];
+  readonly state?: () => unknown;
   readonly checkedSetup?: Setup<DatabaseAddresses> | undefined;
 }
 
@@ -103,27 +134,32 @@ export interface CheckedProgram extends ProgramDefinition, CheckedService {
 }
 
 /** Returns whether a value, such as the default export of a module, is a program definition. */
-export const isProgram = (value: unknown): boolean => typeof value === 'object' && value !== null && 'entry' in value;
+export const isProgram = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && ('entry' in value || 'services' in value);
+
+export const hasOwnOperations = (value: unknown): boolean =>
+  isProgram(value) && ['operations', 'check', 'services'].some((field) => field in (value as object));
 
 type Given = { readonly [field: string]: unknown };
 
-const ofService = ['name', 'entry', 'nodes', 'databases', 'engine', 'setup', 'env'];
+const ofService = ['name', 'entry', 'nodes', 'port', 'databases', 'engine', 'setup', 'env'];
+export const deploymentFields = [...ofService, 'services', 'hosts', 'state'];
 const ofProgram = [...ofService, 'faults', 'model', 'write', 'read'];
-const MOST_NODES = 15;
 
-const refuse = (source: string, what: string): never => {
-  throw new LightconeError('LC_USAGE', `${source}: ${what}`, { source });
-};
+function checkedProcesses(given: Given, source: string, base: URL): Pick<CheckedService, 'entry' | 'nodes' | 'instances'> {
+  if (given.services === undefined) return { entry: checkedStart(given, '', source, base), nodes: (given.nodes ?? 3) as number };
+  const both = ['entry', 'nodes', 'port'].find((field) => given[field] !== undefined);
+  if (both !== undefined) refuse(source, `a program with \`services\` has no \`${both}\` of its own: give it to each service`);
+  const instances = checkedInstances(given.services, source, base);
+  return { entry: checkedStart({ entry: instances[0]?.entry, env: given.env }, '', source, base), nodes: instances.length, instances };
+}
 
 /** Throws LC_USAGE or LC_FILE with what is wrong; `source` names what holds the definition, and relative paths begin at `base`. */
-export function checkedService(given: Given, source: string, base: URL, known = ofService): CheckedService {
-  const { nodes = 3, databases = [], entry, env, name } = given;
+export function checkedService(given: Given, source: string, base: URL, known = deploymentFields): CheckedService {
+  const { databases = [], name } = given;
   const stray = Object.keys(given).find((field) => !known.includes(field));
   if (stray !== undefined) return refuse(source, `a program has no \`${stray}\`; it has ${known.join(', ')}`);
-  if (typeof entry !== 'string' && !(entry instanceof URL)) return refuse(source, '`entry` must be the path of a module');
   if (name !== undefined && typeof name !== 'string') return refuse(source, `\`name\` must be text, not ${JSON.stringify(name)}`);
-  if (!Number.isInteger(nodes) || (nodes as number) < 1 || (nodes as number) > MOST_NODES)
-    return refuse(source, `\`nodes\` must be 1 to ${MOST_NODES}, not ${JSON.stringify(nodes)}`);
   if (!Array.isArray(databases) || new Set(databases).size < databases.length)
     return refuse(source, `\`databases\` must be a list that has each once, not ${JSON.stringify(databases)}`);
   const unknown: unknown = databases.find((database) => !databaseNames.includes(database));
@@ -131,29 +167,39 @@ export function checkedService(given: Given, source: string, base: URL, known = 
     return refuse(source, `\`databases\` does not know ${JSON.stringify(unknown)}; there are: ${databaseNames.join(', ')}`);
   if (given.engine !== undefined && !isEngineChoice(given.engine))
     return refuse(source, `\`engine\` must be real or stand-in, for all databases or by name, not ${JSON.stringify(given.engine)}`);
-  if (env !== undefined && typeof env !== 'function' && (typeof env !== 'object' || env === null))
-    return refuse(source, '`env` must be an object or a function');
-  const url = typeof entry === 'string' && !entry.startsWith('file:') ? pathToFileURL(resolve(folderOf(base), entry)) : new URL(entry);
-  if (url.protocol !== 'file:' || !existsSync(url))
-    throw new LightconeError('LC_FILE', `${source}: \`entry\` ${String(entry)} cannot be read: there is no such file`, { source });
-  const service = given as unknown as ServiceDefinition;
-  const setup = given.setup === undefined ? {} : { checkedSetup: checkedSetup<DatabaseAddresses>(given.setup, databases, source, base) };
-  return { ...service, ...setup, name: name ?? basename(fileURLToPath(url)), entry: url, nodes: nodes as number, databases };
+  if (given.state !== undefined && typeof given.state !== 'function')
+    return refuse(source, '`state` must be a function that makes the state of one run');
+  const processes = checkedProcesses(given, source, base);
+  const taken = [...databases, ...(processes.instances ?? []).flatMap(({ name, service }) => [name, service])];
+  return {
+    ...(given as unknown as ServiceDefinition),
+    ...processes,
+    ...(given.setup === undefined ? {} : { checkedSetup: checkedSetup<DatabaseAddresses>(given.setup, databases, source, base) }),
+    ...(given.hosts === undefined ? {} : { checkedHosts: checkedHosts(given.hosts, taken, source) }),
+    name: name ?? processes.instances?.[0]?.service ?? basename(fileURLToPath(processes.entry)),
+    databases,
+  };
 }
 
-const folderOf = (base: URL): string => fileURLToPath(new URL('.', base));
+export function checkedFaults(faults: unknown, source: string): readonly FaultKind[] {
+  if (!Array.isArray(faults)) return refuse(source, '`faults` must be a list');
+  const strange: unknown = faults.find((fault) => !programFaults.includes(fault));
+  if (strange === undefined) return faults;
+  return refuse(source, `\`faults\` does not know ${JSON.stringify(strange)}; there are: ${programFaults.join(', ')}`);
+}
 
 /** The same for a program with its clients. */
 export function checkedProgram(value: unknown, source: string, base: URL): CheckedProgram {
   if (!isProgram(value)) return refuse(source, 'its default export must be a program made with defineProgram (lightcone/programs)');
+  if (hasOwnOperations(value))
+    return refuse(
+      source,
+      'a program with `operations` runs in `lightcone simulate` and `checkProgram`; here it needs `model`, `write` and `read`',
+    );
   const given = value as Given;
   const service = checkedService(given, source, base, ofProgram);
   const { faults = ['partition', 'kill', 'pause'], model } = given;
   for (const field of ['write', 'read']) if (typeof given[field] !== 'function') return refuse(source, `\`${field}\` must be a function`);
   if (model !== 'kv') return refuse(source, `\`model\` must be kv, not ${JSON.stringify(model)}`);
-  if (!Array.isArray(faults)) return refuse(source, '`faults` must be a list');
-  const strange: unknown = faults.find((fault) => !programFaults.includes(fault));
-  if (strange !== undefined)
-    return refuse(source, `\`faults\` does not know ${JSON.stringify(strange)}; there are: ${programFaults.join(', ')}`);
-  return { ...(given as unknown as ProgramDefinition), ...service, faults };
+  return { ...(given as unknown as ProgramDefinition), ...service, faults: checkedFaults(faults, source) };
 }

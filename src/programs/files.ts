@@ -168,8 +168,10 @@ export class Files {
   }
 
   #write(fd: number, data: Uint8Array, position: Position): number {
-    // What a service prints is nobody's.
-    if (fd === 1 || fd === 2) return data.length;
+    if (fd === 1 || fd === 2) {
+      this.#life.print(Buffer.from(data).toString());
+      return data.length;
+    }
     const file = this.#file(fd, 'write');
     if (file.device !== null) return data.length;
     if (file.inode === null) throw failure('EBADF', 'write');

@@ -20,8 +20,8 @@ interface Listener {
 export interface HostOptions {
   /** Absent in runs that earlier releases saved: there a killed process is silent, and keep-alive does nothing. */
   readonly kernel?: Kernel | undefined;
-  /** The keep-alive time of all connections that the host accepts. */
-  readonly keepAliveUs?: number | undefined;
+  /** The nodes of stubbed hosts, by `hostname:port`. */
+  readonly stubs?: ReadonlyMap<string, NodeId>;
 }
 
 const FIRST_FREE_PORT = 32_768;
@@ -89,6 +89,15 @@ export class Host {
     return null;
   }
 
+  /** The stubbed host of that name or address and port, or null. */
+  stubAt(host: string, port: number): NodeId | null {
+    return this.#options.stubs?.get(`${host === 'localhost' ? '127.0.0.1' : host}:${port}`) ?? null;
+  }
+
+  listensOn(port: number | null): boolean {
+    return port !== null && this.#listeners.has(port);
+  }
+
   /** False: the port is taken. */
   listen(port: number, accept: Accept, local: boolean): boolean {
     if (this.#listeners.has(port)) return false;
@@ -148,7 +157,6 @@ export class Host {
   #accept(from: NodeId, segment: Segment, key: string, { accept }: Listener): void {
     const { life, port, target } = segment;
     const connection = this.#connection(from, { fromOpener: false, life, takenBy: this.#number, port, target }, key);
-    this.keepAlive(connection, this.#options.keepAliveUs ?? null);
     accept(connection, { address: addressOf(from), port });
     connection.receive(segment);
     connection.say('opened');

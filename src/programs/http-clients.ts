@@ -4,6 +4,7 @@
  */
 import dns from 'node:dns';
 import http from 'node:http';
+import https from 'node:https';
 import { createRequire } from 'node:module';
 import net from 'node:net';
 import vm from 'node:vm';
@@ -13,6 +14,7 @@ import { current, type Life, perLife, refuse } from './life.ts';
 import { binding } from './node-internals.ts';
 import { whileSimulated } from './replace.ts';
 import { hostOf } from './tcp-handle.ts';
+import { simulateTls } from './tls.ts';
 
 type Lookup = (error: Error | null, address?: unknown, family?: number) => void;
 interface LookupOptions {
@@ -25,7 +27,11 @@ function addressOfName(life: Life, name: string): string {
   const host = hostOf(life);
   const id = host.names.get(name);
   if (id !== undefined) return addressOf(id);
-  throw refuse(life.name, `the host ${name}`, `only its nodes have names (${[...host.names.keys()].join(', ')})`);
+  throw refuse(
+    life.name,
+    `the host ${name}`,
+    `only its nodes have names (${[...host.names.keys()].join(', ')}); stub a third party in \`hosts\``,
+  );
 }
 
 function simulateNames(): void {
@@ -41,11 +47,9 @@ function simulateNames(): void {
   });
 }
 
-function simulateAgent(): void {
-  const agentOf = perLife(() => new http.Agent({ keepAlive: true, scheduling: 'lifo', timeout: 5000 }));
-  // `http.request` looks it up in the module that defines it.
-  const definition = createRequire(import.meta.url)('node:_http_agent') as { readonly globalAgent: http.Agent };
-  for (const owner of [definition, http]) {
+function simulateAgent(Agent: typeof http.Agent, owners: readonly { readonly globalAgent: http.Agent }[]): void {
+  const agentOf = perLife(() => new Agent({ keepAlive: true, scheduling: 'lifo', timeout: 5000 }));
+  for (const owner of owners) {
     let real = owner.globalAgent;
     Object.defineProperty(owner, 'globalAgent', {
       configurable: true,
@@ -149,6 +153,9 @@ function simulateBlobs(): void {
 export function simulateHttpClients(): void {
   simulateBlobs();
   simulateNames();
-  simulateAgent();
+  // `http.request` looks its agent up in the module that defines it.
+  simulateAgent(http.Agent, [createRequire(import.meta.url)('node:_http_agent') as typeof http, http]);
+  simulateAgent(https.Agent, [https]);
+  simulateTls();
   simulateFetch();
 }

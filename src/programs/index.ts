@@ -9,6 +9,7 @@ export {
   programFaults,
   type ServiceDefinition,
 } from './definition.ts';
+export type { CheckContext, OperationContext, OperationResult, OperationsDefinition } from './operations/definition.ts';
 export { programSystem } from './real-nodes.ts';
 export {
   PROGRAM_SEEDS,
@@ -20,6 +21,7 @@ export {
   smallFailure,
 } from './search.ts';
 export { type SimulateProgramOptions, type Simulation, simulateProgram } from './simulate-program.ts';
-export { inTurn, type SimulatedProgram, simulatedProgram } from './simulation.ts';
+export { inTurn, type SearchedProgram, type SimulatedProgram, searchedProgram, simulatedProgram } from './simulation.ts';
+export type { HostRequest, HostStub } from './stubbed-host.ts';
 export { drawProgramPlan } from './subject.ts';
 export { hasStayedInUtc } from './time-zone.ts';

@@ -5,6 +5,7 @@
  * it then runs as a stray process, which has no disk and no network, and whose timers never fire.
  */
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
+import { stripVTControlCharacters } from 'node:util';
 import { LightconeError, Random } from '../core/index.ts';
 import { callingPackages } from './calling-packages.ts';
 import { drain, uncaught } from './node-internals.ts';
@@ -17,6 +18,8 @@ export interface Scheduled {
 
 /** 1 January 2030: what a program does must not depend on today's date. */
 export const EPOCH_MS = Date.UTC(2030, 0, 1);
+
+const LONGEST_PRINT = 2000;
 
 let running: Life | null = null;
 let refused: LightconeError | null = null;
@@ -115,6 +118,8 @@ export class Life {
   main: string | null = null;
   /** Null: nobody hears it, and an error ends it. */
   readonly listener: Listener | null;
+  /** Takes each line that the process prints. */
+  onLine: (line: string) => void = () => undefined;
   /** By time; what is for the same time, in the order in which it was asked for. The next one stands last. */
   readonly #agenda: Scheduled[] = [];
 
@@ -174,6 +179,12 @@ export class Life {
     } finally {
       enter(null);
     }
+  }
+
+  /** Adds text to the log of the process, without colours and control characters. */
+  print(text: string): void {
+    for (const line of stripVTControlCharacters(text.slice(0, LONGEST_PRINT)).split('\n'))
+      if (line.trim() !== '') this.onLine(line.replace(/\p{Cc}/gu, ' ').trimEnd());
   }
 
   /** An error that nobody caught ends a process. */

@@ -2,13 +2,16 @@
  * Each life of a process has module instances of its own: what a service keeps in a top-level `const` is its memory, and
  * dies with it. ES modules get a query on their address, which all that they import inherits; CommonJS gets another cache.
  */
+import { readFileSync } from 'node:fs';
 import nodeModule, { createRequire } from 'node:module';
 import * as nodeProcess from 'node:process';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'amaro';
 import { fileSystemOf } from './file-system.ts';
 import { current, onSwitch, outside, perLife } from './life.ts';
+import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { keepingPatches } from './patches.ts';
+import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
 
 const LIFE = '?lightcone-life=';
 
@@ -30,7 +33,10 @@ const names = Object.keys(nodeProcess).filter((name) => name !== 'default');
 const textOfProcess = `const { process } = globalThis; export default process; export const { ${names.join()} } = process;`;
 
 /** Between two simulations a file may have changed. */
-export const forgetTexts = (): void => texts.clear();
+export function forgetTexts(): void {
+  texts.clear();
+  forgetProjects();
+}
 
 let lives = 0;
 const numberOf = perLife(() => ++lives);
@@ -57,16 +63,37 @@ function isShared(path: string): boolean {
 /** A `require` is told no format, which an `import` needs. */
 function textOf(url: string, isRequired: boolean, read: () => Loaded): Loaded {
   const key = isRequired ? `required ${url}` : url;
-  const shared = isShared(fileURLToPath(url));
+  const path = fileURLToPath(url);
+  const shared = isShared(path);
   const known = shared ? texts.get(key) : undefined;
   if (known !== undefined) return known;
-  let loaded = read();
+  let loaded: Loaded;
+  if (isThreadStream(path)) loaded = { format: 'commonjs', source: THREAD_STREAM };
+  else if (shared && isProjectFile(path) && /\.[cm]?ts$/.test(path))
+    loaded = outside(() => compileTypeScript(path, readFileSync(path, 'utf8')));
+  else loaded = read();
   if (loaded.format === 'module-typescript')
     loaded = { format: 'module', source: transformSync(String(loaded.source), { mode: 'strip-only' }).code };
   // Stack traces name the file, not the life.
   if (loaded.format === 'module') loaded = { ...loaded, source: `${withOwnMeta(String(loaded.source), url)}\n//# sourceURL=${url}` };
   if (shared) texts.set(key, loaded);
   return loaded;
+}
+
+/** Node.js goes first, so that what it can resolve means what it always did. */
+function resolveAsProject<Found>(
+  specifier: string,
+  parentUrl: string | undefined,
+  next: () => Found,
+): Found | { url: string; shortCircuit: true } {
+  try {
+    return next();
+  } catch (error) {
+    const importer = current() !== null && parentUrl?.startsWith('file:') ? fileURLToPath(parentUrl) : null;
+    const path = importer !== null && isProjectFile(importer) ? outside(() => resolveInProject(specifier, importer)) : null;
+    if (path === null) throw error;
+    return { url: pathToFileURL(path).href, shortCircuit: true };
+  }
 }
 
 export function simulateModules(): void {
@@ -77,7 +104,7 @@ export function simulateModules(): void {
   });
   nodeModule.registerHooks({
     resolve(specifier, context, next) {
-      const found = next(specifier, context);
+      const found = resolveAsProject(specifier, context.parentURL, () => next(specifier, context));
       const life = current();
       if (life === null || found.url.includes(LIFE)) return found;
       // Node.js loads it once, and it patches EventEmitter as it does.

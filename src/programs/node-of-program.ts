@@ -12,6 +12,7 @@ import {
   type Request,
   type Token,
 } from '../core/index.ts';
+import type { Printed } from '../simulation/index.ts';
 import { diskOf } from './disks.ts';
 import { mount } from './file-system.ts';
 import { Host, type HostOptions } from './host.ts';
@@ -20,7 +21,7 @@ import { Life, type Listener, refusal } from './life.ts';
 import type { Segment } from './segment.ts';
 import { placeOn } from './tcp-handle.ts';
 
-type Out = Effects<Segment, null, never>;
+type Out = Effects<Segment, null, Printed>;
 
 export interface Program extends HostOptions {
   readonly id: NodeId;
@@ -37,7 +38,7 @@ export interface Program extends HostOptions {
 
 const WAKE = 0;
 
-export class NodeOfProgram implements Node<Segment, null, never> {
+export class NodeOfProgram implements Node<Segment, null, Printed> {
   readonly #program: Program;
   #life: Life | null = null;
   #host: Host | null = null;
@@ -70,6 +71,7 @@ export class NodeOfProgram implements Node<Segment, null, never> {
     const { id, name, env, names, listener } = this.#program;
     const life = new Life(name, env, out.choose(2 ** 32), now, listener);
     this.#life = life;
+    life.onLine = (text) => this.#out?.indicate({ kind: 'x-printed', text });
     this.#host = new Host(id, names, life, (to, segment) => this.#out?.send(to, segment, 0), this.#program);
     placeOn(life, this.#host);
     mount(life, diskOf(id), (done) => this.#sync(done));

@@ -26,11 +26,14 @@ interface Requests {
 
 /** What `fetch` does for the operation whose code runs. */
 const requests = new AsyncLocalStorage<Requests>();
+/** Runs `work`, whose calls of `fetch` note their statuses and get the signal. */
+export const withRequests = <T>(own: Requests, work: () => T): T => requests.run(own, work);
+
 const NOT_FOUND = 404;
 const isOk = (status: number): boolean => status >= 200 && status < 300;
 
 /** `fetch` names the cause, such as ECONNREFUSED, one level below. */
-function codeOf(error: unknown): string {
+export function codeOf(error: unknown): string {
   const { cause, code } = (error ?? {}) as { readonly cause?: { readonly code?: unknown }; readonly code?: unknown };
   const named = [cause?.code, code].find((one) => typeof one === 'string');
   return (named as string | undefined) ?? String(error);

@@ -1,4 +1,4 @@
-/** What a simulated process has of `process` for itself: its environment, its end, its listeners, a console that only its listener hears. */
+/** What a simulated process has of `process` for itself: its environment, its end, its listeners, a console that writes to its log. */
 import { EventEmitter } from 'node:events';
 import fs from 'node:fs';
 // The process that imports it first opens the standard files: a simulated process must not.
@@ -110,15 +110,16 @@ function simulateExitCode(): void {
 
 function simulateOutput(): void {
   for (const name of ['log', 'info', 'warn', 'error', 'debug', 'trace', 'table', 'dir'])
-    whileSimulated(console, name, ({ listener }, args) => {
-      if (listener === null && name !== 'error') return;
+    whileSimulated(console, name, (life, args) => {
       const text = format(...args);
       if (name === 'error') complain(text);
-      listener?.printed(name, text);
+      life.print(text);
+      life.listener?.printed(name, text);
     });
   for (const stream of [process.stdout, process.stderr]) {
     whileSimulated(stream, 'write', (life, args) => {
-      const done = args.at(-1);
+      const [data, done] = [args[0], args.at(-1)];
+      life.print(data instanceof Uint8Array ? Buffer.from(data).toString() : String(data));
       if (typeof done === 'function') life.schedule(0, () => done());
       return true;
     });

@@ -17,6 +17,7 @@ import type {
   System,
   SystemClient,
 } from '../systems/index.ts';
+import { databaseVariables } from './databases.ts';
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from './definition.ts';
 import { accepts, HOST, listens } from './listening.ts';
 import { carriedOut, noteRequests } from './operation.ts';
@@ -39,6 +40,12 @@ const possible: readonly FaultKind[] = [...linkFaults, 'kill', 'pause', 'restart
 export function programSystem(definition: unknown, source: string, base: URL): System {
   const program = checkedProgram(definition, source, base);
   const { name, nodes, env } = program;
+  if (program.port !== undefined)
+    throw new LightconeError(
+      'LC_USAGE',
+      `${source}: real processes share one machine, so they cannot have a fixed \`port\`: listen on PORT`,
+      { source },
+    );
   const named = typeof env === 'object' ? Object.entries(env).find(([, value]) => /\bn[1-9]\d*\b/.test(value)) : undefined;
   if (nodes > 1 && named !== undefined) {
     const what = `\`env\` gives ${named[0]} names that only simulated nodes have (${named[1]})`;
@@ -155,7 +162,13 @@ class RealNodes implements RunningSystem {
     const { env } = this.#program;
     const all = [...this.#places.values()].map((place) => place.address);
     const own = typeof env === 'function' ? synchronous(env(address, all, this.#databases), '`env` of a program') : env;
-    return { HOSTNAME: node, PORT: String(port), DATA_DIR: address.folder, ...own };
+    return {
+      HOSTNAME: node,
+      PORT: String(port),
+      DATA_DIR: address.folder,
+      ...databaseVariables(this.#program.databases, this.#databases),
+      ...own,
+    };
   }
 
   setUp(node: string): Promise<void> {

@@ -30,7 +30,7 @@ function refuseModules(): void {
     refuseWhileSimulated(owner, ['MessageChannel', 'BroadcastChannel'], 'a MessageChannel', 'use an EventEmitter');
   refuseWhileSimulated(globalThis, ['EventSource'], 'an EventSource', 'use `fetch` or a WebSocket');
   refuseWhileSimulated(dgram, ['createSocket'], 'UDP', 'use TCP or HTTP');
-  refuseWhileSimulated(tls, ['connect', 'createServer'], 'TLS', 'use http:// between the nodes');
+  refuseWhileSimulated(tls, ['createServer'], 'TLS', 'use http:// between the nodes');
   refuseWhileSimulated(http2, ['connect', 'createServer', 'createSecureServer'], 'HTTP/2', 'use node:http');
   for (const owner of [fs, fs.promises]) refuseWhileSimulated(owner, ['watch', 'watchFile'], 'watched files', SWITCH_OFF);
   const records = Object.keys(dns).filter((name) => /^(resolve|reverse|lookupService)/.test(name));

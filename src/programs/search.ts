@@ -21,7 +21,7 @@ import { NONE, OK } from '../trace/index.ts';
 import { takeComplaint } from './complaints.ts';
 import { disturbed } from './disturbance.ts';
 import { takeRefusal } from './life.ts';
-import { inTurn, type SimulatedProgram } from './simulation.ts';
+import { inTurn, type SearchedProgram } from './simulation.ts';
 import { drawProgramPlan } from './subject.ts';
 
 /** The default number of seeds. One seed takes some hundred milliseconds. */
@@ -66,11 +66,11 @@ export type ProgramVerdict = { readonly result: CampaignResult } & (
 type JudgedProgram = { readonly result: JudgedCampaign } & ProgramVerdict;
 
 const planner =
-  ({ program, subject }: SimulatedProgram, { nodes = program.nodes, faults = program.faults }: RunOptions) =>
+  ({ program, subject, plan }: SearchedProgram, { nodes = program.nodes, faults = program.faults }: RunOptions) =>
   (seed: number): Plan =>
-    drawProgramPlan(subject, seed, nodes, faults);
+    plan?.(seed, nodes, faults) ?? drawProgramPlan(subject, seed, nodes, faults);
 
-export function seedsInThisThread(simulated: SimulatedProgram, options: RunOptions): RunSeeds {
+export function seedsInThisThread(simulated: SearchedProgram, options: RunOptions): RunSeeds {
   const { subject } = simulated;
   const plan = planner(simulated, options);
   return async ({ firstSeed, seeds, onSeed }) => {
@@ -101,26 +101,35 @@ export function seedsInThisThread(simulated: SimulatedProgram, options: RunOptio
 }
 
 /** Why a run in which nothing happens to the nodes shows that its clients get nowhere; null where they do. */
-function whyNothing({ violation, history }: RunResult): string | null {
+function whyNothing({ model }: Subject, { violation, history }: RunResult): string | null {
   const { f, functions, status, code, codes } = history;
-  const writes = [...f.keys()].filter((row) => functions[f[row] as number] === 'write');
-  if (violation !== null || writes.length === 0 || writes.some((row) => status[row] === OK)) return null;
-  const got = codes?.[code?.[writes[0] as number] ?? NONE] ?? 'no answer';
-  const what = got.startsWith('HTTP_') ? 'does `write` ask for what the service offers?' : 'does the service listen on process.env.PORT?';
+  const isOwn = model === null;
+  const tries = [...f.keys()].filter((row) => isOwn || functions[f[row] as number] === 'write');
+  // A check that fails although nothing was acknowledged says nothing about the service.
+  if ((violation !== null && violation.invariant !== 'check') || tries.length === 0 || tries.some((row) => status[row] === OK)) return null;
+  const [first = 0] = tries;
+  const got = codes?.[code?.[first] ?? NONE] ?? 'no answer';
+  const name = functions[f[first] as number];
+  const what =
+    got.startsWith('HTTP_') || isOwn ? `does \`${name}\` ask for what the service offers?` : 'does the service listen on process.env.PORT?';
   const complaint = takeComplaint();
-  return `no write was acknowledged, but ended with ${got}: ${what}${complaint === null ? '' : ` It printed: ${complaint}`}`;
+  const none = isOwn ? `no operation was acknowledged; ${name} ended` : 'no write was acknowledged, but ended';
+  return `${none} with ${got}: ${what}${complaint === null ? '' : ` It printed: ${complaint}`}`;
 }
 
-/** Before hundreds of seeds run: what is wrong with the definition itself shows in one. Null where nothing is. */
-async function tryOnce(subject: Subject, plan: Plan): Promise<JudgedProgram | null> {
-  const { seed } = plan;
-  let reason: string | null = null;
+const isSameRun = (a: RunResult, b: RunResult): boolean => a.hash === b.hash && a.violation?.invariant === b.violation?.invariant;
+
+/** Before hundreds of seeds run: what is wrong with the definition itself shows in one. `judged` is null where nothing is. */
+async function tryOnce(subject: Subject, seed: number, draw: () => Plan): Promise<{ run: RunResult; judged: JudgedProgram | null }> {
+  const runs: RunResult[] = [];
   takeComplaint();
-  const onRun = (_: number, run: RunResult): undefined => {
-    reason = whyNothing(run);
+  const result = await search({ subject, firstSeed: seed, seeds: 1, turn: inTurn, draw, onRun: (_, run) => void runs.push(run) });
+  const run = runs[0] as RunResult;
+  const reason = whyNothing(subject, run);
+  return {
+    run,
+    judged: reason === null ? null : verdictOf({ ...result, evidence: { ...result.evidence, empty: new Map() } }, seed, [reason], false),
   };
-  const result = await search({ subject, firstSeed: seed, seeds: 1, turn: inTurn, draw: () => ({ ...plan, faults: [] }), onRun });
-  return reason === null ? null : verdictOf({ ...result, evidence: { ...result.evidence, empty: new Map() } }, seed, [reason], false);
 }
 
 /** `seed` is the one to run again. */
@@ -136,27 +145,47 @@ function verdictOf(results: CampaignResult, seed: number, gaps: readonly string[
 }
 
 /** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */
-export async function searchProgram(simulated: SimulatedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
+export async function searchProgram(simulated: SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
   const { subject } = simulated;
   const { runSeeds = seedsInThisThread(simulated, asked), ...range } = asked;
   const plan = planner(simulated, asked);
-  const tried = await tryOnce(subject, plan(range.firstSeed));
-  if (tried !== null) return tried;
-  const result = await runSeeds(range);
+  const calm = (): Plan => ({ ...plan(range.firstSeed), faults: [] });
+  const tried = await tryOnce(subject, range.firstSeed, calm);
+  if (tried.judged !== null) return tried.judged;
+  const result = withUnreached(subject, await runSeeds(range));
   const needsFaults = namesFaults({ faults: asked.faults ?? [] });
   const { unsteady } = result;
   if (unsteady !== undefined) return verdictOf(result, unsteady, [notRepeated(unsteady, ' in a process that is slow')], needsFaults);
   const [failure] = result.failures;
   const seed = failure?.seed ?? range.firstSeed;
-  const [first, second] = await inTurn(() => [failure?.result ?? simulate(subject, plan(seed)), simulate(subject, plan(seed))]);
-  return verdictOf(result, seed, first?.hash === second?.hash ? [] : [notRepeated(seed)], needsFaults);
+  const repeats = await inTurn(() => isSameRun(failure?.result ?? simulate(subject, plan(seed)), simulate(subject, plan(seed))));
+  if (!repeats) return verdictOf(result, seed, [notRepeated(seed)], needsFaults);
+  // Only the very first run cannot have seen what the definition's own code kept from another run.
+  const isClean = failure === undefined || subject.model !== null || (await inTurn(() => isSameRun(tried.run, simulate(subject, calm()))));
+  return verdictOf(result, seed, isClean ? [] : [`seed ${range.firstSeed} does not repeat: ${KEEP_STATE}`], needsFaults);
+}
+
+const KEEP_STATE = 'if `hosts`, `operations` or `check` keep data in variables of their module, move it into `state`';
+
+/** An operation of the user's that was never acknowledged was not tested. */
+function withUnreached({ goals }: Subject, result: SeedsResult): SeedsResult {
+  const evidence = evidenceIn(result);
+  const never = result.failures.length > 0 ? [] : goals.filter(({ name }) => result.coverage.get(name) === 0);
+  return { ...result, evidence: { ...evidence, limits: [...evidence.limits, ...never.map(({ about }) => `runs in which ${about}`)] } };
 }
 
 const notRepeated = (seed: number, where = ''): string =>
   `seed ${seed} does not repeat${where}: something in the program leaves the simulation`;
 
 /** Shrinks a failing run. A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
-export const smallFailure = ({ subject }: SimulatedProgram, failure: Failure): Promise<SmallFailure> => {
-  const alike = failsAlike(failure.result.violation?.invariant ?? '');
-  return inTurn(() => makeSmall(subject, failure, { maxSteps: SHRINK_STEPS }, (result) => takeRefusal() === null && alike(result)));
+export const smallFailure = ({ subject }: SearchedProgram, failure: Failure): Promise<SmallFailure> => {
+  const { violation, acknowledged } = failure.result;
+  const alike = failsAlike(violation?.invariant ?? '');
+  // Another assertion of `check` is another failure, and with no operation left many a check fails.
+  const isSameCheck = (result: RunResult): boolean =>
+    subject.model !== null || (placeOf(result) === placeOf(failure.result) && result.acknowledged >= Math.min(1, acknowledged));
+  const fails = (result: RunResult): boolean => takeRefusal() === null && alike(result) && isSameCheck(result);
+  return inTurn(() => makeSmall(subject, failure, { maxSteps: SHRINK_STEPS }, fails));
 };
+
+const placeOf = ({ violation }: RunResult): string | undefined => /\(\S+:\d+\)$/.exec(violation?.message ?? '')?.[0];

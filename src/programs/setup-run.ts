@@ -13,10 +13,12 @@ import type { DatabaseAddresses } from './definition.ts';
 import type { Snapshot } from './engine.ts';
 import { type Life, takeRefusal } from './life.ts';
 import { NodeOfProgram } from './node-of-program.ts';
+import { load } from './run-of-program.ts';
 import type { Segment } from './segment.ts';
+
 import type { Setup } from './setup.ts';
 import { runSqlFiles } from './setup-sql.ts';
-import { databaseAddresses, drawProgramPlan, environmentOf, load, namesOf, serviceSubject } from './subject.ts';
+import { databaseAddresses, drawProgramPlan, environmentOf, namesOf, serviceSubject } from './subject.ts';
 
 const LIMIT_MS = 600_000;
 /** A script that does not await its work has ended when it has sent nothing for this long, and waits for no answer. */
@@ -60,7 +62,7 @@ async function perform(setup: Setup<DatabaseAddresses>, life: Life, traffic: Tra
 
 /** Returns the traffic of a setup that succeeded. Throws LC_FILE otherwise. */
 function simulateSetup({ program, setup }: PendingSetup): Traffic {
-  const services = serviceSubject({ ...program, checkedSetup: undefined });
+  const services = serviceSubject({ ...program, checkedSetup: undefined, checkedHosts: [] });
   const traffic = new Traffic();
   const main = setup.kind === 'module' ? realpathSync(setup.url) : null;
   const pg = pathToFileURL(createRequire(import.meta.url).resolve('pg')).href;

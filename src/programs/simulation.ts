@@ -2,11 +2,12 @@
 
 import nodeModule, { syncBuiltinESMExports } from 'node:module';
 import { LightconeError } from '../core/index.ts';
-import type { Subject } from '../simulation/index.ts';
+import type { FaultKind } from '../scenario/index.ts';
+import type { Plan, Subject } from '../simulation/index.ts';
 import { confineCallbacks } from './callbacks.ts';
 import { simulateClock } from './clock.ts';
 import { databasesReady, stopDatabases } from './databases.ts';
-import { type CheckedProgram, checkedProgram } from './definition.ts';
+import { type CheckedProgram, type CheckedService, checkedProgram, hasOwnOperations } from './definition.ts';
 import { removeDisks } from './disks.ts';
 import { simulateFiles } from './file-system.ts';
 import { simulateGlobals, takeOffGlobals } from './globals.ts';
@@ -18,6 +19,8 @@ import { simulateMachine } from './machine.ts';
 import { forgetTexts, simulateModules } from './modules.ts';
 import { refuseOtherNode } from './node-internals.ts';
 import { noteRequests } from './operation.ts';
+import { checkedOperations } from './operations/definition.ts';
+import { operationsProgram } from './operations/subject.ts';
 import { undoingPatches } from './patches.ts';
 import { simulateProcess } from './process.ts';
 import { simulateRandomness } from './randomness.ts';
@@ -79,6 +82,14 @@ export interface SimulatedProgram {
   readonly subject: Subject;
 }
 
+/** A program of either form: with `model`, `write` and `read`, or with its own `operations`. */
+export interface SearchedProgram {
+  readonly program: CheckedService & { readonly faults: readonly FaultKind[] };
+  readonly subject: Subject;
+  /** Draws the plan of a seed, within a turn. Absent: `drawProgramPlan`. */
+  plan?(seed: number, nodes: number, faults: readonly FaultKind[]): Plan;
+}
+
 /** `check` refuses what is wrong with the definition, before anything is installed. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */
 export function prepared<T>(check: () => T): T {
   refuseOtherNode();
@@ -92,6 +103,12 @@ export function prepared<T>(check: () => T): T {
 export function simulatedProgram(definition: unknown, source: string, base: URL): SimulatedProgram {
   const program = prepared(() => checkedProgram(definition, source, base));
   return { program, subject: programSubject(program) };
+}
+
+/** The same for a program of either form. */
+export function searchedProgram(definition: unknown, source: string, base: URL): SearchedProgram {
+  if (!hasOwnOperations(definition)) return simulatedProgram(definition, source, base);
+  return operationsProgram(prepared(() => checkedOperations(definition as { readonly [field: string]: unknown }, source, base)));
 }
 
 /** Errors that no code of a process caught come to Node.js as a whole: they are the process's whose code runs. */

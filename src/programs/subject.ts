@@ -1,38 +1,28 @@
 /** A program as a subject of the simulator: the same world, faults, workload, judge and shrinking as for any protocol. */
-import { realpathSync } from 'node:fs';
-import vm from 'node:vm';
-import { LightconeError, type NodeId, Random, type Reply, type Request, schema, synchronous } from '../core/index.ts';
+import { type NodeId, Random, type Reply, type Request, schema, synchronous } from '../core/index.ts';
 import { type Fault, type FaultKind, resolveFault, targetResolver } from '../scenario/index.ts';
 import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../simulation/index.ts';
 import { backendsOf } from './backends.ts';
-import { type DatabaseName, databaseNames, databases } from './databases.ts';
+import { type DatabaseName, databaseNames, databases, databaseVariables } from './databases.ts';
 import { type CheckedProgram, type CheckedService, type DatabaseAddresses, type NodeAddress, programFaults } from './definition.ts';
+import { type Instance, PORT } from './deployment.ts';
 import { DATA_FOLDER } from './disk.ts';
 import { diskOf, removeDisks } from './disks.ts';
+import type { FaultTargets } from './drawn-faults.ts';
 import { Kernel } from './kernel.ts';
 import { type Life, stopRun } from './life.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { carriedOut, type Operation } from './operation.ts';
+import { instancesOf, RunOfProgram, urlOfInstance } from './run-of-program.ts';
 import { type Segment, segments } from './segment.ts';
+import { LOSE_ANSWER } from './stubbed-host.ts';
 
-const PORT = 8080;
 /** How long a client waits for an answer. */
 const PATIENCE_US = 3_000_000;
 /** The time scale of services over HTTP: faults last some of these, runs some more. */
 const TIMEOUT_MS = 500;
 /** Operations of one run, about. */
 const OPERATIONS = 100;
-
-/** When the databases begin to probe an idle connection, with their default settings. */
-const KEEP_ALIVE_US: { readonly [name in DatabaseName]: number } = { postgres: 7_200_000_000, redis: 300_000_000 };
-
-/** By the loader of Node.js itself, also where a test runner has its own `import`. */
-export function load(url: string): Promise<unknown> {
-  const importModuleDynamically = vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER;
-  return vm.compileFunction('return import(url)', ['url'], { importModuleDynamically })(url);
-}
-
-const inWords = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 
 function ask(
   program: CheckedProgram,
@@ -71,32 +61,31 @@ export const namesOf = (services: number, backends: readonly string[] = []): Rea
 
 /** The environment of one of `services` instances. */
 export function environmentOf(program: CheckedService, id: NodeId, services: number): { readonly [name: string]: string } {
-  const all = [...namesOf(services).keys()].map((name) => ({ ...addressOf(name), folder: DATA_FOLDER }));
+  const instances = instancesOf(program, services);
+  const all = instances.map((one) => ({
+    name: one.name,
+    host: one.name,
+    port: one.port ?? PORT,
+    url: urlOfInstance(one),
+    folder: DATA_FOLDER,
+  }));
   const self = all[id - 1] as NodeAddress;
-  const env =
-    typeof program.env === 'function' ? synchronous(program.env(self, all, databaseAddresses), '`env` of a program') : program.env;
-  return { HOSTNAME: self.name, PORT: String(PORT), DATA_DIR: self.folder, ...env };
+  const [shared, own] = [program.env, instances[id - 1]?.env].map((env) =>
+    typeof env === 'function' ? synchronous(env(self, all, databaseAddresses), '`env` of a program') : env,
+  );
+  const usual = { HOSTNAME: self.name, PORT: String(self.port), DATA_DIR: self.folder };
+  return { ...usual, ...databaseVariables(program.databases, databaseAddresses), ...shared, ...own };
 }
 
-/** The nodes alone, without clients. */
-export function serviceSubject(program: CheckedService): Subject {
-  /** Each node that has started before in this run: then it is no mistake of the definition when a program does not come up. */
-  const started = new Set<NodeId>();
-  const again = (id: NodeId): boolean => {
-    const before = started.has(id);
-    started.add(id);
-    return before;
-  };
-  const kernels = new Map<NodeId, Kernel>();
-  const main = realpathSync(program.entry);
-  const begin = (life: Life, id: NodeId): void => {
-    const isFirst = !again(id);
-    life.main = main;
-    load(program.entry.href).catch((error: unknown) => {
-      if (!isFirst) return life.fails(error);
-      stopRun(new LightconeError('LC_FILE', `${program.name} cannot be started: ${inWords(error).split('\n')[0]}`));
-    });
-  };
+export const faultTargetsOf = (program: CheckedService, nodes: number): FaultTargets => ({
+  services: instancesOf(program, nodes).map(({ name }) => name),
+  databases: program.databases,
+  hosts: program.checkedHosts?.map(({ name }) => name) ?? [],
+});
+
+/** The nodes alone, without clients, and what they share in the current run. */
+export function deployed(program: CheckedService): { readonly subject: Subject; currentRun(): RunOfProgram } {
+  let run: RunOfProgram;
   const backends = backendsOf(program);
   const subject: Subject = {
     name: program.name,
@@ -111,58 +100,46 @@ export function serviceSubject(program: CheckedService): Subject {
     drawSettings: () => ({ timeoutMs: TIMEOUT_MS, tcpResets: true, ...backends.settings }),
     mustConverge: () => false,
     invariants() {
-      started.clear();
-      kernels.clear();
+      run = new RunOfProgram(program);
       removeDisks();
       return new Invariants();
     },
+    operatorActions: [LOSE_ANSWER],
     faulted(id, fault, phase) {
       const disk = diskOf(id);
-      if (fault === 'power-loss' || fault === 'disk-loss') kernels.get(id)?.[phase === 'start' ? 'powerOff' : 'powerOn']();
+      if (fault === 'action' && phase === 'start') run.hostAt(id)?.loseNextAnswer();
+      if (fault === 'power-loss' || fault === 'disk-loss') run.kernelOf(id)?.[phase === 'start' ? 'powerOff' : 'powerOn']();
       if (fault === 'disk-full') disk.full += phase === 'start' ? 1 : -1;
       else if (fault === 'power-loss' && phase === 'start') disk.losePower();
       else if (fault === 'disk-loss' && phase === 'start') disk.lose();
     },
-    afterKill: (node) => (node as NodeOfProgram).killed(),
-    answerWhileDown: (id, segment) => kernels.get(id)?.answer(segment as Segment) ?? null,
+    afterKill: (node) => (node instanceof NodeOfProgram ? node.killed() : []),
+    answerWhileDown: (id, segment) => run.kernelOf(id)?.answer(segment as Segment) ?? null,
     ...backends.ofSubject,
-    create(id, { length }, { tcpResets }) {
-      if (tcpResets === true && !kernels.has(id)) kernels.set(id, new Kernel());
-      const kernel = kernels.get(id);
-      const services = length - program.databases.length;
-      const names = namesOf(services, program.databases);
-      const database = program.databases[id - 1 - services];
-      if (database !== undefined) {
-        const start = (life: Life): void => backends.start(database, life, again(id));
-        return new NodeOfProgram({
-          id,
-          name: database,
-          env: { HOSTNAME: database },
-          names,
-          start,
-          kernel,
-          keepAliveUs: KEEP_ALIVE_US[database],
-        });
-      }
-      return new NodeOfProgram({
-        id,
-        name: `n${id}`,
-        env: environmentOf(program, id, services),
-        names,
-        kernel,
-        start: (life) => begin(life, id),
-      });
+    backends: [...program.databases, ...faultTargetsOf(program, 0).hosts],
+    create(id, { length }, { tcpResets, rollingStart }) {
+      const services = run.resize(length).length;
+      const name = run.servers[id - 1] as string;
+      const start = (life: Life): void => {
+        if (id <= services) run.startInstance(life, id, rollingStart === true);
+        else if (isDatabase(name)) backends.start(name, life, run.startsAgain(id));
+        else run.hostAt(id)?.start(life);
+      };
+      const env = id <= services ? environmentOf(program, id, services) : { HOSTNAME: name };
+      return new NodeOfProgram({ id, name, env, ...run.network, kernel: run.kernelOf(id, tcpResets === true), start });
     },
     client: () => null,
   };
-  return { ...subject, beyond: goalsOf(subject).map(({ name }) => name) };
+  return { subject: { ...subject, beyond: goalsOf(subject).map(({ name }) => name) }, currentRun: () => run };
 }
+
+export const serviceSubject = (program: CheckedService): Subject => deployed(program).subject;
 
 export const programSubject = (program: CheckedProgram): Subject => ({
   ...serviceSubject(program),
   model: program.model,
   client(id, [server = 1], { tcpResets }) {
-    const url = urlOf(`n${server}`);
+    const url = urlOfInstance(instancesOf(program, server).at(-1) as Instance);
     return new NodeOfProgram({
       id,
       name: `the client of n${server}`,

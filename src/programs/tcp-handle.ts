@@ -92,7 +92,7 @@ export class TcpHandle implements End {
   // Clients.
 
   connect(request: HandleRequest, address: string, port: number): number {
-    const to = this.#host.nodeAt(address);
+    const to = this.#host.stubAt(address, port) ?? this.#host.nodeAt(address);
     if (to === null) throw refuse(this.#life.name, `the address ${address}:${port}`, `only its nodes can be reached (${this.#nodes()})`);
     this.#port = this.#host.freePort();
     this.#peer = { address: isLocal(address) ? '127.0.0.1' : address, port };

@@ -35,6 +35,7 @@ export function faultInWords(fault: Fault): string {
     case 'adversary':
       return `${fault.node} lies (${fault.behaviour})`;
     case 'action':
+      if (fault.name === 'lose-answer') return `${fault.node}: its next answer is lost`;
       return `the operator's ${fault.name} on ${fault.node}`;
     default:
       return `${fault.node}: ${nodeFaults[fault.fault]}`;

@@ -6,7 +6,7 @@ import { linearizability, parseBudget, startBudget } from '../checkers/index.ts'
 import { LightconeError } from '../core/index.ts';
 import type { CheckOutcome, HistoryReport, LogLine, NodeLog, ReportDocument } from '../report/index.ts';
 import type { Scenario } from '../scenario/index.ts';
-import { failureStory, type JudgedScenario, Recorder, type Subject, simulate, traceRun } from '../simulation/index.ts';
+import { failureStory, type JudgedScenario, printedBy, Recorder, type Subject, simulate, traceRun } from '../simulation/index.ts';
 import type { TraceRecord, TraceView } from '../trace/index.ts';
 import type { SmallFailure } from './search.ts';
 
@@ -64,7 +64,7 @@ export function scenarioDocument(scenario: Scenario, judged: JudgedScenario, rer
   };
 }
 
-/** The messages that each node sent, received and lost, in the form of a log. */
+/** What each node printed, and the messages that it sent, received and lost, in the form of a log. */
 function messageLogs(records: readonly TraceRecord[]): NodeLog[] {
   const logs = new Map<string, LogLine[]>();
   const say = (node: string, text: string, timeNs: number | undefined): void => {
@@ -73,7 +73,9 @@ function messageLogs(records: readonly TraceRecord[]): NodeLog[] {
     logs.set(node, lines);
   };
   for (const record of records) {
-    if (record.type !== 'msg') continue;
+    const printer = printedBy(record);
+    if (printer !== undefined && record.type === 'note') say(printer, record.text, record.timeNs);
+    if (record.type !== 'msg' || record.body === '') continue;
     const { phase, from, to, body, timeNs } = record;
     if (phase === 'send') say(from, `to ${to}: ${body}`, timeNs);
     else if (phase === 'deliver') say(to, `from ${from}: ${body}`, timeNs);

@@ -8,7 +8,7 @@ import { type DiagramEvent, faultInWords, messageDiagram } from '../report/index
 import type { Fault } from '../scenario/index.ts';
 import { epochInWords, type FaultRecord, type Header, type MessageRecord, type OperationRecord, type TraceRecord } from '../trace/index.ts';
 import type { Plan } from './plan.ts';
-import { Recorder } from './recorder.ts';
+import { printedBy, Recorder } from './recorder.ts';
 import type { ReplayFile } from './replay-file.ts';
 import { type JudgedRun, simulate } from './simulate.ts';
 import type { Subject } from './subject.ts';
@@ -22,6 +22,8 @@ export interface FailureStory {
   /** The number of messages and events that the diagram leaves out. */
   readonly leftOut: number;
   readonly records: readonly TraceRecord[];
+  /** What the nodes printed, one line each. */
+  readonly logs?: readonly string[];
 }
 
 export interface StoryOptions {
@@ -36,15 +38,22 @@ const ALIKE = 2;
 /** If there are more operations than this, they appear only in a separate list. */
 const OPERATIONS = 6;
 
+/** A whole story may have this many times the usual rows. */
+const WHOLE_ROWS = 2;
+/** A message that is sent more often than this is polling. */
+const POLLING = 8;
+
 const ms = (timeNs = 0): number => timeNs / 1e6;
 const shown = (value: Value | undefined): string => (value === undefined ? '' : ` ${JSON.stringify(value)}`);
 
-function operationLines(records: readonly TraceRecord[]): string[] {
+function operationLines(records: readonly TraceRecord[], withCodes: boolean): string[] {
   const lines: string[] = [];
   const open = new Map<number, OperationRecord>();
   const line = (invoked: OperationRecord, end: OperationRecord | null): string => {
     const answer =
-      end === null ? 'no answer' : `${end.phase}${end.f === 'read' ? shown(end.value) : ''} at ${ms(end.timeNs).toFixed(1)} ms`;
+      end === null
+        ? 'no answer'
+        : `${end.phase}${end.f === 'read' ? shown(end.value) : ''}${withCodes && end.code !== undefined ? ` (${end.code})` : ''} at ${ms(end.timeNs).toFixed(1)} ms`;
     const key = invoked.key === undefined ? '' : ` key ${JSON.stringify(invoked.key)}`;
     return `${ms(invoked.timeNs).toFixed(1)} ms  p${invoked.process} ${invoked.f}${key}${shown(invoked.value)}: ${answer}`;
   };
@@ -119,6 +128,7 @@ function rowOf(record: TraceRecord, servers: ReadonlySet<string>, header: Pick<H
     case 'op':
       return { event: { kind: 'operation', timeMs: ms(record.timeNs), text: halfInWords(record) }, alike: '' };
     case 'note':
+      if (printedBy(record) !== undefined) return null;
       return { event: { kind: 'fault', timeMs: ms(record.timeNs), text: record.text }, alike: '' };
     default:
       return null;
@@ -144,14 +154,48 @@ function faultLines({ faults, durationMs }: Plan, { afterHeal, timeUs }: JudgedR
   return [...faults.map(line), ...restarts, ...afterHeal.map(line)];
 }
 
+function logLine(record: TraceRecord): string | null {
+  const node = printedBy(record);
+  return node === undefined || record.type !== 'note' ? null : `${ms(record.timeNs).toFixed(1)} ms  ${node}: ${record.text}`;
+}
+
+/** What happened from the first operation on. Polling is left out: a message that two nodes exchange more than a few times. */
+function wholeStory(records: readonly TraceRecord[], servers: ReadonlySet<string>): DiagramEvent[] {
+  const first = records.findIndex(({ type }) => type === 'op' || type === 'fault');
+  const events = records.slice(Math.max(0, first)).flatMap((record) => {
+    // The first client checks the result. Requests stand for the invocations.
+    if (record.type === 'msg' && (record.from === 'c1' || record.body === 'connects' || record.phase === 'drop')) return [];
+    if (record.type === 'op' ? record.phase === 'invoke' : record.type === 'fault' && record.phase === 'end' && record.fault === 'action')
+      return [];
+    return rowOf(record, servers, {})?.event ?? [];
+  });
+  const keyOf = (event: DiagramEvent): string =>
+    event.kind === 'message' ? `${event.from} ${event.to} ${event.text.replace(/\d{4,}/g, '')}` : '';
+  const counts = new Map<string, number>();
+  for (const event of events) counts.set(keyOf(event), (counts.get(keyOf(event)) ?? 0) + 1);
+  return events.filter((event) => event.kind !== 'message' || (counts.get(keyOf(event)) ?? 0) <= POLLING);
+}
+
 /** Runs the replay once more, records its trace, and describes it. */
 export function failureStory(subject: Subject, replay: ReplayFile, { rows = 24, width }: StoryOptions = {}): FailureStory {
   const records: TraceRecord[] = [];
   const { plan } = replay;
-  const run = simulate(subject, plan, { observer: new Recorder(subject, plan, (record) => records.push(record)) });
+  const run = simulate(subject, plan, { observer: new Recorder(subject, plan, (record) => records.push(record), { logs: true }) });
   const header = records[0];
   const names = header?.type === 'header' ? (header.nodes ?? []) : [];
   const servers = new Set(names);
+  const isWhole = subject.tellsWholeStory === true;
+  const logs = records.flatMap((record) => logLine(record) ?? []);
+  const story = { faults: faultLines(plan, run), operations: operationLines(records, isWhole), records, ...(logs.length > 0 && { logs }) };
+  if (isWhole) {
+    const events = wholeStory(records, servers);
+    const kept = events.slice(-WHOLE_ROWS * rows);
+    const involved = new Set(
+      kept.flatMap((event) => (event.kind === 'message' ? [event.from, event.to] : event.kind === 'note' ? [event.node] : [])),
+    );
+    const columns = involved.size === 0 ? names : names.filter((name) => involved.has(name));
+    return { ...story, diagram: messageDiagram(columns, kept, width), leftOut: events.length - kept.length };
+  }
   const epochs = header?.type === 'header' ? header : {};
   const all = records.flatMap((record) => rowOf(record, servers, epochs) ?? []);
   // What happened after the last answer explains nothing that clients saw.
@@ -166,11 +210,5 @@ export function failureStory(subject: Subject, replay: ReplayFile, { rows = 24, 
     seen.set(alike, count);
     if (kept.length < rows && (alike === '' || count <= ALIKE)) kept.push(event);
   }
-  return {
-    faults: faultLines(plan, run),
-    operations: operationLines(records),
-    diagram: messageDiagram(names, kept.reverse(), width),
-    leftOut: fitting.length - kept.length,
-    records,
-  };
+  return { ...story, diagram: messageDiagram(names, kept.reverse(), width), leftOut: fitting.length - kept.length };
 }

@@ -204,6 +204,7 @@ export class FaultDriver {
         this.#liars.begin(fault, id);
         break;
       case 'action':
+        if (world.subject.operatorActions?.includes(fault.name) === true) break;
         throw new LightconeError('LC_FAULT_UNSUPPORTED', `a simulated node knows no operator's action ${JSON.stringify(fault.name)}`, {
           action: fault.name,
         });

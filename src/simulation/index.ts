@@ -68,7 +68,7 @@ export {
   third,
 } from './protocol-definition.ts';
 export { type RecordedRun, recordRun } from './record-run.ts';
-export { Recorder } from './recorder.ts';
+export { type Printed, printedBy, Recorder } from './recorder.ts';
 export { parseReplay, REPLAY_VERSION, type ReplayFile, replayOf } from './replay-file.ts';
 export { type JudgedScenario, judgeScenario } from './scenario-checks.ts';
 export { operationNames, withScript } from './script.ts';

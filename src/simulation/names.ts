@@ -5,5 +5,10 @@ import type { Plan } from './plan.ts';
 export const nodeName = (id: NodeId, servers: number): string => (id <= servers ? `n${id}` : `c${id - servers}`);
 
 /** The names of all nodes of a run, in the order of their ids. */
-export const namesOf = ({ nodes, clients, backends = [] }: Pick<Plan, 'nodes' | 'clients' | 'backends'>): readonly string[] =>
-  Array.from({ length: nodes + clients }, (_, i) => backends[i - nodes + backends.length] ?? nodeName(i + 1, nodes));
+export const namesOf = ({
+  nodes,
+  clients,
+  names = [],
+  backends = [],
+}: Pick<Plan, 'nodes' | 'clients' | 'names' | 'backends'>): readonly string[] =>
+  Array.from({ length: nodes + clients }, (_, i) => names[i] ?? backends[i - nodes + backends.length] ?? nodeName(i + 1, nodes));

@@ -100,6 +100,8 @@ export interface Plan {
   readonly clients: number;
   /** The last servers, by their names. They serve only the other servers, and clients do not ask them. The default is none. */
   readonly backends?: readonly string[];
+  /** The names of the servers before the backends. The default is `n1`, `n2` and so on. Shrinking removes no server that has one. */
+  readonly names?: readonly string[];
   /** The duration of the safety phase, in which faults occur. */
   readonly durationMs: number;
   readonly settings: Settings;

@@ -36,13 +36,25 @@ function isSameState(a: NodeState, b: NodeState): boolean {
 export interface RecorderOptions {
   /** Adds what pictures need. */
   readonly detailed?: boolean;
+  /** Adds the lines that nodes print, as notes whose `x-printedBy` names the node. */
+  readonly logs?: boolean;
 }
+
+/** The indication with which a node reports a line of its log. */
+export interface Printed {
+  readonly kind: 'x-printed';
+  readonly text: string;
+}
+
+/** The node that printed this record, or undefined if it is no log line. */
+export const printedBy = (record: TraceRecord): string | undefined => (record as { readonly 'x-printedBy'?: string })['x-printedBy'];
 
 export class Recorder implements Observer {
   readonly #subject: Subject;
   readonly #names: readonly string[];
   readonly #write: (record: TraceRecord & TraceDetails) => void;
   readonly #detailed: boolean;
+  readonly #logs: boolean;
   readonly #lives = new Map<NodeId, Life>();
   /** By server: what it has indicated in the current step. */
   readonly #indicatedNow = new Map<NodeId, unknown[]>();
@@ -54,11 +66,17 @@ export class Recorder implements Observer {
   #seq = 0;
 
   /** `write` receives the records one after another, the header first. */
-  constructor(subject: Subject, plan: Plan, write: (record: TraceRecord) => void, { detailed = false }: RecorderOptions = {}) {
+  constructor(
+    subject: Subject,
+    plan: Plan,
+    write: (record: TraceRecord) => void,
+    { detailed = false, logs = false }: RecorderOptions = {},
+  ) {
     this.#subject = subject;
     this.#names = namesOf(plan);
     this.#write = write;
     this.#detailed = detailed;
+    this.#logs = logs;
     this.#write({
       type: 'header',
       trace: TRACE_VERSION,
@@ -217,6 +235,10 @@ export class Recorder implements Observer {
   indicated(node: NodeId, indication: unknown): void {
     if (this.#detailed) this.#indicatedNow.set(node, [...(this.#indicatedNow.get(node) ?? []), indication]);
     const { kind } = indication as { kind?: string };
+    if (kind === 'x-printed' && this.#logs) {
+      const line = { type: 'note', ...this.#at(), text: (indication as Printed).text, 'x-printedBy': this.#name(node) } as const;
+      this.#write(line);
+    }
     if (kind === 'restore') this.#note(`${this.#name(node)} restored a snapshot of ${(indication as { index: number }).index} positions`);
     if (kind !== 'apply') return;
     const { first, commands } = indication as ApplyIndication;

@@ -102,7 +102,7 @@ export function parseReplay(value: unknown, source = 'replay file'): ReplayFile 
   }
   checkShape(value, { subject: 'string', plan: planShape, hash: 'string' }, 'replay', source);
   const file = value as unknown as ReplayFile;
-  const { nodes: count, clients, faults, seed, backends = [] } = file.plan;
+  const { nodes: count, clients, faults, seed, names = [], backends = [] } = file.plan;
   const range = (name: string, number: number, least: number, most: number): void => {
     if (number < least || number > most)
       throw new LightconeError('LC_SCENARIO', `${source}: plan.${name} must be ${least} to ${most}, not ${number}`, { [name]: number });
@@ -118,8 +118,9 @@ export function parseReplay(value: unknown, source = 'replay file'): ReplayFile 
   if (file.plan.distances !== undefined) checkShape(file.plan.distances, { servers: 'array', clients: 'array' }, 'plan.distances', source);
   const validator = new Validator(source);
   validator.check(messageFaultsSchema, file.plan.messageFaults ?? [], 'plan.messageFaults');
+  validator.check({ type: 'array', items: { type: 'string' } }, names, 'plan.names');
   validator.check({ enum: ['stop', 'continue'] }, file.plan.afterViolation ?? 'stop', 'plan.afterViolation');
-  const nodes = namesOf({ nodes: count, clients: 0, backends });
+  const nodes = namesOf({ nodes: count, clients: 0, names, backends });
   // Faults are a scenario's faults: checked by the same rules, in the same words.
   defineScenario({ name: source, target: file.subject, nodes, faults, seed, workload: { kind: 'kv', clients: 1, operations: 1 } });
   return file;

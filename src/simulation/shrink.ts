@@ -224,7 +224,7 @@ class Shrinker {
   #reduceNodes(): void {
     for (;;) {
       const asked = this.#plan.nodes - (this.#plan.backends?.length ?? 0);
-      if (asked <= 1) break;
+      if (asked <= 1 || this.#plan.names !== undefined) break;
       // A liar's receivers stand within its text.
       const name = new RegExp(`\\bn${asked}\\b`);
       const faults = this.#plan.faults.filter((fault) => !name.test(JSON.stringify(fault)));

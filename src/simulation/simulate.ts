@@ -407,7 +407,12 @@ class Run implements Director, FaultListener, WatchedWorld {
     const world = this.#world;
     this.#faults.healAll(liveness?.freeze === 'nobody');
     if (liveness === null) {
-      this.#askFinalQuestions();
+      if (this.#subject.healed === undefined) this.#askFinalQuestions();
+      else {
+        this.#phase = 'questions';
+        this.#workload.running = false;
+        world.schedule(world.now + this.#subject.healed(world), QUESTIONS_END, 0);
+      }
       return;
     }
     this.#phase = 'liveness';

@@ -200,6 +200,15 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   afterKill?(node: AnyNode): Iterable<{ readonly to: NodeId; readonly message: M }>;
   /** What the machine of a server that is down answers to a message, or null if it is silent. */
   answerWhileDown?(id: NodeId, message: M): M | null;
+  /** The names of the faults `action` that `faulted` carries out. */
+  readonly operatorActions?: readonly string[];
+  /**
+   * The faults of a plan without a liveness phase have healed, and no further operation begins. Returns the microseconds for which
+   * the run goes on, unless the world is stopped before.
+   */
+  healed?(world: World): number;
+  /** Failures are told from the first operation on, with every message that is no repetition. Absent: by the last messages. */
+  readonly tellsWholeStory?: boolean;
   /** Answers the effect `load`. */
   load?(records: readonly unknown[], query: Value): unknown;
   /** Creates the invariants of a run. The world's clocks are available from the first event on. */

@@ -44,6 +44,10 @@ const breaks = (system: string) => ({ code: 1, prints: line(`FAIL: ${system} did
 /** By the words after `npx lightcone`. */
 export const shownResults: { readonly [command: string]: ShownResult } = {
   // Simulated programs. They take longest, and so they start first.
+  'simulate ./examples/checkout/program.ts': { code: 1, prints: /^ +=> check: order \d+ was charged 2 times/m },
+  'simulate ./examples/checkout/fixed.ts': { ...noViolation, ci: '--seeds 2' },
+  'simulate ./examples/races/write-skew/program.ts': { ...finds('check') },
+  'simulate ./examples/races/write-skew/fixed.ts': { ...noViolation, ci: '--seeds 2' },
   'simulate ./examples/notes-service/program.ts': { ...finds('linearizability') },
   'simulate ./examples/locked-notes/program.ts': { ...finds('linearizability'), ci: '--seed 6' },
   'lab --out site': { code: 0, prints: line('Wrote the lab to site'), writes: 'site/index.html' },

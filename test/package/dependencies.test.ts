@@ -59,13 +59,14 @@ describe('dependencies', () => {
     }
   });
 
-  it('at run time there are ten, and what they bring along', () => {
+  it('at run time there are eleven, and what they bring along', () => {
     expect(Object.keys(manifest.dependencies ?? {})).toEqual([
       '@nats-io/jetstream',
       '@nats-io/transport-node',
       '@noble/hashes',
       'amaro',
       'esbuild-wasm',
+      'get-tsconfig',
       'highs',
       'pg',
       'protobufjs',

@@ -84,7 +84,8 @@ export const check: Verb = {
     {
       name: 'system',
       required: false,
-      summary: 'etcd, redis-sentinel, postgres, zookeeper, nats, rabbitmq or lightcone; or a file: your own system or program, or a recorded history',
+      summary:
+        'etcd, redis-sentinel, postgres, zookeeper, nats, rabbitmq or lightcone; or a file: your own system or program, or a recorded history',
     },
   ],
   options: [

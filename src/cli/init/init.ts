@@ -11,8 +11,9 @@ import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';
-import { isCode } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { operationsDefinition } from './operations-template.ts';
+import { type Project, readProject } from './project.ts';
 import { type Files, programFiles, protocolFiles, systemFiles } from './templates.ts';
 
 export const initVerb: Verb = {
@@ -78,24 +79,28 @@ function initProgram(args: Arguments, io: Io): number {
   const [, given] = args.positionals;
   if (given !== undefined && !existsSync(given))
     throw new LightconeError('LC_FILE', `${given} cannot be read: there is no such file`, { given });
-  const project = projectHere();
-  const service = given ?? serviceOf(project);
-  const runsVitest = { ...project.dependencies, ...project.devDependencies }.vitest !== undefined;
-  write('.', filesFor(service, runsVitest), io);
-  if (service !== null)
-    io.out(`It starts ${service}. Change \`env\`, \`write\` and \`read\` in ${DEFINITION} to what that service expects.`);
+  const project = readProject();
+  const service = given ?? project.service;
+  write('.', filesFor(service, project), io);
+  const fields = project.databases.length === 0 ? '`env`, `write` and `read`' : '`env`, `operations` and `check`';
+  if (service !== null) io.out(`It starts ${service}. Change ${fields} in ${DEFINITION} to what that service expects.`);
+  if (service !== null && project.unsupported.length > 0)
+    io.out(`Not simulated: ${project.unsupported.join(', ')}. Switch what uses that off, with a variable in \`env\`.`);
   io.out(`Next: ${PROGRAM} simulate ./${DEFINITION}${service === null ? ' (finds the bug in the example)' : ''}`);
-  io.out(`As a test: ${runsVitest ? 'npx vitest run' : 'node --test'} ${TEST}`);
+  io.out(`As a test: ${project.runsVitest ? 'npx vitest run' : 'node --test'} ${TEST}`);
   return 0;
 }
 
 /** The example, or its definition and test for a service that is there. */
-function filesFor(service: string | null, runsVitest: boolean): Files {
-  const { [EXAMPLE]: example = '', [DEFINITION]: definition = '', [TEST]: test = '' } = programFiles();
+function filesFor(service: string | null, project: Project): Files {
+  const { [EXAMPLE]: example = '', [DEFINITION]: definition = '', [TEST]: written = '' } = programFiles();
+  const test = project.runsVitest ? written.replace("'node:test'", "'vitest'") : written;
+  if (service === null) return { [EXAMPLE]: example, [DEFINITION]: definition, [TEST]: test };
+  if (project.databases.length === 0)
+    return { [DEFINITION]: definition.replaceAll('./settings.mjs', () => fromDefinition(service)), [TEST]: test };
   return {
-    ...(service === null ? { [EXAMPLE]: example } : {}),
-    [DEFINITION]: service === null ? definition : definition.replaceAll('./settings.mjs', () => fromDefinition(service)),
-    [TEST]: runsVitest ? test.replace("'node:test'", "'vitest'") : test,
+    [DEFINITION]: operationsDefinition(service, project, fromDefinition),
+    [TEST]: test.replace('every read finds the newest acknowledged write', 'the invariant holds under faults'),
   };
 }
 
@@ -103,29 +108,4 @@ function filesFor(service: string | null, runsVitest: boolean): Files {
 function fromDefinition(service: string): string {
   const [from, to] = [DEFINITION, service].map((path) => pathToFileURL(path).pathname) as [string, string];
   return posix.relative(posix.dirname(from), to).replaceAll("'", '%27');
-}
-
-interface Project {
-  readonly main?: string;
-  readonly scripts?: { readonly start?: string; readonly dev?: string };
-  readonly dependencies?: { readonly [name: string]: string };
-  readonly devDependencies?: { readonly [name: string]: string };
-}
-
-function projectHere(): Project {
-  try {
-    return JSON.parse(readFileSync('package.json', 'utf8')) as Project;
-  } catch {
-    return {};
-  }
-}
-
-const usual = ['src/server', 'src/index', 'src/main', 'src/app', 'server', 'index', 'main', 'app'].flatMap((name) =>
-  ['ts', 'js', 'mts', 'mjs', 'cjs'].map((ending) => `${name}.${ending}`),
-);
-
-/** What `npm start` or `npm run dev` starts, or else the package's main file, or one with a usual name. Null: there is no service yet. */
-function serviceOf({ main, scripts: { start = '', dev = '' } = {} }: Project): string | null {
-  const started = `${start} ${dev}`.split(/\s+/).filter(isCode);
-  return [...started, ...(main === undefined ? [] : [main]), ...usual].find((path) => existsSync(path)) ?? null;
 }

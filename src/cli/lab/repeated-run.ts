@@ -41,10 +41,10 @@ async function traceSaved(path: string, saved: ReplayFile, module: string | unde
     checkName(path, saved, exported.name);
     return traceProtocol(exported, saved);
   }
-  const { enginesOfPlan, inTurn, isProgram, simulatedProgram } = await import('../../programs/index.ts');
+  const { enginesOfPlan, inTurn, isProgram, searchedProgram } = await import('../../programs/index.ts');
   if (!isProgram(exported))
     throw usageError(`${module} needs \`export default defineProtocol({ ... })\` or \`export default defineProgram({ ... })\``);
-  const { subject } = simulatedProgram(
+  const { subject } = searchedProgram(
     { ...(exported as object), engine: enginesOfPlan(saved.plan) },
     module,
     pathToFileURL(resolve(module)),

@@ -1,7 +1,7 @@
 /** The entry point of a thread that runs some seeds of a user's program. What the program loads goes with the thread. */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type RunOptions, seedsInThisThread, simulatedProgram } from '../../programs/index.ts';
+import { type RunOptions, searchedProgram, seedsInThisThread } from '../../programs/index.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { serveSeeds } from './seed-threads.ts';
 
@@ -11,6 +11,6 @@ export interface ProgramThreadData {
 }
 
 await serveSeeds(async ({ file, options }: ProgramThreadData) => {
-  const run = seedsInThisThread(simulatedProgram(await defaultExportOf(file), file, pathToFileURL(resolve(file))), options);
+  const run = seedsInThisThread(searchedProgram(await defaultExportOf(file), file, pathToFileURL(resolve(file))), options);
   return (seed) => run({ firstSeed: seed, seeds: 1 });
 });

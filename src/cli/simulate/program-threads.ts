@@ -3,7 +3,7 @@
  * thread ends after some seeds.
  */
 import { availableParallelism } from 'node:os';
-import { hasStayedInUtc, type RunOptions, type RunSeeds, type SimulatedProgram, seedsInThisThread } from '../../programs/index.ts';
+import { hasStayedInUtc, type RunOptions, type RunSeeds, type SearchedProgram, seedsInThisThread } from '../../programs/index.ts';
 import { noResults } from '../../simulation/index.ts';
 import type { ProgramThreadData } from './program-thread.ts';
 import { type SeedThreads, searchInThreads, threadScript } from './seed-threads.ts';
@@ -12,7 +12,7 @@ import { type SeedThreads, searchInThreads, threadScript } from './seed-threads.
 const FIRST_SEEDS = 10;
 const SEEDS_OF_THREAD = 95;
 
-export function seedsInThreads(file: string, simulated: SimulatedProgram, options: RunOptions, threads = availableParallelism()): RunSeeds {
+export function seedsInThreads(file: string, simulated: SearchedProgram, options: RunOptions, threads = availableParallelism()): RunSeeds {
   const here = seedsInThisThread(simulated, options);
   return async (range) => {
     const { TZ } = process.env;

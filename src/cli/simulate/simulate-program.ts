@@ -7,9 +7,9 @@ import {
   enginesOfPlan,
   inTurn,
   programFaults,
-  type SimulatedProgram,
+  type SearchedProgram,
+  searchedProgram,
   searchProgram,
-  simulatedProgram,
   smallFailure,
 } from '../../programs/index.ts';
 import { htmlReport } from '../../report/node/index.ts';
@@ -34,7 +34,7 @@ export interface ProgramSeeds extends SeedsAsked {
 
 interface Search {
   readonly file: string;
-  readonly simulated: SimulatedProgram;
+  readonly simulated: SearchedProgram;
   readonly asked: ProgramSeeds;
   readonly args: Arguments;
   readonly io: Io;
@@ -49,7 +49,7 @@ export async function simulateProgram(file: string, exported: unknown, asked: Pr
   if (strange !== undefined)
     throw usageError(`--faults ${strange} cannot be done to a program; there are: ${programFaults.join(', ')}`, { kind: strange });
   if (args.has('scenario')) return repeatSaved(file, exported as object, args, io);
-  const simulated = simulatedProgram(exported, file, pathToFileURL(resolve(file)));
+  const simulated = searchedProgram(exported, file, pathToFileURL(resolve(file)));
   const same = { nodes: args.integer('nodes'), faults: args.text('faults'), jitter: args.has('jitter') };
   return searchSeeds({ file, simulated, asked, args, io, again: (options) => rerunCommand(['simulate', file], { ...options, ...same }) });
 }
@@ -103,7 +103,7 @@ async function repeatSaved(file: string, definition: object, args: Arguments, io
   const path = args.text('scenario') as string;
   const saved = await readReplayFile(path);
   if (saved === null) throw usageError(`${path} was not written by --save: a program takes no other scenario`, { path });
-  const { subject } = simulatedProgram({ ...definition, engine: enginesOfPlan(saved.plan) }, file, pathToFileURL(resolve(file)));
+  const { subject } = searchedProgram({ ...definition, engine: enginesOfPlan(saved.plan) }, file, pathToFileURL(resolve(file)));
   if (saved.subject !== subject.name) throw usageError(`${path} is a run of ${saved.subject}, not of ${subject.name}`, { path });
   const asProtocol = { name: file, called: file, subject: () => subject };
   return inTurn(() => runReplay(asProtocol, path, { ...saved, subject: file }, args, io));

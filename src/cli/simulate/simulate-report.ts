@@ -142,6 +142,7 @@ export function tellSmall(io: Io, subject: Subject, small: Pick<SmallFailure, 'r
   section(io, 'Faults:', story.faults, OPERATIONS_SHOWN);
   section(io, 'Operations:', story.operations, OPERATIONS_SHOWN);
   if (story.operations.length === 0) io.out('Operations: none. The violation needs no client.');
+  section(io, 'Logs:', story.logs ?? [], OPERATIONS_SHOWN);
   io.out(story.leftOut === 0 ? 'Messages:' : `The last messages (${figure(story.leftOut)} others left out):`);
   for (const line of story.diagram) io.out(`  ${line}`);
   io.out(wrapped(`=> ${small.replay.violation?.message ?? ''}`, '  ', io.width));

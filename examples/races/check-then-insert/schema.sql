@@ -1,0 +1,1 @@
+create table bookings (seat integer not null, guest text not null);

@@ -1,0 +1,88 @@
+/** A program with the user's own operations and invariant. */
+import type { Random } from '../../core/index.ts';
+import type { FaultKind } from '../../scenario/index.ts';
+import { type CheckedService, checkedFaults, checkedService, type DeploymentDefinition, deploymentFields } from '../definition.ts';
+import { namedIn, refuseDefinition } from '../deployment.ts';
+import type { Queries } from '../queries.ts';
+import type { HostRequest } from '../stubbed-host.ts';
+
+interface Surroundings<State> extends Queries {
+  /** The address of one instance of the first service. */
+  readonly url: string;
+  /** The addresses of all instances of each service. */
+  readonly urls: { readonly [service: string]: readonly string[] };
+  /** What the definition's `state` made for this run. */
+  readonly state: State;
+}
+
+/** What an operation gets. */
+export interface OperationContext<State = undefined> extends Surroundings<State> {
+  /** Operations come in rounds, counted from 1. Those of one round run at the same time: as a key, it makes them collide. */
+  readonly round: number;
+  /** A number that no other operation of the run has. */
+  readonly id: number;
+  /** The operation's own random numbers. They stay the same while a failure is shrunk. */
+  readonly random: Random;
+}
+
+/** An operation of a run, and how it ended. */
+export interface OperationResult {
+  readonly name: string;
+  readonly round: number;
+  readonly id: number;
+  /** It was acknowledged. If not, it may still have taken effect. */
+  readonly ok: boolean;
+  /** The status of its last `fetch`, or null if it got no response. */
+  readonly status: number | null;
+  /** What it returned. Of a Response, the body: parsed if it is JSON, otherwise the text. */
+  readonly value: unknown;
+  /** Why it was not acknowledged, such as `HTTP_409`, `ECONNRESET` or `LC_TIMEOUT`; otherwise null. */
+  readonly error: string | null;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** What `check` gets. */
+export interface CheckContext<State = undefined> extends Surroundings<State> {
+  /** All operations, in the order in which they began. */
+  readonly history: readonly OperationResult[];
+  /** The requests that each of the `hosts` has answered. */
+  readonly hosts: { readonly [origin: string]: readonly HostRequest[] };
+}
+
+/** Services, what their clients do, and what must hold afterwards. */
+export interface OperationsDefinition<State = undefined> extends DeploymentDefinition<State> {
+  /** The kinds of fault. The default is partition, kill, pause, delay and loss, which includes lost answers of `hosts`. */
+  readonly faults?: readonly FaultKind[];
+  /** What clients do, by name. An operation is acknowledged if it resolves and the service answered with a success status. */
+  readonly operations: { readonly [name: string]: (context: OperationContext<State>) => unknown };
+  /** The invariant: throws, or returns false, if it is broken. It runs after the faults have healed and all operations have ended. */
+  check(context: CheckContext<State>): unknown;
+  /** The simulated time between the heal and `check`. By default the seed draws it, and a check that fails is repeated for two minutes. */
+  readonly settleMs?: number;
+  /** How long a client waits for an operation. The default is 10 seconds. */
+  readonly timeoutMs?: number;
+}
+
+export interface CheckedOperations extends CheckedService, Pick<OperationsDefinition<unknown>, 'operations' | 'check' | 'settleMs'> {
+  readonly faults: readonly FaultKind[];
+  readonly timeoutMs: number;
+}
+
+const FIELDS = [...deploymentFields, 'faults', 'operations', 'check', 'settleMs', 'timeoutMs'];
+const DEFAULT_FAULTS: readonly FaultKind[] = ['partition', 'kill', 'pause', 'delay', 'loss'];
+const TIMEOUT_MS = 10_000;
+const LONGEST_MS = 86_400_000;
+
+/** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
+export function checkedOperations(given: { readonly [field: string]: unknown }, source: string, base: URL): CheckedOperations {
+  const service = checkedService(given, source, base, FIELDS);
+  const { operations, check, faults = DEFAULT_FAULTS, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;
+  for (const [name, operation] of namedIn(operations, 'operations', source))
+    if (typeof operation !== 'function') refuseDefinition(source, `\`operations.${name}\` must be a function`);
+  if (typeof check !== 'function') refuseDefinition(source, '`check` must be a function that throws if your invariant is broken');
+  for (const [field, ms, least] of [['settleMs', settleMs, 0] as const, ['timeoutMs', timeoutMs, 1] as const])
+    if (typeof ms !== 'number' || !(ms >= least && ms <= LONGEST_MS))
+      refuseDefinition(source, `\`${field}\` must be ${least} to ${LONGEST_MS}, not ${JSON.stringify(ms)}`);
+  return { ...(given as unknown as CheckedOperations), ...service, faults: checkedFaults(faults, source), timeoutMs: timeoutMs as number };
+}

@@ -1,0 +1,144 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { afterAll, describe, expect, it } from 'vitest';
+import { parseReplay, simulate } from '../../simulation/index.ts';
+import {
+  checkProgram,
+  inTurn,
+  type OperationsDefinition,
+  searchedProgram,
+  searchProgram,
+  simulateProgram,
+  smallFailure,
+} from '../index.ts';
+import { createFolder, folder } from '../testing.ts';
+
+afterAll(createFolder());
+
+function service(name: string, handle: string, port = 'process.env.PORT'): URL {
+  const entry = new URL(name, folder);
+  const server = `http.createServer(async (request, response) => { try { ${handle} } catch { response.statusCode = 502; } response.end(); })`;
+  writeFileSync(entry, `import http from 'node:http'; import https from 'node:https';\n${server}.listen(${port});`);
+  return entry;
+}
+
+const PAY = "fetch('https://pay.example' + request.url, { method: 'POST' })";
+const retrying = service('retrying.mjs', `await ${PAY}.catch(() => (console.log('again', request.url), ${PAY}));`);
+
+const payments = (more: object = {}): OperationsDefinition => ({
+  services: { api: { entry: retrying } },
+  hosts: { 'https://pay.example': () => Response.json({}) },
+  faults: ['loss'],
+  settleMs: 0,
+  operations: { pay: ({ url, id }) => fetch(`${url}/${id}`) },
+  check({ hosts }) {
+    const paths = hosts['https://pay.example']?.map(({ path }) => path) ?? [];
+    assert.ok(new Set(paths).size === paths.length, 'paid twice');
+  },
+  ...more,
+});
+
+describe('a program with its own operations', () => {
+  it('fails with the assertion, the lost answer and the log line of the service', async () => {
+    await expect(checkProgram({ ...payments(), seeds: 20 })).rejects.toThrow(
+      /^check: paid twice \(operations\.test\.ts:\d+\)\n\n.*\n.* pay\.example: its next answer is lost\n[\s\S]* api-1: again \/\d+\n[\s\S]*POST \/\d+/,
+    );
+  });
+
+  it('shrinks to one operation and one fault, and the saved run repeats', async () => {
+    const program = searchedProgram(payments(), 'test', folder);
+    const found = await searchProgram(program, { firstSeed: 1, seeds: 20 });
+    assert(found.verdict === 'violation');
+    const { replay, after } = await smallFailure(program, found.failure);
+    const { plan } = parseReplay(JSON.parse(JSON.stringify(replay)));
+    const { hash } = await inTurn(() => simulate(searchedProgram(payments(), 'test', folder).subject, plan));
+    expect([after.operations, after.faults, hash]).toEqual([1, 1, replay.hash]);
+  });
+
+  it('passes without faults, and lists an operation that was never acknowledged', async () => {
+    const operations = { ...payments().operations, broken: () => Promise.reject(new Error('no')) };
+    const program = searchedProgram(payments({ faults: [], operations }), 'test', folder);
+    const { result } = await searchProgram(program, { firstSeed: 1, seeds: 1 });
+    expect([result.verdict, result.notTested]).toEqual(['pass', ['runs in which the operation broken was acknowledged']]);
+  });
+
+  let checks = 0;
+  it.each([
+    [
+      'no operation is acknowledged',
+      { hosts: { 'https://pay.example': () => new Response() }, services: { api: { entry: service('down.mjs', 'throw 1;') } } },
+      'pay ended with HTTP_502',
+    ],
+    ['check does not end', { check: () => new Promise(() => undefined) }, '`check` did not run to its end'],
+    ['check keeps data between runs', { check: () => checks++ === 0 }, 'move it into `state`'],
+  ])('is unknown if %s', async (_, more, reason) => {
+    await expect(checkProgram({ ...payments({ faults: [], ...more }), seeds: 1 })).rejects.toThrow(
+      new RegExp(`^Nothing was tested: .*${reason}`),
+    );
+  });
+
+  it('repeats a failing check while work in the background may still finish', async () => {
+    const check = (): boolean => performance.now() > 100_000;
+    const { verdict } = await checkProgram({ ...payments({ faults: [], check, settleMs: undefined }), seeds: 1 });
+    expect(verdict).toBe('pass');
+  });
+
+  it.each([
+    [{ check: undefined }, '`check` must be a function'],
+    [{ operations: {} }, '`operations` must be an object with at least one field'],
+    [{ nodes: 2 }, 'a program with `services` has no `nodes` of its own'],
+    [{ services: { API: { entry: retrying } } }, '"API" cannot name a service'],
+    [{ services: { api: { entry: './absent.js' } } }, '`services.api.entry` ./absent.js cannot be read'],
+    [{ hosts: { 'https://pay.example/v1': () => null } }, 'each key of `hosts` must be an origin'],
+    [{ hosts: { 'https://pay.example': () => null } }, 'it must return a Response, not null'],
+    [{ hosts: undefined }, "stub a third party: `hosts: { 'https://pay.example'"],
+    [{ services: { api: { entry: service('port.mjs', '', '3000') } } }, 'api-1 does not listen on port 8080'],
+  ])('refuses %j', async (wrong, sentence) => {
+    await expect(checkProgram({ ...payments(wrong), seeds: 1 })).rejects.toThrow(sentence);
+  });
+});
+
+describe('a scenario by hand', () => {
+  const plain = service('plain.mjs', '');
+
+  it('reaches a service by its name and port, which calls a stub with node:https', async () => {
+    const front = service('front.mjs', "await fetch('http://back:3000');");
+    const back = service(
+      'back.mjs',
+      "await new Promise((done) => https.request('https://pay.example/a?b', { method: 'PUT' }, done).end('[1]'));",
+      '3000',
+    );
+    const services = { front: { entry: front }, back: { entry: back, port: 3000 } };
+    const seen = await simulateProgram(
+      { services, hosts: { 'https://pay.example': () => new Response('fine') } },
+      async (sim, { hosts }) => {
+        await fetch(sim.url('front-1'));
+        return hosts['https://pay.example'];
+      },
+    );
+    expect(seen).toMatchObject([{ method: 'PUT', path: '/a?b', body: [1], status: 200, answer: 'fine', lost: false }]);
+  });
+
+  it('meets drawn faults, and names them when it fails', async () => {
+    const run = simulateProgram({ entry: plain, nodes: 1, faults: ['kill'] }, async (sim) => {
+      for (let i = 0; i < 100; i++) await fetch(sim.url('n1')).then(() => sim.sleep(10));
+    });
+    await expect(run).rejects.toThrow(/fetch failed\n\nDrawn faults:\n.* n1: killed/);
+  });
+
+  it('has tested nothing if it ends before the first drawn fault', async () => {
+    await expect(simulateProgram({ entry: plain, faults: ['kill'] }, async () => undefined)).rejects.toThrow(
+      'before any of its `faults` began',
+    );
+  });
+
+  it('has tested nothing if the service does not repeat, and runs only once itself', async () => {
+    let [starts, scenarios] = [0, 0];
+    const entry = service('unsteady.mjs', 'response.write(process.env.START);');
+    const run = simulateProgram({ entry, nodes: 1, env: () => ({ START: String(starts++) }) }, (sim) =>
+      fetch(`${sim.url('n1')}/${scenarios++}`),
+    );
+    await expect(run).rejects.toThrow('Nothing was tested: seed 1 does not repeat');
+    expect(scenarios).toBe(1);
+  });
+});

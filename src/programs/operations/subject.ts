@@ -1,0 +1,105 @@
+/** A program with its own operations and `check` as a subject of the simulator, with the plans of its seeds. */
+import { LightconeError, type Value } from '../../core/index.ts';
+import { type Plan, type PlannedOperation, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
+import { takeComplaint } from '../complaints.ts';
+import { Kernel } from '../kernel.ts';
+import { type Life, stopRun } from '../life.ts';
+import { NodeOfProgram } from '../node-of-program.ts';
+import type { SearchedProgram } from '../simulation.ts';
+import { deployed, drawProgramPlan, faultTargetsOf } from '../subject.ts';
+import { Clients } from './clients.ts';
+import type { CheckedOperations } from './definition.ts';
+import { drawOperationsPlan, linksUpTo, SLOWEST_LINK_US } from './plan.ts';
+
+const START_LIMIT_MS = 120_000;
+const POLL_US = 10_000;
+
+export const goalOf = (operation: string): string => `${operation} acknowledged`;
+
+export function operationsProgram(program: CheckedOperations): SearchedProgram {
+  const { subject: services, currentRun } = deployed(program);
+  const operations = Object.keys(program.operations);
+  let clients: Clients;
+  let stop = (): void => undefined;
+  const subject: Subject = {
+    ...services,
+    goals: operations.map((name) => ({ name: goalOf(name), about: `the operation ${name} was acknowledged` })),
+    tellsWholeStory: true,
+    operation: (planned) => planned as unknown as Value,
+    invariants(reach, ...rest) {
+      services.invariants?.(reach, ...rest);
+      clients = new Clients(program, currentRun(), (name) => reach(goalOf(name)));
+      return clients;
+    },
+    healed(world) {
+      stop = () => {
+        world.stopped = true;
+      };
+      const { nodes, clients: count, settings } = world.plan;
+      if (count > 0) world.invoke(nodes + 1, { id: 0, session: 0, op: null, mode: 'admin' });
+      return count === 0 ? 0 : clients.limitMs(Number(settings.settleMs)) * 1000;
+    },
+    client: (id, _servers, { settleMs, seed }) =>
+      new NodeOfProgram({
+        id,
+        name: 'a client of the test',
+        env: {},
+        ...currentRun().network,
+        kernel: new Kernel(),
+        listener: { printed: () => undefined, failed: (error) => clients.uncaught(error) },
+        start: () => undefined,
+        ask(life, { op }, answer) {
+          if (op === null) clients.check(life, Number(settleMs)).then(stop, stopRun);
+          else clients.perform(life, Number(seed), op as unknown as PlannedOperation).then(answer, stopRun);
+        },
+      }),
+  };
+  const planAfter = (startMs: number, seed: number, nodes: number, faults: CheckedOperations['faults']): Plan => {
+    const drawn = drawProgramPlan(subject, seed, nodes, []);
+    const base = { ...drawn, settings: { ...drawn.settings, seed } };
+    return drawOperationsPlan({ base, operations, faults, targets: faultTargetsOf(program, nodes), startMs });
+  };
+  const startTimes = new Map<number, number>();
+  return {
+    program,
+    subject,
+    plan(seed, nodes, faults) {
+      if (program.instances !== undefined && nodes !== program.nodes)
+        throw new LightconeError('LC_USAGE', `${program.name} has \`services\`: set the \`nodes\` of each there`, { nodes });
+      const startMs = startTimes.get(nodes) ?? measureStart(services, planAfter(0, 0, nodes, []), () => currentRun().starting());
+      startTimes.set(nodes, startMs);
+      return planAfter(startMs, seed, nodes, faults);
+    },
+  };
+}
+
+/** Starts the services once on the slowest links, and returns a time by which they are up in any seed. `starting` says who is not. */
+function measureStart(services: Subject, plan: Plan, starting: () => string | null): number {
+  let controls: RunControls | undefined;
+  const poll = (life: Life): void => void (starting() === null ? controls?.stop() : life.schedule(POLL_US, () => poll(life)));
+  const subject: Subject = {
+    ...services,
+    client: (id) => new NodeOfProgram({ id, name: 'the start', env: {}, names: new Map(), start: poll }),
+  };
+  const idle = {
+    ...plan,
+    clients: 1,
+    durationMs: START_LIMIT_MS,
+    links: linksUpTo(SLOWEST_LINK_US),
+    workload: { ...plan.workload, planned: [] },
+  };
+  const control = (given: RunControls): void => {
+    controls = given;
+  };
+  takeComplaint();
+  const { timeUs, violation } = simulate(subject, idle, { control });
+  const problem = violation?.message ?? starting();
+  if (problem === null) return Math.ceil((1.25 * timeUs) / 100_000) * 100 + 100;
+  const complaint = takeComplaint();
+  throw stopRun(
+    new LightconeError(
+      'LC_FILE',
+      `${services.name} cannot be started: ${problem}${complaint === null ? '' : `. It printed: ${complaint}`}`,
+    ),
+  );
+}

@@ -1,0 +1,7 @@
+import { describe, it } from 'vitest';
+import { expectFixed, expectFound, races } from './races.ts';
+
+describe.each(races)('%s', (folder, finding) => {
+  it('has a bug that the default faults show within 50 seeds', () => expectFound(folder, finding));
+  it('passes a sample of seeds with its fix', () => expectFixed(folder, 3));
+});
