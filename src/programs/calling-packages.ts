@@ -15,3 +15,14 @@ export function callingPackages(): readonly string[] {
   }
   return [...new Set([...names.slice(0, 1), ...names.slice(-1)])];
 }
+
+const NO_LOADER = 'name the TypeScript file itself as `entry`; it needs no loader';
+const WAYS_FORWARD = new Map([
+  ['tsx', NO_LOADER],
+  ['ts-node', NO_LOADER],
+  ['@grpc/grpc-js', 'gRPC needs HTTP/2; call the service over HTTP/1 in the test, or switch gRPC off by a variable in `env`'],
+]);
+
+/** Advice for packages that cannot run at all, whichever of their calls is refused first. */
+export const wayForwardFor = (packages: readonly string[]): string | undefined =>
+  packages.map((name) => WAYS_FORWARD.get(name)).find((advice) => advice !== undefined);

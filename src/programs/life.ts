@@ -7,7 +7,7 @@
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { stripVTControlCharacters } from 'node:util';
 import { LightconeError, Random } from '../core/index.ts';
-import { callingPackages } from './calling-packages.ts';
+import { callingPackages, wayForwardFor } from './calling-packages.ts';
 import { drain, uncaught } from './node-internals.ts';
 
 export interface Scheduled {
@@ -75,7 +75,7 @@ export function stopRun(error: LightconeError): LightconeError {
 export function refuse(who: string, what: string, instead: string): LightconeError {
   const packages = callingPackages();
   const caller = packages.length === 0 ? '' : ` (called by the package ${packages.join(', for ')})`;
-  const message = `${who} uses ${what}${caller}, which is not simulated: ${instead}`;
+  const message = `${who} uses ${what}${caller}, which is not simulated: ${wayForwardFor(packages) ?? instead}`;
   return stopRun(new LightconeError('LC_NOT_SIMULATED', message, { node: who, what, ...(packages.length === 0 ? {} : { packages }) }));
 }
 
