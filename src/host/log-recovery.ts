@@ -29,6 +29,16 @@ export interface RecoveredLog {
   readonly repairedBytes: number;
 }
 
+/** Holds `SEGMENT OFFSET`: where the records ended when the log was last closed. Zeros alone look like the end of the log. */
+export const END_FILE = 'end';
+
+async function checkEnd(files: Files, dir: string, last: SegmentContent | null): Promise<void> {
+  const [segment = 0, offset = 0] = (await readWholeFile(files, join(dir, END_FILE))).toString().split(' ').map(Number);
+  if (last === null || last.header.number < segment) throw missingSegment(dir, segment);
+  if (last.header.number === segment && last.end < offset)
+    throw damagedFile(join(dir, segmentName(segment)), last.end, `its records end there, but reached ${offset} when it was closed`);
+}
+
 function missingSegment(dir: string, number: number): LightconeError {
   const path = join(dir, segmentName(number));
   return new LightconeError('LC_FILE', `${path} is missing from the log`, { path, offset: 0 });
@@ -84,6 +94,7 @@ export async function recoverLog(
   }
   if (last?.continues) throw missingSegment(dir, last.header.number + 1);
   if (last !== null && oldest < (numbers[0] as number)) throw missingSegment(dir, (numbers[0] as number) - 1);
+  if (names.includes(END_FILE)) await checkEnd(files, dir, last);
   for (const name of names) if (name.endsWith(TEMPORARY)) await files.remove(join(dir, name));
   if (last === null) return null;
   // The frame that leads into an empty segment may be in the page cache only.

@@ -210,7 +210,7 @@ test('released segments are deleted', async () => {
   const { records, log: again } = await open(disk);
   expect(records.map((record) => record[0])).toEqual([7, 8, 9, 10]);
   await again.close();
-  expect(again.diskBytes).toBe(disk.usedBytes);
+  expect(again.diskBytes + (await disk.files().size(`${DIR}/end`))).toBe(disk.usedBytes);
 });
 
 test('a full disk shows before a record has to wait, and the record is written once there is room', async () => {
@@ -244,4 +244,13 @@ test('after a failed sync nothing is acknowledged any more', async () => {
 test("the checksum for older releases of Node.js equals zlib's", () => {
   const bytes = Buffer.from(Array.from({ length: 1000 }, (_, i) => i * 31));
   for (const seed of [0, 1, 0xffff_fffe]) expect(portableCrc32(bytes, seed)).toBe(zlibCrc32(bytes, seed));
+});
+
+test('zeros in place of the last records of a closed log are damage', async () => {
+  const disk = new SimulatedDisk();
+  const { log } = await open(disk);
+  for (const text of ['first', 'second']) await append(log, Buffer.from(text));
+  await log.close();
+  await rewrite(disk, 1, (bytes) => bytes.fill(0, 64));
+  await expect(open(disk)).rejects.toThrow(/0000000001.log.* 64\b.*when it was closed/);
 });

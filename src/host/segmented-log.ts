@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { LightconeError } from '../core/index.ts';
 import { type Files, isDiskFull, type OpenFile, systemFiles, writeAtomically } from './files.ts';
-import { type RecordPlace, type RecoveredLog, recoverLog } from './log-recovery.ts';
+import { END_FILE, type RecordPlace, type RecoveredLog, recoverLog } from './log-recovery.ts';
 import {
   encodeFrame,
   encodeSegmentHeader,
@@ -164,6 +164,10 @@ export class SegmentedLog {
     await this.#preparing;
     await this.#removing;
     await this.#file.close().catch(() => {});
+    if (this.#failed) return;
+    const end = Buffer.from(`${this.#active.number} ${this.#end}\n`);
+    // On a full disk the older mark stays, which is still a lower bound.
+    await writeAtomically(this.#files, join(this.#options.dir, END_FILE), (file) => file.write(end, 0)).catch(() => {});
   }
 
   #seal(): void {

@@ -63,6 +63,14 @@ it('serves etcdctl through a kill of the leader, a kill of everything, and a los
   expect(await etcdctl([endpoints[1]], 'get --consistency=s greeting')).toBe('greeting\nhello');
   expect((await etcdctl(endpoints, 'member list')).match(/^\w+, started, n\d.*false$/gm)?.map((line) => line[0])).toEqual(['1', '3', '4']);
   expect(await second.stop()).toMatchObject({ code: 0, err: '' });
+
+  for (const name of ['n2', 'n3']) rmSync(`${folder}/main/${name}`, { recursive: true });
+  const survivor = begin(folder, ['up', '--dir', 'main']);
+  onTestFinished(async () => void (survivor.child.kill() && (await survivor.ended)));
+  const backup = ['config', 'backup', 'survivor', '--local', '--endpoints', `${endpoints[0]}`];
+  await expect.poll(async () => (await lightcone(folder, backup)).code, PATIENT).toBe(0);
+  expect(readFileSync(`${folder}/survivor`, 'latin1')).toContain('greeting');
+  expect((await fetch(`${endpoints[0]}/health/consensus`)).status).toBe(503);
 });
 
 it('a member joins and is removed, and a backup starts a new store above the old revisions', SLOW, async () => {
@@ -78,11 +86,14 @@ it('a member joins and is removed, and a backup starts a new store above the old
   writeFileSync(`${folder}/damaged`, damaged.fill(0xff, 30, 31));
   const refused = await lightcone(folder, 'up --dir restored --port 0 --restore damaged'.split(' '));
   expect(refused).toMatchObject({ code: 2, err: expect.stringMatching(/LC_FILE: .*damaged.* 20\b/) });
+  // The restore is still due, so a plain start must not begin an empty store.
+  expect((await lightcone(folder, 'up --dir restored'.split(' '))).err).toMatch(/LC_FILE: .*damaged/);
   const restored = await up('--dir restored --port 0 --restore backup');
   const { header, kvs } = JSON.parse(await etcdctl(restored.endpoints, 'get --from-key a -w json'));
   expect([header.revision > 1e12, kvs.length, kvs[0].key]).toEqual([true, 1, btoa('kept')]);
   await restored.stop();
   expect((await lightcone(folder, 'up --dir restored --restore backup'.split(' '))).err).toContain('holds a store already');
+  expect((await lightcone(folder, `up --dir restored --join ${first.endpoints}`.split(' '))).err).toContain('belongs to another store');
   expect((await lightcone(folder, 'up --dir restored --nodes 5'.split(' '))).err).toContain('holds 3 members, not 5');
   expect((await lightcone(folder, 'up --dir restored/n1'.split(' '))).err).toContain('holds a member, but');
 });
@@ -97,6 +108,8 @@ it('with TLS it serves only clients whose certificate its authority signed; with
   for (const version of ['--http1.1', '--http2']) expect((await curl(`${as('client')} ${version}`)).stdout).toBe('ok\n');
   await expect(curl(as('stranger'))).rejects.toThrow();
   await expect(curl('--cacert ca.pem')).rejects.toThrow();
+  const misnamed = 'up --dir open --port 0 --cert misnamed.pem --key misnamed.key --ca ca.pem';
+  expect((await lightcone(folder, misnamed.split(' '))).err).toContain('names DNS:db.test, not the host 127.0.0.1');
   expect((await lightcone(folder, 'up --dir open --host store.invalid'.split(' '))).err).toContain('needs mutual TLS');
   expect((await lightcone(folder, 'up --dir open --cert server.pem --key client.key --ca ca.pem'.split(' '))).err).toContain('LC_KEY');
 });

@@ -31,7 +31,7 @@ async function scripted(script: Script): Promise<{ readonly endpoints: readonly 
     stream.once('data', (frame: Buffer) => {
       const request = decode(method.request, frame.subarray(5)) as Fields;
       const isProbe = name === 'txn' && Object.keys(request).length === 0;
-      const answer = isProbe ? { header: header(1) } : script[name]?.(request);
+      const answer = isProbe || (name === 'status' && !script.status) ? { header: header(1) } : script[name]?.(request);
       if (answer instanceof ErrorStatus)
         stream.respond({ 'grpc-status': answer.code, 'grpc-message': answer.message }, { endStream: true });
       else if (answer !== undefined) {
@@ -56,7 +56,7 @@ it.each(['timeout', 'timeoutAfterLeaderFailure', 'leaderChanged', 'stopped', 'no
   },
 );
 
-it.each(['noLeader', 'tooManyRequests'] as const)('a write that gets the error %s is sent again', async (name) => {
+it.each(['noLeader', 'tooManyRequests', 'diskFull'] as const)('a write that gets the error %s is sent again', async (name) => {
   let writes = 0;
   const { endpoints } = await scripted({ txn: () => (writes++ === 0 ? etcdErrors[name] : { header: header(2), succeeded: true }) });
   expect((await scope.client(endpoints).put('k', 'v')).revision).toBe(2);
@@ -145,4 +145,15 @@ it('bad arguments are refused before anything is sent', async () => {
   expect((await config(server, 'set', 'k')).err).toContain('either a VALUE or --file');
   expect((await config(server, 'set', 'k', 'v', '--prefix')).err).toContain('config set has no option --prefix');
   expect((await config(server, 'get', 'k', '--user', 'u', '--password', 'secret')).err).toMatch(/^LC_USAGE: --password takes env:NAME/);
+});
+
+it('a client uses the cluster that most of its endpoints lead to, and none if they are split evenly', async () => {
+  const member = async (id: bigint) => {
+    const answer = () => ({ header: { ...header(5), cluster_id: id }, kvs: [{ key: 'k', value: `of ${id}` }] });
+    return (await scripted({ status: answer, range: answer })).endpoints[0] as string;
+  };
+  const endpoints = [await member(2n), await member(1n), await member(1n)];
+  expect((await scope.client(endpoints).get('k')).value).toBe('of 1');
+  const split = scope.client(endpoints.slice(0, 2), { timeoutMs: 2000 });
+  await expect(split.put('k', 'v')).rejects.toMatchObject({ code: 'LC_UNAVAILABLE', definite: true });
 });

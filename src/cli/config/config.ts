@@ -113,7 +113,8 @@ async function copy([from, to]: readonly string[], args: Arguments, io: Io): Pro
     print(args, io, report, copyLines(report).join('\n'));
     return report.changedSince > 0 ? exitCodes.violation : exitCodes.pass;
   } catch (error) {
-    if (written > 0) io.err(`The copy is incomplete: ${written} keys were written. Run the command again to continue it.`);
+    if (written > 0)
+      io.err(`The copy is incomplete: ${written} keys were written. Remove the cause, and run the command again to continue.`);
     throw error;
   } finally {
     await Promise.all([source.close(), target.close()]);
@@ -122,7 +123,7 @@ async function copy([from, to]: readonly string[], args: Arguments, io: Io): Pro
 
 async function backup([file = '']: readonly string[], args: Arguments, io: Io): Promise<number> {
   refuseUnwritable(file);
-  await withAdmin(args, io, (admin) => writeOutputPieces(file, admin.backup(), 0o600));
+  await withAdmin(args, io, (admin) => writeOutputPieces(file, admin.backup(args.has('local')), 0o600));
   const bytes = statSync(file).size;
   return print(args, io, { file, bytes }, `Wrote ${file} (${bytes.toLocaleString('en-US')} bytes) and verified its checksum.`);
 }
@@ -134,13 +135,13 @@ const actions: { readonly [name: string]: Action } = {
   history: { words: ['KEY'], options: ['limit'], run: history },
   rollback: { words: ['KEY', '[REVISION]'], options: [], run: rollback },
   copy: { words: ['FROM', 'TO'], options: ['only', 'overwrite', ...targetOptions.map(({ name }) => name)], run: copy },
-  backup: { words: ['FILE'], options: [], run: backup },
+  backup: { words: ['FILE'], options: ['local'], run: backup },
 };
 
 const actionOptions: readonly Option[] = [
   { name: 'prefix', kind: 'flag', summary: 'get, watch: all keys that begin with KEY' },
   { name: 'revision', kind: 'integer', value: 'N', min: 1, summary: 'get: the value at this revision' },
-  { name: 'local', kind: 'flag', excludes: ['revision'], summary: 'get: ask one member, which needs no quorum and may be behind' },
+  { name: 'local', kind: 'flag', excludes: ['revision'], summary: 'get, backup: ask one member, which needs no quorum and may be behind' },
   { name: 'file', kind: 'text', value: 'FILE', summary: 'set: take the value from this file' },
   { name: 'if-revision', kind: 'integer', value: 'N', summary: 'set: only if the last write of the key is N; 0 if it must be new' },
   { name: 'after', kind: 'integer', value: 'N', summary: 'watch: begin after this revision' },

@@ -59,8 +59,8 @@ export class StoreAdmin {
     return { from: wanted.mod_revision ?? 0, revision: await this.set(name, Buffer.from(wanted.value ?? '', 'latin1'), current) };
   }
 
-  backup(): AsyncGenerator<Uint8Array, void, undefined> {
-    return readBackup(this.#transport, this.#signal);
+  backup(local = false): AsyncGenerator<Uint8Array, void, undefined> {
+    return readBackup(this.#transport, this.#signal, local);
   }
 
   copyTo(target: StoreAdmin, prefix: string, overwrite: boolean, onProgress: (written: number) => void): Promise<CopyReport> {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { LightconeError } from '../../core/index.ts';
 import { methods } from '../messages/index.ts';
-import { AttemptFailed, broken } from './failure.ts';
+import { AttemptFailed, broken, hasCode } from './failure.ts';
 import { readRange } from './pages.ts';
 import { onAbort } from './signals.ts';
 import type { OpenStream, Transport } from './transport.ts';
@@ -10,15 +10,18 @@ import type { OpenStream, Transport } from './transport.ts';
 const HASH_BYTES = 32;
 
 /** Throws after the last piece if the checksum is wrong, so the pieces must not be used before the end. */
-export async function* readBackup(transport: Transport, signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
+export async function* readBackup(transport: Transport, signal: AbortSignal, local: boolean): AsyncGenerator<Uint8Array, void, undefined> {
   // The read finds a member that has a quorum, and makes it catch up with every acknowledged write.
-  await readRange(transport, { key: '\0', count_only: true }, signal);
+  await readRange(transport, { key: '\0', count_only: true, serializable: local }, signal).catch((error) => {
+    if (local || !hasCode(error, 'LC_UNAVAILABLE')) throw error;
+    throw new LightconeError(error.code, `${error.message}; without a quorum, --local saves what one member has`, error.data);
+  });
   const hash = createHash('sha256');
   let tail = Buffer.alloc(0);
   let stream: OpenStream<object, { blob?: string | undefined }> | undefined;
   let removeListener = (): void => {};
   try {
-    stream = transport.stream(methods.snapshot);
+    stream = transport.stream(methods.snapshot, undefined, local);
     const { call } = stream;
     removeListener = onAbort(signal, () => call.cancel());
     call.send({}, true);

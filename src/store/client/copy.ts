@@ -6,6 +6,7 @@
 import { LightconeError } from '../../core/index.ts';
 import { type ByteString, type KeyValue, methods } from '../messages/index.ts';
 import { type KeyRange, quoted } from './entry.ts';
+import { hasCode } from './failure.ts';
 import { readPages, readRange } from './pages.ts';
 import { unchangedSince } from './transaction.ts';
 import type { Transport } from './transport.ts';
@@ -73,7 +74,11 @@ async function tally(pairs: AsyncIterable<Pair>): Promise<Record<Kind, number> &
 async function writeBatch(target: Transport, batch: readonly Pair[], signal: AbortSignal): Promise<void> {
   const compare = batch.map(([kv, seen]) => unchangedSince(kv?.key ?? '', seen));
   const success = batch.map(([kv]) => ({ request_put: { key: kv?.key, value: kv?.value } }));
-  const { response, isRepeat } = await target.request(methods.txn, { compare, success }, { kind: 'repeatable', signal });
+  const { response, isRepeat } = await target.request(methods.txn, { compare, success }, { kind: 'repeatable', signal }).catch((error) => {
+    if (!hasCode(error, 'LC_REFUSED')) throw error;
+    const keys = batch.length === 1 ? 'the key' : `${batch.length} keys from`;
+    throw new LightconeError(error.code, `the target refuses ${keys} ${quoted(batch[0]?.[0]?.key)}: ${error.message}`, error.data);
+  });
   // After a repeat, the verification shows whether the first attempt wrote the batch.
   if (!response.succeeded && !isRepeat) throw new LightconeError('LC_CONDITION', 'somebody else writes to the target during the copy');
 }

@@ -19,6 +19,7 @@ export const broken = (reason: string, mayHaveApplied = true): Failure => ({ rea
 const notApplied = new Map<string, Failure['next']>([
   [etcdErrors.noLeader.message, 'retry'],
   [etcdErrors.tooManyRequests.message, 'retry'],
+  [etcdErrors.diskFull.message, 'retry'],
   [etcdErrors.notSupportedForLearner.message, 'retry'],
   ['etcdserver: not capable', 'retry'],
   ['raft proposal dropped', 'retry'],

@@ -5,6 +5,7 @@
 import { LightconeError } from '../../core/index.ts';
 import { type ByteString, etcdErrors, type Method, methods, type ResponseHeader } from '../messages/index.ts';
 import type { Call } from './call.ts';
+import { ClusterCheck } from './cluster-check.ts';
 import { Connection } from './connection.ts';
 import { AttemptFailed, broken, type Failure } from './failure.ts';
 import { MAX_MS, type Settings } from './options.ts';
@@ -56,6 +57,7 @@ function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
 export class Transport {
   readonly settings: Settings;
   readonly #closer = childController();
+  readonly #clusters: ClusterCheck;
   readonly #current = new Map<string, Connection>();
   /** Also those that are replaced and still finish their calls. */
   readonly #connections = new Set<Connection>();
@@ -71,6 +73,7 @@ export class Transport {
 
   constructor(settings: Settings) {
     this.settings = settings;
+    this.#clusters = new ClusterCheck(settings);
     this.#token = settings.login === undefined ? undefined : null;
   }
 
@@ -121,11 +124,12 @@ export class Transport {
   stream<Request extends object, Response extends object>(
     method: Method<Request, Response>,
     watchedKey?: ByteString,
+    local = false,
   ): OpenStream<Request, Response> {
     this.#closer.signal.throwIfAborted();
     const connection = this.#connection();
     const token = this.#token ?? undefined;
-    const call = connection.open(method, { token, movable: true });
+    const call = connection.open(method, { token, local, movable: true });
     if (watchedKey !== undefined) {
       this.#watches.set(call, { connection, key: watchedKey });
       call.onClose(() => this.#watches.delete(call));
@@ -137,6 +141,7 @@ export class Transport {
   async close(): Promise<void> {
     this.#closer.abort(closedError());
     clearTimeout(this.#watchCheck);
+    this.#clusters.close();
     const connections = [...this.#connections];
     for (const connection of connections) connection.destroy(broken('the client was closed'));
     await Promise.all(connections.map(({ closed }) => closed));
@@ -194,6 +199,7 @@ export class Transport {
       if (kind !== 'read' && !connection.isFresh) await untilAborted(connection.probe(), attempt.signal);
       if (this.#token === null) await untilAborted(this.#login(connection), attempt.signal);
       token = this.#token ?? undefined;
+      if (this.settings.endpoints.length > 1) await untilAborted(this.#clusters.admit(connection, token), attempt.signal);
       const call = connection.open(method, { token, local, movable: kind !== 'write' });
       sentAt = performance.now();
       call.send(request, true);

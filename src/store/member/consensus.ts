@@ -29,6 +29,21 @@ export class MemberRaft extends Raft {
     this.group.history.forgetBefore(snapshot.index);
   }
 
+  /** The commit index, as far as the log that was handed to the disk covers it. */
+  get storedCommit(): number {
+    return this.log.snapshotDue ? 0 : Math.min(this.commit, this.log.offset - 1);
+  }
+
+  /** Whether a current leader has other entries than those committed here. Only a majority that lost its disks can cause that. */
+  isContradictedBy({ type, term, index, logTerm, entries }: RaftMessage): boolean {
+    if (type !== messageTypes.app || term < this.term || index > this.commit) return false;
+    const differs = (at: number, theirs: number): boolean => {
+      const ours = this.log.term(at);
+      return at <= this.commit && (ours < 0 ? theirs > this.log.baseTerm : ours !== theirs);
+    };
+    return differs(index, logTerm) || entries.some((entry, at) => differs(index + 1 + at, entry.term));
+  }
+
   protected override mayCampaign(): boolean {
     return this.mayVote && super.mayCampaign();
   }

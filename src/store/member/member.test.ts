@@ -276,3 +276,34 @@ describe('folders', () => {
     }
   });
 });
+
+test('a member that restarts alone after an orderly stop has applied its last write', async () => {
+  const cluster = await started(3);
+  await write(cluster.at(1).member, 'last');
+  await cluster.read(2);
+  await cluster.stop(2);
+  await Promise.all([cluster.stop(1), cluster.stop(3)]);
+  expect((await cluster.start(2)).machine.items).toEqual(['last']);
+});
+
+test('a member stops if a leader that an old copy helped to elect lacks its writes', async () => {
+  const cluster = await started(3);
+  await Promise.all([1, 2, 3].map((id) => cluster.stop(id)));
+  const [log, copy] = [join(cluster.dir(2), 'log'), join(cluster.root, 'copy')];
+  cpSync(log, copy, { recursive: true });
+  await Promise.all([1, 2].map((id) => cluster.start(id)));
+  for (const text of texts('acknowledged', 20)) await write(cluster.at(1).member, text);
+  await Promise.all([1, 2].map((id) => cluster.stop(id)));
+  rmSync(log, { recursive: true });
+  cpSync(copy, log, { recursive: true });
+  // The leader's term must pass that of the lost writes.
+  for (const lostTerm = cluster.at(1).member.term; ; await Promise.all([2, 3].map((id) => cluster.stop(id)))) {
+    await Promise.all([2, 3].map((id) => cluster.start(id)));
+    await write(cluster.at(3).member, 'other');
+    if (cluster.at(3).member.term > lostTerm) break;
+  }
+  await cluster.at(3).member.moveLeader(3);
+  const { failures } = await cluster.start(1);
+  await until(() => failures.length > 0);
+  expect(failures[0]?.message).toContain('has acknowledged writes that the leader');
+});

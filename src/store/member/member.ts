@@ -304,6 +304,7 @@ export class Member<Result> {
       await waitWhile(() => this.#proposals.count + this.#barriers.count > 0 && this.leader !== 0 && this.#reachesQuorum());
       const successor = this.#consensus.leads && this.#reachesQuorum() ? this.#administration.handOver() : 0;
       await waitWhile(() => this.#peers.isConnected(successor) && this.#reachesQuorum() && (this.leader === this.id || this.leader === 0));
+      if (this.#state === 'closing') this.#storage.noteCommit(this.#consensus.raft.storedCommit);
     }
     await this.#stop(false);
   }
@@ -342,6 +343,13 @@ export class Member<Result> {
     if (this.#state !== 'stopped') this.#fail(new LightconeError('LC_FILE', text, { path: dir }), this.#storage.markRefused(text));
   }
 
+  #diverged(leader: number): void {
+    const { dir } = this.#options;
+    const found = `${dir} has acknowledged writes that the leader, member ${leader}, lacks, because other members were put back to older copies`;
+    const advice = 'keep this folder; to save those writes, start this member while the others are stopped, and take a local backup';
+    this.#fail(new LightconeError('LC_FILE', `${found}: ${advice}`, { path: dir }));
+  }
+
   #removed(): void {
     if (this.#state === 'stopped') return;
     // The pause lets a `removeMember` of this member answer first.
@@ -357,7 +365,8 @@ export class Member<Result> {
     if (performance.now() - this.#checkedAtMs >= CHECK_EVERY_MS) {
       this.#checkedAtMs = performance.now();
       void this.#checkLock();
-      this.#storage.savePeerProgress();
+      this.#storage.noteCommit(this.#consensus.raft.storedCommit);
+      this.#storage.saveProgress();
     }
     if (log.full !== this.#reportedFull)
       this.#options.log(
@@ -479,6 +488,7 @@ export class Member<Result> {
       const message = messageSchema.read(body);
       body.done();
       if (message.type === messageTypes.snap || message.type === messageTypes.prop) body.fail('a message is on the wrong connection');
+      if (this.#consensus.raft.isContradictedBy(message)) return this.#diverged(from);
       this.#consensus.receive(from, message);
       if (from === this.leader) this.#leaderHeardAtMs = this.#peers.heardAtMs(from);
     } else if (kind === frameKinds.proposal) this.#receiveBatch(from, body);

@@ -80,7 +80,7 @@ export class MemberStorage implements HostJournal<RaftRecord> {
   readonly #peers: Map<number, FolderProgress>;
   /** Raft has one write under way at a time. */
   readonly #scratch = new Writer(512 * 1024);
-  #peersChanged = false;
+  #changed = false;
   /** Includes what is not durable yet. */
   #state: FolderState;
   #recovered: RaftRecord[];
@@ -180,23 +180,30 @@ export class MemberStorage implements HostJournal<RaftRecord> {
     return this.#peers.get(member);
   }
 
-  /** A new folder is recorded at once, and further progress with the next `savePeerProgress`. */
+  /** A new folder is recorded at once, and further progress with the next `saveProgress`. */
   notePeerProgress(progress: FolderProgress): void {
     const known = this.#peers.get(progress.member);
     if (known !== undefined && (known.folderId !== progress.folderId || known.writes >= progress.writes)) return;
     this.#peers.set(progress.member, progress);
-    this.#peersChanged = true;
+    this.#changed = true;
     if (known === undefined) this.#writeState();
   }
 
-  savePeerProgress(): void {
-    if (this.#peersChanged && !this.log.full && this.log.pendingMs < 1000) this.#writeState();
+  /** Raft stores the commit index only with its next record. A member that restarts alone needs it to apply its last writes. */
+  noteCommit(commit: number): void {
+    if (commit <= this.#state.commit) return;
+    this.#state = { ...this.#state, commit };
+    this.#changed = true;
+  }
+
+  saveProgress(): void {
+    if (this.#changed && !this.log.full && this.log.pendingMs < 1000) this.#writeState();
   }
 
   #writeState(done: (segment: number) => void = () => {}): void {
     if (this.#closed) return;
     this.#state = { ...this.#state, peers: [...this.#peers.values()] };
-    this.#peersChanged = false;
+    this.#changed = false;
     this.log.append(encodeState(this.#state), done);
   }
 
@@ -249,7 +256,7 @@ export class MemberStorage implements HostJournal<RaftRecord> {
   }
 
   async close(): Promise<void> {
-    this.savePeerProgress();
+    this.saveProgress();
     this.#closed = true;
     await this.log.close();
     await this.#cleaning;

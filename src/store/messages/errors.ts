@@ -64,5 +64,7 @@ export const etcdErrors = {
   timeout: status('UNAVAILABLE', 'request timed out'),
   timeoutAfterLeaderFailure: status('UNAVAILABLE', 'request timed out, possibly due to previous leader failure'),
   unhealthy: status('UNAVAILABLE', 'unhealthy cluster'),
+  /** Not one of etcd's, which stops when its disk is full. Other members may take the write. */
+  diskFull: new ErrorStatus(GrpcCode.UNAVAILABLE, 'the disk of this member is full'),
   corrupt: status('DATA_LOSS', 'corrupt cluster'),
 } as const;

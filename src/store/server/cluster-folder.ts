@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import { hasMember } from '../member/index.ts';
 import { addressOf, findFreePorts, isLoopback, urlOf } from './addresses.ts';
-import { type NewCluster, readTls, type ServerConfig, type ServerSettings } from './config.ts';
+import { checkCertificate, type NewCluster, readTls, type ServerConfig, type ServerSettings } from './config.ts';
 
 const LAYOUT_FILE = 'members.json';
 /** A restored cluster starts above any revision that an earlier one can have reached, at 100,000 writes a second. */
@@ -126,7 +126,8 @@ async function reuseLayout(layout: Layout, options: FolderOptions): Promise<Layo
   const { dir, nodes = layout.places.length, port, tls, restore } = options;
   const { peerUrl } = layout.places[0] as Place;
   const { host } = addressOf(peerUrl);
-  if (restore !== undefined) throw refuse(`${dir} holds a store already, and nothing is overwritten: restore into a new folder`);
+  if (restore !== undefined && resolve(restore) !== layout.found?.restore?.file)
+    throw refuse(`${dir} holds a store already, and nothing is overwritten: restore into a new folder`);
   if (nodes !== layout.places.length)
     throw refuse(`${dir} holds ${layout.places.length} members, not ${nodes}: to add one, let it join from another folder`);
   if ((options.host ?? host) !== host || peerUrl.startsWith('https:') !== (tls !== undefined))
@@ -144,6 +145,16 @@ async function reuseLayout(layout: Layout, options: FolderOptions): Promise<Layo
   return { ...layout, places, join: options.join?.length ? options.join : layout.join };
 }
 
+/** Without any member's data, a layout is kept only for what it says must happen: a restore, or joining others. */
+function isReusable({ places, found, join: others }: Layout, { dir, join: asked = [], restore }: FolderOptions): boolean {
+  if (places.some(({ name }) => hasMember(join(dir, name)))) return true;
+  if (restore !== undefined || (found !== undefined && asked.length > 0)) return false;
+  if (found !== undefined) return found.restore !== undefined;
+  if (asked.length + others.length > 0) return true;
+  const advice = 'if the store has members elsewhere, join one of them; if not, restore a backup, or begin an empty store in a new folder';
+  throw refuse(`the members of ${dir} have lost their folders: ${advice}`);
+}
+
 export class ClusterFolder {
   readonly #options: FolderOptions;
   #layout: Layout;
@@ -155,11 +166,8 @@ export class ClusterFolder {
     checkJoinUrls(options.join ?? [], options.tls !== undefined);
     try {
       const old = readLayout(options.dir);
-      const hasData = old?.places.some(({ name }) => hasMember(join(options.dir, name)));
-      if (old && !hasData && !old.found && old.join.length === 0 && !options.join?.length && options.restore === undefined)
-        throw refuse(`the members of ${options.dir} have lost their folders: restore a backup, or delete ${LAYOUT_FILE} to begin empty`);
-      const rejoins = old && !old.found && old.join.length > 0 && !options.join?.length && options.restore === undefined;
-      const layout = old && (hasData || rejoins) ? await reuseLayout(old, options) : await newLayout(options, defaults);
+      const layout = old && isReusable(old, options) ? await reuseLayout(old, options) : await newLayout(options, defaults);
+      if (options.tls) checkCertificate(options.tls, addressOf((layout.places[0] as Place).peerUrl).host);
       writeLayout(options.dir, layout);
       return new ClusterFolder(options, layout);
     } catch (error) {
@@ -185,11 +193,11 @@ export class ClusterFolder {
   }
 
   configOf(place: Place): ServerConfig {
-    const { dir, tls, electionTimeoutMs, quotaBytes, keepRevisions } = this.#options;
+    const { dir, join: mustBelongTo, tls, electionTimeoutMs, quotaBytes, keepRevisions } = this.#options;
     const { found, places, join: elsewhere } = this.#layout;
     const others = [...places.filter((other) => other !== place).map(({ clientUrl }) => clientUrl), ...elsewhere];
     const origin = found ? { found } : { join: others };
-    return { ...place, dir: join(dir, place.name), origin, tls, electionTimeoutMs, quotaBytes, keepRevisions };
+    return { ...place, dir: join(dir, place.name), origin, mustBelongTo, tls, electionTimeoutMs, quotaBytes, keepRevisions };
   }
 
   /** From now on, a member without its folder joins as a new one. */

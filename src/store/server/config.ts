@@ -1,6 +1,7 @@
 /** What one member is started with. It is plain JSON, so that it can be passed to another process. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { LightconeError } from '../../core/index.ts';
 import type { MemberInfo, MemberTls } from '../member/index.ts';
@@ -9,6 +10,9 @@ export const DEFAULT_ELECTION_TIMEOUT_MS = 1000;
 export const DEFAULT_QUOTA_BYTES = 1024 ** 3;
 /** A member that receives a snapshot holds two states for a while, and the garbage collector needs room too. */
 export const HEAP_PER_QUOTA = 3;
+
+const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
+const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
 /** The paths of PEM files: this member's certificate, its key, and the authority that signs those of clients and peers. */
 export interface TlsFiles {
@@ -39,6 +43,8 @@ export interface ServerConfig extends ServerSettings {
   readonly peerUrl: string;
   /** Where to listen for peers, if they reach `peerUrl` through a proxy. */
   readonly listenPeerUrl?: string | undefined;
+  /** Client URLs of the cluster that the user asked to join. A folder of another cluster is refused. */
+  readonly mustBelongTo?: readonly string[] | undefined;
   /** What to do if `dir` has no member: found a cluster with the others, or join through these client URLs. */
   readonly origin: { readonly found: NewCluster } | { readonly join: readonly string[] };
 }
@@ -50,6 +56,20 @@ function readPem(what: string, path: string): Buffer {
     const { code } = error as NodeJS.ErrnoException;
     throw new LightconeError('LC_FILE', `the ${what} ${path} cannot be read (${code}): check the path and its permissions`, { path });
   }
+}
+
+/** A member with the wrong certificate would be added to the cluster, and never be reached. */
+export function checkCertificate(files: TlsFiles, host: string): void {
+  const certificate = new X509Certificate(readTls(files).cert);
+  const refuse = (problem: string): never => {
+    throw new LightconeError('LC_KEY', `the certificate ${files.cert} ${problem}`, { path: files.cert });
+  };
+  if ((isIP(host) ? certificate.checkIP(host) : certificate.checkHost(host)) === undefined)
+    refuse(`names ${certificate.subjectAltName ?? 'no address'}, not the host ${host}: issue one for that host`);
+  if (Date.parse(certificate.validTo) < Date.now()) refuse(`expired on ${certificate.validTo}: renew it`);
+  const usages = certificate.keyUsage as readonly string[] | undefined;
+  if (usages && ![SERVER_AUTH, CLIENT_AUTH].every((usage) => usages.includes(usage)))
+    refuse('is not valid for both serverAuth and clientAuth: a member also connects to its peers');
 }
 
 export function readTls(files: TlsFiles): MemberTls {

@@ -1,4 +1,5 @@
 /** The pages for health checks: `/livez`, `/readyz`, `/health/consensus`, and etcd's `/health` and `/version`. */
+import { ErrorStatus } from '../messages/index.ts';
 import { alarmName, ETCD_VERSION } from './maintenance-service.ts';
 import type { ReplicatedStore } from './replicated-store.ts';
 import type { Page } from './routes.ts';
@@ -9,25 +10,27 @@ const PROBE_TIMEOUT_MS = 900;
 const textPage = (status: number, text: string): Page => ({ status, contentType: 'text/plain; charset=utf-8', body: `${text}\n` });
 const jsonPage = (status: number, value: unknown): Page => ({ status, contentType: 'application/json', body: JSON.stringify(value) });
 
-/** Why a linearizable read fails now, or null. A leader that is merely believed in is no evidence. */
-function checkRead({ member }: ReplicatedStore): Promise<string | null> {
-  if (member.leader === 0) return Promise.resolve('there is no leader');
+/** Why a linearizable read or a write fails now, or null. A leader that is merely believed in is no evidence. */
+function probe(store: ReplicatedStore, kind: 'read' | 'write'): Promise<string | null> {
+  if (store.member.leader === 0) return Promise.resolve('there is no leader');
   return new Promise((resolve) => {
-    const timer = setTimeout(resolve, PROBE_TIMEOUT_MS, `a quorum did not confirm a read within ${PROBE_TIMEOUT_MS} ms`);
-    member.barrier((error) => {
+    const timer = setTimeout(resolve, PROBE_TIMEOUT_MS, `a quorum did not confirm a ${kind} within ${PROBE_TIMEOUT_MS} ms`);
+    const done = (answer: object): void => {
       clearTimeout(timer);
-      resolve(error?.message ?? null);
-    });
+      resolve(answer instanceof ErrorStatus ? answer.message : null);
+    };
+    // The renewal of no lease goes through the log, and changes nothing.
+    if (kind === 'write') store.write({ renew: {} }, done);
+    else store.read(() => ({}), done);
   });
 }
 
 /** Everything that keeps this member from serving reads and writes. */
 async function findProblems(store: ReplicatedStore, electionTimeoutMs: number): Promise<string[]> {
-  const read = await checkRead(store);
-  const { diskFull, pendingFsyncMs } = store.member.stats;
+  const write = await probe(store, 'write');
+  const { pendingFsyncMs } = store.member.stats;
   return [
-    ...(read === null ? [] : [read]),
-    ...(diskFull ? ['the disk is full'] : []),
+    ...(write === null ? [] : [write]),
     ...(pendingFsyncMs > electionTimeoutMs ? [`a write to the disk has taken ${Math.round(pendingFsyncMs)} ms so far`] : []),
     ...store.state.alarms.map(({ memberID, alarm }) => `member ${memberID} raised the alarm ${alarmName(alarm)}`),
   ];
@@ -36,7 +39,7 @@ async function findProblems(store: ReplicatedStore, electionTimeoutMs: number): 
 export function healthPages(store: ReplicatedStore, electionTimeoutMs: number): [string, () => Page | Promise<Page>][] {
   const { member } = store;
   const ready = async (): Promise<Page> => {
-    const problem = await checkRead(store);
+    const problem = await probe(store, 'read');
     return textPage(problem === null ? 200 : 503, problem ?? 'ok');
   };
   const etcdHealth = async (): Promise<Page> => {

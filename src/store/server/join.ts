@@ -9,6 +9,7 @@ import type { MemberBootstrap, MemberTls } from '../member/index.ts';
 import { type ClusterMember, type Method, methods } from '../messages/index.ts';
 
 const CALL_TIMEOUT_MS = 10_000;
+const CHECK_TIMEOUT_MS = 2000;
 const JOIN_TIMEOUT_MS = 20_000;
 const RETRY_MS = 250;
 
@@ -18,14 +19,16 @@ const PRODUCT_PATH = '/health/consensus';
 class Peer {
   readonly #url: string;
   readonly #tls: MemberTls | undefined;
+  readonly #timeoutMs: number;
 
-  constructor(url: string, tls: MemberTls | undefined) {
+  constructor(url: string, tls: MemberTls | undefined, timeoutMs = CALL_TIMEOUT_MS) {
+    this.#timeoutMs = timeoutMs;
     this.#url = url;
     this.#tls = tls;
   }
 
   async fetch(path: string, body?: string): Promise<{ status: number; body: string }> {
-    const options = { ...this.#tls, method: body ? 'POST' : 'GET', agent: false, signal: AbortSignal.timeout(CALL_TIMEOUT_MS) };
+    const options = { ...this.#tls, method: body ? 'POST' : 'GET', agent: false, signal: AbortSignal.timeout(this.#timeoutMs) };
     const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
       (this.#url.startsWith('https:') ? https : http).request(new URL(path, this.#url), options, resolve).on('error', reject).end(body);
     });
@@ -67,6 +70,16 @@ async function addThrough(peer: Peer, peerUrl: string, log: (line: string) => vo
   };
 }
 
+/** Throws if one of `urls` answers for another cluster. Members that do not answer quickly are left out. */
+export async function checkSameCluster(urls: readonly string[], clusterId: bigint, dir: string, tls: MemberTls | undefined): Promise<void> {
+  const check = async (url: string): Promise<void> => {
+    const status = await new Peer(url, tls, CHECK_TIMEOUT_MS).call(methods.status, {}).catch(() => undefined);
+    if ((status?.header?.cluster_id ?? clusterId) !== clusterId)
+      throw new LightconeError('LC_USAGE', `${dir} belongs to another store than ${url}: to join that one, use an empty folder`, { url });
+  };
+  await Promise.all(urls.map(check));
+}
+
 /** The new member is a learner, so the quorum does not depend on it before it has caught up. */
 export async function joinCluster(
   urls: readonly string[],
@@ -83,7 +96,9 @@ export async function joinCluster(
       if ((await peer.fetch(PRODUCT_PATH)).status !== 404) return await addThrough(peer, peerUrl, log);
     } catch (error) {
       const reason = (error as NodeJS.ErrnoException).code ?? (error as Error).message;
-      const advice = 'check the URL and the certificates, and that most members are running';
+      const advice = /learner/.test(reason)
+        ? 'let the other new member catch up, or remove it'
+        : 'check the URL and the certificates, and that most members are running';
       if (performance.now() > untilMs)
         throw new LightconeError('LC_MEMBERSHIP', `cannot join through ${url} (${reason}): ${advice}`, { url });
       await sleep(RETRY_MS);

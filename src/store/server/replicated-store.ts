@@ -10,7 +10,7 @@ const statusOfReason: Readonly<Partial<Record<MemberErrorReason, ErrorStatus>>> 
   'no-leader': etcdErrors.noLeader,
   overloaded: etcdErrors.tooManyRequests,
   'too-large': etcdErrors.requestTooLarge,
-  'disk-full': etcdErrors.noSpace,
+  'disk-full': etcdErrors.diskFull,
   stopped: etcdErrors.stopped,
   timeout: etcdErrors.timeout,
   'leader-changed': etcdErrors.timeoutAfterLeaderFailure,

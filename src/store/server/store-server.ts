@@ -7,7 +7,7 @@ import { addressOf, findFreePorts } from './addresses.ts';
 import { clusterRoutes } from './cluster-service.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_QUOTA_BYTES, HEAP_PER_QUOTA, readTls, type ServerConfig } from './config.ts';
 import { healthPages } from './health.ts';
-import { joinCluster } from './join.ts';
+import { checkSameCluster, joinCluster } from './join.ts';
 import { kvRoutes } from './kv-service.ts';
 import { LeaseService } from './lease-service.ts';
 import { type Listener, listenForClients } from './listener.ts';
@@ -89,6 +89,7 @@ export class StoreServer {
     });
     server = new StoreServer(config, member, machine);
     try {
+      await checkSameCluster(config.mustBelongTo ?? [], member.clusterId, config.dir, tls);
       server.#listener = await listenForClients(server.#api(events), config.clientUrl, tls);
     } catch (error) {
       await server.close();
