@@ -30,6 +30,7 @@ it.skipIf(lacksEtcd)('no tick runs twice while the holder changes, and SIGTERM e
     await expect.poll(queue).toHaveLength(3);
     const { token, child } = await holder();
     child?.kill(signal);
+    if (child && signal === 'SIGKILL') await once(child, 'exit');
     // Stands in for the expiry of the lease, which takes ten seconds.
     await store.delete((await queue()).find(({ createRevision }) => createRevision === token)?.key ?? '');
     await holder();
