@@ -37,9 +37,9 @@ const LOG_LINES = 8;
  * await checkProgram({ ...program, seeds: 100 });
  * ```
  */
-export function checkProgram(options: CheckProgramOptions): Promise<JudgedCampaign>;
-/** The same for services with your own `operations` and `check`. */
 export function checkProgram<State = undefined>(options: OperationsDefinition<State> & SeedsOfTest): Promise<JudgedCampaign>;
+/** The same for a key-value service. */
+export function checkProgram(options: CheckProgramOptions): Promise<JudgedCampaign>;
 export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest): Promise<JudgedCampaign> {
   const frames = callersOf(checkProgram);
   const range = seedsOfTest({ seed, seeds }, PROGRAM_SEEDS);

@@ -90,7 +90,7 @@ export const programFaults: readonly FaultKind[] = [
 
 /**
  * Describes a Node.js service for `checkProgram` and `lightcone simulate`: how it starts, which faults it must survive, and how
- * clients use it. The definition is validated when it is used.
+ * clients use it: with your own `operations` and `check`, or with `model`, `write` and `read`. The definition is validated when it is used.
  *
  * @example
  * ```ts
@@ -106,9 +106,9 @@ export const programFaults: readonly FaultKind[] = [
  * });
  * ```
  */
-export function defineProgram(definition: ProgramDefinition): ProgramDefinition;
-/** Describes services with your own `operations`, and the invariant that `check` asserts after the faults have healed. */
 export function defineProgram<State = undefined>(definition: OperationsDefinition<State>): OperationsDefinition<State>;
+/** Describes a key-value service, whose keys must be linearizable. */
+export function defineProgram(definition: ProgramDefinition): ProgramDefinition;
 export function defineProgram(definition: object): object {
   return definition;
 }

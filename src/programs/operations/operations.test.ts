@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
+import { failureDocument } from '../../runner/index.ts';
 import { parseReplay, simulate } from '../../simulation/index.ts';
 import {
   checkProgram,
@@ -49,7 +50,10 @@ describe('a program with its own operations', () => {
     const program = searchedProgram(payments(), 'test', folder);
     const found = await searchProgram(program, { firstSeed: 1, seeds: 20 });
     assert(found.verdict === 'violation');
-    const { replay, after } = await smallFailure(program, found.failure);
+    const small = await smallFailure(program, found.failure);
+    const { replay, after } = small;
+    const { logs } = await inTurn(() => failureDocument(program.subject, small, 'test', ''));
+    expect(logs.find(({ node }) => node === 'api-1')?.lines.map(({ text }) => text)).toContainEqual(expect.stringMatching(/^again \//));
     const { plan } = parseReplay(JSON.parse(JSON.stringify(replay)));
     const { hash } = await inTurn(() => simulate(searchedProgram(payments(), 'test', folder).subject, plan));
     expect([after.operations, after.faults, hash]).toEqual([1, 1, replay.hash]);
