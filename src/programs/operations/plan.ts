@@ -10,8 +10,9 @@ import { drawFault, type FaultTargets } from '../drawn-faults.ts';
 /** The first client runs `check`, and the others the operations. */
 const CLIENTS = 7;
 const GAPS_MS = [20, 100, 500, 1500, 4000];
-/** The last one outlasts the 30 seconds of a job's lock, and the 30 until a queue looks for stalled jobs. */
-const SETTLE_MS = [1000, 1000, 5000, 15_000, 65_000];
+/** Outlasts the 30 seconds of a job's lock, and the 30 until a queue looks for stalled jobs. */
+const LONG_SETTLE_MS = 65_000;
+const SETTLE_MS = [1000, 1000, 5000, 15_000, LONG_SETTLE_MS];
 
 export interface PlanRequest {
   /** Has the seed, the nodes and their settings. */
@@ -19,6 +20,8 @@ export interface PlanRequest {
   readonly operations: readonly string[];
   readonly faults: readonly FaultKind[];
   readonly targets: FaultTargets;
+  /** The instances of all services but the first. */
+  readonly workers: readonly string[];
   /** When the services are expected to be up. */
   readonly startMs: number;
 }
@@ -65,9 +68,12 @@ export function drawOperationsPlan(request: PlanRequest): Plan {
   const { base } = request;
   const random = new Random(base.seed, 'operations');
   const links = linksUpTo(random.pick([500, 2000, SLOWEST_LINK_US]));
-  const settleMs = random.pick(SETTLE_MS);
+  const drawnSettleMs = random.pick(SETTLE_MS);
   const { starts, planned } = drawRounds(random, request);
   const faults = drawFaults(random, request, starts);
+  // The job of a worker that was hit runs again only after its lock has expired.
+  const hitsWorker = faults.some((fault) => 'node' in fault && request.workers.includes(fault.node));
+  const settleMs = hitsWorker ? LONG_SETTLE_MS : drawnSettleMs;
   const ends = [...starts.map((atMs) => atMs + 100), ...faults.map(({ atMs, forMs = 0 }) => atMs + forMs)];
   return {
     ...base,

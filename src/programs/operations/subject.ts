@@ -54,10 +54,12 @@ export function operationsProgram(program: CheckedOperations): SearchedProgram {
         },
       }),
   };
+  const { instances = [] } = program;
+  const workers = instances.filter(({ service }) => service !== instances[0]?.service).map(({ name }) => name);
   const planAfter = (startMs: number, seed: number, nodes: number, faults: CheckedOperations['faults']): Plan => {
     const drawn = drawProgramPlan(subject, seed, nodes, []);
     const base = { ...drawn, settings: { ...drawn.settings, seed } };
-    return drawOperationsPlan({ base, operations, faults, targets: faultTargetsOf(program, nodes), startMs });
+    return drawOperationsPlan({ base, operations, faults, workers, targets: faultTargetsOf(program, nodes), startMs });
   };
   const startTimes = new Map<number, number>();
   return {
