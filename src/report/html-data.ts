@@ -7,7 +7,7 @@ import { MOST_SEGMENTS, reportBeliefs } from './html-beliefs.ts';
 import { reportFaults } from './html-faults.ts';
 import { type NodeLog, reportLogs } from './html-logs.ts';
 import { operationColumns, type Selection, selectRows } from './html-operations.ts';
-import type { ReportCheck, ReportMeta } from './html-payload.ts';
+import type { PageMeta, ReportCheck } from './html-payload.ts';
 import { type CheckOutcome, countsOf } from './report.ts';
 import { figure } from './report-text.ts';
 import { placement, withTimesOfRecords } from './time-axis.ts';
@@ -87,7 +87,7 @@ function extent({ history, timed }: TraceView, others: readonly number[]): { fro
 const isNote = (record: TraceRecord): record is NoteRecord => record.type === 'note';
 const pairs = (of: { readonly [name: string]: string }): [string, string][] => Object.entries(of);
 
-function momentsOf(view: TraceView, faults: ReportMeta['faults'], checks: readonly CheckOutcome[]): number[] {
+function momentsOf(view: TraceView, faults: PageMeta['faults'], checks: readonly CheckOutcome[]): number[] {
   const operations = checks.flatMap(({ result }) => [
     ...(result.counterexample?.operations ?? []),
     ...result.anomalies.slice(0, MOST_ANOMALIES).flatMap(({ operations: own }) => own.slice(0, 1)),
@@ -121,11 +121,11 @@ function diagramOf(document: ReportDocument, limits: PageLimits): Excerpt {
 export function pageData(
   document: ReportDocument,
   limits: PageLimits,
-): { readonly meta: ReportMeta; readonly columns: readonly Uint8Array[] } {
+): { readonly meta: PageMeta; readonly columns: readonly Uint8Array[] } {
   const { checks } = document;
   const view = withTimesOfRecords(document.view);
   const selection = selectRows(view.history.count, citedBy(checks), limits.operations);
-  const columns = operationColumns(view, selection, offendingRows(checks));
+  const columns = operationColumns(view, selection);
   const place = placement(view);
   const nodes = [...new Set([...(view.header.nodes ?? []), ...view.beliefs.map(({ node }) => node)])];
   const faults = reportFaults(view.faults, nodes, place);
@@ -137,7 +137,7 @@ export function pageData(
   // A margin shows the state in which a run ends.
   const endUs = view.timed ? excerpt.recording.endUs * (document.verdict === 'violation' ? 1.02 : 1) : 0;
   const otherTimes = [endUs, ...faults.map(({ from, to }) => to ?? from), ...notes.map(([x]) => x)];
-  const meta: ReportMeta = {
+  const meta: PageMeta = {
     title: document.title,
     verdict: document.verdict,
     seed: document.seed === null ? null : String(document.seed),
@@ -153,6 +153,7 @@ export function pageData(
     ...extent(view, [...otherTimes, ...beliefs.map(({ segments }) => segments.at(-1)?.[0] ?? 0)]),
     checks: checks.map((outcome) => reportCheck(outcome, index, columns.keyOf)),
     excerpt,
+    offending: [...offendingRows(checks)].flatMap((row) => index.get(row) ?? []),
     faults,
     notes,
     beliefs,

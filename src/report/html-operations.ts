@@ -78,11 +78,7 @@ function timeColumns(history: History, rows: Int32Array, timed: boolean): { begi
   return { begin, lasting };
 }
 
-export function operationColumns(
-  { history, timed }: TraceView,
-  { rows, everyNth }: Selection,
-  offending: ReadonlySet<number>,
-): OperationColumns {
+export function operationColumns({ history, timed }: TraceView, { rows, everyNth }: Selection): OperationColumns {
   const functions = new Renumbering((id) => history.functions[id] as string);
   const keys = new Renumbering((id) => valueText(history.keys[id] as Value, true));
   const values = new Renumbering((id) => valueText(history.values[id] as Value));
@@ -107,7 +103,6 @@ export function operationColumns(
   add('expected', 'recent', (row) => values.of(at(history.expected, row)));
   add('result', 'recent', (row) => values.of(at(history.result, row)));
   add('status', 'plain', (row) => at(history.status, row));
-  add('offends', 'plain', (row) => (offending.has(row) ? 1 : -1));
   add('invoke', 'delta', (row) => at(history.invoke, row));
   add('span', 'plain', (row) => (at(history.complete, row) === NEVER ? -1 : at(history.complete, row) - at(history.invoke, row)));
   add('begin', 'delta', (_, i) => at(begin, i));

@@ -24,8 +24,7 @@ export interface ColumnPart {
 
 /**
  * `begin` is the start as x, and `lasting` the time until the answer (-1: no answer). `invoke` and `span` are the same
- * in the trace's order. An absent column is -1 throughout. `row` exists only if operations were left out. `offends` is 1
- * for an operation that a violated check names.
+ * in the trace's order. An absent column is -1 throughout. `row` exists only if operations were left out.
  */
 export type ColumnName =
   | 'row'
@@ -36,7 +35,6 @@ export type ColumnName =
   | 'expected'
   | 'result'
   | 'status'
-  | 'offends'
   | 'invoke'
   | 'span'
   | 'begin'
@@ -115,7 +113,6 @@ export interface ReportMeta {
   readonly from: number;
   readonly to: number;
   readonly checks: readonly ReportCheck[];
-  readonly excerpt: Excerpt;
   readonly faults: readonly ReportFault[];
   readonly notes: readonly (readonly [x: number, text: string])[];
   readonly beliefs: readonly ReportBeliefs[];
@@ -128,4 +125,11 @@ export interface ReportMeta {
   readonly nodes: readonly string[];
   readonly codes: readonly string[];
   readonly columns: readonly ColumnPart[];
+}
+
+/** What the page gets. `ReportMeta` is public, so it cannot gain required fields. */
+export interface PageMeta extends ReportMeta {
+  readonly excerpt: Excerpt;
+  /** The operations in the report that a violated check names. */
+  readonly offending: readonly number[];
 }

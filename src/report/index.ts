@@ -8,6 +8,7 @@ export type {
   ColumnCoding,
   ColumnName,
   ColumnPart,
+  PageMeta,
   ReportAnomaly,
   ReportBeliefs,
   ReportCheck,

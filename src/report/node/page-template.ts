@@ -8,8 +8,8 @@ import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
 
-/** `template`: the HTML report. `dashboard`: the status page of the watch. `plan`: the page of a plan. */
-export type PageName = 'template' | 'dashboard' | 'plan';
+/** `template`: the HTML report. `dashboard`: the status page of the watch. */
+export type PageName = 'template' | 'dashboard';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const sources = join(root, 'web');
@@ -22,10 +22,10 @@ function newestMs(folder: string): number {
 const isStale = (built: string): boolean =>
   inCheckout && existsSync(sources) && (!existsSync(built) || statSync(built).mtimeMs < newestMs(sources));
 
-const known = new Map<PageName, string>();
+const known = new Map<string, string>();
 
-/** Throws LC_ENVIRONMENT if the page is missing and cannot be built. */
-export function pageTemplate(name: PageName): string {
+/** `plan`: the page of a plan. Throws LC_ENVIRONMENT if the page is missing and cannot be built. */
+export function pageTemplate(name: PageName | 'plan'): string {
   const kept = known.get(name);
   if (kept !== undefined) return kept;
   const path = join(root, 'dist', 'report', `${name}.html`);

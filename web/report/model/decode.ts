@@ -1,9 +1,9 @@
 /** From the text inside the page to the report: base64, gzip, then the parts that `src/report/html-payload.ts` tells. */
-import type { ColumnCoding, ColumnName, ReportMeta } from '../../../src/report/index.ts';
+import type { ColumnCoding, ColumnName, PageMeta } from '../../../src/report/index.ts';
 import { type ColumnSet, Operations } from './operations.ts';
 
 export interface Report {
-  readonly meta: ReportMeta;
+  readonly meta: PageMeta;
   readonly operations: Operations;
 }
 
@@ -78,7 +78,7 @@ const wide: ReadonlySet<string> = new Set(['row', 'invoke', 'span', 'begin', 'la
 export async function decodeReport(text: string): Promise<Report> {
   const bytes = await unzipped(fromBase64(text.trim()));
   const length = new DataView(bytes.buffer, bytes.byteOffset, 4).getUint32(0, true);
-  const meta = JSON.parse(new TextDecoder().decode(bytes.subarray(4, 4 + length))) as ReportMeta;
+  const meta = JSON.parse(new TextDecoder().decode(bytes.subarray(4, 4 + length))) as PageMeta;
   const columns: { [name: string]: Int32Array | Float64Array } = {};
   let at = 4 + length;
   for (const { name, coding, bytes: size } of meta.columns) {

@@ -1,5 +1,5 @@
 /** The operations of a report as columns, and each of them in words. */
-import type { ColumnName, ReportMeta } from '../../../src/report/index.ts';
+import type { ColumnName, PageMeta } from '../../../src/report/index.ts';
 import { showDuration, showMoment } from '../../shared/format.ts';
 
 export type ColumnSet = { readonly [N in ColumnName]?: Int32Array | Float64Array };
@@ -40,11 +40,11 @@ export class Operations {
   readonly begin: Float64Array;
   readonly end: Float64Array;
   readonly revision: Float64Array;
-  readonly #offends: Int32Array;
+  readonly #offending: ReadonlySet<number>;
   readonly #row: Float64Array | undefined;
-  readonly #meta: ReportMeta;
+  readonly #meta: PageMeta;
 
-  constructor(meta: ReportMeta, columns: ColumnSet) {
+  constructor(meta: PageMeta, columns: ColumnSet) {
     this.#meta = meta;
     const { count } = meta;
     this.count = count;
@@ -65,7 +65,7 @@ export class Operations {
     this.status = new Uint8Array(integers('status'));
     this.node = integers('node');
     this.code = integers('code');
-    this.#offends = integers('offends');
+    this.#offending = new Set(meta.offending);
     this.invoke = numbers('invoke');
     this.complete = after(this.invoke, numbers('span'));
     this.begin = numbers('begin');
@@ -86,7 +86,7 @@ export class Operations {
 
   /** Whether a violated check names it. */
   offends(i: number): boolean {
-    return this.#offends[i] === 1;
+    return this.#offending.has(i);
   }
 
   /** `● ok`, `✕ failed (LC_TIMEOUT)`, `‼ part of a violation; answer: ok`. */

@@ -1,7 +1,7 @@
 /** The whole page: one store, the views below each other, in the order in which one asks. */
 import { Fragment } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { ReportMeta } from '../../../src/report/index.ts';
+import type { PageMeta } from '../../../src/report/index.ts';
 import type { Theme } from '../../shared/palette.ts';
 import { useTheme } from '../../shared/theme.ts';
 import { Beliefs } from './beliefs.tsx';
@@ -20,7 +20,7 @@ const CHARTED_OPERATIONS = 20;
 
 /** The sections that have something to show. */
 // biome-ignore-start lint/correctness/useJsxKeyInIterable: the page gives each view its key
-function partsOf({ checks, count, beliefs, logs, notes }: ReportMeta, theme: Theme) {
+function partsOf({ checks, count, beliefs, logs, notes }: PageMeta, theme: Theme) {
   const all = [
     ['counterexample', 'Why', checks.some(({ counterexample }) => counterexample !== null) && <Counterexamples />],
     ['run', 'The run', <Facts />],

@@ -1,6 +1,6 @@
 /** The head of the page, and the facts of the run: its size, and how to repeat it. */
 import { useState } from 'preact/hooks';
-import type { ReportMeta } from '../../../src/report/index.ts';
+import type { PageMeta } from '../../../src/report/index.ts';
 import { Brand } from '../../shared/brand.tsx';
 import { counted, figure, showDuration } from '../../shared/format.ts';
 import { keepTheme } from '../../shared/theme.ts';
@@ -38,7 +38,7 @@ function Rerun({ command }: { readonly command: string }) {
   );
 }
 
-function Pairs({ title, pairs }: { readonly title: string; readonly pairs: ReportMeta['versions'] }) {
+function Pairs({ title, pairs }: { readonly title: string; readonly pairs: PageMeta['versions'] }) {
   if (pairs.length === 0) return null;
   return (
     <div>

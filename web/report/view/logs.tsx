@@ -1,6 +1,6 @@
 /** The nodes' logs around a moment: that of the chosen operation, of a fault, or one that is typed in. */
 import { useMemo, useState } from 'preact/hooks';
-import type { ReportMeta } from '../../../src/report/index.ts';
+import type { PageMeta } from '../../../src/report/index.ts';
 import { counted, showMoment } from '../../shared/format.ts';
 import { useStore } from './state.ts';
 
@@ -15,7 +15,7 @@ interface Line {
 }
 
 /** Log lines, with what the trace itself tells of faults and notes between them. */
-function allLines(meta: ReportMeta): Line[] {
+function allLines(meta: PageMeta): Line[] {
   const logs = meta.logs.map(([node, x, text]): Line => ({ node: meta.logNodes[node] ?? '', x, text, kind: 'log' }));
   const faults = meta.faults.flatMap(({ words, from, to }): Line[] => [
     { node: '', x: from, text: `⚡ ${words}`, kind: 'fault' },

@@ -1,6 +1,6 @@
 /** What the report opens with: the verdict, the contradiction in one sentence, and the space-time diagram around it. */
 import type { Verdict } from '../../../src/checkers/index.ts';
-import { type Excerpt, electionsOf, type ReportMeta } from '../../../src/report/index.ts';
+import { type Excerpt, electionsOf, type PageMeta } from '../../../src/report/index.ts';
 import { contradictionOf } from '../../shared/caption.ts';
 import { classes, shortened } from '../../shared/drawing.ts';
 import { excerptNotes, offenderOf } from '../../shared/excerpt.ts';
@@ -12,7 +12,7 @@ const LONG_SENTENCE = 150;
 const LONGEST_SENTENCE = 500;
 const MOST_LISTED = 200;
 
-function conclusion({ verdict, checks, excerpt: { contradiction } }: ReportMeta): string {
+function conclusion({ verdict, checks, excerpt: { contradiction } }: PageMeta): string {
   if (contradiction !== null) return contradictionOf({ invariant: contradiction.check, message: contradiction.message });
   const undecided = checks.find((check) => check.verdict === 'unknown');
   const sentences: { readonly [V in Verdict]: string } = {
@@ -28,7 +28,7 @@ const hasPicture = ({ recording }: Excerpt): boolean =>
   recording.operations.length + recording.messages.length + electionsOf(recording).length > 0;
 
 /** The faults that began before the picture does, and so have no mark in it. */
-function earlierFaults({ faults, timed, excerpt: { range } }: ReportMeta): string {
+function earlierFaults({ faults, timed, excerpt: { range } }: PageMeta): string {
   const lasting = faults.filter(({ from, to }) => timed && from < range[0] && (to === null || to > range[0]));
   return lasting.length === 0
     ? ''
@@ -36,11 +36,11 @@ function earlierFaults({ faults, timed, excerpt: { range } }: ReportMeta): strin
 }
 
 /** A validation has several runs and keeps the trace of one. It explains only the violation of its own test. */
-function isOfOtherTest({ environment, excerpt: { contradiction } }: ReportMeta): boolean {
+function isOfOtherTest({ environment, excerpt: { contradiction } }: PageMeta): boolean {
   return contradiction !== null && environment.some(([name, test]) => name === 'timeline of' && test !== contradiction.check);
 }
 
-function Diagram({ meta }: { readonly meta: ReportMeta }) {
+function Diagram({ meta }: { readonly meta: PageMeta }) {
   const { excerpt } = meta;
   const { recording, range, marked, complete, timed } = excerpt;
   const listed = recording.messages.filter(({ sentUs, dueUs, text }) => text !== '' && dueUs >= range[0] && sentUs <= range[1]);
@@ -72,7 +72,7 @@ function Diagram({ meta }: { readonly meta: ReportMeta }) {
   );
 }
 
-export function Opening({ meta }: { readonly meta: ReportMeta }) {
+export function Opening({ meta }: { readonly meta: PageMeta }) {
   const { excerpt, verdict, title, checks } = meta;
   const sentence = shortened(conclusion(meta), LONGEST_SENTENCE);
   const broken = checks.filter((check) => check.verdict === 'violation').map(({ check }) => check);
