@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { createRequire, findPackageJSON } from 'node:module';
+import * as nodeModule from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -59,7 +59,7 @@ export function resolveInProject(specifier: string, importer: string): string | 
 /** The script and version of the project's own `tsc`, or null. */
 function compilerOf({ path }: TsConfigResult): { readonly script: string; readonly version: string } | null {
   try {
-    const manifest = createRequire(path).resolve('typescript/package.json');
+    const manifest = nodeModule.createRequire(path).resolve('typescript/package.json');
     const { bin, version } = JSON.parse(readFileSync(manifest, 'utf8')) as { bin: { tsc: string }; version: string };
     return { script: join(dirname(manifest), bin.tsc), version };
   } catch {
@@ -98,7 +98,7 @@ function outputOfCompiler(path: string, config: TsConfigResult): string | undefi
 }
 
 function packageTypeOf(path: string): unknown {
-  const manifest = findPackageJSON(pathToFileURL(path));
+  const manifest = nodeModule.findPackageJSON(pathToFileURL(path));
   return manifest === undefined || !manifest.endsWith('package.json')
     ? undefined
     : (JSON.parse(readFileSync(manifest, 'utf8')) as { type?: unknown }).type;

@@ -35,7 +35,8 @@ describe('the files of the package', () => {
     const targets = shipped(/^dist\/.*\.d\.ts$/).flatMap((path) => targetsIn(path, IMPORT));
     expect(targets.length).toBeGreaterThan(1000);
     expect(targets.filter((target) => !existsSync(join(installed, target.replace(/\.[jt]s$/, '.d.ts'))))).toEqual([]);
-    expect(shipped(/^dist\/.*\.js$/).filter((path) => /^\/\/# sourceMappingURL/m.test(read(path)))).toEqual([]);
+    // The lab's two sites are bundles for the browser.
+    expect(shipped(/^dist\/(?!lab\/|lab-file\/).*\.js$/).filter((path) => /^\/\/# sourceMappingURL/m.test(read(path)))).toEqual([]);
   });
 
   it('all code is reached from an entry point, the command, or a script that `sideEffects` lists', () => {
@@ -51,7 +52,8 @@ describe('the files of the package', () => {
       read(path)
         .replace(/\/\*.*?\*\//gs, '')
         .trim() !== 'export {};';
-    expect(shipped(/^dist\/.*\.js$/).filter((path) => !reached.has(path) && hasCode(path))).toEqual([]);
+    // The lab's two sites are bundles for the browser.
+    expect(shipped(/^dist\/(?!lab\/|lab-file\/).*\.js$/).filter((path) => !reached.has(path) && hasCode(path))).toEqual([]);
   });
 });
 
