@@ -146,6 +146,8 @@ export class FileLock {
       throw error;
     }
     this.#heartbeat = setInterval(() => {
+      // A test's fake timers can keep `release` from clearing this interval, and the descriptor may be another file's by now.
+      if (this.#isReleased) return;
       try {
         if (inBackground) this.#beatInBackground();
         else this.#beat();

@@ -287,6 +287,7 @@ export const mutantSeeds: { readonly [protocol: string]: { readonly [mutant: str
     'any-server-reads': [9, 'linearizability'],
     'serves-at-once': [4, 'linearizability'],
   },
+  store: { 'restore-forgets-old-keys': [7, 'equal-states'] },
   abd: {
     'half-is-enough': [8, 'linearizability'],
     'reads-once': [30, 'linearizability'],

@@ -89,6 +89,8 @@ export const rows: readonly ProofRow[] = [
   clean('rabbitmq', 'quorum', 25, 'control: a quorum queue', { deposes: true }),
   found('nats', 'compare-and-set', 5, 'two publishers that expect the same last message are both acknowledged'),
   { system: 'nats', scenario: 'rolling-kill', seconds: 30, expect: 'sometimes', about: 'one node after another is killed' },
+  clean('lightcone', 'rolling-restart', 12, 'each member restarts in turn', { deposes: true }),
+  clean('lightcone', 'replace-member', 15, 'a follower, then the leader, loses its disk and is replaced', { deposes: true }),
 ];
 
 export const nameOf = ({ system, scenario }: ProofRow): string => `${system} ${scenario}`;

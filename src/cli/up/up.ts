@@ -147,6 +147,7 @@ async function run(args: Arguments, io: Io): Promise<number> {
   } finally {
     clearTimeout(notice);
     await supervisor.stop();
+    folder.close();
   }
   return exitCodes.pass;
 }

@@ -7,7 +7,7 @@
 import { LightconeError } from '../../core/index.ts';
 import { type ByteString, CompareTarget, EventType, type KeyValue, methods, type RangeResponse } from '../messages/index.ts';
 import { keyOf, prefixRange, quoted, toText } from './entry.ts';
-import { hasCode, isOutage } from './failure.ts';
+import { hasCode, isOutage, warn } from './failure.ts';
 import type { RenewedLease } from './lease.ts';
 import { checkInteger, misuse } from './options.ts';
 import { readAll, readRange } from './pages.ts';
@@ -156,7 +156,8 @@ export class Contender {
         return true;
       } catch (error) {
         signal.throwIfAborted();
-        if (!isOutage(error) || /space exceeded/.test(error.message)) throw error;
+        if (!isOutage(error)) throw error;
+        if (failures === 0 && /space exceeded/.test(error.message)) warn(error);
         await pause(backoffMs(failures++), signal);
       }
     }

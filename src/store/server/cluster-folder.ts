@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
+import { FileLock } from '../../file-lock/index.ts';
 import { hasMember } from '../member/index.ts';
 import { addressOf, findFreePorts, isLoopback, urlOf } from './addresses.ts';
 import { checkCertificate, type NewCluster, readTls, type ServerConfig, type ServerSettings } from './config.ts';
@@ -70,8 +71,16 @@ function readLayout(dir: string): Layout | null {
   throw new LightconeError('LC_FILE', `${path} is damaged or of a later version: restore it from a copy, or update lightcone`, { path });
 }
 
-function writeLayout(dir: string, layout: Layout): void {
+/** Two first starts at once would each found a cluster in the same folder. */
+async function lockLayout(dir: string): Promise<FileLock> {
   mkdirSync(dir, { recursive: true, mode: 0o700 });
+  return await FileLock.acquire(join(dir, LAYOUT_FILE), { inBackground: true }).catch((error) => {
+    if (!(error instanceof LightconeError)) throw error;
+    throw new LightconeError('LC_FILE', `${dir} is in use by process ${error.data.pid}: stop it, or choose another folder`, { path: dir });
+  });
+}
+
+function writeLayout(dir: string, layout: Layout): void {
   const path = join(dir, LAYOUT_FILE);
   const text = `${JSON.stringify(layout, null, 2)}\n`;
   // A start must not need free space.
@@ -158,19 +167,23 @@ function isReusable({ places, found, join: others }: Layout, { dir, join: asked 
 export class ClusterFolder {
   readonly #options: FolderOptions;
   #layout: Layout;
+  #lock: FileLock | undefined;
 
   /** Reads the folder or lays it out, and checks that the members can start. */
   static async open(given: FolderOptions, defaults: { nodes: number; port: number }): Promise<ClusterFolder> {
     const options = { ...given, dir: resolve(given.dir) };
     if (options.tls) readTls(options.tls);
     checkJoinUrls(options.join ?? [], options.tls !== undefined);
+    let lock: FileLock | undefined;
     try {
+      lock = await lockLayout(options.dir);
       const old = readLayout(options.dir);
       const layout = old && isReusable(old, options) ? await reuseLayout(old, options) : await newLayout(options, defaults);
       if (options.tls) checkCertificate(options.tls, addressOf((layout.places[0] as Place).peerUrl).host);
       writeLayout(options.dir, layout);
-      return new ClusterFolder(options, layout);
+      return new ClusterFolder(options, layout, lock);
     } catch (error) {
+      lock?.release();
       const { code, path = options.dir } = error as NodeJS.ErrnoException;
       if (error instanceof LightconeError || code === undefined) throw error;
       throw new LightconeError(code === 'ENOSPC' ? 'LC_DISK_FULL' : 'LC_FILE', `${path} cannot be used (${code}): choose another folder`, {
@@ -179,7 +192,8 @@ export class ClusterFolder {
     }
   }
 
-  private constructor(options: FolderOptions, layout: Layout) {
+  private constructor(options: FolderOptions, layout: Layout, lock: FileLock) {
+    this.#lock = lock;
     this.#options = options;
     this.#layout = layout;
   }
@@ -198,6 +212,11 @@ export class ClusterFolder {
     const others = [...places.filter((other) => other !== place).map(({ clientUrl }) => clientUrl), ...elsewhere];
     const origin = found ? { found } : { join: others };
     return { ...place, dir: join(dir, place.name), origin, mustBelongTo, tls, electionTimeoutMs, quotaBytes, keepRevisions };
+  }
+
+  close(): void {
+    this.#lock?.release();
+    this.#lock = undefined;
   }
 
   /** From now on, a member without its folder joins as a new one. */

@@ -160,3 +160,12 @@ it('three members keep their data and addresses over a restart, agree on their h
   expect(hashes[0]).not.toMatchObject({ hash: (await client.call(methods.hashKv, {})).hash });
   expect((await client.call(methods.range, { key: 'k1' })).kvs?.[0]).toMatchObject({ value: '29', version: 5 });
 }, 60_000);
+
+it('of two first starts in one folder, one wins and the other changes nothing', async () => {
+  const options = { dir: `${folder}/twice`, nodes: 2 };
+  const [first, second] = await Promise.allSettled([start(options), start(options)]);
+  expect([first.status, second]).toMatchObject([
+    'fulfilled',
+    { reason: { message: expect.stringContaining('twice is in use by process') } },
+  ]);
+});

@@ -51,8 +51,8 @@ function checkOptions(options: StartStoreOptions): void {
   }
 }
 
-async function startMembers(options: StartStoreOptions, dir: string, servers: StoreServer[]): Promise<string[]> {
-  const folder = await ClusterFolder.open({ ...options, dir }, { nodes: 1, port: 0 });
+async function startMembers(folder: ClusterFolder, servers: StoreServer[]): Promise<string[]> {
+  const { dir } = folder;
   let fail: ((error: Error) => void) | undefined;
   const failed = new Promise<never>((_, reject) => {
     fail = reject;
@@ -98,12 +98,15 @@ export async function startStore(options: StartStoreOptions = {}): Promise<Runni
   checkOptions(options);
   const dir = options.dir ?? (await mkdtemp(join(tmpdir(), 'lightcone-store-')));
   const servers: StoreServer[] = [];
+  let folder: ClusterFolder | undefined;
   const close = async (): Promise<void> => {
     await Promise.all(servers.map((server) => server.close()));
+    folder?.close();
     if (options.dir === undefined) await rm(dir, { recursive: true, force: true });
   };
   try {
-    return { endpoints: await startMembers(options, dir, servers), close, [Symbol.asyncDispose]: close };
+    folder = await ClusterFolder.open({ ...options, dir }, { nodes: 1, port: 0 });
+    return { endpoints: await startMembers(folder, servers), close, [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
     throw error;
