@@ -49,7 +49,15 @@ function drawRounds(random: Random, { operations, startMs }: PlanRequest): { sta
       // Each operation has its turn to open a round, so that every seed runs them all.
       const f = i === 0 ? (operations[(first + round) % operations.length] as string) : random.pick(operations);
       const [client, id] = [1 + (planned.length % (CLIENTS - 1)), planned.length + 1];
-      planned.push({ atUs: atMs * 1000 + random.below(spreadUs), client, f: 'call', key: round, value: id, expected: null, op: { f } });
+      planned.push({
+        atUs: atMs * 1000 + random.below(spreadUs),
+        client,
+        f: 'call',
+        key: round,
+        value: id,
+        expected: null,
+        op: { f, value: { round } },
+      });
     }
   }
   return { starts, planned: planned.sort((a, b) => a.atUs - b.atUs) };
