@@ -105,6 +105,7 @@ describe.skipIf(browserMissing)('lightcone lab FILE in Chromium (skipped where /
     expect(await page.locator('.space-time .label.marked').count()).toBeGreaterThan(0);
     expect(await page.locator('.events').innerText()).toMatch(/(GET|PUT|POST) \//);
     expect(await page.locator('.footnotes').innerText()).not.toContain('differs');
+    expect(await page.locator('.footnotes').innerText()).toMatch(/the moment when \S+ answered/);
   });
 
   it('shows the folder of a run with the verdict of its report, and no light cone without messages', async () => {

@@ -4,11 +4,12 @@ import { faultsAt, lightCone, type Recording, serversOf, stateAt } from '../src/
 import type { Fault } from '../src/scenario/index.ts';
 import { parseReplay, recordRun, type Subject, simulate } from '../src/simulation/index.ts';
 import { byLevel } from '../test/support/level.ts';
-import { applyGesture, type Gesture, toggleLink, treasons } from './lab/model/gestures.ts';
+import { applyGesture, effectMs, type Gesture, toggleLink, treasons } from './lab/model/gestures.ts';
 import { fragmentOf, MOST_FILE_BYTES, MOST_LINK_CHARACTERS, type OpenScene, openFile, openFragment } from './lab/model/sharing.ts';
-import { exportOf, nodeName, runStory, type Story, type StoryRun } from './lab/model/story.ts';
+import { exportOf, nodeName, outcomeUs, runStory, type Story, type StoryRun } from './lab/model/story.ts';
 import { builtIn } from './lab/shelf.ts';
 import { beliefOf, truthOf, verdictAt } from './shared/caption.ts';
+import { offenceUs, offenderOf } from './shared/excerpt.ts';
 
 const names = Object.keys(builtIn);
 const open = (name: string): Promise<OpenScene> => openFragment(builtIn, name);
@@ -99,6 +100,15 @@ describe.each(names)('%s in the playground', (name) => {
     expect(truthOf({ recording, atUs, selected, cone: lightCone(recording, selected, atUs) })).toMatch(/cannot know|is down|is a traitor/);
   });
 
+  it('never says that a node cannot know of the leader that it believes in', async () => {
+    const { recording } = (await open(name)).run;
+    for (let atUs = 0; atUs < 4_000_000; atUs += 100_000)
+      for (const selected of serversOf(recording)) {
+        const truth = truthOf({ recording, atUs, selected, cone: lightCone(recording, selected, atUs) });
+        expect(truth).not.toContain(`n${stateAt(recording, selected, atUs)?.leader} took the lead`);
+      }
+  });
+
   it('a gesture never changes the past, and the result can be shared and replayed', async () => {
     const opened = await open(name);
     for (const seed of seeds) {
@@ -154,6 +164,38 @@ describe('the stories that the hints promise', () => {
       invariant: 'linearizability',
       operations: expect.arrayContaining([2, 3]),
     });
+  });
+
+  it('Raft: the stale read breaks the rule that the simulator reports, and its cone ends where the server answered', async () => {
+    const { protocol, scene } = await open('raft');
+    const story = applyGesture(scene.story, scene.atUs, { kind: 'ask', operation: { node: 'n3', f: 'read' } });
+    const run = runStory(protocol, { ...story, mutant: 'stale-read-index' });
+    const endUs = outcomeUs(run, effectMs(scene.atUs) * 1000);
+    expect(verdictAt(run.recording, endUs).text).toBe(`Broken: ${run.result.violation?.invariant}, linearizability`);
+    const recording = { ...run.recording, violations: run.recording.violations.slice(-1) };
+    // The invariant breaks in the step in which the server answers.
+    expect([offenderOf(recording), offenceUs(recording)]).toEqual([3, run.result.violation?.timeUs]);
+    expect(offenceUs(recording)).toBeLessThan(endUs);
+  });
+
+  it('Raft: a run in which no operation succeeds has tested nothing', async () => {
+    const { protocol, scene } = await open('raft');
+    const { recording, result, endUs } = runStory(protocol, { ...scene.story, mutant: 'never-campaigns' });
+    expect(verdictAt(recording, endUs)).toMatchObject({ verdict: result.verdict, text: 'Nothing was tested' });
+  });
+
+  it.each([
+    [() => ({ value: { a: 1n }, role: 7, epoch: 'x', entries: [3] }), { value: '{"a":"1"}', role: '7', entries: [{ text: '3' }] }],
+    [() => ({ value: new Map([['k', new Set([1])]]), entries: 'all' }), { value: '{"k":[1]}', entries: [{ text: 'all' }] }],
+    [() => 'idle', { value: 'idle' }],
+    [() => JSON.parse('{'), { belief: expect.stringContaining('`describe` threw SyntaxError') }],
+  ])('an odd description becomes text, and leaves the run as it is (%#)', async (odd, state) => {
+    const { protocol, run } = await open('cart');
+    const subject = { ...protocol.definition.subject(), describe: odd, describeMessage: odd } as unknown as Subject;
+    const { recording, result } = recordRun(subject, run.plan);
+    expect(stateAt(recording, 1, run.endUs)).toMatchObject(state);
+    expect([result.hash, result.verdict]).toEqual([run.result.hash, 'pass']);
+    expect(recording.messages.filter(({ text, epoch = 0 }) => typeof text !== 'string' || typeof epoch !== 'number')).toEqual([]);
   });
 
   it('generals: three disagree under one traitor, as soon as they have decided', async () => {

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -61,7 +62,7 @@ describe.skipIf(browserMissing)('the lab (needs Chromium)', { timeout: 120_000 }
     await page.getByLabel('Mutant').selectOption('stale-read-index');
     await press(page, 'Read');
     await scrub(page, 100);
-    await shows(page, '.verdict', 'Broken: linearizability');
+    await shows(page, '.verdict', 'Broken: read-index, linearizability');
     await shows(page, '.label.marked', 'read: 1');
     expect(await complaintsOf(page)).toEqual([]);
     const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Export')]);
@@ -82,8 +83,27 @@ describe.skipIf(browserMissing)('the lab (needs Chromium)', { timeout: 120_000 }
     await shows(page, '.verdict', 'No rule broken');
     await chooseProtocol(page, 'gossip');
     await page.locator('input[type=file]').setInputFiles(file);
-    await shows(page, '.verdict', 'Broken: linearizability');
+    await shows(page, '.verdict', 'Broken: read-index, linearizability');
     expect(trouble).toEqual([]);
+    await page.close();
+  });
+
+  it('with reduced motion, the first experiment of the guide ends at the violation', async () => {
+    const { page } = await openLab();
+    await press(page, 'Read');
+    await shows(page, '.space-time .label', 'read: no answer');
+    await page.getByLabel('Mutant').selectOption('stale-read-index');
+    await shows(page, '.verdict', 'Broken: read-index, linearizability');
+    expect(await page.locator('#unstarted').count()).toBe(0);
+    await page.close();
+  });
+
+  it('a site that is opened from a disk says why it does not start', async () => {
+    const { page: served } = await openLab();
+    const page = await served.context().newPage();
+    await page.goto(pathToFileURL(join(root, 'dist', 'lab', 'index.html')).href);
+    await page.getByText('browsers do not run it from file://').waitFor();
+    await served.close();
     await page.close();
   });
 
@@ -113,7 +133,7 @@ describe.skipIf(browserMissing)('the lab (needs Chromium)', { timeout: 120_000 }
     expect(await complaintsOf(page)).toEqual([]);
     await enter(page, 'Say nothing');
     await enter(page, 'Write x = 4');
-    await shows(page, '.label', 'write 4 …');
+    await shows(page, '.label', 'write 4');
     const time = await textOf(page, '.clock');
     await page.keyboard.press('ArrowLeft');
     await page.locator('.clock', { hasNotText: time }).waitFor();

@@ -71,11 +71,11 @@ export async function faultAndRecovery(openLab: OpenLab, name: string, looks: Lo
   await press(page, 'Restart');
   await scrub(page, 2500);
   const asked = await page.locator('.actions .primary').innerText();
+  const clock = await textOf(page, '.clock');
   await page.locator('.actions .primary').click();
-  await shows(page, '.space-time .label', '…');
-  // The newest operation is drawn first. Proof of work needs several blocks for it.
+  await page.locator('.clock', { hasNotText: clock }).waitFor();
+  // With reduced motion the playhead goes to the outcome. The newest operation is drawn first.
   const newest = page.locator('.space-time g > .label').first();
-  for (let waitedMs = 0; waitedMs < 3500 && (await newest.textContent())?.endsWith('…'); waitedMs += 500) await scrub(page, 500);
   expect(await newest.textContent(), asked).toMatch(/: (done|confirmed|decided attack)$/);
   expect(await textOf(page, '.verdict')).toBe('No rule broken');
   expect([...(await complaintsOf(page)), ...trouble]).toEqual([]);

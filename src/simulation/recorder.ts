@@ -5,6 +5,7 @@
 import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from '../core/index.ts';
 import type { MessageChange, NodeState, StateEntry, TraceDetails } from '../report/index.ts';
 import { TRACE_VERSION, type TraceRecord } from '../trace/index.ts';
+import { asText, describedMessage, describedState } from './descriptions.ts';
 import { faultUs } from './link-faults.ts';
 import { namesOf } from './names.ts';
 import type { Observer, OperationHalf, Payload, Route, WatchedWorld } from './observer.ts';
@@ -153,8 +154,9 @@ export class Recorder implements Observer {
   }
 
   #details(kind: Payload, payload: unknown, route: Route): TraceDetails {
-    const { describeMessage, messageTypes } = this.#subject;
-    const look = kind === 'message' ? { ...(messageTypes && { type: messageTypes.of(payload) }), ...describeMessage?.(payload) } : {};
+    const { messageTypes } = this.#subject;
+    const look =
+      kind === 'message' ? { ...(messageTypes && { type: messageTypes.of(payload) }), ...describedMessage(this.#subject, payload) } : {};
     const change = this.#change(route);
     return { 'x-look': look, ...(route.dueUs === null ? {} : { 'x-dueUs': route.dueUs }), ...(change && { 'x-change': change }) };
   }
@@ -165,7 +167,7 @@ export class Recorder implements Observer {
     return {
       action: fault.action,
       atUs,
-      ...(fault.action === 'rewrite' ? { text: this.#subject.describeMessage?.(payload).text ?? this.#body('message', payload) } : {}),
+      ...(fault.action === 'rewrite' ? { text: describedMessage(this.#subject, payload).text ?? this.#body('message', payload) } : {}),
     };
   }
 
@@ -186,22 +188,12 @@ export class Recorder implements Observer {
   }
 
   #writeState(id: NodeId, life: { readonly node: AnyNode; readonly indications: readonly unknown[]; state?: NodeState }): NodeState {
-    const state = this.#describe(life.node, life.indications);
+    const state = describedState(this.#subject, life.node, life.indications);
     if (life.state === undefined || !isSameState(state, life.state)) {
-      // A copy, because a description may contain parts of the node.
-      life.state = JSON.parse(JSON.stringify(state)) as NodeState;
+      life.state = state;
       this.believed(id, 'x-state', life.state as Value, 0);
     }
     return state;
-  }
-
-  /** A mistake in a description must not change the run. */
-  #describe(node: AnyNode, indications: readonly unknown[]): NodeState {
-    try {
-      return this.#subject.describe?.(node, indications) ?? {};
-    } catch (error) {
-      return { role: 'unknown', belief: `cannot be shown, because \`describe\` threw ${String(error)}` };
-    }
   }
 
   violated(invariant: string, text: string, operations: readonly number[]): void {
@@ -266,7 +258,7 @@ export class Recorder implements Observer {
 
   #operationDetails({ phase, f, value = null }: OperationHalf, via: NodeId | undefined): TraceDetails {
     const action = actionOf(this.#subject, f);
-    if (phase === 'ok') return action?.result === undefined ? {} : { 'x-result': action.result(value) };
+    if (phase === 'ok') return action?.result === undefined ? {} : { 'x-result': asText(action.result(value)) };
     return { ...(via === undefined ? {} : { 'x-via': this.#name(via) }), ...(action && { 'x-reads': action.reads === true }) };
   }
 

@@ -1,11 +1,13 @@
 /** The page of `lightcone lab FILE`: the playground for a user's protocol, or the viewer for a saved run. */
 import { render } from 'preact';
 import type { LabFile } from '../../src/report/index.ts';
+import { Boundary } from '../shared/boundary.tsx';
 import '../shared/fonts.css';
 import '../shared/theme.css';
 import '../lab/lab.css';
 import './viewer.css';
 
+document.getElementById('unstarted')?.remove();
 const root = document.getElementById('lab') as HTMLElement;
 
 async function open(): Promise<void> {
@@ -13,7 +15,12 @@ async function open(): Promise<void> {
   document.title = `${file.path} · Lightcone lab`;
   if (file.kind === 'run') {
     const { Viewer } = await import('./viewer.tsx');
-    render(<Viewer file={file} />, root);
+    render(
+      <Boundary>
+        <Viewer file={file} />
+      </Boundary>,
+      root,
+    );
     document.documentElement.dataset.painted = 'run';
     return;
   }

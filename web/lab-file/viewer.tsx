@@ -1,11 +1,11 @@
 /** Steps through a saved run. It opens at the violation, seen by the server that caused it. */
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { lightCone, NO_NEWS, nameOf, type SavedRun } from '../../src/report/index.ts';
 import { Brand } from '../shared/brand.tsx';
 import { beliefOf, contradictionOf, truthOf, type Viewpoint } from '../shared/caption.ts';
 import { classes, shortened } from '../shared/drawing.ts';
-import { excerptNotes, offenderOf } from '../shared/excerpt.ts';
+import { excerptNotes, offenceUs, offenderOf } from '../shared/excerpt.ts';
 import { type Playhead, usePlayhead } from '../shared/hooks.ts';
 import { Knowledge } from '../shared/knowledge.tsx';
 import { Scrubber, step, togglePlay } from '../shared/scrubber.tsx';
@@ -44,15 +44,18 @@ function Insight({
   file,
   viewpoint,
   hasCone,
+  atUs,
 }: {
   readonly file: SavedRun;
   readonly viewpoint: Viewpoint;
   readonly hasCone: boolean;
+  /** The playhead, which may be later than the viewpoint. */
+  readonly atUs: number;
 }): JSX.Element {
   const { excerpt, verdict, notes } = file;
   const { contradiction, recording, runUs } = excerpt;
   const sentence = contradiction && shortened(contradictionOf({ invariant: contradiction.check, message: contradiction.message }), 500);
-  const isShown = viewpoint.atUs >= (recording.violations[0]?.atUs ?? 0);
+  const isShown = atUs >= (recording.violations[0]?.atUs ?? 0);
   return (
     <section class="panel insight" aria-label="Knowledge and truth">
       <h1 class="headline">
@@ -67,6 +70,9 @@ function Insight({
       <p class="footnotes soft">
         {[
           ...notes,
+          ...(viewpoint.atUs < atUs
+            ? [`The cone and the states are those of the moment when ${nameOf(recording, viewpoint.selected)} answered.`]
+            : []),
           ...(recording.messages.length === 0 ? ['No messages were recorded, so there is no light cone.'] : []),
           ...excerptNotes(excerpt, [0, runUs]),
         ].join(' ')}
@@ -108,8 +114,10 @@ export function Viewer({ file }: { readonly file: SavedRun }): JSX.Element {
   useKeys(file, playhead, select);
   const { atUs, seek } = playhead;
   const hasCone = recording.messages.length > 0 && recording.servers > 0 && atUs >= complete[0];
-  const cone = hasCone ? lightCone(recording, selected, atUs) : recording.nodes.map(() => NO_NEWS);
-  const viewpoint = { recording, atUs, selected, cone };
+  const offence = useMemo(() => ({ node: offenderOf(recording), atUs: offenceUs(recording) }), [recording]);
+  const coneUs = hasCone && atUs === recording.violations[0]?.atUs && selected === offence.node ? offence.atUs : atUs;
+  const cone = hasCone ? lightCone(recording, selected, coneUs) : recording.nodes.map(() => NO_NEWS);
+  const viewpoint = { recording, atUs: coneUs, selected, cone };
   const hasStage = recording.servers > 0 && recording.servers <= MOST_ON_STAGE && !file.excerpt.lanesAreProcesses;
   const pick = (node: number, us: number): void => {
     select(node);
@@ -124,7 +132,7 @@ export function Viewer({ file }: { readonly file: SavedRun }): JSX.Element {
             <Stage {...viewpoint} onSelect={select} />
           </section>
         )}
-        <Insight file={file} viewpoint={viewpoint} hasCone={hasCone} />
+        <Insight file={file} viewpoint={viewpoint} hasCone={hasCone} atUs={atUs} />
         <section class="panel time" aria-label="The run over time">
           <SpaceTime
             recording={recording}
@@ -132,7 +140,7 @@ export function Viewer({ file }: { readonly file: SavedRun }): JSX.Element {
             marked={marked}
             usPerPixel={spanUs / Math.max(760, innerWidth)}
             label={hasCone ? `Space-time diagram with the past light cone of ${nameOf(recording, selected)}` : 'Space-time diagram'}
-            {...(hasCone ? { selected } : {})}
+            {...(hasCone ? { selected, coneUs } : {})}
             {...(recording.servers > 0 ? { onPick: pick } : {})}
           />
           <Scrubber recording={recording} playhead={playhead} endUs={recording.endUs}>

@@ -6,4 +6,5 @@ import './lab.css';
 import { builtIn } from './shelf.ts';
 import { Lab } from './view/lab.tsx';
 
+document.getElementById('unstarted')?.remove();
 render(<Lab shelf={builtIn} />, document.getElementById('lab') as HTMLElement);

@@ -4,6 +4,7 @@ import { decodeReport } from './model/decode.ts';
 import '../shared/theme.css';
 import '../shared/page.css';
 import './report.css';
+import { Boundary } from '../shared/boundary.tsx';
 import { markPainted } from '../shared/painted.ts';
 import { keptTheme } from '../shared/theme.ts';
 import { App } from './view/app.tsx';
@@ -16,7 +17,12 @@ async function open(): Promise<void> {
     const report = await decodeReport(document.getElementById('report-data')?.textContent ?? '');
     performance.mark('report-decoded');
     app.replaceChildren();
-    render(<App store={new Store(report, theme)} />, app);
+    render(
+      <Boundary>
+        <App store={new Store(report, theme)} />
+      </Boundary>,
+      app,
+    );
   } catch (error) {
     app.textContent = `This report cannot be opened (${error instanceof Error ? error.message : String(error)}): the file may be cut short, or the browser older than 2023.`;
     throw error;

@@ -53,11 +53,13 @@ const elections = new WeakMap<Recording, ReturnType<typeof electionsOf>>();
 /** The newest election or completed write that the node cannot know of. */
 function hiddenEvent({ recording, atUs, selected, cone }: Viewpoint): string | null {
   const isHidden = (node: NodeId, us: number): boolean => us <= atUs && us > (cone[node - 1] as number);
-  const ownEpoch = stateAt(recording, selected, atUs)?.epoch ?? 0;
+  const { epoch: ownEpoch = 0, leader } = stateAt(recording, selected, atUs) ?? {};
+  // A node needs no message to know the first leader, or one that follows from the number of a view.
+  const isNews = (node: NodeId, us: number): boolean => us > 0 && node !== leader && isHidden(node, us);
   if (!elections.has(recording)) elections.set(recording, electionsOf(recording));
   const won = elections
     .get(recording)
-    ?.findLast(({ node, atUs: us, epoch }) => isHidden(node, us) && epoch >= ownEpoch && stateAt(recording, node, atUs)?.leads === true);
+    ?.findLast(({ node, atUs: us, epoch }) => isNews(node, us) && epoch >= ownEpoch && stateAt(recording, node, atUs)?.leads === true);
   if (won !== undefined) return `${nameOf(recording, won.node)} took the lead ${duration(atUs - won.atUs)} ago`;
   // A client that asks all servers tells them of its operation itself.
   const heardFromClient = (node: NodeId, sinceUs: number): boolean =>
@@ -104,14 +106,20 @@ export interface Verdict {
   readonly violation: RecordedViolation | null;
 }
 
-/** The verdict on the run up to this time. */
-export function verdictAt(recording: Recording, atUs: number): Verdict {
-  const violation = recording.violations.findLast((each) => each.atUs <= atUs) ?? null;
-  if (violation !== null) return { verdict: 'violation', text: `Broken: ${violation.invariant}`, violation };
+/**
+ * The verdict on the run up to this time. It names all broken rules in order, so it begins with the one that `simulate` reports.
+ * `isUndecided`: the simulator gave no verdict on the run up to here.
+ */
+export function verdictAt(recording: Recording, atUs: number, isUndecided = false): Verdict {
+  const broken = recording.violations.filter((each) => each.atUs <= atUs);
+  const violation = broken.at(-1) ?? null;
+  const rules = [...new Set(broken.map(({ invariant }) => invariant))].join(', ');
+  if (violation !== null) return { verdict: 'violation', text: `Broken: ${rules}`, violation };
   const liars = liarsBy(recording, atUs).length;
   const { toleratedLiars } = recording;
-  if (liars <= toleratedLiars) return { verdict: 'pass', text: 'No rule broken', violation };
-  return { verdict: 'unknown', text: `No promise: ${liars} lied, ${toleratedLiars} may`, violation };
+  if (liars > toleratedLiars) return { verdict: 'unknown', text: `No promise: ${liars} lied, ${toleratedLiars} may`, violation };
+  if (!recording.operations.some(({ outcome }) => outcome === 'ok')) return { verdict: 'unknown', text: 'Nothing was tested', violation };
+  return isUndecided ? { verdict: 'unknown', text: 'Not decided', violation } : { verdict: 'pass', text: 'No rule broken', violation };
 }
 
 /** The message of a violation as a sentence, without the name of its invariant. */

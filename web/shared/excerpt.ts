@@ -11,6 +11,22 @@ export function offenderOf(recording: Recording): NodeId {
   return last?.node ?? electionsOf(recording).find(({ atUs }) => atUs === violation.atUs)?.node ?? 0;
 }
 
+/**
+ * The moment at which the offender acted: when it sent the last offending answer. What reached it while that answer was under way
+ * cannot have affected it. Without such a message it is the moment of the violation.
+ */
+export function offenceUs(recording: Recording): number {
+  const { violations, operations, messages, servers, endUs } = recording;
+  const [violation] = violations;
+  if (violation === undefined) return endUs;
+  const last = violation.operations.map((index) => operations[index]).find((each) => each?.endUs === violation.atUs);
+  if (last === undefined) return violation.atUs;
+  const answer = messages.findLast(
+    ({ from, to, sentUs, deliveredUs }) => from === last.node && to > servers && deliveredUs === last.endUs && sentUs >= last.startUs,
+  );
+  return answer?.sentUs ?? violation.atUs;
+}
+
 /** One sentence for each thing that a picture of `range` does not show. */
 export function excerptNotes(excerpt: Excerpt, [fromUs, toUs]: Excerpt['range']): string[] {
   const { recording, complete, runUs, operationsLeftOut, lanesAreProcesses, timed } = excerpt;

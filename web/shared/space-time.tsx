@@ -20,6 +20,8 @@ export interface SpaceTimeProps {
   readonly atUs?: number;
   /** The node whose light cone at the playhead is shown. */
   readonly selected?: NodeId;
+  /** The tip of the cone, if it lies before the playhead. */
+  readonly coneUs?: number;
   /** The operations that are marked as offending, by their index. */
   readonly marked?: readonly number[];
   /** The times at the two edges. Absent: the view follows the playhead, or shows everything if there is none. */
@@ -68,7 +70,8 @@ function Diagram(props: SpaceTimeProps & { readonly size: Size; readonly lanes: 
     [recording, layout, faultsUntilUs],
   );
   const axes = useMemo(() => <Axes layout={layout} selected={selected} />, [layout, selected]);
-  const cone = selected === undefined ? null : { recording, layout, selected, atUs, edges: lightCone(recording, selected, atUs) };
+  const { coneUs = atUs } = props;
+  const cone = selected === undefined ? null : { recording, layout, selected, atUs: coneUs, edges: lightCone(recording, selected, coneUs) };
   const pick = ({ clientX, clientY, currentTarget }: TargetedMouseEvent<SVGSVGElement>): void => {
     const box = currentTarget.getBoundingClientRect();
     const distance = (node: NodeId): number => Math.abs(y(node) - (clientY - box.top));

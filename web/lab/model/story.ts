@@ -128,3 +128,7 @@ export function runStory(protocol: LabProtocol, story: Story): StoryRun {
 export function exportOf(scene: Scene, { plan, result }: StoryRun): ReplayFile & { readonly lab: Scene } {
   return { ...replayOf(scene.story.protocol, plan, result, scene.story.mutant), lab: scene };
 }
+
+/** When the newest operation that begins at `fromUs` has its outcome. `fromUs` if it never has one. */
+export const outcomeUs = ({ recording }: StoryRun, fromUs: number): number =>
+  recording.operations.findLast(({ startUs }) => startUs === fromUs)?.endUs ?? fromUs;

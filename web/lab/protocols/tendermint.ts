@@ -16,7 +16,7 @@ export default labProtocol(tendermint, {
       { atMs: 300, node: 'n1', f: 'write', value: 1 },
       { atMs: 2200, node: 'n1', f: 'write', value: 2 },
     ],
-    atMs: 2440,
+    atMs: 2750,
     selected: 4,
   },
 });

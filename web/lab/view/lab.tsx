@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { LightconeError } from '../../../src/core/index.ts';
+import { Boundary } from '../../shared/boundary.tsx';
 import { classes, shortened } from '../../shared/drawing.ts';
 import { type OpenScene, openFile, openFragment, type Shelf } from '../model/sharing.ts';
 import { Playground } from './playground.tsx';
@@ -72,13 +73,9 @@ export function Lab({ shelf }: { readonly shelf: Shelf }): JSX.Element {
   return (
     <>
       {shown !== null && (
-        <Playground
-          key={shown.number}
-          opened={shown.opened}
-          navigation={navigation}
-          notify={notify}
-          onFile={(file) => void open(openFile(shelf, file))}
-        />
+        <Boundary key={shown.number}>
+          <Playground opened={shown.opened} navigation={navigation} notify={notify} onFile={(file) => void open(openFile(shelf, file))} />
+        </Boundary>
       )}
       <div aria-live="polite">{notice !== null && <NoticeBar notice={notice} close={() => notify(null)} />}</div>
     </>

@@ -39,7 +39,7 @@ export function Playground({ opened, navigation, notify, onFile }: PlaygroundPro
   const { recording } = run;
   const { atUs } = playhead;
   const viewpoint = { recording, atUs, selected, cone: lightCone(recording, selected, atUs) };
-  const verdict = verdictAt(recording, atUs);
+  const verdict = verdictAt(recording, atUs, run.result.verdict === 'unknown' && atUs >= run.endUs);
   const header = useMemo(() => {
     const whole = { protocol, story, run, canUndo, commands };
     return (

@@ -7,7 +7,7 @@ import { isInFlight } from '../../shared/stage.tsx';
 import { applyGesture, effectMs, type Gesture, toggleLink } from '../model/gestures.ts';
 import type { LabProtocol } from '../model/lab-protocol.ts';
 import { fragmentOf, type OpenScene } from '../model/sharing.ts';
-import { runStory, type Scene, type Story, type StoryRun } from '../model/story.ts';
+import { outcomeUs, runStory, type Scene, type Story, type StoryRun } from '../model/story.ts';
 
 /** These functions never change, and act on the newest state. Views that hold them need not be drawn again for each frame. */
 export interface Commands {
@@ -51,17 +51,21 @@ export function useSession({ protocol, scene: first, run: firstRun }: OpenScene,
   now.current = { story, earlier, selected, playhead };
   const commands = useMemo((): Commands => {
     const scene = (): Scene => ({ story: now.current.story, atUs: now.current.playhead.atUs, selected: now.current.selected });
-    const show = (next: Story, before: readonly Scene[]): void =>
-      setVersion({ story: next, run: runStory(protocol, next), earlier: before });
-    const retell = (next: Story): void => show(next, [...now.current.earlier, scene()]);
+    const show = (next: Story, before: readonly Scene[]): StoryRun => {
+      const nextRun = runStory(protocol, next);
+      setVersion({ story: next, run: nextRun, earlier: before });
+      return nextRun;
+    };
+    const retell = (next: Story): StoryRun => show(next, [...now.current.earlier, scene()]);
     const act = (gesture: Gesture): void => {
       const { atUs: us, seek, play } = now.current.playhead;
-      retell(applyGesture(now.current.story, us, gesture));
+      const changed = retell(applyGesture(now.current.story, us, gesture));
       // The user reads a lie before it arrives.
       if (gesture.kind === 'tamper' && gesture.action === 'rewrite') return;
       setName(null);
       if (gesture.kind !== 'tamper') seek(effectMs(us) * 1000);
       if (wantsMotion()) play(true);
+      else if (gesture.kind === 'ask') seek(outcomeUs(changed, effectMs(us) * 1000));
     };
     return {
       scene,

@@ -3,7 +3,7 @@ import type { Verdict } from '../../../src/checkers/index.ts';
 import { type Excerpt, electionsOf, type PageMeta } from '../../../src/report/index.ts';
 import { contradictionOf } from '../../shared/caption.ts';
 import { classes, shortened } from '../../shared/drawing.ts';
-import { excerptNotes, offenderOf } from '../../shared/excerpt.ts';
+import { excerptNotes, offenceUs, offenderOf } from '../../shared/excerpt.ts';
 import { MessageTable } from '../../shared/message-table.tsx';
 import { SpaceTime } from '../../shared/space-time.tsx';
 import { VerdictBadge } from './checks.tsx';
@@ -47,7 +47,7 @@ function Diagram({ meta }: { readonly meta: PageMeta }) {
   const [violation] = recording.violations;
   // A light cone is right only if no message in the picture is missing.
   const selected = recording.servers > 1 && listed.length > 0 && complete[0] <= range[0] ? offenderOf(recording) : 0;
-  const cone = violation === undefined || selected === 0 ? {} : { selected, atUs: violation.atUs };
+  const cone = violation === undefined || selected === 0 ? {} : { selected, atUs: violation.atUs, coneUs: offenceUs(recording) };
   return (
     <>
       <div class={classes(!timed && 'untimed')}>
