@@ -44,7 +44,10 @@ export function planDifference(now: Answer, then: Answer, what: string): Differe
         title: 'What else changes',
         lines: [
           `${except === '' || stops ? 'Writes' : 'The writes of all clients together'} succeed ${arrow(upText(now.outages.writes.unavailable), upText(then.outages.writes.unavailable))} of the time.`,
-          `A write takes ${arrow(String(now.cost.messages), String(then.cost.messages))} messages between nodes.`,
+          // The count is that of a cluster with all its nodes.
+          ...(then.plan.lost.size > 0
+            ? []
+            : [`A write takes ${arrow(String(now.cost.messages), String(then.cost.messages))} messages between nodes.`]),
           ...quorumChange(now, then),
           ...writeLoss(now, then),
           ...lost.map(({ wanted }) => `Then not met: ${wanted}.`),

@@ -42,3 +42,13 @@ it('the legend explains the leader only where there is one, and names regions wi
   expect(mapOf({ nodes, roundTrips, leader: 'paris' }).html).toMatch(/<figcaption>.*the leader’s region.*Not on the map: basement\./);
   expect(mapOf({ nodes, roundTrips, protocol: 'eventual' }).html).not.toContain('leader');
 });
+
+it('a lost region has no nodes and no line from the leader, and says so', () => {
+  const regions = { a: { latitude: 50, longitude: 8 }, b: { latitude: 39, longitude: -77 }, c: { latitude: 35, longitude: 139 } };
+  const plan = parsePlan({ plan: 1, name: 'test', regions, nodes: { a: 1, b: 1, c: 1 } }, 'test', () => '');
+  const lost = plan.nodes.filter(({ region }) => region === 'c').map(({ name }) => name);
+  const lines = (html: string) => html.match(/class="way" d="M[\d.]+ [\d.]+L/g)?.length;
+  const html = planMap({ ...plan, lost: new Set(lost) });
+  expect([lines(planMap(plan)), lines(html)]).toEqual([2, 1]);
+  expect(html).toContain('c (lost)');
+});

@@ -70,7 +70,7 @@ export function planMap(plan: Plan): string {
   if (places.length === 0) return '';
   const view = viewOf(places);
   const spots = places.map(({ region, x, y }): Spot => {
-    const nodes = plan.nodes.filter((node) => node.region === region).length;
+    const nodes = plan.nodes.filter((node) => node.region === region && !plan.lost.has(node.name)).length;
     const writeMs = clients.find((client) => client.region === region)?.median.write;
     const time = writeMs === undefined ? '' : `: ${Number.isFinite(writeMs) ? `${msText(writeMs)} ms` : 'no writes'}`;
     return {
@@ -79,7 +79,7 @@ export function planMap(plan: Plan): string {
       y: rounded(view.y + view.zoom * y),
       disc: nodes === 0 ? 0 : rounded(Math.min(12, 2 + 2 * Math.sqrt(nodes))),
       ring: writeMs === undefined ? 0 : rounded(6 + 12 * Math.sqrt(plan.clients.get(region) ?? 0)),
-      label: shortened(region) + time,
+      label: shortened(region) + (nodes === 0 && plan.nodes.some((node) => node.region === region) ? ' (lost)' : '') + time,
     };
   });
   const boxes = placeLabels(
@@ -102,6 +102,10 @@ export function planMap(plan: Plan): string {
   const used = new Set([...plan.nodes.map(({ region }) => region), ...plan.clients.keys()]);
   const unlabelled = spots.filter((_, i) => boxes[i] === null).map(({ label }) => label);
   const unplaced = [...used].filter((region) => !plan.regions.has(region));
-  const caption = legend(home !== undefined, [...note('No room for a label', unlabelled), ...note('Not on the map', unplaced)]);
+  const caption = legend(home !== undefined, [
+    ...note('Lost, and not drawn', [...plan.lost]),
+    ...note('No room for a label', unlabelled),
+    ...note('Not on the map', unplaced),
+  ]);
   return `<figure><svg class="map" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Map of nodes and clients">${parts.join('')}</svg>${caption}</figure>`;
 }

@@ -98,6 +98,7 @@ describe('lightcone plan FILE', () => {
 
   it('--lose, --add-region and --move-leader print what changes', async () => {
     const lost = await plan(example, '--lose', 'frankfurt');
+    expect(lost.out).not.toContain('messages between nodes');
     expect(lost.out).toMatch(/^shop without frankfurt: writes go on\. virginia-1 leads instead of frankfurt-1\.$/m);
     expect(lost.out).toMatch(/^ {2}frankfurt +116 → 389/m);
     expect((await plan(example, '--lose', 'frankfurt', '--lose', 'virginia/a')).out).toMatch(/nothing can be written/);

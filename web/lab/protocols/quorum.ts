@@ -15,7 +15,7 @@ export default labProtocol(quorum, {
   ],
   operations: readAndWrite,
   legend: { settled: 'stored', unsettled: 'kept for a replica', hues: 'a colour for each value' },
-  hint: 'Only R + W > N promises fresh reads: set R to 3. A write first reads, to learn what it replaces.',
+  hint: 'Only R + W > N promises fresh reads: try other values of R and W. A write first reads, to learn what it replaces.',
   opening: {
     faults: during(1400, 2800, split([2, 3], 5)),
     operations: [

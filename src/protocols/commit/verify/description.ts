@@ -33,7 +33,8 @@ export const commitDescription: Pick<Subject, 'describe' | 'describeMessage' | '
       role: 'in doubt',
       epoch: coordinator,
       timer: 'inquire',
-      belief: `voted yes, and must wait for n${coordinator}’s decision`,
+      belief:
+        coordinator === id ? 'voted yes, and has not decided since its restart' : `voted yes, and must wait for n${coordinator}’s decision`,
     };
   },
   describeMessage(message) {

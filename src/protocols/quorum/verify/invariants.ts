@@ -26,11 +26,13 @@ export class QuorumInvariants extends Invariants {
   }
 
   override answered(_id: NodeId, _to: NodeId, reply: Reply): void {
-    refuse(answered(this.#judged, reply));
+    if (this.honest) refuse(answered(this.#judged, reply));
   }
 
   /** Whatever was acknowledged is on some server, or something that replaced it. */
   override finished(): void {
+    // A liar's requests and state are not reported, so the writes that went through it are unknown.
+    if (!this.honest) return;
     for (const [key, writes] of Object.entries(this.#judged.writes)) {
       const owed = Object.keys(writes.by).filter((value) => writes.by[value]?.acknowledged);
       const values = [...this.#nodes.values()].flatMap((node) => node.values(key) as readonly number[]);
