@@ -21,7 +21,7 @@ import { NONE, OK } from '../trace/index.ts';
 import { takeComplaint } from './complaints.ts';
 import { disturbed } from './disturbance.ts';
 import { takeRefusal } from './life.ts';
-import { inTurn, type SearchedProgram } from './simulation.ts';
+import { inTurn, type SearchedProgram, type SimulatedProgram } from './simulation.ts';
 import { drawProgramPlan } from './subject.ts';
 
 /** The default number of seeds. One seed takes some hundred milliseconds. */
@@ -70,7 +70,7 @@ const planner =
   (seed: number): Plan =>
     plan?.(seed, nodes, faults) ?? drawProgramPlan(subject, seed, nodes, faults);
 
-export function seedsInThisThread(simulated: SearchedProgram, options: RunOptions): RunSeeds {
+export function seedsInThisThread(simulated: SimulatedProgram | SearchedProgram, options: RunOptions): RunSeeds {
   const { subject } = simulated;
   const plan = planner(simulated, options);
   return async ({ firstSeed, seeds, onSeed }) => {
@@ -145,7 +145,7 @@ function verdictOf(results: CampaignResult, seed: number, gaps: readonly string[
 }
 
 /** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */
-export async function searchProgram(simulated: SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
+export async function searchProgram(simulated: SimulatedProgram | SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
   const { subject } = simulated;
   const { runSeeds = seedsInThisThread(simulated, asked), ...range } = asked;
   const plan = planner(simulated, asked);
@@ -178,7 +178,7 @@ const notRepeated = (seed: number, where = ''): string =>
   `seed ${seed} does not repeat${where}: something in the program leaves the simulation`;
 
 /** Shrinks a failing run. A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
-export const smallFailure = ({ subject }: SearchedProgram, failure: Failure): Promise<SmallFailure> => {
+export const smallFailure = ({ subject }: SimulatedProgram | SearchedProgram, failure: Failure): Promise<SmallFailure> => {
   const { violation, acknowledged } = failure.result;
   const alike = failsAlike(violation?.invariant ?? '');
   // Another assertion of `check` is another failure, and with no operation left many a check fails.
