@@ -51,6 +51,15 @@ const LEASE_BYTES = 350;
 
 const unknownCommand = new ErrorStatus(GrpcCode.UNIMPLEMENTED, 'the log holds a command that this version does not know');
 
+function firstRefusal({ operations, nested }: Branch, check: (operation: RequestOp) => ErrorStatus | null | undefined): ErrorStatus | null {
+  for (const [at, operation] of operations.entries()) {
+    const inner = nested[at];
+    const refusal = inner ? firstRefusal(inner, check) : check(operation);
+    if (refusal) return refusal;
+  }
+  return null;
+}
+
 export class StoreState {
   readonly keys = new Keyspace();
   readonly leases = new Map<bigint, Lease>();
@@ -156,7 +165,10 @@ export class StoreState {
   /** All comparisons see the state before the transaction, and all refusals come before its first change. */
   #txn(request: TxnRequest): TxnResponse | ErrorStatus {
     const branch = this.#chooseBranch(request);
-    const refusal = this.#checkBranch(branch);
+    // As etcd 3.4 does, all puts are checked before the first range.
+    const refusal =
+      firstRefusal(branch, ({ request_put: put }) => put && this.#checkPut(put)) ??
+      firstRefusal(branch, ({ request_range: range }) => range && this.#checkRange(range));
     if (refusal) return refusal;
     const response = this.#runBranch(branch);
     response.header = { revision: this.keys.revision };
@@ -169,16 +181,9 @@ export class StoreState {
     return { succeeded, operations, nested: operations.map(({ request_txn: txn }) => txn && this.#chooseBranch(txn)) };
   }
 
-  #checkBranch({ operations, nested }: Branch): ErrorStatus | null {
-    for (const [at, { request_put: put, request_range: range }] of operations.entries()) {
-      const inner = nested[at];
-      const revision = range?.revision ?? 0;
-      // Within a transaction, etcd does not take a negative revision for the current one.
-      if (revision < 0 && revision < this.keys.compacted) return etcdErrors.compacted;
-      const refusal = inner ? this.#checkBranch(inner) : put ? this.#checkPut(put) : this.keys.checkReadable(revision);
-      if (refusal) return refusal;
-    }
-    return null;
+  #checkRange({ revision = 0 }: RangeRequest): ErrorStatus | null {
+    // Within a transaction, etcd does not take a negative revision for the current one.
+    return revision < 0 && revision < this.keys.compacted ? etcdErrors.compacted : this.keys.checkReadable(revision);
   }
 
   #runBranch({ succeeded, operations, nested }: Branch): TxnResponse {
