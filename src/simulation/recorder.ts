@@ -4,7 +4,7 @@
  */
 import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from '../core/index.ts';
 import type { MessageChange, NodeState, StateEntry, TraceDetails } from '../report/index.ts';
-import { TRACE_VERSION, type TraceRecord } from '../trace/index.ts';
+import { type Header, TRACE_VERSION, type TraceRecord } from '../trace/index.ts';
 import { asText, describedMessage, describedState } from './descriptions.ts';
 import { faultUs } from './link-faults.ts';
 import { namesOf } from './names.ts';
@@ -39,6 +39,11 @@ export interface RecorderOptions {
   readonly detailed?: boolean;
   /** Adds the lines that nodes print, as notes whose `x-printedBy` names the node. */
   readonly logs?: boolean;
+  /**
+   * For a scenario's trace, which checkers read: its own header with its names for the servers, the beliefs of all servers as one
+   * group, and no messages or applied commands.
+   */
+  readonly scenario?: Header;
 }
 
 /** The indication with which a node reports a line of its log. */
@@ -56,6 +61,7 @@ export class Recorder implements Observer {
   readonly #write: (record: TraceRecord & TraceDetails) => void;
   readonly #detailed: boolean;
   readonly #logs: boolean;
+  readonly #isScenario: boolean;
   readonly #lives = new Map<NodeId, Life>();
   /** By server: what it has indicated in the current step. */
   readonly #indicatedNow = new Map<NodeId, unknown[]>();
@@ -71,23 +77,26 @@ export class Recorder implements Observer {
     subject: Subject,
     plan: Plan,
     write: (record: TraceRecord) => void,
-    { detailed = false, logs = false }: RecorderOptions = {},
+    { detailed = false, logs = false, scenario }: RecorderOptions = {},
   ) {
     this.#subject = subject;
-    this.#names = namesOf(plan);
+    this.#names = scenario?.nodes ?? namesOf(plan);
+    this.#isScenario = scenario !== undefined;
     this.#write = write;
     this.#detailed = detailed;
     this.#logs = logs;
-    this.#write({
-      type: 'header',
-      trace: TRACE_VERSION,
-      seed: plan.seed,
-      source: `lightcone simulator, ${subject.name}`,
-      ...(subject.model === null ? {} : { model: subject.model }),
-      ...(subject.epochs === undefined ? {} : { epochs: subject.epochs }),
-      nodes: this.#names.slice(0, plan.nodes),
-      ...(detailed ? this.#headerDetails(plan) : {}),
-    });
+    this.#write(
+      scenario ?? {
+        type: 'header',
+        trace: TRACE_VERSION,
+        seed: plan.seed,
+        source: `lightcone simulator, ${subject.name}`,
+        ...(subject.model === null ? {} : { model: subject.model }),
+        ...(subject.epochs === undefined ? {} : { epochs: subject.epochs }),
+        nodes: this.#names.slice(0, plan.nodes),
+        ...(detailed ? this.#headerDetails(plan) : {}),
+      },
+    );
   }
 
   #headerDetails(plan: Plan): TraceDetails {
@@ -110,6 +119,7 @@ export class Recorder implements Observer {
   }
 
   #message(phase: Phase, from: NodeId, to: NodeId, kind: Payload, payload: unknown, id: number, details?: TraceDetails): void {
+    if (this.#isScenario) return;
     const [seq, timeNs] = [this.#seq++, this.#world.now * 1000];
     const record = {
       type: 'msg',
@@ -211,20 +221,22 @@ export class Recorder implements Observer {
   }
 
   believed(node: NodeId, kind: string, value: Value, epoch: number): void {
-    const name = this.#name(node);
+    const name = this.#names[node - 1];
+    if (name === undefined) return;
     this.#write({
       type: 'belief',
       ...this.#at(),
       node: name,
-      subject: kind === 'role' || kind === 'epoch' ? name : 'group',
+      subject: !this.#isScenario && (kind === 'role' || kind === 'epoch') ? name : 'group',
       kind: kind as BeliefKind,
-      value: kind === 'leader' && typeof value === 'number' ? this.#name(value) : value,
-      ...(epoch === 0 ? {} : { epoch }),
-      localNs: this.#world.localNow(node) * 1000,
+      value: kind === 'leader' && typeof value === 'number' ? (this.#names[value - 1] ?? null) : value,
+      ...(epoch === 0 && !this.#isScenario ? {} : { epoch }),
+      ...(this.#isScenario ? {} : { localNs: this.#world.localNow(node) * 1000 }),
     });
   }
 
   indicated(node: NodeId, indication: unknown): void {
+    if (this.#isScenario) return;
     if (this.#detailed) this.#indicatedNow.set(node, [...(this.#indicatedNow.get(node) ?? []), indication]);
     const { kind } = indication as { kind?: string };
     if (kind === 'x-printed' && this.#logs) {
@@ -249,7 +261,7 @@ export class Recorder implements Observer {
       f,
       ...(key === undefined ? {} : { key }),
       ...(value === undefined ? {} : { value }),
-      ...(server === 0 ? {} : { node: this.#name(server) }),
+      ...(this.#names[server - 1] === undefined ? {} : { node: this.#name(server) }),
       ...(revision === undefined ? {} : { revision }),
       ...(code === undefined ? {} : { code }),
       ...(this.#detailed ? this.#operationDetails(half, via) : {}),

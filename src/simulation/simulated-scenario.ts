@@ -6,20 +6,12 @@
 import type { AddedField, NodeId, Reply, Request, Value } from '../core/index.ts';
 import { type FaultBite, NO_TARGET, RUN_OVER } from '../report/index.ts';
 import { cutLinks, type Fault, type Scenario } from '../scenario/index.ts';
-import type { Happening } from '../trace/index.ts';
-import {
-  type BeliefRecord,
-  FINAL_QUESTIONS,
-  type Header,
-  TRACE_VERSION,
-  type TraceRecord,
-  type TraceView,
-  ViewBuilder,
-} from '../trace/index.ts';
+import { FINAL_QUESTIONS, type Header, TRACE_VERSION, type TraceView, ViewBuilder } from '../trace/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { renamedReceivers } from './adversaries/behaviour.ts';
-import type { Observer, OperationHalf } from './observer.ts';
+import type { Observer, OperationHalf, WatchedWorld } from './observer.ts';
 import type { Distances, Plan } from './plan.ts';
+import { Recorder } from './recorder.ts';
 import { withScript } from './script.ts';
 import type { JudgedRun, RunResult } from './simulate.ts';
 import { simulate } from './simulate.ts';
@@ -133,53 +125,33 @@ interface CarriedOut {
   met: number | null;
 }
 
-/** The subject of all beliefs of a run: its servers form one group. */
-const SUBJECT = 'group';
-
-/**
- * Records operations, beliefs and faults with the simulated time, and which faults took effect. Replays have a `Recorder`
- * of their own, because they show every message too.
- */
-class ScenarioObserver implements Observer {
-  readonly #view = new ViewBuilder({ source: 'simulation', checked: true });
-  readonly #nodeNames: readonly string[];
+/** Finds out which faults took effect, and passes on to the recorder what a scenario's trace holds. */
+class FaultEffects implements Observer {
+  readonly #recorder: Recorder;
+  /** The scenario's name of each server, by the simulator's. */
   readonly #back: ReadonlyMap<string, string>;
   #world: { readonly now: number } = { now: 0 };
-  #seq = 0;
   readonly #carriedOut: CarriedOut[] = [];
   /** The last time at which a client sent a request or got an answer. The final questions come after the test. */
   #lastAskedMs = Number.NEGATIVE_INFINITY;
   #final = false;
 
-  constructor(header: Header, back: ReadonlyMap<string, string>) {
-    this.#nodeNames = header.nodes ?? [];
+  constructor(recorder: Recorder, back: ReadonlyMap<string, string>) {
+    this.#recorder = recorder;
     this.#back = back;
-    this.#view.add(header);
   }
 
-  /** Beliefs and faults are recorded even if there were none. */
-  trace(): TraceView {
-    const view = this.#view.build();
-    return { ...view, present: new Set([...view.present, 'op', 'belief', 'fault']) };
-  }
-
-  #add(record: Happening): void {
-    this.#view.add({ ...record, seq: this.#seq++, timeNs: this.#world.now * 1000 } as TraceRecord);
-  }
-
-  begin(world: { readonly now: number }): void {
+  begin(world: WatchedWorld): void {
     this.#world = world;
+    this.#recorder.begin(world);
   }
 
   believed(node: NodeId, kind: string, value: Value, epoch: number): void {
-    const name = this.#nodeNames[node - 1];
-    if (name === undefined) return;
-    const claimed = kind === 'leader' && typeof value === 'number' ? (this.#nodeNames[value - 1] ?? null) : value;
-    this.#add({ type: 'belief', node: name, subject: SUBJECT, kind: kind as BeliefRecord['kind'], value: claimed, epoch });
+    this.#recorder.believed(node, kind, value, epoch);
   }
 
   fault(phase: 'start' | 'end', fault: string, detail: Value): void {
-    this.#add({ type: 'fault', phase, fault, detail: renamed(detail, this.#back) });
+    this.#recorder.fault(phase, fault, renamed(detail, this.#back));
     const resolved = detail as unknown as Fault;
     if (phase === 'start') this.#carriedOut.push(this.#begun(resolved));
     else {
@@ -189,7 +161,7 @@ class ScenarioObserver implements Observer {
   }
 
   #begun(fault: Fault): CarriedOut {
-    const servers = this.#nodeNames.map((_, i) => `n${i + 1}`);
+    const servers = [...this.#back.keys()];
     const cut = fault.fault === 'partition' ? cutLinks(fault, servers).map(([from, to]) => `${from}->${to}`) : null;
     const links = cut ?? ('links' in fault ? (fault.links ?? null) : null);
     const ofLinks = losing.includes(fault.fault) || changing.includes(fault.fault);
@@ -239,9 +211,8 @@ class ScenarioObserver implements Observer {
     }
   }
 
-  operation({ server, ...half }: OperationHalf): void {
-    const node = this.#nodeNames[server - 1];
-    this.#add({ type: 'op', ...half, ...(node === undefined ? {} : { node }) });
+  operation(half: OperationHalf): void {
+    this.#recorder.operation(half);
     if (!this.#final) this.#lastAskedMs = this.#world.now / 1000;
   }
 
@@ -259,7 +230,7 @@ class ScenarioObserver implements Observer {
   completed(_client: NodeId, _request: Request, _reply: Reply, _server: NodeId): void {}
   note(text: string): void {
     this.#final ||= text === FINAL_QUESTIONS;
-    this.#add({ type: 'note', text });
+    this.#recorder.note(text);
   }
 }
 
@@ -302,7 +273,11 @@ export function runScenario(
     initial,
     ...(subject.epochs === undefined ? {} : { epochs: subject.epochs }),
   };
-  const observer = new ScenarioObserver(header, back);
+  const builder = new ViewBuilder({ source: 'simulation', checked: true });
+  const observer = new FaultEffects(new Recorder(subject, plan, (record) => builder.add(record), { scenario: header }), back);
   const result = simulate(subject, plan, { observer, skipHistory: true });
-  return { trace: observer.trace(), result, plan, bites: observer.bites(plan) };
+  const view = builder.build();
+  // Beliefs and faults count as recorded even if there were none.
+  const trace: TraceView = { ...view, present: new Set([...view.present, 'op', 'belief', 'fault']) };
+  return { trace, result, plan, bites: observer.bites(plan) };
 }
