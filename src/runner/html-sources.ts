@@ -6,7 +6,16 @@ import { linearizability, parseBudget, startBudget } from '../checkers/index.ts'
 import { LightconeError } from '../core/index.ts';
 import type { CheckOutcome, HistoryReport, LogLine, NodeLog, ReportDocument } from '../report/index.ts';
 import type { Scenario } from '../scenario/index.ts';
-import { failureStory, type JudgedScenario, printedBy, Recorder, type Subject, simulate, traceRun } from '../simulation/index.ts';
+import {
+  descriptions,
+  failureStory,
+  type JudgedScenario,
+  printedBy,
+  Recorder,
+  type Subject,
+  simulate,
+  traceRun,
+} from '../simulation/index.ts';
 import type { TraceRecord, TraceView } from '../trace/index.ts';
 import type { SmallFailure } from './search.ts';
 
@@ -53,7 +62,7 @@ export function scenarioDocument(scenario: Scenario, judged: JudgedScenario, rer
     view: trace,
     ...(subject && {
       detailedTrace: (write) =>
-        void simulate(subject, plan, { observer: new Recorder(subject, plan, write, { detailed: true }), skipHistory: true }),
+        void simulate(subject, plan, { observer: new Recorder(subject, plan, write, { descriptions }), skipHistory: true }),
     }),
     scenario,
     seed: scenario.seed,

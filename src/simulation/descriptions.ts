@@ -84,3 +84,17 @@ export function describedMessage(subject: Pick<Subject, 'describeMessage'>, mess
     return { text: `cannot be shown, because \`describeMessage\` threw ${asText(error)}` };
   }
 }
+
+const isSameEntry = (a: StateEntry, b: StateEntry | undefined): boolean =>
+  a.id === b?.id && a.settled === b.settled && a.text === b.text && a.epoch === b.epoch && a.routine === b.routine && a.title === b.title;
+
+/** Compares field by field, because it runs after every step. */
+function isSameState(a: NodeState, b: NodeState): boolean {
+  if (a.role !== b.role || a.leads !== b.leads || a.leader !== b.leader || a.epoch !== b.epoch || a.epochText !== b.epochText) return false;
+  if (a.value !== b.value || a.belief !== b.belief || a.timer !== b.timer || a.entries?.length !== b.entries?.length) return false;
+  return a.entries?.every((entry, i) => isSameEntry(entry, b.entries?.[i])) ?? true;
+}
+
+/** Passed to a recorder, so that a bundle without pictures does not contain this file. */
+export const descriptions = { asText, describedMessage, describedState, isSameState };
+export type Descriptions = typeof descriptions;

@@ -24,6 +24,7 @@ export { concludeCampaign, evidenceIn, namesFaults } from './campaign-evidence.t
 export { validateSpec } from './check-spec.ts';
 export { generalGoals, leaderGoals } from './coverage.ts';
 export { defineProtocol, type ExploredWorld, type Making, type ProtocolSpec } from './define-protocol.ts';
+export { descriptions } from './descriptions.ts';
 export type { Director } from './director.ts';
 export type { Exploration, Finding, Truncation } from './explorer/exploration.ts';
 export { explore } from './explorer/explore.ts';

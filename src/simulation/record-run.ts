@@ -1,5 +1,6 @@
 /** Runs a plan and keeps it as a recording, for the lab and for reports. */
 import { type Recording, RecordingBuilder } from '../report/index.ts';
+import { descriptions } from './descriptions.ts';
 import type { Plan } from './plan.ts';
 import { Recorder } from './recorder.ts';
 import { type JudgedRun, type RunOptions, simulate } from './simulate.ts';
@@ -13,7 +14,7 @@ export interface RecordedRun {
 
 export function recordRun(subject: Subject, plan: Plan, options: Omit<RunOptions, 'observer'> = {}): RecordedRun {
   const builder = new RecordingBuilder();
-  const observer = new Recorder(subject, plan, (record) => builder.add(record), { detailed: true });
+  const observer = new Recorder(subject, plan, (record) => builder.add(record), { descriptions });
   const result = simulate(subject, plan, { ...options, observer });
   return { recording: builder.build(result.timeUs), result };
 }

@@ -3,9 +3,9 @@
  * pictures need, in fields and beliefs that begin with `x-`: the state of each server, arrival times and violations.
  */
 import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from '../core/index.ts';
-import type { MessageChange, NodeState, StateEntry, TraceDetails } from '../report/index.ts';
+import type { MessageChange, NodeState, TraceDetails } from '../report/index.ts';
 import { type Header, TRACE_VERSION, type TraceRecord } from '../trace/index.ts';
-import { asText, describedMessage, describedState } from './descriptions.ts';
+import type { Descriptions } from './descriptions.ts';
 import { faultUs } from './link-faults.ts';
 import { namesOf } from './names.ts';
 import type { Observer, OperationHalf, Payload, Route, WatchedWorld } from './observer.ts';
@@ -24,19 +24,9 @@ interface Life {
   state?: NodeState;
 }
 
-const isSameEntry = (a: StateEntry, b: StateEntry | undefined): boolean =>
-  a.id === b?.id && a.settled === b.settled && a.text === b.text && a.epoch === b.epoch && a.routine === b.routine && a.title === b.title;
-
-/** Compares field by field, because it runs after every step. */
-function isSameState(a: NodeState, b: NodeState): boolean {
-  if (a.role !== b.role || a.leads !== b.leads || a.leader !== b.leader || a.epoch !== b.epoch || a.epochText !== b.epochText) return false;
-  if (a.value !== b.value || a.belief !== b.belief || a.timer !== b.timer || a.entries?.length !== b.entries?.length) return false;
-  return a.entries?.every((entry, i) => isSameEntry(entry, b.entries?.[i])) ?? true;
-}
-
 export interface RecorderOptions {
   /** Adds what pictures need. */
-  readonly detailed?: boolean;
+  readonly descriptions?: Descriptions;
   /** Adds the lines that nodes print, as notes whose `x-printedBy` names the node. */
   readonly logs?: boolean;
   /**
@@ -60,6 +50,7 @@ export class Recorder implements Observer {
   readonly #names: readonly string[];
   readonly #write: (record: TraceRecord & TraceDetails) => void;
   readonly #detailed: boolean;
+  readonly #descriptions: Descriptions | undefined;
   readonly #logs: boolean;
   readonly #isScenario: boolean;
   readonly #lives = new Map<NodeId, Life>();
@@ -77,13 +68,14 @@ export class Recorder implements Observer {
     subject: Subject,
     plan: Plan,
     write: (record: TraceRecord) => void,
-    { detailed = false, logs = false, scenario }: RecorderOptions = {},
+    { descriptions, logs = false, scenario }: RecorderOptions = {},
   ) {
     this.#subject = subject;
     this.#names = scenario?.nodes ?? namesOf(plan);
     this.#isScenario = scenario !== undefined;
     this.#write = write;
-    this.#detailed = detailed;
+    this.#detailed = descriptions !== undefined;
+    this.#descriptions = descriptions;
     this.#logs = logs;
     this.#write(
       scenario ?? {
@@ -94,9 +86,14 @@ export class Recorder implements Observer {
         ...(subject.model === null ? {} : { model: subject.model }),
         ...(subject.epochs === undefined ? {} : { epochs: subject.epochs }),
         nodes: this.#names.slice(0, plan.nodes),
-        ...(detailed ? this.#headerDetails(plan) : {}),
+        ...(this.#detailed ? this.#headerDetails(plan) : {}),
       },
     );
+  }
+
+  /** Only for a detailed trace. */
+  get #describe(): Descriptions {
+    return this.#descriptions as Descriptions;
   }
 
   #headerDetails(plan: Plan): TraceDetails {
@@ -166,7 +163,9 @@ export class Recorder implements Observer {
   #details(kind: Payload, payload: unknown, route: Route): TraceDetails {
     const { messageTypes } = this.#subject;
     const look =
-      kind === 'message' ? { ...(messageTypes && { type: messageTypes.of(payload) }), ...describedMessage(this.#subject, payload) } : {};
+      kind === 'message'
+        ? { ...(messageTypes && { type: messageTypes.of(payload) }), ...this.#describe.describedMessage(this.#subject, payload) }
+        : {};
     const change = this.#change(route);
     return { 'x-look': look, ...(route.dueUs === null ? {} : { 'x-dueUs': route.dueUs }), ...(change && { 'x-change': change }) };
   }
@@ -177,7 +176,9 @@ export class Recorder implements Observer {
     return {
       action: fault.action,
       atUs,
-      ...(fault.action === 'rewrite' ? { text: describedMessage(this.#subject, payload).text ?? this.#body('message', payload) } : {}),
+      ...(fault.action === 'rewrite'
+        ? { text: this.#describe.describedMessage(this.#subject, payload).text ?? this.#body('message', payload) }
+        : {}),
     };
   }
 
@@ -198,8 +199,8 @@ export class Recorder implements Observer {
   }
 
   #writeState(id: NodeId, life: { readonly node: AnyNode; readonly indications: readonly unknown[]; state?: NodeState }): NodeState {
-    const state = describedState(this.#subject, life.node, life.indications);
-    if (life.state === undefined || !isSameState(state, life.state)) {
+    const state = this.#describe.describedState(this.#subject, life.node, life.indications);
+    if (life.state === undefined || !this.#describe.isSameState(state, life.state)) {
       life.state = state;
       this.believed(id, 'x-state', life.state as Value, 0);
     }
@@ -270,7 +271,7 @@ export class Recorder implements Observer {
 
   #operationDetails({ phase, f, value = null }: OperationHalf, via: NodeId | undefined): TraceDetails {
     const action = actionOf(this.#subject, f);
-    if (phase === 'ok') return action?.result === undefined ? {} : { 'x-result': asText(action.result(value)) };
+    if (phase === 'ok') return action?.result === undefined ? {} : { 'x-result': this.#describe.asText(action.result(value)) };
     return { ...(via === undefined ? {} : { 'x-via': this.#name(via) }), ...(action && { 'x-reads': action.reads === true }) };
   }
 

@@ -1,6 +1,7 @@
 /** Runs a plan and keeps its detailed trace and its violation, in the form that pages take. */
 import type { CheckedRun, CheckOutcome, TraceDetails } from '../report/index.ts';
 import { buildView, type TraceRecord } from '../trace/index.ts';
+import { descriptions } from './descriptions.ts';
 import type { Plan } from './plan.ts';
 import { Recorder } from './recorder.ts';
 import { type JudgedRun, type RunOptions, simulate } from './simulate.ts';
@@ -13,7 +14,7 @@ export interface TracedRun extends Required<CheckedRun> {
 /** `checks` has the violation of the run, or is empty. */
 export function traceRun(subject: Subject, plan: Plan, options: Omit<RunOptions, 'observer'> = {}): TracedRun {
   const records: (TraceRecord & TraceDetails)[] = [];
-  const observer = new Recorder(subject, plan, (record) => records.push(record), { detailed: true });
+  const observer = new Recorder(subject, plan, (record) => records.push(record), { descriptions });
   const result = simulate(subject, plan, { ...options, observer });
   const checks = (result.violation === null ? [] : [result.violation]).map(({ invariant, message }): CheckOutcome => {
     const { operations = [] } = records.find((record) => record['x-violation']?.invariant === invariant)?.['x-violation'] ?? {};
