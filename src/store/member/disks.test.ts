@@ -42,7 +42,8 @@ test(`${cuts} power cuts of one, two or all members under load lose no acknowled
     }
   };
   const writers = Promise.all([...ids, ...ids].map(writer));
-  for (let cut = 0; cut < cuts; cut++) {
+  // Whether a member needs a snapshot depends on timing, so the cuts go on until one has.
+  for (let cut = 0; cut < cuts || snapshots === 0; cut++) {
     const victims = random.shuffle([...ids]).slice(0, random.pick([1, 2, 3, 3]));
     let operations = random.below(60);
     const { promise: isCut, resolve } = deferred();
