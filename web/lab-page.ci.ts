@@ -6,7 +6,6 @@ import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { afterAll, describe, expect, it } from 'vitest';
-import { labSite } from '../src/report/node/index.ts';
 import { root } from '../tools/modules.ts';
 import { browserMissing } from './browser.ts';
 import { fragmentOf, openFragment } from './lab/model/sharing.ts';
@@ -44,16 +43,15 @@ describe.skipIf(browserMissing)('the lab (needs Chromium)', { timeout: 120_000 }
       await document.fonts.ready;
       return performance.getEntriesByType('resource').map(({ name }) => new URL(name).pathname.slice(1));
     });
-    const site = labSite();
     expect(
       paths
         .filter((path) => /raft|paxos|pbft|cart|\.woff2$/.test(path))
         .map((path) => /\/([a-z]+)/.exec(path)?.[1])
         .sort(),
     ).toEqual(['inter', 'newsreader', 'raft']);
-    expect(['index.html', ...paths].reduce((sum, path) => sum + gzipSync(site.get(path) as Uint8Array).length, 0)).toBeLessThanOrEqual(
-      300_000,
-    );
+    // From the server, because another test may have built the site anew since it started.
+    const bodies = await Promise.all(['index.html', ...paths].map(async (path) => (await fetch(new URL(path, page.url()))).arrayBuffer()));
+    expect(bodies.reduce((sum, body) => sum + gzipSync(body).length, 0)).toBeLessThanOrEqual(300_000);
     await page.close();
   });
 
