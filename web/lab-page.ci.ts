@@ -4,31 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import type { Page } from 'playwright-core';
 import { afterAll, describe, expect, it } from 'vitest';
 import { root } from '../tools/modules.ts';
 import { browserMissing } from './browser.ts';
 import { fragmentOf, openFragment } from './lab/model/sharing.ts';
 import { builtIn } from './lab/shelf.ts';
-import { chooseProtocol, complaintsOf, faultAndRecovery, labInBrowser, press, scrub, shows, textOf } from './testing-lab.ts';
+import { chooseProtocol, complaintsOf, enter, faultAndRecovery, labInBrowser, press, scrub, shows, textOf } from './testing-lab.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-lab-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-/** Presses Tab until the focused element has this name. */
-async function tabTo(page: Page, name: string): Promise<void> {
-  for (let i = 0; i < 60; i++) {
-    await page.keyboard.press('Tab');
-    const focused = await page.evaluate(() => document.activeElement?.getAttribute('aria-label') ?? document.activeElement?.textContent);
-    if (focused?.startsWith(name)) return;
-  }
-  throw new Error(`Tab does not reach ${name}`);
-}
-
-async function enter(page: Page, name: string, key = 'Enter'): Promise<void> {
-  await tabTo(page, name);
-  await page.keyboard.press(key);
-}
 
 describe.skipIf(browserMissing)('the lab (needs Chromium)', { timeout: 120_000 }, () => {
   const openLab = labInBrowser();

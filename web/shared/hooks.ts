@@ -58,3 +58,5 @@ export function usePlayhead(startUs: number, endUs: number, speed: number): Play
   }, [ended]);
   return { atUs, playing, play, seek: (toUs) => setUs(Math.max(0, Math.round(toUs))) };
 }
+
+export const wantsMotion = (): boolean => !matchMedia('(prefers-reduced-motion: reduce)').matches;

@@ -32,6 +32,8 @@ export interface ScrubberProps {
   readonly playhead: Playhead;
   /** The last time that the playhead reaches. */
   readonly endUs: number;
+  /** Leaves out the moments after `endUs`. By default they stand at the end of the track. */
+  readonly hideLater?: boolean;
   readonly children?: ComponentChildren;
 }
 
@@ -41,16 +43,17 @@ const icon = (path: string): JSX.Element => (
   </svg>
 );
 
-export function Scrubber({ recording, playhead, endUs, children }: ScrubberProps): JSX.Element {
+export function Scrubber({ recording, playhead, endUs, hideLater = false, children }: ScrubberProps): JSX.Element {
   const { atUs, playing, seek } = playhead;
   const [track, size] = useSize();
   const width = size?.width ?? 0;
   const stepMs = endUs < 1_000_000 ? 1 : 10;
   const moments = useMemo(() => {
     const x = (us: number): number => (Math.min(us, endUs) / endUs) * width;
+    const shown = momentsOf(recording).filter((moment) => !hideLater || moment.atUs <= endUs);
     return (
       <div aria-hidden="true">
-        {withRoom(momentsOf(recording), x, -20, width + 20).map(({ atUs: us, text, hue }, i) => (
+        {withRoom(shown, x, -20, width + 20).map(({ atUs: us, text, hue }, i) => (
           <span key={i} class={`moment ${hue}`} style={{ left: `${x(us)}px` }}>
             {text}
           </span>

@@ -65,9 +65,20 @@ export function split(group: readonly NodeId[], nodes: number): readonly FaultAc
 export const during = (atMs: number, forMs: number, actions: readonly FaultAction[]): readonly Fault[] =>
   actions.map((action) => ({ ...action, atMs, forMs }));
 
-export function openingOf({ definition, opening: { atMs, selected, ...given } }: LabProtocol): Scene {
-  const empty = { seed: 1, nodes: 5, durationMs: 8000, settings: {}, faults: [], operations: [], messageFaults: [] };
-  return { story: { protocol: definition.name, ...empty, ...given }, atUs: atMs * 1000, selected };
+export const emptyStory = ({ definition }: LabProtocol): Story => ({
+  protocol: definition.name,
+  seed: 1,
+  nodes: 5,
+  durationMs: 8000,
+  settings: {},
+  faults: [],
+  operations: [],
+  messageFaults: [],
+});
+
+export function openingOf(protocol: LabProtocol): Scene {
+  const { atMs, selected, ...given } = protocol.opening;
+  return { story: { ...emptyStory(protocol), ...given }, atUs: atMs * 1000, selected };
 }
 
 const links = (minUs: number, maxUs: number): Plan['links'] => ({

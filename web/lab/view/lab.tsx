@@ -1,5 +1,5 @@
 /** The page of the lab. It opens what the address or a file names, and says why if it cannot. */
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { LightconeError } from '../../../src/core/index.ts';
 import { Boundary } from '../../shared/boundary.tsx';
@@ -18,7 +18,7 @@ const noticeOf = (error: unknown): Notice => ({
   isError: true,
 });
 
-export function Lab({ shelf }: { readonly shelf: Shelf }): JSX.Element {
+export function Lab({ shelf, tabs }: { readonly shelf: Shelf; readonly tabs?: ComponentChildren }): JSX.Element {
   const [shown, show] = useState<{ readonly opened: OpenScene; readonly number: number } | null>(null);
   const [notice, notify] = useState<Notice | null>(null);
   /** Counts what was asked for, so that a slow protocol does not replace a later one. */
@@ -55,7 +55,8 @@ export function Lab({ shelf }: { readonly shelf: Shelf }): JSX.Element {
     void open(openFragment(shelf, name));
   };
   const navigation = (
-    <nav aria-label="Protocols">
+    <nav aria-label="Lab">
+      {tabs}
       <select
         aria-label="Protocol"
         ref={picker}

@@ -1,9 +1,9 @@
 /** The controls that apply to the whole run: its settings and its mutant, undo, and sharing. */
-import type { JSX, TargetedEvent } from 'preact';
-import { useRef } from 'preact/hooks';
+import type { JSX } from 'preact';
 import type { Value } from '../../../src/core/index.ts';
 import { shellWord } from '../../../src/report/index.ts';
 import type { Settings } from '../../../src/simulation/index.ts';
+import { OpenButton, saveFile } from '../../shared/files.tsx';
 import { resized } from '../model/gestures.ts';
 import type { Control } from '../model/lab-protocol.ts';
 import { fragmentOf, MOST_LINK_CHARACTERS } from '../model/sharing.ts';
@@ -117,16 +117,11 @@ async function share({ commands }: Props): Promise<Notice> {
 function download({ protocol: { path }, story, run, commands }: Props): Notice {
   if (run.result.steps >= MOST_STEPS)
     return { text: `This run was cut short after ${MOST_STEPS} steps, so a replay would differ. Share a link instead.`, isError: true };
-  const link = document.createElement('a');
-  link.download = `${story.protocol.replace(/[^\w-]/g, '-')}.replay.json`;
-  link.href = URL.createObjectURL(
-    new Blob([`${JSON.stringify(exportOf(commands.scene(), run), null, 2)}\n`], { type: 'application/json' }),
-  );
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
+  const name = `${story.protocol.replace(/[^\w-]/g, '-')}.replay.json`;
+  saveFile(name, `${JSON.stringify(exportOf(commands.scene(), run), null, 2)}\n`);
   return {
     text: `Exported run ${run.result.hash}. To repeat it:`,
-    code: `npx lightcone simulate ${path === undefined ? story.protocol : shellWord(path)} --scenario ${link.download}`,
+    code: `npx lightcone simulate ${path === undefined ? story.protocol : shellWord(path)} --scenario ${name}`,
   };
 }
 
@@ -134,12 +129,6 @@ export function RunButtons(
   props: Props & { readonly notify: (notice: Notice) => void; readonly onFile: (file: File) => void },
 ): JSX.Element {
   const { canUndo, commands, notify, onFile } = props;
-  const picker = useRef<HTMLInputElement>(null);
-  const picked = ({ currentTarget }: TargetedEvent<HTMLInputElement>): void => {
-    const [file] = currentTarget.files ?? [];
-    if (file !== undefined) onFile(file);
-    currentTarget.value = '';
-  };
   return (
     <div class="run-buttons">
       <button type="button" aria-disabled={!canUndo} onClick={commands.undo}>
@@ -151,10 +140,7 @@ export function RunButtons(
       <button type="button" onClick={() => notify(download(props))}>
         Export
       </button>
-      <button type="button" onClick={() => picker.current?.click()}>
-        Open
-      </button>
-      <input type="file" accept=".json,application/json" hidden ref={picker} onChange={picked} />
+      <OpenButton label="Open" onFile={onFile} />
     </div>
   );
 }

@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { NodeId } from '../../../src/core/index.ts';
 import type { RecordedMessage } from '../../../src/report/index.ts';
-import { type Playhead, usePlayhead } from '../../shared/hooks.ts';
+import { type Playhead, usePlayhead, wantsMotion } from '../../shared/hooks.ts';
 import { isInFlight } from '../../shared/stage.tsx';
 import { applyGesture, effectMs, type Gesture, toggleLink } from '../model/gestures.ts';
 import type { LabProtocol } from '../model/lab-protocol.ts';
@@ -34,8 +34,6 @@ export interface Session {
 }
 
 type MessageName = Pick<RecordedMessage, 'from' | 'to' | 'number'>;
-
-const wantsMotion = (): boolean => !matchMedia('(prefers-reduced-motion: reduce)').matches;
 
 export function useSession({ protocol, scene: first, run: firstRun }: OpenScene, speed: number): Session {
   const [{ story, run, earlier }, setVersion] = useState({ story: first.story, run: firstRun, earlier: [] as readonly Scene[] });

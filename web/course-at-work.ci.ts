@@ -1,0 +1,21 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { root } from '../tools/modules.ts';
+import { entries } from './course/contents.ts';
+
+it.each(entries.filter((entry) => 'lesson' in entry))('the command of the lesson $id works in an empty folder', async (entry) => {
+  const { file, command, prints, exitCode = 0 } = (await entry.lesson()).default.atWork;
+  const cwd = mkdtempSync(join(tmpdir(), 'lightcone-course-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+  if (file !== undefined) writeFileSync(join(cwd, file.name), file.text);
+  const [, program, words = ''] = /^(npx lightcone|node) (.+)$/.exec(command) ?? [];
+  const script = program === 'node' ? join(root, 'tools', 'run.js') : join(root, 'bin', 'lightcone.js');
+  const { status, stdout, stderr } = spawnSync(process.execPath, [script, ...words.split(' ')], { cwd, encoding: 'utf8' });
+  const oneLine = (text: string) => text.replace(/\s+/g, ' ').trim();
+  expect(oneLine(prints)).not.toBe('');
+  expect(oneLine(stdout), stderr).toContain(oneLine(prints));
+  expect(status).toBe(exitCode);
+});

@@ -1,0 +1,84 @@
+import { describe, expect, it } from 'vitest';
+import { Random } from '../src/core/index.ts';
+import { byLevel } from '../test/support/level.ts';
+import { entries } from './course/contents.ts';
+import { cardsOf } from './course/model/entry.ts';
+import { type Chosen, initialChoice, isClip, type Lesson, withinBounds } from './course/model/lesson.ts';
+import { spansOf } from './course/model/prose.ts';
+import { isCloseEnough, parseNumber, tiers } from './course/model/question.ts';
+import { courseShelf } from './course/shelf.ts';
+import { fragmentOf, openFragment } from './lab/model/sharing.ts';
+import { figure } from './shared/format.ts';
+
+function allChoices({ knobs = {} }: Lesson): readonly Chosen[] {
+  let all: Chosen[] = [{}];
+  for (const [name, { choices }] of Object.entries(knobs))
+    all = all.flatMap((some) => choices.map((choice) => ({ ...some, [name]: choice })));
+  return [...new Map(all.map((chosen) => withinBounds(knobs, chosen)).map((chosen) => [JSON.stringify(chosen), chosen])).values()];
+}
+
+/** The texts that show a failed computation or broken markup. */
+const garbled = (texts: readonly string[]) =>
+  texts.filter((text) => spansOf(text).some((span) => /undefined|NaN|Infinity|\bnull\b|\[object|\*\*|==|`|\{hue/.test(span.text)));
+
+it('the ids of entries are distinct, and fit into an address', () => {
+  const ids = [...entries.map(({ id }) => id), 'review', 'mastery'];
+  expect(ids.filter((id, i) => ids.indexOf(id) !== i || !/^[a-z0-9-]+$/.test(id))).toEqual([]);
+});
+
+describe.each(entries.filter((entry) => 'lesson' in entry))('the lesson $id', (entry) => {
+  it('has true facts and one right answer, whatever the learner chooses', async () => {
+    const lesson = (await entry.lesson()).default;
+    for (const chosen of allChoices(lesson)) {
+      const { facts, options, situation, question, explanation, variants } = lesson.exercise(chosen);
+      const where = JSON.stringify(chosen);
+      expect(Object.keys(facts).length, where).toBeGreaterThan(1);
+      expect(
+        Object.keys(facts).filter((claim) => !facts[claim]),
+        where,
+      ).toEqual([]);
+      expect(options.filter(({ right }) => right).length, where).toBe(1);
+      for (const names of [options.map(({ label }) => label), variants.map(({ rule }) => rule)])
+        expect(new Set(names).size, where).toBe(Math.max(2, names.length));
+      const cards = variants.flatMap(({ rule, result, detail = '', verdict }) => [rule, result, detail, verdict.text]);
+      expect(garbled([...situation, question, ...options.map(({ label }) => label), ...explanation, ...cards]), where).toEqual([]);
+    }
+  });
+
+  it('hands the playground the very same runs', async () => {
+    const lesson = (await entry.lesson()).default;
+    const choices = [initialChoice(lesson), ...allChoices(lesson).slice(byLevel({ test: -2, all: 0 }))];
+    for (const chosen of new Map(choices.map((each) => [JSON.stringify(each), each])).values()) {
+      const clips = lesson
+        .exercise(chosen)
+        .variants.map(({ shows }) => shows)
+        .filter(isClip);
+      for (const { story, run, selected, fromUs, pauseUs, endUs } of clips) {
+        const opened = await openFragment(courseShelf, fragmentOf({ story, selected, atUs: endUs }));
+        expect(opened.run.result.hash).toBe(run.result.hash);
+        expect([fromUs <= pauseUs, pauseUs < endUs, endUs <= run.endUs]).toEqual([true, true, true]);
+      }
+    }
+  });
+
+  it('has a review question in each tier', async () => {
+    expect(new Set((await cardsOf(entry)).map(({ question }) => question.tier))).toEqual(new Set(tiers));
+  });
+});
+
+it.each(entries)('the review questions of $id are well formed for 50 seeds', async (entry) => {
+  const cards = await cardsOf(entry);
+  expect(new Set(cards.map(({ id }) => id)).size).toBe(cards.length);
+  for (const { id, question } of cards) {
+    const prompts = new Set<string>();
+    for (let seed = 1; seed <= 50; seed++) {
+      const posed = question.pose(new Random(seed, id));
+      const where = `${id}, seed ${seed}`;
+      prompts.add(posed.prompt);
+      expect(garbled([posed.prompt, posed.why]), where).toEqual([]);
+      if ('value' in posed) expect(isCloseEnough(posed, parseNumber(figure(posed.value)) ?? Number.NaN), where).toBe(true);
+      else expect(new Set([posed.right, ...posed.wrong]).size, where).toBe(Math.max(3, posed.wrong.length + 1));
+    }
+    if (question.tier === 'calculation') expect(prompts.size, id).toBeGreaterThan(3);
+  }
+});

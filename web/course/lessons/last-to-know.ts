@@ -1,0 +1,89 @@
+/** Split brain: a Raft leader that was replaced is asked for a value. */
+import { lightCone } from '../../../src/report/index.ts';
+import { during, split } from '../../lab/model/story.ts';
+import raft from '../../lab/protocols/raft.ts';
+import { duration } from '../../shared/drawing.ts';
+import { defineLesson, type Variant } from '../model/lesson.ts';
+import { calculation, design, recall } from '../model/question.ts';
+import { type Clip, named, nodesWhere, operationOf, runClip, stateOf, verdictOf } from '../model/runs.ts';
+
+const story = {
+  seed: 35,
+  faults: during(1900, 3100, split([2, 3], 5)),
+  operations: [
+    { atMs: 1100, node: 'n3', f: 'write', value: 1 },
+    { atMs: 2950, node: 'n5', f: 'write', value: 2 },
+    { atMs: 3550, node: 'n3', f: 'read' },
+  ],
+};
+const framing = { selected: 3, fromMs: 1000, pauseMs: 3500, endMs: 4500 };
+
+function variant(rule: string, clip: Clip): Variant {
+  const { outcome, result, took } = operationOf(clip, -1);
+  return { rule, result: outcome === 'ok' ? `x = ${result}` : 'No answer', detail: `after ${took}`, verdict: verdictOf(clip), shows: clip };
+}
+
+export default defineLesson({
+  exercise() {
+    const clip = runClip(raft, story, framing);
+    const hasty = runClip(raft, { ...story, mutant: 'stale-read-index' }, framing);
+    const read = operationOf(clip, -1);
+    const cone = lightCone(clip.run.recording, 3, clip.endUs);
+    const confirming = cone.slice(0, 5).filter((newsUs) => newsUs >= read.startUs).length;
+    return {
+      situation: [
+        `The network splits two against three. The larger side elects ${named(clip, 5)} and writes x = 2. Nobody can tell ${named(clip, 3)}, the old leader.`,
+      ],
+      question: 'A client asks n3 for x. What comes back?',
+      options: [
+        { label: 'x = 1', note: 'the value it has', right: read.result === '1' },
+        { label: 'x = 2', note: 'the newest value', right: read.result === '2' },
+        { label: 'No answer', note: 'the client gives up', right: read.outcome !== 'ok' },
+      ],
+      explanation: [
+        `n3 does hold x = 1, but it cannot tell whether that is still true. Its last news of n5 is ==${duration(clip.endUs - (cone[4] ?? 0))} old==.`,
+        `So before it answers, a Raft leader waits for a majority to confirm that it still leads. Only ==${confirming} of 5== did, itself included. Raft would rather be silent than wrong.`,
+      ],
+      variants: [variant('Raft, which asks a majority', clip), variant('A leader that does not ask', hasty)],
+      facts: {
+        'n3 and n5 both believe that they lead': nodesWhere(clip, ({ leads }) => leads === true, clip.pauseUs).join() === '3,5',
+        'x = 2 is acknowledged before the question':
+          (operationOf(clip, 1).endUs ?? 0) < clip.pauseUs && operationOf(clip, 1).outcome === 'ok',
+        'n3 holds x = 1': stateOf(clip, 3).value === 'x = 1',
+        'the read gets no answer, and no majority confirms it': read.outcome !== 'ok' && confirming < 3,
+        'the leader that does not ask breaks linearizability': verdictOf(hasty).text.includes('linearizability'),
+      },
+    };
+  },
+  atWork: {
+    text: 'Test your reads while the leader is cut off. This search finds the bug in a leader that does not ask:',
+    command: 'npx lightcone simulate raft --mutant stale-read-index',
+    prints: 'VIOLATION  read-confirmed',
+    exitCode: 1,
+  },
+  questions: [
+    recall('confirm', {
+      prompt: 'Why does a Raft leader contact a majority before it answers a read?',
+      right: 'It may have been replaced without knowing',
+      wrong: ['The followers may have data that it has not applied yet', 'To spread the load of reads', 'To detect corrupt disks'],
+      why: 'A new leader needs a majority too. If a majority still follows the old one, no new leader can have acknowledged a write before the read began.',
+    }),
+    calculation('confirmations', (random) => {
+      const nodes = random.pick([3, 4, 5, 6, 7, 9]);
+      const others = Math.floor(nodes / 2);
+      return {
+        prompt: `A leader of ${nodes} voting nodes gets a read. How many other nodes must confirm that it still leads?`,
+        value: others,
+        unit: others === 1 ? 'node' : 'nodes',
+        why: `A majority of ${nodes} is ${others + 1}, and the leader counts itself.`,
+      };
+    }),
+    design('fencing', {
+      prompt:
+        'A worker holds a lock, pauses for a minute, and writes to storage after another worker has taken the lock. What stops that write?',
+      right: 'The storage rejects writes with an older lock number than it has seen',
+      wrong: ['The worker checks the lock just before it writes', 'A longer lease', 'Clocks that are better synchronised'],
+      why: 'The old holder is the last to know, and it can pause right after any check. Only the receiver of the write can compare fencing tokens.',
+    }),
+  ],
+});

@@ -1,0 +1,55 @@
+/** The part of a run that a page shows, and the questions that lessons ask about it. */
+import type { NodeId } from '../../../src/core/index.ts';
+import { nameOf, type RecordedOperation, type RecordedState, serversOf, stateAt } from '../../../src/report/index.ts';
+import type { LabProtocol } from '../../lab/model/lab-protocol.ts';
+import { emptyStory, runStory, type Story, type StoryRun } from '../../lab/model/story.ts';
+import { type Verdict, verdictAt } from '../../shared/caption.ts';
+import { duration, hueOf } from '../../shared/drawing.ts';
+
+export interface Framing {
+  /** The node whose light cone is shown. */
+  readonly selected: NodeId;
+  /** The left edge of the diagram. The default is 0. */
+  readonly fromMs?: number;
+  /** Where the run waits for the prediction. */
+  readonly pauseMs: number;
+  readonly endMs: number;
+}
+
+export interface Clip {
+  readonly protocol: LabProtocol;
+  readonly story: Story;
+  readonly run: StoryRun;
+  readonly selected: NodeId;
+  readonly fromUs: number;
+  readonly pauseUs: number;
+  readonly endUs: number;
+}
+
+/** Runs a story. It may hold only what the playground can make, so that the playground can take it over. */
+export function runClip(protocol: LabProtocol, parts: Partial<Omit<Story, 'protocol'>>, framing: Framing): Clip {
+  const { selected, fromMs = 0, pauseMs, endMs } = framing;
+  const story = { ...emptyStory(protocol), durationMs: endMs + 1000, ...parts };
+  return { protocol, story, run: runStory(protocol, story), selected, fromUs: fromMs * 1000, pauseUs: pauseMs * 1000, endUs: endMs * 1000 };
+}
+
+export const verdictOf = ({ run, endUs }: Clip): Verdict => verdictAt(run.recording, endUs);
+
+export const stateOf = (clip: Clip, node: NodeId, atUs = clip.endUs): RecordedState => stateAt(clip.run.recording, node, atUs) ?? { atUs };
+
+export const nodesWhere = (clip: Clip, test: (state: RecordedState) => boolean, atUs = clip.endUs): readonly NodeId[] =>
+  serversOf(clip.run.recording).filter((node) => test(stateOf(clip, node, atUs)));
+
+/**
+ * The operation with this index, in the order of their starts. -1 is the last.
+ * @throws if it has not ended within the clip, where the learner could not see its outcome
+ */
+export function operationOf({ run, endUs }: Clip, index: number): RecordedOperation & { readonly took: string } {
+  const operation = run.recording.operations.at(index);
+  if (operation?.endUs == null || operation.endUs > endUs) throw new Error(`operation ${index} has not ended at ${duration(endUs)}`);
+  return { ...operation, took: duration(operation.endUs - operation.startUs) };
+}
+
+/** The name of a node for a text, in the colour that it has in the picture. */
+export const named = (clip: Clip, node: NodeId, atUs = clip.pauseUs): string =>
+  `{${hueOf(stateOf(clip, node, atUs).epoch)} ${nameOf(clip.run.recording, node)}}`;

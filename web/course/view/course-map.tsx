@@ -1,0 +1,99 @@
+/** The first page of the course: all entries by section, what is due for review, and export and import of progress. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { LightconeError } from '../../../src/core/index.ts';
+import { classes, shortened } from '../../shared/drawing.ts';
+import { OpenButton, saveFile } from '../../shared/files.tsx';
+import { counted } from '../../shared/format.ts';
+import { entries, sections } from '../contents.ts';
+import { hasPassed, PASS_PERCENT } from '../model/mastery.ts';
+import { formatProgress, merge, readProgressFile } from '../model/progress.ts';
+import { courseAddress, Title } from './parts.tsx';
+import { reviewStatus } from './review.tsx';
+import type { Learner } from './use-progress.ts';
+
+export function CourseMap({ learner, unknownPage }: { readonly learner: Learner; readonly unknownPage: string }): JSX.Element {
+  const { done, mastery } = learner.progress;
+  const next = entries.find(({ id }) => !done.has(id));
+  const finished = entries.filter(({ id }) => done.has(id)).length;
+  return (
+    <main class="map">
+      <div class="map-start">
+        {unknownPage !== '' && <p class="red">The course has no page “{shortened(unknownPage, 60)}”. Choose one below.</p>}
+        <Title above="The course" text="No node knows the whole truth" />
+        <p class="prose">
+          A node knows only what has had time to reach it. Each lesson shows one consequence: you predict, the simulator runs, and then you
+          take over. Start anywhere.
+        </p>
+        <p class="buttons">
+          <a class="button primary" href={courseAddress(next?.id ?? 'mastery')}>
+            {next === undefined ? 'Take the mastery check' : finished === 0 ? 'Start the first lesson' : 'Continue'}
+          </a>
+          <span class="soft">
+            {finished} of {entries.length} done
+          </span>
+        </p>
+      </div>
+      <div class="map-tools">
+        <a class="tile" href={courseAddress('review')}>
+          <span class="eyebrow">Review</span> <span class="tile-title">{reviewStatus(learner)}</span>
+        </a>
+        <a class="tile" href={courseAddress('mastery')}>
+          <span class="eyebrow">Mastery check</span>{' '}
+          <span class="tile-title">
+            {mastery === null
+              ? `One question on each topic. ${PASS_PERCENT}\u00a0% passes.`
+              : `${hasPassed(mastery) ? 'Passed' : 'Your best'}: ${mastery.right} of ${mastery.asked}`}
+          </span>
+        </a>
+      </div>
+      {sections.map((section) => (
+        <section key={section.title} class="map-section">
+          <h2>{section.title}</h2>
+          <p class="soft">{section.about}</p>
+          <ol>
+            {section.entries.map(({ id, topic, title, minutes }) => (
+              <li key={id}>
+                <a class={classes('tile', done.has(id) && 'done', id === next?.id && 'upcoming')} href={courseAddress(id)}>
+                  <span class="eyebrow">{topic}</span> <span class="tile-title">{title}</span>{' '}
+                  {done.has(id) ? <span class="verdict pass">Done</span> : <span class="soft">{minutes} minutes</span>}
+                </a>
+              </li>
+            ))}
+          </ol>
+        </section>
+      ))}
+      <ProgressFile learner={learner} />
+    </main>
+  );
+}
+
+function ProgressFile({ learner: { progress, update } }: { readonly learner: Learner }): JSX.Element {
+  const [outcome, setOutcome] = useState({ text: '', isError: false });
+  const importFile = async (file: File): Promise<void> => {
+    try {
+      const read = await readProgressFile(file);
+      update((own) => merge(own, read));
+      const text = `Merged ${counted(read.done.size, 'finished page')} and ${counted(read.cards.size, 'question')} with your progress.`;
+      setOutcome({ text, isError: false });
+    } catch (error) {
+      if (!(error instanceof LightconeError)) throw error;
+      setOutcome({ text: `${error.code}: ${error.message}.`, isError: true });
+    }
+  };
+  return (
+    <section class="map-section progress-file">
+      <h2>Your progress</h2>
+      <p class="soft">It stays in this browser, under this address. An import adds to it and removes nothing.</p>
+      <p class="buttons">
+        <button type="button" onClick={() => saveFile('lightcone-progress.json', formatProgress(progress))}>
+          Export
+        </button>
+        <OpenButton label="Import" onFile={(file) => void importFile(file)} />
+        <span aria-live="polite" class={classes(outcome.isError && 'red')}>
+          {outcome.text}
+        </span>
+      </p>
+    </section>
+  );
+}

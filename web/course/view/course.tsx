@@ -1,0 +1,56 @@
+/** The frame of the course: its header, and the page that the address names. */
+import type { JSX } from 'preact';
+import { Tabs } from '../../lab/view/tabs.tsx';
+import { Boundary } from '../../shared/boundary.tsx';
+import { Brand } from '../../shared/brand.tsx';
+import { Lazy } from '../../shared/lazy.tsx';
+import { entries } from '../contents.ts';
+import { cardsOf, type Entry } from '../model/entry.ts';
+import { finishEntry } from '../model/schedule.ts';
+import { CourseMap } from './course-map.tsx';
+import { MasteryPage, ReviewPage } from './review.tsx';
+import { type Learner, useProgress } from './use-progress.ts';
+import './course.css';
+
+export function Course({ page }: { readonly page: string }): JSX.Element {
+  const learner = useProgress();
+  return (
+    <>
+      <header class="course-header">
+        <Brand page="lab" />
+        <nav aria-label="Lab">
+          <Tabs current="course" />
+        </nav>
+      </header>
+      <div class="course">
+        <Boundary key={page}>
+          <Page page={page} learner={learner} />
+        </Boundary>
+        <div aria-live="polite">{learner.problem !== null && <p class="storage-problem">{learner.problem}</p>}</div>
+      </div>
+    </>
+  );
+}
+
+function Page({ page, learner }: { readonly page: string; readonly learner: Learner }): JSX.Element {
+  if (page === 'review') return <ReviewPage learner={learner} />;
+  if (page === 'mastery') return <MasteryPage learner={learner} />;
+  const entry = entries.find(({ id }) => id === page);
+  return entry === undefined ? <CourseMap learner={learner} unknownPage={page} /> : <EntryPage entry={entry} learner={learner} />;
+}
+
+function EntryPage({ entry, learner }: { readonly entry: Entry; readonly learner: Learner }): JSX.Element {
+  const propsWith = (cards: readonly { readonly id: string }[]) => {
+    const ids = cards.map(({ id }) => id);
+    return { entry, markDone: () => learner.update((progress) => finishEntry(progress, entry.id, ids, new Date())) };
+  };
+  if ('page' in entry)
+    return (
+      <Lazy load={() => Promise.all([entry.page(), cardsOf(entry)])}>{([{ default: Own }, cards]) => <Own {...propsWith(cards)} />}</Lazy>
+    );
+  return (
+    <Lazy load={() => Promise.all([import('./lesson-page.tsx'), entry.lesson(), cardsOf(entry)])}>
+      {([{ LessonPage }, { default: lesson }, cards]) => <LessonPage lesson={lesson} {...propsWith(cards)} />}
+    </Lazy>
+  );
+}
