@@ -73,6 +73,7 @@ export { type Printed, printedBy, Recorder } from './recorder.ts';
 export { parseReplay, REPLAY_VERSION, type ReplayFile, replayOf } from './replay-file.ts';
 export { type JudgedScenario, judgeScenario } from './scenario-checks.ts';
 export { operationNames, withScript } from './script.ts';
+export { type Script, scriptedPlan } from './scripted-plan.ts';
 export { type Drawn, drawSettings, type SettingRules, settingsOf } from './settings.ts';
 export { failsAlike, type ShrinkOptions, type Shrunk, shrink } from './shrink.ts';
 export { type JudgedRun, type RunControls, type RunOptions, type RunResult, simulate, type Violation } from './simulate.ts';

@@ -29,8 +29,11 @@ const MOST_ROUNDS = 10_000;
 const BITS_A_PPM = 4294.967296;
 const UNKNOWING = 65_535;
 
-/** Spreads one piece of news from member 0. */
-export function spread({ members, fanout, rounds = MOST_ROUNDS, lossPpm = 0, exchangeEvery = 0, seed = 1 }: Population): Spread {
+/** Spreads one piece of news from member 0. `afterRound` gets the number of informed members after each round. */
+export function spread(
+  { members, fanout, rounds = MOST_ROUNDS, lossPpm = 0, exchangeEvery = 0, seed = 1 }: Population,
+  afterRound?: (informed: number) => void,
+): Spread {
   /** The round in which each member heard. */
   const heard = new Uint16Array(members).fill(UNKNOWING);
   const knowing = new Int32Array(members);
@@ -65,6 +68,7 @@ export function spread({ members, fanout, rounds = MOST_ROUNDS, lossPpm = 0, exc
         else if ((heard[member] as number) < round) tell(other, round);
       }
     }
+    afterRound?.(known);
     if (known === members || (first === before && exchangeEvery === 0)) return { rounds: round, missed: members - known, messages };
   }
   return { rounds: MOST_ROUNDS, missed: members - known, messages };
