@@ -116,6 +116,8 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   // Simulated protocols.
   'simulate raft --mutant double-vote --nodes 3': { ...finds('vote-once') },
   demo: { code: 0, prints: /^Found at seed \d+: linearizability is violated/m },
+  'demo bitcoin-fork': { code: 0, prints: line('The failure and the fix were both shown') },
+  'demo cascade --json': { code: 0, prints: /"alert": "spreading-inconsistency"/ },
   'validate raft': { code: 0, prints: line('PASS: raft had no split brain'), ci: '--nodes 3' },
   'validate etcd': { code: 0, prints: /^PASS: etcd [\s\S]*^Report: .*report\.html$/m, ci: '--nodes 1 --operations 50 --sla 60000' },
   'validate --protocol pbft --nodes 4 --byzantine 2': {

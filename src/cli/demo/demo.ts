@@ -1,4 +1,5 @@
 /** `lightcone demo` finds a known bug, shrinks the failure and explains it. It then shows the same run without the bug. */
+import { caseStudies, failurePatterns } from '../../cases/index.ts';
 import { exitCodes, LightconeError } from '../../core/index.ts';
 import { makeSmall, search } from '../../runner/index.ts';
 import { simulate } from '../../simulation/index.ts';
@@ -10,6 +11,7 @@ import { rerunCommand } from '../shell/rerun.ts';
 import type { Io, Verb } from '../shell/verb.ts';
 import { protocolNamed } from '../simulate/protocols.ts';
 import { tellSmall } from '../simulate/simulate-report.ts';
+import { tellStudy } from './tell-study.ts';
 
 const MUTANT = 'follower-reads-alone';
 const NODES = 3;
@@ -18,7 +20,9 @@ const INTRODUCTION =
   'Raft replicates a key-value store on three nodes. This version has a bug: a follower answers reads from its own copy, which may be ' +
   'out of date (mutant follower-reads-alone). Lightcone simulates clients and faults, and checks only the answers that clients see.';
 
-async function run(args: Arguments, io: Io): Promise<number> {
+const studies = { ...caseStudies, ...failurePatterns };
+
+async function findKnownBug(args: Arguments, io: Io): Promise<number> {
   const raft = protocolNamed('raft');
   const buggy = raft.subject(MUTANT, true);
   const firstSeed = args.integer('seed') ?? 1;
@@ -64,13 +68,30 @@ async function run(args: Arguments, io: Io): Promise<number> {
     `Seed ${failure.seed}; again: ${rerunCommand(['simulate', 'raft'], { seed: failure.seed, nodes: NODES, mutant: MUTANT, 'black-box': true })}`,
   );
   io.out(`Next: ${PROGRAM} simulate raft --mutant list`);
+  io.out(wrapped(`Case studies, each with its failure and its fix (demo NAME): ${Object.keys(caseStudies).join(', ')}`, '', io.width));
   return exitCodes.pass;
+}
+
+async function run(args: Arguments, io: Io): Promise<number> {
+  const [name = ''] = args.positionals;
+  const study = studies[name];
+  if (study === undefined && args.has('json'))
+    throw new LightconeError('LC_USAGE', `--json needs the name of a case study, as in \`${PROGRAM} demo overselling --json\``, {});
+  if (study !== undefined && args.has('seed'))
+    throw new LightconeError('LC_USAGE', `${name} is one fixed run and takes no --seed: leave it out`, { name });
+  return study === undefined ? findKnownBug(args, io) : tellStudy(study(), args.has('json'), io);
 }
 
 export const demoVerb: Verb = {
   ...listed.demo,
-  positionals: [],
-  options: [{ name: 'seed', kind: 'integer', value: 'S', max: 4_294_967_295, summary: 'first seed', default: '1' }],
-  examples: [['demo', 'takes about ten seconds; the exit code is 0 if the bug was found']],
+  positionals: [{ name: 'name', required: false, choices: Object.keys(studies), summary: 'a case study or a failure pattern' }],
+  options: [
+    { name: 'seed', kind: 'integer', value: 'S', max: 4_294_967_295, summary: 'first seed', default: '1' },
+    { name: 'json', kind: 'flag', summary: 'print a case study as JSON' },
+  ],
+  examples: [
+    ['demo', 'takes about ten seconds; the exit code is 0 if the bug was found'],
+    ['demo bitcoin-fork', 'the exit code is 0 if its failure and its fix were both shown'],
+  ],
   run,
 };

@@ -16,7 +16,7 @@ export const listed = {
   gossip: { name: 'gossip', summary: 'Which processes of a group are there, and which are gone?' },
   events: { name: 'events', summary: 'What happened in an event store, and what was its state at any time?' },
   lab: { name: 'lab', summary: 'What can each node know? Play with protocols in your browser.' },
-  demo: { name: 'demo', summary: 'Find a known bug and explain it with a short example.' },
+  demo: { name: 'demo', summary: 'Find a known bug and explain it, or replay a case study.' },
   doctor: { name: 'doctor', summary: 'Which systems can be tested on this machine, and what is missing?' },
   init: { name: 'init', summary: 'Write a test for your own system or Node.js service.' },
   worker: { name: 'worker', summary: 'Run part of a test campaign on this machine, from a work queue.' },

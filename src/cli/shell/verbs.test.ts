@@ -256,6 +256,7 @@ describe('lightcone demo', () => {
     expect(out).toMatch(/Found at seed \d+: linearizability is violated/);
     expect(out).toMatch(/=> linearizability: n\d read .* after write .* was acknowledged/);
     expect(out).toContain('The same run without the bug: PASS.');
+    expect(out.replaceAll('\n', ' ')).toContain('bitcoin-fork, overselling, split-control-plane, two-primaries, discovery');
   });
 });
 

@@ -1,0 +1,27 @@
+export { caseStudies, failurePatterns } from './all-studies.ts';
+export { byzantine } from './patterns/byzantine.ts';
+export { cascade } from './patterns/cascade.ts';
+export { consensusTimeouts } from './patterns/consensus-timeouts.ts';
+export { informationLag } from './patterns/information-lag.ts';
+export { splitBrain } from './patterns/split-brain.ts';
+export { type FailoverSettings, failover, nameActions } from './protocols/failover.ts';
+export { priceFeed } from './protocols/price-feed.ts';
+export { answer, callOf, scriptedClient } from './protocols/scripted-client.ts';
+export { answerOf, answersOf, cutLink, finalValue, partition, runScript, type ScriptedRun } from './scripted-run.ts';
+export { bitcoinFork, memos } from './studies/bitcoin-fork.ts';
+export { discovery } from './studies/discovery.ts';
+export { overselling } from './studies/overselling.ts';
+export { splitControlPlane } from './studies/split-control-plane.ts';
+export { twoPrimaries } from './studies/two-primaries.ts';
+export {
+  type ChainPicture,
+  type ClusterPicture,
+  type CurvePicture,
+  type Detection,
+  isShown,
+  type MinedBlock,
+  type Picture,
+  type Study,
+  type StudyRun,
+  withoutMarks,
+} from './study.ts';

@@ -1,0 +1,104 @@
+/** A leader that tells one follower another value than the rest: in Raft, which trusts it, and in PBFT, which does not. */
+import type { NodeId } from '../../core/index.ts';
+import { pbft } from '../../protocols/pbft/verify/index.ts';
+import type { RaftMessage } from '../../protocols/raft/index.ts';
+import { raft } from '../../protocols/raft/verify/index.ts';
+import { electionsOf } from '../../report/index.ts';
+import type { LyingSpeech, Subject } from '../../simulation/index.ts';
+import { answerOf, finalValue, isClean, runScript, type ScriptedRun } from '../scripted-run.ts';
+import { illustration, type Study, type StudyRun, timeInWords } from '../study.ts';
+
+const NODES: readonly NodeId[] = [1, 2, 3, 4];
+const [TRUE_VALUE, FALSE_VALUE] = [1, 9];
+const [LIAR, VICTIM] = [1, 4];
+const WRITE_MS = 2000;
+const RAFT_SEED = 4;
+
+/** Changes the value of each write in an append, and nothing else. */
+const otherValue: LyingSpeech<RaftMessage> = {
+  proved: () => null,
+  withProof: (message) => message,
+  lie: (_random, message) => ({
+    ...message,
+    entries: message.entries.map((entry) => ({ ...entry, op: { ...(entry.op as object), value: FALSE_VALUE } })),
+  }),
+};
+
+/** Runs a write, and then the same again with a lie in the first message to the victim that matches `carriesWrite`. */
+function withOneLie(subject: Subject, carriesWrite: RegExp, seed: number, settings: ScriptedRun['script']['settings']): ScriptedRun {
+  const operations = [{ atMs: WRITE_MS, node: `n${LIAR}`, f: 'write', value: TRUE_VALUE }];
+  const script = { seed, nodes: NODES.length, durationMs: 5000, settings, operations };
+  const { messages } = runScript(subject, script).recording;
+  const proposal = messages.find(({ from, to, text }) => from === LIAR && to === VICTIM && carriesWrite.test(text));
+  const lie = { from: `n${LIAR}`, to: `n${VICTIM}`, number: proposal?.number ?? 0, action: 'rewrite', variant: 0 } as const;
+  return runScript(subject, { ...script, messageFaults: [lie] });
+}
+
+const honestValues = (run: ScriptedRun): readonly string[] => [
+  ...new Set(NODES.filter((id) => id !== LIAR).map((id) => finalValue(run, id))),
+];
+const outcomeOf = (run: ScriptedRun): string => (honestValues(run).length === 1 ? 'The replicas agree' : 'The replicas differ');
+const hasLied = ({ recording }: ScriptedRun): boolean => recording.messages.some(({ change }) => change?.action === 'rewrite');
+
+const failure = (run: ScriptedRun): StudyRun => ({
+  role: 'failure',
+  design: 'Raft, which trusts its leader',
+  outcome: outcomeOf(run),
+  shown: electionsOf(run.recording)[0]?.node === LIAR && honestValues(run).length > 1,
+  story: [
+    `Raft compares the position and term of an entry, never its content. n${VICTIM} ends with **${finalValue(run, VICTIM)}** and n2 with **${finalValue(run, 2)}**, at the same position. Both count it as committed.`,
+    'Raft promises nothing here: it survives servers that stop, not servers that say wrong things. Bad memory or a bug is enough; it takes no attacker.',
+  ],
+  picture: { kind: 'cluster', ...run, atUs: 3_000_000, selected: VICTIM },
+});
+
+function fix(run: ScriptedRun): StudyRun {
+  const write = answerOf(run, 0);
+  return {
+    role: 'fix',
+    design: 'PBFT, whose replicas compare',
+    outcome: outcomeOf(run),
+    shown: hasLied(run) && isClean(run) && write.outcome === 'ok' && honestValues(run).join() === `x = ${TRUE_VALUE}`,
+    story: [
+      `The primary again sends n${VICTIM} another proposal. But replicas tell each other what they got, and act only on 3 matching votes of 4. The write takes ${timeInWords(write.endUs - write.startUs)}, and every honest replica ends with **${honestValues(run).join(' or ')}**.`,
+      'The price is 3f + 1 servers for f liars, and messages from all to all. Against accidents, checksums from end to end are usually enough.',
+    ],
+    picture: { kind: 'cluster', ...run, atUs: 4_400_000, selected: VICTIM },
+  };
+}
+
+export function byzantine(): Study {
+  const lyingRaft = { ...raft.subject(), speech: otherValue as LyingSpeech };
+  const trusting = withOneLie(lyingRaft, /^app .*write/, RAFT_SEED, {
+    electionTimeoutMs: 600,
+    heartbeatMs: 200,
+    attemptMs: 900,
+    giveUpMs: 900,
+  });
+  const comparing = withOneLie(pbft.subject(), /^pre-?prepare/i, 1, {
+    viewTimeoutMs: 700,
+    statusesPerTimeout: 2,
+    attemptMs: 900,
+    giveUpMs: 2900,
+  });
+  return {
+    name: 'byzantine',
+    title: 'Byzantine behaviour',
+    basis: illustration('Raft and PBFT on four servers. The simulator rewrites one message of the leader.'),
+    setup: `A client writes x = ${TRUE_VALUE} to four Raft servers. The leader n${LIAR} is faulty: its message to n${VICTIM} says x = ${FALSE_VALUE}, and is well formed. The others get the true value.`,
+    question: {
+      text: 'All servers stay up and connected. How does it end?',
+      choices: ['The replicas agree', 'The replicas differ'],
+      answer: outcomeOf(trusting),
+    },
+    runs: [failure(trusting), fix(comparing)],
+    detection: {
+      alert: 'contradiction',
+      sentence: 'n4 has other data than the majority at the same revision.',
+      limits:
+        'It sees the damage, not the lie: it names the server that differs, here the victim. It needs digests of the data, which etcd or a collector of your own supplies. ' +
+        'A server that also lies to the watcher goes unnoticed.',
+    },
+    atWork: { text: 'Test a protocol against a server that lies.', command: 'npx lightcone validate --protocol pbft --nodes 4' },
+  };
+}

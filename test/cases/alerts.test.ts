@@ -1,0 +1,76 @@
+/** The monitor of `lightcone watch` looks once a second at the nodes of each failure pattern, in simulated time. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { failover, failurePatterns, priceFeed, runScript, type Study } from '../../src/cases/index.ts';
+import { createMonitor, EVERY_MS, lookingAt, type Trouble, type View } from '../../src/monitor/index.ts';
+import { raft } from '../../src/protocols/raft/verify/index.ts';
+import { nameOf, type Recording, serversOf, stateAt } from '../../src/report/index.ts';
+import type { ProtocolDefinition } from '../../src/simulation/index.ts';
+
+/** What a node would answer: its own role, epoch and committed entries, and nothing that only the simulator knows. */
+function viewOf(recording: Recording, id: number, atUs: number): View {
+  const { leads = false, leader, epoch = 0, epochText, entries = [] } = stateAt(recording, id, atUs) ?? {};
+  const committed = entries.filter(({ settled }) => settled);
+  const node = nameOf(recording, id);
+  return {
+    node,
+    instance: node,
+    cluster: 'simulated',
+    role: leads ? 'primary' : 'standby',
+    epoch: epochText === undefined ? null : epoch,
+    position: committed.length,
+    heldBack: null,
+    receives: leader !== 0,
+    digest: { revision: committed.length, value: committed.map(({ text }) => text).join() },
+  };
+}
+
+async function watch(recording: Recording, leaderless: boolean): Promise<readonly Trouble[]> {
+  let nowMs = 0;
+  const look = async () => serversOf(recording).map((id) => viewOf(recording, id, nowMs * 1000));
+  const words = { epoch: 'epoch', primary: 'primary', standby: 'standby', ...(leaderless && { leaderless }) };
+  const monitor = createMonitor({ cluster: 'simulated', collectors: [lookingAt('nodes', look)], words, nowMs: () => nowMs });
+  const troubles: Trouble[] = [];
+  for (; nowMs * 1000 < recording.endUs; nowMs += EVERY_MS) troubles.push(...(await monitor.look()).troubles);
+  return troubles;
+}
+
+function runOf(study: Study, index: number) {
+  const picture = study.runs.at(index)?.picture;
+  if (picture?.kind !== 'cluster') throw new Error(`${study.name} has no simulated run`);
+  return picture;
+}
+
+/** The protocol of the failure run, and the alerts that its mitigation still raises. */
+const patterns: { readonly [name: string]: readonly [ProtocolDefinition, readonly string[]] } = {
+  'information-lag': [failover, ['stale-information']],
+  'split-brain': [failover, []],
+  'consensus-timeouts': [raft, []],
+  byzantine: [raft, []],
+  cascade: [priceFeed, ['contradiction', 'spreading-inconsistency']],
+};
+
+describe.each(Object.entries(failurePatterns))('%s', (name, run) => {
+  const study = run();
+  const [protocol, remaining] = patterns[name] ?? [];
+  const leaderless = protocol === priceFeed;
+
+  it('raises the documented alert that it names, with the sentence that it quotes', async () => {
+    const troubles = await watch(runOf(study, 0).recording, leaderless);
+    expect(troubles.find(({ kind }) => kind === study.detection?.alert)?.sentence).toBe(study.detection?.sentence);
+    const reference = readFileSync(new URL('../../docs/reference/alerts.md', import.meta.url), 'utf8');
+    expect(reference).toContain(`\n## ${study.detection?.alert}\n`);
+  });
+
+  it('raises no alert in the same run without the fault', async () => {
+    const { script } = runOf(study, 0);
+    const operations = script.operations.filter(({ f }) => f !== 'damage');
+    const healthy = runScript((protocol as ProtocolDefinition).subject(), { ...script, operations, faults: [], messageFaults: [] });
+    expect(await watch(healthy.recording, leaderless)).toEqual([]);
+  });
+
+  it('raises only the alerts for what the mitigation leaves unrepaired', async () => {
+    const troubles = await watch(runOf(study, -1).recording, leaderless);
+    expect([...new Set(troubles.map(({ kind }) => kind))]).toEqual(remaining);
+  });
+});
