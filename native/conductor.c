@@ -101,7 +101,7 @@ static void note_exit(Process *p) {
 static void give_turn(Process *p) {
   int *pidfd = &pidfds[p - world->processes];
   if (*pidfd == 0 && (*pidfd = syscall(SYS_pidfd_open, p->real_pid, 0)) < 0) quit("pidfd_open");
-  p->runnable = 0;
+  p->runnable = p->is_new = 0;
   __atomic_store_n(&p->has_turn, 1, __ATOMIC_SEQ_CST);
   syscall(SYS_futex, &p->has_turn, FUTEX_WAKE, 1, 0, 0, 0);
   for (int over = 0; !over && !world->failure; watch_cost()) {
@@ -192,15 +192,27 @@ static void pass_on(const Order *order, const char *data) {
 
 /* ---- Orders ---- */
 
-/* Runs the server until all of its processes wait. The seed decides their order. Returns the connection of the last one. */
+/*
+ * The seed chooses among the processes that can run. New ones come first: the leader of a parallel index build spins, without any
+ * call that would end its turn, until the workers that were forked for it have attached.
+ */
+static Process *choose_process(void) {
+  Process *ready[MAX_PROCESSES];
+  int count = 0;
+  FOR_EACH_PROCESS(p) {
+    if (p->state != ALIVE) continue;
+    if (p->is_new) return p;
+    if (p->runnable || p->wake_us <= world->now_us) ready[count++] = p;
+  }
+  return count == 0 ? NULL : ready[count > 1 ? draw(world) % count : 0];
+}
+
+/* Runs the server until all of its processes wait. Returns the connection of the last one. */
 static int settle(void) {
   int connection = 0;
   while (!world->failure) {
-    Process *ready[MAX_PROCESSES];
-    int count = 0;
-    FOR_EACH_PROCESS(p) if (p->state == ALIVE && (p->runnable || p->wake_us <= world->now_us)) ready[count++] = p;
-    if (count > 0) {
-      Process *next = ready[count > 1 ? draw(world) % count : 0];
+    Process *next = choose_process();
+    if (next) {
       connection = next->connection;
       give_turn(next);
     } else if (!exchange()) break;
@@ -237,7 +249,7 @@ static void start_server(uint32_t seed, char *text, size_t length) {
   snprintf(address.sun_path, sizeof address.sun_path, "%s", words[2]);
   eventfd_read(TURN_OVER_FD, &(eventfd_t){0}); /* A killed server may have left a signal. */
   world->random = seed;
-  world->booted = world->forks = world->accepted = forks_for_connections = 0;
+  world->listens = world->booted = world->forks = world->accepted = forks_for_connections = 0;
   world->count = 1;
   world->processes[0] = (Process){.state = ALIVE, .pid = FIRST_PID, .runnable = 1};
   pid_t pid = fork();

@@ -50,7 +50,15 @@ static sigset_t block_signals(void) {
   return before;
 }
 
-/* Ends the turn and waits for the next, which comes at `until_us` at the latest. Returns whether a signal was delivered. */
+/* To the main thread: the kernel would choose any thread of the process, which then runs out of turn. */
+static int send_to_self(int number) { return syscall(SYS_tgkill, self->real_pid, self->real_pid, number); }
+
+static int has_handler(int number) {
+  struct sigaction action;
+  return sigaction(number, NULL, &action) == 0 && action.sa_handler != SIG_DFL && action.sa_handler != SIG_IGN;
+}
+
+/* Ends the turn and waits for the next, which comes at `until_us` at the latest. Returns whether a signal was handled. */
 static int yield(int64_t until_us) {
   sigset_t before = block_signals(), pending;
   prctl(PR_SET_PDEATHSIG, SIGKILL); /* PostgreSQL asks for another signal, which a waiting process would never handle. */
@@ -66,9 +74,10 @@ static int yield(int64_t until_us) {
   }
   int interrupted = 0;
   for (int number = 1; number < 64; number++)
-    if (signals >> number & 1) syscall(SYS_kill, self->real_pid, number);
+    if (signals >> number & 1) send_to_self(number);
   sigpending(&pending);
-  for (int number = 1; number < 64; number++) interrupted |= sigismember(&pending, number) == 1 && !sigismember(&before, number);
+  for (int number = 1; number < 64; number++)
+    interrupted |= sigismember(&pending, number) == 1 && !sigismember(&before, number) && has_handler(number);
   sigprocmask(SIG_SETMASK, &before, NULL);
   return interrupted;
 }
@@ -109,6 +118,7 @@ int select(int count, fd_set *reads, fd_set *writes, fd_set *errors, struct time
 
 int nanosleep(const struct timespec *duration, struct timespec *left) {
   if (!takes_turns) return REAL(nanosleep)(duration, left);
+  if (!world->listens) return 0; /* Valkey sleeps to measure the processor's clock, but a start takes no simulated time. */
   int64_t end_us = world->now_us + duration->tv_sec * 1000000LL + (duration->tv_nsec + 999) / 1000;
   while (world->now_us < end_us)
     if (yield(end_us) && world->now_us < end_us) {
@@ -209,7 +219,14 @@ int open(const char *path, int flags, ...) {
   return is_random_device(path) ? open_random_device() : syscall(SYS_openat, AT_FDCWD, path, flags, mode);
 }
 
-FILE *fopen(const char *path, const char *mode) { return is_random_device(path) ? fdopen(open_random_device(), "r") : REAL(fopen)(path, mode); }
+/* A server that finds there that the processor's clock is steady reads it directly, and not the simulated one. */
+static int describes_processor(const char *path) { return !strcmp(path, "/proc/cpuinfo") || strstr(path, "/system/clocksource/"); }
+
+FILE *fopen(const char *path, const char *mode) {
+  if (describes_processor(path)) return errno = ENOENT, NULL;
+  return is_random_device(path) ? fdopen(open_random_device(), "r") : REAL(fopen)(path, mode);
+}
+
 FILE *fopen64(const char *path, const char *mode) { return fopen(path, mode); }
 
 void uuid_generate_random(unsigned char uuid[16]) {
@@ -235,7 +252,7 @@ pid_t fork(void) {
   while (child < world->processes + world->count && child->state != UNUSED) child++;
   if (child == world->processes + MAX_PROCESSES) return errno = EAGAIN, -1;
   if (child == world->processes + world->count) world->count++;
-  *child = (Process){.pid = FIRST_PID + ++world->forks, .parent = self - world->processes, .connection = world->accepted, .runnable = 1};
+  *child = (Process){.pid = FIRST_PID + ++world->forks, .parent = self - world->processes, .connection = world->accepted, .runnable = 1, .is_new = 1};
 
   sigset_t before = block_signals();
   pid_t parent = self->real_pid, real_pid = REAL(fork)();
@@ -255,7 +272,7 @@ pid_t fork(void) {
 
 /* Reaches only the server's own processes. Each of them is its own process group. */
 int kill(pid_t pid, int number) {
-  if (abs(pid) == self->pid) return syscall(SYS_kill, self->real_pid, number);
+  if (abs(pid) == self->pid) return send_to_self(number);
   FOR_EACH_PROCESS(p) {
     if (p->state == UNUSED || p->pid != abs(pid)) continue;
     if (number > 0 && number < 64) {
@@ -281,6 +298,11 @@ pid_t waitpid(pid_t pid, int *status, int options) {
     if (!has_children) return errno = ECHILD, -1;
     if (options & WNOHANG) return 0;
   }
+}
+
+int listen(int fd, int backlog) {
+  world->listens = 1;
+  return REAL(listen)(fd, backlog);
 }
 
 /* Connections are accepted in the order in which the conductor opened them, so their count identifies them. */

@@ -36,6 +36,7 @@ typedef struct {
   int parent;       /* an index of `processes` */
   int connection;   /* the last one that was accepted before it was forked */
   int runnable;     /* something has happened that it may be waiting for */
+  int is_new;       /* it has not had a turn yet */
   uint64_t signals; /* sent to it, and delivered in its next turn */
   void *semaphore;  /* the one that it waits for */
   int64_t wake_us;
@@ -44,7 +45,7 @@ typedef struct {
 typedef struct {
   int64_t now_us; /* since 1970 */
   uint64_t random;
-  int booted, forks, accepted;
+  int listens, booted, forks, accepted;
   enum Failure failure;
   int count; /* the slots of `processes` that were ever used */
   Process processes[MAX_PROCESSES];

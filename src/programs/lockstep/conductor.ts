@@ -4,7 +4,7 @@
  * then kills the server, and the shell that started it removes the folder.
  */
 import { spawn } from 'node:child_process';
-import { chmodSync, closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
+import { chmodSync, closeSync, mkdtempSync, openSync, readFileSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { beat } from '../../core/index.ts';
 import { isRoot, NOBODY, temporaryRoot } from './folders.ts';
@@ -53,6 +53,8 @@ export class Conductor {
   /** The conductor's input. A process that inherits it keeps the folder from being removed under it. */
   readonly input: number;
   readonly #output: number;
+  /** What the conductor wrote to stderr. It stays open, because the folder is gone by the time that it is read. */
+  readonly #log: number;
   readonly #buffer = Buffer.allocUnsafe(65_536);
   #unread = this.#buffer.subarray(0, 0);
   #isClosed = false;
@@ -63,8 +65,9 @@ export class Conductor {
     const env = { PATH: `/usr/bin:/bin:${process.env.PATH}` };
     runTool('mkfifo', ['-m', '600', 'orders', 'reports'], { cwd: this.folder, env });
     const [orders, reports] = [openPipe(join(this.folder, 'orders')), openPipe(join(this.folder, 'reports'))];
-    const errors = openSync(join(this.folder, 'conductor.log'), 'w');
-    const stdio = [orders.read, reports.write, errors];
+    const log = join(this.folder, 'conductor.log');
+    const stdio = [orders.read, reports.write, openSync(log, 'w')];
+    this.#log = openSync(log, 'r');
     const shell = spawn('/bin/sh', ['-c', SCRIPT, this.folder, conductor, library, String(NOBODY)], {
       detached: true,
       cwd: '/',
@@ -95,8 +98,9 @@ export class Conductor {
       for (let at = 0; at < order.length; ) at += retried(() => writeSync(this.input, order, at));
       return this.#readOutcome();
     } catch (error) {
+      const [reason] = readFileSync(this.#log, 'utf8').split('\n');
       this.close();
-      throw new Error('its conductor has ended', { cause: error });
+      throw new Error(`its conductor has ended${reason ? `: ${reason}` : ''}`, { cause: error });
     }
   }
 
@@ -108,6 +112,7 @@ export class Conductor {
     closeSync(this.input);
     while (retried(() => readSync(this.#output, this.#buffer)) > 0);
     closeSync(this.#output);
+    closeSync(this.#log);
   }
 
   #readOutcome(): Outcome {

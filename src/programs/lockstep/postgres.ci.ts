@@ -97,6 +97,18 @@ describe('the real PostgreSQL in the simulator', () => {
     expect(lengths).toEqual([2_000_000]);
   });
 
+  it('builds an index with parallel workers, for which the leader spins until they have started', async () => {
+    vi.stubEnv('LIGHTCONE_STUCK_SECONDS', '3');
+    const scenario = async (): Promise<string[]> => {
+      const notices: string[] = [];
+      const client = (await connectPostgres()).on('notice', ({ message = '' }) => notices.push(message));
+      await client.query('create table t with (parallel_workers = 2) as select generate_series(1, 100) as n');
+      await client.query('set client_min_messages = debug1; create index on t (n)');
+      return notices;
+    };
+    expect(await withServer('postgres', scenario, { seeds: 4 })).toContainEqual(expect.stringContaining('2 parallel workers'));
+  });
+
   it('cannot start a program, even if the service ignores the error', async () => {
     const file = join(tmpdir(), `lightcone-started-${process.pid}`);
     const run = withServer('postgres', async () => codeOf((await connectPostgres()).query(`copy (select 1) to program 'touch ${file}'`)));

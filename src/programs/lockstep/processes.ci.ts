@@ -18,9 +18,11 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { family, isStillThere } from '../../nemesis/index.ts';
+import { diagnoseEngine } from '../databases.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-lockstep-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const NATIVE = fileURLToPath(new URL('../../../native/', import.meta.url));
 const WAIT = { timeout: 120_000, interval: 50 };
 const address = (file: string): string => JSON.stringify(new URL(file, import.meta.url).href);
 
@@ -93,8 +95,36 @@ describe('a real server', () => {
   });
 });
 
+describe('a build of the server', () => {
+  /** Starts as Valkey 9 does: it sleeps, and chooses its clock by /proc/cpuinfo. */
+  const SERVER = `#include "world.h"
+    #include <sys/un.h>
+    int main(int count, char **arguments) {
+      if (count == 2) return puts("Valkey server v=9.1.0") < 0;
+      usleep(10000);
+      dprintf(1, "monotonic clock: %s\\n", fopen("/proc/cpuinfo", "r") || FLAW == 1 ? "X86 TSC" : "POSIX clock_gettime");
+      int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+      bind(fd, (struct sockaddr *)&(struct sockaddr_un){AF_UNIX, "redis.sock"}, sizeof(struct sockaddr_un));
+      if (FLAW != 2) listen(fd, 1);
+      poll(NULL, 0, -1);
+    }`;
+
+  it.each([
+    ['runs under its own name if it measures the clock of the processor first', 0, { engine: 'Valkey 9.1.0', lacks: null }],
+    ['is refused if it insists on that clock', 1, { lacks: expect.stringContaining("the processor's clock") }],
+    ['is refused if it takes no connection', 2, { lacks: 'its conductor has ended: connect: Connection refused' }],
+  ])('%s', (_, flaw, diagnosis) => {
+    const binary = join(folder, `server-${flaw}`);
+    execFileSync('cc', ['-I', NATIVE, `-DFLAW=${flaw}`, '-x', 'c', '-', '-o', binary], { input: SERVER });
+    for (const path of [folder, binary]) chmodSync(path, 0o755);
+    vi.stubEnv('LIGHTCONE_REDIS', binary);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(diagnoseEngine('redis')).toMatchObject(diagnosis);
+  });
+});
+
 it('the sandbox denies system calls that do not go through the preloaded functions', () => {
-  cpSync(fileURLToPath(new URL('../../../native/', import.meta.url)), folder, { recursive: true });
+  cpSync(NATIVE, folder, { recursive: true });
   const program = `#include "world.h"
     #include "sandbox.h"
     #define SHOW(call) puts((call) >= 0 ? "allowed" : errno == EPERM ? "denied" : "failed")

@@ -10,10 +10,12 @@ import { findServer, type InstalledServer, type ServerKind } from './servers.ts'
 
 const STUCK_SECONDS = 20;
 const SHUTDOWN_LIMIT_US = 600_000_000;
+const A_YEAR_SECONDS = 31_536_000;
 
-/** The CPU time that a server may use without any simulated time passing. */
+/** The CPU time that a server may use without any simulated time passing. As for the command, 0 turns the limit off. */
 export function stuckSeconds(): number {
-  const seconds = Number(process.env.LIGHTCONE_STUCK_SECONDS);
+  const seconds = Number.parseFloat(process.env.LIGHTCONE_STUCK_SECONDS ?? '');
+  if (seconds === 0 || seconds > A_YEAR_SECONDS) return A_YEAR_SECONDS;
   return seconds > 0 ? seconds : STUCK_SECONDS;
 }
 
@@ -37,7 +39,7 @@ export class RealServer {
   }
 
   get label(): string {
-    return `${this.kind.title} ${this.installed.version}`;
+    return this.installed.label;
   }
 
   /** Throws LC_ENVIRONMENT. */
@@ -68,7 +70,10 @@ export class RealServer {
     const { socket, args, lockFiles } = this.kind;
     for (const name of lockFiles) rmSync(this.#path('data', name), { force: true });
     const words = [Math.ceil(stuckSeconds() * 1000), this.#path('data'), socket, this.#path('server.log'), this.installed.binary, ...args];
-    return this.carryOut({ kind: 'start', id: seed, data: Buffer.from(`${words.join('\0')}\0`) }, nowUs);
+    const outcome = this.carryOut({ kind: 'start', id: seed, data: Buffer.from(`${words.join('\0')}\0`) }, nowUs);
+    const objection = this.kind.objectionTo?.(this.#readLog()) ?? null;
+    if (objection !== null) throw this.cannotRun(objection);
+    return outcome;
   }
 
   /** `nowUs` is simulated time. Throws LC_ENVIRONMENT. */
@@ -101,12 +106,13 @@ export class RealServer {
     return captureFolder(this.#path('data'), this.#restoredFrom);
   }
 
-  /** Starts the server once, and leaves nothing behind. Throws an Error that says why it does not start. */
+  /** Starts the server once, connects to it, and leaves nothing behind. Throws an Error that says why it does not start. */
   tryOut(): void {
     try {
       this.prepare();
       this.reset();
-      if (this.start(1, 0).failure !== null) throw new Error(`it does not start: ${this.lastLogLine()}`);
+      const failure = this.start(1, 0).failure ?? this.carryOut({ kind: 'open', id: 1 }, 0).failure;
+      if (failure !== null) throw new Error(`it does not start: ${this.lastLogLine()}`);
     } catch (error) {
       throw error instanceof LightconeError ? new Error(String(error.data.reason)) : error;
     } finally {
@@ -115,16 +121,20 @@ export class RealServer {
   }
 
   lastLogLine(): string {
-    const lines = readFileSync(this.#path('server.log'), 'utf8').trim().split('\n');
+    const lines = this.#readLog().trim().split('\n');
     return lines.slice(-5).findLast((line) => /FATAL|PANIC/.test(line)) ?? lines.at(-1) ?? '';
   }
 
   cannotRun(reason: string): LightconeError {
-    const advice = "run `npx lightcone doctor`, or choose `engine: 'stand-in'`";
+    const advice = `name another build in ${this.kind.variable}, or choose \`engine: 'stand-in'\``;
     return new LightconeError('LC_ENVIRONMENT', `${this.label} cannot run in the simulator (${reason}): ${advice}`, {
       engine: this.label,
       reason,
     });
+  }
+
+  #readLog(): string {
+    return readFileSync(this.#path('server.log'), 'utf8');
   }
 
   #path(...names: readonly string[]): string {

@@ -57,6 +57,20 @@ describe('the real Redis in the simulator', () => {
     expect(first[2]).toMatch(/redis_version:\d.*used_memory_rss:0\r.*db0:keys=1,/s);
   });
 
+  it('repeats runs in which a child process ends', async () => {
+    const scenario: Parameters<typeof withServer>[1] = async (sim) => {
+      const client = connectRedis();
+      for (let i = 0; i < 20; i++) {
+        await client.bgsave();
+        await sim.sleep(300);
+        // The timeout ends at a tick of the server, so it shows whether the ticks have moved.
+        await client.blpop('nothing', 0.01);
+      }
+      return client.info('persistence');
+    };
+    for (const seed of [1, 2, 3]) expect(await withServer('redis', scenario, { seed })).toContain('rdb_last_bgsave_status:ok');
+  });
+
   it('reads a long pipeline to its end, and answers a client that has closed its side', async () => {
     const value = 'x'.repeat(1_000_000);
     const answers = await withServer('redis', () =>
@@ -76,7 +90,7 @@ describe('the real Redis in the simulator', () => {
         .replicaof('127.0.0.1', port)
         .then(() => sim.sleep(2000)),
     );
-    await expect(run).rejects.toThrow(/^Redis \S+ uses a connection to another server.*replicaof/);
+    await expect(run).rejects.toThrow(/^(Redis|Valkey) \S+ uses a connection to another server.*replicaof/);
     expect(accepted).not.toHaveBeenCalled();
   });
 
@@ -84,7 +98,7 @@ describe('the real Redis in the simulator', () => {
     vi.stubEnv('LIGHTCONE_STUCK_SECONDS', '0.3');
     await expect(withServer('redis', () => connectRedis().eval('while true do end', 0))).rejects.toMatchObject({
       code: 'LC_STUCK',
-      message: expect.stringMatching(/^Redis \S+ does not finish a request.*while true do end/),
+      message: expect.stringMatching(/^(Redis|Valkey) \S+ does not finish a request within 0\.3 s.*while true do end/),
     });
   });
 });

@@ -102,7 +102,7 @@ export class ServerNode {
     if (kind === 'connects-out') return refuse(label, 'a connection to another server', instead);
     if (kind === 'starts-program') return refuse(label, 'another program', instead);
     const seed = runningSeed();
-    const what = `${label} does not finish a request within ${stuckSeconds()} s of CPU time and 256 MB of output in seed ${seed}`;
+    const what = `${label} does not finish a request within ${outside(stuckSeconds)} s of CPU time and 256 MB of output in seed ${seed}`;
     const advice = 'look for an endless loop, which no timeout ends while simulated time stands still, or raise LIGHTCONE_STUCK_SECONDS';
     return new LightconeError('LC_STUCK', `${what}, so the verdict is unknown: ${advice}${request}`, { seed, engine: label });
   }

@@ -1,7 +1,7 @@
 /** How PostgreSQL and Redis are found, created and started. Their settings are the defaults, except where a comment says why not. */
 import { cpSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { constants, userInfo } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { findBinary, type Requirement } from '../../systems/index.ts';
 import { POSTGRES_PORT, postgresInWords } from '../postgres/in-words.ts';
 import { REDIS_PORT, redisInWords } from '../redis/in-words.ts';
@@ -14,10 +14,11 @@ import { InfoFilter } from './redis-info.ts';
 export interface ServerKind {
   readonly title: string;
   readonly port: number;
-  readonly requirement: Requirement;
+  /** The programs that can serve. The first that is installed is taken. */
+  readonly requirements: readonly [Requirement, ...Requirement[]];
   /** The environment variable that names another binary. */
   readonly variable: string;
-  /** Finds the version in the output of `--version`. */
+  /** Finds the product's name and its version in the output of `--version`. */
   readonly version: RegExp;
   readonly oldestMajor: number;
   /** In the data folder. */
@@ -31,27 +32,31 @@ export interface ServerKind {
   /** Returns the files of an empty database. */
   createEmpty(binary: string, conductor: Conductor, native: NativeCode): FileTree;
   describeRequest(data: Buffer): string;
+  /** From the log of a server that has started: why its runs would not repeat, or null. */
+  objectionTo?(log: string): string | null;
   createFilter?(): Pick<InfoFilter, 'request' | 'reply'>;
 }
 
 export interface InstalledServer {
   readonly binary: string;
-  readonly version: string;
+  /** Its name and version. */
+  readonly label: string;
 }
 
 const serverUser = (): { readonly uid?: number; readonly gid?: number } => (isRoot() ? { uid: NOBODY, gid: NOBODY } : {});
 
 /** Throws an Error that says what is missing. */
-export function findServer({ title, requirement, variable, version: pattern, oldestMajor }: ServerKind): InstalledServer {
-  const path = process.env[variable] || findBinary(requirement);
-  if (path === null) throw new Error(`${requirement.binary} is not installed (Debian: apt-get install ${requirement.package})`);
+export function findServer({ title, requirements, variable, version: pattern, oldestMajor }: ServerKind): InstalledServer {
+  const [requirement] = requirements;
+  const path = process.env[variable] || requirements.map((one) => findBinary(one)).find((found) => found !== null);
+  if (path === undefined) throw new Error(`${requirement.binary} is not installed (Debian: apt-get install ${requirement.package})`);
   if (!statSync(path, { throwIfNoEntry: false })?.isFile()) throw new Error(`${variable} names ${path}, which is not a file`);
   // Only the folder is resolved: redis-server is a link to a program that looks at the name by which it was called.
-  const binary = join(realpathSync(dirname(path)), path.slice(path.lastIndexOf('/') + 1));
-  const version = pattern.exec(runTool(binary, ['--version'], { ...serverUser(), cwd: '/', env: {} }))?.[1];
+  const binary = join(realpathSync(dirname(path)), basename(path));
+  const [, name, version] = pattern.exec(runTool(binary, ['--version'], { ...serverUser(), cwd: '/', env: {} })) ?? [];
   if (version === undefined) throw new Error(`${binary} is not ${title}`);
-  if (Number.parseInt(version, 10) < oldestMajor) throw new Error(`${title} ${version} is older than ${oldestMajor}`);
-  return { binary, version };
+  if (Number.parseInt(version, 10) < oldestMajor) throw new Error(`${name} ${version} is older than ${oldestMajor}`);
+  return { binary, label: `${name} ${version}` };
 }
 
 /** Small WAL segments, because each run copies one. */
@@ -105,9 +110,9 @@ const POSTGRES_SETTINGS = [
 export const postgresServer: ServerKind = {
   title: 'PostgreSQL',
   port: POSTGRES_PORT,
-  requirement: { binary: 'postgres', paths: ['/usr/lib/postgresql/*/bin'], package: 'postgresql' },
+  requirements: [{ binary: 'postgres', paths: ['/usr/lib/postgresql/*/bin'], package: 'postgresql' }],
   variable: 'LIGHTCONE_POSTGRES',
-  version: /\(PostgreSQL\) (\S+)/,
+  version: /\((PostgreSQL)\) (\S+)/,
   oldestMajor: 13,
   socket: `.s.PGSQL.${POSTGRES_PORT}`,
   // The name of the folder differs between processes, and SQL can see it.
@@ -122,9 +127,12 @@ export const postgresServer: ServerKind = {
 export const redisServer: ServerKind = {
   title: 'Redis',
   port: REDIS_PORT,
-  requirement: { binary: 'redis-server', package: 'redis-server' },
+  requirements: [
+    { binary: 'redis-server', package: 'redis-server' },
+    { binary: 'valkey-server', package: 'valkey-server' },
+  ],
   variable: 'LIGHTCONE_REDIS',
-  version: / v=(\S+)/,
+  version: /^(Redis|Valkey) server v=(\S+)/m,
   oldestMajor: 6,
   socket: 'redis.sock',
   args: [
@@ -137,5 +145,7 @@ export const redisServer: ServerKind = {
   shutdownSignal: constants.signals.SIGTERM,
   createEmpty: () => NO_FILES,
   describeRequest: (data) => redisInWords(data.toString('latin1')),
+  objectionTo: (log) =>
+    /monotonic clock: (?!POSIX)/.test(log) ? "it was built to read the processor's clock, which is not simulated" : null,
   createFilter: () => new InfoFilter(),
 };
