@@ -1,13 +1,32 @@
-/** What simulated processes print as an error. Nobody sees it, but where their clients get nowhere, it says why. */
+/** The errors that simulated processes print. Nobody sees them, but where their clients get nowhere, they say why. */
 let last: string | null = null;
 
-export function complain(text: string): void {
-  last = text;
+const MENTIONS_ERROR = /\berr(or)?\b|exception|\bfail(ed|ure)\b|ECONN/i;
+const LONGEST_LINE = 300;
+
+/** Loggers print errors to the standard output, too. */
+export function notePrinted(text: string, isError: boolean): void {
+  if (isError || MENTIONS_ERROR.test(text)) last = text;
 }
 
-/** The first line of the last one, and forgotten; null: there was none. */
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [
+    /ECONNREFUSED (127\.0\.0\.1|::1):(5432|6379)/,
+    'A database is not on localhost here: read DATABASE_URL or REDIS_URL, or give the service its address with `env`',
+  ],
+  [/does not support SSL/, 'The simulated PostgreSQL has no TLS: turn `ssl` off by a variable in `env`'],
+];
+
+/** The first line of an error's text, and the way out if it is a common mistake in a program's set-up. */
+export function withAdvice(text: string): string {
+  const [line = ''] = text.split('\n', 1);
+  const advice = ADVICE.find(([pattern]) => pattern.test(text))?.[1];
+  return line.slice(0, LONGEST_LINE) + (advice === undefined ? '' : `. ${advice}`);
+}
+
+/** Returns the last one, and forgets it. Null: there was none. */
 export function takeComplaint(): string | null {
-  const [line = null] = last?.split('\n') ?? [];
+  const text = last;
   last = null;
-  return line;
+  return text === null ? null : withAdvice(text);
 }

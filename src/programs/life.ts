@@ -89,6 +89,8 @@ export function takeRefusal(): LightconeError | null {
   return taken;
 }
 
+export const sleep = (life: Life, ms: number): Promise<void> => new Promise((resolve) => life.schedule(ms * 1000, resolve));
+
 /** Something that each life has for itself, made when it is first asked for. */
 export function perLife<T>(make: (life: Life) => T): (life: Life) => T {
   const known = new WeakMap<Life, { readonly it: T }>();

@@ -17,9 +17,11 @@ export type Answer =
   /** `code`: the status of the last response (`HTTP_503`), or else what was thrown. */
   | { readonly outcome: 'info' | 'fail'; readonly code: string };
 
-interface Requests {
+export interface Requests {
   /** The statuses of the responses. */
   readonly seen: number[];
+  /** If present, it gets each request as it begins. */
+  readonly started?: Promise<unknown>[];
   /** Ends requests that nobody waits for any more. */
   readonly signal: AbortSignal | null;
 }
@@ -49,10 +51,12 @@ export function noteRequests(): void {
   globalThis.fetch = (input, init) => {
     const own = requests.getStore();
     if (own === undefined) return fetch(input, init);
-    return fetch(input, own.signal === null ? init : { signal: own.signal, ...init }).then((response) => {
+    const request = fetch(input, own.signal === null ? init : { signal: own.signal, ...init }).then((response) => {
       own.seen.push(response.status);
       return response;
     });
+    own.started?.push(request);
+    return request;
   };
 }
 

@@ -6,7 +6,7 @@ import 'node:process';
 import { Readable } from 'node:stream';
 import tty from 'node:tty';
 import { format, parseEnv } from 'node:util';
-import { complain } from './complaints.ts';
+import { notePrinted } from './complaints.ts';
 import { current, type Life, onSwitch, perLife, StrayLife } from './life.ts';
 import { loadedByRequire } from './modules.ts';
 import { refuseWhileSimulated, simulateValue, whileSimulated } from './replace.ts';
@@ -112,14 +112,16 @@ function simulateOutput(): void {
   for (const name of ['log', 'info', 'warn', 'error', 'debug', 'trace', 'table', 'dir'])
     whileSimulated(console, name, (life, args) => {
       const text = format(...args);
-      if (name === 'error') complain(text);
+      notePrinted(text, name === 'error');
       life.print(text);
       life.listener?.printed(name, text);
     });
   for (const stream of [process.stdout, process.stderr]) {
     whileSimulated(stream, 'write', (life, args) => {
       const [data, done] = [args[0], args.at(-1)];
-      life.print(data instanceof Uint8Array ? Buffer.from(data).toString() : String(data));
+      const text = data instanceof Uint8Array ? Buffer.from(data).toString() : String(data);
+      notePrinted(text, false);
+      life.print(text);
       if (typeof done === 'function') life.schedule(0, () => done());
       return true;
     });

@@ -2,6 +2,7 @@
 import { realpathSync } from 'node:fs';
 import vm from 'node:vm';
 import { LightconeError, type NodeId, synchronous } from '../core/index.ts';
+import { withAdvice } from './complaints.ts';
 import type { CheckedService } from './definition.ts';
 import { type Instance, PORT } from './deployment.ts';
 import { Kernel } from './kernel.ts';
@@ -38,6 +39,8 @@ export class RunOfProgram {
   readonly #kernels = new Map<NodeId, Kernel>();
   readonly #started = new Set<NodeId>();
   readonly #up = new Set<NodeId>();
+  /** The latest process of each instance that clients ask. */
+  readonly #frontProcesses = new Map<Instance, Life>();
 
   constructor(program: CheckedService) {
     this.#program = program;
@@ -90,6 +93,12 @@ export class RunOfProgram {
     return Object.fromEntries((this.#program.checkedHosts ?? []).map(({ key, name }) => [key, this.#hosts.get(name)?.requests ?? []]));
   }
 
+  /** The name of `to`, if it is a database or a host and `from` is an instance. */
+  backendBetween(from: NodeId, to: NodeId): string | undefined {
+    const { length } = this.#instances;
+    return from <= length && to > length ? this.servers[to - 1] : undefined;
+  }
+
   hostAt(id: NodeId): StubbedHost | undefined {
     return this.#hosts.get(this.servers[id - 1] ?? '');
   }
@@ -115,12 +124,19 @@ export class RunOfProgram {
       : `${late.name} does not listen on port ${late.port} (process.env.PORT); set \`port\` if it uses another`;
   }
 
+  /** After the faults: what is missing until clients can ask all instances again, or null. */
+  restarting(): string | null {
+    const [late] = [...this.#frontProcesses].find(([{ port }, life]) => port !== null && !hostOf(life).listensOn(port)) ?? [];
+    return late === undefined ? null : `${late.name} does not listen again after the faults have healed`;
+  }
+
   /** With `rolling`, an instance first starts when the one before it is up, as in a deployment. Their migrations then do not collide. */
   startInstance(life: Life, id: NodeId, rolling: boolean): void {
     if (rolling && id > 1 && !this.#up.has(id - 1)) return void life.schedule(POLL_US, () => this.startInstance(life, id, rolling));
     const instance = this.#instances[id - 1] as Instance;
     const isFirst = !this.startsAgain(id);
     const [isFront, startUs] = [this.#front.includes(instance), life.nowUs];
+    if (isFront) this.#frontProcesses.set(instance, life);
     let loaded = false;
     life.main = outside(() => realpathSync(instance.entry));
     load(instance.entry.href).then(
@@ -131,7 +147,7 @@ export class RunOfProgram {
         // After a restart it is no mistake of the definition if a program does not come up.
         if (!isFirst) return life.fails(error);
         stopRun(
-          new LightconeError('LC_FILE', `${instance.service ?? this.#program.name} cannot be started: ${inWords(error).split('\n')[0]}`),
+          new LightconeError('LC_FILE', `${instance.service ?? this.#program.name} cannot be started: ${withAdvice(inWords(error))}`),
         );
       },
     );

@@ -21,6 +21,8 @@ import { NONE, OK } from '../trace/index.ts';
 import { takeComplaint } from './complaints.ts';
 import { disturbed } from './disturbance.ts';
 import { takeRefusal } from './life.ts';
+import { uncheckedSeed } from './operations/clients.ts';
+import { signatureOf } from './operations/final-check.ts';
 import { inTurn, type SearchedProgram, type SimulatedProgram } from './simulation.ts';
 import { drawProgramPlan } from './subject.ts';
 
@@ -117,6 +119,9 @@ function whyNothing({ model }: Subject, { violation, history }: RunResult): stri
   return `${none} with ${got}: ${what}${complaint === null ? '' : ` It printed: ${complaint}`}`;
 }
 
+/** For a verdict that has a better reason than theirs. */
+const withoutEmptyRuns = (result: CampaignResult): CampaignResult => ({ ...result, evidence: { ...evidenceIn(result), empty: new Map() } });
+
 const isSameRun = (a: RunResult, b: RunResult): boolean => a.hash === b.hash && a.violation?.invariant === b.violation?.invariant;
 
 /** Before hundreds of seeds run: what is wrong with the definition itself shows in one. `judged` is null where nothing is. */
@@ -128,7 +133,7 @@ async function tryOnce(subject: Subject, seed: number, draw: () => Plan): Promis
   const reason = whyNothing(subject, run);
   return {
     run,
-    judged: reason === null ? null : verdictOf({ ...result, evidence: { ...result.evidence, empty: new Map() } }, seed, [reason], false),
+    judged: reason === null ? null : verdictOf(withoutEmptyRuns(result), seed, [reason], false),
   };
 }
 
@@ -157,6 +162,9 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
   const { unsteady } = result;
   if (unsteady !== undefined) return verdictOf(result, unsteady, [notRepeated(unsteady, ' in a process that is slow')], needsFaults);
   const [failure] = result.failures;
+  // A service that keeps `check` from ending may be broken, so other seeds do not make up for such a run.
+  const unchecked = failure === undefined ? [...evidenceIn(result).empty.keys()].find((reason) => uncheckedSeed(reason)) : undefined;
+  if (unchecked !== undefined) return verdictOf(withoutEmptyRuns(result), Number(uncheckedSeed(unchecked)), [unchecked], needsFaults);
   const seed = failure?.seed ?? range.firstSeed;
   const repeats = await inTurn(() => isSameRun(failure?.result ?? simulate(subject, plan(seed)), simulate(subject, plan(seed))));
   if (!repeats) return verdictOf(result, seed, [notRepeated(seed)], needsFaults);
@@ -167,7 +175,7 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
 
 const KEEP_STATE = 'if `hosts`, `operations` or `check` keep data in variables of their module, move it into `state`';
 
-/** An operation of the user's that was never acknowledged was not tested. */
+/** An operation that was never acknowledged, and a database or host that no service used, was not tested. */
 function withUnreached({ goals }: Subject, result: SeedsResult): SeedsResult {
   const evidence = evidenceIn(result);
   const never = result.failures.length > 0 ? [] : goals.filter(({ name }) => result.coverage.get(name) === 0);
@@ -183,9 +191,9 @@ export const smallFailure = ({ subject }: SimulatedProgram | SearchedProgram, fa
   const alike = failsAlike(violation?.invariant ?? '');
   // Another assertion of `check` is another failure, and with no operation left many a check fails.
   const isSameCheck = (result: RunResult): boolean =>
-    subject.model !== null || (placeOf(result) === placeOf(failure.result) && result.acknowledged >= Math.min(1, acknowledged));
+    subject.model !== null ||
+    (signatureOf(result.violation?.message ?? '') === signatureOf(violation?.message ?? '') &&
+      result.acknowledged >= Math.min(1, acknowledged));
   const fails = (result: RunResult): boolean => takeRefusal() === null && alike(result) && isSameCheck(result);
   return inTurn(() => makeSmall(subject, failure, { maxSteps: SHRINK_STEPS }, fails));
 };
-
-const placeOf = ({ violation }: RunResult): string | undefined => /\(\S+:\d+\)$/.exec(violation?.message ?? '')?.[0];

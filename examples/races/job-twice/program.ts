@@ -8,7 +8,8 @@ export default defineProgram({
   databases: ['postgres'],
   setup: './schema.sql',
   operations: { reward: ({ url, id }) => fetch(`${url}/reward/${id}`, { method: 'POST' }) },
-  async check({ history, sql }) {
+  async check({ history, sql, eventually }) {
+    await eventually(async () => assert.deepEqual(await sql('SELECT id FROM jobs'), [], 'jobs are left in the queue'));
     const bonuses = await sql<{ job: number }>('SELECT job FROM bonuses');
     for (const { id, ok } of history) {
       const times = bonuses.filter(({ job }) => job === id).length;

@@ -1,35 +1,30 @@
 /** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
-import { InvariantViolation, LightconeError, Random, type Reply } from '../../core/index.ts';
-import { Invariants, type PlannedOperation } from '../../simulation/index.ts';
-import { type Life, perLife, stopRun } from '../life.ts';
-import { codeOf, withRequests } from '../operation.ts';
+import { InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../core/index.ts';
+import { type Goal, Invariants, type PlannedOperation } from '../../simulation/index.ts';
+import { type Life, perLife, sleep, stopRun } from '../life.ts';
+import { codeOf, type Requests, withRequests } from '../operation.ts';
 import { createQueries } from '../queries.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { parseBody } from '../stubbed-host.ts';
 import type { CheckedOperations, OperationResult } from './definition.ts';
+import { CHECK_LIMIT_MS, FinalCheck } from './final-check.ts';
+import { describeError, isAssertion, isMistake } from './user-errors.ts';
 
 type Ending = Pick<OperationResult, 'value' | 'error'>;
+/** A response of `fetch`, or of another HTTP client. */
+type AnyResponse = Partial<Response> & { readonly statusCode?: number };
 
 const POLL_MS = 20;
-/** The pauses before a check that failed runs again: work in the background may take that long to recover from a fault. */
-const RECHECKS_MS = [5000, 25_000, 95_000];
-const CHECK_LIMIT_MS = 120_000;
 
-const sleep = (life: Life, ms: number): Promise<void> => new Promise((resolve) => life.schedule(ms * 1000, resolve));
-const isAssertion = (error: unknown): boolean => error instanceof Error && (/Assertion/.test(error.name) || 'matcherResult' in error);
-/** A misspelt variable, or an SQL error of class 42 (syntax, unknown table), says nothing about the service. */
-const isMistake = (error: unknown): boolean =>
-  error instanceof ReferenceError || (error instanceof Error && 'severity' in error && /^42/.test(String(Reflect.get(error, 'code'))));
+export const acknowledgedGoal = (name: string): Goal => ({ name: `${name} acknowledged`, about: `the operation ${name} was acknowledged` });
+/** Of a database or a host. */
+export const usedGoal = (name: string): Goal => ({ name: `${name} used`, about: `a service used ${name}` });
 
-/** The error's text, and the place in the user's code that threw it. */
-function describeError(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  const [above = ''] = (error.stack ?? '').split(/^ +at .*programs[\\/](?:operations[\\/]clients|node-internals|life)\.[jt]s/m, 1);
-  const frames = above.split('\n').filter((line) => /^ +at /.test(line) && !/node_modules|node:|programs[\\/]queries\./.test(line));
-  const [, file, line] = /([^/\\(]+\.[cm]?[jt]sx?)(?:\?[^:]*)?:(\d+):\d+\)?$/m.exec(frames.join('\n')) ?? [];
-  const text = isAssertion(error) || error.name === 'Error' ? error.message : String(error);
-  return `${text.trim()}${file === undefined ? '' : ` (${file}:${line})`}`;
-}
+/** A redirect that the operation asked to see is a success. */
+const errorOfStatus = (status = 0): string | null => (status >= 400 ? `HTTP_${status}` : null);
+
+/** The seed in a run's reason for not having been checked. Undefined: it is another reason. */
+export const uncheckedSeed = (reason: string): string | undefined => /`check` .* in seed (\d+)/.exec(reason)?.[1];
 
 export class Clients extends Invariants {
   readonly #program: CheckedOperations;
@@ -38,10 +33,13 @@ export class Clients extends Invariants {
   readonly #queriesOf = perLife(() => createQueries(this.#program.databases));
   /** Null while the operation runs. */
   readonly #history: (OperationResult | null)[] = [];
+  readonly #finalCheck = new FinalCheck();
+  /** The databases and hosts to which a service has sent something. */
+  readonly #used = new Set<NodeId>();
   #violation: InvariantViolation | null = null;
-  #hasChecked = false;
+  #unchecked: string | null = '`check` never ran';
 
-  /** `reach` is told the name of each operation that is acknowledged. */
+  /** `reach` is told the name of each goal that the run reaches. */
   constructor(program: CheckedOperations, run: RunOfProgram, reach: (name: string) => void) {
     super();
     this.#program = program;
@@ -49,8 +47,12 @@ export class Clients extends Invariants {
     this.#reach = reach;
   }
 
-  /** An error that the code of an operation or of `check` did not catch. Requests that nobody awaits may fail under faults. */
-  uncaught(error: unknown): void {
+  uncaughtInCheck(error: unknown): void {
+    this.#finalCheck.uncaught(error);
+  }
+
+  /** Only assertions count: requests that nobody awaits may fail under faults. */
+  uncaughtInOperation(error: unknown): void {
     if (isAssertion(error)) this.#violation ??= new InvariantViolation('assertion', describeError(error));
   }
 
@@ -60,7 +62,7 @@ export class Clients extends Invariants {
     const operation = this.#program.operations[name];
     if (operation === undefined) throw new LightconeError('LC_USAGE', `the run has the operation ${name}, which \`operations\` lacks`);
     const row = this.#history.push(null) - 1;
-    await this.#started(life);
+    while (this.#run.starting() !== null) await sleep(life, POLL_MS);
     const random = new Random(seed, 'operation', id);
     const context = { ...this.#surroundings(life), url: random.pick(this.#run.frontUrls), round, id, random };
     const [startMs, seen, abort] = [life.nowUs / 1000, [] as number[], new AbortController()];
@@ -69,7 +71,7 @@ export class Clients extends Invariants {
         resolve({ value: undefined, error: 'LC_TIMEOUT' });
         abort.abort();
       });
-      void this.#attempt(name, seen, () => withRequests({ seen, signal: abort.signal }, () => operation(context))).then((ending) => {
+      void this.#attempt(name, { seen, started: [], signal: abort.signal }, () => operation(context)).then((ending) => {
         timeout.run = null;
         resolve(ending);
       });
@@ -86,27 +88,33 @@ export class Clients extends Invariants {
       endMs: life.nowUs / 1000,
     };
     if (error !== null) return { outcome: 'info', code: error };
-    this.#reach(name);
+    this.#reach(acknowledgedGoal(name).name);
     return { outcome: 'ok' };
   }
 
-  async #attempt(name: string, seen: readonly number[], work: () => unknown): Promise<Ending> {
-    // A redirect that the operation asked to see is a success.
-    const refusal = (): string | null => ((seen.at(-1) ?? 0) >= 400 ? `HTTP_${seen.at(-1)}` : null);
+  async #attempt(name: string, requests: Required<Requests>, work: () => unknown): Promise<Ending> {
+    const { seen, started } = requests;
     try {
-      const result = (await work()) as Partial<Response> | null | undefined;
-      if (typeof result?.text !== 'function' || result.status === undefined) return { value: result, error: refusal() };
-      const value = result.bodyUsed ? undefined : parseBody(await result.text());
-      return { value, error: result.status >= 400 ? `HTTP_${result.status}` : null };
+      const result = (await withRequests(requests, work)) as AnyResponse | null | undefined;
+      if (typeof result?.text === 'function' && result.status !== undefined)
+        return { value: result.bodyUsed ? undefined : parseBody(await result.text()), error: errorOfStatus(result.status) };
+      // The operation may not have awaited its request, or may have caught its failure.
+      const last = (await Promise.allSettled(started)).at(-1);
+      if (last?.status === 'rejected') return { value: result, error: codeOf(last.reason) };
+      const status = result?.headers === undefined ? undefined : (result.statusCode ?? result.status);
+      return { value: result, error: errorOfStatus(status ?? seen.at(-1)) };
     } catch (error) {
       if (isMistake(error)) stopRun(new LightconeError('LC_USAGE', `the operation ${name} has a mistake: ${describeError(error)}`));
-      this.uncaught(error);
-      return { value: undefined, error: refusal() ?? codeOf(error) };
+      this.uncaughtInOperation(error);
+      return { value: undefined, error: errorOfStatus(seen.at(-1)) ?? codeOf(error) };
     }
   }
 
-  async #started(life: Life): Promise<void> {
-    while (this.#run.starting() !== null) await sleep(life, POLL_MS);
+  /** Returns what `missing` says when it is null, or else when the time is up. */
+  async #waitUntilNull(life: Life, missing: () => string | null): Promise<string | null> {
+    const endUs = life.nowUs + CHECK_LIMIT_MS * 1000;
+    while (missing() !== null && life.nowUs < endUs) await sleep(life, POLL_MS);
+    return missing();
   }
 
   #surroundings(life: Life) {
@@ -114,32 +122,31 @@ export class Clients extends Invariants {
     return { ...this.#queriesOf(life), url: frontUrls[0] as string, urls, state };
   }
 
-  /** The simulated time that `check` may need after the heal. */
-  limitMs(drawnSettleMs: number): number {
-    const { timeoutMs, settleMs = drawnSettleMs } = this.#program;
-    return RECHECKS_MS.reduce((sum, ms) => sum + ms, timeoutMs + settleMs + CHECK_LIMIT_MS);
+  /** Resolves when the run can end. */
+  async check(life: Life, seed: number, drawnSettleMs: number): Promise<void> {
+    const { settleMs, check } = this.#program;
+    const missing = await this.#waitUntilNull(life, () => this.#run.starting() ?? this.#run.restarting());
+    this.#unchecked = `\`check\` ${missing === null ? 'did not run to its end' : `never ran, because ${missing}`} in seed ${seed}`;
+    if (missing !== null) return;
+    while (this.#history.includes(null)) await sleep(life, 10 * POLL_MS);
+    if (this.#violation === null) await sleep(life, settleMs ?? drawnSettleMs);
+    if (this.#violation !== null) return;
+    const context = { ...this.#surroundings(life), hosts: this.#run.hostRequests };
+    const history = this.#history as readonly OperationResult[];
+    const outcome = await this.#finalCheck.run(
+      life,
+      (eventually) => check({ ...context, history: [...history], eventually }),
+      settleMs === undefined,
+    );
+    if (outcome.kind === 'failed') this.#violation ??= new InvariantViolation('check', outcome.message);
+    if (outcome.kind !== 'unfinished') this.#unchecked = null;
   }
 
-  async check(life: Life, drawnSettleMs: number): Promise<void> {
-    const { settleMs, check } = this.#program;
-    await this.#started(life);
-    while (this.#history.includes(null)) await sleep(life, 10 * POLL_MS);
-    const history = this.#history as readonly OperationResult[];
-    let failure: InvariantViolation | null = null;
-    for (const pauseMs of settleMs === undefined ? [drawnSettleMs, ...RECHECKS_MS] : [settleMs]) {
-      if (this.#violation !== null) break;
-      await sleep(life, pauseMs);
-      try {
-        const result = await check({ ...this.#surroundings(life), history: [...history], hosts: this.#run.hostRequests });
-        failure = result === false ? new InvariantViolation('check', 'it returned false') : null;
-      } catch (error) {
-        if (isMistake(error)) throw new LightconeError('LC_USAGE', `\`check\` has a mistake: ${describeError(error)}`);
-        failure = new InvariantViolation('check', describeError(error));
-      }
-      if (failure === null) break;
-    }
-    this.#violation ??= failure;
-    this.#hasChecked = true;
+  override sent(from: NodeId, to: NodeId): void {
+    const backend = this.#used.has(to) ? undefined : this.#run.backendBetween(from, to);
+    if (backend === undefined) return;
+    this.#used.add(to);
+    this.#reach(usedGoal(backend).name);
   }
 
   override finished(): void {
@@ -147,8 +154,6 @@ export class Clients extends Invariants {
   }
 
   override uncheckedBecause(): string | null {
-    if (this.#hasChecked) return null;
-    const starting = this.#run.starting();
-    return starting === null ? '`check` did not run to its end' : `\`check\` never ran, because ${starting}`;
+    return this.#unchecked;
   }
 }

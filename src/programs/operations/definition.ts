@@ -48,6 +48,11 @@ export interface CheckContext<State = undefined> extends Surroundings<State> {
   readonly history: readonly OperationResult[];
   /** The requests that each of the `hosts` has answered. */
   readonly hosts: { readonly [origin: string]: readonly HostRequest[] };
+  /**
+   * For what only has to hold in the end, such as "all jobs are done". Repeats `condition` until it neither throws nor returns
+   * false, and returns its result. After `timeoutMs` of simulated time (two minutes) it throws the last failure.
+   */
+  eventually<T>(condition: () => T, options?: { readonly timeoutMs?: number }): Promise<Awaited<T>>;
 }
 
 /** Services, what their clients do, and what must hold afterwards. */
@@ -58,7 +63,7 @@ export interface OperationsDefinition<State = undefined> extends DeploymentDefin
   readonly operations: { readonly [name: string]: (context: OperationContext<State>) => unknown };
   /** The invariant: throws, or returns false, if it is broken. It runs after the faults have healed and all operations have ended. */
   check(context: CheckContext<State>): unknown;
-  /** The simulated time between the heal and `check`. By default the seed draws it, and a check that fails is repeated for two minutes. */
+  /** The simulated time between the heal and `check`. By default the seed draws it. */
   readonly settleMs?: number;
   /** How long a client waits for an operation. The default is 10 seconds. */
   readonly timeoutMs?: number;
@@ -72,7 +77,7 @@ export interface CheckedOperations extends CheckedService, Pick<OperationsDefini
 const FIELDS = [...deploymentFields, 'faults', 'operations', 'check', 'settleMs', 'timeoutMs'];
 const DEFAULT_FAULTS: readonly FaultKind[] = ['partition', 'kill', 'pause', 'delay', 'loss'];
 const TIMEOUT_MS = 10_000;
-const LONGEST_MS = 86_400_000;
+export const LONGEST_MS = 86_400_000;
 
 /** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
 export function checkedOperations(given: { readonly [field: string]: unknown }, source: string, base: URL): CheckedOperations {

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
+import { get } from 'node:http';
 import { afterAll, describe, expect, it } from 'vitest';
 import { failureDocument } from '../../runner/index.ts';
 import { parseReplay, simulate } from '../../simulation/index.ts';
 import {
+  type CheckContext,
   checkProgram,
   inTurn,
+  type OperationContext,
   type OperationsDefinition,
   searchedProgram,
   searchProgram,
@@ -81,10 +84,82 @@ describe('a program with its own operations', () => {
     );
   });
 
-  it('repeats a failing check while work in the background may still finish', async () => {
-    const check = (): boolean => performance.now() > 100_000;
-    const { verdict } = await checkProgram({ ...payments({ faults: [], check, settleMs: undefined }), seeds: 1 });
-    expect(verdict).toBe('pass');
+  const calm = (more: object): Promise<{ readonly verdict: string }> => checkProgram({ ...payments({ faults: [], ...more }), seeds: 1 });
+  const isLate = (): boolean => performance.now() > 100_000;
+
+  it('fails if check fails, and says so if it would pass later', async () => {
+    await expect(calm({ check: isLate, settleMs: undefined })).rejects.toThrow(/^check: it returned false\. It passed .* `eventually`/);
+    await expect(calm({ check: () => false, settleMs: undefined })).rejects.toThrow(/^check: it returned false\n/);
+  });
+
+  it('waits for a condition in `eventually`, and no longer than it is told to', async () => {
+    expect((await calm({ check: ({ eventually }: CheckContext) => eventually(isLate) })).verdict).toBe('pass');
+    const hours = ({ eventually }: CheckContext) => eventually(() => performance.now() > 3_600_000, { timeoutMs: 7_200_000 });
+    expect((await calm({ check: hours })).verdict).toBe('pass');
+    await expect(calm({ check: ({ eventually }: CheckContext) => eventually(isLate, { timeoutMs: 5000 }) })).rejects.toThrow(
+      /^check: it returned false\. It still failed after 5 s in `eventually`.*timeoutMs/,
+    );
+  });
+
+  it.each([
+    ['an assertion', ({ url }: CheckContext) => void fetch(url).then(() => assert.fail('too late'))],
+    ['an error', ({ url }: CheckContext) => void fetch(url).then(() => Promise.reject(new Error('too late')))],
+    ['`eventually`', ({ eventually }: CheckContext) => void eventually(() => assert.fail('too late'))],
+  ])('fails by %s that check does not await', async (_, check) => {
+    await expect(calm({ check })).rejects.toThrow(/^check: too late/);
+  });
+
+  it.each([
+    ['does not await its request', ({ url }: OperationContext) => void fetch(url), 'HTTP_502'],
+    ['swallows the failure of its request', () => fetch('http://api:81').catch(() => null), 'ECONNREFUSED'],
+    ['returns the error response of another client', ({ url }: OperationContext) => new Promise((done) => get(url, done)), 'HTTP_502'],
+  ])('does not acknowledge an operation that %s', async (_, pay, code) => {
+    const services = { api: { entry: service('failing.mjs', 'throw 1;') } };
+    await expect(calm({ services, operations: { pay } })).rejects.toThrow(`no operation was acknowledged; pay ended with ${code}`);
+  });
+
+  it('is unknown if check hangs in one seed, although others pass', async () => {
+    const check = ({ history }: CheckContext) => (history.some(({ round }) => round > 5) ? new Promise(() => undefined) : true);
+    await expect(checkProgram({ ...payments({ faults: [], check }), seeds: 10 })).rejects.toThrow(
+      /^Nothing was tested: `check` did not run to its end in seed (\d+)\n\nSeed \1,/,
+    );
+  });
+
+  it('is unknown if a service does not come up again after a kill', async () => {
+    const entry = new URL('once.mjs', folder);
+    const lock = "process.env.DATA_DIR + '/lock'";
+    const start = `fs.writeFileSync(${lock}, ''); http.createServer((_, response) => response.end()).listen(process.env.PORT);`;
+    writeFileSync(entry, `import fs from 'node:fs'; import http from 'node:http'; if (!fs.existsSync(${lock})) { ${start} }`);
+    await expect(checkProgram({ ...payments({ services: { api: { entry } }, faults: ['kill'] }), seeds: 3 })).rejects.toThrow(
+      /^Nothing was tested: `check` never ran, because api-1 does not listen again after the faults have healed in seed 1/,
+    );
+  });
+
+  it('lists a host that no service called', async () => {
+    const program = searchedProgram(payments({ faults: [], services: { api: { entry: service('idle.mjs', '') } } }), 'test', folder);
+    const { result } = await searchProgram(program, { firstSeed: 1, seeds: 1 });
+    expect([result.verdict, result.notTested]).toEqual(['pass', ['runs in which a service used pay.example']]);
+  });
+
+  it('has a round in each seed that no fault disturbs', async () => {
+    const program = searchedProgram(payments({ faults: ['pause', 'partition', 'kill'], timeoutMs: 100 }), 'test', folder);
+    const { result } = await searchProgram(program, { firstSeed: 1, seeds: 15 });
+    expect([result.evidence.passed, result.notTested]).toEqual([15, []]);
+  });
+
+  it.each([
+    [
+      "await fetch('http://localhost:5432').catch(({ cause }) => { throw cause; });",
+      /^api cannot be started: Error: connect ECONNREFUSED \S+5432\. .*DATABASE_URL/,
+    ],
+    [
+      "console.log('err', 'The server does not support SSL connections');",
+      /It printed: err The server does not support SSL connections\. .*no TLS/,
+    ],
+  ])('explains why a service does not reach its database: %s', async (code, message) => {
+    const entry = service(`database-${code.length}.mjs`, code.startsWith('await') ? '' : `${code} throw 1;`);
+    if (code.startsWith('await')) writeFileSync(entry, code);
+    await expect(calm({ services: { api: { entry } } })).rejects.toThrow(message);
   });
 
   it.each([

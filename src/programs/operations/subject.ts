@@ -1,43 +1,47 @@
 /** A program with its own operations and `check` as a subject of the simulator, with the plans of its seeds. */
-import { LightconeError, type Value } from '../../core/index.ts';
+import { LightconeError, type NodeId, type Value } from '../../core/index.ts';
 import { type Plan, type PlannedOperation, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
 import { takeComplaint } from '../complaints.ts';
 import { Kernel } from '../kernel.ts';
-import { type Life, stopRun } from '../life.ts';
+import { type Life, refusal, stopRun } from '../life.ts';
 import { NodeOfProgram } from '../node-of-program.ts';
 import type { SearchedProgram } from '../simulation.ts';
 import { deployed, drawProgramPlan, faultTargetsOf } from '../subject.ts';
-import { Clients } from './clients.ts';
+import { acknowledgedGoal, Clients, usedGoal } from './clients.ts';
 import type { CheckedOperations } from './definition.ts';
 import { drawOperationsPlan, linksUpTo, SLOWEST_LINK_US } from './plan.ts';
 
 const START_LIMIT_MS = 120_000;
 const POLL_US = 10_000;
-
-export const goalOf = (operation: string): string => `${operation} acknowledged`;
+/** A year. The clients end a run themselves, because only `check` knows how long it waits. */
+const AFTER_HEAL_US = 31_536_000_000_000;
 
 export function operationsProgram(program: CheckedOperations): SearchedProgram {
   const { subject: services, currentRun } = deployed(program);
   const operations = Object.keys(program.operations);
   let clients: Clients;
+  /** The client that runs `check`, from the heal on. */
+  let checker: NodeId | null = null;
   let stop = (): void => undefined;
   const subject: Subject = {
     ...services,
-    goals: operations.map((name) => ({ name: goalOf(name), about: `the operation ${name} was acknowledged` })),
+    goals: [...operations.map(acknowledgedGoal), ...(services.backends ?? []).map(usedGoal)],
     tellsWholeStory: true,
     operation: (planned) => planned as unknown as Value,
     invariants(reach, ...rest) {
       services.invariants?.(reach, ...rest);
-      clients = new Clients(program, currentRun(), (name) => reach(goalOf(name)));
+      checker = null;
+      clients = new Clients(program, currentRun(), reach);
       return clients;
     },
     healed(world) {
       stop = () => {
         world.stopped = true;
       };
-      const { nodes, clients: count, settings } = world.plan;
-      if (count > 0) world.invoke(nodes + 1, { id: 0, session: 0, op: null, mode: 'admin' });
-      return count === 0 ? 0 : clients.limitMs(Number(settings.settleMs)) * 1000;
+      const { nodes, clients: count } = world.plan;
+      checker = nodes + 1;
+      if (count > 0) world.invoke(checker, { id: 0, session: 0, op: null, mode: 'admin' });
+      return count === 0 ? 0 : AFTER_HEAL_US;
     },
     client: (id, _servers, { settleMs, seed }) =>
       new NodeOfProgram({
@@ -46,10 +50,13 @@ export function operationsProgram(program: CheckedOperations): SearchedProgram {
         env: {},
         ...currentRun().network,
         kernel: new Kernel(),
-        listener: { printed: () => undefined, failed: (error) => clients.uncaught(error) },
+        listener: {
+          printed: () => undefined,
+          failed: (error) => (id === checker ? clients.uncaughtInCheck(error) : clients.uncaughtInOperation(error)),
+        },
         start: () => undefined,
         ask(life, { op }, answer) {
-          if (op === null) clients.check(life, Number(settleMs)).then(stop, stopRun);
+          if (op === null) clients.check(life, Number(seed), Number(settleMs)).then(stop, stopRun);
           else clients.perform(life, Number(seed), op as unknown as PlannedOperation).then(answer, stopRun);
         },
       }),
@@ -95,6 +102,8 @@ function measureStart(services: Subject, plan: Plan, starting: () => string | nu
   };
   takeComplaint();
   const { timeUs, violation } = simulate(subject, idle, { control });
+  const refused = refusal();
+  if (refused !== null) throw refused;
   const problem = violation?.message ?? starting();
   if (problem === null) return Math.ceil((1.25 * timeUs) / 100_000) * 100 + 100;
   const complaint = takeComplaint();

@@ -1,0 +1,20 @@
+/** Tells apart and describes the errors that the user's operations and `check` throw. */
+
+export const isAssertion = (error: unknown): boolean =>
+  error instanceof Error && (/Assertion/.test(error.name) || 'matcherResult' in error);
+
+/** A misspelt variable, or an SQL error of class 42 (syntax, unknown table), says nothing about the service. */
+export const isMistake = (error: unknown): boolean =>
+  error instanceof ReferenceError || (error instanceof Error && 'severity' in error && /^42/.test(String(Reflect.get(error, 'code'))));
+
+const OWN_FRAME = /^ +at .*programs[\\/](?:operations[\\/](?:clients|final-check)|node-internals|life)\.[jt]s/m;
+
+/** The error's text, and the place in the user's code that threw it. */
+export function describeError(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  const [above = ''] = (error.stack ?? '').split(OWN_FRAME, 1);
+  const frames = above.split('\n').filter((line) => /^ +at /.test(line) && !/node_modules|node:|programs[\\/]queries\./.test(line));
+  const [, file, line] = /([^/\\(]+\.[cm]?[jt]sx?)(?:\?[^:]*)?:(\d+):\d+\)?$/m.exec(frames.join('\n')) ?? [];
+  const text = isAssertion(error) || error.name === 'Error' ? error.message : String(error);
+  return `${text.trim()}${file === undefined ? '' : ` (${file}:${line})`}`;
+}
