@@ -2,7 +2,7 @@
 let last: string | null = null;
 
 const MENTIONS_ERROR = /\berr(or)?\b|exception|\bfail(ed|ure)\b|ECONN/i;
-const LONGEST_LINE = 300;
+const LONGEST_COMPLAINT = 500;
 
 /** Loggers print errors to the standard output, too. */
 export function notePrinted(text: string, isError: boolean): void {
@@ -21,12 +21,12 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
 export function withAdvice(text: string): string {
   const [line = ''] = text.split('\n', 1);
   const advice = ADVICE.find(([pattern]) => pattern.test(text))?.[1];
-  return line.slice(0, LONGEST_LINE) + (advice === undefined ? '' : `. ${advice}`);
+  return line + (advice === undefined ? '' : `. ${advice}`);
 }
 
 /** Returns the last one, and forgets it. Null: there was none. */
 export function takeComplaint(): string | null {
   const text = last;
   last = null;
-  return text === null ? null : withAdvice(text);
+  return text === null ? null : withAdvice(text.slice(0, LONGEST_COMPLAINT));
 }

@@ -66,7 +66,7 @@ export async function setUpDatabases(
 ): Promise<void> {
   try {
     if (setup?.kind === 'function') await setup.run(addresses);
-    else if (setup?.kind === 'sql') await runSqlFiles(setup.files, addresses.postgres.url, (await import('pg')).Client);
+    else if (setup?.kind === 'sql') await runSqlFiles(setup.files, addresses.postgres.url, await import('pg'));
     else if (setup?.kind === 'module') {
       const options = { cwd: directory, env: { ...process.env, ...env }, signal, timeout: SETUP_MS, maxBuffer: Number.POSITIVE_INFINITY };
       await promisify(execFile)(process.execPath, [fileURLToPath(setup.url)], options);

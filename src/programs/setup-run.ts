@@ -8,6 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { LightconeError, type NodeId } from '../core/index.ts';
 import { Invariants, type RunControls, type Subject, simulate } from '../simulation/index.ts';
 import { type PendingSetup, takePendingSetups } from './backends.ts';
+import { withAdvice } from './complaints.ts';
 import { type DatabaseName, databases } from './databases.ts';
 import type { DatabaseAddresses } from './definition.ts';
 import type { Snapshot } from './engine.ts';
@@ -15,7 +16,6 @@ import { type Life, takeRefusal } from './life.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { load } from './run-of-program.ts';
 import type { Segment } from './segment.ts';
-
 import type { Setup } from './setup.ts';
 import { runSqlFiles } from './setup-sql.ts';
 import { databaseAddresses, drawProgramPlan, environmentOf, namesOf, serviceSubject } from './subject.ts';
@@ -52,7 +52,7 @@ async function perform(setup: Setup<DatabaseAddresses>, life: Life, traffic: Tra
   if (setup.kind === 'function') await setup.run(databaseAddresses);
   else if (setup.kind === 'sql') {
     const { default: library } = (await load(pg)) as { readonly default: typeof import('pg') };
-    await runSqlFiles(setup.files, databaseAddresses.postgres.url, library.Client);
+    await runSqlFiles(setup.files, databaseAddresses.postgres.url, library);
   } else {
     await load(setup.url.href);
     await traffic.quiet(life);
@@ -73,7 +73,7 @@ function simulateSetup({ program, setup }: PendingSetup): Traffic {
     if (failure === undefined) failure = reason === null || reason === CLEAN_EXIT ? null : reason + printed;
     controls?.stop();
   };
-  const failed = (error: unknown): void => end((error instanceof Error && error.message) || String(error));
+  const failed = (error: unknown): void => end(withAdvice((error instanceof Error && error.message) || String(error)));
   const setupProcess = new NodeOfProgram({
     id: 1,
     name: 'the setup',
@@ -104,7 +104,8 @@ function simulateSetup({ program, setup }: PendingSetup): Traffic {
     controls = given;
   };
   const { violation } = simulate(subject, alone, { control });
-  if (failure === null) return traffic;
+  if (failure === null && program.databases.some((name) => traffic.ports.has(databases[name].port))) return traffic;
+  if (failure === null) failure = 'it connected to no database; it has to run the migrations itself, which a file of settings does not do';
   const reason = failure ?? violation?.message ?? `it did not end within ${LIMIT_MS / 1000} s of simulated time`;
   throw new LightconeError('LC_FILE', `the \`setup\` of ${program.name} failed: ${reason}`);
 }

@@ -48,6 +48,42 @@ describe('the setup of a program', () => {
     expect(await rowsAfter({ setup: new URL('migrations', folder) })).toEqual([1, 9]);
   });
 
+  it('orders and skips files as Flyway and db-migrate do', async () => {
+    file('flyway/V1__create.sql', 'create table t (n int)');
+    file('flyway/U1__create.sql', 'drop table t');
+    file('flyway/R__fill.sql', 'insert into t values (3)');
+    file('flyway/V2-scale-down.sql', 'insert into t values (1)');
+    file('flyway/V3-fill-up.sql', 'insert into t values (2)');
+    file('flyway/V3-fill-down.sql', 'delete from t');
+    expect(await rowsAfter({ setup: new URL('flyway', folder) })).toEqual([1, 2, 3, 9]);
+  });
+
+  it.each(['\n', '\r\n'])('takes the output of pg_dump with owners, grants and data, and then the next file: %j', async (newline) => {
+    const dump = [
+      '\\restrict abc',
+      'SET transaction_timeout = 0;',
+      "SELECT pg_catalog.set_config('search_path', '', false);",
+      'CREATE TABLE public.t (n integer);',
+      'ALTER TABLE public.t OWNER TO "Shop Owner";',
+      ...[
+        'COPY public.t (n) FROM stdin;',
+        '1',
+        '2',
+        '\\.',
+        'COPY public.t (n) FROM stdin;',
+        '\\.',
+        'COPY public.t (n) FROM stdin;',
+        '3',
+        '\\.',
+      ],
+      'GRANT SELECT ON TABLE public.t TO app;',
+      '\\unrestrict abc',
+    ];
+    file('dump/1.sql', dump.join(newline));
+    file('dump/2.sql', 'insert into t values (4)');
+    expect(await rowsAfter({ setup: new URL('dump', folder) })).toEqual([1, 2, 3, 4, 9]);
+  });
+
   it.each(['', 'process.exit(0)'])('waits for a script that does not await its work: %j', async (ending) => {
     expect(await rowsAfter({ setup: file('migrate.mjs', script(ending)) })).toEqual([1, 9]);
   });
@@ -60,6 +96,10 @@ describe('the setup of a program', () => {
 
   it.each([
     ['schema.sql', 'select 1;\ncreate tabel t ();', /failed: .*schema\.sql:2: syntax error at or near "tabel"$/],
+    ['data.sql', 'create table t (n int);\nCOPY t (n) FROM stdin;\n1\n\\.\nnonsense', /data\.sql:5: syntax error/],
+    ['psql.sql', '\\connect shop', /psql\.sql:1: syntax error at or near "\\"; commands of psql are not available/],
+    ['commit.sql', 'create table t ();\nCOMMIT;\ngrant all on t to app', /role "app" does not exist; create it in an earlier file$/],
+    ['config.mjs', 'export default { client: "pg" };', /failed: it connected to no database; it has to run the migrations/],
     ['exits.mjs', script("console.error('no table'); process.exit(1)"), /failed: it ended itself with code 1; it printed: no table$/],
     ['code.mjs', script('process.exitCode = 2'), /failed: it set the exit code 2$/],
   ])('reports why it failed: %s', async (name, text, message) => {

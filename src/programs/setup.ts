@@ -1,36 +1,15 @@
 /** The `setup` of a program, as its user gives it: the schema or the migrations that its databases start with. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../core/index.ts';
 import type { DatabaseName } from './databases.ts';
-
-export interface SqlFile {
-  readonly path: string;
-  readonly sql: string;
-}
+import { migrationsIn, readSqlFile, type SqlFile } from './migrations.ts';
 
 export type Setup<Addresses> =
   | { readonly kind: 'sql'; readonly files: readonly SqlFile[] }
   | { readonly kind: 'module'; readonly url: URL }
   | { readonly kind: 'function'; readonly run: (databases: Addresses) => unknown };
-
-/** How golang-migrate, Diesel and Postgrator name the files that undo a migration. */
-const DOWN_FILE = /(^|[./\\])(down|undo(\..*)?)\.sql$/;
-/** How dbmate, goose and node-pg-migrate begin that part of a file. */
-const DOWN_SECTION = /^-- *(migrate:down|\+goose down|down migration)/im;
-/** Commands of psql that pg_dump writes. */
-const PSQL_GUARD = /^\\(un)?restrict \w+\r?$/gm;
-
-function readSql(path: string): SqlFile {
-  const [up = ''] = readFileSync(path, 'utf8').split(DOWN_SECTION, 1);
-  return { path, sql: up.replace(/^\uFEFF/, '').replace(PSQL_GUARD, '') };
-}
-
-function sqlFilesIn(folder: string): readonly string[] {
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.sql') && !DOWN_FILE.test(name));
-  return names.sort(new Intl.Collator('en', { numeric: true }).compare).map((name) => join(folder, name));
-}
 
 /** Throws LC_USAGE or LC_FILE; `source` names what holds the definition, and a relative path begins at `base`. */
 export function checkedSetup<Addresses>(given: unknown, databases: readonly DatabaseName[], source: string, base: URL): Setup<Addresses> {
@@ -45,7 +24,7 @@ export function checkedSetup<Addresses>(given: unknown, databases: readonly Data
   if (found === undefined) throw invalid('LC_FILE', `${String(given)} cannot be read: there is no such file`);
   if (!found.isDirectory() && !path.endsWith('.sql')) return { kind: 'module', url: pathToFileURL(path) };
   if (!databases.includes('postgres')) throw invalid('LC_USAGE', `${String(given)} is SQL, but \`databases\` does not have postgres`);
-  const paths = found.isDirectory() ? sqlFilesIn(path) : [path];
+  const paths = found.isDirectory() ? migrationsIn(path) : [path];
   if (paths.length === 0) throw invalid('LC_FILE', `${String(given)} has no .sql files: name a module that runs your migrations`);
-  return { kind: 'sql', files: paths.map(readSql) };
+  return { kind: 'sql', files: paths.map(readSqlFile) };
 }

@@ -12,6 +12,7 @@ import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { migrationScript } from './migration-template.ts';
 import { operationsDefinition } from './operations-template.ts';
 import { type Project, readProject } from './project.ts';
 import { type Files, programFiles, protocolFiles, systemFiles } from './templates.ts';
@@ -74,6 +75,7 @@ function initProtocol(args: Arguments, io: Io): number {
 const EXAMPLE = 'lightcone/settings.mjs';
 const DEFINITION = 'lightcone/program.mjs';
 const TEST = 'lightcone/program.test.mjs';
+const MIGRATION = 'lightcone/migrate.mjs';
 
 function initProgram(args: Arguments, io: Io): number {
   const [, given] = args.positionals;
@@ -84,6 +86,8 @@ function initProgram(args: Arguments, io: Io): number {
   write('.', filesFor(service, project), io);
   const fields = project.databases.length === 0 ? '`env`, `write` and `read`' : '`env`, `operations` and `check`';
   if (service !== null) io.out(`It starts ${service}. Change ${fields} in ${DEFINITION} to what that service expects.`);
+  if (service !== null && project.databases.includes('postgres') && (project.setup ?? project.migrator) === null)
+    io.out('No migrations were found. Unless the service creates its tables, name SQL files or a script that migrates in `setup`.');
   if (service !== null && project.unsupported.length > 0)
     io.out(`Not simulated: ${project.unsupported.join(', ')}. Switch what uses that off, with a variable in \`env\`.`);
   io.out(`Next: ${PROGRAM} simulate ./${DEFINITION}${service === null ? ' (finds the bug in the example)' : ''}`);
@@ -98,8 +102,10 @@ function filesFor(service: string | null, project: Project): Files {
   if (service === null) return { [EXAMPLE]: example, [DEFINITION]: definition, [TEST]: test };
   if (project.databases.length === 0)
     return { [DEFINITION]: definition.replaceAll('./settings.mjs', () => fromDefinition(service)), [TEST]: test };
+  const { migrator } = project;
   return {
-    [DEFINITION]: operationsDefinition(service, project, fromDefinition),
+    ...(migrator === null ? {} : { [MIGRATION]: migrationScript(migrator, fromDefinition) }),
+    [DEFINITION]: operationsDefinition(service, migrator === null ? project : { ...project, setup: MIGRATION }, fromDefinition),
     [TEST]: test.replace('every read finds the newest acknowledged write', 'the invariant holds under faults'),
   };
 }

@@ -33,7 +33,7 @@ export default defineProgram({
   operations: {
     order: ({ url, round }) => fetch(\`\${url}/orders/\${round}\`, { method: 'POST' }),
   },
-  // Replace this with what must hold after the faults have healed.
+  // Replace this with what must hold after the faults have healed. Wait for background work with \`eventually\`.
 ${databases.includes('postgres') ? SQL_CHECK : REDIS_CHECK}
     const rounds = new Set(history.map(({ round }) => round)).size;
     assert.ok(count <= rounds, \`\${rounds} different orders were placed, but there are \${count}\`);

@@ -39,3 +39,23 @@ it('init finds the services, databases, migrations and variables of a project, a
 it('init takes the usual file of a project whose start script names none', () => {
   expect(projectWith({ scripts: { start: 'nest start' } }, ['src/main.ts'])).toMatchObject({ service: 'src/main.ts', databases: [] });
 });
+
+it.each([
+  ['node --env-file=.env scripts/migrate.js', { setup: 'scripts/migrate.js', migrator: null }],
+  ['typeorm migration:run -d dist/db.js', { setup: null, migrator: { tool: 'typeorm', config: 'src/db.ts' } }],
+  [
+    'ts-node ./node_modules/typeorm/cli.js migration:run --dataSource=src/db.ts',
+    { setup: null, migrator: { tool: 'typeorm', config: 'src/db.ts' } },
+  ],
+  ['knex migrate:latest', { setup: null, migrator: { tool: 'knex', config: 'knexfile.js' } }],
+  ['sequelize db:migrate --config src/db.ts', { setup: null, migrator: null }],
+])('init takes the file of a migration script as the setup only if the script runs that file: %s', (migrate, expected) => {
+  const files = ['scripts/migrate.js', 'src/db.ts', 'knexfile.js', 'node_modules/typeorm/cli.js'];
+  expect(projectWith({ scripts: { migrate }, dependencies: { pg: '8' } }, files)).toMatchObject(expected);
+});
+
+it('init takes no configuration file for a service or a worker', () => {
+  const scripts = { start: 'pm2 start ecosystem.config.js', worker: 'graphile-worker -C src/jobs.js' };
+  const project = projectWith({ scripts }, ['ecosystem.config.js', 'src/jobs.js', 'server.js']);
+  expect(project).toMatchObject({ service: 'server.js', worker: null });
+});

@@ -11,6 +11,12 @@ interface Manifest {
   readonly devDependencies?: Names;
 }
 
+/** A tool that runs the project's migrations, and the file with its settings. */
+export interface Migrator {
+  readonly tool: 'typeorm' | 'knex';
+  readonly config: string;
+}
+
 export interface Project {
   /** The file that starts the service. Null: there is none yet. */
   readonly service: string | null;
@@ -20,6 +26,8 @@ export interface Project {
   readonly databases: readonly string[];
   /** The schema or the migrations. */
   readonly setup: string | null;
+  /** Null if there is a `setup`. */
+  readonly migrator: Migrator | null;
   /** The dependencies that need something which is not simulated. */
   readonly unsupported: readonly string[];
   readonly runsVitest: boolean;
@@ -31,6 +39,7 @@ const CLIENTS = {
 };
 const UNSUPPORTED = ['mysql', 'mysql2', 'mongodb', 'mongoose', 'kafkajs', 'amqplib', '@grpc/grpc-js', 'sqlite3', 'piscina'];
 const SCHEMAS = ['schema.sql', 'db/schema.sql', 'migrations', 'db/migrations', 'prisma/migrations', 'drizzle', 'supabase/migrations'];
+const MIGRATION_SCRIPT = /(^|:)(migrate(:(up|latest|run))?|migrations?:(up|run))$/;
 const USUAL = ['src/server', 'src/index', 'src/main', 'src/app', 'server', 'index', 'main', 'app'].flatMap((name) =>
   ['ts', 'js', 'mts', 'mjs', 'cjs'].map((ending) => `${name}.${ending}`),
 );
@@ -49,7 +58,7 @@ function findFile(paths: readonly string[]): string | null {
     const source = path.replace(/^(\.\/)?(dist|build)\/(src\/)?(.*?)(\.[cm]?js)?$/, 'src/$4.ts');
     return [source, path, ...(path.includes('/') ? [`${path}.js`] : [])];
   });
-  return candidates.find((path) => isCode(path) && existsSync(path)) ?? null;
+  return candidates.find((path) => isCode(path) && !path.includes('node_modules/') && existsSync(path)) ?? null;
 }
 
 /** The words of the script's last command, without the modules that it preloads. `npm run NAME` is followed. */
@@ -66,23 +75,45 @@ function wordsOf(scripts: Names, name: string, depth = 0): readonly string[] {
   return runner < 0 || depth > 3 ? words : [...words.slice(0, runner), ...wordsOf(scripts, words.at(-1) ?? '', depth + 1)];
 }
 
+const RUNNER = /^(node|nodemon|tsx|ts-node(-dev|-esm)?|bun)$/;
+
+/** The file that a command runs as a program. A file that is given to another tool is only its configuration. */
+function programOf(words: readonly string[]): string | null {
+  const runner = words.findIndex((word) => RUNNER.test(word));
+  const program = runner < 0 ? undefined : words.slice(runner + 1).find((word) => isCode(word) || findFile([word]) !== null);
+  return program === undefined ? null : findFile([program]);
+}
+
+function migratorOf(words: readonly string[]): Migrator | null {
+  const tool = (['typeorm', 'knex'] as const).find((name) => words.some((word) => word.includes(name)));
+  const named = words.map((word) => word.replace(/^--\w+=/, ''));
+  const config = findFile(tool === 'knex' ? [...named, 'knexfile.js', 'knexfile.ts', 'knexfile.cjs', 'knexfile.mjs'] : named);
+  return tool === undefined || config === null ? null : { tool, config };
+}
+
 const hasSql = (path: string): boolean =>
   existsSync(path) && (statSync(path).isFile() || readdirSync(path, { recursive: true }).some((name) => String(name).endsWith('.sql')));
 
 export function readProject(): Project {
   const { main, scripts = {}, dependencies, devDependencies } = readManifest();
   const uses = (name: string): boolean => Object.hasOwn({ ...dependencies, ...devDependencies }, name);
-  const fileOfScript = (pattern: RegExp): string | null =>
-    findFile(Object.keys(scripts).flatMap((name) => (pattern.test(name) ? wordsOf(scripts, name) : [])));
+  const fromScript = <T>(pattern: RegExp, read: (words: readonly string[]) => T | null): T | null =>
+    Object.keys(scripts)
+      .map((name) => (pattern.test(name) ? read(wordsOf(scripts, name)) : null))
+      .find((found) => found !== null) ?? null;
   const start = wordsOf(scripts, 'start');
   const databases = Object.entries(CLIENTS).flatMap(([name, clients]) => (clients.some(uses) ? [name] : []));
   const variables = start.flatMap((word) => (/^[A-Z_][A-Z\d_]*=[\w.-]+$/.test(word) && !word.startsWith('PORT=') ? [word.split('=')] : []));
+  const entries = [...start, ...wordsOf(scripts, 'dev'), ...(typeof main === 'string' ? [main] : []), ...USUAL];
+  const hasPostgres = databases.includes('postgres');
+  const setup = hasPostgres ? (SCHEMAS.find(hasSql) ?? fromScript(MIGRATION_SCRIPT, programOf)) : null;
   return {
-    service: findFile([...start, ...wordsOf(scripts, 'dev'), ...(typeof main === 'string' ? [main] : []), ...USUAL]),
-    worker: fileOfScript(/(^|:)worker$/),
+    service: findFile(entries.filter((path) => !path.includes('.config.'))),
+    worker: fromScript(/(^|:)worker$/, programOf),
     env: Object.fromEntries(variables),
     databases,
-    setup: databases.includes('postgres') ? (SCHEMAS.find(hasSql) ?? fileOfScript(/(^|:)migrate$/)) : null,
+    setup,
+    migrator: hasPostgres && setup === null ? fromScript(MIGRATION_SCRIPT, migratorOf) : null,
     unsupported: UNSUPPORTED.filter((name) => Object.hasOwn(dependencies ?? {}, name)),
     runsVitest: uses('vitest'),
   };
