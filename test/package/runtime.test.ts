@@ -66,3 +66,11 @@ describe('the entry', () => {
     expect(ended.stderr).toMatch(/^LC_RUNTIME: Node\.js v20\.20\.2 is too old: use Node\.js 22\.18 or newer .*\n$/);
   });
 });
+
+it('a definition in TypeScript loads from node_modules, where the examples of the installed package are', () => {
+  mkdirSync(join(folder, 'node_modules'));
+  writeFileSync(join(folder, 'node_modules', 'program.ts'), "export default 'loaded' as string;");
+  const code = `import { defaultExportOf } from ${JSON.stringify(import.meta.resolve('../../src/cli/shell/user-module.ts'))};
+    console.log(await defaultExportOf('node_modules/program.ts'));`;
+  expect(spawnSync(process.execPath, ['--input-type=module', '-e', code], { cwd: folder, encoding: 'utf8' }).stdout).toBe('loaded\n');
+});

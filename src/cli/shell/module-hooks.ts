@@ -49,9 +49,10 @@ export function load<C, R>(
   context: C,
   next: (url: string, context: C) => R,
 ): R | { format: 'module'; source: string; shortCircuit: true } {
-  if (!/^file:.*\.m?[jt]s$/.test(url) || url.startsWith(own) || url.includes('/node_modules/')) return next(url, context);
-  const text = readFileSync(fileURLToPath(url), 'utf8');
   const typed = url.endsWith('ts');
+  // Node.js strips no types below node_modules, where the examples of the installed package are.
+  if (!/^file:.*\.m?[jt]s$/.test(url) || url.startsWith(own) || (!typed && url.includes('/node_modules/'))) return next(url, context);
+  const text = readFileSync(fileURLToPath(url), 'utf8');
   if (!typed && !/^\s*(?:import|export)\b/m.test(text)) return next(url, context);
   const source = typed ? withoutTypes(text, url) : text;
   return { format: 'module', source, shortCircuit: true };
