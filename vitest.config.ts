@@ -39,6 +39,8 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
         nodeLoader: false,
         diagnostics: false,
       },
+      // A passing test prints nothing, but a simulated program with databases names them when it passes.
+      onConsoleLog: (text) => !/^Lightcone: \d+ seeds? passed on /.test(text),
       reporters: ['minimal', './tools/summary-reporter.ts'],
       // Vitest starts projects in the order of their names: the files that wait come first, the short pure ones last.
       projects: [...new Set(files.map(workersOf))].map((name) => ({

@@ -9,7 +9,7 @@ import { failureStory } from '../simulation/index.ts';
 import type { ProgramDefinition } from './definition.ts';
 import type { OperationsDefinition } from './operations/definition.ts';
 import { PROGRAM_SEEDS, searchProgram, smallFailure } from './search.ts';
-import { againInWords, errorAt, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
+import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
 import { inTurn, type SearchedProgram, searchedProgram } from './simulation.ts';
 import { takeTime } from './time-in-vitest.ts';
 
@@ -47,7 +47,10 @@ export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest):
   const searched = await searchProgram(simulated, range);
   const { engines } = simulated.subject;
   warnNotTested(simulated.subject.model === null && searched.verdict === 'pass' ? searched.result : simulated.subject);
-  if (searched.verdict === 'pass') return engines === undefined ? searched.result : { ...searched.result, engines };
+  if (searched.verdict === 'pass') {
+    printPass(searched.result.runs, simulated.subject);
+    return engines === undefined ? searched.result : { ...searched.result, engines };
+  }
   const told =
     searched.verdict === 'unknown' ? `Nothing was tested: ${searched.reason}` : await failureInWords(simulated, searched.failure);
   throw errorAt(frames, `${told}\n\n${againInWords(searched.seed, frames, simulated.subject)}`);

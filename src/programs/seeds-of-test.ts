@@ -1,6 +1,7 @@
 /** The seeds that a test asks for, and how its failure names the one that repeats it. */
 
 import { LightconeError } from '../core/index.ts';
+import { plural } from '../report/index.ts';
 import { commandOfTest } from '../runner/index.ts';
 import type { Subject } from '../simulation/index.ts';
 
@@ -48,4 +49,9 @@ export function warnNotTested({ notTested = [] }: Pick<Subject, 'notTested'>): v
     if (!warned.has(what)) process.emitWarning(`Not tested: ${what}.`, 'LightconeWarning');
     warned.add(what);
   }
+}
+
+/** A pass holds for certain databases, so it names them. Without any, a passing test prints nothing. */
+export function printPass(seeds: number, { engines }: Pick<Subject, 'engines'>): void {
+  if (engines !== undefined) console.info(`Lightcone: ${plural(seeds, 'seed')} passed on ${Object.values(engines).join(' and ')}`);
 }

@@ -19,11 +19,11 @@ import {
 } from './definition.ts';
 import { drawFault, type FaultTargets } from './drawn-faults.ts';
 import { Kernel } from './kernel.ts';
-import type { Life } from './life.ts';
+import { type Life, sleep } from './life.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { createQueries, type Queries } from './queries.ts';
 import { instancesOf, type RunOfProgram, urlOfInstance } from './run-of-program.ts';
-import { againInWords, errorAt, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
+import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
 import { inTurn, prepared } from './simulation.ts';
 import { type HostRequest, LOSE_ANSWER } from './stubbed-host.ts';
 import { deployed, drawProgramPlan, faultTargetsOf, serviceSubject, urlOf } from './subject.ts';
@@ -130,6 +130,7 @@ export async function simulateProgram<T, State = undefined>(
   }
   if (!hadFaults) throw nothingTested('the scenario ended or healed before any of its `faults` began', range.firstSeed);
   await checkRepeat(first as Scenario<T>);
+  printPass(range.seeds, subject);
   return value as T;
 }
 
@@ -272,7 +273,7 @@ class Scenario<T> implements Simulation {
   }
 
   sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#life?.schedule(ms * 1000, resolve));
+    return sleep(this.#life as Life, ms);
   }
 
   begin(fault: FaultAction): () => void {

@@ -26,7 +26,5 @@ export async function expectFound(folder: string, finding: RegExp): Promise<void
 export async function expectFixed(folder: string, seeds: number): Promise<void> {
   const { verdict, result } = await search(`${folder}/fixed.ts`, seeds);
   expect([verdict, result.failures[0]?.result.violation?.message, result.runs]).toEqual(['pass', undefined, seeds]);
-  // In a few short runs the faults keep every operation from succeeding. No run may be empty for another reason.
-  expect([...result.evidence.empty.keys()].filter((reason) => !reason.startsWith('not one operation succeeded'))).toEqual([]);
-  expect(result.evidence.passed).toBeGreaterThanOrEqual(0.95 * seeds);
+  expect([result.evidence.passed, ...result.evidence.empty]).toEqual([seeds]);
 }

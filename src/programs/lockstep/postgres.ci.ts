@@ -134,6 +134,13 @@ describe('the real PostgreSQL in the simulator', () => {
     expect(await withServer('postgres', async () => selectOne(await connectPostgres(), 'select 1'))).toBe(1);
   });
 
+  it('is named with its version when a scenario passes', async () => {
+    const write = vi.spyOn(console, 'info').mockImplementation(() => undefined);
+    await withServer('postgres', async () => undefined, { seeds: 2 });
+    expect(write.mock.calls).toEqual([[expect.stringMatching(/^Lightcone: 2 seeds passed on PostgreSQL \d+\S*$/)]]);
+    write.mockRestore();
+  });
+
   it('is named with its version when a scenario fails', async () => {
     await expect(withServer('postgres', () => Promise.reject(new Error('no')))).rejects.toThrow(/Node\.js \S+, PostgreSQL \d+\S*; again/);
   });
