@@ -97,7 +97,7 @@ export interface ExploredWorld<S> {
 const plainMessage: Schema<Value> = {
   ...schema.value,
   render(message) {
-    const { type, ...fields } = message as { readonly [name: string]: Value };
+    const { type, ...fields } = (message ?? {}) as { readonly [name: string]: Value };
     if (typeof type !== 'string') return schema.value.render(message);
     return [type, ...Object.entries(fields).map(([name, value]) => `${name}=${schema.value.render(value)}`)].join(' ');
   },
