@@ -128,7 +128,9 @@ export class GameWatch extends Invariants {
     if (game.decided.size + liars.length === game.players) this.#judge(game);
   }
 
-  #unheard = (game: Watched, id: NodeId): boolean => [...(game.underway.get(id)?.values() ?? [])].some((words) => words.size > 0);
+  /** A message that was rewritten in flight never arrives as it was sent. That is the fault of its sender, not of its receiver. */
+  #unheard = (game: Watched, id: NodeId): boolean =>
+    [...(game.underway.get(id) ?? [])].some(([from, words]) => words.size > 0 && !this.lies(from));
 
   override stepped(id: NodeId): void {
     this.#steppedAt.set(id, this.#world.now);
