@@ -61,6 +61,11 @@ describe.each(entries.filter((entry) => 'lesson' in entry))('the lesson $id', (e
     }
   });
 
+  it('has code that fits its column', async () => {
+    const { file } = (await entry.lesson()).default.atWork;
+    expect((file?.text ?? '').split('\n').filter((line) => line.length > 56)).toEqual([]);
+  });
+
   it('has a review question in each tier', async () => {
     expect(new Set((await cardsOf(entry)).map(({ question }) => question.tier))).toEqual(new Set(tiers));
   });

@@ -1,14 +1,13 @@
 import { describe, it } from 'vitest';
 import { browserMissing } from './browser.ts';
 import { entries } from './course/contents.ts';
-import { finishLesson, narrow, wide } from './testing-course.ts';
+import { allLooks, finishLesson, wide } from './testing-course.ts';
 import { labInBrowser } from './testing-lab.ts';
-
-const looks = [wide, { ...narrow, scheme: 'dark' }, { ...wide, scheme: 'dark' }, narrow] as const;
 
 describe.skipIf(browserMissing)('the course (needs Chromium)', { timeout: 120_000 }, () => {
   const openLab = labInBrowser();
 
   for (const [i, entry] of entries.filter((each) => 'lesson' in each).entries())
-    it(`the lesson ${entry.id} runs to its end with a wrong and a right answer`, () => finishLesson(openLab, entry, looks[i % 4] ?? wide));
+    it(`the lesson ${entry.id} runs to its end with a wrong and a right answer`, () =>
+      finishLesson(openLab, entry, allLooks[i % 4] ?? wide));
 });

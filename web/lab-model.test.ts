@@ -4,6 +4,7 @@ import { faultsAt, lightCone, type Recording, serversOf, stateAt } from '../src/
 import type { Fault } from '../src/scenario/index.ts';
 import { parseReplay, recordRun, type Subject, simulate } from '../src/simulation/index.ts';
 import { byLevel } from '../test/support/level.ts';
+import { courseShelf } from './course/shelf.ts';
 import { applyGesture, effectMs, type Gesture, toggleLink, treasons } from './lab/model/gestures.ts';
 import { fragmentOf, MOST_FILE_BYTES, MOST_LINK_CHARACTERS, type OpenScene, openFile, openFragment } from './lab/model/sharing.ts';
 import { exportOf, nodeName, outcomeUs, runStory, type Story, type StoryRun } from './lab/model/story.ts';
@@ -12,7 +13,7 @@ import { beliefOf, truthOf, verdictAt } from './shared/caption.ts';
 import { offenceUs, offenderOf } from './shared/excerpt.ts';
 
 const names = Object.keys(builtIn);
-const open = (name: string): Promise<OpenScene> => openFragment(builtIn, name);
+const open = (name: string): Promise<OpenScene> => openFragment(courseShelf, name);
 
 function drawGesture(random: Random, { protocol }: OpenScene, story: Story, { recording }: StoryRun, atUs: number): Gesture {
   const id = 1 + random.below(story.nodes);
@@ -88,8 +89,37 @@ function statesWithConeOnly(subject: Subject, { plan, recording }: StoryRun, nod
   return again.nodes[node - 1]?.states.filter((state) => state.atUs <= atUs);
 }
 
+const seedsOf = (name: string) =>
+  Array.from({ length: byLevel({ test: 2, all: 60 }) }, (_, i) => i + 1 + 100 * Object.keys(courseShelf).indexOf(name));
+
+describe.each(Object.keys(courseShelf))('gestures on %s', (name) => {
+  it('a gesture never changes the past, and the result can be shared and replayed', async () => {
+    const opened = await open(name);
+    for (const seed of seedsOf(name)) {
+      const { story, run } = play(opened, seed, 5, (before, after, atUs) => {
+        expect(pastOf(after.recording, atUs), `seed ${seed}, at ${atUs} µs`).toEqual(pastOf(before.recording, atUs));
+      });
+      const scene = { story, atUs: 1000, selected: 1 };
+      const replay = parseReplay(JSON.parse(JSON.stringify(exportOf(scene, run))));
+      const shared = await openFragment(courseShelf, fragmentOf(scene));
+      expect([simulate(opened.protocol.definition.subject(), replay.plan).hash, shared.run.result.hash], `seed ${seed}`).toEqual([
+        run.result.hash,
+        run.result.hash,
+      ]);
+    }
+  });
+});
+
+it('a general who rewrites a single message is judged as a traitor, and its receiver is not', async () => {
+  const { protocol, scene } = await open('generals');
+  const lie = { action: 'rewrite', from: 'n3', to: 'n2', number: 1, atMs: 500, variant: 0 } as const;
+  const brokenRules = (nodes: number) =>
+    runStory(protocol, { ...scene.story, nodes, faults: [], messageFaults: [lie] }).recording.violations.map(({ invariant }) => invariant);
+  expect([brokenRules(3), brokenRules(4)]).toEqual([['agreement'], []]);
+});
+
 describe.each(names)('%s in the playground', (name) => {
-  const seeds = Array.from({ length: byLevel({ test: 2, all: 60 }) }, (_, i) => i + 1 + 100 * names.indexOf(name));
+  const seeds = seedsOf(name);
 
   it('opens without a violation, at a moment where the selected node lacks news', async () => {
     const {
@@ -107,22 +137,6 @@ describe.each(names)('%s in the playground', (name) => {
         const truth = truthOf({ recording, atUs, selected, cone: lightCone(recording, selected, atUs) });
         expect(truth).not.toContain(`n${stateAt(recording, selected, atUs)?.leader} took the lead`);
       }
-  });
-
-  it('a gesture never changes the past, and the result can be shared and replayed', async () => {
-    const opened = await open(name);
-    for (const seed of seeds) {
-      const { story, run } = play(opened, seed, 5, (before, after, atUs) => {
-        expect(pastOf(after.recording, atUs), `seed ${seed}, at ${atUs} µs`).toEqual(pastOf(before.recording, atUs));
-      });
-      const scene = { story, atUs: 1000, selected: 1 };
-      const replay = parseReplay(JSON.parse(JSON.stringify(exportOf(scene, run))));
-      const shared = await openFragment(builtIn, fragmentOf(scene));
-      expect([simulate(opened.protocol.definition.subject(), replay.plan).hash, shared.run.result.hash], `seed ${seed}`).toEqual([
-        run.result.hash,
-        run.result.hash,
-      ]);
-    }
   });
 
   it("nothing outside a node's light cone changes its state", async () => {

@@ -9,6 +9,12 @@ import { complaintsOf, type OpenLab, press, shows } from './testing-lab.ts';
 
 export const wide: Looks = { width: 1400, height: 860 };
 export const narrow: Looks = { width: 390, height: 844 };
+export const allLooks: readonly Looks[] = [
+  { ...wide, scheme: 'light' },
+  { ...narrow, scheme: 'dark' },
+  { ...wide, scheme: 'dark' },
+  { ...narrow, scheme: 'light' },
+];
 
 /** Goes to a page of the course, such as `review` or the id of an entry. An empty name is the map. */
 export async function visit(page: Page, name: string): Promise<void> {

@@ -12,6 +12,7 @@ export { type Outages, outagesOf, writeAvailability } from './outages.ts';
 export { type PlanInput, parsePlan } from './parse-plan.ts';
 export { distanceKm, fibreMs, type Position, USUAL_DETOUR, usualRoundTripMs, vacuumMs } from './physics.ts';
 export { type Clash, type Placement, placementAdvice } from './placement.ts';
+export { placeOf } from './places.ts';
 export type { Plan, PlannedNode, PostgresSettings } from './plan.ts';
 export { planSchema } from './plan-schema.ts';
 export { type Availability, availability, nines } from './quorums/availability.ts';

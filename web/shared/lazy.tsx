@@ -4,19 +4,24 @@ import { useEffect, useState } from 'preact/hooks';
 import { shortened } from './drawing.ts';
 
 export interface LazyProps<T> {
-  /** Called once. To load something else, give the element another `key`. */
   load(): Promise<T>;
+  /** When it changes, `load` is called again, and what was loaded before stays until then. */
+  readonly of?: unknown;
   children(loaded: T): ComponentChildren;
 }
 
-export function Lazy<T>({ load, children }: LazyProps<T>): JSX.Element | null {
+export function Lazy<T>({ load, of, children }: LazyProps<T>): JSX.Element | null {
   const [state, setState] = useState<{ readonly loaded: T } | { readonly error: unknown } | null>(null);
   useEffect(() => {
+    let isWanted = true;
     load().then(
-      (loaded) => setState({ loaded }),
-      (error: unknown) => setState({ error }),
+      (loaded) => isWanted && setState({ loaded }),
+      (error: unknown) => isWanted && setState({ error }),
     );
-  }, []);
+    return () => {
+      isWanted = false;
+    };
+  }, [of]);
   if (state === null) return null;
   if ('loaded' in state) return <>{children(state.loaded)}</>;
   return (

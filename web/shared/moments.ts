@@ -33,7 +33,10 @@ export function momentsOf(recording: Recording): readonly Moment[] {
       ({ node, atUs, epoch }): Moment => ({ atUs, text: `${nameOf(recording, node)} leads`, hue: hueOf(epoch), kind: 'election' }),
     ),
   ];
-  return [...new Map(all.map((moment) => [`${moment.atUs} ${moment.text}`, moment])).values()];
+  // Links that are mended while others are cut are one change of the partition.
+  const isRecut = ({ atUs, text }: Moment): boolean =>
+    text === 'mended' && all.some((each) => each.atUs === atUs && each.text === 'links cut');
+  return [...new Map(all.filter((moment) => !isRecut(moment)).map((moment) => [`${moment.atUs} ${moment.text}`, moment])).values()];
 }
 
 const CHARACTER_PX = 6.4;

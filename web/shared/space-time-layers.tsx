@@ -40,6 +40,29 @@ const lifeClass = ({ down, leads, role, epoch }: RecordedState): string =>
     ? 'life down hue-fault'
     : classes('life', hueOf(epoch), leads === true && 'leads', role?.endsWith('candidate') === true && 'campaigns');
 
+const changesOf = (states: readonly RecordedState[]): readonly RecordedState[] =>
+  states.filter(({ value }, i) => i > 0 && value !== undefined && value !== states[i - 1]?.value);
+
+/** Each new value up to `atUs`, on the side of its lane that operations leave free. One that would cover the next is left out. */
+export function Values({ recording, layout: { x, y, fromUs, width }, atUs }: LayerProps & { readonly atUs: number }): JSX.Element {
+  const labels = serversOf(recording).flatMap((node) =>
+    changesOf(recording.nodes[node - 1]?.states ?? [])
+      .filter((state) => state.atUs >= fromUs && state.atUs <= atUs)
+      .map(({ atUs: us, value = '' }, i, all) => {
+        const text = shortened(value, 14);
+        const hasRoom = x(us) + text.length * 6.4 < Math.min(width, x(all[i + 1]?.atUs ?? Number.POSITIVE_INFINITY));
+        return (
+          hasRoom && (
+            <text key={`${node} ${us}`} class="new-value" x={x(us) - 3} y={y(node) + (node === 1 ? -6 : 15)}>
+              {text}
+            </text>
+          )
+        );
+      }),
+  );
+  return <g>{labels}</g>;
+}
+
 /** The line of each server, in the colour of its epoch, with its pauses, its elections and a ring where its value changes. */
 export function Lifelines({ recording, layout }: LayerProps): JSX.Element {
   const { x, y, left, fromUs, toUs, lanes } = layout;
@@ -63,9 +86,7 @@ export function Lifelines({ recording, layout }: LayerProps): JSX.Element {
       {serversOf(recording).map((node) => {
         const states = recording.nodes[node - 1]?.states ?? [];
         const spans = states.filter((state, i) => i === 0 || lifeClass(state) !== lifeClass(states[i - 1] as RecordedState));
-        const changes = states.filter(
-          (state, i) => i > 0 && shows(state) && state.value !== undefined && state.value !== states[i - 1]?.value,
-        );
+        const changes = changesOf(states).filter(shows);
         return (
           <g key={node}>
             {spans.map((state, i) => {

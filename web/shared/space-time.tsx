@@ -8,7 +8,7 @@ import type { NodeId } from '../../src/core/index.ts';
 import { deliveredBy, lightCone, NO_NEWS, nameOf, type RecordedMessage, type Recording, serversOf } from '../../src/report/index.ts';
 import { clamp, classes } from './drawing.ts';
 import { type Size, useSize } from './hooks.ts';
-import { Axes, FaultMarks, Lifelines, Operations, Rays } from './space-time-layers.tsx';
+import { Axes, FaultMarks, Lifelines, Operations, Rays, Values } from './space-time-layers.tsx';
 import { type Layout, lanesOf, layoutOf, TOP, visibleMessages } from './space-time-layout.ts';
 import './space-time.css';
 
@@ -30,6 +30,8 @@ export interface SpaceTimeProps {
   readonly usPerPixel?: number;
   /** Hides what comes after the playhead. By default it is faint. */
   readonly hideFuture?: boolean;
+  /** Writes each new value of a server beside its lane. */
+  readonly showsValues?: boolean;
   readonly onPick?: (node: NodeId, atUs: number) => void;
 }
 
@@ -90,6 +92,7 @@ function Diagram(props: SpaceTimeProps & { readonly size: Size; readonly lanes: 
       )}
       {faults}
       {cone !== null && <ConeRim {...cone} />}
+      {props.showsValues === true && <Values recording={recording} layout={layout} atUs={atUs} />}
       <Operations recording={recording} layout={layout} atUs={atUs} marked={marked} />
       {axes}
       {props.atUs !== undefined && !recording.violations.some((violation) => violation.atUs === atUs) && (

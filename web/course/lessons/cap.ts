@@ -1,7 +1,7 @@
 /** CAP: a replica on the small side of a partition is asked for a value that the large side has changed. */
 import { during, split } from '../../lab/model/story.ts';
 import quorum from '../../lab/protocols/quorum.ts';
-import { defineLesson, judged, type Variant } from '../model/lesson.ts';
+import { defineLesson, type Variant } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';
 import { type Clip, named, operationOf, runClip } from '../model/runs.ts';
 
@@ -15,12 +15,12 @@ function run(reads: number): Clip {
       { atMs: 2400, node: 'n3', f: 'read' },
     ],
   };
-  return runClip(quorum, story, { selected: 3, fromMs: 200, pauseMs: 2350, endMs: 5500 });
+  return runClip(quorum, story, { selected: 3, fromMs: 200, pauseMs: 2350, endMs: reads === 1 ? 3000 : 5500 });
 }
 
 function variant(rule: string, clip: Clip): Variant {
   const { outcome, result, took } = operationOf(clip, -1);
-  const verdict = judged(outcome !== 'ok' || result === '2', 'Consistent, not available', 'Available, not consistent');
+  const verdict = { verdict: 'violation', text: outcome === 'ok' ? 'Available, not consistent' : 'Consistent, not available' } as const;
   return { rule, result: outcome === 'ok' ? `x = ${result}` : 'No value', detail: `after ${took}`, verdict, shows: clip };
 }
 
@@ -42,7 +42,7 @@ export default defineLesson({
       explanation: [
         `The write is outside n3’s light cone. To n3, this run looks exactly like one in which nobody wrote. It must answer, so after ==${read.took}== it says x = 1.`,
         `The only other choice is not to answer. With a rule that reads must hear from a majority, the client waits ==${refused.took}== and gets no value.`,
-        'That is the CAP theorem: **during a partition**, a store cannot be both linearizable and available at every node. It is not “pick two of three”, because you do not get to pick whether the network fails.',
+        'That is the CAP theorem: **during a partition**, a store cannot both answer at every node and act like a single copy (be linearizable). It is not “pick two of three”, because you do not get to pick whether the network fails.',
       ],
       variants: [variant('Any replica answers alone', available), variant('A read waits for a majority', consistent)],
       facts: {

@@ -57,7 +57,7 @@ export default defineLesson({
   },
   atWork: {
     text: 'Test your reads while the leader is cut off. This search finds the bug in a leader that does not ask:',
-    command: 'npx lightcone simulate raft --mutant stale-read-index',
+    command: 'npx lightcone simulate raft --mutant stale-read-index --seeds 20',
     prints: 'VIOLATION  read-confirmed',
     exitCode: 1,
   },

@@ -3,9 +3,8 @@ import { during, nodeName, split } from '../../lab/model/story.ts';
 import quorum from '../../lab/protocols/quorum.ts';
 import { counted } from '../../shared/format.ts';
 import { defineLesson, judged, type Variant } from '../model/lesson.ts';
-import { listed } from '../model/prose.ts';
 import { calculation, design, recall } from '../model/question.ts';
-import { type Clip, nodesWhere, operationOf, runClip } from '../model/runs.ts';
+import { type Clip, namesOf, nodesWhere, operationOf, runClip } from '../model/runs.ts';
 
 const framing = { selected: 1, fromMs: 200, pauseMs: 2150, endMs: 3000 };
 const SECOND_CUT_MS = 2200;
@@ -49,7 +48,6 @@ function variant({ clip, readers, writers, isFresh }: Trial): Variant {
   return { rule, result: `x = ${result}`, detail: `after ${took}`, verdict: judged(isFresh, 'A fresh read', 'A stale read'), shows: clip };
 }
 
-const names = (nodes: readonly number[]): string => listed(nodes.map(nodeName));
 const counts = [1, 2, 3, 4, 5];
 
 export default defineLesson({
@@ -66,7 +64,7 @@ export default defineLesson({
     const obeysRule = (each: Trial): boolean => each.isFresh === each.readers.length + each.writers.length > copies;
     return {
       situation: [
-        `The network is as unkind as it can be. It lets the write x = 2 reach only ${names(writers)}, just enough to succeed. Then it lets a read reach only ${names(readers)}.`,
+        `The network is as unkind as it can be. It lets the write x = 2 reach only ${namesOf(clip, writers)}, just enough to succeed. Then it lets a read reach only ${namesOf(clip, readers)}.`,
       ],
       question: 'What does the read return?',
       options: [
@@ -75,7 +73,7 @@ export default defineLesson({
       ],
       explanation: [
         isFresh
-          ? `R + W is ==${reads + writes}==, more than the ${copies} copies, so the two groups must overlap. Here they share ==${names(shared)}==, and the newer version wins.`
+          ? `R + W is ==${reads + writes}==, more than the ${copies} copies, so the two groups must overlap. Here they share ==${namesOf(clip, shared)}==, and the newer version wins.`
           : `R + W is ==${reads + writes}==, not more than the ${copies} copies, so the two groups can miss each other. The read succeeds, and nothing tells the client that it is stale.`,
         `You pay in availability: these writes survive the loss of ==${counted(copies - writes, 'copy', 'copies')}==, and these reads of ==${copies - reads}==.`,
         'R + W > N is still not linearizable. While a write is under way, one reader may see it and a later reader may not.',

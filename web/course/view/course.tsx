@@ -23,10 +23,10 @@ export function Course({ page }: { readonly page: string }): JSX.Element {
         </nav>
       </header>
       <div class="course">
+        <div aria-live="polite">{learner.problem !== null && <p class="storage-problem">{learner.problem}</p>}</div>
         <Boundary key={page}>
           <Page page={page} learner={learner} />
         </Boundary>
-        <div aria-live="polite">{learner.problem !== null && <p class="storage-problem">{learner.problem}</p>}</div>
       </div>
     </>
   );

@@ -165,7 +165,7 @@ function Picture(props: StepProps & { readonly playhead: Playhead; readonly onSh
     );
   return (
     <section class="panel picture drawing" aria-label="The run">
-      <Lazy key={shows} load={shows.load}>
+      <Lazy of={shows} load={shows.load}>
         {({ default: Drawn }) => <Drawn share={playhead.atUs / PLAY_US} />}
       </Lazy>
       {variants}

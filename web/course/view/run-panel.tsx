@@ -6,6 +6,7 @@ import { lightCone, nameOf } from '../../../src/report/index.ts';
 import { fragmentOf } from '../../lab/model/sharing.ts';
 import { addressOf } from '../../lab/view/tabs.tsx';
 import { beliefOf, truthOf, verdictAt } from '../../shared/caption.ts';
+import { classes } from '../../shared/drawing.ts';
 import type { Playhead } from '../../shared/hooks.ts';
 import { Scrubber } from '../../shared/scrubber.tsx';
 import { SpaceTime } from '../../shared/space-time.tsx';
@@ -22,6 +23,9 @@ export interface RunPanelProps {
   readonly children?: ComponentChildren;
 }
 
+/** Fewer messages than this are drawn with stronger lines. */
+const FEW_MESSAGES = 70;
+
 export function RunPanel({ clip, playhead, untilUs = clip.endUs, children }: RunPanelProps): JSX.Element {
   const { recording } = clip.run;
   const [picked, pick] = useState<NodeId | null>(null);
@@ -31,7 +35,7 @@ export function RunPanel({ clip, playhead, untilUs = clip.endUs, children }: Run
   const fromUs = atUs < clip.fromUs ? 0 : clip.fromUs;
   const range = useMemo(() => [fromUs, clip.endUs + (clip.endUs - fromUs) * 0.07] as const, [fromUs, clip.endUs]);
   return (
-    <section class="panel picture" aria-label="The run">
+    <section class={classes('panel picture', recording.messages.length < FEW_MESSAGES && 'sparse')} aria-label="The run">
       <div class="picture-top">
         <Stage {...viewpoint} onSelect={pick} />
         {children || (
@@ -49,6 +53,7 @@ export function RunPanel({ clip, playhead, untilUs = clip.endUs, children }: Run
         selected={selected}
         range={range}
         hideFuture
+        showsValues={clip.showsValues ?? false}
         marked={verdictAt(recording, atUs).violation?.operations ?? []}
         label={`Space-time diagram with the past light cone of ${nameOf(recording, selected)}`}
       />

@@ -30,6 +30,14 @@ export interface LabProtocol {
   readonly linkUs?: readonly [minUs: number, maxUs: number];
   /** The file of a user's protocol, by which commands name it. */
   readonly path?: string;
+  /** The command line does not have this protocol, so only the lab can repeat an exported run. */
+  readonly onlyInLab?: boolean;
+  /** It has neither invariants nor a model, so no run can pass. */
+  readonly hasNoRules?: boolean;
+  /** What pictures call the servers, in at most six characters. Stories keep `n1`, `n2` and so on. */
+  readonly names?: readonly string[];
+  /** The speed at which the playground starts. The default is a tenth of real time. */
+  readonly speed?: 0.33 | 1;
   /** The scale of the diagram. */
   readonly usPerPixel: number;
   readonly legend: LegendWords;

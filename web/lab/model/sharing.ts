@@ -14,7 +14,14 @@ export const MOST_FILE_BYTES = 1_000_000;
 const PREFIX = 'run=';
 
 /** Loads each protocol of a lab, by the name of its definition. */
-export type Shelf = { readonly [name: string]: { readonly title: string; load(): Promise<{ readonly default: LabProtocol }> } };
+export type Shelf = { readonly [name: string]: Shelved };
+
+export interface Shelved {
+  readonly title: string;
+  /** The heading under which the menu lists it. */
+  readonly group?: string;
+  load(): Promise<{ readonly default: LabProtocol }>;
+}
 
 export interface OpenScene {
   readonly protocol: LabProtocol;

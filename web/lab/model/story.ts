@@ -132,7 +132,8 @@ export function runStory(protocol: LabProtocol, story: Story): StoryRun {
   const endUs = Math.max(1, recording.endUs - 1);
   // What the checks at the end of the run find must be within reach of the playhead.
   const violations = recording.violations.map((violation) => ({ ...violation, atUs: Math.min(violation.atUs, endUs) }));
-  return { recording: { ...recording, violations }, result, plan, endUs };
+  const nodes = recording.nodes.map((node, i) => ({ ...node, name: (i < story.nodes && protocol.names?.[i]) || node.name }));
+  return { recording: { ...recording, nodes, violations }, result, plan, endUs };
 }
 
 /** A replay file for `lightcone simulate`. Its field `lab` lets the playground open it again. */

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { NodeId } from '../../../src/core/index.ts';
-import type { RecordedMessage } from '../../../src/report/index.ts';
+import { nameOf, type RecordedMessage, type Recording, serversOf } from '../../../src/report/index.ts';
 import type { Fault, FaultAction } from '../../../src/scenario/index.ts';
 import { DELAY_MS, type Gesture, treasons } from '../model/gestures.ts';
 import type { OperationButton } from '../model/lab-protocol.ts';
@@ -11,7 +11,7 @@ import type { Commands } from './use-session.ts';
 
 export interface NodeActionsProps {
   readonly node: NodeId;
-  readonly nodes: number;
+  readonly recording: Recording;
   readonly down: boolean;
   readonly active: readonly Fault[];
   readonly operations: readonly OperationButton[];
@@ -21,16 +21,17 @@ export interface NodeActionsProps {
 const begin = (...faults: readonly FaultAction[]): Gesture => ({ kind: 'begin', faults });
 
 /** The rarer faults, in groups. */
-function moreFaults({ node, nodes, active }: NodeActionsProps): { readonly [group: string]: readonly (readonly [string, Gesture])[] } {
+function moreFaults({ node, recording, active }: NodeActionsProps): { readonly [group: string]: readonly (readonly [string, Gesture])[] } {
   const name = nodeName(node);
-  const others = Array.from({ length: nodes }, (_, i) => i + 1).filter((other) => other !== node);
+  const shown = nameOf(recording, node);
+  const others = serversOf(recording).filter((other) => other !== node);
   const isTreason = (fault: Fault): boolean => fault.fault === 'adversary' && fault.node === name;
   return {
     'Cut links': [
-      [`Cut ${name} off`, begin(...split([node], nodes))],
-      [`Nobody hears ${name}`, begin(...others.map((other) => oneWay(node, other)))],
-      [`${name} hears nobody`, begin(...others.map((other) => oneWay(other, node)))],
-      ...others.map((other) => [`${nodeName(other)} does not hear ${name}`, begin(oneWay(node, other))] as const),
+      [`Cut ${shown} off`, begin(...split([node], recording.servers))],
+      [`Nobody hears ${shown}`, begin(...others.map((other) => oneWay(node, other)))],
+      [`${shown} hears nobody`, begin(...others.map((other) => oneWay(other, node)))],
+      ...others.map((other) => [`${nameOf(recording, other)} does not hear ${shown}`, begin(oneWay(node, other))] as const),
     ],
     'Play the traitor': active.some(isTreason)
       ? [['Stop lying', { kind: 'end', which: isTreason }]]
@@ -77,6 +78,7 @@ function Menu({
 export function NodeActions(props: NodeActionsProps): JSX.Element {
   const {
     node,
+    recording,
     down,
     active,
     operations,
@@ -91,8 +93,8 @@ export function NodeActions(props: NodeActionsProps): JSX.Element {
   // A node whose own code failed is down without a fault of the story.
   const revive: Gesture = killed ? { kind: 'end', which: is('kill') } : begin({ fault: 'restart', node: name });
   return (
-    <fieldset class="actions" aria-label={`Actions on ${name}`}>
-      <b class="amber">{name}</b>
+    <fieldset class="actions" aria-label={`Actions on ${nameOf(recording, node)}`}>
+      <b class="amber">{nameOf(recording, node)}</b>
       {operations.map(({ label, ...operation }, i) => (
         <button
           type="button"
@@ -125,10 +127,12 @@ export function NodeActions(props: NodeActionsProps): JSX.Element {
 const done = { drop: 'dropped', delay: 'delayed', rewrite: 'rewritten' } as const;
 
 export function MessageActions({
+  recording,
   message,
   atUs,
   commands,
 }: {
+  readonly recording: Recording;
   readonly message: RecordedMessage;
   readonly atUs: number;
   readonly commands: Commands;
@@ -149,7 +153,7 @@ export function MessageActions({
     <fieldset class="actions" aria-label="Actions on the message" ref={bar}>
       <p class="message-text" aria-live="polite">
         <b>
-          {nodeName(message.from)} → {nodeName(message.to)}
+          {nameOf(recording, message.from)} → {nameOf(recording, message.to)}
         </b>
         {change !== undefined && <span class="red">{done[change.action]}: </span>}
         <code>{change?.text ?? message.text}</code>

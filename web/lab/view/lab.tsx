@@ -63,11 +63,7 @@ export function Lab({ shelf, tabs }: { readonly shelf: Shelf; readonly tabs?: Co
         value={shown?.opened.protocol.definition.name ?? ''}
         onChange={(event) => pick(event.currentTarget.value)}
       >
-        {Object.entries(shelf).map(([name, { title }]) => (
-          <option key={name} value={name}>
-            {title}
-          </option>
-        ))}
+        <Menu shelf={shelf} />
       </select>
     </nav>
   );
@@ -79,6 +75,28 @@ export function Lab({ shelf, tabs }: { readonly shelf: Shelf; readonly tabs?: Co
         </Boundary>
       )}
       <div aria-live="polite">{notice !== null && <NoticeBar notice={notice} close={() => notify(null)} />}</div>
+    </>
+  );
+}
+
+function Menu({ shelf }: { readonly shelf: Shelf }): JSX.Element {
+  const all = Object.entries(shelf);
+  const optionsOf = (wanted: string | undefined): JSX.Element[] =>
+    all
+      .filter(([, { group }]) => group === wanted)
+      .map(([name, { title }]) => (
+        <option key={name} value={name}>
+          {title}
+        </option>
+      ));
+  return (
+    <>
+      {optionsOf(undefined)}
+      {[...new Set(all.flatMap(([, { group }]) => group ?? []))].map((group) => (
+        <optgroup key={group} label={group}>
+          {optionsOf(group)}
+        </optgroup>
+      ))}
     </>
   );
 }

@@ -1,7 +1,7 @@
 /** The playground for one protocol: the stage with its gestures, what the selected node can know, and the run over time. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { lightCone, stateAt } from '../../../src/report/index.ts';
+import { lightCone, nameOf, stateAt } from '../../../src/report/index.ts';
 import { Brand } from '../../shared/brand.tsx';
 import { beliefOf, contradictionOf, truthOf, type Verdict, type Viewpoint, verdictAt } from '../../shared/caption.ts';
 import { Knowledge, Legend } from '../../shared/knowledge.tsx';
@@ -30,8 +30,10 @@ const speeds = [
   [1, 'Real time'],
 ] as const;
 
+const unchecked: Verdict = { verdict: 'unknown', text: 'No rule is checked', violation: null };
+
 export function Playground({ opened, navigation, notify, onFile }: PlaygroundProps): JSX.Element {
-  const [speed, setSpeed] = useState(0.1);
+  const [speed, setSpeed] = useState<number>(opened.protocol.speed ?? 0.1);
   const session = useSession(opened, speed);
   useAddress(session, opened.scene);
   useShortcuts(session);
@@ -39,7 +41,8 @@ export function Playground({ opened, navigation, notify, onFile }: PlaygroundPro
   const { recording } = run;
   const { atUs } = playhead;
   const viewpoint = { recording, atUs, selected, cone: lightCone(recording, selected, atUs) };
-  const verdict = verdictAt(recording, atUs, run.result.verdict === 'unknown' && atUs >= run.endUs);
+  const found = verdictAt(recording, atUs, run.result.verdict === 'unknown' && atUs >= run.endUs);
+  const verdict = protocol.hasNoRules === true && found.violation === null ? unchecked : found;
   const header = useMemo(() => {
     const whole = { protocol, story, run, canUndo, commands };
     return (
@@ -81,7 +84,7 @@ export function Playground({ opened, navigation, notify, onFile }: PlaygroundPro
             marked={verdict.violation?.operations ?? []}
             onPick={pick}
             usPerPixel={protocol.usPerPixel}
-            label={`Space-time diagram with the past light cone of n${selected}`}
+            label={`Space-time diagram with the past light cone of ${nameOf(recording, selected)}`}
           />
           <Scrubber recording={recording} playhead={playhead} endUs={run.endUs}>
             {speedChoice}
@@ -109,7 +112,7 @@ function World({ session, viewpoint, verdict }: PanelProps): JSX.Element {
     () => (
       <NodeActions
         node={selected}
-        nodes={story.nodes}
+        recording={recording}
         down={down}
         active={active}
         operations={protocol.operations(next)}
@@ -127,7 +130,7 @@ function World({ session, viewpoint, verdict }: PanelProps): JSX.Element {
         </p>
       </div>
       <Stage {...viewpoint} chosen={chosen} onSelect={commands.select} onLink={commands.toggleLink} onMessage={commands.choose} />
-      {chosen === null ? nodeActions : <MessageActions message={chosen} atUs={atUs} commands={commands} />}
+      {chosen === null ? nodeActions : <MessageActions recording={recording} message={chosen} atUs={atUs} commands={commands} />}
     </section>
   );
 }

@@ -114,11 +114,12 @@ async function share({ commands }: Props): Promise<Notice> {
   }
 }
 
-function download({ protocol: { path }, story, run, commands }: Props): Notice {
+function download({ protocol: { path, onlyInLab }, story, run, commands }: Props): Notice {
   if (run.result.steps >= MOST_STEPS)
     return { text: `This run was cut short after ${MOST_STEPS} steps, so a replay would differ. Share a link instead.`, isError: true };
   const name = `${story.protocol.replace(/[^\w-]/g, '-')}.replay.json`;
   saveFile(name, `${JSON.stringify(exportOf(commands.scene(), run), null, 2)}\n`);
+  if (onlyInLab === true) return { text: `Exported run ${run.result.hash}. Only the lab has this protocol: Open loads the run again.` };
   return {
     text: `Exported run ${run.result.hash}. To repeat it:`,
     code: `npx lightcone simulate ${path === undefined ? story.protocol : shellWord(path)} --scenario ${name}`,

@@ -18,6 +18,7 @@ import {
 } from '../index.ts';
 import { gameSubject } from './game-subject.ts';
 import { disagreement, type Played } from './game-watch.ts';
+import { highestCardDescription } from './highest-card-description.ts';
 
 export type HighestCardClass = new (id: NodeId, peers: readonly NodeId[], config: GameConfig) => HighestCard;
 export type CardElectionClass = new (id: NodeId, peers: readonly NodeId[], config: ElectionConfig) => CardElection;
@@ -64,7 +65,7 @@ const cardSpeech: LyingSpeech<CardClaim> = {
 
 export function highestCardSubject(parts: { readonly node?: HighestCardClass; readonly invariants?: boolean } = {}): Subject {
   const NodeClass = parts.node ?? HighestCard;
-  return gameSubject(
+  const subject = gameSubject(
     {
       name: 'highest-card',
       message: claimSchema as Schema<unknown>,
@@ -79,6 +80,7 @@ export function highestCardSubject(parts: { readonly node?: HighestCardClass; re
     },
     parts.invariants ?? true,
   );
+  return { ...subject, ...highestCardDescription };
 }
 
 /** Checks the election: in the first round with a card that only one player drew, the highest such card wins. */

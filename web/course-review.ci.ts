@@ -1,0 +1,186 @@
+import { readFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
+import type { Page } from 'playwright-core';
+import { describe, expect, it } from 'vitest';
+import { Random } from '../src/core/index.ts';
+import { browserMissing } from './browser.ts';
+import { entries } from './course/contents.ts';
+import { type Card, cardsOf } from './course/model/entry.ts';
+import { drawMasteryCheck } from './course/model/mastery.ts';
+import { parseProgress } from './course/model/progress.ts';
+import { shuffled } from './course/model/question.ts';
+import { narrow, plainText, visit, wide } from './testing-course.ts';
+import { complaintsOf, enter, labInBrowser, press, shows } from './testing-lab.ts';
+
+const allCards = async () => (await Promise.all(entries.map(cardsOf))).flat();
+
+async function finish(page: Page, id: string): Promise<void> {
+  await visit(page, id);
+  await page.locator('.option').first().click();
+  await press(page, 'Run it');
+  await page.locator('.at-work').waitFor();
+}
+
+/** Answers the question on the page, which is that of `card` for this seed. */
+async function answer(page: Page, { id, question }: Card, seed: number, rightly: boolean): Promise<void> {
+  const posed = question.pose(new Random(seed, id));
+  await shows(page, 'form', plainText(posed.prompt));
+  if ('value' in posed) await page.getByRole('textbox').fill(String(rightly ? posed.value : 2 * posed.value + 9));
+  else await page.getByRole('radio', { name: plainText(rightly ? posed.right : (posed.wrong[0] ?? '')), exact: true }).check();
+  await press(page, 'Check');
+  await shows(page, '.prose b', rightly ? 'Right.' : 'Not this time.');
+}
+
+describe.skipIf(browserMissing)('the course’s map, review and progress (needs Chromium)', { timeout: 120_000 }, () => {
+  const openLab = labInBrowser();
+
+  /** A learner without progress. Each test closes its pages, because an open one would save its progress again. */
+  const newLearner: typeof openLab = async (looks) => {
+    const opened = await openLab(looks);
+    await opened.page.evaluate(() => localStorage.clear());
+    return opened;
+  };
+
+  it('the map loads no lesson, and a lesson needs at most 300 kB gzipped', async () => {
+    const { page } = await newLearner();
+    const loaded = async (name: string) => {
+      await visit(page, name);
+      await page.reload();
+      await page.waitForSelector('html[data-painted]');
+      return page.evaluate(() => document.fonts.ready.then(() => performance.getEntriesByType('resource').map((each) => each.name)));
+    };
+    const lessonsIn = (urls: string[]) => entries.map(({ id }) => id).filter((id) => urls.some((url) => url.includes(`/${id}-`)));
+    expect(lessonsIn(await loaded(''))).toEqual([]);
+    const urls = await loaded('last-to-know');
+    expect(lessonsIn(urls)).toEqual(['last-to-know']);
+    const bodies = await Promise.all([page.url(), ...urls].map(async (url) => (await fetch(url)).arrayBuffer()));
+    expect(bodies.reduce((sum, body) => sum + gzipSync(body).length, 0)).toBeLessThanOrEqual(300_000);
+    await page.close();
+  });
+
+  it('a lesson with motion is played by keyboard alone, from the playground and back', async () => {
+    const { page, trouble } = await newLearner(wide);
+    await page.emulateMedia({ reducedMotion: 'no-preference' });
+    await enter(page, 'Course');
+    await shows(page, 'h1', 'No node knows the whole truth');
+    expect(await complaintsOf(page)).toEqual([]);
+    await enter(page, 'Start the first lesson');
+    await shows(page, 'h1', 'The dinner party');
+    await enter(page, 'Time', 'Tab');
+    await page.keyboard.press('ArrowRight');
+    await shows(page, '.prose', 'Ben calls Cem, Cem calls Dee');
+    for (const key of ['Tab', 'ArrowUp']) await page.keyboard.press(key);
+    await enter(page, 'Run it');
+    await shows(page, '[aria-current=step]', 'Run');
+    await shows(page, '.revealed', 'Right. Each call began');
+    await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+    await shows(page, 'h1', 'Eli believes that the plan is sushi.');
+    await page.goBack();
+    await shows(page, 'h1', 'The dinner party');
+    expect(trouble).toEqual([]);
+    await page.close();
+  });
+
+  it('questions come the next day, and a missed one comes again in the round and sooner', async () => {
+    const { page, trouble } = await newLearner({ ...narrow, scheme: 'dark' });
+    const morning = (day: number) => new Date(2027, 2, day, 9);
+    await page.clock.setFixedTime(morning(1));
+    await finish(page, 'cap');
+    await visit(page, 'review');
+    await shows(page, '.prose', 'Nothing is due. The next review is tomorrow.');
+    await page.clock.setFixedTime(morning(2));
+    await visit(page, '');
+    await page.getByRole('link', { name: '3 questions are due.' }).click();
+    const seed = morning(2).getTime();
+    const queue = shuffled(
+      new Random(seed, 'order'),
+      (await allCards()).filter(({ entry }) => entry.id === 'cap'),
+    );
+    await press(page, 'Check');
+    await shows(page, '.buttons', /Choose an answer first|Type a number/);
+    for (const [i, card] of [...queue, ...queue.slice(0, 1)].entries()) {
+      await answer(page, card, seed + i, i > 0);
+      expect(await complaintsOf(page)).toEqual([]);
+      await enter(page, 'Next');
+    }
+    await shows(page, '.prose', 'That is all for now.');
+    for (const [day, status] of [
+      [3, '1 question is due.'],
+      [4, '3 questions are due.'],
+    ] as const) {
+      await page.clock.setFixedTime(morning(day));
+      await visit(page, '');
+      await page.reload();
+      await shows(page, '.map-tools', status);
+    }
+    expect([...(await complaintsOf(page)), ...trouble]).toEqual([]);
+    await page.close();
+  });
+
+  it('the mastery check is open from the start, and names what was missed', async () => {
+    const { page, trouble } = await newLearner({ ...wide, scheme: 'dark' });
+    const seed = new Date(2027, 2, 1).getTime();
+    await page.clock.setFixedTime(seed);
+    await visit(page, 'mastery');
+    const queue = drawMasteryCheck(new Random(seed, 'mastery'), await allCards());
+    for (const [i, card] of queue.entries()) {
+      await answer(page, card, seed, i > 0);
+      await press(page, 'Next');
+    }
+    await shows(page, '.prose', `Passed. You got ${queue.length - 1} of ${queue.length} right.`);
+    await shows(page, '.next', queue[0]?.entry.title ?? '');
+    expect(await complaintsOf(page)).toEqual([]);
+    await visit(page, '');
+    await shows(page, '.map-tools', `Passed: ${queue.length - 1} of ${queue.length}`);
+    await shows(page, '.map-tools', 'The next review is tomorrow.');
+    expect(trouble).toEqual([]);
+    await page.close();
+  });
+
+  it('two tabs share their progress, a bad import loses nothing, and an export restores it', async () => {
+    const [{ page, trouble }, { page: other }] = [await newLearner(narrow), await openLab()];
+    await visit(other, '');
+    await finish(page, 'cap');
+    await shows(other, '.tile.done', 'Answer, or be right');
+    await finish(other, 'bank');
+    await other.close();
+    await visit(page, '');
+    await shows(page, '.map-start', '2 of');
+    const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Export')]);
+    const text = readFileSync(await download.path(), 'utf8');
+    expect([...parseProgress(text, 'export').done.keys()]).toEqual(['bank', 'cap']);
+    const choose = (content: string) =>
+      page.locator('input[type=file]').setInputFiles({ name: '<b>.json', mimeType: 'application/json', buffer: Buffer.from(content) });
+    await choose(text.replace('"version": 1', '"version": 2'));
+    await shows(page, '.progress-file .red', 'LC_USAGE: "<b>.json" has version 2, and this lab reads version 1: update Lightcone.');
+    expect([await page.locator('.tile.done').count(), await complaintsOf(page)]).toEqual([2, []]);
+    await page.goto(new URL('licences.txt', page.url()).href);
+    await page.evaluate(() => localStorage.clear());
+    await page.goto(new URL('./#course/<i>', page.url()).href);
+    await shows(page, '.map-start', /The course has no page.*0 of/);
+    await choose(`\uFEFF${text.replaceAll('\n', '\r\n')}`);
+    await shows(page, '.progress-file', 'Merged 2 finished pages and 6 questions');
+    await shows(page, '.map-start', '2 of');
+    expect(trouble).toEqual([]);
+    await page.close();
+  });
+
+  it('without storage the course goes on, and says that nothing is saved', async () => {
+    const { page, trouble } = await newLearner();
+    await page.addInitScript(() => {
+      Object.defineProperty(window, 'localStorage', {
+        get() {
+          throw new DOMException('denied', 'SecurityError');
+        },
+      });
+    });
+    await page.reload();
+    await finish(page, 'cap');
+    await visit(page, '');
+    await shows(page, '.tile.done', 'Answer, or be right');
+    await shows(page, '.storage-problem', 'nothing is saved. Export your progress');
+    expect([...(await complaintsOf(page)), ...trouble]).toEqual([]);
+    await page.close();
+  });
+});
