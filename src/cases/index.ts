@@ -1,13 +1,14 @@
 export { caseStudies, failurePatterns } from './all-studies.ts';
-export { byzantine } from './patterns/byzantine.ts';
+export { byzantine, lyingRaft } from './patterns/byzantine.ts';
 export { cascade } from './patterns/cascade.ts';
-export { consensusTimeouts } from './patterns/consensus-timeouts.ts';
+export { consensusTimeouts, SLOW_LINK_US, slowRaft, slowRaftSettings } from './patterns/consensus-timeouts.ts';
 export { informationLag } from './patterns/information-lag.ts';
 export { splitBrain } from './patterns/split-brain.ts';
 export { type FailoverSettings, failover, nameActions } from './protocols/failover.ts';
 export { priceFeed } from './protocols/price-feed.ts';
 export { answer, callOf, scriptedClient } from './protocols/scripted-client.ts';
-export { answerOf, answersOf, cutLink, finalValue, partition, runScript, type ScriptedRun } from './scripted-run.ts';
+export { shop } from './protocols/shop.ts';
+export { runScript, type ScriptedRun } from './scripted-run.ts';
 export { bitcoinFork, memos } from './studies/bitcoin-fork.ts';
 export { discovery } from './studies/discovery.ts';
 export { overselling } from './studies/overselling.ts';

@@ -2,32 +2,47 @@
 import type { NodeId } from '../core/index.ts';
 import { type RecordedOperation, type Recording, stateAt } from '../report/index.ts';
 import type { Fault } from '../scenario/index.ts';
-import { recordRun, type Script, type Subject, scriptedPlan } from '../simulation/index.ts';
+import { type ProtocolDefinition, recordRun, type Script, scriptedPlan } from '../simulation/index.ts';
+
+export interface StudyScript extends Script {
+  readonly mutant?: string;
+  /** The least and the most time of a message between servers. */
+  readonly linkUs?: readonly [number, number];
+}
 
 export interface ScriptedRun {
-  readonly script: Script;
+  readonly protocol: string;
+  readonly script: StudyScript;
   readonly recording: Recording;
+  readonly hash: string;
 }
 
-export function runScript(subject: Subject, given: Pick<Script, 'nodes' | 'durationMs'> & Partial<Script>): ScriptedRun {
+export function runScript(
+  protocol: Pick<ProtocolDefinition, 'name' | 'subject'>,
+  given: Pick<Script, 'nodes' | 'durationMs'> & Partial<StudyScript>,
+): ScriptedRun {
   const script = { seed: 1, settings: {}, faults: [], operations: [], messageFaults: [], ...given };
-  return { script, recording: recordRun(subject, scriptedPlan(subject, script)).recording };
+  const subject = protocol.subject(script.mutant);
+  const { recording, result } = recordRun(subject, scriptedPlan(subject, script, script.linkUs));
+  return { protocol: protocol.name, script, recording, hash: result.hash };
 }
 
-/** Separates the groups from each other and from all remaining nodes. */
-export const partition = (groups: readonly (readonly NodeId[])[], atMs: number, forMs?: number): Fault => ({
+/** Cuts one direction of one link. Only such cuts can be mended in the playground. */
+export const cut = (from: NodeId, to: NodeId, atMs: number, forMs: number): Fault => ({
   fault: 'partition',
-  shape: 'groups',
-  groups: groups.map((group) => group.map((node) => `n${node}`)),
+  shape: 'one-way',
+  from: [`n${from}`],
+  to: [`n${to}`],
   atMs,
-  ...(forMs === undefined ? {} : { forMs }),
+  forMs,
 });
 
-/** Cuts the link between two nodes in both directions. */
-export const cutLink = (a: NodeId, b: NodeId, atMs: number, forMs: number): readonly Fault[] => [
-  { fault: 'partition', shape: 'one-way', from: [`n${a}`], to: [`n${b}`], atMs, forMs },
-  { fault: 'partition', shape: 'one-way', from: [`n${b}`], to: [`n${a}`], atMs, forMs },
-];
+/** Cuts every link between two of the groups. */
+export const partition = (groups: readonly (readonly NodeId[])[], atMs: number, forMs: number): readonly Fault[] =>
+  groups.flatMap((group) => {
+    const others = groups.flat().filter((node) => !group.includes(node));
+    return group.flatMap((from) => others.map((to) => cut(from, to, atMs, forMs)));
+  });
 
 /** The operations in the order of their start. One that is still open at the end has no answer. */
 export const answersOf = ({ recording }: ScriptedRun): readonly (RecordedOperation & { readonly endUs: number })[] =>

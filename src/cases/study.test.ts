@@ -6,11 +6,11 @@ import { grouped, isShown, type StudyRun } from './study.ts';
 const expected: { readonly [name: string]: readonly (readonly string[])[] } = {
   'bitcoin-fork': [
     ['Two chains', '14 blocks', '9'],
-    ['One chain, without the block', '12 blocks'],
+    ['Old chain wins', '12 blocks'],
   ],
   overselling: [
-    ['5 sold', '5 sales of 2 items'],
     ['4 sold', '4 sales of 2 items'],
+    ['5 sold', '5 sales of 2 items'],
     ['2 sold', '2 sold'],
   ],
   'split-control-plane': [
@@ -22,7 +22,7 @@ const expected: { readonly [name: string]: readonly (readonly string[])[] } = {
     ['Only the west', 'no answer', '174 ms'],
   ],
   discovery: [
-    ['7,117 never hear', '11 rounds', '7,117 instances'],
+    ['7,117 missed', '11 rounds', '7,117 instances'],
     ['All in 25 rounds', '25 rounds'],
   ],
   'information-lag': [
@@ -30,16 +30,16 @@ const expected: { readonly [name: string]: readonly (readonly string[])[] } = {
     ['An error', '110 ms'],
   ],
   'split-brain': [
-    ['A is confirmed, then lost', '2.8 s', 'B'],
-    ['A is never confirmed', 'no answer'],
+    ['A is lost', '2.8 s', 'B'],
+    ['Nothing is lost', 'no answer'],
   ],
   'consensus-timeouts': [
-    ['0 of 3 writes', '23 terms', '0 leaders'],
-    ['3 of 3 writes', '0 new terms'],
+    ['0 of 3 writes', '19 terms', '0 leaders'],
+    ['3 of 3 writes', '1 term'],
   ],
   byzantine: [
-    ['The replicas differ', 'x = 9', 'x = 1'],
-    ['The replicas agree', 'x = 1'],
+    ['They differ', 'x = 9', 'x = 1'],
+    ['They agree', 'x = 1'],
   ],
   cascade: [
     ['6 of 6 wrong', '9.6 s'],

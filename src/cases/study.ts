@@ -2,11 +2,14 @@
 import type { NodeId } from '../core/index.ts';
 import type { ScriptedRun } from './scripted-run.ts';
 
-/** A run on the simulator, with the moment and the node that show it best. */
+/** A run on the simulator, with the node and the span of time that show it best. */
 export interface ClusterPicture extends ScriptedRun {
   readonly kind: 'cluster';
-  readonly atUs: number;
   readonly selected: NodeId;
+  readonly fromMs: number;
+  /** The last moment that does not give the outcome away. */
+  readonly pauseMs: number;
+  readonly endMs: number;
 }
 
 export interface MinedBlock {
@@ -71,7 +74,6 @@ export interface Study {
   /** The failure first, the fix last. */
   readonly runs: readonly StudyRun[];
   readonly detection?: Detection;
-  readonly atWork: { readonly text: string; readonly command: string };
 }
 
 export const illustration = (note: string): Study['basis'] => ({ label: 'Illustration', note });

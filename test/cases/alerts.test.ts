@@ -1,15 +1,15 @@
 /** The monitor of `lightcone watch` looks once a second at the nodes of each failure pattern, in simulated time. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { failover, failurePatterns, priceFeed, runScript, type Study } from '../../src/cases/index.ts';
+import { failover, failurePatterns, priceFeed, runScript, type ScriptedRun, type Study, slowRaft } from '../../src/cases/index.ts';
 import { createMonitor, EVERY_MS, lookingAt, type Trouble, type View } from '../../src/monitor/index.ts';
 import { raft } from '../../src/protocols/raft/verify/index.ts';
 import { nameOf, type Recording, serversOf, stateAt } from '../../src/report/index.ts';
 import type { ProtocolDefinition } from '../../src/simulation/index.ts';
 
 /** What a node would answer: its own role, epoch and committed entries, and nothing that only the simulator knows. */
-function viewOf(recording: Recording, id: number, atUs: number): View {
-  const { leads = false, leader, epoch = 0, epochText, entries = [] } = stateAt(recording, id, atUs) ?? {};
+function viewOf(recording: Recording, id: number, atUs: number, hasDigest: boolean): View {
+  const { leads = false, leader, epoch = 0, epochText, value = '', entries = [] } = stateAt(recording, id, atUs) ?? {};
   const committed = entries.filter(({ settled }) => settled);
   const node = nameOf(recording, id);
   return {
@@ -21,13 +21,15 @@ function viewOf(recording: Recording, id: number, atUs: number): View {
     position: committed.length,
     heldBack: null,
     receives: leader !== 0,
-    digest: { revision: committed.length, value: committed.map(({ text }) => text).join() },
+    ...(hasDigest && { digest: { revision: committed.length, value } }),
   };
 }
 
-async function watch(recording: Recording, leaderless: boolean): Promise<readonly Trouble[]> {
+/** Like most real primaries, those of `failover` offer no digest of their data. */
+async function watch({ protocol, recording }: ScriptedRun): Promise<readonly Trouble[]> {
+  const leaderless = protocol === priceFeed.name;
   let nowMs = 0;
-  const look = async () => serversOf(recording).map((id) => viewOf(recording, id, nowMs * 1000));
+  const look = async () => serversOf(recording).map((id) => viewOf(recording, id, nowMs * 1000, protocol !== failover.name));
   const words = { epoch: 'epoch', primary: 'primary', standby: 'standby', ...(leaderless && { leaderless }) };
   const monitor = createMonitor({ cluster: 'simulated', collectors: [lookingAt('nodes', look)], words, nowMs: () => nowMs });
   const troubles: Trouble[] = [];
@@ -45,7 +47,7 @@ function runOf(study: Study, index: number) {
 const patterns: { readonly [name: string]: readonly [ProtocolDefinition, readonly string[]] } = {
   'information-lag': [failover, ['stale-information']],
   'split-brain': [failover, []],
-  'consensus-timeouts': [raft, []],
+  'consensus-timeouts': [slowRaft, []],
   byzantine: [raft, []],
   cascade: [priceFeed, ['contradiction', 'spreading-inconsistency']],
 };
@@ -53,10 +55,9 @@ const patterns: { readonly [name: string]: readonly [ProtocolDefinition, readonl
 describe.each(Object.entries(failurePatterns))('%s', (name, run) => {
   const study = run();
   const [protocol, remaining] = patterns[name] ?? [];
-  const leaderless = protocol === priceFeed;
 
   it('raises the documented alert that it names, with the sentence that it quotes', async () => {
-    const troubles = await watch(runOf(study, 0).recording, leaderless);
+    const troubles = await watch(runOf(study, 0));
     expect(troubles.find(({ kind }) => kind === study.detection?.alert)?.sentence).toBe(study.detection?.sentence);
     const reference = readFileSync(new URL('../../docs/reference/alerts.md', import.meta.url), 'utf8');
     expect(reference).toContain(`\n## ${study.detection?.alert}\n`);
@@ -65,12 +66,18 @@ describe.each(Object.entries(failurePatterns))('%s', (name, run) => {
   it('raises no alert in the same run without the fault', async () => {
     const { script } = runOf(study, 0);
     const operations = script.operations.filter(({ f }) => f !== 'damage');
-    const healthy = runScript((protocol as ProtocolDefinition).subject(), { ...script, operations, faults: [], messageFaults: [] });
-    expect(await watch(healthy.recording, leaderless)).toEqual([]);
+    const healthy = runScript(protocol as ProtocolDefinition, {
+      ...script,
+      linkUs: [55_000, 90_000],
+      operations,
+      faults: [],
+      messageFaults: [],
+    });
+    expect(await watch(healthy)).toEqual([]);
   });
 
   it('raises only the alerts for what the mitigation leaves unrepaired', async () => {
-    const troubles = await watch(runOf(study, -1).recording, leaderless);
+    const troubles = await watch(runOf(study, -1));
     expect([...new Set(troubles.map(({ kind }) => kind))]).toEqual(remaining);
   });
 });

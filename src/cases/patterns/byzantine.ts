@@ -4,7 +4,7 @@ import { pbft } from '../../protocols/pbft/verify/index.ts';
 import type { RaftMessage } from '../../protocols/raft/index.ts';
 import { raft } from '../../protocols/raft/verify/index.ts';
 import { electionsOf } from '../../report/index.ts';
-import type { LyingSpeech, Subject } from '../../simulation/index.ts';
+import type { LyingSpeech, ProtocolDefinition, Settings } from '../../simulation/index.ts';
 import { answerOf, finalValue, isClean, runScript, type ScriptedRun } from '../scripted-run.ts';
 import { illustration, type Study, type StudyRun, timeInWords } from '../study.ts';
 
@@ -12,32 +12,40 @@ const NODES: readonly NodeId[] = [1, 2, 3, 4];
 const [TRUE_VALUE, FALSE_VALUE] = [1, 9];
 const [LIAR, VICTIM] = [1, 4];
 const WRITE_MS = 2000;
-const RAFT_SEED = 4;
+/** With this seed, n1 wins Raft's first election. */
+const SEED = 4;
 
-/** Changes the value of each write in an append, and nothing else. */
-const otherValue: LyingSpeech<RaftMessage> = {
+const withFalseValues = (message: RaftMessage): RaftMessage => ({
+  ...message,
+  entries: message.entries.map((entry) => ({ ...entry, op: { ...(entry.op as object), value: FALSE_VALUE } })),
+});
+const speech: LyingSpeech = {
   proved: () => null,
   withProof: (message) => message,
-  lie: (_random, message) => ({
-    ...message,
-    entries: message.entries.map((entry) => ({ ...entry, op: { ...(entry.op as object), value: FALSE_VALUE } })),
-  }),
+  lie: (_random, message) => withFalseValues(message as RaftMessage),
+};
+
+/** Raft, in which a rewritten message changes the values of its writes and nothing else. */
+export const lyingRaft: ProtocolDefinition = {
+  ...raft,
+  name: 'raft-false-values',
+  subject: (mutant) => ({ ...raft.subject(mutant), speech }),
 };
 
 /** Runs a write, and then the same again with a lie in the first message to the victim that matches `carriesWrite`. */
-function withOneLie(subject: Subject, carriesWrite: RegExp, seed: number, settings: ScriptedRun['script']['settings']): ScriptedRun {
+function withOneLie(protocol: ProtocolDefinition, carriesWrite: RegExp, settings: Settings): ScriptedRun {
   const operations = [{ atMs: WRITE_MS, node: `n${LIAR}`, f: 'write', value: TRUE_VALUE }];
-  const script = { seed, nodes: NODES.length, durationMs: 5000, settings, operations };
-  const { messages } = runScript(subject, script).recording;
+  const script = { seed: SEED, nodes: NODES.length, durationMs: 5000, settings, operations };
+  const { messages } = runScript(protocol, script).recording;
   const proposal = messages.find(({ from, to, text }) => from === LIAR && to === VICTIM && carriesWrite.test(text));
   const lie = { from: `n${LIAR}`, to: `n${VICTIM}`, number: proposal?.number ?? 0, action: 'rewrite', variant: 0 } as const;
-  return runScript(subject, { ...script, messageFaults: [lie] });
+  return runScript(protocol, { ...script, messageFaults: [lie] });
 }
 
 const honestValues = (run: ScriptedRun): readonly string[] => [
   ...new Set(NODES.filter((id) => id !== LIAR).map((id) => finalValue(run, id))),
 ];
-const outcomeOf = (run: ScriptedRun): string => (honestValues(run).length === 1 ? 'The replicas agree' : 'The replicas differ');
+const outcomeOf = (run: ScriptedRun): string => (honestValues(run).length === 1 ? 'They agree' : 'They differ');
 const hasLied = ({ recording }: ScriptedRun): boolean => recording.messages.some(({ change }) => change?.action === 'rewrite');
 
 const failure = (run: ScriptedRun): StudyRun => ({
@@ -49,7 +57,7 @@ const failure = (run: ScriptedRun): StudyRun => ({
     `Raft compares the position and term of an entry, never its content. n${VICTIM} ends with **${finalValue(run, VICTIM)}** and n2 with **${finalValue(run, 2)}**, at the same position. Both count it as committed.`,
     'Raft promises nothing here: it survives servers that stop, not servers that say wrong things. Bad memory or a bug is enough; it takes no attacker.',
   ],
-  picture: { kind: 'cluster', ...run, atUs: 3_000_000, selected: VICTIM },
+  picture: { kind: 'cluster', ...run, fromMs: 1600, pauseMs: 2000, endMs: 3200, selected: VICTIM },
 });
 
 function fix(run: ScriptedRun): StudyRun {
@@ -63,23 +71,24 @@ function fix(run: ScriptedRun): StudyRun {
       `The primary again sends n${VICTIM} another proposal. But replicas tell each other what they got, and act only on 3 matching votes of 4. The write takes ${timeInWords(write.endUs - write.startUs)}, and every honest replica ends with **${honestValues(run).join(' or ')}**.`,
       'The price is 3f + 1 servers for f liars, and messages from all to all. Against accidents, checksums from end to end are usually enough.',
     ],
-    picture: { kind: 'cluster', ...run, atUs: 4_400_000, selected: VICTIM },
+    picture: { kind: 'cluster', ...run, fromMs: 1600, pauseMs: 2000, endMs: 3200, selected: VICTIM },
   };
 }
 
 export function byzantine(): Study {
-  const lyingRaft = { ...raft.subject(), speech: otherValue as LyingSpeech };
-  const trusting = withOneLie(lyingRaft, /^app .*write/, RAFT_SEED, {
+  const trusting = withOneLie(lyingRaft, /^app .*write/, {
     electionTimeoutMs: 600,
     heartbeatMs: 200,
     attemptMs: 900,
     giveUpMs: 900,
+    preVote: false,
+    checkQuorum: false,
   });
-  const comparing = withOneLie(pbft.subject(), /^pre-?prepare/i, 1, {
+  const comparing = withOneLie(pbft, /^pre-?prepare/i, {
     viewTimeoutMs: 700,
     statusesPerTimeout: 2,
     attemptMs: 900,
-    giveUpMs: 2900,
+    giveUpMs: 3000,
   });
   return {
     name: 'byzantine',
@@ -87,8 +96,8 @@ export function byzantine(): Study {
     basis: illustration('Raft and PBFT on four servers. The simulator rewrites one message of the leader.'),
     setup: `A client writes x = ${TRUE_VALUE} to four Raft servers. The leader n${LIAR} is faulty: its message to n${VICTIM} says x = ${FALSE_VALUE}, and is well formed. The others get the true value.`,
     question: {
-      text: 'All servers stay up and connected. How does it end?',
-      choices: ['The replicas agree', 'The replicas differ'],
+      text: 'All servers stay up and connected. Do the followers end up with the same x?',
+      choices: ['They agree', 'They differ'],
       answer: outcomeOf(trusting),
     },
     runs: [failure(trusting), fix(comparing)],
@@ -96,9 +105,8 @@ export function byzantine(): Study {
       alert: 'contradiction',
       sentence: 'n4 has other data than the majority at the same revision.',
       limits:
-        'It sees the damage, not the lie: it names the server that differs, here the victim. It needs digests of the data, which etcd or a collector of your own supplies. ' +
+        'It sees the damage, not the lie: it names the server that differs, here the victim. It needs digests of the data, from etcd with `compareEveryMs` or from a collector of your own. ' +
         'A server that also lies to the watcher goes unnoticed.',
     },
-    atWork: { text: 'Test a protocol against a server that lies.', command: 'npx lightcone validate --protocol pbft --nodes 4' },
   };
 }

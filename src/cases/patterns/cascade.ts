@@ -8,7 +8,7 @@ const CELL_SIZE = 2;
 const DAMAGE_MS = 500;
 
 const damaged = (cellSize: number): ScriptedRun =>
-  runScript(priceFeed.subject(), {
+  runScript(priceFeed, {
     nodes: SERVICES,
     durationMs: 12_000,
     settings: { cellSize },
@@ -27,7 +27,7 @@ const told = (role: StudyRun['role'], design: string, run: ScriptedRun, shown: b
   outcome: share(wrongIn(run)),
   shown,
   story,
-  picture: { kind: 'cluster', ...run, atUs: 11_900_000, selected: SERVICES },
+  picture: { kind: 'cluster', ...run, fromMs: 0, pauseMs: 1000, endMs: 11900, selected: SERVICES },
 });
 
 export function cascade(): Study {
@@ -37,7 +37,7 @@ export function cascade(): Study {
     name: 'cascade',
     title: 'A cascade',
     basis: illustration('A small model of services that copy data from each other.'),
-    setup: `${SERVICES} services hold a price of $${PRICE}. Every ${SYNC_MS / 1000} s each hands its copy to the next. A bug at n1 turns its copy into $${DAMAGED_PRICE}. The other five are correct programs.`,
+    setup: `A line of ${SERVICES} services holds a price of $${PRICE}. Every ${SYNC_MS / 1000} s each hands its copy to the next. A bug at n1 turns its copy into $${DAMAGED_PRICE}. The other five are correct programs.`,
     question: {
       text: 'Ten seconds later, customers ask every service. How many are wrong?',
       choices: [1, CELL_SIZE, SERVICES].map(share),
@@ -57,12 +57,8 @@ export function cascade(): Study {
       alert: 'spreading-inconsistency',
       sentence: 'Wrong data spread: n1, then n2.',
       limits:
-        'It follows the alert contradiction, so it needs digests of the data: from etcd, or from a collector of your own. ' +
+        'It follows the alert contradiction, so it needs digests of the data: from etcd with `compareEveryMs`, or from a collector of your own. ' +
         'It clears when every copy is equally wrong. It does not detect a cascade of overload.',
-    },
-    atWork: {
-      text: 'Record what the watcher sees, so that you can find the origin afterwards.',
-      command: 'npx lightcone watch --config examples/watch.yaml',
     },
   };
 }

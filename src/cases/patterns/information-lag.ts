@@ -1,18 +1,17 @@
-/** A replica that is connected and healthy, and many seconds behind. */
+/** A replica that is up and answers quickly, from a copy that gets older and older. */
 import { failover } from '../protocols/failover.ts';
-import { answerOf, runScript, type ScriptedRun } from '../scripted-run.ts';
+import { answerOf, cut, runScript, type ScriptedRun } from '../scripted-run.ts';
 import { illustration, type Study, type StudyRun, timeInWords } from '../study.ts';
 
-const LAG_MS = 15_000;
 const MAX_LAG_MS = 1000;
 const [WRITE, REPLICA_READ, PRIMARY_READ] = [0, 1, 2];
 
 const slowReplica = (maxLagMs: number): ScriptedRun =>
-  runScript(failover.subject(), {
+  runScript(failover, {
     nodes: 3,
     durationMs: 15_000,
     settings: { copies: 1, timeoutMs: 0, maxLagMs },
-    faults: [{ fault: 'delay', minMs: LAG_MS, maxMs: LAG_MS, links: ['n1->n3'], atMs: 600 }],
+    faults: [cut(1, 3, 600, 14_400)],
     operations: [
       { atMs: 1000, node: 'n1', f: 'add', key: 'order' },
       { atMs: 3000, node: 'n3', f: 'read' },
@@ -31,7 +30,7 @@ function told(role: StudyRun['role'], design: string, run: ScriptedRun, expected
     outcome: outcomes[result] ?? result,
     shown,
     story,
-    picture: { kind: 'cluster', ...run, atUs: 3_600_000, selected: 3 },
+    picture: { kind: 'cluster', ...run, fromMs: 0, pauseMs: 2900, endMs: 3600, selected: 3 },
   };
 }
 
@@ -46,7 +45,7 @@ export function informationLag(): Study {
     name: 'information-lag',
     title: 'Information lag',
     basis: illustration('A small model of a primary with asynchronous replicas.'),
-    setup: `The primary n1 takes the writes, and replicas serve reads. The link to n3 backs up, and changes now take ${LAG_MS / 1000} s to get there.`,
+    setup: 'The primary n1 takes the writes, and replicas serve reads. The stream of changes to n3 stalls, without any error.',
     question: {
       text: 'A customer places an order, and then looks it up at n3. What comes back?',
       choices: Object.values(outcomes),
@@ -62,8 +61,7 @@ export function informationLag(): Study {
     detection: {
       alert: 'stale-information',
       sentence: 'What n3 shows is more than 10 s old.',
-      limits: 'It fires beyond 10 s of lag, so the first stale reads come before it. A rule on staleness_seconds can set a lower limit.',
+      limits: 'It fires beyond 10 s of lag, so the first stale reads come before it. A rule on `staleness_seconds` can set a lower limit.',
     },
-    atWork: { text: 'Watch the lag of your replicas.', command: 'npx lightcone watch --config examples/watch.yaml' },
   };
 }

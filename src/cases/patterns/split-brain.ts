@@ -7,11 +7,11 @@ import { illustration, type Study, type StudyRun, timeInWords } from '../study.t
 const HEAL_MS = 5200;
 
 const primaryCutOff = (settings: Partial<FailoverSettings>): ScriptedRun =>
-  runScript(failover.subject(), {
+  runScript(failover, {
     nodes: 3,
-    durationMs: 6400,
+    durationMs: 7000,
     settings: { votes: 2, timeoutMs: 1000, ...settings },
-    faults: [partition([[1]], 1200, HEAL_MS - 1200)],
+    faults: partition([[1], [2, 3]], 1200, HEAL_MS - 1200),
     operations: [
       { atMs: 3200, node: 'n1', f: 'add', key: 'A' },
       { atMs: 3400, node: 'n2', f: 'add', key: 'B' },
@@ -28,26 +28,26 @@ function failure(run: ScriptedRun): StudyRun {
   return {
     role: 'failure',
     design: 'Promote, and tell the old primary later',
-    outcome: breaks(run, 'lost-write') ? 'A is confirmed, then lost' : outcomeOf(run),
+    outcome: breaks(run, 'lost-write') ? 'A is lost' : outcomeOf(run),
     shown: breaks(run, 'lost-write'),
     story: [
       `For **${timeInWords(HEAL_MS * 1000 - promotedUs)}** there are two primaries, and each confirms an order. From inside, n1 cannot tell a cut link from two dead standbys.`,
       `When the link returns, n1 becomes a standby and copies the new primary. It then holds **${finalValue(run, 1)}**, and order A is nowhere.`,
     ],
-    picture: { kind: 'cluster', ...run, atUs: 4_600_000, selected: 1 },
+    picture: { kind: 'cluster', ...run, fromMs: 600, pauseMs: 3600, endMs: 6900, selected: 1 },
   };
 }
 
 const fix = (run: ScriptedRun): StudyRun => ({
   role: 'fix',
   design: 'Write to a majority, and resign without one',
-  outcome: answerOf(run, 0).outcome === 'ok' ? 'A is confirmed' : 'A is never confirmed',
+  outcome: breaks(run, 'lost-write') ? 'A is lost' : 'Nothing is lost',
   shown: isClean(run) && answerOf(run, 0).outcome !== 'ok' && answerOf(run, 1).result === 'done',
   story: [
     `n1 resigns before the others promote anybody, and order A gets **${answerOf(run, 0).result}**. Its customer knows to try again. Order B is confirmed by 2 of 3 servers.`,
     'The majority for writes is what makes it safe. Resigning depends on a timer, and only shortens the time in which clients talk to the wrong server.',
   ],
-  picture: { kind: 'cluster', ...run, atUs: 4_600_000, selected: 1 },
+  picture: { kind: 'cluster', ...run, fromMs: 600, pauseMs: 3600, endMs: 6900, selected: 1 },
 });
 
 export function splitBrain(): Study {
@@ -70,6 +70,5 @@ export function splitBrain(): Study {
       limits:
         'It fires when two looks in a row find two primaries. The watcher must reach both sides; otherwise it reports a silent server.',
     },
-    atWork: { text: 'Test that only one side of a partition goes on.', command: 'npx lightcone validate' },
   };
 }

@@ -53,7 +53,7 @@ class Service extends StateNode<{ price: number; checksum: number; refused: bool
     const { price, refused } = this.state;
     const cell = this.cellSize === 0 ? 'service' : `cell ${Math.ceil(this.id / this.cellSize)}`;
     const entries = [{ id: '1', text: String(price), settled: true }];
-    return { role: refused ? `${cell}, refuses` : cell, value: `$${price}`, epoch: this.isRight ? 1 : 3, entries };
+    return { role: refused ? 'refuses' : cell, value: `$${price}`, epoch: this.isRight ? 1 : 3, entries };
   }
 }
 

@@ -67,18 +67,29 @@ function runFork(downgrade: boolean): Fork {
   const log = new ChainLog();
   const faults = POOLS.map((pool): Fault => ({ fault: 'version', node: `n${pool}`, version: 1, atMs: DOWNGRADE_MS }));
   const patience = { attemptMs: DURATION_MS, giveUpMs: DURATION_MS };
-  const run = runScript(miners(log), {
-    seed: SEED,
-    nodes: POWERS.length,
-    durationMs: DURATION_MS,
-    settings: { fork: 'locks', powers: POWERS, confirmations: CONFIRMATIONS, intervalMs: 1000, tickMs: 250, announceMs: 2000, ...patience },
-    faults: downgrade ? faults : [],
-    operations: [
-      { atMs: 2000, node: 'n1', f: 'large' },
-      { atMs: 5000, node: `n${MERCHANT}`, f: 'merchant' },
-      { atMs: 5000, node: 'n5', f: 'back' },
-    ],
-  });
+  const run = runScript(
+    { name: nakamoto.name, subject: () => miners(log) },
+    {
+      seed: SEED,
+      nodes: POWERS.length,
+      durationMs: DURATION_MS,
+      settings: {
+        fork: 'locks',
+        powers: POWERS,
+        confirmations: CONFIRMATIONS,
+        intervalMs: 1000,
+        tickMs: 250,
+        announceMs: 2000,
+        ...patience,
+      },
+      faults: downgrade ? faults : [],
+      operations: [
+        { atMs: 2000, node: 'n1', f: 'large' },
+        { atMs: 5000, node: `n${MERCHANT}`, f: 'merchant' },
+        { atMs: 5000, node: 'n5', f: 'back' },
+      ],
+    },
+  );
   const upTo = (id: string): readonly MinedBlock[] =>
     log.blocks.filter((block) => block.id === id).flatMap((block) => [...upTo(block.parent), block]);
   const payment = answerOf(run, 1);
@@ -93,8 +104,8 @@ const has = (chain: readonly MinedBlock[], memo: string): boolean => chain.some(
 const forkedNodes = (fork: Fork): number => POWERS.filter((_, i) => has(fork.chainOf(i + 1), memos.large)).length;
 
 function outcomeOf(fork: Fork): string {
-  if (forkedNodes(fork) === 0) return 'One chain, without the block';
-  return forkedNodes(fork) === POWERS.length ? 'One chain, with the block' : 'Two chains';
+  if (forkedNodes(fork) === 0) return 'Old chain wins';
+  return forkedNodes(fork) === POWERS.length ? 'New chain wins' : 'Two chains';
 }
 
 function failure(fork: Fork): StudyRun {
@@ -147,16 +158,12 @@ export function bitcoinFork(): Study {
     },
     setup:
       'In March 2013, a valid block needed more Berkeley DB locks than some nodes before version 0.8 had, and they rejected it. ' +
-      `Version 0.8 used LevelDB and accepted it. Here n1, n2 and n3 run 0.8, with ${(100 * sum(POWERS.slice(0, MERCHANT))) / sum(POWERS)} % of the hash power.`,
+      `Version 0.8 used LevelDB and accepted it. So a new chain began, beside the old one. Here n1, n2 and n3 run 0.8, with ${(100 * sum(POWERS.slice(0, MERCHANT))) / sum(POWERS)} % of the hash power.`,
     question: {
       text: 'The network is healthy, and nobody intervenes. How does it end?',
-      choices: ['One chain, with the block', 'One chain, without the block', 'Two chains'],
+      choices: ['New chain wins', 'Old chain wins', 'Two chains'],
       answer: outcomeOf(waiting),
     },
     runs: [failure(waiting), fix(downgraded)],
-    atWork: {
-      text: 'Every limit that a node enforces is part of the protocol. Test old and new versions together.',
-      command: 'npx lightcone simulate nakamoto --mutant no-limits',
-    },
   };
 }

@@ -25,7 +25,7 @@ function failure({ picture, rounds, missed }: Rumour): StudyRun {
   return {
     role: 'failure',
     design: 'Pass it on once',
-    outcome: `${grouped(missed)} never hear`,
+    outcome: `${grouped(missed)} missed`,
     shown: missed > 0,
     story: [
       `The news is fast: half of the fleet has it after **${half} rounds**. From then on, most messages go to instances that know already.`,
@@ -38,10 +38,10 @@ function failure({ picture, rounds, missed }: Rumour): StudyRun {
 const fix = ({ picture, rounds, missed }: Rumour): StudyRun => ({
   role: 'fix',
   design: `Also compare with a peer every ${EXCHANGE_EVERY} rounds`,
-  outcome: missed === 0 ? `All in ${rounds} rounds` : `${grouped(missed)} never hear`,
+  outcome: missed === 0 ? `All in ${rounds} rounds` : `${grouped(missed)} missed`,
   shown: missed === 0,
   story: [
-    `Every ${EXCHANGE_EVERY} rounds, each instance compares its registry with one random peer. This is anti-entropy. An instance that was missed no longer waits to be picked: it asks, and almost any peer knows.`,
+    `This is anti-entropy. An instance that was missed no longer waits to be picked: it asks, and almost any peer knows.`,
     `All ${grouped(MEMBERS)} have the address after **${rounds} rounds**. The price is one comparison for each instance every ${EXCHANGE_EVERY} rounds, also when nothing has changed.`,
   ],
   picture,
@@ -67,6 +67,5 @@ export function discovery(): Study {
       answer: shareInWords(once.missed),
     },
     runs: [failure(once), fix(rumour({ exchangeEvery: EXCHANGE_EVERY }))],
-    atWork: { text: 'Try the size and fan-out of your own fleet.', command: 'npx lightcone gossip spread --members 100000 --fanout 3' },
   };
 }

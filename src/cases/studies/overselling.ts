@@ -15,7 +15,7 @@ const CUSTOMERS = [
 ] as const;
 
 const sale = (check: ShopSettings['check']): ScriptedRun =>
-  runScript(shop.subject(), {
+  runScript(shop, {
     nodes: 5,
     durationMs: 1950,
     settings: { stock: STOCK, check },
@@ -32,7 +32,7 @@ const told = (role: StudyRun['role'], design: string, run: ScriptedRun, story: r
   outcome: soldIn(run),
   shown: role === 'failure' ? breaks(run, 'stock-limit') : isClean(run) && count(run, 'sold') === STOCK,
   story,
-  picture: { kind: 'cluster', ...run, atUs: 1_900_000, selected: 5 },
+  picture: { kind: 'cluster', ...run, fromMs: 0, pauseMs: 780, endMs: 1900, selected: 5 },
 });
 
 export function overselling(): Study {
@@ -42,28 +42,27 @@ export function overselling(): Study {
     title: 'The last item, sold again and again',
     basis: illustration('It follows no particular company. The shops and their database are a small model.'),
     setup:
-      `The database n1 has ${STOCK} items, and four shops sell them. A shop checks that one is left, and then subtracts it. ` +
-      `${CUSTOMERS.length} customers come: one early, three at almost the same moment, two late.`,
+      `The database n1 has ${STOCK} items, and four shops sell them. There is no cache: a shop reads the stock from the database, and subtracts one if any is left. ` +
+      `Of ${CUSTOMERS.length} customers, one comes early, three at almost the same moment, and two late.`,
     question: {
-      text: 'The shops give up their caches, and read the database before each sale. How many items are sold?',
+      text: 'Every read returns the newest value. How many items are sold?',
       choices: [`${STOCK} sold`, '4 sold', `${CUSTOMERS.length} sold`],
       answer: soldIn(fresh),
     },
     runs: [
-      told('failure', 'Check a cache, then subtract', cached, [
-        `A shop learns the stock every ${CACHE_REFRESH_MS / 1000} s, and with each sale of its own. Between those moments it sells what others have sold already: ` +
-          `**${count(cached, 'sold')} sales of ${STOCK} items**.`,
-      ]),
       told('failure', 'Read the database, then subtract', fresh, [
         `Every read is correct when the database answers it. But the three customers in the middle all read “1 left” before any of them subtracts: ` +
           `**${count(fresh, 'sold')} sales of ${STOCK} items**.`,
-        `A sale now takes up to ${slowest(fresh)}, and the gap between the check and the write is still there.`,
+        `Consistent reads do not close the gap between the check and the write.`,
+      ]),
+      told('failure', 'Check a cache, then subtract', cached, [
+        `With a cache, the gap is wider. A shop learns the stock every ${CACHE_REFRESH_MS / 1000} s, and with each sale of its own. Between those moments it sells what others have sold already: ` +
+          `**${count(cached, 'sold')} sales of ${STOCK} items**.`,
       ]),
       told('fix', 'Subtract only if one is left', conditional, [
         `The database checks and subtracts in one step: **${soldIn(conditional)}**, and ${count(conditional, 'sold out')} customers hear “sold out”.`,
-        `It is also faster than reading first, at most ${slowest(conditional)}. In SQL it is UPDATE stock SET n = n - 1 WHERE id = $1 AND n > 0, and a look at the row count.`,
+        `It is also faster than reading first: at most ${slowest(conditional)}, not ${slowest(fresh)}. In SQL, run \`UPDATE stock SET n = n - 1 WHERE id = $1 AND n > 0\` and look at the row count.`,
       ]),
     ],
-    atWork: { text: 'Let the planner estimate how much your caches oversell.', command: 'npx lightcone plan examples/plans/shop.yaml' },
   };
 }

@@ -8,12 +8,20 @@ const [OLD_POD, NEW_POD] = [1, 2];
 const [MOVE, SCALE, LOOK_UP, MAJORITY_LOOK_UP] = [1, 2, 3, 4];
 
 const zoneCutOff = (mutant?: string): ScriptedRun =>
-  runScript(raft.subject(mutant), {
+  runScript(raft, {
+    ...(mutant === undefined ? {} : { mutant }),
     seed: 35,
     nodes: 5,
     durationMs: 5600,
     settings: { electionTimeoutMs: 600, heartbeatMs: 200, attemptMs: 900, giveUpMs: 900, preVote: false, checkQuorum: false },
-    faults: [partition([[2, 3]], 1900)],
+    faults: partition(
+      [
+        [2, 3],
+        [1, 4, 5],
+      ],
+      1900,
+      3700,
+    ),
     operations: [
       { atMs: 1100, node: 'n2', f: 'write', value: OLD_POD },
       { atMs: 2950, node: 'n5', f: 'write', value: NEW_POD },
@@ -28,7 +36,14 @@ function outcomeOf(run: ScriptedRun): string {
   return outcome === 'ok' ? `Pod ${result}` : 'No answer';
 }
 
-const pictureOf = (run: ScriptedRun): StudyRun['picture'] => ({ kind: 'cluster', ...run, atUs: 5_300_000, selected: 2 });
+const pictureOf = (run: ScriptedRun): StudyRun['picture'] => ({
+  kind: 'cluster',
+  ...run,
+  fromMs: 1000,
+  pauseMs: 4200,
+  endMs: 5300,
+  selected: 2,
+});
 
 function failure(run: ScriptedRun): StudyRun {
   const [move, scale, lookUp] = [answerOf(run, MOVE), answerOf(run, SCALE), answerOf(run, LOOK_UP)];
@@ -78,6 +93,5 @@ export function splitControlPlane(): Study {
       answer: outcomeOf(cached),
     },
     runs: [failure(cached), fix(zoneCutOff())],
-    atWork: { text: 'Check which zone your control plane can lose.', command: 'npx lightcone plan examples/plans/etcd-zones.yaml' },
   };
 }

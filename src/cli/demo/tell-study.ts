@@ -5,7 +5,7 @@ import { PROGRAM } from '../shell/help.ts';
 import { wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
 
-function inWords({ title, basis, setup, runs, detection, atWork }: Study, width: number): readonly string[] {
+function inWords({ title, basis, setup, runs, detection }: Study, width: number): readonly string[] {
   const line = (text: string, indent = ''): string => wrapped(withoutMarks(text), indent, width);
   const told = runs.map(({ role, design, outcome, shown, story }) => {
     const heading = line(`${role.toUpperCase()}: ${design}. ${outcome}.`);
@@ -18,7 +18,6 @@ function inWords({ title, basis, setup, runs, detection, atWork }: Study, width:
     line(setup),
     ...told,
     ...(alert === undefined ? [] : [alert]),
-    `${line(atWork.text)}\n  ${atWork.command}`,
   ];
 }
 
@@ -31,7 +30,7 @@ export function tellStudy(study: Study, asJson: boolean, io: Io): number {
     io.out(JSON.stringify({ name, title, shown, basis, setup, runs, detection }, null, 2));
   } else {
     const verdict = shown ? 'The failure and the fix were both shown.' : 'UNKNOWN: the runs did not show both the failure and the fix.';
-    io.out([...inWords(study, io.width), `${verdict}\nWith pictures: ${PROGRAM} lab, under Course.`].join('\n\n'));
+    io.out([...inWords(study, io.width), `${verdict}\nWith pictures: ${PROGRAM} lab, under Course`].join('\n\n'));
   }
   return shown ? exitCodes.pass : exitCodes.unknown;
 }
