@@ -1,4 +1,5 @@
 /** The map of the course. Each entry is loaded when it is opened. */
+import { appliedSections } from './cases/sections.ts';
 import type { Section } from './model/entry.ts';
 
 export const sections: readonly Section[] = [
@@ -71,6 +72,7 @@ export const sections: readonly Section[] = [
       },
     ],
   },
+  ...appliedSections,
 ];
 
 export const entries = sections.flatMap((section) => section.entries);

@@ -1,6 +1,7 @@
 /** All protocols that the playground can open: its own, and those that the course adds. A key is the name of the definition. */
 import type { Shelf } from '../lab/model/sharing.ts';
 import { builtIn } from '../lab/shelf.ts';
+import { appliedShelf } from './cases/shelf.ts';
 
 const added: Shelf = {
   'dinner-party': { title: 'Dinner party', load: () => import('./protocols/dinner-party.ts') },
@@ -12,6 +13,7 @@ const added: Shelf = {
   'bank-branches': { title: 'Bank branches', load: () => import('./protocols/bank-branches.ts') },
   hallway: { title: 'Hallway gossip', load: () => import('./protocols/hallway.ts') },
   'group-chat': { title: 'Group chat', load: () => import('./protocols/group-chat.ts') },
+  ...appliedShelf,
 };
 
 export const courseShelf: Shelf = {

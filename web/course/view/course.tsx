@@ -4,6 +4,7 @@ import { Tabs } from '../../lab/view/tabs.tsx';
 import { Boundary } from '../../shared/boundary.tsx';
 import { Brand } from '../../shared/brand.tsx';
 import { Lazy } from '../../shared/lazy.tsx';
+import { registerDesignPages } from '../cases/pages.ts';
 import { entries } from '../contents.ts';
 import { cardsOf, type Entry } from '../model/entry.ts';
 import { finishEntry } from '../model/schedule.ts';
@@ -11,6 +12,8 @@ import { CourseMap } from './course-map.tsx';
 import { MasteryPage, ReviewPage } from './review.tsx';
 import { type Learner, useProgress } from './use-progress.ts';
 import './course.css';
+
+registerDesignPages();
 
 export function Course({ page }: { readonly page: string }): JSX.Element {
   const learner = useProgress();

@@ -1,0 +1,96 @@
+/** The sections of the course's map that follow its lessons. */
+import type { PageEntry, Section } from '../model/entry.ts';
+
+/** By id. `pages.ts` fills it. */
+export const pageLoaders = new Map<string, PageEntry['page']>();
+
+const designPage = (id: string, topic: string, title: string): PageEntry => ({
+  id,
+  topic,
+  title,
+  minutes: 5,
+  page: () => pageLoaders.get(id)?.() ?? Promise.reject(new Error(`no page is registered as ${id}`)),
+});
+
+export const appliedSections: readonly Section[] = [
+  {
+    title: 'Case studies',
+    about: 'A failure and its fix. Stories without a public source are illustrations.',
+    entries: [
+      {
+        id: 'bitcoin-fork',
+        topic: 'From BIP 50',
+        title: 'The day Bitcoin had two histories',
+        minutes: 4,
+        lesson: () => import('./bitcoin-fork.ts'),
+      },
+      {
+        id: 'overselling',
+        topic: 'Illustration',
+        title: 'The last item, sold again and again',
+        minutes: 3,
+        lesson: () => import('./overselling.ts'),
+      },
+      {
+        id: 'split-control-plane',
+        topic: 'Illustration',
+        title: 'The zone that routed to a dead pod',
+        minutes: 4,
+        lesson: () => import('./split-control-plane.ts'),
+      },
+      {
+        id: 'two-primaries',
+        topic: 'Illustration',
+        title: 'One user name on both coasts',
+        minutes: 3,
+        lesson: () => import('./two-primaries.ts'),
+      },
+      { id: 'discovery', topic: 'Round model', title: 'Gossip among 100,000', minutes: 3, lesson: () => import('./discovery.ts') },
+    ],
+  },
+  {
+    title: 'Failure patterns',
+    about: 'What each looks like, which alert finds it, and what limits the damage.',
+    entries: [
+      {
+        id: 'information-lag',
+        topic: 'Information lag',
+        title: 'The order that was not there',
+        minutes: 3,
+        lesson: () => import('../patterns/information-lag.ts'),
+      },
+      {
+        id: 'split-brain',
+        topic: 'Split brain',
+        title: 'Two primaries, one survivor',
+        minutes: 3,
+        lesson: () => import('../patterns/split-brain.ts'),
+      },
+      {
+        id: 'consensus-timeouts',
+        topic: 'Consensus time-outs',
+        title: 'Elections without end',
+        minutes: 3,
+        lesson: () => import('../patterns/consensus-timeouts.ts'),
+      },
+      {
+        id: 'byzantine',
+        topic: 'Byzantine behaviour',
+        title: 'One wrong message',
+        minutes: 4,
+        lesson: () => import('../patterns/byzantine.ts'),
+      },
+      { id: 'cascade', topic: 'Cascade', title: 'The price that spread', minutes: 3, lesson: () => import('../patterns/cascade.ts') },
+    ],
+  },
+  {
+    title: 'Design',
+    about: 'You choose, and the simulator or the planner tries to break it.',
+    entries: [
+      designPage('design-failover', 'Design exercise', 'Prevent split brain'),
+      designPage('design-models', 'Design exercise', 'Four products, four promises'),
+      designPage('design-bank', 'Design exercise', 'Lay out a global bank'),
+      designPage('playbook', 'Playbook', 'From your needs to three files'),
+    ],
+  },
+];

@@ -1,0 +1,13 @@
+/** A stock database and its shops. */
+import { shop } from '../../../src/cases/index.ts';
+import { labProtocol } from '../../lab/model/lab-protocol.ts';
+
+export default labProtocol(shop, {
+  controls: [
+    { setting: 'stock', label: 'Stock', choices: [1, 2, 5] },
+    { setting: 'check', label: 'Check', choices: ['cache', 'fresh-read', 'conditional-write'] },
+  ],
+  usPerPixel: 1500,
+  legend: {},
+  hint: 'n1 is the database. Buy at two shops within one round trip.',
+});

@@ -1,0 +1,13 @@
+/** Raft on a congested network, for the playground. */
+import { SLOW_LINK_US, slowRaft, slowRaftSettings } from '../../../src/cases/index.ts';
+import { labProtocol } from '../../lab/model/lab-protocol.ts';
+import raft from '../../lab/protocols/raft.ts';
+
+export default labProtocol(slowRaft, {
+  linkUs: SLOW_LINK_US,
+  settings: slowRaftSettings,
+  controls: [{ setting: 'electionTimeoutMs', label: 'Election time-out ms', choices: [300, 600, 1000, 2000] }],
+  usPerPixel: 6000,
+  legend: raft.legend,
+  hint: 'Rings are election timers. Find the shortest time-out with which a leader stays.',
+});
