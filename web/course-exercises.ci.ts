@@ -1,5 +1,8 @@
+import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
+import { byLevel } from '../test/support/level.ts';
 import { browserMissing } from './browser.ts';
+import { appliedSections } from './course/cases/sections.ts';
 import { narrow, visit, wide } from './testing-course.ts';
 import { complaintsOf, labInBrowser, press, shows } from './testing-lab.ts';
 
@@ -48,6 +51,24 @@ describe.skipIf(browserMissing)('the design exercises (need Chromium)', { timeou
     await visit(page, '');
     await page.locator(`.tile.done[href$="${id}"]`).waitFor();
     expect(trouble).toEqual([]);
+    await page.close();
+  });
+
+  it('a link to a page loads at most 300 kB gzipped, or 335 kB if it compares Raft with PBFT', async () => {
+    const { page } = await openLab();
+    const all = appliedSections.flatMap(({ entries }) => entries.map(({ id }) => id));
+    for (const id of byLevel({ test: ['byzantine', 'consensus-timeouts', 'playbook'], all })) {
+      await visit(page, id);
+      await page.reload();
+      await page.locator('.picture svg, .layout, .advice').first().waitFor();
+      const urls = await page.evaluate(async () => {
+        await document.fonts.ready;
+        return [location.href, ...performance.getEntriesByType('resource').map(({ name }) => name)];
+      });
+      const sizes = await Promise.all(urls.map(async (url) => gzipSync(await (await fetch(url)).arrayBuffer()).length));
+      const total = sizes.reduce((a, b) => a + b);
+      expect.soft(total, id).toBeLessThanOrEqual(id === 'byzantine' ? 335_000 : 300_000);
+    }
     await page.close();
   });
 });
