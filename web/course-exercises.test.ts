@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { answer, parsePlan } from '../src/planner/index.ts';
+import { byLevel } from '../test/support/level.ts';
 import models from './course/exercises/choose-models.ts';
 import { type DesignExercise, firstDesign, passes } from './course/exercises/design-exercise.ts';
 import bank from './course/exercises/global-bank.ts';
@@ -65,11 +66,9 @@ describe('choosing a model', () => {
 
   it('one design passes, and the planner advises the same models', () => {
     const right = { chat: 'Causal', bank: 'Strong', leaderboard: 'Eventual', document: 'Causal' };
-    expect(
-      graded(models)
-        .filter(({ passed }) => passed)
-        .map(({ design }) => design),
-    ).toEqual([right]);
+    // A product's check depends on its own choice only, so the test above has tried every run.
+    const designs = byLevel({ test: [right] as readonly Chosen[], all: allDesigns(models) });
+    expect(designs.filter((design) => passes(models.grade(design)))).toEqual([right]);
     const data = ['chat', 'money', 'counters', 'documents'].map((kind) => ({ name: kind, kind }));
     const advice = answer(parsePlan({ plan: 1, name: 'products', nodes: { london: 3 }, data }, 'test', () => '')).data;
     expect(advice.map(({ model }) => model)).toEqual([

@@ -27,7 +27,7 @@ it.each(allNeeds)(
   'the parsers accept the files, and the plan meets its needs (strong $strong, writable $alwaysWritable, audit $audit, $survives)',
   (needs) => {
     // Every 56th has the next home region, which is all that matters for zones.
-    const every = needs.survives === 'zone' ? 56 : byLevel({ test: 37, all: 1 });
+    const every = needs.survives === 'zone' ? 56 : byLevel({ test: 101, all: 1 });
     for (const regions of triples.filter((_, i) => i % every === 0)) {
       const { plan, scenario, watch } = parsed({ ...needs, regions });
       expect(
@@ -65,7 +65,7 @@ it('any text survives as a key and as a value', () => {
     const document = { outer: { [key]: value, list: [value, { value }] } };
     expect(parse(toYaml(document))).toEqual(document);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  fc.assert(property, { seed: 1, numRuns: byLevel({ test: 60, all: 2000 }) });
 });
 
 it.each(['', 'a b', 'me:secret@db', 'db:0', 'db:99999', 'db/x', 'http://db', 'db\n', '999.1.1.1'])(

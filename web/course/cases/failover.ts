@@ -18,6 +18,7 @@ export default labProtocol(failover, {
   ],
   operations: () => [...['ada', 'bob'].map((key) => ({ label: `Add ${key}`, f: 'add', key })), { label: 'Read', f: 'read' }],
   legend: { settled: 'acknowledged', unsettled: 'too few copies', hues: 'E1, E2: epochs, a colour each' },
+  onlyInLab: true,
   hint: 'A promotion needs Votes, and a write needs Copies. A time of 0 turns its rule off. Nothing is kept on disk.',
   opening: { faults: during(600, 3400, split([1, 2], 5)), atMs: 2400, selected: 1 },
 });

@@ -9,5 +9,6 @@ export default labProtocol(shop, {
   ],
   usPerPixel: 1500,
   legend: {},
+  onlyInLab: true,
   hint: 'n1 is the database. Buy at two shops within one round trip.',
 });

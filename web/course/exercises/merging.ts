@@ -80,5 +80,7 @@ export default labProtocol(definition, {
   controls: [{ setting: 'model', label: 'Model', choices: models }],
   legend: {},
   operations: () => [...['A', 'B', 'C'].map((key) => ({ label: `Add ${key}`, f: 'add', key })), { label: 'Read', f: 'read' }],
+  onlyInLab: true,
+  hasNoRules: true,
   hint: 'Every replica accepts writes at once. Cut a link, write on both sides, and mend it.',
 });

@@ -3,6 +3,11 @@ import { lyingRaft } from '../../../src/cases/index.ts';
 import type { LabProtocol } from '../../lab/model/lab-protocol.ts';
 import raft from '../../lab/protocols/raft.ts';
 
-const protocol: LabProtocol = { ...raft, definition: lyingRaft, hint: 'Write, click an append in flight, and rewrite it.' };
+const protocol: LabProtocol = {
+  ...raft,
+  definition: lyingRaft,
+  onlyInLab: true,
+  hint: 'Write, click an append in flight, and rewrite it.',
+};
 
 export default protocol;

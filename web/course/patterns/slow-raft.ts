@@ -9,5 +9,6 @@ export default labProtocol(slowRaft, {
   controls: [{ setting: 'electionTimeoutMs', label: 'Election time-out ms', choices: [300, 600, 1000, 2000] }],
   usPerPixel: 6000,
   legend: raft.legend,
+  onlyInLab: true,
   hint: 'Rings are election timers. Find the shortest time-out with which a leader stays.',
 });

@@ -139,10 +139,8 @@ function FileSection({ file, onTaken }: { readonly file: PlaybookFile; readonly 
   );
 }
 
-function Advice({ playbook: { title, why, conflict, answer } }: { readonly playbook: Playbook }): JSX.Element {
-  const times = answer.latency.clients.map(
-    ({ region, median }) => `==${showDuration(Math.max(1, Math.round(median.write)))}== from ${region}`,
-  );
+function Advice({ playbook: { title, why, conflict, writeMs } }: { readonly playbook: Playbook }): JSX.Element {
+  const times = writeMs.map(([region, ms]) => `==${showDuration(Math.max(1, Math.round(ms)))}== from ${region}`);
   return (
     <>
       <h2>{title}</h2>

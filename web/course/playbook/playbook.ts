@@ -1,5 +1,5 @@
 /** From the needs of a system to an architecture, and to the files for `plan`, `simulate` and `watch`. */
-import { type Answer, answer, parsePlan, roundTripsOf } from '../../../src/planner/index.ts';
+import { leaderPlaces, type Plan, parsePlan, roundTripsOf } from '../../../src/planner/index.ts';
 import { toYaml } from './yaml-text.ts';
 
 export const places = ['virginia', 'ohio', 'oregon', 'sao-paulo', 'ireland', 'frankfurt', 'mumbai', 'singapore', 'tokyo'] as const;
@@ -107,7 +107,8 @@ export interface Playbook {
   readonly why: string;
   /** Why the needs cannot all be met. Null: they can. */
   readonly conflict: string | null;
-  readonly answer: Answer;
+  /** The planner's median time of a write, for the clients of each region. */
+  readonly writeMs: readonly (readonly [region: string, ms: number])[];
   readonly files: readonly PlaybookFile[];
 }
 
@@ -147,7 +148,7 @@ function planOf({ name, survives, regions }: Needs, { mechanism, data }: Archite
   return { plan: 1, name, ...mechanism, nodes, needs: { survives }, data: [{ name: 'main', ...data }] };
 }
 
-function scenarioOf({ plan }: Answer, { target, about, checks, readMode }: Architecture['scenario']): object {
+function scenarioOf(plan: Plan, { target, about, checks, readMode }: Architecture['scenario']): object {
   const roundTrips = roundTripsOf(plan).map(({ between, ms }) => ({ between, ms: Math.max(1, Math.round(ms)) }));
   const isRaft = target === 'raft';
   return {
@@ -192,7 +193,7 @@ export function playbookOf(needs: Needs): Playbook {
   const architecture = architectureOf(needs);
   const { title, why, scenario, system, notes } = architecture;
   const plan = planOf(needs, architecture);
-  const planned = answer(parsePlan(plan, 'plan.yaml', () => ''));
+  const planned = parsePlan(plan, 'plan.yaml', () => '');
   const isImpossible = needs.alwaysWritable && architecture !== architectures.merging;
   const conflict = `No system gives both: sites that cannot talk cannot keep ${needs.audit ? 'one order of changes' : 'each other’s reads current'} (CAP). These files give up writes at a site that is cut off. Keep the data that must stay writable in a second store, and answer again for that.`;
   const login = system === 'postgres' ? ' Put the password of the user `watcher` into `WATCHER_PASSWORD`.' : '';
@@ -207,7 +208,7 @@ export function playbookOf(needs: Needs): Playbook {
     title,
     why,
     conflict: isImpossible ? conflict : null,
-    answer: planned,
+    writeMs: leaderPlaces(planned)[0].clients.map(({ region, median }) => [region, median.write]),
     files: [
       file(
         'plan.yaml',
