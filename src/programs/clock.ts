@@ -24,6 +24,15 @@ function checked(callback: unknown): Callback {
   throw Object.assign(error, { code: 'ERR_INVALID_ARG_TYPE' });
 }
 
+/** Most such timers fire long after their request has ended. The stack would show only the simulator, and takes long to capture. */
+function timeoutError(): DOMException {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
+}
+
 class SimulatedTimeout {
   readonly #life: Life;
   readonly #callback: () => unknown;
@@ -181,8 +190,7 @@ function simulateTimers(): void {
   whileSimulated(timersPromises.scheduler, 'wait', (life, [ms, options]) => sleep(life, ms, undefined, options as SleepOptions));
   whileSimulated(AbortSignal, 'timeout', (life, [ms]) => {
     const controller = new AbortController();
-    const reason = (): DOMException => new DOMException('The operation was aborted due to timeout', 'TimeoutError');
-    new SimulatedTimeout(life, () => controller.abort(reason()), ms, false);
+    new SimulatedTimeout(life, () => controller.abort(timeoutError()), ms, false);
     return controller.signal;
   });
 }

@@ -8,6 +8,9 @@ import { current, type Life, onSwitch, perLife, refuse } from './life.ts';
 /** Undefined: it was deleted. */
 type Properties = Map<PropertyKey, PropertyDescriptor | undefined>;
 
+/** Without the wrappers that watch what programs define. */
+const { defineProperty } = Object;
+
 const propertyOf = (key: PropertyKey): PropertyDescriptor | undefined => Object.getOwnPropertyDescriptor(globalThis, key);
 
 /** The globals of the real world, while those of a process are in place. */
@@ -64,7 +67,7 @@ function takeOff(life: Life): void {
   for (const key of defined) look(key);
   for (const key of own.keys()) {
     const before = real.get(key);
-    if (before !== undefined) Object.defineProperty(globalThis, key, before);
+    if (before !== undefined) defineProperty(globalThis, key, before);
     else if (!Reflect.deleteProperty(globalThis, key))
       refuse(life.name, `a global that cannot be deleted (${String(key)})`, 'define it by Object.defineProperty');
   }
@@ -82,7 +85,7 @@ function place(life: Life): void {
   placed = life;
   for (const [key, property] of ownOf(life))
     if (property === undefined) Reflect.deleteProperty(globalThis, key);
-    else Object.defineProperty(globalThis, key, property);
+    else defineProperty(globalThis, key, property);
 }
 
 /** Where a process looks for `name`, it finds what `give` gives. */

@@ -105,11 +105,14 @@ interface Undici {
 /** Where undici keeps the pool of connections that everybody uses. */
 const [place, ...otherPlaces] = [1, 2].map((version) => Symbol.for(`undici.globalDispatcher.${version}`)) as [symbol, symbol];
 
+/** The helper by which undici's bundler redefines the `name` of every closure, in each request again. Only classes keep that. */
+const NAMES_FUNCTIONS = /^(var __name = \(target, value\) =>)/m;
+
 /** Makes one more copy of it. */
 function undiciLoader(): () => Undici {
   const source = binding<{ readonly [path: string]: string }>('natives')['internal/deps/undici/undici'] as string;
   const names = ['exports', 'require', 'module', 'WeakRef', 'FinalizationRegistry', 'WebAssembly'];
-  const run = vm.compileFunction(source, names, { filename: 'node:undici' });
+  const run = vm.compileFunction(source.replace(NAMES_FUNCTIONS, '$1 value[0] === value[0].toLowerCase() ? target :'), names, { filename: 'node:undici' });
   return () => {
     const module = { exports: {} };
     run(module.exports, createRequire(import.meta.url), module, StrongRef, NoRegistry, promptWasm());

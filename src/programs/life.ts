@@ -101,6 +101,18 @@ export function perLife<T>(make: (life: Life) => T): (life: Life) => T {
   };
 }
 
+function runToEnd(work: () => void): void {
+  // What an error left behind has to run out too: it would run as somebody else's.
+  for (let next = work, done = false; !done; next = drain) {
+    try {
+      markSimulated(next);
+      done = next === drain;
+    } catch (error) {
+      uncaught(error);
+    }
+  }
+}
+
 /** Takes what a process prints, and the errors that it did not catch. */
 export interface Listener {
   printed(method: string, text: string): void;
@@ -169,15 +181,7 @@ export class Life {
   run(work: () => void): void {
     enter(this);
     try {
-      // What an error left behind has to run out too: it would run as somebody else's.
-      for (let next = work, done = false; !done; next = drain) {
-        try {
-          markSimulated(next);
-          done = next === drain;
-        } catch (error) {
-          uncaught(error);
-        }
-      }
+      markSimulated(() => runToEnd(work));
     } finally {
       enter(null);
     }

@@ -61,7 +61,7 @@ const isSame = (a: PropertyDescriptor | undefined, b: PropertyDescriptor | undef
 /** Returns whether anything was changed. */
 function restore(owner: object, saved: Properties): boolean {
   let changed = false;
-  for (const key of new Set([...saved.keys(), ...ownKeys(owner)])) {
+  for (const key of [...saved.keys(), ...ownKeys(owner).filter((name) => !saved.has(name))]) {
     const [before, now] = [saved.get(key), getOwnPropertyDescriptor(owner, key)];
     if (isSame(before, now)) continue;
     // An added field may be a package's note that it has patched the object.
