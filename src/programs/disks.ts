@@ -1,21 +1,17 @@
 /** The disks of the nodes of one run, in one folder of the host. Nothing of a run is there for the next one, or stays when this process ends. */
 import { spawn } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NodeId } from '../core/index.ts';
 import { Disk } from './disk.ts';
-
-const MEMORY = '/dev/shm';
-/** Containers often have less. */
-const ENOUGH = 1e9;
+import { memoryFolder } from './memory-folder.ts';
 
 let folder: string | null = null;
 const disks = new Map<NodeId, Disk>();
 
 function madeFolder(): string {
-  const { bavail = 0, bsize = 0 } = existsSync(MEMORY) ? statfsSync(MEMORY) : {};
-  const made = mkdtempSync(join(bavail * bsize > ENOUGH ? MEMORY : tmpdir(), 'lightcone-disks-'));
+  const made = mkdtempSync(join(memoryFolder() ?? tmpdir(), 'lightcone-disks-'));
   // It ends when this process does, in whatever way that happens: then its input is closed.
   const keeper = spawn('/bin/sh', ['-c', 'trap "" INT TERM HUP; read -r _; rm -rf "$0"', made], {
     detached: true,

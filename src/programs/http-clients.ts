@@ -112,7 +112,9 @@ const NAMES_FUNCTIONS = /^(var __name = \(target, value\) =>)/m;
 function undiciLoader(): () => Undici {
   const source = binding<{ readonly [path: string]: string }>('natives')['internal/deps/undici/undici'] as string;
   const names = ['exports', 'require', 'module', 'WeakRef', 'FinalizationRegistry', 'WebAssembly'];
-  const run = vm.compileFunction(source.replace(NAMES_FUNCTIONS, '$1 value[0] === value[0].toLowerCase() ? target :'), names, { filename: 'node:undici' });
+  const run = vm.compileFunction(source.replace(NAMES_FUNCTIONS, '$1 value[0] === value[0].toLowerCase() ? target :'), names, {
+    filename: 'node:undici',
+  });
   return () => {
     const module = { exports: {} };
     run(module.exports, createRequire(import.meta.url), module, StrongRef, NoRegistry, promptWasm());

@@ -1,6 +1,6 @@
 /** The user's cache folder, for what takes seconds to make: the compiled C code, and an empty PostgreSQL cluster. */
 import { createHash } from 'node:crypto';
-import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 
@@ -12,7 +12,8 @@ const WRITABLE_BY_OTHERS = 0o022;
 function createPrivateFolder(path: string): string {
   mkdirSync(path, { recursive: true, mode: 0o700 });
   accessSync(path, constants.W_OK);
-  const { uid, mode } = statSync(path);
+  // A link is refused too: in a shared temporary folder, anybody may have made it.
+  const { uid, mode } = lstatSync(path);
   if (uid !== process.getuid?.() || (mode & WRITABLE_BY_OTHERS) !== 0) throw new Error(`other users can write to ${path}`);
   return path;
 }

@@ -12,7 +12,10 @@ function createEngine(kind: ServerKind): Engine {
     isReal: true,
     label: server.label,
     prepare: async () => server.prepare(),
-    start: (life, again, snapshot = () => server.reset()) => new ServerNode(server, life).start(() => again || snapshot()),
+    start(life, again, restoreFiles = () => server.reset()) {
+      const keepFiles = (): void => undefined;
+      new ServerNode(server, life).start(again ? keepFiles : restoreFiles);
+    },
     snapshot() {
       const files = server.shutDown();
       return () => server.reset(files);

@@ -7,29 +7,24 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
-  statfsSync,
   statSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
+import { memoryFolder } from '../memory-folder.ts';
 
 /** PostgreSQL refuses to run as root, and no server should. */
 export const NOBODY = 65_534;
 export const isRoot = (): boolean => process.getuid?.() === 0;
 
-const MEMORY = '/dev/shm';
-const ENOUGH_BYTES = 1e9;
-
 const isOpenToAll = (path: string): boolean => (statSync(path).mode & 1) === 1 && (path === '/' || isOpenToAll(dirname(path)));
 
-/** In memory where there is room, because each run rewrites files. */
+/** One that the server's user can enter. */
 export function temporaryRoot(): string {
-  const { bavail = 0, bsize = 0 } = existsSync(MEMORY) ? statfsSync(MEMORY) : {};
-  if (bavail * bsize > ENOUGH_BYTES) return MEMORY;
   const usual = resolve(tmpdir());
-  return !isRoot() || isOpenToAll(usual) ? usual : '/tmp';
+  return memoryFolder() ?? (!isRoot() || isOpenToAll(usual) ? usual : '/tmp');
 }
 
 export function createServerFolder(path: string): void {

@@ -11,6 +11,7 @@ import {
   readFileSync,
   readlinkSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -84,6 +85,14 @@ describe('a real server', () => {
     const codes = await Promise.all([1, 2].map(async () => (await once(start('redisServer', '', env), 'exit'))[0]));
     expect(codes).toEqual([0, 0]);
     expect(readdirSync(join(folder, 'cache', 'lightcone', 'lockstep'))).toEqual([expect.stringMatching(/^native-\w{16}$/)]);
+  });
+
+  it('runs nothing from a cache that is a link, which its owner could turn elsewhere', async () => {
+    const [parent, target, own] = [join(folder, 'linked', 'lightcone'), join(folder, 'target'), join(folder, 'fallback')];
+    for (const path of [parent, target, own]) mkdirSync(path, { recursive: true, mode: 0o755 });
+    symlinkSync(target, join(parent, 'lockstep'));
+    const [code] = await once(start('redisServer', '', { XDG_CACHE_HOME: dirname(parent), TMPDIR: own }), 'exit');
+    expect([code, readdirSync(target)]).toEqual([0, []]);
   });
 
   it('runs nothing from a cache that others can write to', async () => {

@@ -135,6 +135,11 @@ describe('a program with its own operations', () => {
     );
   });
 
+  it('does not shrink a lasting failure of check to one that passes later', async () => {
+    const check = ({ history }: CheckContext): boolean => history.length < 3 && isLate();
+    await expect(calm({ check, settleMs: undefined })).rejects.toThrow(/^check: it returned false\n/);
+  });
+
   it('lists a host that no service called', async () => {
     const program = searchedProgram(payments({ faults: [], services: { api: { entry: service('idle.mjs', '') } } }), 'test', folder);
     const { result } = await searchProgram(program, { firstSeed: 1, seeds: 1 });
