@@ -60,7 +60,7 @@ export function Values({ recording, layout: { x, y, fromUs, width }, atUs }: Lay
         );
       }),
   );
-  return <g>{labels}</g>;
+  return <g class="new-values">{labels}</g>;
 }
 
 /** The line of each server, in the colour of its epoch, with its pauses, its elections and a ring where its value changes. */
@@ -115,9 +115,11 @@ export function Lifelines({ recording, layout }: LayerProps): JSX.Element {
 export function FaultMarks({ recording, layout, untilUs }: LayerProps & { readonly untilUs: number }): JSX.Element {
   const { x, left, width, bottom, fromUs, toUs } = layout;
   const shown = momentsOf(recording).filter(({ kind, atUs }) => kind !== 'election' && atUs >= fromUs && atUs <= Math.min(toUs, untilUs));
+  // The label of the playhead stands at `untilUs`, unless a violation does.
+  const right = recording.violations.some(({ atUs }) => atUs === untilUs) ? width : Math.min(width, x(untilUs) - 20);
   return (
     <g>
-      {withRoom(shown, x, 0, width).map(({ atUs, text, hue }, i) => (
+      {withRoom(shown, x, 0, right).map(({ atUs, text, hue }, i) => (
         <g key={i} class={`moment ${hue}`}>
           <path d={`M${Math.max(left, x(atUs))} ${TOP - 4}V${bottom}`} />
           <text x={x(atUs)} y={TOP - 11}>

@@ -95,7 +95,11 @@ await book(-70, 1).catch((e) => console.log(e.code));`,
     design('escrow', {
       prompt: 'Branches must pay out while they are offline, and an account must never be overdrawn. What works?',
       right: 'Divide the balance among the branches in advance, and let each spend only its share',
-      wrong: ['Merge the events more often', 'Give each event a precise timestamp', 'Let each branch check the last balance that it knows'],
+      wrong: [
+        'Merge the events more often',
+        'Give each event a precise timestamp',
+        'Let each branch check every withdrawal against the last balance that it has received',
+      ],
       why: 'The branches agree before the partition, so none needs news during it. The price is that a branch may refuse money that exists.',
     }),
   ],

@@ -1,4 +1,5 @@
 /** CAP: a replica on the small side of a partition is asked for a value that the large side has changed. */
+import { lightCone } from '../../../src/report/index.ts';
 import { during, split } from '../../lab/model/story.ts';
 import quorum from '../../lab/protocols/quorum.ts';
 import { defineLesson, type Variant } from '../model/lesson.ts';
@@ -50,6 +51,8 @@ export default defineLesson({
           const { outcome, endUs } = operationOf(available, i);
           return outcome === 'ok' && (endUs ?? 0) < available.pauseUs;
         }),
+        'the write is outside the light cone of n3':
+          (lightCone(available.run.recording, 3, available.endUs)[4] ?? 0) < operationOf(available, 1).startUs,
         'the replica that answers alone gives the old value': read.result === '1',
         'the read that waits for a majority gets no value': refused.outcome !== 'ok',
       },
@@ -71,7 +74,7 @@ export default defineLesson({
       wrong: [
         'A store picks any two of consistency, availability and partition tolerance, at all times',
         'A consistent store stops on both sides of every partition',
-        'An available store loses writes in every partition',
+        'A store that stays available during a partition loses the writes of one side when it heals',
       ],
       why: 'The choice arises only while messages are lost, and a side with a majority can go on consistently.',
     }),
@@ -88,7 +91,7 @@ export default defineLesson({
     design('per-data', {
       prompt: 'A shop runs in two regions, and the link between them fails. Which operation should stop on the side without a majority?',
       right: 'Selling the last ticket for a seat',
-      wrong: ['Showing product descriptions', 'Adding an item to a wish list', 'Counting page views'],
+      wrong: ['Showing product descriptions', 'Adding an item to a customer’s wish list', 'Counting page views'],
       why: 'A seat that was sold twice cannot be merged afterwards. The others can be stale for a while, or be merged later.',
     }),
   ],

@@ -82,7 +82,7 @@ export default defineLesson({
       prompt: 'What are Raft’s random election time-outs for?',
       right: 'They make it unlikely that candidates split the vote again and again',
       wrong: [
-        'They prevent two leaders in one term',
+        'They guarantee that two candidates never both become the leader of one term',
         'They choose the node with the fastest disk',
         'They let a minority elect a leader in the end',
       ],

@@ -87,7 +87,11 @@ console.log(phone.value, laptop.value);`,
     recall('guarantee', {
       prompt: 'What does a CRDT guarantee?',
       right: 'Replicas that have received the same changes have the same state',
-      wrong: ['Every read returns the newest write', 'No user’s change is ever overruled', 'A quantity never exceeds the stock'],
+      wrong: [
+        'Every read returns the newest write',
+        'A user’s change stays in effect, whatever others did meanwhile',
+        'A quantity never exceeds the stock',
+      ],
       why: 'It promises convergence. Freshness, intent and limits across replicas are other matters.',
     }),
     calculation('merge', (random) => {

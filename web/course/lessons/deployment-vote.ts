@@ -91,7 +91,7 @@ process.exit();`,
       prompt: 'Which service behaves in a way that only a Byzantine protocol can handle?',
       right: 'One that tells one asker “ready” and another “not ready”, for the same question',
       wrong: [
-        'One that answers “not ready” while all others are ready',
+        'One that keeps answering “not ready”, although all the other services are ready to deploy',
         'One that does not answer in time',
         'One that crashes after it has answered',
       ],

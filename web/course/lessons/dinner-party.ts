@@ -89,7 +89,7 @@ if (compareVectors(answer, lastSeen) === 'before')
       wrong: [
         'When it has a working link to that node',
         'When its clock shows a later time than the event',
-        'When it has talked to any node since the event',
+        'When it has talked to any other node since the event happened',
       ],
       why: 'Links and clocks carry no news. A call helps only if the other side had already heard.',
     }),
@@ -105,7 +105,11 @@ if (compareVectors(answer, lastSeen) === 'before')
     design('own-writes', {
       prompt: 'Users save their profile on the primary, reload from a replica, and sometimes see the old one. What fixes that for certain?',
       right: 'Return the write’s version, and let the replica wait until it has that version',
-      wrong: ['Sleep 100 ms before the reload', 'Add more replicas', 'Check that the replica’s health endpoint is green'],
+      wrong: [
+        'Sleep 100 ms before the reload',
+        'Add more replicas',
+        'Read only from replicas whose health check says that they are connected to the primary',
+      ],
       why: 'A replica cannot tell by itself that it is behind. The version brings that knowledge along with the request.',
     }),
   ],

@@ -109,7 +109,7 @@ export default defineLesson({
       prompt: 'What does the FLP result rule out?',
       right: 'A deterministic protocol that always decides, with unbounded delays and one possible crash',
       wrong: [
-        'Any protocol that reaches consensus over a real network',
+        'Any protocol, even a randomised one, that reaches consensus when a node may crash',
         'Safety when messages are delayed',
         'Consensus among more than three nodes',
       ],

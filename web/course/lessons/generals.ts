@@ -10,7 +10,7 @@ const traitorOf = (rank: Rank): number => (rank === 'commander' ? 1 : 3);
 
 function run(nodes: number, rank: Rank, victims: string): Clip {
   const story = { nodes, operations: [{ atMs: 150, node: 'n1', f: 'attack' }] };
-  const honest = runClip(generals, story, { selected: 2, pauseMs: 158, endMs: 1450 });
+  const honest = runClip(generals, story, { selected: 2, pauseMs: 255, endMs: 1450 });
   return withLie(honest, {
     applies: ({ from, to }) => from === traitorOf(rank) && (victims === 'everybody' || to === 2),
     isTold: (text, { text: original }) => text === original.replace('attack', 'retreat'),
@@ -85,7 +85,7 @@ export default defineLesson({
       prompt: 'Why can three generals with unsigned messages not survive one traitor?',
       right: 'A lieutenant cannot tell a lying commander from a lying colleague',
       wrong: [
-        'The traitor can stop the messages of the others',
+        'The traitor can intercept the messages between the two loyal generals',
         'Three votes can end in a tie of three orders',
         'The lieutenants’ clocks differ',
       ],
@@ -106,7 +106,7 @@ export default defineLesson({
       wrong: [
         'A database whose nodes sometimes crash',
         'A cluster on a network that loses packets',
-        'Five servers with the same bug in the same binary',
+        'Five servers that may all have the same bug in the same binary',
       ],
       why: 'Crashes and losses need only a majority. A bug that all nodes share exceeds any f.',
     }),

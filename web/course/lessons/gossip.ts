@@ -22,7 +22,7 @@ function run(fanout: number, relay: boolean): Clip {
 function countsOf(clip: Clip): readonly number[] {
   const counts = Array.from(
     { length: ROUNDS },
-    (_, i) => nodesWhere(clip, ({ value }) => value === 'knows', endOfRoundMs(i + 1) * 1000).length,
+    (_, i) => nodesWhere(clip, ({ value }) => value === 'the news', endOfRoundMs(i + 1) * 1000).length,
   );
   return counts.filter((_, i) => counts[i - 1] !== PEOPLE);
 }
@@ -97,7 +97,7 @@ export default defineLesson({
       wrong: [
         'Choosing the one server that may write',
         'Giving out unique invoice numbers',
-        'Revoking a key everywhere at the same instant',
+        'Revoking a key on all servers at the same instant',
       ],
       why: 'Gossip fits news that may be late, and may differ between nodes for a while.',
     }),

@@ -75,7 +75,7 @@ export default defineLesson({
   },
   questions: [
     recall('witnesses', {
-      prompt: 'Three of five players are honest. How can two liars still change the result?',
+      prompt: 'In the game of the highest card, three of five players are honest. How can two liars still change the result?',
       right: 'They are two of the three witnesses of one card',
       wrong: [
         'They report sooner than the honest players',
@@ -87,7 +87,7 @@ export default defineLesson({
     calculation('viewers', (random) => {
       const liars = 2 + random.below(6);
       return {
-        prompt: `Up to ${liars} players lie. To how many others must each player show its card, so that a majority of its witnesses is always honest?`,
+        prompt: `In the game of the highest card, up to ${liars} players lie. To how many others must each player show its card, so that a majority of its witnesses is always honest?`,
         value: 2 * liars,
         unit: 'players',
         why: `A card needs 2 × ${liars} + 1 witnesses, and its holder is one of them.`,

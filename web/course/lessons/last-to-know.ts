@@ -65,7 +65,7 @@ export default defineLesson({
     recall('confirm', {
       prompt: 'Why does a Raft leader contact a majority before it answers a read?',
       right: 'It may have been replaced without knowing',
-      wrong: ['The followers may have data that it has not applied yet', 'To spread the load of reads', 'To detect corrupt disks'],
+      wrong: ['It stores only a part of the data itself', 'To spread the load of reads', 'To detect corrupt disks'],
       why: 'A new leader needs a majority too. If a majority still follows the old one, no new leader can have acknowledged a write before the read began.',
     }),
     calculation('confirmations', (random) => {
@@ -82,7 +82,11 @@ export default defineLesson({
       prompt:
         'A worker holds a lock, pauses for a minute, and writes to storage after another worker has taken the lock. What stops that write?',
       right: 'The storage rejects writes with an older lock number than it has seen',
-      wrong: ['The worker checks the lock just before it writes', 'A longer lease', 'Clocks that are better synchronised'],
+      wrong: [
+        'The worker checks that it still holds the lock, immediately before each of its writes',
+        'A longer lease',
+        'Clocks that are better synchronised',
+      ],
       why: 'The old holder is the last to know, and it can pause right after any check. Only the receiver of the write can compare fencing tokens.',
     }),
   ],

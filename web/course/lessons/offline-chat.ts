@@ -104,7 +104,11 @@ for (const { value } of ana.value) console.log(value);`,
     design('catch-up', {
       prompt: 'A phone reconnects after three days, during which others also wrote offline. What should it ask for?',
       right: 'For each author, everything after the last message that it has from that author',
-      wrong: ['Everything with a later time than its own newest message', 'The last 100 messages', 'Everything that is sent from now on'],
+      wrong: [
+        'Everything, from any author, with a later timestamp than the newest message that it has',
+        'The last 100 messages',
+        'Everything that is sent from now on',
+      ],
       why: 'Messages that were written offline arrive late with old times, so a single timestamp skips them. A count for each author does not.',
     }),
   ],

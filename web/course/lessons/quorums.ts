@@ -53,8 +53,8 @@ const counts = [1, 2, 3, 4, 5];
 export default defineLesson({
   knobs: {
     copies: { label: 'N: copies of x', choices: [3, 5], initial: 5 },
-    writes: { label: 'W: copies that a write needs', choices: counts, initial: 3, atMost: 'copies' },
-    reads: { label: 'R: copies that a read needs', choices: counts, initial: 2, atMost: 'copies' },
+    writes: { label: 'W: a write waits for', choices: counts, initial: 3, atMost: 'copies' },
+    reads: { label: 'R: a read waits for', choices: counts, initial: 2, atMost: 'copies' },
   },
   exercise({ copies, reads, writes }) {
     const [own, other] = [trial(copies, reads, writes), trial(copies, ...rival(copies, reads, writes))];
@@ -101,7 +101,11 @@ export default defineLesson({
     recall('promise', {
       prompt: 'What does R + W > N guarantee?',
       right: 'A read meets at least one copy of every write that was acknowledged before it began',
-      wrong: ['The store is linearizable', 'Concurrent writes are put in one order', 'Both sides of a partition can write'],
+      wrong: [
+        'Once one reader has seen a new value, no later reader can see the older value, on any replica',
+        'Concurrent writes are put in one order',
+        'Both sides of a partition can write',
+      ],
       why: 'The quorums overlap, and that is all. Linearizability also needs a leader, or readers that write back what they read.',
     }),
     calculation('least-reads', (random) => {

@@ -107,7 +107,7 @@ export default defineLesson({
       wrong: [
         'The round trip to the farthest replica',
         'The one-way trip to the nearest replica',
-        'The sum of the round trips to all replicas',
+        'The sum of the round trips to all the members of a majority',
       ],
       why: 'The leader asks all at once, and goes on as soon as a majority, itself included, has confirmed.',
     }),

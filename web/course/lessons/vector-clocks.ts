@@ -106,7 +106,11 @@ console.log(compareVectors(phone, laptop));`,
     design('siblings', {
       prompt: 'Two versions of a document have concurrent vector clocks, and no edit may be lost. What should the store do?',
       right: 'Keep both, until a merge rule or a user combines them',
-      wrong: ['Keep the one with the later timestamp', 'Keep the one whose clock has the larger sum', 'Keep the one that arrived last'],
+      wrong: [
+        'Keep the one with the later timestamp, from synchronised clocks',
+        'Keep the one whose clock has the larger sum',
+        'Keep the one that arrived last',
+      ],
       why: 'Neither writer saw the other’s edit, so any rule that picks one version loses an edit.',
     }),
   ],

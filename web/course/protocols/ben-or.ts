@@ -31,11 +31,13 @@ export default smallProtocol<BenOrMessage, never, never, { coin: boolean }, obje
     create: (id, peers, { settings }) => createProcess(id, peers, settings.coin),
     describe(node) {
       const { round, value, decided } = node as unknown as BenOr;
-      if (decided !== null) return { role: 'decided', value: `chose ${decided}`, epoch: 2, belief: `has decided on ${decided}` };
+      if (decided !== null)
+        return { role: 'decided', value: `chose ${decided}`, epoch: 2, epochText: '', belief: `has decided on ${decided}` };
       return {
         role: `round ${round}`,
         value: `prefers ${value}`,
         epoch: value === 0 ? 3 : 1,
+        epochText: '',
         belief: `prefers ${value}, and has not decided`,
       };
     },

@@ -54,8 +54,8 @@ export default smallProtocol<Message, never, never, Rules, object>(
       ),
     describe(node) {
       const { heardIn } = node as unknown as Person;
-      if (heardIn === null) return { role: 'has not heard', belief: 'has heard nothing' };
-      return { value: 'knows', role: heardIn === 0 ? 'the source' : `since round ${heardIn}`, epoch: 2, belief: 'knows the news' };
+      if (heardIn === null) return { role: 'no news', belief: 'has heard nothing' };
+      return { value: 'the news', role: heardIn === 0 ? 'the source' : `round ${heardIn}`, epoch: 2, belief: 'knows the news' };
     },
     describeMessage: () => ({ epoch: 2 }),
     actions: { learn: { request: () => null, result: () => 'the news' } },

@@ -10,10 +10,13 @@ import { spansOf } from '../model/prose.ts';
 
 export const courseAddress = (page = ''): string => addressOf(page === '' ? 'course' : `course/${page}`);
 
+/** Keeps `x = 1` and `[1 0 2]` on one line. */
+const unbroken = (text: string): string => text.replace(/\b[a-zA-Z] = |\[[\d ]+\]/g, (words) => words.replaceAll(' ', '\u00a0'));
+
 export function Prose({ text }: { readonly text: string }): JSX.Element {
   return (
     <>
-      {spansOf(text.replace(/(?<=\b[a-zA-Z]) = /g, '\u00a0=\u00a0')).map(({ kind, text: words }, i) => {
+      {spansOf(unbroken(text)).map(({ kind, text: words }, i) => {
         if (kind === 'text') return words;
         if (kind === 'figure')
           return (

@@ -13,6 +13,7 @@ import { SpaceTime } from '../../shared/space-time.tsx';
 import { Stage } from '../../shared/stage.tsx';
 import type { Variant } from '../model/lesson.ts';
 import type { Clip } from '../model/runs.ts';
+import { Prose } from './parts.tsx';
 
 export interface RunPanelProps {
   readonly clip: Clip;
@@ -32,8 +33,10 @@ export function RunPanel({ clip, playhead, untilUs = clip.endUs, children }: Run
   const selected = picked !== null && picked <= recording.servers ? picked : clip.selected;
   const { atUs } = playhead;
   const viewpoint = { recording, atUs, selected, cone: lightCone(recording, selected, atUs) };
+  // In a small protocol, a node's new value says more than the operation that set it.
+  const told = useMemo(() => (clip.protocol.hasNoRules === true ? { ...recording, operations: [] } : recording), [recording]);
   const fromUs = atUs < clip.fromUs ? 0 : clip.fromUs;
-  const range = useMemo(() => [fromUs, clip.endUs + (clip.endUs - fromUs) * 0.07] as const, [fromUs, clip.endUs]);
+  const range = useMemo(() => [fromUs, clip.endUs + (clip.endUs - fromUs) * 0.085] as const, [fromUs, clip.endUs]);
   return (
     <section class={classes('panel picture', recording.messages.length < FEW_MESSAGES && 'sparse')} aria-label="The run">
       <div class="picture-top">
@@ -41,8 +44,10 @@ export function RunPanel({ clip, playhead, untilUs = clip.endUs, children }: Run
         {children || (
           <div class="beside">
             <h2 class="eyebrow">Belief and truth</h2>
-            <p class="belief amber">{beliefOf(viewpoint)}</p>
-            <p class="belief">{truthOf(viewpoint)}</p>
+            <p class="belief amber">
+              <Prose text={beliefOf(viewpoint)} />
+            </p>
+            <p class="belief">{truthOf({ ...viewpoint, recording: told })}</p>
             <p class="soft">Click a node to see what can have reached it.</p>
           </div>
         )}
