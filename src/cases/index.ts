@@ -8,7 +8,7 @@ export { type FailoverSettings, failover, nameActions } from './protocols/failov
 export { priceFeed } from './protocols/price-feed.ts';
 export { answer, callOf, scriptedClient } from './protocols/scripted-client.ts';
 export { shop } from './protocols/shop.ts';
-export { runScript, type ScriptedRun } from './scripted-run.ts';
+export { partition, runScript, type ScriptedRun } from './scripted-run.ts';
 export { bitcoinFork, memos } from './studies/bitcoin-fork.ts';
 export { discovery } from './studies/discovery.ts';
 export { overselling } from './studies/overselling.ts';

@@ -36,7 +36,7 @@ const told = (role: StudyRun['role'], timeoutMs: number, run: ScriptedRun, story
   outcome: `${succeeded(run)} of ${WRITES_MS.length} writes`,
   shown: isClean(run) && succeeded(run) === (role === 'fix' ? WRITES_MS.length : 0),
   story,
-  picture: { kind: 'cluster', ...run, fromMs: 0, pauseMs: 250, endMs: 8700, selected: 1 },
+  picture: { kind: 'cluster', ...run, fromMs: 0, pauseMs: 900, endMs: 8700, selected: 1 },
 });
 
 export function consensusTimeouts(): Study {

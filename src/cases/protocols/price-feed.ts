@@ -52,8 +52,13 @@ class Service extends StateNode<{ price: number; checksum: number; refused: bool
   describe(): NodeState {
     const { price, refused } = this.state;
     const cell = this.cellSize === 0 ? 'service' : `cell ${Math.ceil(this.id / this.cellSize)}`;
-    const entries = [{ id: '1', text: String(price), settled: true }];
-    return { role: refused ? 'refuses' : cell, value: `$${price}`, epoch: this.isRight ? 1 : 3, entries };
+    const epoch = this.isRight ? 1 : 3;
+    return {
+      role: refused ? 'refuses' : cell,
+      value: `$${price}`,
+      epoch,
+      entries: [{ id: String(price), text: `$${price}`, epoch, settled: true }],
+    };
   }
 }
 

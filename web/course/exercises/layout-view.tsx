@@ -4,7 +4,7 @@ import { classes } from '../../shared/drawing.ts';
 import type { Layout } from './layout.ts';
 
 /** The time that fills a bar. */
-const SCALE_MS = 500;
+const SCALE_MS = 600;
 
 function Regions({ replicas, lost, leader }: Pick<Layout, 'replicas' | 'lost' | 'leader'>): JSX.Element {
   return (

@@ -1,4 +1,5 @@
 /** Choose the quorums and rules of a failover on five nodes. A design must be safe in every split, and keep the larger side writing. */
+import { partition } from '../../../src/cases/index.ts';
 import type { NodeId } from '../../../src/core/index.ts';
 import type { Fault } from '../../../src/scenario/index.ts';
 import type { Settings } from '../../../src/simulation/index.ts';
@@ -43,7 +44,7 @@ const trials: readonly Trial[] = [
   {
     name: 'Split 1-1-3',
     story: 'n1 and n2 are each alone, and all three sides are asked for the same name.',
-    faults: [...cutOff([1]), ...cutOff([2]).filter((fault) => !JSON.stringify(fault).includes('"n1"'))],
+    faults: partition([[1], [2], [3, 4, 5]], CUT_MS, LASTING_MS),
     signUps: [[2100, 2, 'ada'], ...bothSides],
     endMs: 3400,
   },
