@@ -9,6 +9,7 @@ import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { fileError, refuseExisting, writeOutput } from '../shell/output-file.ts';
 import { type Report, type Section, sectionsAsMarkdown, sectionsAsText } from '../shell/sections.ts';
+import { sectionsAsHtml } from '../shell/sections-html.ts';
 import type { Io, Verb } from '../shell/verb.ts';
 import { audited } from './plan-audit.ts';
 import { planDifference } from './plan-difference.ts';
@@ -102,7 +103,8 @@ async function run(args: Arguments, io: Io): Promise<number> {
     : change === null
       ? await answered(plan, args.has('simulate'))
       : compared(plan, change);
-  if (html !== undefined) writeOutput(html, (await import('./plan-html.ts')).planHtml(headline, sections, change?.plan ?? plan));
+  if (html !== undefined)
+    writeOutput(html, sectionsAsHtml('plan', headline, sections, (await import('./plan-map.ts')).planMap(change?.plan ?? plan)));
   if (args.has('json')) io.out(JSON.stringify(json, (_, value) => (value instanceof Map ? Object.fromEntries(value) : value), 2));
   else if (args.has('markdown')) io.out(sectionsAsMarkdown(headline, sections));
   else io.out(sectionsAsText(headline, sections, io.width));

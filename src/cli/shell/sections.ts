@@ -20,12 +20,14 @@ export interface Report {
   readonly exit: number;
 }
 
+export const isText = ({ rows }: Table, column: number): boolean => column === 0 || rows.some((row) => /^[^\d-]/.test(row[column] ?? ''));
+
 /** The first column is aligned to the left, figures to the right. */
 export function tableLines({ head, rows }: Table): string[] {
   const all = [head, ...rows];
   const widths = head.map((_, i) => Math.max(...all.map((row) => (row[i] ?? '').length)));
-  const isText = (i: number): boolean => i === 0 || rows.some((row) => /^[^\d-]/.test(row[i] ?? ''));
-  const cell = (text: string, i: number): string => (isText(i) ? text.padEnd(widths[i] as number) : text.padStart(widths[i] as number));
+  const cell = (text: string, i: number): string =>
+    isText({ head, rows }, i) ? text.padEnd(widths[i] as number) : text.padStart(widths[i] as number);
   return all.map((row) => `  ${head.map((_, i) => cell(row[i] ?? '', i)).join('  ')}`.trimEnd());
 }
 

@@ -1,13 +1,12 @@
-/** The answer to a plan as one HTML page: a map of its nodes and clients, and the same sections as the text. */
-import type { Plan } from '../../planner/index.ts';
+/** A report of sections as one HTML page, with a picture below its headline. */
 import { escapeXml } from '../../report/index.ts';
 import { pageTemplate } from '../../report/node/index.ts';
-import { isNumbered, type Section } from '../shell/sections.ts';
-import { planMap } from './plan-map.ts';
+import { isNumbered, isText, type Section } from './sections.ts';
 
 function sectionHtml({ title, table, lines = [] }: Section, index: number): string {
+  const classes = table?.head.map((_, i) => (isText(table, i) ? '' : ' class="figure"')) ?? [];
   const cells = (tag: string, row: readonly string[]): string =>
-    `<tr>${row.map((cell) => `<${tag}${tag === 'th' ? ' scope="col"' : ''}>${escapeXml(cell)}</${tag}>`).join('')}</tr>`;
+    `<tr>${row.map((cell, i) => `<${tag}${tag === 'th' ? ' scope="col"' : ''}${classes[i]}>${escapeXml(cell)}</${tag}>`).join('')}</tr>`;
   const rows =
     table === undefined
       ? ''
@@ -18,14 +17,16 @@ function sectionHtml({ title, table, lines = [] }: Section, index: number): stri
   return `<section class="card" id="part-${index}"><h2>${escapeXml(title)}</h2>${rows}${list}</section>`;
 }
 
-export function planHtml(headline: string, sections: readonly Section[], plan: Plan): string {
+/** `command` stands beside the brand. `picture` is HTML. */
+export function sectionsAsHtml(command: string, headline: string, sections: readonly Section[], picture: string): string {
   const title = escapeXml(headline);
   const links = sections.map((section, index) => `<li><a href="#part-${index}">${escapeXml(section.title)}</a></li>`);
-  const navigation = `<nav aria-label="Parts of the plan"><ul>${links.join('')}</ul></nav>`;
+  const navigation = `<nav aria-label="Parts of the page"><ul>${links.join('')}</ul></nav>`;
   const content = [
-    `<section class="card"><h1 class="headline">${title}</h1>${planMap(plan)}</section>`,
+    `<section class="card"><h1 class="headline">${title}</h1>${picture}</section>`,
     navigation,
     ...sections.map(sectionHtml),
   ];
-  return pageTemplate('plan').replace(/%%LIGHTCONE_(TITLE|CONTENT)%%/g, (_, name) => (name === 'TITLE' ? title : content.join('\n')));
+  const parts: { readonly [name: string]: string } = { COMMAND: command, TITLE: title, CONTENT: content.join('\n') };
+  return pageTemplate('plan').replace(/%%LIGHTCONE_(COMMAND|TITLE|CONTENT)%%/g, (_, name: string) => parts[name] ?? '');
 }
