@@ -16,6 +16,7 @@ export class EtcdServer {
   readonly url: string;
   readonly peerUrl: string;
   token = '';
+  pid = 0;
 
   private constructor(stage: Stage, port: number, peerPort: number) {
     this.#stage = stage;
@@ -43,7 +44,7 @@ export class EtcdServer {
     const initial = cluster.map((member) => `${member.name}=${member.peerUrl}`).join();
     const line = `--name ${name} --data-dir ${name} --listen-client-urls ${url} --advertise-client-urls ${url} --listen-peer-urls ${peerUrl}
       --initial-advertise-peer-urls ${peerUrl} --initial-cluster ${initial}`;
-    await this.#stage.start(name, program, [...line.split(/\s+/), ...flags]);
+    this.pid = (await this.#stage.start(name, program, [...line.split(/\s+/), ...flags])).pid;
   }
 
   /** Throws if the member refuses. */

@@ -51,7 +51,7 @@ export class PostgresServer {
     return `postgres-${this.port}`;
   }
 
-  get #data(): string {
+  get data(): string {
     return this.#stage.path(this.#name);
   }
 
@@ -61,10 +61,10 @@ export class PostgresServer {
 
   /** Starts with an empty data directory. */
   async initialise(): Promise<void> {
-    rmSync(this.#data, { recursive: true, force: true });
-    await this.#tool('initdb', ['-N', '-U', USER, '-A', 'trust', '--locale', 'C', '-D', this.#data]);
-    appendFileSync(`${this.#data}/postgresql.conf`, `${SETTINGS.join('\n')}\n`);
-    writeFileSync(`${this.#data}/pg_hba.conf`, `${ACCESS.join('\n')}\n`);
+    rmSync(this.data, { recursive: true, force: true });
+    await this.#tool('initdb', ['-N', '-U', USER, '-A', 'trust', '--locale', 'C', '-D', this.data]);
+    appendFileSync(`${this.data}/postgresql.conf`, `${SETTINGS.join('\n')}\n`);
+    writeFileSync(`${this.data}/pg_hba.conf`, `${ACCESS.join('\n')}\n`);
     await this.start();
     await this.sql(`CREATE ROLE watcher LOGIN PASSWORD '${PASSWORD}' IN ROLE pg_monitor; CREATE TABLE t (v text)`);
   }
@@ -84,43 +84,43 @@ export class PostgresServer {
       '-U',
       USER,
       '-D',
-      standby.#data,
+      standby.data,
     ]);
-    appendFileSync(`${standby.#data}/postgresql.auto.conf`, `${settings.join('\n')}\n`);
+    appendFileSync(`${standby.data}/postgresql.auto.conf`, `${settings.join('\n')}\n`);
     await standby.start();
     await standby.streams();
     return standby;
   }
 
   async start(): Promise<void> {
-    this.#process = await this.#stage.start(
-      this.#name,
-      binariesOf(postgres)('postgres'),
-      ['-D', this.#data, '-p', String(this.port)],
-      USER,
-    );
+    await this.spawn();
     await this.until('true');
+  }
+
+  /** Does not wait for an answer. */
+  async spawn(): Promise<void> {
+    this.#process = await this.#stage.start(this.#name, binariesOf(postgres)('postgres'), ['-D', this.data, '-p', String(this.port)], USER);
   }
 
   /** Copies its files during a restart. Returns the function that restarts it from that copy. */
   async coldCopy(): Promise<() => Promise<void>> {
-    const copy = `${this.#data}-copy`;
+    const copy = `${this.data}-copy`;
     await this.stop();
     // Unlike `cpSync`, this keeps the owner.
-    execFileSync('cp', ['-a', this.#data, copy]);
+    execFileSync('cp', ['-a', this.data, copy]);
     await this.start();
     return async () => {
       await this.stop();
-      rmSync(this.#data, { recursive: true });
-      renameSync(copy, this.#data);
+      rmSync(this.data, { recursive: true });
+      renameSync(copy, this.data);
       await this.start();
     };
   }
 
   /** Starts a stopped primary as a standby of its successor. */
   async startAsStandby(source: PostgresServer): Promise<void> {
-    writeFileSync(`${this.#data}/standby.signal`, '');
-    appendFileSync(`${this.#data}/postgresql.auto.conf`, `primary_conninfo = 'host=127.0.0.1 port=${source.port} user=${USER}'\n`);
+    writeFileSync(`${this.data}/standby.signal`, '');
+    appendFileSync(`${this.data}/postgresql.auto.conf`, `primary_conninfo = 'host=127.0.0.1 port=${source.port} user=${USER}'\n`);
     await this.start();
   }
 
