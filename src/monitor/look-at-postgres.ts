@@ -1,5 +1,6 @@
 /** Asks PostgreSQL servers for their part of the replication graph, all at the same time. It only reads. */
-import { identifier, openPostgres, type PostgresFailure, postgresFailure } from '../systems/index.ts';
+import { identifier, openPostgres, type PostgresFailure, postgresFailure, withPostgres } from '../systems/index.ts';
+import { FENCE_DATABASE, FENCE_STANDBY } from './fences.ts';
 import { KeptSession } from './kept-session.ts';
 import { commitVerdict, statisticsHidden } from './postgres/commit.ts';
 import { Links, type Reporter } from './postgres/links.ts';
@@ -117,6 +118,12 @@ export function postgresViews(
   });
 }
 
+/** A fence closes the watcher's database too. It may outlast a resync, on what is then a standby. Null: neither is the case. */
+async function statusBehindFence(server: PostgresAddress, timeoutMs: number): Promise<Status | null> {
+  const result = await withPostgres(server, { ...server.login, database: FENCE_DATABASE }, timeoutMs, readStatus);
+  return 'value' in result && (result.value.synchronousNames === FENCE_STANDBY || result.value.isStandby) ? result.value : null;
+}
+
 /** Keeps a connection to each server until it is closed, and remembers which of them are logical subscribers. */
 export function postgresCollector(servers: readonly PostgresAddress[]): {
   look(timeoutMs: number): Promise<readonly View[]>;
@@ -134,7 +141,9 @@ export function postgresCollector(servers: readonly PostgresAddress[]): {
     try {
       return { node: server.node, status: await session.poll(timeoutMs, ({ query }) => readStatus(query)) };
     } catch (error) {
-      return silenceAfter(server, postgresFailure(error));
+      const failure = postgresFailure(error);
+      const status = failure.code === 'SQL_28000' ? await statusBehindFence(server, timeoutMs) : null;
+      return status === null ? silenceAfter(server, failure) : { node: server.node, status };
     }
   };
   return {

@@ -32,5 +32,5 @@ export {
   type System,
   type SystemClient,
 } from './system.ts';
-export type { Destination, Tls } from './tls.ts';
+export { type Destination, type Tls, tlsOptions } from './tls.ts';
 export { askZooKeeper } from './zookeeper/beliefs.ts';

@@ -19,12 +19,12 @@ export const tlsOptions: readonly Option[] = [
   tlsFile('tls-key', 'the private key of --tls-cert'),
 ];
 
-function tlsSettings(args: Arguments): TlsSettings | undefined {
+export function tlsSettings(args: Arguments): TlsSettings | undefined {
   if (!tlsOptions.some(({ name }) => args.has(name))) return undefined;
   return { caFile: args.text('tls-ca'), certificateFile: args.text('tls-cert'), keyFile: args.text('tls-key') };
 }
 
-function fileText(path: string): string {
+export function fileText(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {

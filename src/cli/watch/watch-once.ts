@@ -16,6 +16,7 @@ import {
 } from '../../monitor/index.ts';
 import { tableLines } from '../shell/sections.ts';
 import type { Io } from '../shell/verb.ts';
+import { recoverCommand, recoverHint } from './recover-hint.ts';
 
 const worstFirst: readonly number[] = [exitCodes.violation, exitCodes.badInput, exitCodes.unknown, exitCodes.pass];
 
@@ -67,9 +68,11 @@ function table({ servers }: ReplicationGraph, system: WatchedSystem): string {
 }
 
 /** The lesser problems first, so that the last line is the verdict. */
-function sentences({ finding: { sentence, problems = [] } }: Observation): string {
+function sentences(observation: Observation, system: WatchedSystem): string {
+  const { sentence, problems = [] } = observation.finding;
+  const command = recoverCommand(system, observation);
   const others = problems.map((problem) => problem.sentence).filter((other) => !sentence.includes(other));
-  return [...others.reverse(), sentence].join('\n');
+  return [...(command === null ? [] : [recoverHint(command)]), ...others.reverse(), sentence].join('\n');
 }
 
 export async function watchOnce(clusters: readonly WatchedCluster[], timeoutMs: number, json: boolean, io: Io): Promise<number> {
@@ -92,7 +95,10 @@ export async function watchOnce(clusters: readonly WatchedCluster[], timeoutMs: 
   else
     io.out(
       found
-        .map(({ cluster, graph, observation }) => `${named(cluster.name)}${table(graph, cluster.system)}\n\n${sentences(observation)}`)
+        .map(
+          ({ cluster, graph, observation }) =>
+            `${named(cluster.name)}${table(graph, cluster.system)}\n\n${sentences(observation, cluster.system)}`,
+        )
         .join('\n\n'),
     );
   const codes = found.map(({ observation }) => exitCodeOf(observation.finding.state));

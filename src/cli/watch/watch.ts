@@ -7,10 +7,12 @@ import {
   type Observation,
   TIMEOUT_MS,
   type WatchConfiguration,
+  type WatchedSystem,
 } from '../../monitor/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { recoverCommand, recoverHint } from './recover-hint.ts';
 import { clustersOf, tlsOptions } from './watch-clusters.ts';
 import { exportOptions } from './watch-export-options.ts';
 import { watchFiles } from './watch-files.ts';
@@ -21,16 +23,19 @@ import { pauseReporter } from './watch-pauses.ts';
 import { subcommandOf } from './watch-usage.ts';
 
 /** Prints what differs from the look before. */
-function printer(io: Io, json: boolean, withName: boolean): (observation: Observation) => void {
+function printer(io: Io, json: boolean, withName: boolean): (observation: Observation, system: WatchedSystem) => void {
   const before = new Map<string, string>();
-  return ({ cluster, atMs, finding, troubles }) => {
+  return (observation, system) => {
+    const { cluster, atMs, finding, troubles } = observation;
     const stale = troubles.flatMap(({ kind, nodes }) => (kind === 'stale-information' ? nodes : []));
     const wrong = troubles.map(({ sentence }) => sentence).filter((sentence) => !finding.sentence.includes(sentence));
     const told = `${withName ? `${cluster}: ` : ''}${[finding.sentence, ...wrong].join(' ')}`;
     if (told === before.get(cluster)) return;
     before.set(cluster, told);
     const time = new Date(atMs).toISOString();
-    io.out(json ? JSON.stringify({ time, cluster, ...finding, stale, troubles }) : `${time} ${told}`);
+    const recover = recoverCommand(system, observation) ?? undefined;
+    io.out(json ? JSON.stringify({ time, cluster, ...finding, stale, troubles, recover }) : `${time} ${told}`);
+    if (!json && recover !== undefined) io.out(`${time} ${recoverHint(recover)}`);
   };
 }
 
@@ -46,7 +51,7 @@ async function watch({ clusters, everyMs, timeoutMs }: WatchConfiguration, json:
     monitor.listen((observation) => {
       looks++;
       looked(observation.atMs);
-      print(observation);
+      print(observation, cluster.system);
       output.take(observation);
     });
     return monitor;

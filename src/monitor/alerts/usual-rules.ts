@@ -9,7 +9,7 @@ const troubles: { readonly [kind in TroubleKind]: Runbook } = {
     diagnosis:
       'The alert names the servers and their epochs. The highest epoch is not always the right side, and two sides may have the same one. Find out which of them your clients use: connection strings, proxies, DNS.',
     remedy:
-      'Choose the side to keep, and stop the other or take it off the network: clients can override a read-only default. Keep its data until the writes that only it has are copied. Then let it join as a follower, for example with pg_rewind.',
+      'For PostgreSQL, Redis and etcd, run `npx lightcone recover` with the address of every server: it prints a plan, and with --apply it fences the side that you give up, saves its writes and resyncs it. Be quick under Patroni or Sentinel, which discard those writes within seconds. Otherwise stop that side, because clients can override a read-only default, and keep its data until its writes are copied.',
   },
   'stale-information': {
     meaning: 'A server shows data that are older than the limit.',

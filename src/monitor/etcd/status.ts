@@ -1,5 +1,6 @@
 /** The fields of etcd's `StatusResponse` and `MemberListResponse` (rpc.proto). The gateway leaves out zeros and `false`. */
 import { type Json, object } from '../ask-json.ts';
+import { FENCE_MEMBER } from '../fences.ts';
 
 export interface Member {
   /** In decimal digits, like every id here. */
@@ -22,7 +23,7 @@ export interface Status {
   readonly revision: number;
   readonly version: string;
   readonly isLearner: boolean;
-  /** The alarms of all members, as far as this one knows them: `NOSPACE`, `CORRUPT`. */
+  /** The alarms of all members, as far as this one knows them: `NOSPACE`, `CORRUPT`, or `FENCE` for that of a recovery. */
   readonly alarms: readonly string[];
   /** Empty if unknown. A learner does not list them. */
   readonly members: readonly Member[];
@@ -45,7 +46,9 @@ export function statusOf(node: string, json: Json): Status | null {
     revision: Number(revision),
     version: String(json.version),
     isLearner: json.isLearner === true,
-    alarms: list(json.errors).flatMap((error) => /alarm:\s*([A-Z]+)/.exec(String(error))?.[1] ?? []),
+    alarms: list(json.errors).flatMap((error) =>
+      String(error).includes(FENCE_MEMBER) ? 'FENCE' : (/alarm:\s*([A-Z]+)/.exec(String(error))?.[1] ?? []),
+    ),
     members: [],
   };
 }

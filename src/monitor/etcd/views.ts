@@ -1,10 +1,12 @@
 /** Turns the statuses of etcd's members into views. */
+import { FENCED } from '../fences.ts';
 import type { Answer, NamedMember, Silence, View } from '../view.ts';
 import type { Member, Status } from './status.ts';
 
 const EMPTY_REVISION = 1;
 
 const alarmReasons: { readonly [alarm: string]: string } = {
+  FENCE: FENCED,
   NOSPACE: 'has a NOSPACE alarm (compact, defragment, then `etcdctl alarm disarm`)',
   CORRUPT: 'has a CORRUPT alarm (`etcdctl alarm list` names the member)',
 };

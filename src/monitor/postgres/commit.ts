@@ -1,4 +1,5 @@
 /** Whether a PostgreSQL primary can commit, by the server's own settings and never by those of the watcher's role. */
+import { FENCE_STANDBY, FENCED } from '../fences.ts';
 import type { AccessProblem, Answer } from '../view.ts';
 import type { Status } from './status.ts';
 
@@ -34,6 +35,7 @@ export function commitVerdict(status: Status): Verdict {
   const { readOnly, synchronousCommit, commitsHang, oldestXidAge } = status;
   const no = (heldBack: Answer['heldBack'], reason: string): Verdict => ({ heldBack, commit: { can: 'no', reason }, access: [] });
   const lacks = synchronousCommit === 'off' || synchronousCommit === 'local' ? false : lacksStandbys(status);
+  if (status.synchronousNames === FENCE_STANDBY) return no('read-only', FENCED);
   if (readOnly === 'on') return no('read-only', 'is set to read-only');
   if (oldestXidAge >= XID_STOP_AGE) return no('read-only', 'has run out of transaction ids and needs a VACUUM');
   if (lacks === true && (synchronousCommit !== null || commitsHang))

@@ -1,4 +1,5 @@
 /** Whether a Redis primary accepts writes: the checks of `processCommand` (server.c), as far as `INFO` and `CONFIG GET` show them. */
+import { FENCE_REPLICAS, FENCED } from '../fences.ts';
 import type { Answer } from '../view.ts';
 
 export type Fields = { readonly [name: string]: string };
@@ -47,7 +48,9 @@ export async function writabilityOf(info: Fields, before: Fields | null, setting
   // The field is there only if writes need replicas.
   if (info.min_slaves_good_slaves === undefined) return result;
   const good = Number(info.min_slaves_good_slaves);
-  const needed = good === 0 ? '1' : await setting('min-slaves-to-write');
+  const configured = await setting('min-slaves-to-write');
+  if (configured === String(FENCE_REPLICAS)) return refuses(FENCED);
+  const needed = good === 0 ? '1' : configured;
   if (good < Number(needed) || hasRefused('NOREPLICAS'))
     return refuses('has fewer good replicas than min-replicas-to-write', 'no-synchronous-standby');
   return needed === null ? { ...result, ...hidden('does not show how many replicas a write needs') } : result;
