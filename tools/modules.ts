@@ -47,6 +47,7 @@ export const layers: { readonly [module: string]: number } = {
   'store/client': 5,
   monitor: 5,
   verify: 6,
+  recovery: 6,
   runner: 6,
   'store/server': 6,
   'store/verify': 7,

@@ -46,6 +46,7 @@ export const errorKinds = {
   LC_QUORUMS: bad('quorums that cannot be formed or worked out', 'follow the advice in the message'),
   LC_PLAN: bad('a plan that breaks its schema, or contradicts itself', 'see docs/guides/planning.md'),
   LC_WATCH: bad('a configuration of watch that breaks its schema', 'see docs/guides/watching.md'),
+  LC_RECOVERY: bad('a recovery that is not needed, or not safe now', 'follow the advice in the message'),
   LC_STORE: bad('a file that is not an event store of this version, or is damaged', 'restore it from a copy, or update lightcone'),
   LC_EVENT: bad('an event that cannot be stored or read', 'mend what is named'),
   LC_ID_REUSED: bad('the id of a command that was used for another one', 'give each command an id of its own'),

@@ -2,6 +2,7 @@
 import { exitCodes, LightconeError } from '../../src/core/index.ts';
 import type { Drill } from './drill.ts';
 import { drills } from './drills.ts';
+import { recoveryDrillsNamed, runRecoveryDrills } from './recover/recovery-drills.ts';
 import type { DrillRow } from './table/row.ts';
 import { runRow } from './table/run-row.ts';
 import { drillTable } from './table/table.ts';
@@ -12,7 +13,7 @@ function named(name: string): Drill {
   const listed = Object.entries(drills).map(([each, { about }]) => `${each} (${about})`);
   throw new LightconeError(
     'LC_USAGE',
-    `there is no drill ${JSON.stringify(name)}; there are those of the table in docs/guides/watching.md, and ${listed.join(', ')}`,
+    `there is no drill ${JSON.stringify(name)}; there are those of the tables in docs/guides/watching.md and recovering.md, and ${listed.join(', ')}`,
     { name },
   );
 }
@@ -54,7 +55,9 @@ async function runRows(rows: readonly DrillRow[]): Promise<number> {
 
 try {
   const rows = rowsNamed(process.argv.slice(2));
-  process.exitCode = rows.length > 0 ? await runRows(rows) : await carriedOut(named(process.argv[2] ?? ''));
+  const recoveries = recoveryDrillsNamed(process.argv.slice(2));
+  if (recoveries.length > 0) process.exitCode = await runRecoveryDrills(recoveries);
+  else process.exitCode = rows.length > 0 ? await runRows(rows) : await carriedOut(named(process.argv[2] ?? ''));
 } catch (error) {
   if (!(error instanceof LightconeError)) throw error;
   console.error(error.code === 'LC_INTERRUPTED' ? error.message : `${error.code}: ${error.message}`);

@@ -11,6 +11,7 @@ export const listed = {
   validate: { name: 'validate', summary: 'Does a protocol, a system or your cluster keep its promises?' },
   plan: { name: 'plan', summary: 'How fast and how available is a cluster that you plan?' },
   watch: { name: 'watch', summary: 'Do the servers of a running cluster agree on who leads?' },
+  recover: { name: 'recover', summary: 'They do not agree. End a split brain without losing writes.' },
   up: { name: 'up', summary: 'Where do configuration, locks and the leader live? Runs the store.' },
   config: { name: 'config', summary: 'What is in the store, and how did it change?' },
   gossip: { name: 'gossip', summary: 'Which processes of a group are there, and which are gone?' },

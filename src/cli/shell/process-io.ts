@@ -142,8 +142,8 @@ function endedEarly(code: number): readonly [text: string, exit: number] {
 const thrifty: ReadonlySet<string> = new Set(['watch']);
 const THRIFTY = { maxYoungGenerationSizeMb: 12 };
 
-/** Commands that take SIGTERM as Ctrl-C: those that run as services, and `validate`, which may have to heal the user's cluster. */
-const services: ReadonlySet<string> = new Set(['watch', 'up', 'gossip', 'validate']);
+/** Commands that take SIGTERM as Ctrl-C: those that run as services, and those that act on the user's cluster. */
+const services: ReadonlySet<string> = new Set(['watch', 'up', 'gossip', 'validate', 'recover']);
 
 const entryPoint = (): URL => new URL(`./worker${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
 

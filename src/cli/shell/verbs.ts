@@ -8,6 +8,7 @@ export const verbs: readonly VerbEntry[] = [
   { ...listed.validate, load: async () => (await import('../validate/validate.ts')).validateVerb },
   { ...listed.plan, load: async () => (await import('../plan/plan.ts')).planVerb },
   { ...listed.watch, load: async () => (await import('../watch/watch.ts')).watchVerb },
+  { ...listed.recover, load: async () => (await import('../recover/recover.ts')).recoverVerb },
   { ...listed.up, load: async () => (await import('../up/up.ts')).upVerb },
   { ...listed.config, load: async () => (await import('../config/config.ts')).configVerb },
   { ...listed.gossip, load: async () => (await import('../gossip/gossip.ts')).gossipVerb },

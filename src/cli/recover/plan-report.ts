@@ -1,0 +1,111 @@
+/** The plan as `lightcone recover` prints it: the sides, the proposal with its reasons, the steps, and the command that applies them. */
+import type { WatchedSystem } from '../../monitor/index.ts';
+import {
+  type Assessment,
+  fingerprintOf,
+  type HostCommands,
+  movedBy,
+  planOf,
+  type RecoverableCluster,
+  type Side,
+  type Situation,
+  stepsOf,
+  undoOf,
+} from '../../recovery/index.ts';
+import { shellWord } from '../../report/index.ts';
+import type { Arguments } from '../shell/arguments.ts';
+import type { Section } from '../shell/sections.ts';
+
+/** The options that the command of `--apply` needs too. */
+const CARRIED: readonly string[] = ['hosts', 'folder', 'timeout', 'wait', 'tls-ca', 'tls-cert', 'tls-key'];
+
+const withoutPassword = (address: string): string => address.replace(/^([a-z+-]+:\/\/[^:@/]*):.*@/s, '$1@').replace('://@', '://');
+
+export function applyCommand(args: Arguments, keep: string, fingerprint: string | null): string {
+  const carried = CARRIED.flatMap((name) => (args.has(name) ? [`--${name}`, args.text(name) as string] : []));
+  const flags = ['tls', 'same-cluster', 'replan'].filter((name) => args.has(name)).map((name) => `--${name}`);
+  const expect = fingerprint === null ? [] : ['--expect', fingerprint];
+  const words = [...args.positionals.map(withoutPassword), ...carried, ...flags, '--apply', '--keep', keep, ...expect];
+  return `npx lightcone recover ${words.map(shellWord).join(' ')}`;
+}
+
+function forkLines({ sides }: Situation, { words, position }: WatchedSystem): readonly string[] {
+  return sides.flatMap((side, i) =>
+    sides.slice(i + 1).map((other) => {
+      const fork = side.forks[other.node] ?? null;
+      const where = fork === null ? 'an unknown position' : `${words.positionName ?? 'position'} ${position(fork.position)}`;
+      return `${side.node} and ${other.node} forked at ${where}.`;
+    }),
+  );
+}
+
+export function sidesSection(situation: Situation, system: WatchedSystem): Section {
+  const { words, position, unit } = system;
+  const row = (side: Side): readonly string[] => [
+    side.node,
+    system.needsMajority ? 'voter' : words[side.leads ? 'primary' : 'standby'],
+    String(side.epoch ?? 'not known'),
+    position(side.position),
+    movedBy(side) === null ? 'not known' : `${movedBy(side)?.toLocaleString('en')} ${unit}`,
+    side.followers.join(' ') || 'none',
+  ];
+  const head = ['side', 'role', words.epoch, 'position', 'since the fork', 'followers'];
+  return { title: 'Sides', table: { head, rows: situation.sides.map(row) }, lines: forkLines(situation, system) };
+}
+
+export const evidenceLines = ({ evidence }: Situation): readonly string[] => evidence.map(({ node, reason }) => `${node} ${reason}.`);
+
+export const undoInWords = (undo: string): string =>
+  undo === 'irreversible' ? 'IRREVERSIBLE' : undo === 'unneeded' ? 'Needs no undo' : `Undo: ${undo}`;
+
+const capitalised = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+
+export interface PlanReport {
+  readonly headline: string;
+  readonly sections: readonly Section[];
+  readonly command: string;
+  readonly json: unknown;
+}
+
+export function planReport(cluster: RecoverableCluster, assessment: Assessment, hosts: HostCommands, args: Arguments): PlanReport {
+  const { sides, evidence, obstacles } = assessment;
+  const proposal = evidence[0]?.node ?? null;
+  const keep = args.text('keep') ?? proposal ?? sides.find(({ leads }) => leads)?.node ?? '';
+  const steps = stepsOf(cluster, planOf(cluster.system.name, cluster.nodes, assessment, keep));
+  const fingerprint = fingerprintOf(assessment);
+  const command = applyCommand(args, keep, fingerprint);
+  const unknown = Object.keys(hosts).filter((node) => !cluster.nodes.includes(node));
+  const notes = [
+    ...assessment.notes,
+    ...unknown.map((node) => `the commands of ${node} are not used, because no address names that server`),
+    ...(args.positionals.some((address) => address !== withoutPassword(address)) ? ['the command below leaves out your passwords'] : []),
+  ];
+  const optional = (title: string, lines: readonly string[]): Section[] =>
+    lines.length === 0 ? [] : [{ title, lines: lines.map(capitalised) }];
+  return {
+    headline: `Split brain with ${sides.length} sides. Nothing was changed.`,
+    sections: [
+      sidesSection(assessment, cluster.system),
+      {
+        title: proposal === null ? 'No proposal: nothing tells the sides apart' : `Proposal: keep ${proposal}`,
+        lines: [...evidenceLines(assessment), 'Find out which side your clients use, and choose with --keep.'],
+      },
+      { title: `Steps if ${keep} is kept`, lines: steps.map((step, i) => `${i + 1}. ${step.title}. ${undoInWords(undoOf(step))}.`) },
+      ...optional('Notes', notes),
+      ...optional('Correct this before --apply', obstacles),
+    ],
+    command: `To apply:\n  ${command}`,
+    json: {
+      system: cluster.system.name,
+      fingerprint,
+      sides: sides.map((side) => ({ ...side, movedBy: movedBy(side) })),
+      proposal,
+      evidence,
+      keep,
+      steps: steps.map((step) => ({ id: step.id, title: step.title, undo: undoOf(step) })),
+      notes,
+      obstacles,
+      command,
+    },
+  };
+}

@@ -1,0 +1,181 @@
+/** `lightcone recover` prints a plan that ends a split brain, and carries it out with `--apply --keep NODE`. */
+import { exitCodes } from '../../core/index.ts';
+import { readDocument, textOf } from '../../documents/index.ts';
+import {
+  applyPlan,
+  fingerprintOf,
+  type HostCommands,
+  lockFolder,
+  openCluster,
+  parseHostCommands,
+  planOf,
+  type RecoverableCluster,
+  type RecoveryFolder,
+  recoverableForms,
+  recoveriesIn,
+  refusal,
+  type Surroundings,
+  undoPlan,
+} from '../../recovery/index.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { parseTime } from '../shell/duration.ts';
+import { listed } from '../shell/listed.ts';
+import { sectionsAsText } from '../shell/sections.ts';
+import type { Io, Verb } from '../shell/verb.ts';
+import { fileText, tlsOptions, tlsSettings } from '../watch/watch-clusters.ts';
+import { applyCommand, planReport } from './plan-report.ts';
+import { savedSections, writeReview } from './review.ts';
+
+const FOLDER = 'lightcone-recovery';
+const TIMEOUT_MS = 5000;
+
+const rootOf = (args: Arguments): string => args.text('folder') ?? FOLDER;
+
+async function hostCommands(path: string | undefined): Promise<HostCommands> {
+  const kind = { code: 'LC_USAGE', name: 'file of host commands' } as const;
+  return path === undefined ? {} : readDocument(await textOf(path, kind), path, kind, parseHostCommands);
+}
+
+/** Throws LC_RECOVERY if the folder's unfinished recovery is about other servers. */
+function checkServers({ journal, files }: RecoveryFolder, cluster: RecoverableCluster): void {
+  const nodes = journal.plan?.nodes.join(', ');
+  if (nodes !== undefined && nodes !== cluster.nodes.toSorted().join(', '))
+    throw refusal(`${files.folder} holds an unfinished recovery of ${nodes}: name these servers to resume it, or choose another --folder`);
+}
+
+async function printPlan(cluster: RecoverableCluster, hosts: HostCommands, args: Arguments, io: Io): Promise<number> {
+  const { journal, files } = recoveriesIn(rootOf(args)).current;
+  const { plan } = journal;
+  if (plan !== null && !journal.isWithdrawn && !args.has('replan') && plan.nodes.join() === cluster.nodes.toSorted().join()) {
+    const resume = applyCommand(args, plan.keep, null);
+    throw refusal(`${files.folder} holds an unfinished recovery: take it back with --undo, or resume it with \`${resume}\``);
+  }
+  const { headline, sections, json, command } = planReport(cluster, await cluster.assess(await cluster.look()), hosts, args);
+  io.out(args.has('json') ? JSON.stringify(json, null, 2) : `${sectionsAsText(headline, sections, io.width)}\n\n${command}`);
+  return exitCodes.pass;
+}
+
+/** Takes the lock at the servers, and journals the plan unless an unfinished one is resumed. */
+async function prepare(cluster: RecoverableCluster, { journal, files }: RecoveryFolder, args: Arguments, io: Io): Promise<void> {
+  const keep = args.text('keep') as string;
+  const earlier = journal.plan;
+  if (earlier !== null && !journal.isWithdrawn && keep !== earlier.keep && !args.has('replan'))
+    throw refusal(`${files.folder} holds an unfinished recovery that keeps ${earlier.keep}: resume that, or take it back with --undo`);
+  if (earlier !== null && !journal.isWithdrawn && !args.has('replan')) {
+    await cluster.lock(earlier);
+    return io.out(`Resuming the recovery in ${files.folder}.`);
+  }
+  const assessment = await cluster.assess(await cluster.look());
+  const plan = planOf(cluster.system.name, cluster.nodes, assessment, keep);
+  await cluster.lock(plan);
+  if ((args.text('expect') ?? fingerprintOf(plan)) !== fingerprintOf(plan))
+    throw refusal(
+      'the roles or histories have changed since the plan of --expect was printed: run the command without --apply to see them',
+    );
+  const [obstacle] = assessment.obstacles;
+  if (obstacle !== undefined) throw refusal(`nothing was changed, because ${obstacle}`);
+  journal.begin(plan);
+  io.out(`Keeping ${keep}. The journal and the saved writes go to ${files.folder}.`);
+}
+
+async function apply(
+  cluster: RecoverableCluster,
+  folder: RecoveryFolder,
+  surroundings: Surroundings,
+  args: Arguments,
+  io: Io,
+): Promise<void> {
+  await prepare(cluster, folder, args, io);
+  await applyPlan(cluster, folder, surroundings);
+  const review = await writeReview(cluster, folder);
+  folder.journal.append({ type: 'finished' });
+  const headline = `Recovered: ${args.text('keep')} was kept, and every other server follows it.`;
+  io.out(`\n${sectionsAsText(headline, savedSections(folder), io.width)}\n\nReview: ${review}`);
+}
+
+async function undo(cluster: RecoverableCluster, folder: RecoveryFolder, surroundings: Surroundings, io: Io): Promise<void> {
+  const { plan } = folder.journal;
+  if (plan === null) throw refusal('there is no unfinished recovery to undo: run the command where it was begun, or name its --folder');
+  await cluster.lock(plan);
+  const isPaused = await undoPlan(cluster, folder, surroundings);
+  io.out('Undone. The split brain goes on.');
+  if (isPaused)
+    io.out("The automation stays paused, because it would discard one side's writes. Apply a new plan, or use --undo again to resume it.");
+}
+
+async function act(cluster: RecoverableCluster, hosts: HostCommands, args: Arguments, io: Io): Promise<number> {
+  const wait = args.text('wait');
+  const waitMs = wait === undefined ? undefined : parseTime('wait', wait);
+  const surroundings = { hosts, waitMs, signal: io.interruption, print: io.out, progress: io.progress };
+  const lock = await lockFolder(rootOf(args));
+  try {
+    const { current } = recoveriesIn(rootOf(args));
+    checkServers(current, cluster);
+    await (args.has('undo') ? undo(cluster, current, surroundings, io) : apply(cluster, current, surroundings, args, io));
+    return exitCodes.pass;
+  } finally {
+    lock.release();
+  }
+}
+
+async function run(args: Arguments, io: Io): Promise<number> {
+  if (args.has('apply') && !args.has('keep'))
+    throw usageError('--apply needs --keep NODE, because a person must choose the side: run the command without --apply to see the sides');
+  const timeout = args.text('timeout');
+  const hosts = await hostCommands(args.text('hosts'));
+  const cluster = await openCluster(args.positionals, {
+    environment: io.environment,
+    tls: tlsSettings(args),
+    textOf: fileText,
+    timeoutMs: timeout === undefined ? TIMEOUT_MS : parseTime('timeout', timeout),
+    hasCopy: args.has('have-copy'),
+    isSameCluster: args.has('same-cluster'),
+    sentinelPassword: io.environment.REDIS_SENTINEL_PASSWORD,
+  });
+  // The monitor's connections do not keep a process alive.
+  const alive = setInterval(() => undefined, 60_000);
+  try {
+    return await (args.has('apply') || args.has('undo') ? act : printPlan)(cluster, hosts, args, io);
+  } finally {
+    await cluster.close();
+    clearInterval(alive);
+  }
+}
+
+export const recoverVerb: Verb = {
+  ...listed.recover,
+  positionals: [{ name: 'SERVER', required: true, repeats: true, summary: `one address for each server: ${recoverableForms}` }],
+  options: [
+    { name: 'keep', kind: 'text', value: 'NODE', summary: 'the HOST:PORT of the side that is kept' },
+    { name: 'apply', kind: 'flag', summary: 'carry out the plan, or resume it; without this, nothing is changed' },
+    { name: 'expect', kind: 'text', value: 'ID', summary: 'refuse if the situation is not that of the printed plan' },
+    {
+      name: 'hosts',
+      kind: 'text',
+      value: 'FILE',
+      summary: 'the commands that stop, rewind and start each server; default: they are printed for you',
+    },
+    { name: 'folder', kind: 'text', value: 'FOLDER', summary: 'where the journal, the saved writes and the review go', default: FOLDER },
+    { name: 'have-copy', kind: 'flag', summary: 'PostgreSQL: you have taken a full copy of the fenced side in another way' },
+    { name: 'same-cluster', kind: 'flag', summary: 'Redis: the servers were one cluster, although a restart has erased the signs of it' },
+    {
+      name: 'undo',
+      kind: 'flag',
+      summary: 'take back an unfinished recovery, if nothing has been discarded',
+      excludes: ['apply', 'replan'],
+    },
+    { name: 'replan', kind: 'flag', summary: 'replace the plan of an unfinished recovery after the situation has changed' },
+    { name: 'wait', kind: 'text', value: 'TIME', summary: 'stop after waiting this long; default: 2m for a server, no limit for a person' },
+    { name: 'timeout', kind: 'text', value: 'TIME', summary: 'how long a server may take to answer', default: `${TIMEOUT_MS}ms` },
+    { name: 'json', kind: 'flag', summary: 'print the plan as JSON', excludes: ['apply', 'undo'] },
+    ...tlsOptions.map(({ excludes: _, ...option }) => option),
+  ],
+  examples: [
+    ['recover postgres://10.0.0.1 postgres://10.0.0.2', 'prints the fork, the side to keep and every step; changes nothing'],
+    [
+      'recover postgres://10.0.0.1 postgres://10.0.0.2 --apply --keep 10.0.0.1:5432',
+      'fences the other side, saves its writes, and resyncs it',
+    ],
+  ],
+  run,
+};

@@ -1,0 +1,131 @@
+/** The review of a recovery, made from its journal, as Markdown and as a page. */
+import { audit, type PlanInput, parsePlan } from '../../planner/index.ts';
+import type {
+  Journal,
+  JournalRecord,
+  Prevention,
+  RecoverableCluster,
+  RecoveryFolder,
+  RecoveryPlan,
+  SavedWrites,
+} from '../../recovery/index.ts';
+import { counted } from '../shell/report.ts';
+import { type Section, sectionsAsMarkdown } from '../shell/sections.ts';
+import { sectionsAsHtml } from '../shell/sections-html.ts';
+import { forkPicture } from './fork-picture.ts';
+import { evidenceLines, sidesSection, undoInWords } from './plan-report.ts';
+
+/** The rules of `plan audit` that are about quorums. The others need facts that the servers do not know, such as their places. */
+const QUORUM_RULES: readonly string[] = ['acknowledged-writes-at-risk', 'one-node-stops-it', 'even-number-of-voters'];
+const LONGEST_TEXT = 200;
+
+/** Text from a server must neither fill a page nor control a terminal. */
+function shown(text: string): string {
+  const printable = text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return printable.length > LONGEST_TEXT ? `${printable.slice(0, LONGEST_TEXT)}...` : printable;
+}
+
+const writesIn = ({ counts }: SavedWrites): number => counts.flatMap(({ writes }) => Object.values(writes)).reduce((a, b) => a + b, 0);
+
+/** What was saved of each loser, and what to do with each file. */
+export function savedSections({ journal, files }: RecoveryFolder): readonly Section[] {
+  return journal.saved.map(({ saved }) => ({
+    title: `Saved ${journal.lastSaved.some((last) => last.saved === saved) ? '' : 'in an earlier attempt '}from ${saved.node}: ${counted(writesIn(saved), 'write')}, ${counted(saved.conflicts, 'conflict')}`,
+    lines: [
+      ...saved.gaps.map((gap) => `Only in the full copy: ${shown(gap)}.`),
+      ...saved.files.map(({ path, use }) => `${files.path(path)}: ${use}.`),
+    ],
+  }));
+}
+
+function detailSections(saved: SavedWrites): readonly Section[] {
+  const kinds = [...new Set(saved.counts.flatMap(({ writes }) => Object.keys(writes)))];
+  const counts = saved.counts.map(({ place, writes }) => [shown(place), ...kinds.map((kind) => String(writes[kind] ?? 0))]);
+  const conflicts = saved.examples.map(({ place, key, reason }) => [place, key, reason].map(shown));
+  const more = saved.conflicts - conflicts.length;
+  const sections: readonly Section[] = [
+    { title: `Writes of ${saved.node}`, table: { head: ['place', ...kinds], rows: counts } },
+    {
+      title: `Conflicts of ${saved.node}`,
+      table: { head: ['place', 'key', 'reason'], rows: conflicts },
+      lines: more > 0 ? [`The saved files have ${more} more.`] : [],
+    },
+  ];
+  return sections.filter(({ table }) => table?.rows.length !== 0);
+}
+
+function eventOf(record: JournalRecord): string | null {
+  switch (record.type) {
+    case 'plan':
+      return `Decided to keep ${record.plan.keep}`;
+    case 'begin':
+      return `Began: ${record.step}`;
+    case 'said':
+      return record.text;
+    case 'failed':
+    case 'outdated':
+      return `${record.type === 'failed' ? 'Stopped in' : 'To be repeated'}: ${record.step} (${record.text})`;
+    case 'undone':
+      return `Undone: ${record.step}`;
+    default:
+      return null;
+  }
+}
+
+function timeline({ records }: Journal): Section {
+  const rows = records.flatMap((record) => {
+    const event = eventOf(record);
+    return event === null ? [] : [[record.at.replace('T', ' ').replace('Z', ''), shown(event)]];
+  });
+  return { title: 'Timeline', table: { head: ['time (UTC)', 'event'], rows } };
+}
+
+function actions({ records }: Journal): Section {
+  const rows = records.flatMap((record, i) => {
+    if (record.type !== 'done') return [];
+    const begin = records.slice(0, i).findLast((earlier) => earlier.type === 'begin');
+    const seconds = (Date.parse(record.at) - Date.parse(begin?.at ?? record.at)) / 1000;
+    return [[begin?.title ?? record.step, undoInWords(begin?.undo ?? ''), seconds.toFixed(1)]];
+  });
+  return { title: 'Actions', table: { head: ['action', 'undo', 'seconds'], rows } };
+}
+
+function preventionSection({ advice, found, proposed }: Prevention): Section {
+  const findings = (input: PlanInput): string => {
+    const all = audit(parsePlan(input, 'the review', () => '')).filter(({ rule }) => QUORUM_RULES.includes(rule.name));
+    return all.length === 0 ? 'no finding about quorums' : all.map(({ rule, what }) => `${rule.name}: ${what}`).join('; ');
+  };
+  return {
+    title: 'What would have prevented it',
+    lines: [
+      ...advice,
+      `plan audit, of the settings that were found: ${findings(found)}.`,
+      `plan audit, of the proposed settings: ${findings(proposed)}.`,
+      'Put the real places of the servers into proposed.plan.json, and run `npx lightcone plan audit proposed.plan.json`.',
+    ],
+  };
+}
+
+/** Returns the path of the page. */
+export async function writeReview(cluster: RecoverableCluster, folder: RecoveryFolder): Promise<string> {
+  const { journal, files } = folder;
+  const plan = journal.plan as RecoveryPlan;
+  const saved = journal.lastSaved.map((record) => record.saved);
+  const prevention = cluster.prevention(plan, (key) => journal.recall(key));
+  const total = (count: (one: SavedWrites) => number): number => saved.map(count).reduce((a, b) => a + b, 0);
+  const outcome = `${counted(total(writesIn), 'write')} saved, ${total(({ conflicts }) => conflicts)} of them in conflict`;
+  const headline = `Split brain ended: ${plan.keep} was kept; ${outcome}.`;
+  const sides = sidesSection(plan, cluster.system);
+  const sections = [
+    { ...sides, title: 'The fork', lines: [...(sides.lines ?? []), ...evidenceLines(plan)] },
+    ...savedSections(folder),
+    ...saved.flatMap(detailSections),
+    preventionSection(prevention),
+    actions(journal),
+    timeline(journal),
+  ];
+  await files.writeText('proposed.plan.json', `${JSON.stringify(prevention.proposed, null, 2)}\n`);
+  await files.writeText('review.md', `${sectionsAsMarkdown(headline, sections)}\n`);
+  await files.writeText('review.html', sectionsAsHtml('recover', headline, sections, forkPicture(plan, cluster.system)));
+  return files.path('review.html');
+}

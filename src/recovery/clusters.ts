@@ -1,0 +1,32 @@
+/** The systems that can be recovered, by the scheme of an address. */
+import { LightconeError } from '../core/index.ts';
+import type { Access } from '../monitor/index.ts';
+import type { RecoverableCluster } from './step.ts';
+
+export interface ClusterOptions extends Access {
+  /** How long a server may take to answer a short question. */
+  readonly timeoutMs: number;
+  /** A person states that a full copy of each loser exists elsewhere. */
+  readonly hasCopy: boolean;
+  /** A person states that the servers were one cluster, although they do not show it. */
+  readonly isSameCluster: boolean;
+}
+
+type Open = (addresses: readonly string[], options: ClusterOptions) => RecoverableCluster;
+
+const systems: readonly (readonly [schemes: RegExp, load: () => Promise<Open>])[] = [
+  [/^(postgres|postgresql|patroni):/, async () => (await import('./postgres/cluster.ts')).openPostgresCluster],
+  [/^rediss?(-sentinel)?:/, async () => (await import('./redis/cluster.ts')).openRedisCluster],
+  [/^https?:/, async () => (await import('./etcd/cluster.ts')).openEtcdCluster],
+];
+
+export const recoverableForms =
+  'postgres://USER@HOST:PORT (and patroni://HOST:PORT), redis://HOST:PORT (and redis-sentinel://HOST:PORT/NAME), or http://HOST:PORT for etcd';
+
+/** Contacts nothing yet. Throws LC_USAGE and LC_FILE; no message repeats an address. */
+export async function openCluster(addresses: readonly string[], options: ClusterOptions): Promise<RecoverableCluster> {
+  const load = systems.find(([schemes]) => schemes.test(addresses[0] ?? ''))?.[1];
+  if (load === undefined)
+    throw new LightconeError('LC_USAGE', `address 1 names no system that can be recovered: write ${recoverableForms}`);
+  return (await load())(addresses, options);
+}

@@ -1,0 +1,149 @@
+/** The steps that replace an etcd member: stop and remove it, add it again as a learner with an empty folder, compare, promote. */
+import type { ReplicationGraph } from '../../monitor/index.ts';
+import { checkOnce, hasStopped, onHost } from '../on-host.ts';
+import { refusal } from '../situation.ts';
+import { ServerError, type Step, type StepContext } from '../step.ts';
+import { areEqualAt } from './hashes.ts';
+import type { Listed, Member } from './member.ts';
+import { checkUnchanged } from './save.ts';
+
+export interface Replacement {
+  readonly member: Member;
+  /** Whether its keys were saved. The other members of its side have the same. */
+  readonly isHead: boolean;
+  /** Whether it is in the winner's Raft group. */
+  readonly sharesLog: boolean;
+  readonly winner: Member;
+  look(): Promise<ReplicationGraph>;
+}
+
+const keyOf = ({ node }: Member): string => `member ${node}`;
+export const entryOf = (context: StepContext, member: Member): Listed => context.recall<Listed>(keyOf(member)) as Listed;
+
+/** It is read while all still run: the members of a side that has lost its majority answer few questions. */
+export const identifyStep = (replacements: readonly Replacement[], heads: readonly Member[]): Step => ({
+  id: 'note the members',
+  title: 'Note the names and peer addresses of the members that are replaced',
+  undo: 'unneeded',
+  async run(context) {
+    const listed = (await Promise.all(heads.map((head) => head.members()))).flat();
+    for (const { member } of replacements) {
+      const { id } = await member.header();
+      const { ID, name = '', peerURLs = [], isLearner = false } = listed.find((one) => one.ID === id) ?? { ID: id };
+      if (peerURLs.length === 0) throw refusal(`${member.node} is in no member list: stop it, and leave its address out`);
+      context.remember(keyOf(member), { ID, name, peerURLs, isLearner });
+    }
+  },
+});
+
+const stopOnHost = (context: StepContext, { member, look }: Replacement): Promise<void> =>
+  onHost(context, member.node, 'stop', [['systemctl', 'stop', 'etcd']], () => hasStopped(look, member.node));
+
+/** etcd refuses a change of members until its peers have been connected for five seconds, so each is tried until it works. */
+async function remove(context: StepContext, replacement: Replacement): Promise<void> {
+  const { member, winner, isHead, sharesLog, look } = replacement;
+  const { ID } = entryOf(context, member);
+  if (isHead)
+    await checkOnce(context, `removal of ${member.node}`, String(context.recall(`save of ${member.node}`)), () =>
+      checkUnchanged(context, member),
+    );
+  if (!sharesLog) await stopOnHost(context, replacement);
+  await context.until(`${member.node} is removed`, async () => {
+    if ((await winner.members()).every((listed) => listed.ID !== ID)) return true;
+    await winner.call('cluster/member/remove', { ID });
+    return 'it is still listed';
+  });
+  if (!sharesLog) return;
+  // A removed member ends itself, but a service manager would start it again and again.
+  if (context.hasHostCommand(member.node, 'stop')) await context.runHostCommand(member.node, 'stop');
+  await context.until(`${member.node} has stopped`, () => hasStopped(look, member.node));
+}
+
+export const removeStep = (replacement: Replacement): Step => ({
+  id: `remove ${replacement.member.node}`,
+  title: replacement.sharesLog
+    ? `Remove the member ${replacement.member.node}, which ends its process`
+    : `Stop ${replacement.member.node} (on its host), and remove it from the members of ${replacement.winner.node}`,
+  undo: 'irreversible',
+  discards: true,
+  run: (context) => remove(context, replacement),
+});
+
+const hasPeersOf =
+  (old: Listed) =>
+  (listed: Listed): boolean =>
+    listed.peerURLs.some((url) => old.peerURLs.includes(url));
+
+/** These come from the server, and may reach a shell on the other host. */
+function checkedValues(values: { readonly [name: string]: string }): { readonly [name: string]: string } {
+  for (const [name, value] of Object.entries(values))
+    if (!/^[\w.:/,=@[\]-]*$/.test(value))
+      throw refusal(`etcd's ${name} ${JSON.stringify(value)} is not safe in a command: leave out --hosts`);
+  return values;
+}
+
+async function rejoin(context: StepContext, { member, winner }: Replacement): Promise<void> {
+  const old = entryOf(context, member);
+  let members: readonly Listed[] = [];
+  await context.until(`${member.node} is added as a learner`, async () => {
+    members = await winner.members();
+    if (members.some(hasPeersOf(old))) return true;
+    await winner.call('cluster/member/add', { peerURLs: old.peerURLs, isLearner: true });
+    return 'it is not listed yet';
+  });
+  const hasJoined = async (): Promise<true | string> =>
+    ((await winner.members()).find(hasPeersOf(old))?.name ?? '') !== '' ||
+    'it has not joined: see its log, and whether it reaches its peers';
+  if ((await hasJoined()) === true) return;
+  const nameOf = (listed: Listed): string => (hasPeersOf(old)(listed) ? old.name : listed.name) ?? listed.ID;
+  const initialCluster = members.flatMap((listed) => listed.peerURLs.map((url) => `${nameOf(listed)}=${url}`)).join();
+  const values = { name: old.name ?? '', peerUrls: old.peerURLs.join(), initialCluster };
+  const start = ['etcd', '--name', values.name, '--initial-advertise-peer-urls', values.peerUrls, '--initial-cluster', initialCluster];
+  const printed = [[...start, '--initial-cluster-state', 'existing', '--data-dir', 'DATA_FOLDER', 'OTHER_FLAGS']];
+  if (!context.hasHostCommand(member.node, 'replace')) {
+    const request = `Run this on the host of ${member.node}, with its folder and its other flags, but never --force-new-cluster`;
+    return await context.askOperator(request, [['mv', '-T', 'DATA_FOLDER', 'DATA_FOLDER.lost'], ...printed], hasJoined);
+  }
+  await context.runHostCommand(member.node, 'replace', checkedValues(values));
+  await onHost(context, member.node, 'start', printed, hasJoined, values);
+}
+
+export const rejoinStep = (replacement: Replacement): Step => ({
+  id: `rejoin ${replacement.member.node}`,
+  title: `Add ${replacement.member.node} as a learner, move its data folder away and start it (on its host)`,
+  undo: 'irreversible',
+  run: (context) => rejoin(context, replacement),
+});
+
+/** A learner does not answer HashKV, so it is compared as a voter. */
+async function promote(context: StepContext, { member, winner }: Replacement): Promise<void> {
+  const old = entryOf(context, member);
+  if (old.isLearner === true) return context.say(`${member.node} was a learner, and stays one. A learner cannot be compared.`);
+  await context.until(`${member.node} has caught up and is promoted`, async () => {
+    const listed = (await winner.members()).find(hasPeersOf(old));
+    if (listed === undefined) throw new ServerError(member.node, 'NOT_LISTED', 'it is no member');
+    if (listed.isLearner !== true) return true;
+    await winner.call('cluster/member/promote', { ID: listed.ID });
+    return 'it is still a learner';
+  });
+  await context.until(`${member.node} can be compared`, async () => {
+    const { revision } = await winner.header();
+    await member.call('kv/range', { key: 'AA==' });
+    // An idle cluster may be compacted up to its newest revision, which can then be hashed only as "the newest".
+    const isIdle = async (): Promise<boolean> => (await winner.header()).revision === revision;
+    const newest = async (): Promise<boolean | null> =>
+      areEqualAt(member, winner, 0).then(async (result) => ((await isIdle()) ? result : null));
+    const isEqual = (await areEqualAt(member, winner, revision)) ?? (await newest());
+    if (isEqual === false)
+      throw refusal(`${member.node} differs from ${winner.node} again: check its disk, and that both run one version of etcd`);
+    if (isEqual === true) context.say(`${member.node} and ${winner.node} have equal hashes at revision ${revision}.`);
+    return isEqual ?? 'their compactions differ';
+  });
+}
+
+export const promoteStep = (replacement: Replacement): Step => ({
+  id: `promote ${replacement.member.node}`,
+  title: `Give ${replacement.member.node} its vote once it has caught up, and compare its hash with that of ${replacement.winner.node}`,
+  undo: 'irreversible',
+  run: (context) => promote(context, replacement),
+});

@@ -1,0 +1,45 @@
+/**
+ * Statements that put a block of rules in front of a server's `pg_hba.conf`, or take it away. The server's own lines stay in the file
+ * and never leave its host, because they may hold the password of an LDAP server. A copy without the block stays beside the file.
+ */
+import { FENCE_DATABASE } from '../../monitor/index.ts';
+import { RESCUER } from './server.ts';
+
+const BEGIN = '# lightcone recover: begin';
+const END = '# lightcone recover: end';
+
+/** In this format, a line is written as it is. An empty one must be NULL, or it would be quoted. */
+const write = (text: string, path: string): string =>
+  `EXECUTE format('COPY (SELECT nullif(line, '''') FROM unnest(string_to_array(%L, chr(10))) line) TO %L (FORMAT csv, DELIMITER %L, QUOTE %L)',
+    ${text}, ${path}, chr(1), chr(2));`;
+
+/** `lines` is a query for the rules. The copy is written first, so that a full disk leaves the file itself alone. */
+export const withRules = (lines: string): readonly string[] => [
+  `DO $rules$ DECLARE
+  path text := current_setting('hba_file');
+  own text := rtrim(regexp_replace(replace(pg_read_file(path), chr(13), ''), '${BEGIN}.*${END}.?', ''), chr(10));
+  rules text := (SELECT string_agg(line, chr(10)) FROM (${lines}) rules(line));
+BEGIN
+  IF own = '' THEN RAISE EXCEPTION '% is empty: restore it from %.lightcone', path, path; END IF;
+  IF rules IS NULL AND strpos(pg_read_file(path), '${BEGIN}') = 0 THEN RETURN; END IF;
+  ${write('own', "path || '.lightcone'")}
+  ${write(`concat_ws(chr(10), '${BEGIN}' || chr(10) || rules || chr(10) || '${END}', own)`, 'path')}
+END $rules$`,
+  'SELECT pg_reload_conf()',
+];
+
+export const withoutRules: readonly string[] = withRules('SELECT NULL::text');
+
+/** A name with a line break cannot be written in the file. The fence's settings still hold for it. */
+const rejections = (names: string, rule: string): string =>
+  `SELECT format(form, '"' || replace(name, '"', '""') || '"') FROM (${names}) names(name),
+    (VALUES ('local ${rule} reject'), ('host ${rule} all reject')) forms(form) WHERE name !~ '[[:cntrl:]]'`;
+
+/** No role, not even a superuser, reaches a database of the applications. Only the rescuer does. */
+export const closedDatabases = `SELECT CASE WHEN ssl THEN 'hostssl' ELSE 'host' END || ' all ${RESCUER} all scram-sha-256'
+    FROM pg_stat_ssl WHERE pid = pg_backend_pid()
+  UNION ALL ${rejections(`SELECT datname::text FROM pg_database WHERE datallowconn AND datname <> '${FENCE_DATABASE}'`, '%s all')}`;
+
+/** No role that meets the condition on `pg_roles` reaches any database. */
+export const closedRoles = (condition: string): string =>
+  rejections(`SELECT rolname::text FROM pg_roles WHERE rolcanlogin AND ${condition}`, 'all %s');

@@ -1,0 +1,87 @@
+/** Finds the changes that the winner's constraints would not allow. The winner evaluates its own indexes and operators, and only reads. */
+import type { Change, Comparison } from './change.ts';
+import { inConflict, isAbsent } from './dependencies.ts';
+import type { Row } from './session.ts';
+import { quoted, recordText } from './sql-text.ts';
+import { columnsOf, type ForeignKey, identityOf, labelOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from './tables.ts';
+
+/** The rows of `$1` under the alias `c`, numbered from 1 by `lightcone_n`. */
+const candidates = (table: Table): string =>
+  `unnest($1::${sqlNameOf(table)}[]) WITH ORDINALITY AS c(${[...table.columns.map(({ name }) => quoted(name)), 'lightcone_n'].join(', ')})`;
+
+export const joinOf = ({ columns }: ForeignKey, child: string, parent: string): string =>
+  columns.map((column) => `${parent}.${quoted(column.parent)} ${column.operator} ${child}.${quoted(column.own)}`).join(' AND ');
+
+function holdersQuery(table: Table, { parts, predicate, areNullsEqual }: Uniqueness): string {
+  const matches = parts.map(({ expression, operator }, i) => {
+    const equal = `(${expression}) ${operator} k.lightcone_${i}`;
+    return areNullsEqual ? `(${equal} OR (${expression}) IS NULL AND k.lightcone_${i} IS NULL)` : equal;
+  });
+  const keys = parts.map(({ expression }, i) => `${expression} AS lightcone_${i}`);
+  return `SELECT k.lightcone_n, holder.* FROM (SELECT lightcone_n, ${identityOf(table, 'c', `'${table.oid}'`)} AS lightcone_id, ${keys.join(', ')}
+      FROM ${candidates(table)} WHERE ${predicate}) k,
+    LATERAL (SELECT w.xmin, ${identityOf(table, 'w')}, ${columnsOf(table, 'w')} FROM ${sourceOf(table)} w
+      WHERE ${predicate} AND ${matches.join(' AND ')} AND ${identityOf(table, 'w')} <> k.lightcone_id LIMIT 100) holder`;
+}
+
+/** Runs a query on the changes. Each result is the number of a change, and the `xmin` and identity of a winner's row in its way. */
+async function* inTheWay(
+  { winner, loser, histories }: Comparison,
+  query: string,
+  changes: readonly Change[],
+): AsyncGenerator<readonly [change: Change, isNew: boolean, identity: string, values: Row]> {
+  if (changes.length === 0) return;
+  const records = changes.map(({ row, winnerRow }) => recordText(row ?? winnerRow ?? []));
+  for await (const rows of winner.session.batches(query, [records])) {
+    await histories?.winner.complete(
+      rows.map(([, xmin]) => Number(xmin)),
+      loser.session,
+    );
+    for (const [n, xmin, identity, ...values] of rows)
+      yield [changes[Number(n) - 1] as Change, histories?.winner.has(Number(xmin)) ?? true, identity as string, values];
+  }
+}
+
+/** A holder that the winner has not touched was deleted or changed by the loser, so an insert only depends on that change. */
+async function checkUniqueness(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
+  for (const index of table.unique) {
+    const open = changes.filter(({ conflict, row }) => conflict === null && row !== null);
+    for await (const [change, isNew, holder, values] of inTheWay(comparison, holdersQuery(table, index), open)) {
+      if (isNew || change.kind === 'updated') {
+        change.conflict = `another row of the winner has this value of ${index.name}`;
+        change.winnerRow = values;
+      } else comparison.dependencies.implies(inConflict(holder), inConflict(change.identity));
+    }
+  }
+}
+
+async function checkChildren(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
+  const deleted = changes.filter(({ conflict, kind }) => conflict === null && kind === 'deleted');
+  for (const child of deleted.length === 0 ? [] : comparison.winner.tables.values())
+    for (const key of child.foreignKeys.filter(({ parent }) => !child.isPartitioned && table.within.includes(parent))) {
+      const query = `SELECT c.lightcone_n, w.xmin, ${identityOf(child, 'w')}
+        FROM ${candidates(table)} JOIN ${sourceOf(child)} w ON ${joinOf(key, 'w', 'c')}`;
+      for await (const [change, isNew, identity] of inTheWay(comparison, query, deleted)) {
+        if (isNew) change.conflict = `a new or changed row of the winner in ${labelOf(child)} refers to it`;
+        else comparison.dependencies.implies(inConflict(identity), inConflict(change.identity));
+      }
+    }
+}
+
+/** Marks conflicts in `changes`, and records what each of the others depends on. `table` is the winner's. */
+export async function checkConstraints(
+  comparison: Comparison,
+  table: Table,
+  changes: readonly Change[],
+  isReferenced: boolean,
+): Promise<void> {
+  await checkUniqueness(comparison, table, changes);
+  await checkChildren(comparison, table, changes);
+  const { dependencies } = comparison;
+  for (const { identity, kind, conflict, winnerHash } of changes) {
+    // Rows may still refer to one that both sides updated: it is the same row.
+    const isOwnRow = isReferenced && (kind === 'inserted' || kind === 'undecided' || winnerHash === null);
+    if (conflict !== null) dependencies.assert(inConflict(identity));
+    if (isOwnRow) dependencies.implies(inConflict(identity), isAbsent(identity));
+  }
+}

@@ -1,0 +1,73 @@
+/** The histories of a loser and the winner since their fork, or the reason why they cannot be known. */
+import type { Side } from '../situation.ts';
+import type { StepContext } from '../step.ts';
+import type { Server } from './server.ts';
+import { SinceFork } from './since-fork.ts';
+import { WalFiles } from './wal-files.ts';
+import { UnreadableWal, WalReader } from './wal-records.ts';
+
+export interface Histories {
+  readonly loser: SinceFork;
+  readonly winner: SinceFork;
+}
+
+interface Followed {
+  readonly server: Server;
+  readonly files: WalFiles;
+  readonly reader: WalReader;
+  readonly since: SinceFork;
+}
+
+export class HistoryReader {
+  readonly #context: StepContext;
+  #sides: readonly [loser: Followed, winner: Followed] | null = null;
+  /** Why there are no histories. */
+  problem: string | null = null;
+
+  private constructor(context: StepContext) {
+    this.#context = context;
+  }
+
+  static async open(context: StepContext, loser: readonly [Server, Side], winner: readonly [Server, Side]): Promise<HistoryReader> {
+    const histories = new HistoryReader(context);
+    const fork = loser[1].forks[winner[0].node]?.position;
+    if (fork === undefined) {
+      histories.problem = 'the position of the fork is not known';
+      return histories;
+    }
+    const follow = ([server, { epoch }]: readonly [Server, Side]) =>
+      histories.#reading(server, async () => {
+        const [files, since] = [await WalFiles.open(server, epoch ?? 1), new SinceFork()];
+        return { server, files, since, reader: new WalReader(files.layout, fork, since), shared: await files.bytesBefore(fork) };
+      });
+    const [lost, kept] = [await follow(loser), await follow(winner)];
+    if (lost === null || kept === null) return histories;
+    // Two promotions at one position give two histories the same timeline, and a later fork on it is not the first one.
+    if (lost.shared.equals(kept.shared)) histories.#sides = [lost, kept];
+    else histories.problem = 'the sides forked before the position that their timelines show';
+    return histories;
+  }
+
+  async #reading<T>(server: Server, work: () => Promise<T>): Promise<T | null> {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof UnreadableWal)) throw error;
+      this.problem ??= `the WAL of ${server.node} cannot be read back to the fork, because ${error.message}`;
+      this.#sides = null;
+      return null;
+    }
+  }
+
+  /** Reads on, so that the histories cover every snapshot that was taken before this call. */
+  async current(loserEnd: number): Promise<Histories | null> {
+    for (const [i, { server, files, reader }] of (this.#sides ?? []).entries()) {
+      // Flushing is a write, which the loser must no longer make.
+      const end = i === 0 ? loserEnd : await server.flushedPosition();
+      const progress = (left: number): void =>
+        this.#context.progress(`reading the WAL of ${server.node}: ${Math.ceil(left / 2 ** 20)} MB left`);
+      await this.#reading(server, () => files.feed(reader, end, progress));
+    }
+    return this.#sides === null ? null : { loser: this.#sides[0].since, winner: this.#sides[1].since };
+  }
+}

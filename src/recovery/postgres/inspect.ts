@@ -1,0 +1,54 @@
+/** What a person should know of the servers before `--apply`, and what would make it fail. It only reads. */
+import { FENCE_DATABASE } from '../../monitor/index.ts';
+import { ServerError } from '../step.ts';
+import type { Patroni } from './patroni.ts';
+import { installationOf } from './resync.ts';
+import { IS_SUPERUSER, type Server } from './server.ts';
+import { withSession } from './session.ts';
+
+export interface Findings {
+  readonly obstacles: string[];
+  readonly notes: string[];
+}
+
+interface Facts {
+  readonly version: number;
+  readonly isSuperuser: boolean;
+  readonly seesSessions: boolean;
+  readonly hasPatroni: boolean;
+  readonly mayAlterSystem: boolean;
+}
+
+const FACTS = `SELECT current_setting('server_version_num')::int AS version, ${IS_SUPERUSER} AS "isSuperuser",
+  pg_has_role('pg_monitor', 'USAGE') AS "seesSessions", EXISTS (SELECT FROM pg_stat_activity WHERE application_name LIKE 'Patroni%') AS "hasPatroni",
+  coalesce(current_setting('allow_alter_system', true), 'on') = 'on' AS "mayAlterSystem"`;
+
+async function inspectLogin(server: Server, { isSuperuser, seesSessions }: Facts, { obstacles, notes }: Findings): Promise<void> {
+  const { node } = server;
+  if (!seesSessions)
+    obstacles.push(`this user cannot see the sessions of ${node}: use a superuser, or grant it pg_monitor and pg_read_all_data`);
+  else if (!isSuperuser)
+    notes.push(`this user is no superuser at ${node}, so you will be asked to run the fence, and probably to take a full copy`);
+  if (!isSuperuser) return;
+  await withSession(server.open(FENCE_DATABASE), async () => null).catch((error: unknown) => {
+    if (!(error instanceof ServerError)) throw error;
+    obstacles.push(
+      `the fence leaves only ${FENCE_DATABASE} open, which this user cannot reach (${error.message}): allow that in pg_hba.conf`,
+    );
+  });
+}
+
+/** Throws LC_RECOVERY for a pooler, and ServerError. */
+export async function inspect(server: Server, patroni: Patroni | null): Promise<Findings> {
+  const { node } = server;
+  const findings: Findings = { obstacles: [], notes: [] };
+  const facts = (await server.use((session) => session.objects<Facts>(FACTS)))[0] as Facts;
+  if (facts.version < 130_000) return { obstacles: [`${node} is older than PostgreSQL 13: recover it by hand`], notes: [] };
+  if (!facts.mayAlterSystem) findings.obstacles.push(`the fence needs ALTER SYSTEM: turn allow_alter_system on at ${node}`);
+  await inspectLogin(server, facts, findings);
+  if (facts.hasPatroni && (await patroni?.memberOf(server)) === undefined)
+    findings.obstacles.push(`Patroni manages ${node}, and would discard its writes: add the address of its API, as patroni://HOST:8008`);
+  if (!(await installationOf(server)).canRewind)
+    findings.notes.push(`if ${node} loses, it is copied anew, because pg_rewind needs wal_log_hints or data checksums`);
+  return findings;
+}

@@ -1,0 +1,164 @@
+/** The steps that save a PostgreSQL loser's writes, and the proof that it has written nothing since. */
+
+import { Implications } from '../implications.ts';
+import { fileNameOf } from '../saved-files.ts';
+import type { Side } from '../situation.ts';
+import { Redo, type SavedWrites, type Step, type StepContext } from '../step.ts';
+import { Tally } from '../tally.ts';
+import type { Comparison } from './change.ts';
+import { spoolDatabase } from './database-changes.ts';
+import { HistoryReader } from './histories.ts';
+import { beginning, ENDING } from './reapply-sql.ts';
+import { blockAround, writeRows } from './saved-rows.ts';
+import { advanceSequences, sharedSequences } from './sequences.ts';
+import { IS_FENCED, type Server } from './server.ts';
+import { isRefusal, type Session, withSession } from './session.ts';
+import { tablesOf } from './tables.ts';
+
+export type Party = readonly [server: Server, side: Side];
+
+/** What the later steps need to know of a save. */
+export interface SaveResult {
+  readonly folder: string;
+  /** The loser's snapshot before the save. Any commit changes it. */
+  readonly snapshot: string;
+  readonly position: number;
+  readonly hasGaps: boolean;
+  /** Whether both sides have their WAL back to the fork, which `pg_rewind` and the replay after it need. */
+  readonly hasWal: boolean;
+}
+
+const SNAPSHOT = 'SELECT txid_current_snapshot()';
+export const DATABASES = "SELECT datname, datallowconn FROM pg_database WHERE datname <> 'template0' ORDER BY datname";
+const PREPARED = "SELECT format('the prepared transaction %L in %I, which is undecided', gid, database) FROM pg_prepared_xacts";
+/** `pg_rewind` overwrites them with the winner's. `postgresql.auto.conf` is left out, because it may hold a password. */
+const CONFIGURATION = `SELECT pg_read_file(current_setting('config_file'))`;
+
+export const saveResultOf = (context: StepContext, node: string): SaveResult => context.recall<SaveResult>(`save of ${node}`) as SaveResult;
+
+/** Runs `work` for each database. Returns a text for each that one of the sides does not let this user read. */
+async function eachDatabase(
+  loser: Server,
+  winner: Server,
+  work: (database: string, loser: Session, winner: Session) => Promise<void>,
+): Promise<readonly string[]> {
+  const unread: string[] = [];
+  for (const [name] of await loser.use((session) => session.rows(DATABASES))) {
+    const database = name as string;
+    try {
+      await withSession(loser.read(database), (own) => withSession(winner.open(database), (other) => work(database, own, other)));
+    } catch (error) {
+      // A server that is merely full will have room again.
+      if (!isRefusal(error) || error.reason === '53300') throw error;
+      unread.push(`the database ${database} (${error.message})`);
+    }
+  }
+  return unread;
+}
+
+interface Saving {
+  readonly context: StepContext;
+  readonly folder: string;
+  readonly tally: Tally;
+  readonly gaps: string[];
+  readonly files: SavedWrites['files'][number][];
+}
+
+async function saveDatabase(saving: Saving, database: string, comparison: Comparison, isFirst: boolean): Promise<void> {
+  const { files } = saving.context;
+  const base = `${saving.folder}/${fileNameOf(database)}`;
+  const [spool, rowsFile, sqlFile] = [`${base}.spool`, `${base}.rows.jsonl`, `${base}.reapply.sql`];
+  try {
+    const gaps = await files.write(spool, (file) => spoolDatabase(comparison, isFirst, file));
+    saving.gaps.push(...gaps.texts.map((gap) => `${database}: ${gap}`));
+    await blockAround(comparison, files.path(spool), gaps.tables);
+    const sequences = await sharedSequences(comparison.loser.session, comparison.winner.session);
+    const [changes, applicable] = await files.write(rowsFile, (rows) =>
+      files.write(sqlFile, async (sql) => {
+        sql.write(beginning(database, sequences));
+        const counts = await writeRows(comparison, { database, spool: files.path(spool), rows, sql, tally: saving.tally });
+        sql.write(ENDING);
+        return counts;
+      }),
+    );
+    if (changes === 0) files.remove(rowsFile);
+    else saving.files.push({ path: rowsFile, use: 'every changed row, with its conflict' });
+    if (applicable === 0 && sequences.every(({ behind }) => behind <= 0n)) files.remove(sqlFile);
+    else saving.files.push({ path: sqlFile, use: `review it, then run it with psql to apply the ${applicable} without a conflict` });
+  } finally {
+    files.remove(spool);
+  }
+}
+
+async function saveConfiguration({ context, folder, files }: Saving, server: Server): Promise<void> {
+  const text = await server
+    .use((session) => session.value(CONFIGURATION))
+    .catch((error: unknown) => (isRefusal(error) ? null : Promise.reject(error)));
+  if (text === null) return;
+  await context.files.writeText(`${folder}/postgresql.conf`, text.replace(/^(\s*primary_conninfo\b).*$/gm, '# $1 is left out'));
+  files.push({ path: `${folder}/postgresql.conf`, use: "the server's own settings, which a resync may replace with the winner's" });
+}
+
+async function save(context: StepContext, loser: Party, winner: Party): Promise<void> {
+  const [server] = loser;
+  if (!(await server.holds(`${IS_FENCED} OR pg_is_in_recovery()`)))
+    throw new Redo(`fence ${server.node}`, `${server.node} is no longer fenced`);
+  await server.prepareReading();
+  const position = await server.flushedPosition();
+  const snapshot = (await server.use((session) => session.value(SNAPSHOT))) as string;
+  const saving: Saving = { context, folder: context.folderToSave(server.node), tally: new Tally(), gaps: [], files: [] };
+  const history = await HistoryReader.open(context, loser, winner);
+  // Most of the WAL is read before any snapshot holds back the winner's vacuum.
+  await history.current(position);
+  let isFirst = true;
+  const unread = await eachDatabase(server, winner[0], async (database, own, other) => {
+    const sideOf = async (session: Session) => {
+      await session.rows('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
+      return { session, tables: await tablesOf(session) };
+    };
+    const sides = { loser: await sideOf(own), winner: await sideOf(other) };
+    const rest = {
+      histories: await history.current(position),
+      dependencies: new Implications(),
+      progress: (text: string) => context.progress(text),
+    };
+    await saveDatabase(saving, database, { ...sides, ...rest }, isFirst);
+    isFirst = false;
+  });
+  await saveConfiguration(saving, server);
+  const prepared = (await server.use((session) => session.rows(PREPARED))).map(([text]) => text as string);
+  const unknown = history.problem === null ? [] : [`which side made each difference (${history.problem})`];
+  const gaps = [...unknown, ...unread, ...saving.gaps, ...prepared];
+  const result: SaveResult = { folder: saving.folder, snapshot, position, hasGaps: gaps.length > 0, hasWal: history.problem === null };
+  context.remember(`save of ${server.node}`, result);
+  context.reportSaved({ node: server.node, ...saving.tally.summary, gaps, files: saving.files });
+}
+
+/** Throws Redo if the loser has committed anything since it was saved, or could. */
+export async function checkUnchanged(context: StepContext, server: Server): Promise<void> {
+  const { node } = server;
+  if (!(await server.holds(`${IS_FENCED} OR pg_is_in_recovery()`))) throw new Redo(`fence ${node}`, `${node} is no longer fenced`);
+  if ((await server.use((session) => session.value(SNAPSHOT))) !== saveResultOf(context, node).snapshot)
+    throw new Redo(`save ${node}`, `${node} has committed since it was saved, perhaps through a subscription or a background worker`);
+}
+
+export const sequencesStep = (loser: Server, winner: Server): Step => ({
+  id: `advance sequences past ${loser.node}`,
+  title: `Advance the sequences of ${winner.node} past those of ${loser.node}, so that no new row takes a saved row's number`,
+  undo: 'unneeded',
+  async run(context) {
+    await loser.prepareReading();
+    let advanced = 0;
+    await eachDatabase(loser, winner, async (_, own, other) => {
+      advanced += await advanceSequences(own, other);
+    });
+    if (advanced > 0) context.say(`Sequences advanced: ${advanced}.`);
+  },
+});
+
+export const saveStep = (loser: Party, winner: Party): Step => ({
+  id: `save ${loser[0].node}`,
+  title: `Save the rows that only ${loser[0].node} inserted, changed or deleted, and find their conflicts`,
+  undo: 'unneeded',
+  run: (context) => save(context, loser, winner),
+});

@@ -1,0 +1,52 @@
+/** Sequences that the loser has advanced further than the winner. The winner would give their numbers out again. */
+import type { Session } from './session.ts';
+import { literal } from './sql-text.ts';
+import { sqlNameOf } from './tables.ts';
+
+/** More than this is left to the SQL file, where a person sees it. */
+const MOST_DRAWN = 10_000_000n;
+
+export interface Sequence {
+  readonly schema: string;
+  readonly name: string;
+  readonly last: string | null;
+  readonly start: string;
+  readonly step: string;
+}
+
+/** `last` is null before the first number, and for a user who may not read the sequence. One that cycles has no "further". */
+const SEQUENCES = `SELECT schemaname AS schema, sequencename AS name, start_value::text AS start, increment_by::text AS step,
+    CASE WHEN relpersistence = 'p' OR NOT pg_is_in_recovery() THEN last_value::text END AS last
+  FROM pg_sequences JOIN pg_class ON relname = sequencename AND relnamespace = quote_ident(schemaname)::regnamespace
+  WHERE NOT cycle AND relpersistence <> 't' ORDER BY 1, 2`;
+
+/** The loser's sequences that the winner has too, each with the count of numbers that the winner is behind. */
+export async function sharedSequences(loser: Session, winner: Session): Promise<readonly (Sequence & { readonly behind: bigint })[]> {
+  const others = new Map((await winner.objects<Sequence>(SEQUENCES)).map((sequence) => [sqlNameOf(sequence), sequence]));
+  return (await loser.objects<Sequence>(SEQUENCES)).flatMap((own) => {
+    const other = others.get(sqlNameOf(own));
+    if (own.last === null || other === undefined) return [];
+    const reached = other.last === null ? BigInt(other.start) - BigInt(other.step) : BigInt(other.last);
+    return [{ ...own, behind: (BigInt(own.last) - reached) / BigInt(other.step) }];
+  });
+}
+
+/** Draws numbers, because `setval` could move a sequence back behind a concurrent `nextval`. Returns how many sequences it advanced. */
+export async function advanceSequences(loser: Session, winner: Session): Promise<number> {
+  let advanced = 0;
+  for (const sequence of await sharedSequences(loser, winner)) {
+    const name = sqlNameOf(sequence);
+    if (sequence.behind <= 0n || sequence.behind > MOST_DRAWN) continue;
+    if (!(await winner.holds("has_sequence_privilege($1, 'USAGE, UPDATE')", [name]))) continue;
+    await winner.rows('SELECT count(nextval($1)) FROM generate_series(1, $2)', [name, String(sequence.behind)]);
+    advanced++;
+  }
+  return advanced;
+}
+
+/** It does nothing if the sequence is already further. */
+export function advanceStatement(sequence: Sequence): string {
+  const [name, last] = [sqlNameOf(sequence), literal(sequence.last)];
+  const isBehind = `last_value ${sequence.step.startsWith('-') ? '>' : '<'} ${last} OR (last_value = ${last} AND NOT is_called)`;
+  return `SELECT setval(${literal(name)}, ${last}) FROM ${name} WHERE ${isBehind};\n`;
+}

@@ -1,0 +1,116 @@
+/** The tables of a database, with their keys and constraints, and the SQL that identifies and hashes their rows. */
+import type { Session } from './session.ts';
+import { quoted } from './sql-text.ts';
+
+export interface Column {
+  readonly name: string;
+  readonly type: string;
+  readonly isGenerated: boolean;
+}
+
+/** A unique index or an exclusion constraint: two rows collide if each expression compares true by its operator. */
+export interface Uniqueness {
+  readonly name: string;
+  readonly isExclusion: boolean;
+  /** `column` is null for an expression. */
+  readonly parts: readonly { readonly expression: string; readonly column: string | null; readonly operator: string }[];
+  readonly predicate: string;
+  readonly areNullsEqual: boolean;
+}
+
+export interface ForeignKey {
+  readonly parent: number;
+  readonly columns: readonly { readonly own: string; readonly parent: string; readonly operator: string }[];
+}
+
+export interface Table {
+  readonly oid: number;
+  readonly schema: string;
+  readonly name: string;
+  /** It has no rows of its own. */
+  readonly isPartitioned: boolean;
+  readonly isUnlogged: boolean;
+  /** `DATABASE/RELFILENODE`, as the WAL names it. */
+  readonly file: string;
+  /** Itself, and the partitioned tables above it. */
+  readonly within: readonly number[];
+  readonly estimatedRows: number;
+  readonly columns: readonly Column[];
+  /** The primary key, or else a unique index without nulls. A partition has the key of its root. */
+  readonly key: readonly string[] | null;
+  readonly unique: readonly Uniqueness[];
+  readonly foreignKeys: readonly ForeignKey[];
+}
+
+const operator = (oid: string): string =>
+  `(SELECT format('OPERATOR(%s.%s)', oprnamespace::regnamespace, oprname) FROM pg_operator WHERE oid = ${oid})`;
+const column = (table: string, number: string): string =>
+  `(SELECT attname FROM pg_attribute WHERE attrelid = ${table} AND attnum = ${number})`;
+const list = (item: string, from: string): string => `(SELECT coalesce(json_agg(${item}), '[]') FROM ${from})`;
+
+const keyOf = (table: string): string => `(SELECT json_agg(attname ORDER BY n)
+  FROM (SELECT indkey, indnkeyatts FROM pg_index WHERE indrelid = ${table} AND indisunique AND indisvalid AND indpred IS NULL
+      AND indexprs IS NULL AND (SELECT bool_and(attnotnull) FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY(indkey[:indnkeyatts - 1]))
+    ORDER BY indisprimary DESC, indexrelid LIMIT 1) chosen, generate_series(0, indnkeyatts - 1) n, pg_attribute
+  WHERE attrelid = ${table} AND attnum = indkey[n])`;
+
+const EQUALITY = `(SELECT amopopr FROM pg_opclass JOIN pg_amop ON amopfamily = opcfamily AND amoplefttype = opcintype
+  AND amoprighttype = opcintype AND amopstrategy = 3 WHERE pg_opclass.oid = indclass[n])`;
+
+const UNIQUE = list(
+  `json_build_object('name', (SELECT relname FROM pg_class WHERE oid = indexrelid), 'predicate', coalesce(pg_get_expr(indpred, indrelid), 'true'),
+    'isExclusion', indisexclusion, 'areNullsEqual', coalesce(to_jsonb(i) -> 'indnullsnotdistinct', 'false'), 'parts', ${list(
+      `json_build_object('expression', '(' || pg_get_indexdef(indexrelid, n + 1, false) || ')'
+          || coalesce(' COLLATE ' || nullif(indcollation[n], 0)::regcollation, ''),
+        'column', ${column('indrelid', 'indkey[n]')}, 'operator', ${operator(`coalesce((SELECT conexclop[n + 1] FROM pg_constraint WHERE conindid = indexrelid AND conexclop IS NOT NULL), ${EQUALITY})`)})`,
+      'generate_series(0, indnkeyatts - 1) n',
+    )})`,
+  'pg_index i WHERE indrelid = c.oid AND indisvalid AND (indisunique OR indisexclusion)',
+);
+
+/** A key that refers to a partitioned table is repeated for each of its partitions. Those copies are left out. */
+const FOREIGN_KEYS = list(
+  `json_build_object('parent', confrelid::bigint, 'columns', ${list(
+    `json_build_object('own', ${column('conrelid', 'own')}, 'parent', ${column('confrelid', 'parent')}, 'operator', ${operator('equals')})`,
+    'unnest(conkey, confkey, conpfeqop) k(own, parent, equals)',
+  )})`,
+  `pg_constraint f WHERE conrelid = c.oid AND contype = 'f'
+    AND NOT EXISTS (SELECT FROM pg_constraint above WHERE above.oid = f.conparentid AND above.conrelid = f.conrelid)`,
+);
+
+const TABLES = `SELECT c.oid::bigint, nspname AS schema, relname AS name, relkind = 'p' AS "isPartitioned", relpersistence = 'u' AS "isUnlogged",
+  (SELECT oid FROM pg_database WHERE datname = current_database()) || '/' || relfilenode AS file,
+  ARRAY(SELECT c.oid::bigint UNION SELECT relid::oid::bigint FROM pg_partition_ancestors(c.oid)) AS within,
+  greatest(reltuples, 0)::bigint AS "estimatedRows",
+  ${list(
+    `json_build_object('name', attname, 'type', format_type(atttypid, atttypmod), 'isGenerated', attgenerated <> '') ORDER BY attnum`,
+    'pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped',
+  )} AS columns,
+  coalesce(${keyOf('pg_partition_root(c.oid)')}, ${keyOf('c.oid')}) AS key, ${UNIQUE} AS unique, ${FOREIGN_KEYS} AS "foreignKeys"
+FROM pg_class c JOIN pg_namespace ON pg_namespace.oid = relnamespace
+WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY nspname, relname`;
+
+export async function tablesOf(session: Session): Promise<ReadonlyMap<number, Table>> {
+  return new Map((await session.objects<Table>(TABLES)).map((table) => [table.oid, table]));
+}
+
+export const sqlNameOf = ({ schema, name }: Pick<Table, 'schema' | 'name'>): string => `${quoted(schema)}.${quoted(name)}`;
+/** Without the rows of tables that inherit from it. */
+export const sourceOf = (table: Table): string => `${table.isPartitioned ? '' : 'ONLY '}${sqlNameOf(table)}`;
+export const labelOf = ({ schema, name }: Table): string => `${schema}.${name}`;
+
+export const haveSameShape = (a: Table, b: Table): boolean =>
+  JSON.stringify([a.schema, a.name, a.columns, a.key, a.isUnlogged]) === JSON.stringify([b.schema, b.name, b.columns, b.key, b.isUnlogged]);
+
+const qualified = (alias: string, names: readonly string[]): string => names.map((name) => `${alias}.${quoted(name)}`).join(', ');
+const namesOf = ({ columns }: Table): readonly string[] => columns.map(({ name }) => name);
+
+export const columnsOf = (table: Table, alias: string): string => qualified(alias, namesOf(table));
+/** Sorted, because partitions may order their columns differently. */
+export const rowTextOf = (table: Table, alias: string): string => `ROW(${qualified(alias, namesOf(table).toSorted())})::text`;
+
+/** A hash that identifies a row in its database, on both sides. Without a key, it identifies one version of a row. */
+export function identityOf(table: Table, alias: string, oid = `${alias}.tableoid`): string {
+  const text = table.key === null ? `${rowTextOf(table, alias)} || ${alias}.xmin` : `ROW(${qualified(alias, table.key)})::text`;
+  return `md5(${oid} || ${text})`;
+}

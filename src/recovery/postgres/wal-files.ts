@@ -1,0 +1,81 @@
+/** Reads a server's WAL files over its SQL connection. */
+import type { Server } from './server.ts';
+import { isRefusal, type Session } from './session.ts';
+import { positionOf } from './sql-text.ts';
+import { UnreadableWal, type WalLayout, type WalReader } from './wal-records.ts';
+
+const CHUNK_BYTES = 2 << 20;
+
+const LAYOUT = `SELECT current_setting('server_version_num')::int AS version, current_setting('wal_block_size')::int AS "pageBytes",
+  (SELECT setting::bigint FROM pg_settings WHERE name = 'wal_segment_size') AS "segmentBytes"`;
+
+const hex8 = (number: number): string => number.toString(16).toUpperCase().padStart(8, '0');
+
+async function fileBytes(session: Session, name: string, offset: number, length: number): Promise<Buffer> {
+  const text = await session
+    .value('SELECT pg_read_binary_file($1, $2, $3, true)', [`pg_wal/${name}`, offset, length])
+    .catch((error: unknown) => {
+      const grant = 'GRANT EXECUTE ON FUNCTION pg_read_binary_file(text, bigint, bigint, boolean)';
+      throw isRefusal(error) ? new UnreadableWal(`this user may not read it (${grant})`) : error;
+    });
+  if (text === null) throw new UnreadableWal(`the file ${name} was recycled`);
+  return Buffer.from(text.slice(2), 'hex');
+}
+
+export class WalFiles {
+  readonly layout: WalLayout;
+  readonly #server: Server;
+  /** The server's timelines, oldest first. */
+  readonly #timelines: readonly { readonly id: number; readonly endsAt: number }[];
+
+  private constructor(server: Server, layout: WalLayout, timelines: readonly { readonly id: number; readonly endsAt: number }[]) {
+    this.#server = server;
+    this.layout = layout;
+    this.#timelines = timelines;
+  }
+
+  /** Throws UnreadableWal. */
+  static open(server: Server, timeline: number): Promise<WalFiles> {
+    return server.use(async (session) => {
+      const [layout] = await session.objects<WalLayout>(LAYOUT);
+      const history = timeline === 1 ? '' : (await fileBytes(session, `${hex8(timeline)}.history`, 0, CHUNK_BYTES)).toString();
+      const earlier = [...history.matchAll(/^\s*(\d+)\s+(\w+\/\w+)/gm)].map(([, id, lsn = '']) => ({
+        id: Number(id),
+        endsAt: positionOf(lsn),
+      }));
+      return new WalFiles(server, layout as WalLayout, [...earlier, { id: timeline, endsAt: Number.POSITIVE_INFINITY }]);
+    });
+  }
+
+  /** The first file of a timeline begins with a copy of its parent's, so a segment is read from the newest timeline in it. */
+  #bytes(session: Session, from: number, length: number): Promise<Buffer> {
+    const { segmentBytes } = this.layout;
+    const segment = Math.floor(from / segmentBytes);
+    const timeline = this.#timelines.find(({ endsAt }) => endsAt >= (segment + 1) * segmentBytes)?.id ?? 0;
+    const perId = 2 ** 32 / segmentBytes;
+    return fileBytes(session, hex8(timeline) + hex8(Math.floor(segment / perId)) + hex8(segment % perId), from % segmentBytes, length);
+  }
+
+  /** The last bytes before a position, without page headers. Two servers that share their history up to it have the same. */
+  bytesBefore(position: number): Promise<Buffer> {
+    const { pageBytes, segmentBytes } = this.layout;
+    const page = Math.floor((position - 1) / pageBytes) * pageBytes;
+    const from = Math.min(position, page + (page % segmentBytes === 0 ? 40 : 24));
+    return this.#server.use((session) => this.#bytes(session, from, position - from));
+  }
+
+  /** Feeds the reader up to `end`. Throws UnreadableWal. */
+  feed(reader: WalReader, end: number, progress: (leftBytes: number) => void): Promise<void> {
+    const { pageBytes, segmentBytes } = this.layout;
+    return this.#server.use(async (session) => {
+      while (reader.position < end) {
+        progress(end - reader.position);
+        const start = reader.position - (reader.position % pageBytes);
+        const length = Math.min(CHUNK_BYTES, segmentBytes - (start % segmentBytes), Math.ceil((end - start) / pageBytes) * pageBytes);
+        const pages = await this.#bytes(session, start, length);
+        if (pages.length < length) throw new UnreadableWal('a file is too short');
+        reader.read(pages, start, end);
+      }
+    });
+  }
+}

@@ -1,0 +1,37 @@
+/** The two settings that the winner has for the time of a recovery. */
+import type { Step, StepContext } from '../step.ts';
+import { IS_SUPERUSER, type Server } from './server.ts';
+import { changing, restoring } from './settings.ts';
+
+/** A promoted standby still names the slot that it had at its old primary. A server that inherits that name never streams. */
+export const SLOT = 'primary_slot_name';
+/** The winner keeps this much WAL more than it has written since the fork. More could fill its disk while a person is away. */
+const SPARE_WAL_MB = 2048;
+
+async function restore(context: StepContext, winner: Server): Promise<void> {
+  const statements = restoring(context, winner.node);
+  if (statements.length > 0) await winner.run([...statements, 'SELECT pg_reload_conf()']);
+}
+
+/** `movedBy`: the bytes that the winner has written since the fork. */
+export const prepareWinnerStep = (winner: Server, movedBy: number): Step => ({
+  id: `prepare ${winner.node}`,
+  title: `Raise wal_keep_size of ${winner.node}, so that its WAL since the fork stays, and clear its ${SLOT}`,
+  undo: { title: `restore the settings of ${winner.node}`, run: (context) => restore(context, winner) },
+  async run(context) {
+    const megabytes = Math.ceil(movedBy / 2 ** 20) + SPARE_WAL_MB;
+    const keepsLess = await winner.holds(`setting::bigint < ${megabytes} FROM pg_settings WHERE name = 'wal_keep_size'`);
+    const hasSlot = await winner.holds(`current_setting('${SLOT}') <> ''`);
+    if (!keepsLess && !hasSlot) return;
+    if (!(await winner.holds(IS_SUPERUSER))) return context.say('Only a superuser can do that. The recovery goes on without it.');
+    const values = { ...(keepsLess ? { wal_keep_size: `${megabytes}MB` } : {}), ...(hasSlot ? { [SLOT]: '' } : {}) };
+    await winner.run([...(await changing(context, winner, values)), 'SELECT pg_reload_conf()']);
+  },
+});
+
+export const restoreWinnerStep = (winner: Server): Step => ({
+  id: `restore ${winner.node}`,
+  title: `Restore the settings of ${winner.node}`,
+  undo: 'unneeded',
+  run: (context) => restore(context, winner),
+});

@@ -1,0 +1,37 @@
+/** The folder of `--folder`. Each recovery has a numbered folder in it, so a later one never overwrites what an earlier one saved. */
+import { existsSync, readdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { LightconeError } from '../core/index.ts';
+import { FileLock } from '../file-lock/index.ts';
+import { Journal } from './journal.ts';
+import { diskError, makeFolder, onDisk, SavedFiles } from './saved-files.ts';
+import { refusal } from './situation.ts';
+
+export interface RecoveryFolder {
+  readonly journal: Journal;
+  readonly files: SavedFiles;
+}
+
+function numbered(root: string, number: number): RecoveryFolder {
+  const folder = resolve(root, String(number));
+  return { journal: new Journal(join(folder, 'journal.jsonl')), files: new SavedFiles(folder) };
+}
+
+/** The recovery that is under way, or else a new one, and the last one if it is closed. It writes nothing. Throws LC_FILE. */
+export function recoveriesIn(root: string): { readonly current: RecoveryFolder; readonly closed: RecoveryFolder | null } {
+  const names = existsSync(root) ? onDisk(root, () => readdirSync(root)) : [];
+  const last = Math.max(1, ...names.filter((name) => /^[1-9]\d{0,8}$/.test(name)).map(Number));
+  const latest = numbered(root, last);
+  return latest.journal.isClosed ? { current: numbered(root, last + 1), closed: latest } : { current: latest, closed: null };
+}
+
+/** Throws LC_RECOVERY if another process uses the folder. */
+export async function lockFolder(root: string): Promise<FileLock> {
+  try {
+    makeFolder(resolve(root));
+    return await FileLock.acquire(join(root, 'recovery'));
+  } catch (error) {
+    if (!(error instanceof LightconeError) || error.data.pid === undefined) throw diskError(error, root);
+    throw refusal(`another recovery is running in ${root}, as process ${error.data.pid}: wait for it, or stop it`);
+  }
+}

@@ -1,0 +1,50 @@
+/** The keys that a command touches, as the server itself says, so that the commands of modules and of later versions are known too. */
+import { ServerError } from '../step.ts';
+import { type Command, nameOf } from './commands.ts';
+import { listOf, type Server } from './server.ts';
+
+/** These reach another database than the selected one. */
+const ACROSS_DATABASES = /^(MOVE|SWAPDB)$/;
+const LONGEST_WORD = 64;
+
+type Positions = readonly [first: number, last: number, step: number] | 'movable' | null;
+
+export class KeyFinder {
+  readonly #server: Server;
+  readonly #positions = new Map<string, Positions>();
+
+  constructor(server: Server) {
+    this.#server = server;
+  }
+
+  async #positionsOf(name: string): Promise<Positions> {
+    const [, , flags, first, last, step] = listOf(listOf(await this.#server.tryCall('COMMAND', 'INFO', name))[0]);
+    if (first === undefined) return null;
+    // A command with subcommands, such as XGROUP, has no positions of its own.
+    return listOf(flags).includes('movablekeys') || first === 0 ? 'movable' : [Number(first), Number(last), Number(step)];
+  }
+
+  /** Long and binary words are sent as stand-ins, which the answer names in their place. */
+  async #asked(command: Command): Promise<readonly Buffer[] | null> {
+    const words = command.map((word, i) =>
+      word.length <= LONGEST_WORD && /^[ -~]*$/.test(word.toString('latin1')) ? word.toString() : `\u0001${i}`,
+    );
+    try {
+      return listOf(await this.#server.call('COMMAND', 'GETKEYS', ...words)).map((key) => command[words.indexOf(String(key))] as Buffer);
+    } catch (error) {
+      if (error instanceof ServerError && error.reason === 'ERR') return null;
+      throw error;
+    }
+  }
+
+  /** Null: it may touch any key, as FLUSHALL does. */
+  async keysOf(command: Command): Promise<readonly Buffer[] | null> {
+    const name = nameOf(command);
+    if (ACROSS_DATABASES.test(name) || (name === 'COPY' && command.length > 4)) return null;
+    if (!this.#positions.has(name)) this.#positions.set(name, await this.#positionsOf(name));
+    const positions = this.#positions.get(name) ?? null;
+    if (positions === null || positions === 'movable') return positions && (await this.#asked(command));
+    const [first, last, step] = positions;
+    return command.filter((_, i) => i >= first && i <= (last < 0 ? command.length + last : last) && (i - first) % step === 0);
+  }
+}

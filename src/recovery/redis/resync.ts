@@ -1,0 +1,137 @@
+/** The steps that make a server of the losing side a replica of the winner, compare it, and reopen it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { refusal } from '../situation.ts';
+import { ServerError, type Step, type StepContext } from '../step.ts';
+import { unfence } from './fence.ts';
+import { checkUnchanged } from './save.ts';
+import { restorePriority, type Sentinels } from './sentinels.ts';
+import { type Fields, Server } from './server.ts';
+
+/** A busy primary is rarely at the same offset as its replica. */
+const COMPARISONS = 20;
+
+export interface Resync {
+  readonly server: Server;
+  /** Whether it holds its side's writes. Otherwise it is a follower. */
+  readonly isHead: boolean;
+  readonly winner: Server;
+  readonly sentinels: Sentinels | null;
+}
+
+async function follows(server: Server, winner: Server): Promise<true | string> {
+  const [own, other] = [await server.info(), await winner.info()];
+  if (own.role === 'master') return 'it is still a primary';
+  if (own.master_link_status === 'up') return own.master_replid === other.master_replid || `it follows another history than ${winner.node}`;
+  const copied = own.master_sync_read_bytes ?? own.loading_loaded_bytes;
+  return copied === undefined ? 'its link is down: see its log' : `it has copied ${copied} bytes`;
+}
+
+/** A server that has always been the primary often lacks the password for replication. */
+async function askForPassword(context: StepContext, { server, winner }: Resync): Promise<void> {
+  const { user: _user, password: _password, ...anonymous } = winner.address;
+  const stranger = new Server(anonymous, winner.timeoutMs);
+  const wantsPassword = await stranger.call('PING').then(
+    () => false,
+    (error: unknown) => error instanceof ServerError && error.reason === 'NOAUTH',
+  );
+  stranger.close();
+  const check = async (): Promise<true | string> => (await server.setting('masterauth')) !== '' || 'masterauth is empty';
+  if (wantsPassword && (await check()) !== true)
+    await context.askOperator(
+      `${server.node} needs the password of ${winner.node}`,
+      [server.typed(['CONFIG', 'SET', 'masterauth', 'PASSWORD'])],
+      check,
+    );
+}
+
+async function resynchronise(context: StepContext, resync: Resync): Promise<void> {
+  const { server, winner, isHead, sentinels } = resync;
+  const check = (): Promise<true | string> => follows(server, winner);
+  // A follower may have the winner's history already, but only by way of its old primary.
+  if (isHead && (await check()) === true) return;
+  await askForPassword(context, resync);
+  const info = await server.info();
+  const isUnderWay = info.role !== 'master' && context.recall(`resync of ${server.node}`) === true;
+  if (isHead && !isUnderWay) await checkUnchanged(context, server);
+  context.remember(`resync of ${server.node}`, true);
+  if (context.hasHostCommand(server.node, 'replace')) await context.runHostCommand(server.node, 'replace');
+  else {
+    // Sentinel recognises a replica of its primary only by its own address for that.
+    const { ip = winner.address.host, port = String(winner.address.port) } = (await sentinels?.entryOf(winner)) ?? {};
+    const isReplica = async (): Promise<true | string> => (await server.info()).master_port === port || 'it does not name the winner yet';
+    await server.asAdministrator(context, [['REPLICAOF', ip, port]], isReplica);
+  }
+  await context.until(`${server.node} follows ${winner.node}`, check);
+}
+
+export const resyncStep = (resync: Resync): Step => ({
+  id: `resync ${resync.server.node}`,
+  title: `Make ${resync.server.node} a replica of ${resync.winner.node}, which replaces its data`,
+  undo: 'irreversible',
+  discards: true,
+  run: (context) => resynchronise(context, resync),
+});
+
+const keyCounts = (info: Fields): string =>
+  Object.entries(info)
+    .flatMap(([name, value]) => (/^db\d+$/.test(name) ? [`${name} ${value.split(',')[0]}`] : []))
+    .join(', ');
+
+async function compare(context: StepContext, { server, winner }: Resync): Promise<void> {
+  const target = Number((await winner.info()).master_repl_offset);
+  await context.until(`${server.node} has caught up`, async () => {
+    const state = await follows(server, winner);
+    const left = target - Number((await server.info()).slave_repl_offset);
+    return state === true ? left <= 0 || `${left} bytes are left` : state;
+  });
+  for (let attempt = 0; attempt < COMPARISONS; attempt++, await sleep(10)) {
+    const [other, own] = [await winner.info(), await server.info()];
+    if (own.slave_repl_offset !== other.master_repl_offset) continue;
+    if (keyCounts(own) === keyCounts(other))
+      return context.say(`At one offset, both have the same number of keys (${keyCounts(own) || 'none'}).`);
+    throw refusal(
+      `at one offset, ${server.node} has ${keyCounts(own)}, but ${winner.node} has ${keyCounts(other)}: restart the replica empty`,
+    );
+  }
+  context.say(`${server.node} has the history of ${winner.node}. That writes too fast to compare the numbers of keys.`);
+}
+
+export const compareStep = (resync: Resync): Step => ({
+  id: `compare ${resync.server.node}`,
+  title: `Wait until ${resync.server.node} has caught up, and compare its history and number of keys`,
+  undo: 'unneeded',
+  run: (context) => compare(context, resync),
+});
+
+/** A server must not come back from a restart in its old role. */
+async function persistRole(context: StepContext, server: Server): Promise<void> {
+  await server.call('CONFIG', 'REWRITE').catch((error: unknown) => {
+    if (!(error instanceof ServerError) || !/^(ERR|NOPERM|UNKNOWN_COMMAND)$/.test(error.reason)) throw error;
+    context.say(
+      `${server.node} cannot rewrite its configuration: give it its new role there yourself, or a restart brings back the old one.`,
+    );
+  });
+}
+
+export const reopenStep = ({ server, isHead }: Resync): Step => ({
+  id: `reopen ${server.node}`,
+  title: `Remove the fence of ${server.node}, store its role, and make its clients connect again`,
+  undo: 'unneeded',
+  async run(context) {
+    await unfence(server, context);
+    await restorePriority(context, server);
+    await persistRole(context, server);
+    if (isHead) await server.tryCall('CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes');
+  },
+});
+
+/** A winner that was promoted by hand still has `replicaof` in its file. */
+export const settleStep = (winner: Server, followers: readonly Server[]): Step => ({
+  id: `store role ${winner.node}`,
+  title: `Store in the configuration of ${winner.node} that it is the primary`,
+  undo: 'unneeded',
+  async run(context) {
+    for (const server of followers) await restorePriority(context, server);
+    await persistRole(context, winner);
+  },
+});

@@ -1,0 +1,147 @@
+/**
+ * Sentinel, which turns a second primary into a replica after about ten seconds. It has no pause, and `SENTINEL REMOVE` would lose its
+ * passwords and leave clients without an address. So it is told a wrong name for the one command by which it changes roles. It then
+ * still answers clients, and the pause survives its restart.
+ */
+import { nodeAt } from '../../monitor/index.ts';
+import { redisFields } from '../../systems/index.ts';
+import { refusal } from '../situation.ts';
+import { ServerError, type Step, type StepContext } from '../step.ts';
+import { type Fields, listOf, type Server } from './server.ts';
+
+const ROLE_COMMANDS: readonly string[] = ['SLAVEOF', 'REPLICAOF'];
+const PRIORITY = 'slave-priority';
+
+const has = ({ flags = '' }: Fields, flag: string): boolean => flags.split(',').includes(flag);
+
+export class Sentinels {
+  readonly #sentinels: readonly Server[];
+  readonly #servers: readonly Server[];
+  #service: string | undefined;
+
+  /** `servers` are those that hold data. */
+  constructor(sentinels: readonly Server[], servers: readonly Server[]) {
+    this.#sentinels = sentinels;
+    this.#servers = servers;
+    this.#service = sentinels.map(({ address }) => address.service).find((name) => name !== undefined);
+  }
+
+  get #first(): Server {
+    return this.#sentinels[0] as Server;
+  }
+
+  async #name(): Promise<string> {
+    if (this.#service !== undefined) return this.#service;
+    const all = listOf(await this.#first.call('SENTINEL', 'MASTERS')).map(redisFields);
+    if (all.length !== 1) throw refusal(`${this.#first.node} monitors ${all.length} primaries: write redis-sentinel://HOST:PORT/NAME`);
+    this.#service = all[0]?.name ?? '';
+    return this.#service;
+  }
+
+  async #list(sentinel: Server, what: 'SLAVES' | 'SENTINELS'): Promise<readonly Fields[]> {
+    return listOf(await sentinel.call('SENTINEL', what, await this.#name())).map(redisFields);
+  }
+
+  async #primaryAt(sentinel: Server): Promise<Fields> {
+    return redisFields(await sentinel.call('SENTINEL', 'MASTER', await this.#name()));
+  }
+
+  /** What a Sentinel knows of a server. Undefined: nothing. */
+  async entryOf(server: Server, sentinel = this.#first): Promise<Fields | undefined> {
+    const { run_id: run } = await server.info();
+    const known = [await this.#primaryAt(sentinel), ...(await this.#list(sentinel, 'SLAVES'))];
+    return known.find(({ runid, ip, port }) => runid === run || nodeAt(ip, port) === server.node);
+  }
+
+  async areAllAt(server: Server): Promise<boolean> {
+    for (const sentinel of this.#sentinels) {
+      const entry = await this.entryOf(server, sentinel);
+      const address = listOf(await sentinel.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', await this.#name()));
+      if (entry === undefined || address.join() !== `${entry.ip},${entry.port}`) return false;
+    }
+    return true;
+  }
+
+  /** The running Sentinels that were not named, and so cannot be paused. */
+  async unnamed(): Promise<readonly string[]> {
+    const others: Fields[] = [];
+    const ids: unknown[] = [];
+    for (const sentinel of this.#sentinels) {
+      others.push(...(await this.#list(sentinel, 'SENTINELS')));
+      ids.push(sentinel.node, await sentinel.call('SENTINEL', 'MYID').catch(() => null));
+    }
+    const missing = others.filter(
+      (other) => !has(other, 's_down') && !ids.includes(other.runid) && !ids.includes(nodeAt(other.ip, other.port)),
+    );
+    return [...new Set(missing.map(({ ip, port }) => nodeAt(ip, port)))];
+  }
+
+  async #rename(to: (command: string) => string): Promise<void> {
+    const words = ROLE_COMMANDS.flatMap((command) => ['rename-command', command, to(command)]);
+    for (const sentinel of this.#sentinels) await sentinel.call('SENTINEL', 'SET', await this.#name(), ...words);
+  }
+
+  pauseStep(): Step {
+    return {
+      id: 'pause Sentinel',
+      title: 'Pause the Sentinels, which would erase one side within seconds, by giving them a wrong name for SLAVEOF',
+      undo: { title: 'resume the Sentinels', resumesAutomation: true, run: () => this.#rename((command) => command) },
+      run: () => this.#rename(() => 'PAUSED-BY-LIGHTCONE-RECOVER'),
+    };
+  }
+
+  /** A fail-over picks the best replica. While paused, it can only succeed with one that is a primary already. */
+  async #switchTo(context: StepContext, winner: Server): Promise<void> {
+    if (await this.areAllAt(winner)) return;
+    const others = this.#servers.filter((server) => server !== winner);
+    for (const server of others) {
+      const key = `priority of ${server.node}`;
+      if (context.recall(key) === undefined) context.remember(key, (await server.setting(PRIORITY)) ?? '100');
+      await server.call('CONFIG', 'SET', PRIORITY, '0');
+    }
+    await context.until(`the Sentinels name ${winner.node} as the primary`, async () => {
+      if (await this.areAllAt(winner)) return true;
+      const [own, primary] = [await this.entryOf(winner), await this.#primaryAt(this.#first)];
+      if (has(primary, 'failover_in_progress') || own?.runid === primary.runid) return 'a fail-over is under way';
+      const rival = (await this.#list(this.#first, 'SLAVES')).find(
+        (one) => one.name !== own?.name && one[PRIORITY] !== '0' && !has(one, 's_down'),
+      );
+      if (rival !== undefined) return `${this.#first.node} could still promote ${rival.name}, whose replica-priority is not 0`;
+      await this.#first.call('SENTINEL', 'FAILOVER', await this.#name());
+      return 'a fail-over was asked for';
+    });
+  }
+
+  switchStep(winner: Server): Step {
+    return {
+      id: 'switch Sentinel',
+      title: `Unless the Sentinels send clients to ${winner.node}, make them do so by a fail-over to it`,
+      undo: 'irreversible',
+      run: (context) => this.#switchTo(context, winner),
+    };
+  }
+
+  resumeStep(winner: Server): Step {
+    return {
+      id: 'resume Sentinel',
+      title: `Wait until the Sentinels see ${winner.node} as a healthy primary, and resume them`,
+      undo: 'unneeded',
+      run: async (context) => {
+        await context.until(`the Sentinels see ${winner.node} as a healthy primary`, async () => {
+          for (const sentinel of this.#sentinels) {
+            const flags = (await this.entryOf(winner, sentinel))?.flags;
+            if (flags !== 'master') throw new ServerError(sentinel.node, 'NOT_YET', `its flags are ${flags ?? 'unknown'}`);
+          }
+          return true;
+        });
+        await this.#rename((command) => command);
+      },
+    };
+  }
+}
+
+/** Gives a server back the priority that a switch has taken. */
+export async function restorePriority(context: StepContext, server: Server): Promise<void> {
+  const priority = context.recall<string>(`priority of ${server.node}`);
+  if (priority !== undefined) await server.call('CONFIG', 'SET', PRIORITY, priority);
+}

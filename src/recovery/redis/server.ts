@@ -1,0 +1,76 @@
+/** One Redis server or Sentinel of a recovery. */
+import type { RedisAddress } from '../../monitor/index.ts';
+import { RedisConnection, type RedisReply, redisFields } from '../../systems/index.ts';
+import { ServerError, type StepContext } from '../step.ts';
+
+export type Fields = { readonly [name: string]: string };
+
+/** The user may not run the command, or the server has renamed it. */
+export const isDenied = (error: unknown): boolean => error instanceof ServerError && /^(NOPERM|UNKNOWN_COMMAND)$/.test(error.reason);
+
+export const listOf = (reply: RedisReply | undefined): readonly RedisReply[] => (Array.isArray(reply) ? reply : []);
+
+export class Server {
+  readonly address: RedisAddress;
+  readonly timeoutMs: number;
+  readonly #connection: RedisConnection;
+
+  constructor(address: RedisAddress, timeoutMs: number) {
+    this.address = address;
+    this.timeoutMs = timeoutMs;
+    this.#connection = new RedisConnection(address);
+  }
+
+  get node(): string {
+    return this.address.node;
+  }
+
+  /** One command at a time. Throws ServerError, whose message has only the command's name. */
+  async call(...words: readonly string[]): Promise<RedisReply> {
+    this.#connection.begin(this.timeoutMs);
+    const result = await this.#connection.ask(...words);
+    if ('code' in result) throw new ServerError(this.node, result.code, `${words[0]} failed with ${result.code}`);
+    return result.reply;
+  }
+
+  /** Null if the command is denied. */
+  tryCall(...words: readonly string[]): Promise<RedisReply> {
+    return this.call(...words).catch((error: unknown) => (isDenied(error) ? null : Promise.reject(error)));
+  }
+
+  async info(): Promise<Fields> {
+    return redisFields(await this.call('INFO'));
+  }
+
+  /** Undefined: this user may not read it. */
+  async setting(name: string): Promise<string | undefined> {
+    return redisFields(await this.tryCall('CONFIG', 'GET', name))[name];
+  }
+
+  /** The command as a person types it. */
+  typed(words: readonly string[]): readonly string[] {
+    const { host, port, tls } = this.address;
+    return ['redis-cli', '-h', host, '-p', String(port), ...(tls === undefined ? [] : ['--tls']), ...words];
+  }
+
+  /** Runs the commands, or lets a person run them if they are denied. Returns when `check` holds. */
+  async asAdministrator(
+    context: StepContext,
+    commands: readonly (readonly string[])[],
+    check: () => Promise<true | string>,
+  ): Promise<void> {
+    try {
+      for (const words of commands) await this.call(...words);
+    } catch (error) {
+      if (!isDenied(error)) throw error;
+      const typed = commands.map((words) => this.typed(words));
+      if ((await check()) !== true) await context.askOperator('This user may not do it. Run this as one who may', typed, check);
+      return;
+    }
+    await context.until(`${this.node} has carried out ${commands.at(-1)?.[0]}`, check);
+  }
+
+  close(): void {
+    this.#connection.close();
+  }
+}

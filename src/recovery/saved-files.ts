@@ -1,0 +1,133 @@
+/** The files of one recovery. Only their owner may read them, and a file has its name only once it is whole and on the disk. */
+import { createHash } from 'node:crypto';
+import { closeSync, createReadStream, existsSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { LightconeError } from '../core/index.ts';
+
+export const OWNER_ONLY = 0o600;
+const BUFFER_BYTES = 1 << 20;
+
+/** Gives an error of the file system its code and advice. Other errors are returned as they are. */
+export function diskError(error: unknown, path: string): unknown {
+  const { code, syscall } = error as NodeJS.ErrnoException;
+  if (error instanceof LightconeError || syscall === undefined) return error;
+  if (code !== 'ENOSPC' && code !== 'EDQUOT' && code !== 'EFBIG')
+    return new LightconeError('LC_FILE', `${path} cannot be used (${code}): check its permissions, or choose another --folder`, { path });
+  const advice = 'free some space, or move the folder and name it with --folder; then run the same command again';
+  return new LightconeError('LC_DISK_FULL', `there is no space left for ${path}: ${advice}`, { path });
+}
+
+export function onDisk<T>(path: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw diskError(error, path);
+  }
+}
+
+/** Makes new names in a folder survive a power loss. Windows cannot open a folder, and needs no such call. */
+export function syncFolder(path: string): void {
+  if (process.platform === 'win32') return;
+  const fd = openSync(path, 'r');
+  try {
+    fsyncSync(fd);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+export function makeFolder(path: string): void {
+  if (existsSync(path)) return;
+  makeFolder(dirname(path));
+  mkdirSync(path, { mode: 0o700, recursive: true });
+  syncFolder(dirname(path));
+}
+
+/** A name from a server as a part of a file name. Different names stay different, also where case is ignored. */
+export function fileNameOf(name: string): string {
+  if (/^[a-z0-9][a-z0-9_.-]{0,59}$/.test(name)) return name;
+  if (/^[a-z0-9][a-z0-9.-]{0,53}:\d+$/.test(name)) return name.replace(':', '+');
+  return `${name.replace(/[^A-Za-z0-9]+/g, '_').slice(0, 40)}~${createHash('sha256').update(name).digest('hex').slice(0, 8)}`;
+}
+
+export class FileWriter {
+  readonly #path: string;
+  readonly #fd: number;
+  #pending: Buffer[] = [];
+  #pendingBytes = 0;
+
+  constructor(path: string, fd: number) {
+    this.#path = path;
+    this.#fd = fd;
+  }
+
+  /** Throws LC_DISK_FULL and LC_FILE. */
+  write(data: string | Buffer): void {
+    const bytes = typeof data === 'string' ? Buffer.from(data) : data;
+    this.#pending.push(bytes);
+    this.#pendingBytes += bytes.length;
+    if (this.#pendingBytes >= BUFFER_BYTES) this.flush();
+  }
+
+  flush(): void {
+    const bytes = Buffer.concat(this.#pending);
+    [this.#pending, this.#pendingBytes] = [[], 0];
+    onDisk(this.#path, () => writeFileSync(this.#fd, bytes));
+  }
+}
+
+export class SavedFiles {
+  readonly folder: string;
+
+  constructor(folder: string) {
+    this.folder = folder;
+  }
+
+  path(relative: string): string {
+    return join(this.folder, relative);
+  }
+
+  /** Writes a file. If `fill` or the disk fails, nothing is left of it. Throws LC_DISK_FULL, LC_FILE and what `fill` throws. */
+  async write<T>(relative: string, fill: (file: FileWriter) => T | Promise<T>): Promise<T> {
+    const path = this.path(relative);
+    const partial = `${path}.partial`;
+    const fd = onDisk(path, () => {
+      makeFolder(dirname(path));
+      rmSync(partial, { force: true });
+      return openSync(partial, 'wx', OWNER_ONLY);
+    });
+    try {
+      const file = new FileWriter(path, fd);
+      const result = await fill(file);
+      file.flush();
+      onDisk(path, () => {
+        fsyncSync(fd);
+        renameSync(partial, path);
+        syncFolder(dirname(path));
+      });
+      return result;
+    } finally {
+      closeSync(fd);
+      rmSync(partial, { force: true });
+    }
+  }
+
+  writeText(relative: string, text: string): Promise<void> {
+    return this.write(relative, (file) => file.write(text));
+  }
+
+  remove(relative: string): void {
+    onDisk(this.path(relative), () => rmSync(this.path(relative), { recursive: true, force: true }));
+  }
+
+  /** The SHA-256 of a file. Null: it cannot be read. */
+  async digest(relative: string): Promise<string | null> {
+    const hash = createHash('sha256');
+    try {
+      for await (const chunk of createReadStream(this.path(relative))) hash.update(chunk as Buffer);
+    } catch {
+      return null;
+    }
+    return hash.digest('hex');
+  }
+}

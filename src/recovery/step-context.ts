@@ -1,0 +1,127 @@
+/** What a step works with: the journal, the files, waiting, a person, and host commands. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LightconeError } from '../core/index.ts';
+import { shellWord } from '../report/index.ts';
+import { type HostAction, type HostCommands, hostAndPort, withValues } from './host-commands.ts';
+import { HostCommandFailed, runDetached } from './host-process.ts';
+import type { RecoveryFolder } from './recovery-folder.ts';
+import { fileNameOf } from './saved-files.ts';
+import { type SavedWrites, ServerError, type StepContext } from './step.ts';
+
+/** How long a server may make no progress, unless the user says otherwise. */
+const STALLED_MS = 120_000;
+const POLL_MS = 100;
+
+export interface Surroundings {
+  readonly hosts: HostCommands;
+  /** How long to wait for a person, or for a server that makes no progress. */
+  readonly waitMs?: number | undefined;
+  readonly signal: AbortSignal;
+  print(text: string): void;
+  progress(text: string): void;
+}
+
+export class JournalledContext implements StepContext {
+  readonly files: RecoveryFolder['files'];
+  readonly signal: AbortSignal;
+  /** What the step has reported as saved. The executor records it with the digests of the files. */
+  readonly saved: SavedWrites[] = [];
+  readonly #journal: RecoveryFolder['journal'];
+  readonly #surroundings: Surroundings;
+  readonly #step: string;
+
+  constructor({ files, journal }: RecoveryFolder, surroundings: Surroundings, step: string) {
+    this.files = files;
+    this.signal = surroundings.signal;
+    this.#journal = journal;
+    this.#surroundings = surroundings;
+    this.#step = step;
+  }
+
+  remember(key: string, value: unknown): void {
+    this.#journal.append({ type: 'fact', key, value });
+  }
+
+  recall<T>(key: string): T | undefined {
+    return this.#journal.recall<T>(key);
+  }
+
+  folderToSave(node: string): string {
+    const earlier = this.#journal.saved.filter(({ saved }) => saved.node === node).length;
+    const folder = `saved/${fileNameOf(node)}${earlier === 0 ? '' : `-${earlier + 1}`}`;
+    this.files.remove(folder);
+    return folder;
+  }
+
+  reportSaved(saved: SavedWrites): void {
+    this.saved.push(saved);
+  }
+
+  say(text: string): void {
+    this.#surroundings.print(`   ${text}`);
+    this.#journal.append({ type: 'said', step: this.#step, text });
+  }
+
+  checkInterruption(): void {
+    if (this.signal.aborted)
+      throw new LightconeError('LC_INTERRUPTED', `interrupted in the step "${this.#step}": the same command resumes`);
+  }
+
+  progress(text: string): void {
+    this.checkInterruption();
+    this.#surroundings.progress(text);
+  }
+
+  until(what: string, check: () => Promise<true | string>): Promise<void> {
+    return this.#poll(what, check, this.#surroundings.waitMs ?? STALLED_MS);
+  }
+
+  async askOperator(request: string, commands: readonly (readonly string[])[], check: () => Promise<true | string>): Promise<void> {
+    this.say(`Waiting for you. ${request}:`);
+    for (const words of commands) this.say(`  $ ${words.map(shellWord).join(' ')}`);
+    await this.#poll('the commands above have been run', check, this.#surroundings.waitMs ?? Number.POSITIVE_INFINITY);
+  }
+
+  hasHostCommand(node: string, action: HostAction): boolean {
+    return this.#surroundings.hosts[node]?.[action] !== undefined;
+  }
+
+  async runHostCommand(node: string, action: HostAction, values: { readonly [name: string]: string } = {}): Promise<void> {
+    const { host: keepHost, port: keepPort } = hostAndPort(this.#journal.plan?.keep ?? '');
+    const words = withValues(this.#surroundings.hosts[node]?.[action] ?? [], { ...hostAndPort(node), keepHost, keepPort, ...values });
+    const failuresKey = `failures of ${action} ${node}`;
+    const failures = this.recall<number>(failuresKey) ?? 0;
+    // A step that runs again after it had ended, or under a new plan, needs its commands again.
+    const rounds = this.#journal.records.filter(
+      (one) => one.type === 'plan' || (one.type === 'outdated' && one.step === this.#step),
+    ).length;
+    const base = this.files.path(`commands/${fileNameOf(node)}-${action}-${rounds + failures}`);
+    // The arguments are not shown, because they may hold a password.
+    this.say(`Running the command \`${action}\` of ${node}.`);
+    const result = await runDetached(words, base, () => this.progress(`the command \`${action}\` of ${node} is running`));
+    if (result === 0) return;
+    this.remember(failuresKey, failures + 1);
+    const outcome = typeof result === 'number' ? `exit code ${result}` : result;
+    throw new HostCommandFailed(
+      'LC_ENVIRONMENT',
+      `the command \`${action}\` of ${node} failed (${outcome}): read ${base}.log, correct it, and run the same command again`,
+    );
+  }
+
+  async #poll(what: string, check: () => Promise<true | string>, patienceMs: number): Promise<void> {
+    const failed = (error: Error): string => {
+      if (!(error instanceof ServerError)) throw error;
+      return error.message;
+    };
+    let [missing, sinceMs] = ['', performance.now()];
+    for (let pauseMs = 5; ; pauseMs = Math.min(POLL_MS, 2 * pauseMs)) {
+      const result = await check().catch(failed);
+      if (result === true) return;
+      if (result !== missing) [missing, sinceMs] = [result, performance.now()];
+      this.progress(`waiting until ${what}: ${missing}`);
+      if (performance.now() - sinceMs > patienceMs)
+        throw new LightconeError('LC_TIMEOUT', `gave up waiting until ${what} (${missing}): correct that, and run the same command again`);
+      await sleep(pauseMs);
+    }
+  }
+}

@@ -1,0 +1,140 @@
+/** `lightcone recover` on two PostgreSQL primaries: its plan, its refusals, its undo, and the steps that a person runs. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { Started } from '../../src/cli/testing.ts';
+import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
+import { missingPrograms, PASSWORD, PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
+import { splitPostgres } from '../support/split-postgres.ts';
+
+const SECRET = 'not-for-print';
+const USERS = 'CREATE TABLE users (id serial PRIMARY KEY, name text UNIQUE)';
+
+async function withAlice(...more: readonly string[]) {
+  const split = await splitPostgres([USERS, ...more]);
+  for (const server of [split.loser, split.winner]) await server.sql("INSERT INTO users (name) VALUES ('alice')");
+  return split;
+}
+
+/** Runs each command that the recovery prints, as its text says, until the recovery ends. */
+async function obey(recovery: Started, change = (line: string) => line) {
+  const env = { ...process.env, PATH: `${dirname(postgresTool('psql'))}:${process.env.PATH}`, PGPASSWORD: SECRET };
+  let done = 0;
+  const run = () => {
+    const lines = [...recovery.out().matchAll(/^ +\$ (.*)\n/gm)].map(([, line = '']) => change(line));
+    for (const line of lines.slice(done)) {
+      const isOnHost = !/^psql|full-copy/.test(line);
+      const [program = '', ...args] = [...(isOnHost ? AS_OWNER : []), 'sh', '-c', line];
+      expect(spawnSync(program, args, { env, cwd: '/', stdio: 'ignore' }).status, line).toBe(0);
+    }
+    done = lines.length;
+  };
+  recovery.child.stdout?.on('data', run);
+  return await recovery.ended;
+}
+
+const allText = (folder: string) =>
+  readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !entry.parentPath.includes('full-copy'))
+    .map((entry) => readFileSync(join(entry.parentPath, entry.name), 'utf8'))
+    .join();
+
+describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs PostgreSQL and PgBouncer)', { timeout: 180_000 }, () => {
+  it('the plan changes nothing, and unsafe requests are refused', async () => {
+    const { stage, loser, winner, lightcone, started, addresses, applying } = await withAlice();
+    await winner.sql("INSERT INTO users (name) SELECT 'user' || g FROM generate_series(1, 5000) g");
+    const state = () =>
+      Promise.all([loser, winner].map((one) => one.sql('SELECT concat(max(xmin::text), pg_conf_load_time()) FROM pg_authid')));
+    const before = await state();
+    const watch = await lightcone(`watch --once ${addresses}`);
+    expect(watch.out).toContain(`npx lightcone recover postgres://${loser.node} postgres://${winner.node}`);
+    const { code, out } = await lightcone(`recover ${addresses}`);
+    expect(code).toBe(0);
+    expect(out).toMatch(
+      new RegExp(`${loser.node} +primary +1 +0/\\w+ +[\\d,]+ bytes[sS]+forked at LSN 0/\\w+[sS]+Proposal: keep ${winner.node}`),
+    );
+    expect(out.replace(/\s+/g, ' ')).toMatch(/has written the most log.* 1\. Fence .* IRREVERSIBLE.* --apply --keep \S+ --expect \w{8} $/);
+    expect(existsSync(stage.path('lightcone-recovery'))).toBe(false);
+
+    const refusal = async (line: string) => {
+      const result = await started(line, { PGPASSWORD: PASSWORD }).ended;
+      expect(result.code, result.out).toBe(2);
+      return result.err;
+    };
+    const [stranger, standby] = [await PostgresServer.primary(stage), await winner.standby()];
+    expect(await refusal(`recover ${addresses} --apply`)).toContain('--apply needs --keep NODE');
+    expect(await refusal(`recover ${addresses} --apply --keep x:1`)).toContain(`the choices are ${loser.node} and ${winner.node}`);
+    expect(await refusal(`recover ${winner.address()} ${standby.address()}`)).toContain('there is no split brain');
+    expect(await refusal(`recover ${winner.address()} ${stranger.address()}`)).toContain('unrelated clusters');
+    expect(await refusal(`recover ${winner.address()} ${await loser.pooler()}`)).toContain('is a connection pooler');
+    const expected = /--expect \w+/.exec(out)?.[0];
+    await standby.promote();
+    expect(await refusal(`recover ${addresses} ${standby.address('postgres')} --apply --keep ${winner.node} ${expected}`)).toContain(
+      'have changed since',
+    );
+    await standby.stop();
+    expect(await refusal(`${applying} ${standby.address('postgres')}`)).toContain('so its role is unknown');
+    expect(await state()).toEqual(before);
+  });
+
+  it('a fence survives a restart, keeps a second recovery away, and is taken back exactly', async () => {
+    const { stage, loser, winner, lightcone, started, addresses, applying } = await withAlice("ALTER SYSTEM SET autovacuum = 'on'");
+    const files = () =>
+      [loser, winner].flatMap(({ data }) =>
+        ['pg_hba.conf', 'postgresql.auto.conf'].map((name) => readFileSync(`${data}/${name}`, 'utf8').split('\n').filter(Boolean).sort()),
+      );
+    const before = files();
+    const first = started(applying);
+    await stage.until('it waits for the stop', () => first.out().includes('$ pg_ctl stop'));
+    expect((await lightcone(applying)).err).toContain('another recovery is running');
+    expect((await lightcone(`recover ${addresses} --apply --keep ${loser.node} --folder other`)).err).toContain(
+      'another recovery, from 127.0.0.1',
+    );
+    first.child.kill('SIGINT');
+    expect((await first.ended).code).toBe(130);
+    expect((await lightcone(`recover ${addresses} --apply --keep ${loser.node} --folder other`)).err).toContain(
+      'is fenced by a recovery that keeps another',
+    );
+    expect((await lightcone(`recover ${addresses} --apply --keep ${loser.node}`)).err).toContain(
+      `unfinished recovery that keeps ${winner.node}`,
+    );
+    await loser.stop();
+    await loser.spawn();
+    await stage.until('watch names the fence', async () =>
+      (await lightcone(`watch --once ${addresses}`)).out.includes('is fenced by `lightcone recover`'),
+    );
+    await expect(loser.sql('SELECT 1')).rejects.toThrow('SQL_28000');
+    expect(await lightcone(`recover ${addresses} --undo`)).toMatchObject({ code: 0 });
+    await loser.until("to_regrole('lightcone_recover') IS NULL");
+    await loser.sql("INSERT INTO users (name) VALUES ('bob')");
+    expect(files()).toEqual(before);
+  });
+
+  it('the printed commands work, and a server that comes back as a primary is fenced and saved again', async () => {
+    const { loser, started, applying, rows } = await withAlice();
+    const { code, out, err } = await obey(started(applying), (line) =>
+      line.startsWith('pg_rewind') ? line.replace(' --write-recovery-conf', '') : line,
+    );
+    expect(code, out + err).toBe(0);
+    expect(out).toMatch(/\$ pg_rewind [\s\S]+has come back as a primary[\s\S]+Fenced: [\s\S]+\$ pg_basebackup /);
+    expect(rows()[0]).toMatchObject({ row: { name: 'alice' }, conflict: expect.stringContaining('users_name_key') });
+    expect(await loser.sql('SELECT pg_is_in_recovery()')).toBe('t');
+  });
+
+  it('a user who is no superuser is asked to run the fence, and no password is printed or stored', async () => {
+    const split = await withAlice(
+      `CREATE ROLE reader LOGIN PASSWORD '${SECRET}' IN ROLE pg_monitor, pg_read_all_data`,
+      'CREATE ROLE app LOGIN',
+    );
+    const { loser, winner, started, folder } = split;
+    const addresses = [loser, winner].map((server) => server.address(`reader:${SECRET}`)).join(' ');
+    const plan = await started(`recover ${addresses}`).ended;
+    expect(plan.out).toContain(`recover postgres://reader@${loser.node}`);
+    const recovery = started(`recover ${addresses} --apply --keep ${winner.node} --hosts hosts.json`);
+    const { code, out, err } = await obey(recovery);
+    expect(code, out + err).toBe(0);
+    expect(out).toMatch(/no superuser[\s\S]+\$ psql .*fence\.sql\n +Fenced: [\s\S]+The full copy is in/);
+    expect(plan.out + out + err + allText(folder)).not.toContain(SECRET);
+  });
+});

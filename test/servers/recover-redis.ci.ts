@@ -1,0 +1,76 @@
+/** What `lightcone recover` saves of a Redis loser, and what it refuses. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { Redis } from 'ioredis';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { commandIn } from '../../src/cli/testing.ts';
+import { savedFiles, savedLines } from '../../tools/drills/recover/scene.ts';
+import { RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
+import { stageOfTest } from '../support/split-postgres.ts';
+
+function clientOf({ port }: RedisServer) {
+  const client = new Redis({ port, db: 3 });
+  onTestFinished(() => client.disconnect());
+  return client.on('error', () => {});
+}
+
+describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', { timeout: 120_000 }, () => {
+  it('commands conflict by key and by transaction, and the others replay exactly in their database', async () => {
+    const stage = stageOfTest();
+    const loser = await RedisServer.primary(stage);
+    const winner = await loser.replica();
+    const [own, other] = [clientOf(loser), clientOf(winner)];
+    await own.mset('gone', 1, 'counter', 10);
+    await own.wait(1, 0);
+    await winner.call('REPLICAOF NO ONE');
+    const binary = Buffer.from([0, 255, 13, 10, 42]);
+    await own
+      .pipeline()
+      .set(binary, binary)
+      .del('gone')
+      .incr('counter')
+      .set('alice', 'loser')
+      .sadd('tainted', 'a')
+      .xadd('log', '*', 'f', 'v')
+      .exec();
+    await own.multi().set('alice:mail', 'x').append('alice', '!').exec();
+    await own.sunionstore('tainted', 'alice:set', 'tainted');
+    await other.pipeline().set('alice', 'winner').sadd('alice:set', 'b').exec();
+    const { lightcone } = commandIn(stage.folder);
+    const addresses = [loser, winner].map(({ port }) => `redis://127.0.0.1:${port}`).join(' ');
+    const { code, out, err } = await lightcone(`recover ${addresses} --apply --keep 127.0.0.1:${winner.port}`);
+    expect(code, out + err).toBe(0);
+    const folder = stage.path('lightcone-recovery/1');
+    const lines = savedLines<{ database: number; command: string[]; conflict: string | null }>(folder, 'commands.jsonl');
+    expect(lines.map(({ database, command, conflict }) => [database, command[0]?.toLowerCase(), conflict !== null])).toEqual(
+      Object.entries({ set: 0, del: 0, incr: 0, 'set ': 1, sadd: 1, xadd: 0, ' set': 1, append: 1, sunionstore: 1 }).map(([name, is]) => [
+        3,
+        name.trim(),
+        is === 1,
+      ]),
+    );
+    const input = readFileSync(savedFiles(folder, 'reapply.resp')[0] as string);
+    const replay = spawnSync(join(dirname(redisProgram as string), 'redis-cli'), ['-p', `${winner.port}`, '--pipe'], {
+      input,
+      encoding: 'utf8',
+    });
+    expect(replay.stdout).toContain('errors: 0');
+    expect(await other.getBuffer(binary)).toEqual(binary);
+    expect(await other.mget('gone', 'counter', 'alice', 'alice:mail')).toEqual([null, '11', 'winner', null]);
+    expect(await loser.call('CONFIG GET min-replicas-to-write')).toEqual(['min-replicas-to-write', '0']);
+    expect((await lightcone(`recover ${addresses}`)).err).toContain('there is no split brain');
+  });
+
+  it('servers without a common history, and servers under a Sentinel that is not named, are refused', async () => {
+    const stage = stageOfTest();
+    const [primary, stranger] = [await RedisServer.primary(stage), await RedisServer.primary(stage)];
+    const { lightcone } = commandIn(stage.folder);
+    const applying = `recover redis://127.0.0.1:${primary.port} redis://127.0.0.1:${stranger.port} --apply --keep 127.0.0.1:${primary.port}`;
+    expect((await lightcone(applying)).err).toContain('they may be unrelated');
+    await primary.replica();
+    await primary.sentinel();
+    expect((await lightcone(`${applying} --same-cluster`)).err).toContain(`Sentinels manage 127.0.0.1:${primary.port}`);
+    expect(await stranger.call('SET a 1')).toBe('OK');
+  });
+});

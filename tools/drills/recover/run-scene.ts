@@ -1,0 +1,132 @@
+/** Runs `lightcone recover` on a scene: undisturbed, killed at every step, or with a disk that is full while it saves. */
+import { spawn, spawnSync } from 'node:child_process';
+import { mkdirSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { commandIn, type Ended, ended } from '../../../src/cli/testing.ts';
+import { Stage } from '../table/stage.ts';
+import type { RecoveryDrill, Scene } from './scene.ts';
+
+export const disturbances = ['undisturbed', 'killed', 'full-disk'] as const;
+export type Disturbance = (typeof disturbances)[number];
+
+const COMMAND = fileURLToPath(new URL('../../../bin/lightcone.js', import.meta.url));
+const DISK_KB = 64;
+/** A step is killed this long after it has announced itself, in turn. */
+const KILL_DELAYS_MS = [0, 40, 150];
+
+export interface Outcome {
+  readonly failures: readonly string[];
+  readonly acknowledged: number;
+  /** From the start of the first command to the proof of the fence. */
+  readonly fencedAfterMs: number | null;
+  readonly remark: string;
+  readonly output: string;
+}
+
+class Runs {
+  output = '';
+  fencedAfterMs: number | null = null;
+  readonly #stage: Stage;
+  readonly #args: readonly string[];
+
+  constructor(stage: Stage, { addresses, keep, hosts }: Scene) {
+    this.#stage = stage;
+    const file = stage.write('hosts.json', JSON.stringify({ recover: 1, hosts }));
+    this.#args = [
+      COMMAND,
+      'recover',
+      ...addresses,
+      '--apply',
+      '--keep',
+      keep,
+      '--hosts',
+      file,
+      '--folder',
+      'disk/recovery',
+      '--wait',
+      '90s',
+    ];
+  }
+
+  /** `wrapper` runs the command. `killAfterMs` is asked with all that is printed so far; null: not yet. */
+  async run(wrapper: readonly string[] = [], killAfterMs: (out: string) => number | null = () => null): Promise<Ended> {
+    const [program = '', ...args] = [...wrapper, process.execPath, ...this.#args];
+    const child = spawn(program, args, { cwd: this.#stage.folder, stdio: ['ignore', 'pipe', 'pipe'] });
+    const startMs = performance.now();
+    let [out, isDoomed] = ['', false];
+    child.stdout.on('data', (piece) => {
+      out += piece;
+      if (this.output === '' && out.includes('Fenced:')) this.fencedAfterMs ??= performance.now() - startMs;
+      const delayMs = isDoomed ? null : killAfterMs(out);
+      if (delayMs !== null) setTimeout(() => child.kill('SIGKILL'), delayMs);
+      isDoomed ||= delayMs !== null;
+    });
+    const result = await ended(child);
+    this.output += `${result.out}${result.err}[ended with ${result.code ?? 'SIGKILL'}]\n`;
+    return result;
+  }
+}
+
+/** Kills the command in each step that it has not been killed in. The last step ends the recovery too soon for that to be certain. */
+async function killedAtEachStep(runs: Runs): Promise<readonly [Ended, string]> {
+  const killed = new Set<string>();
+  for (;;) {
+    const result = await runs.run([], (out) => {
+      const step = [...out.matchAll(/^(\d+)\/(\d+) /gm)].find(([, number = '', all]) => !killed.has(number) && number !== all);
+      if (step === undefined) return null;
+      killed.add(step[1] as string);
+      return KILL_DELAYS_MS[killed.size % KILL_DELAYS_MS.length] as number;
+    });
+    if (result.code !== null) return [result, `killed ${killed.size} times`];
+    if (result.out.includes('Recovered:') || /^(\d+)\/\1 .*\n {3}One truth/m.test(result.out)) {
+      const again = await runs.run();
+      return [again.err.includes('there is no split brain') ? { ...again, code: 0 } : again, `killed ${killed.size} times`];
+    }
+  }
+}
+
+/** A small file system needs root. Without it, a limit on the size of files makes the same writes fail. */
+async function withFullDisk(runs: Runs, stage: Stage, failures: string[]): Promise<readonly [Ended, string]> {
+  const disk = stage.path('disk');
+  const isMounted = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_KB}k`, 'tmpfs', disk]).status === 0;
+  if (isMounted) stage.atEnd(() => spawnSync('umount', [disk]));
+  const first = await runs.run(isMounted ? [] : ['prlimit', `--fsize=${DISK_KB * 1024}`]);
+  if (first.code !== 5 || !first.err.includes('LC_DISK_FULL')) failures.push(`a full disk gave the exit code ${first.code}`);
+  if (isMounted) spawnSync('mount', ['-o', 'remount,size=500m', disk]);
+  return [await runs.run(), isMounted ? 'on a full file system' : 'with a limit on the size of files'];
+}
+
+const readableByOthers = (folder: string): readonly string[] =>
+  readdirSync(folder, { withFileTypes: true }).flatMap(({ name }) => {
+    const path = join(folder, name);
+    if ((statSync(path).mode & 0o077) !== 0 && name !== 'full-copy') return [path];
+    return statSync(path).isDirectory() && name !== 'full-copy' ? readableByOthers(path) : [];
+  });
+
+export async function runScene(drill: RecoveryDrill, disturbance: Disturbance, signal: AbortSignal): Promise<Outcome> {
+  const stage = new Stage(signal);
+  try {
+    mkdirSync(stage.path('disk'));
+    const scene = await drill.build(stage);
+    const runs = new Runs(stage, scene);
+    const failures: string[] = [];
+    let [result, remark]: readonly [Ended | null, string] = [null, ''];
+    if (disturbance === 'killed') [result, remark] = await killedAtEachStep(runs);
+    else if (disturbance === 'full-disk') [result, remark] = await withFullDisk(runs, stage, failures);
+    else result = await runs.run();
+    await scene.writers.stop();
+    if (result.code !== 0) failures.push(`the command ended with ${result.code}`);
+    const folder = stage.path('disk/recovery/1');
+    const { acknowledged } = scene.writers;
+    const lost = await scene.lost(acknowledged, folder).catch((error: Error) => [`all, because the winner fails with ${error.message}`]);
+    if (lost.length > 0) failures.push(`${lost.length} acknowledged writes are lost, such as ${lost.slice(0, 3).join(', ')}`);
+    if (result.code === 0) failures.push(...readableByOthers(folder).map((path) => `others may read ${path}`));
+    stage.write('watch.json', JSON.stringify({ watch: 1, timeoutMs: 20_000, clusters: { drill: scene.watched } }));
+    const watch = await commandIn(stage.folder).lightcone('watch --once --config watch.json');
+    if (watch.code !== 0) failures.push(`watch ends with ${watch.code}: ${watch.out}`);
+    return { failures, acknowledged: acknowledged.length, fencedAfterMs: runs.fencedAfterMs, remark, output: runs.output };
+  } finally {
+    await stage.end();
+  }
+}
