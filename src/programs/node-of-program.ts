@@ -56,7 +56,7 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     this.#out = out;
     const life = this.#life ?? this.#begin(input.now, out);
     life.nowUs = Math.max(life.nowUs, input.now);
-    if (input.kind === 'message') life.run(() => this.#host?.receive(input.from, input.message));
+    if (input.kind === 'message') this.#receive(life, input.from, input.message);
     else if (input.kind === 'request') this.#ask(life, input.request);
     else if (input.kind === 'persisted') this.#synced(life, input.token);
     const nextUs = life.runDue();
@@ -77,6 +77,12 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     mount(life, diskOf(id), (done) => this.#sync(done));
     life.run(() => this.#program.start(life));
     return life;
+  }
+
+  #receive(life: Life, from: NodeId, segment: Segment): void {
+    // About half of all segments. No code of the program sees one, so its globals need not be put in place.
+    if (segment.kind === 'ack') this.#host?.receive(from, segment);
+    else life.run(() => this.#host?.receive(from, segment));
   }
 
   #sync(done: () => void): void {
