@@ -111,13 +111,14 @@ describe('the executor', () => {
     expect(['rows', 'rows.partial'].filter((name) => existsSync(join(root, '1', name)))).toEqual([]);
   });
 
-  it('undoes in reverse order, and resumes the automation only when asked a second time', async () => {
+  it('undoes in reverse order, and resumes the automation only when asked to', async () => {
     const pause = step('pause', { undo: { title: '', resumesAutomation: true, run: async () => void log.push('resume') } });
     const steps = [pause, step('fence'), step('stop', {}, failingOnce(new Error('crash'))), step('resync', { undo: 'irreversible' })];
     await run(applyPlan, steps).catch(() => log.splice(0));
     expect(await run(undoPlan, steps)).toBe(true);
     expect(log).toEqual(['undo stop', 'undo fence']);
-    expect(await run(undoPlan, steps)).toBe(false);
+    expect(await run(undoPlan, steps)).toBe(true);
+    expect(await run((...args) => undoPlan(...args, true), steps)).toBe(false);
     expect(log.at(-1)).toBe('resume');
     expect(recoveriesIn(root).current.files.folder).toBe(join(root, '2'));
   });

@@ -45,8 +45,7 @@ async function verifySaved({ journal, files }: RecoveryFolder): Promise<void> {
 }
 
 async function checkSituation(cluster: RecoverableCluster, { journal }: RecoveryFolder): Promise<void> {
-  const since = journal.records.slice(journal.records.findLastIndex(({ type }) => type === 'plan'));
-  const saved = since.flatMap((record) => (record.type === 'saved' ? [record.saved.node] : []));
+  const saved = journal.since('plan').flatMap((record) => (record.type === 'saved' ? [record.saved.node] : []));
   const change = cluster.changeSince(journal.plan as RecoveryPlan, await cluster.look(), saved);
   if (change !== null) throw refusal(`the situation has changed since the plan: ${change}; correct that, or use --replan or --undo`);
 }
@@ -56,7 +55,8 @@ async function runStep(cluster: RecoverableCluster, step: Step, folder: Recovery
   const context = new JournalledContext(folder, surroundings, step.id);
   context.checkInterruption();
   // Once the data are gone, a file that a person has moved away is no reason to leave the cluster broken.
-  if (step.discards === true && !journal.steps.has(step.id)) await verifySaved(folder);
+  const hasBegun = journal.since('saved').some((record) => record.type === 'begin' && record.step === step.id);
+  if (step.discards === true && !hasBegun) await verifySaved(folder);
   journal.append({ type: 'begin', step: step.id, title: step.title, undo: undoOf(step) });
   await step.run(context);
   for (const saved of context.saved) {
@@ -105,16 +105,21 @@ export async function applyPlan(cluster: RecoverableCluster, folder: RecoveryFol
 }
 
 /**
- * Undoes the steps in reverse order. The pause of the automation is undone only by a call that finds nothing else to undo. Returns
- * whether it is still paused. Throws LC_RECOVERY if an irreversible step has begun.
+ * Undoes the steps in reverse order. Returns whether the automation is still paused.
+ * Throws LC_RECOVERY if an irreversible step has begun.
  */
-export async function undoPlan(cluster: RecoverableCluster, folder: RecoveryFolder, surroundings: Surroundings): Promise<boolean> {
+export async function undoPlan(
+  cluster: RecoverableCluster,
+  folder: RecoveryFolder,
+  surroundings: Surroundings,
+  resumesAutomation = false,
+): Promise<boolean> {
   const { journal } = folder;
   const begun = stepsOf(cluster, journal.plan as RecoveryPlan).filter(({ id }) => journal.steps.has(id));
   const final = begun.find(({ undo }) => undo === 'irreversible');
   if (final !== undefined) throw refusal(`the step "${final.id}" has begun and is irreversible: finish the recovery with --apply`);
   const isPause = ({ undo }: Step): boolean => typeof undo !== 'string' && undo.resumesAutomation === true;
-  const chosen = journal.isWithdrawn && begun.every(isPause) ? begun : begun.filter((step) => !isPause(step));
+  const chosen = begun.filter((step) => resumesAutomation || !isPause(step));
   journal.append({ type: 'withdrawn' });
   for (const { id, undo } of chosen.toReversed()) {
     journal.append({ type: 'undoing', step: id });

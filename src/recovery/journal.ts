@@ -90,6 +90,11 @@ export class Journal {
     this.append({ type: 'plan', version: VERSION, plan });
   }
 
+  /** The records after the last one of a type. */
+  since(type: JournalEvent['type']): readonly JournalRecord[] {
+    return this.#records.slice(this.#records.findLastIndex((record) => record.type === type) + 1);
+  }
+
   get plan(): RecoveryPlan | null {
     return this.#records.findLast((record) => record.type === 'plan')?.plan ?? null;
   }

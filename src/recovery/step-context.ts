@@ -92,9 +92,7 @@ export class JournalledContext implements StepContext {
     const failuresKey = `failures of ${action} ${node}`;
     const failures = this.recall<number>(failuresKey) ?? 0;
     // A step that runs again after it had ended, or under a new plan, needs its commands again.
-    const rounds = this.#journal.records.filter(
-      (one) => one.type === 'plan' || (one.type === 'outdated' && one.step === this.#step),
-    ).length;
+    const rounds = this.#journal.records.filter(({ type }) => type === 'plan' || type === 'outdated' || type === 'withdrawn').length;
     const base = this.files.path(`commands/${fileNameOf(node)}-${action}-${rounds + failures}`);
     // The arguments are not shown, because they may hold a password.
     this.say(`Running the command \`${action}\` of ${node}.`);

@@ -113,7 +113,7 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
 
   it('the printed commands work, and a server that comes back as a primary is fenced and saved again', async () => {
     const { loser, started, applying, rows } = await withAlice();
-    const { code, out, err } = await obey(started(applying), (line) =>
+    const { code, out, err } = await obey(started(`${applying} --wait 60s`), (line) =>
       line.startsWith('pg_rewind') ? line.replace(' --write-recovery-conf', '') : line,
     );
     expect(code, out + err).toBe(0);

@@ -93,14 +93,20 @@ async function apply(
   io.out(`\n${sectionsAsText(headline, savedSections(folder), io.width)}\n\nReview: ${review}`);
 }
 
-async function undo(cluster: RecoverableCluster, folder: RecoveryFolder, surroundings: Surroundings, io: Io): Promise<void> {
+async function undo(
+  cluster: RecoverableCluster,
+  folder: RecoveryFolder,
+  surroundings: Surroundings,
+  args: Arguments,
+  io: Io,
+): Promise<void> {
   const { plan } = folder.journal;
   if (plan === null) throw refusal('there is no unfinished recovery to undo: run the command where it was begun, or name its --folder');
   await cluster.lock(plan);
-  const isPaused = await undoPlan(cluster, folder, surroundings);
+  const isPaused = await undoPlan(cluster, folder, surroundings, args.has('resume-automation'));
   io.out('Undone. The split brain goes on.');
   if (isPaused)
-    io.out("The automation stays paused, because it would discard one side's writes. Apply a new plan, or use --undo again to resume it.");
+    io.out("The automation stays paused, because it would discard one side's writes. Apply a new plan, or add --resume-automation.");
 }
 
 async function act(cluster: RecoverableCluster, hosts: HostCommands, args: Arguments, io: Io): Promise<number> {
@@ -110,8 +116,8 @@ async function act(cluster: RecoverableCluster, hosts: HostCommands, args: Argum
   const lock = await lockFolder(rootOf(args));
   try {
     const { current } = recoveriesIn(rootOf(args));
-    checkServers(current, cluster);
-    await (args.has('undo') ? undo(cluster, current, surroundings, io) : apply(cluster, current, surroundings, args, io));
+    if (!args.has('replan')) checkServers(current, cluster);
+    await (args.has('undo') ? undo : apply)(cluster, current, surroundings, args, io);
     return exitCodes.pass;
   } finally {
     lock.release();
@@ -163,6 +169,12 @@ export const recoverVerb: Verb = {
       kind: 'flag',
       summary: 'take back an unfinished recovery, if nothing has been discarded',
       excludes: ['apply', 'replan'],
+    },
+    {
+      name: 'resume-automation',
+      kind: 'flag',
+      summary: 'with --undo: also resume Patroni or Sentinel, which then discards one side',
+      excludes: ['apply'],
     },
     { name: 'replan', kind: 'flag', summary: 'replace the plan of an unfinished recovery after the situation has changed' },
     { name: 'wait', kind: 'text', value: 'TIME', summary: 'stop after waiting this long; default: 2m for a server, no limit for a person' },

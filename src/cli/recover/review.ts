@@ -30,7 +30,7 @@ const writesIn = ({ counts }: SavedWrites): number => counts.flatMap(({ writes }
 /** What was saved of each loser, and what to do with each file. */
 export function savedSections({ journal, files }: RecoveryFolder): readonly Section[] {
   return journal.saved.map(({ saved }) => ({
-    title: `Saved ${journal.lastSaved.some((last) => last.saved === saved) ? '' : 'in an earlier attempt '}from ${saved.node}: ${counted(writesIn(saved), 'write')}, ${counted(saved.conflicts, 'conflict')}`,
+    title: `Saved ${journal.lastSaved.some((last) => last.saved === saved) ? '' : 'earlier '}from ${saved.node}: ${counted(writesIn(saved), 'write')}, ${counted(saved.conflicts, 'conflict')}`,
     lines: [
       ...saved.gaps.map((gap) => `Only in the full copy: ${shown(gap)}.`),
       ...saved.files.map(({ path, use }) => `${files.path(path)}: ${use}.`),

@@ -2,7 +2,7 @@
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { refusal, type Side } from '../situation.ts';
-import type { Step } from '../step.ts';
+import type { Step, StepContext } from '../step.ts';
 import { saveResultOf } from './save.ts';
 import type { Server } from './server.ts';
 import { positionOf } from './sql-text.ts';
@@ -26,12 +26,23 @@ async function isWholeCopy(folder: string, server: Server, { epoch }: Side, save
   const [, timeline, end = ''] =
     /"Timeline": (\d+), "Start-LSN": "[^"]+", "End-LSN": "([^"]+)".*"Manifest-Checksum"/s.exec(tailOf(manifest)) ?? [];
   const newest = 'CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END';
-  const isOwn = Number(timeline) === epoch && positionOf(end) >= savedAt && (await server.holds(`${newest} - '0/0' >= ${positionOf(end)}`));
+  const isOwn =
+    (Number(timeline) === epoch || (await server.holds(`timeline_id = ${Number(timeline ?? 0)} FROM pg_control_checkpoint()`))) &&
+    positionOf(end) >= savedAt &&
+    (await server.holds(`${newest} - '0/0' >= ${positionOf(end)}`));
   if (!isOwn) return `${folder} is no copy of ${server.node} from after its fence: remove it, and take another`;
   const hasWal = existsSync(join(folder, 'pg_wal'))
     ? readdirSync(join(folder, 'pg_wal')).some((name) => /^[0-9A-F]{24}$/.test(name))
     : readdirSync(folder).some((name) => name.startsWith('pg_wal.tar'));
   return hasWal || `${folder} has no WAL: take the copy with --wal-method=stream`;
+}
+
+/** Throws LC_RECOVERY if the copy that was taken has gone. */
+export function checkCopyExists(context: StepContext, node: string): void {
+  const { folder } = saveResultOf(context, node);
+  const manifest = context.files.path(`${folder}/full-copy/backup_manifest`);
+  if (context.recall(`copy in ${folder}`) === true && !existsSync(manifest))
+    throw refusal(`${manifest} is missing, so nothing is discarded: put the full copy back`);
 }
 
 export const fullCopyStep = (server: Server, side: Side, hasCopy: boolean): Step => ({
@@ -68,6 +79,7 @@ export const fullCopyStep = (server: Server, side: Side, hasCopy: boolean): Step
       ];
       await context.askOperator('Take a full copy here, or take it elsewhere and start again with --have-copy', [command], check);
     }
+    context.remember(`copy in ${folder}`, true);
     context.say(`The full copy is in ${copyFolder}.`);
   },
 });

@@ -4,7 +4,8 @@ import { HostCommandFailed } from '../host-process.ts';
 import { checkOnce, following, hasStopped, onHost } from '../on-host.ts';
 import type { Side } from '../situation.ts';
 import { Redo, type Step, type StepContext } from '../step.ts';
-import { checkUnchanged, saveResultOf } from './save.ts';
+import { checkCopyExists } from './full-copy.ts';
+import { cameBackKey, checkUnchanged, hasComeBack, saveResultOf } from './save.ts';
 import { IS_FENCED, type Server } from './server.ts';
 
 export interface Resync {
@@ -54,9 +55,15 @@ async function stop(context: StepContext, resync: Resync): Promise<void> {
     if (server.node === side.node) await checkUnchanged(context, server);
     context.remember(keyOf(resync), await installationOf(server));
   });
+  // A person may take hours, so the check goes on until the server has stopped.
+  const isStopped = async (): Promise<true | string> => {
+    const state = await hasStopped(look, server.node);
+    if (state !== true && server.node === side.node) await checkUnchanged(context, server).finally(() => server.close());
+    return state;
+  };
   server.close();
   const { folder } = context.recall<Installation>(keyOf(resync)) as Installation;
-  await onHost(context, server.node, 'stop', [['pg_ctl', 'stop', '-D', folder, '-m', 'fast']], () => hasStopped(look, server.node));
+  await onHost(context, server.node, 'stop', [['pg_ctl', 'stop', '-D', folder, '-m', 'fast']], isStopped);
 }
 
 export const stopStep = (resync: Resync): Step => ({
@@ -77,7 +84,7 @@ export const stopStep = (resync: Resync): Step => ({
 function againstRewind(context: StepContext, resync: Resync): string | null {
   const { side, winnerSide, server } = resync;
   if (side.epoch === winnerSide.epoch) return 'both sides have the same timeline number, so pg_rewind would change nothing';
-  if (context.recall(`restarted as primary ${server.node}`) === true) return 'it has been a primary again since';
+  if (hasComeBack(context, server.node)) return 'it has been a primary again since';
   if (!saveResultOf(context, side.node).hasWal) return 'the WAL since the fork is not known to be complete';
   return context.recall<Installation>(keyOf(resync))?.canRewind === true ? null : 'pg_rewind needs wal_log_hints or data checksums';
 }
@@ -87,7 +94,7 @@ async function follows(context: StepContext, { server, side, winner, look }: Res
   const graph = await look();
   const isPrimary = graph.servers.filter(isAnswering).some(({ node, role }) => node === server.node && role === 'primary');
   if (isPrimary && server.node === side.node && side.leads && !(await server.holds(IS_FENCED))) {
-    context.remember(`restarted as primary ${server.node}`, true);
+    context.remember(cameBackKey(server.node), true);
     throw new Redo(`fence ${server.node}`, `${server.node} has come back as a primary, because standby.signal is missing`);
   }
   return following(graph, server.node, winner.node);
@@ -132,6 +139,7 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   // Once its files are being replaced, a running server is the one that was started afterwards.
   if (context.recall(`resync of ${node}`) !== snapshot) {
     if ((await hasStopped(look, node)) !== true) throw new Redo(`stop ${node}`, `${node} is running again`);
+    checkCopyExists(context, resync.side.node);
     // Before 16, pg_rewind reads the timeline from the control file, which only a checkpoint after the promotion updates.
     const isCurrent = async (): Promise<true | string> =>
       (await winner.holds(`timeline_id = ${resync.winnerSide.epoch} FROM pg_control_checkpoint()`)) || 'it has made no checkpoint yet';

@@ -36,6 +36,10 @@ const CONFIGURATION = `SELECT pg_read_file(current_setting('config_file'))`;
 
 export const saveResultOf = (context: StepContext, node: string): SaveResult => context.recall<SaveResult>(`save of ${node}`) as SaveResult;
 
+/** A server that was started as a primary after its resync has a history of which the plan knows nothing. */
+export const cameBackKey = (node: string): string => `restarted as primary ${node}`;
+export const hasComeBack = (context: StepContext, node: string): boolean => context.recall(cameBackKey(node)) === true;
+
 /** Runs `work` for each database. Returns a text for each that one of the sides does not let this user read. */
 async function eachDatabase(
   loser: Server,
@@ -107,7 +111,11 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
   const position = await server.flushedPosition();
   const snapshot = (await server.use((session) => session.value(SNAPSHOT))) as string;
   const saving: Saving = { context, folder: context.folderToSave(server.node), tally: new Tally(), gaps: [], files: [] };
-  const history = await HistoryReader.open(context, loser, winner);
+  const history = await HistoryReader.open(
+    context,
+    hasComeBack(context, server.node) ? [server, { ...loser[1], forks: {} }] : loser,
+    winner,
+  );
   // Most of the WAL is read before any snapshot holds back the winner's vacuum.
   await history.current(position);
   let isFirst = true;

@@ -1,6 +1,6 @@
 /** Runs `lightcone recover` on a scene: undisturbed, killed at every step, or with a disk that is full while it saves. */
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, statSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { commandIn, type Ended, ended } from '../../../src/cli/testing.ts';
@@ -68,21 +68,21 @@ class Runs {
   }
 }
 
-/** Kills the command in each step that it has not been killed in. The last step ends the recovery too soon for that to be certain. */
-async function killedAtEachStep(runs: Runs): Promise<readonly [Ended, string]> {
-  const killed = new Set<string>();
-  for (;;) {
-    const result = await runs.run([], (out) => {
-      const step = [...out.matchAll(/^(\d+)\/(\d+) /gm)].find(([, number = '', all]) => !killed.has(number) && number !== all);
+/** Each step is killed twice: soon after it has begun, if it lasts that long, and at its very end. */
+async function killedAtEachStep(runs: Runs, stage: Stage, failures: string[]): Promise<readonly [Ended, string]> {
+  const atEnds = stage.write('killed-steps', '');
+  const begun = new Set<string>();
+  for (let kills = 0; ; kills++) {
+    const result = await runs.run(['env', `NODE_OPTIONS=--import=${new URL('./kill-before-done.js', import.meta.url).href}`], (out) => {
+      const step = [...out.matchAll(/^(\d+)\/\d+ /gm)].find(([, number = '']) => !begun.has(number));
       if (step === undefined) return null;
-      killed.add(step[1] as string);
-      return KILL_DELAYS_MS[killed.size % KILL_DELAYS_MS.length] as number;
+      begun.add(step[1] as string);
+      return KILL_DELAYS_MS[begun.size % KILL_DELAYS_MS.length] as number;
     });
-    if (result.code !== null) return [result, `killed ${killed.size} times`];
-    if (result.out.includes('Recovered:') || /^(\d+)\/\1 .*\n {3}One truth/m.test(result.out)) {
-      const again = await runs.run();
-      return [again.err.includes('there is no split brain') ? { ...again, code: 0 } : again, `killed ${killed.size} times`];
-    }
+    if (result.code === null) continue;
+    const steps = readFileSync(atEnds, 'utf8').split('\n').length - 1;
+    if (!result.out.includes(`${steps}/${steps} `)) failures.push(`only ${steps} steps were killed`);
+    return [result, `killed ${kills} times in ${steps} steps`];
   }
 }
 
@@ -112,7 +112,7 @@ export async function runScene(drill: RecoveryDrill, disturbance: Disturbance, s
     const runs = new Runs(stage, scene);
     const failures: string[] = [];
     let [result, remark]: readonly [Ended | null, string] = [null, ''];
-    if (disturbance === 'killed') [result, remark] = await killedAtEachStep(runs);
+    if (disturbance === 'killed') [result, remark] = await killedAtEachStep(runs, stage, failures);
     else if (disturbance === 'full-disk') [result, remark] = await withFullDisk(runs, stage, failures);
     else result = await runs.run();
     await scene.writers.stop();
