@@ -118,7 +118,7 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
     );
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/\$ pg_rewind [\s\S]+has come back as a primary[\s\S]+Fenced: [\s\S]+\$ pg_basebackup /);
-    expect(rows()[0]).toMatchObject({ row: { name: 'alice' }, conflict: expect.stringContaining('users_name_key') });
+    expect(rows()[0]).toMatchObject({ row: { name: 'alice' }, conflict: 'both sides inserted this key, with equal values' });
     expect(await loser.sql('SELECT pg_is_in_recovery()')).toBe('t');
   });
 
