@@ -4,12 +4,14 @@
  */
 import { compileFunction } from 'node:vm';
 import { current, type Life, onSwitch, perLife, refuse } from './life.ts';
+import { claimProcessProperty } from './process-properties.ts';
 
 /** Undefined: it was deleted. */
 type Properties = Map<PropertyKey, PropertyDescriptor | undefined>;
 
 /** Without the wrappers that watch what programs define. */
 const { defineProperty } = Object;
+const realProcess = process;
 
 const propertyOf = (key: PropertyKey): PropertyDescriptor | undefined => Object.getOwnPropertyDescriptor(globalThis, key);
 
@@ -110,6 +112,7 @@ export function simulateGlobals(): void {
   for (const owner of [Object, Reflect]) {
     const define = owner.defineProperty;
     const defineRemovable = (target: object, key: PropertyKey, property: PropertyDescriptor): unknown => {
+      if (target === realProcess) claimProcessProperty(key);
       if (target !== globalThis || current() === null) return define(target, key, property);
       defined.add(key);
       return define(target, key, { ...property, configurable: propertyOf(key)?.configurable ?? true });

@@ -11,6 +11,7 @@ import { fileSystemOf } from './file-system.ts';
 import { current, onSwitch, outside, perLife } from './life.ts';
 import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { keepingPatches } from './patches.ts';
+import { isolateRequiredModules } from './required-modules.ts';
 import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
 
 const LIFE = '?lightcone-life=';
@@ -102,6 +103,7 @@ export function simulateModules(): void {
   onSwitch((life) => {
     commonJs._cache = life === null ? real : cacheOf(life);
   });
+  isolateRequiredModules();
   nodeModule.registerHooks({
     resolve(specifier, context, next) {
       const found = resolveAsProject(specifier, context.parentURL, () => next(specifier, context));
@@ -111,6 +113,7 @@ export function simulateModules(): void {
       if (found.url === 'node:domain') keepingPatches(() => process.getBuiltinModule('domain'));
       if (found.url === PROCESS && context.conditions.includes('import'))
         return { url: `${PROCESS}${LIFE}${numberOf(life)}`, format: 'module', shortCircuit: true };
+      if (found.url.startsWith('data:')) return { ...found, url: `${found.url}#${numberOf(life)}` };
       if (!found.url.startsWith('file:')) return found;
       return { ...found, url: `${found.url}${LIFE}${numberOf(life)}` };
     },

@@ -9,6 +9,7 @@ import { format, parseEnv } from 'node:util';
 import { notePrinted } from './complaints.ts';
 import { current, type Life, onSwitch, perLife, StrayLife } from './life.ts';
 import { loadedByRequire } from './modules.ts';
+import { simulateProcessProperties } from './process-properties.ts';
 import { refuseWhileSimulated, simulateValue, whileSimulated } from './replace.ts';
 import { placeTimeZone } from './time-zone.ts';
 
@@ -145,4 +146,5 @@ export function simulateProcess(): void {
   simulateSignals();
   simulateExitCode();
   simulateOutput();
+  simulateProcessProperties();
 }
