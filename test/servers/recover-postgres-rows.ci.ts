@@ -59,6 +59,16 @@ const SHOP_CHANGES = {
   'audit 1 inserted': null,
 };
 
+const STRICT = `CREATE TABLE codes (id int PRIMARY KEY, code text UNIQUE); INSERT INTO codes VALUES (1, 'A'), (2, 'B'), (3, 'C');
+  CREATE TABLE uses (id int PRIMARY KEY, code text REFERENCES codes (code) ON UPDATE CASCADE); INSERT INTO uses VALUES (3, 'C');
+  CREATE TABLE keys (id int PRIMARY KEY); INSERT INTO keys VALUES (1); CREATE TABLE later (id int PRIMARY KEY, key int);
+  CREATE TABLE events (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE early PARTITION OF events FOR VALUES FROM (0) TO (10);
+  CREATE TABLE late PARTITION OF events DEFAULT; INSERT INTO events VALUES (1);
+  CREATE TABLE accounts (id int PRIMARY KEY, cents int); INSERT INTO accounts VALUES (1, 100), (2, 100), (3, 0);
+  CREATE TABLE logged (id int PRIMARY KEY); CREATE TABLE log (id serial PRIMARY KEY);
+  CREATE FUNCTION log() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.log DEFAULT VALUES; RETURN NEW; END';
+  CREATE TRIGGER log AFTER INSERT ON logged FOR EACH ROW EXECUTE FUNCTION public.log(); ALTER TABLE logged ENABLE ALWAYS TRIGGER log`;
+
 describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs PostgreSQL)', { timeout: 180_000 }, () => {
   it('each change is classified by what both sides did, and the SQL file applies those without a conflict', async () => {
     let [slow, prepared] = [] as unknown as [Client, Client];
@@ -103,6 +113,35 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     expect(await winner.sql("SELECT string_agg(twice::text, ',') FROM audit")).toBe('4');
     expect(psql(winner, reapplySql()[0]?.path).stderr).toContain('duplicate key');
     expect(psql(winner, reapplySql()[0]?.path, 'template1').stderr).toContain('this file is for the database postgres');
+  });
+
+  it('the SQL file breaks no constraint of the winner, fires no trigger, and marks halves of transactions', async () => {
+    const { loser, winner, lightcone, applying, rows, reapplySql } = await splitPostgres([STRICT]);
+    await loser.sql(
+      "UPDATE codes SET code = 'A2' WHERE id = 1",
+      "INSERT INTO uses VALUES (2, 'B')",
+      "UPDATE codes SET code = 'C2' WHERE id = 3",
+      'UPDATE keys SET id = 10 WHERE id = 1',
+      'UPDATE events SET id = 20 WHERE id = 1',
+      'INSERT INTO later VALUES (1, 99)',
+      'INSERT INTO logged VALUES (1)',
+      'BEGIN; UPDATE accounts SET cents = 50 WHERE id = 1; SAVEPOINT s; UPDATE accounts SET cents = 150 WHERE id = 2; DELETE FROM accounts WHERE id = 3; COMMIT',
+    );
+    await winner.sql(`INSERT INTO uses VALUES (1, 'A'); UPDATE codes SET code = 'B2' WHERE id = 2; INSERT INTO keys VALUES (10);
+      INSERT INTO events VALUES (20); ALTER TABLE later ADD FOREIGN KEY (key) REFERENCES keys; UPDATE accounts SET cents = 99 WHERE id = 1`);
+    const { code, out, err } = await lightcone(`${applying} --hosts hosts.json`);
+    expect(code, out + err).toBe(0);
+    const applicable = rows().flatMap(({ table, conflict, row, winner: other }) =>
+      conflict === null ? [`${table} ${(row ?? other)?.id}`] : [],
+    );
+    expect(applicable.sort()).toEqual(['accounts 2', 'accounts 3', 'codes 3', 'log 1', 'logged 1', 'uses 3']);
+    const [file] = reapplySql();
+    expect([...(file?.text ?? '').matchAll(/^-- PARTIAL: .*\n.*?"public"\."(\w+)"/gm)].map(([, table]) => table)).toEqual([
+      'accounts',
+      'accounts',
+    ]);
+    expect(psql(winner, file?.path)).toMatchObject({ status: 0, stderr: '' });
+    expect(await winner.sql("SELECT concat(count(*), (SELECT tgenabled FROM pg_trigger WHERE tgname = 'log')) FROM log")).toBe('1A');
   });
 
   it('odd names and values survive exactly, and stay data in the SQL file and the review', async () => {

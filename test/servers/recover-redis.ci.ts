@@ -16,7 +16,7 @@ function clientOf({ port }: RedisServer) {
 }
 
 describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', { timeout: 120_000 }, () => {
-  it('commands conflict by key and by transaction, and the others replay exactly in their database', async () => {
+  it('commands conflict by key and by transaction, and the other keys are restored exactly', async () => {
     const stage = stageOfTest();
     const loser = await RedisServer.primary(stage);
     const winner = await loser.replica();
@@ -36,6 +36,9 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
       .exec();
     await own.multi().set('alice:mail', 'x').append('alice', '!').exec();
     await own.sunionstore('tainted', 'alice:set', 'tainted');
+    // Its first deadline has passed when the file is replayed.
+    await own.multi().set('session', 'kept', 'PX', 1).pexpire('session', 3_600_000).set('moved', 'x').move('moved', 5).exec();
+    await own.set('raced', 'loser');
     await other.pipeline().set('alice', 'winner').sadd('alice:set', 'b').exec();
     const { lightcone } = commandIn(stage.folder);
     const addresses = [loser, winner].map(({ port }) => `redis://127.0.0.1:${port}`).join(' ');
@@ -43,19 +46,25 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
     expect(code, out + err).toBe(0);
     const folder = stage.path('lightcone-recovery/1');
     const lines = savedLines<{ database: number; command: string[]; conflict: string | null }>(folder, 'commands.jsonl');
-    expect(lines.map(({ database, command, conflict }) => [database, command[0]?.toLowerCase(), conflict !== null])).toEqual(
-      Object.entries({ set: 0, del: 0, incr: 0, 'set ': 1, sadd: 1, xadd: 0, ' set': 1, append: 1, sunionstore: 1 }).map(([name, is]) => [
-        3,
-        name.trim(),
-        is === 1,
-      ]),
-    );
+    expect(new Set(lines.map(({ database }) => database))).toEqual(new Set([3]));
+    expect(lines.flatMap(({ command, conflict }) => (conflict === null ? [] : [command[1]]))).toEqual([
+      'alice',
+      'tainted',
+      'alice:mail',
+      'alice',
+      'tainted',
+    ]);
+    await other.set('raced', 'winner');
     const input = readFileSync(savedFiles(folder, 'reapply.resp')[0] as string);
     const replay = spawnSync(join(dirname(redisProgram as string), 'redis-cli'), ['-p', `${winner.port}`, '--pipe'], {
       input,
       encoding: 'utf8',
     });
-    expect(replay.stdout).toContain('errors: 0');
+    expect(replay.stdout).toContain('errors: 1');
+    expect(replay.stderr).toContain('skipped, because it has changed since it was saved: "raced"');
+    expect(await other.mget('session', 'raced', 'moved')).toEqual(['kept', 'winner', null]);
+    expect(await other.pttl('session')).toBeGreaterThan(0);
+    expect(await winner.call('INFO keyspace')).toContain('db5:keys=1');
     expect(await other.getBuffer(binary)).toEqual(binary);
     expect(await other.mget('gone', 'counter', 'alice', 'alice:mail')).toEqual([null, '11', 'winner', null]);
     expect(await loser.call('CONFIG GET min-replicas-to-write')).toEqual(['min-replicas-to-write', '0']);

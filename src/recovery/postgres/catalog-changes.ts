@@ -26,6 +26,10 @@ const scanOf = (
   .join(' UNION ALL ')} OFFSET 0) entries(catalog, xid, fields)) hashed(hash, xid, catalog, name)
   WHERE coalesce(name, '') !~ '^(pg_(toast_)?temp_[0-9]+|${RESCUER})$' ORDER BY hash COLLATE "C"`;
 
+/** A text that is about the whole server, and not about the database in which it was found. */
+export const SHARED_CATALOG =
+  /^a change [^:]*: pg_(auth|database|db_role_setting|tablespace|subscription\b|sh|parameter_acl|replication_origin)/;
+
 /** Catalogs that say nothing to a person if others are named too. */
 const SECONDARY = /^pg_(depend|shdepend|type|attrdef|index)$/;
 

@@ -17,6 +17,8 @@ export interface Change {
   winnerRow: Row | null;
   /** The hash of the winner's row with the same key. */
   readonly winnerHash: string | null;
+  /** The loser's transaction that made the change. Null: it is not known. */
+  readonly transaction: number | null;
 }
 
 export interface ComparedSide {

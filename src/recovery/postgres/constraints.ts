@@ -1,9 +1,19 @@
 /** Finds the changes that the winner's constraints would not allow. The winner evaluates its own indexes and operators, and only reads. */
 import type { Change, Comparison } from './change.ts';
-import { inConflict, isAbsent } from './dependencies.ts';
+import { inConflict } from './dependencies.ts';
 import type { Row } from './session.ts';
 import { quoted, recordText } from './sql-text.ts';
-import { columnsOf, type ForeignKey, identityOf, labelOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from './tables.ts';
+import {
+  columnsOf,
+  type ForeignKey,
+  hasNewRules,
+  identityOf,
+  labelOf,
+  sourceOf,
+  sqlNameOf,
+  type Table,
+  type Uniqueness,
+} from './tables.ts';
 
 /** The rows of `$1` under the alias `c`, numbered from 1 by `lightcone_n`. */
 const candidates = (table: Table): string =>
@@ -29,9 +39,10 @@ async function* inTheWay(
   { winner, loser, histories }: Comparison,
   query: string,
   changes: readonly Change[],
+  side: 'row' | 'winnerRow',
 ): AsyncGenerator<readonly [change: Change, isNew: boolean, identity: string, values: Row]> {
   if (changes.length === 0) return;
-  const records = changes.map(({ row, winnerRow }) => recordText(row ?? winnerRow ?? []));
+  const records = changes.map((change) => recordText(change[side] ?? []));
   for await (const rows of winner.session.batches(query, [records])) {
     await histories?.winner.complete(
       rows.map(([, xmin]) => Number(xmin)),
@@ -46,42 +57,44 @@ async function* inTheWay(
 async function checkUniqueness(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
   for (const index of table.unique) {
     const open = changes.filter(({ conflict, row }) => conflict === null && row !== null);
-    for await (const [change, isNew, holder, values] of inTheWay(comparison, holdersQuery(table, index), open)) {
+    for await (const [change, isNew, holder, values] of inTheWay(comparison, holdersQuery(table, index), open, 'row')) {
       if (isNew || change.kind === 'updated') {
-        change.conflict = `another row of the winner has this value of ${index.name}`;
+        change.conflict = isNew
+          ? `another row of the winner has this value of ${index.name}`
+          : `it takes over another row's value of ${index.name}, which needs a certain order`;
         change.winnerRow = values;
       } else comparison.dependencies.implies(inConflict(holder), inConflict(change.identity));
     }
   }
 }
 
+/** Whether a change takes away the values by which rows refer to the winner's row. */
+function takesAway(table: Table, { columns }: ForeignKey, { conflict, kind, row, winnerRow }: Change): boolean {
+  const differs = (name: string): boolean => table.columns.some((column, i) => column.name === name && row?.[i] !== winnerRow?.[i]);
+  return conflict === null && (kind === 'deleted' || (kind === 'updated' && columns.some(({ parent }) => differs(parent))));
+}
+
+/** A child that the winner has not touched was deleted or changed by the loser, unless its foreign key is new. */
 async function checkChildren(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
-  const deleted = changes.filter(({ conflict, kind }) => conflict === null && kind === 'deleted');
-  for (const child of deleted.length === 0 ? [] : comparison.winner.tables.values())
+  for (const child of comparison.winner.tables.values())
     for (const key of child.foreignKeys.filter(({ parent }) => !child.isPartitioned && table.within.includes(parent))) {
       const query = `SELECT c.lightcone_n, w.xmin, ${identityOf(child, 'w')}
         FROM ${candidates(table)} JOIN ${sourceOf(child)} w ON ${joinOf(key, 'w', 'c')}`;
-      for await (const [change, isNew, identity] of inTheWay(comparison, query, deleted)) {
-        if (isNew) change.conflict = `a new or changed row of the winner in ${labelOf(child)} refers to it`;
+      const isStricter = hasNewRules(child, comparison.loser.tables.get(child.oid));
+      const taking = changes.filter((change) => takesAway(table, key, change));
+      for await (const [change, isNew, identity] of inTheWay(comparison, query, taking, 'winnerRow')) {
+        if (isNew || isStricter) change.conflict = `a new or changed row of the winner in ${labelOf(child)} refers to it`;
         else comparison.dependencies.implies(inConflict(identity), inConflict(change.identity));
       }
     }
 }
 
 /** Marks conflicts in `changes`, and records what each of the others depends on. `table` is the winner's. */
-export async function checkConstraints(
-  comparison: Comparison,
-  table: Table,
-  changes: readonly Change[],
-  isReferenced: boolean,
-): Promise<void> {
+export async function checkConstraints(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
   await checkUniqueness(comparison, table, changes);
+  if (hasNewRules(table, comparison.loser.tables.get(table.oid)))
+    for (const change of changes)
+      if (change.row !== null) change.conflict ??= 'the winner has given the table a new constraint or partition';
   await checkChildren(comparison, table, changes);
-  const { dependencies } = comparison;
-  for (const { identity, kind, conflict, winnerHash } of changes) {
-    // Rows may still refer to one that both sides updated: it is the same row.
-    const isOwnRow = isReferenced && (kind === 'inserted' || kind === 'undecided' || winnerHash === null);
-    if (conflict !== null) dependencies.assert(inConflict(identity));
-    if (isOwnRow) dependencies.implies(inConflict(identity), isAbsent(identity));
-  }
+  for (const { identity, conflict } of changes) if (conflict !== null) comparison.dependencies.assert(inConflict(identity));
 }

@@ -17,11 +17,15 @@ interface Facts {
   readonly seesSessions: boolean;
   readonly hasPatroni: boolean;
   readonly mayAlterSystem: boolean;
+  readonly slots: string | null;
+  readonly isSynchronous: boolean;
 }
 
 const FACTS = `SELECT current_setting('server_version_num')::int AS version, ${IS_SUPERUSER} AS "isSuperuser",
   pg_has_role('pg_monitor', 'USAGE') AS "seesSessions", EXISTS (SELECT FROM pg_stat_activity WHERE application_name LIKE 'Patroni%') AS "hasPatroni",
-  coalesce(current_setting('allow_alter_system', true), 'on') = 'on' AS "mayAlterSystem"`;
+  coalesce(current_setting('allow_alter_system', true), 'on') = 'on' AS "mayAlterSystem",
+  (SELECT string_agg(slot_name || ' (' || slot_type || ')', ', ') FROM pg_replication_slots) AS slots,
+  current_setting('synchronous_standby_names') <> '' AS "isSynchronous"`;
 
 async function inspectLogin(server: Server, { isSuperuser, seesSessions }: Facts, { obstacles, notes }: Findings): Promise<void> {
   const { node } = server;
@@ -50,5 +54,7 @@ export async function inspect(server: Server, patroni: Patroni | null): Promise<
     findings.obstacles.push(`Patroni manages ${node}, and would discard its writes: add the address of its API, as patroni://HOST:8008`);
   if (!(await installationOf(server)).canRewind)
     findings.notes.push(`if ${node} loses, it is copied anew, because pg_rewind needs wal_log_hints or data checksums`);
+  if (facts.slots !== null) findings.notes.push(`if ${node} loses, its replication slots are gone: ${facts.slots}`);
+  if (facts.isSynchronous) findings.notes.push(`if ${node} loses, its synchronous_standby_names is replaced by the winner's`);
   return findings;
 }

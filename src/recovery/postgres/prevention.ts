@@ -16,7 +16,10 @@ export function preventionOf(plan: RecoveryPlan, recall: StepContext['recall'], 
     : `Set synchronous_standby_names = 'ANY ${needed} (*)' on every server, standbys included, and keep synchronous_commit = on.`;
   return {
     advice: [
-      `The losing side's commits waited for ${found} standbys, in a cluster of ${count} servers.`,
+      `The cluster had ${count} servers. Synchronous standbys that the losing side needed: ${found}.`,
+      ...(found >= needed
+        ? ['That was enough. So it acknowledged only commits with a lower synchronous_commit, or whose wait was cancelled.']
+        : []),
       `With ${proposedCount} servers and ${needed} synchronous, a commit needs a majority, which only one side can have. ${setting}`,
     ],
     found: primaryWithStandbys('postgres', count, found, hasPatroni),

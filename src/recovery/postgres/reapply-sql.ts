@@ -8,6 +8,7 @@ const HEADER = `-- Writes that only the losing side of a split brain had, and th
 -- Review them, delete those that you do not want, and run this file once, as a superuser, on the primary:
 --   psql -X -q -v ON_ERROR_STOP=1 -d DATABASE -f FILE
 -- Triggers do not fire, because the rows that they wrote are here too. If an insert fails, nothing is applied.
+-- A change marked PARTIAL is half of a transaction, such as one side of a transfer: decide on it first.
 -- An update or deletion is skipped, with a warning, if its row has changed since it was saved.
 `;
 
@@ -23,6 +24,16 @@ export function beginning(database: string, sequences: readonly Sequence[]): str
     ...sequences.map(advanceStatement),
     '\n',
   ].join('');
+}
+
+/** `session_replication_role` does not stop these triggers. */
+export function switchingTriggers(tables: ReadonlySet<Table>, state: 'on' | 'off'): string {
+  const statements = [...tables].flatMap((table) =>
+    table.stubbornTriggers.map(
+      ({ name, mode }) => `ALTER TABLE ${sourceOf(table)} ${state === 'on' ? `ENABLE ${mode}` : 'DISABLE'} TRIGGER ${quoted(name)};\n`,
+    ),
+  );
+  return statements.join('');
 }
 
 export const ENDING = `

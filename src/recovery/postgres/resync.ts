@@ -35,6 +35,8 @@ const INSTALLATION = `SELECT coalesce(${setting('data_directory')}, 'DATA_FOLDER
 export const installationOf = async (server: Server): Promise<Installation> =>
   (await server.use((session) => session.objects<Installation>(INSTALLATION)))[0] as Installation;
 
+const LOGICAL_SLOTS = "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE slot_type = 'logical'";
+
 const keyOf = ({ server }: Resync): string => `installation of ${server.node}`;
 
 const startCommand = ({ folder, options }: Installation): readonly string[] => [
@@ -54,6 +56,9 @@ async function stop(context: StepContext, resync: Resync): Promise<void> {
   await checkOnce(context, `stop of ${server.node}`, checked, async () => {
     if (server.node === side.node) await checkUnchanged(context, server);
     context.remember(keyOf(resync), await installationOf(server));
+    const slots = await server.use((session) => session.value(LOGICAL_SLOTS));
+    if (slots !== null)
+      context.say(`The logical slots of ${server.node} end here, so their consumers must start anew at the winner: ${slots}.`);
   });
   // A person may take hours, so the check goes on until the server has stopped.
   const isStopped = async (): Promise<true | string> => {

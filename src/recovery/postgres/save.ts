@@ -5,14 +5,17 @@ import { fileNameOf } from '../saved-files.ts';
 import type { Side } from '../situation.ts';
 import { Redo, type SavedWrites, type Step, type StepContext } from '../step.ts';
 import { Tally } from '../tally.ts';
+import { SHARED_CATALOG } from './catalog-changes.ts';
 import type { Comparison } from './change.ts';
 import { spoolDatabase } from './database-changes.ts';
 import { HistoryReader } from './histories.ts';
 import { beginning, ENDING } from './reapply-sql.ts';
 import { blockAround, writeRows } from './saved-rows.ts';
 import { advanceSequences, sharedSequences } from './sequences.ts';
-import { IS_FENCED, type Server } from './server.ts';
+import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
 import { isRefusal, type Session, withSession } from './session.ts';
+import { earlierValues } from './settings.ts';
+import { literal } from './sql-text.ts';
 import { tablesOf } from './tables.ts';
 
 export type Party = readonly [server: Server, side: Side];
@@ -31,8 +34,10 @@ export interface SaveResult {
 const SNAPSHOT = 'SELECT txid_current_snapshot()';
 export const DATABASES = "SELECT datname, datallowconn FROM pg_database WHERE datname <> 'template0' ORDER BY datname";
 const PREPARED = "SELECT format('the prepared transaction %L in %I, which is undecided', gid, database) FROM pg_prepared_xacts";
-/** `pg_rewind` overwrites them with the winner's. `postgresql.auto.conf` is left out, because it may hold a password. */
-const CONFIGURATION = `SELECT pg_read_file(current_setting('config_file'))`;
+/** The settings that a resync replaces with the winner's, without those that may hold a password, and without those of the fence. */
+const SETTINGS = `SELECT format('%s = %L  # %s', name, setting, sourcefile) FROM pg_file_settings
+  WHERE starts_with(sourcefile, current_setting('data_directory')) AND name !~* 'conninfo|password|passphrase|secret|_command$'
+    AND NOT (sourcefile LIKE '%auto.conf' AND name = ANY($1)) ORDER BY seqno`;
 
 export const saveResultOf = (context: StepContext, node: string): SaveResult => context.recall<SaveResult>(`save of ${node}`) as SaveResult;
 
@@ -74,10 +79,10 @@ async function saveDatabase(saving: Saving, database: string, comparison: Compar
   const [spool, rowsFile, sqlFile] = [`${base}.spool`, `${base}.rows.jsonl`, `${base}.reapply.sql`];
   try {
     const gaps = await files.write(spool, (file) => spoolDatabase(comparison, isFirst, file));
-    saving.gaps.push(...gaps.texts.map((gap) => `${database}: ${gap}`));
+    saving.gaps.push(...gaps.texts.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${database}: ${gap}`)));
     await blockAround(comparison, files.path(spool), gaps.tables);
     const sequences = await sharedSequences(comparison.loser.session, comparison.winner.session);
-    const [changes, applicable] = await files.write(rowsFile, (rows) =>
+    const { changes, applicable, partial } = await files.write(rowsFile, (rows) =>
       files.write(sqlFile, async (sql) => {
         sql.write(beginning(database, sequences));
         const counts = await writeRows(comparison, { database, spool: files.path(spool), rows, sql, tally: saving.tally });
@@ -87,20 +92,24 @@ async function saveDatabase(saving: Saving, database: string, comparison: Compar
     );
     if (changes === 0) files.remove(rowsFile);
     else saving.files.push({ path: rowsFile, use: 'every changed row, with its conflict' });
+    const what = applicable === 0 ? 'advance the sequences' : `apply the ${applicable} without a conflict`;
+    const warning = partial === 0 ? '' : `; ${partial} of them, marked PARTIAL, share a transaction with a conflict`;
     if (applicable === 0 && sequences.every(({ behind }) => behind <= 0n)) files.remove(sqlFile);
-    else saving.files.push({ path: sqlFile, use: `review it, then run it with psql to apply the ${applicable} without a conflict` });
+    else saving.files.push({ path: sqlFile, use: `review it, then run it with \`psql -v ON_ERROR_STOP=1\` to ${what}${warning}` });
   } finally {
     files.remove(spool);
   }
 }
 
 async function saveConfiguration({ context, folder, files }: Saving, server: Server): Promise<void> {
-  const text = await server
-    .use((session) => session.value(CONFIGURATION))
-    .catch((error: unknown) => (isRefusal(error) ? null : Promise.reject(error)));
-  if (text === null) return;
-  await context.files.writeText(`${folder}/postgresql.conf`, text.replace(/^(\s*primary_conninfo\b).*$/gm, '# $1 is left out'));
-  files.push({ path: `${folder}/postgresql.conf`, use: "the server's own settings, which a resync may replace with the winner's" });
+  if (!(await server.holds(IS_SUPERUSER))) return;
+  const earlier = earlierValues(context, server.node);
+  const rows = await server.use((session) => session.rows(SETTINGS, [Object.keys(earlier)]));
+  const fenced = Object.entries(earlier).flatMap(([name, value]) =>
+    value === null ? [] : [`${name} = ${literal(value)}  # ALTER SYSTEM`],
+  );
+  await context.files.writeText(`${folder}/settings.conf`, [...rows.flat(), ...fenced].map((line) => `${line}\n`).join(''));
+  files.push({ path: `${folder}/settings.conf`, use: "its own settings, which a resync replaces with the winner's" });
 }
 
 async function save(context: StepContext, loser: Party, winner: Party): Promise<void> {

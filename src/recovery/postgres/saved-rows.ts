@@ -5,7 +5,7 @@ import type { Tally } from '../tally.ts';
 import type { Change, Comparison } from './change.ts';
 import type { ChangeKind } from './classify.ts';
 import { inConflict } from './dependencies.ts';
-import { statementOf } from './reapply-sql.ts';
+import { statementOf, switchingTriggers } from './reapply-sql.ts';
 import type { Row } from './session.ts';
 import { labelOf, type Table } from './tables.ts';
 
@@ -58,29 +58,44 @@ export interface RowFiles {
   readonly tally: Tally;
 }
 
-/** Returns the number of changes, and of those that are in the SQL. */
-export async function writeRows(
-  comparison: Comparison,
-  { database, spool, rows, sql, tally }: RowFiles,
-): Promise<readonly [number, number]> {
+export interface RowCounts {
+  changes: number;
+  /** Those in the SQL file. */
+  applicable: number;
+  /** Those among them whose transaction also made a change that is in conflict. */
+  partial: number;
+}
+
+export async function writeRows(comparison: Comparison, { database, spool, rows, sql, tally }: RowFiles): Promise<RowCounts> {
   const holds = comparison.dependencies.settle();
-  let [number, applicable] = [0, 0];
+  const conflictOf = ({ conflict, identity }: Change): string | null =>
+    conflict ?? (holds(inConflict(identity)) ? 'it depends on a row that is in conflict, or that the winner lacks' : null);
+  const [split, changed] = [new Set<number | null>(), new Set<Table>()];
+  for await (const changes of changesIn(spool, null))
+    for (const change of changes) {
+      if (conflictOf(change) === null) changed.add(comparison.winner.tables.get(change.table) as Table);
+      else if (change.transaction !== null) split.add(change.transaction);
+    }
+  sql.write(switchingTriggers(changed, 'off'));
+  const counts: RowCounts = { changes: 0, applicable: 0, partial: 0 };
   for (const kind of ORDER)
     for await (const changes of changesIn(spool, kind)) {
-      comparison.progress(`writing the changes of ${database}: ${number.toLocaleString('en')}`);
+      comparison.progress(`writing the changes of ${database}: ${counts.changes.toLocaleString('en')}`);
       for (const change of changes) {
         const table = comparison.loser.tables.get(change.table) as Table;
-        const indirect = holds(inConflict(change.identity)) ? 'it depends on a row that is in conflict, or that the winner lacks' : null;
-        const conflict = change.conflict ?? indirect;
+        const [number, conflict, { transaction }] = [++counts.changes, conflictOf(change), change];
         const [row, winner] = [named(table, change.row), named(table, change.winnerRow)];
         rows.write(
-          `${JSON.stringify({ number: ++number, schema: table.schema, table: table.name, change: kind, conflict, row, winner })}\n`,
+          `${JSON.stringify({ number, schema: table.schema, table: table.name, change: kind, conflict, transaction, row, winner })}\n`,
         );
         tally.count(`${database}: ${labelOf(table)}`, kind, conflict, () => keyText(table, change.row ?? change.winnerRow));
         if (conflict !== null) continue;
+        if (split.has(transaction)) sql.write(`-- PARTIAL: transaction ${transaction} also made a change that is in conflict\n`);
         sql.write(statementOf(table, change, number));
-        applicable++;
+        counts.applicable++;
+        counts.partial += Number(split.has(transaction));
       }
     }
-  return [number, applicable];
+  sql.write(switchingTriggers(changed, 'on'));
+  return counts;
 }

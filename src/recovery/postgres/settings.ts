@@ -14,9 +14,11 @@ const IN_FORCE = 'SELECT name, nullif(reset_val, boot_val) FROM pg_settings WHER
 
 const keyOf = (node: string): string => `settings of ${node}`;
 
+export const earlierValues = (context: StepContext, node: string): Earlier => context.recall<Earlier>(keyOf(node)) ?? {};
+
 /** Journals the earlier values, unless that was done before, and returns the statements that set the new ones. */
 export async function changing(context: StepContext, server: Server, values: Values): Promise<readonly string[]> {
-  const known = context.recall<Earlier>(keyOf(server.node)) ?? {};
+  const known = earlierValues(context, server.node);
   const names = Object.keys(values).filter((name) => !(name in known));
   if (names.length > 0) {
     const rows = await server.use(async (session) => session.rows((await session.holds(IS_SUPERUSER)) ? EARLIER : IN_FORCE, [names]));
@@ -27,7 +29,7 @@ export async function changing(context: StepContext, server: Server, values: Val
 
 /** The statements that restore what was changed at `node`. */
 export function restoring(context: StepContext, node: string, except: readonly string[] = []): readonly string[] {
-  return Object.entries(context.recall<Earlier>(keyOf(node)) ?? {})
+  return Object.entries(earlierValues(context, node))
     .filter(([name]) => !except.includes(name))
     .map(([name, value]) => (value === null ? `ALTER SYSTEM RESET ${name}` : `ALTER SYSTEM SET ${name} = ${literal(value)}`));
 }

@@ -8,7 +8,11 @@ import { TUPLES_PER_BLOCK, UnreadableWal, type WalListener } from './wal-records
 
 /** Eight bytes each. Beyond this, a full copy is the better way. */
 const MOST_TUPLES = 30_000_000;
+/** Beyond this, a subtransaction is shown as a transaction of its own. */
+const MOST_SUBTRANSACTIONS = 2_000_000;
 const INSERTED = 0;
+/** It descends from a version in another partition. No row has this place, because offsets begin at 1. */
+const MOVED = TUPLES_PER_BLOCK;
 const FIRST_NORMAL_XID = 3;
 
 /** `txid_status` wants ids with their epoch, and refuses those of the future. */
@@ -16,12 +20,39 @@ const NOT_COMMITTED = `SELECT xid FROM unnest($1::bigint[]) xid, txid_snapshot_x
   LATERAL (SELECT newest - ((newest - xid) % 4294967296 + 4294967296) % 4294967296 AS whole) id
   WHERE CASE WHEN whole >= ${FIRST_NORMAL_XID} AND whole < newest THEN txid_status(whole) <> 'committed' END`;
 
+/** A number for each of some row versions, in an array for each block. */
+class TupleMap {
+  readonly #files = new Map<string, Map<number, number[]>>();
+  #size = 0;
+
+  get(file: string, tuple: number): number | undefined {
+    return this.#files.get(file)?.get(Math.floor(tuple / TUPLES_PER_BLOCK))?.[tuple % TUPLES_PER_BLOCK];
+  }
+
+  set(file: string, tuple: number, value: number): void {
+    const blocks = this.#files.get(file) ?? new Map<number, number[]>();
+    const block = Math.floor(tuple / TUPLES_PER_BLOCK);
+    const offsets = blocks.get(block) ?? [];
+    this.#files.set(file, blocks.set(block, offsets));
+    this.#size -= offsets.length;
+    offsets[tuple % TUPLES_PER_BLOCK] = value;
+    this.#size += offsets.length;
+    if (this.#size > MOST_TUPLES) throw new UnreadableWal(`it has more than ${MOST_TUPLES.toLocaleString('en')} new row versions`);
+  }
+}
+
 export class SinceFork implements WalListener {
   /** A bit for each transaction id, in pages of 65,536. */
   readonly #transactions = new Map<number, Uint8Array>();
-  /** By file, block and offset: the version from before the fork that a version descends from, or `INSERTED`. */
-  readonly #origins = new Map<string, Map<number, number[]>>();
-  #tuples = 0;
+  /** The version from before the fork that a version descends from, `INSERTED` or `MOVED`. */
+  readonly #origins = new TupleMap();
+  /** For a version from before the fork, the last transaction that deleted its row. */
+  readonly #writers = new TupleMap();
+  /** The versions from before the fork whose rows went to another partition. */
+  readonly #moved = new TupleMap();
+  /** The transactions that are between the two halves of such a move. */
+  readonly #moving = new Set<number>();
+  readonly #tops = new Map<number, number>();
 
   transaction(xid: number): void {
     const bits = this.#transactions.get(xid >>> 16) ?? new Uint8Array(8192);
@@ -29,25 +60,40 @@ export class SinceFork implements WalListener {
     bits[(xid & 0xffff) >> 3] = (bits[(xid & 0xffff) >> 3] as number) | (1 << (xid & 7));
   }
 
-  tuple(file: string, tuple: number, replaced: number | null): void {
-    const origin = replaced === null ? INSERTED : (this.#recorded(file, replaced) ?? replaced);
-    const blocks = this.#origins.get(file) ?? new Map<number, number[]>();
-    const block = Math.floor(tuple / TUPLES_PER_BLOCK);
-    const offsets = blocks.get(block) ?? [];
-    this.#origins.set(file, blocks.set(block, offsets));
-    this.#tuples -= offsets.length;
-    offsets[tuple % TUPLES_PER_BLOCK] = origin;
-    this.#tuples += offsets.length;
-    if (this.#tuples > MOST_TUPLES) throw new UnreadableWal(`it has more than ${MOST_TUPLES.toLocaleString('en')} new row versions`);
+  subtransaction(xid: number, top: number): void {
+    if (this.#tops.size < MOST_SUBTRANSACTIONS) this.#tops.set(xid, top);
   }
 
-  #recorded(file: string, tuple: number): number | undefined {
-    return this.#origins.get(file)?.get(Math.floor(tuple / TUPLES_PER_BLOCK))?.[tuple % TUPLES_PER_BLOCK];
+  tuple(file: string, tuple: number, replaced: number | null, xid: number): void {
+    if (replaced === null) this.#origins.set(file, tuple, this.#moving.delete(xid) ? MOVED : INSERTED);
+    else this.#origins.set(file, tuple, this.#origins.get(file, replaced) ?? replaced);
+  }
+
+  deleted(file: string, tuple: number, xid: number, isMove: boolean): void {
+    const origin = this.#origins.get(file, tuple) ?? tuple;
+    if (origin === INSERTED) return;
+    if (isMove) this.#moving.add(xid);
+    if (origin === MOVED) return;
+    this.#writers.set(file, origin, xid);
+    if (isMove) this.#moved.set(file, origin, xid);
   }
 
   /** The version from before the fork that this one descends from. Null: there is none, or the table was rewritten. */
   originOf(file: string, tuple: number): number | null {
-    return this.#recorded(file, tuple) || null;
+    return this.#origins.get(file, tuple) || null;
+  }
+
+  /** The transaction that deleted the row of a version from before the fork. Null: none did, as in a TRUNCATE. */
+  deleterOf(file: string, tuple: number): number | null {
+    return this.#writers.get(file, tuple) ?? null;
+  }
+
+  wasMoved(file: string, tuple: number): boolean {
+    return this.#moved.get(file, tuple) !== undefined;
+  }
+
+  topOf(xid: number): number {
+    return this.#tops.get(xid) ?? xid;
   }
 
   has(xid: number): boolean {

@@ -10,10 +10,10 @@ import { checkConstraints, joinOf } from './constraints.ts';
 import { inConflict, isAbsent, updateInConflict } from './dependencies.ts';
 import type { Row, Session } from './session.ts';
 import type { SinceFork } from './since-fork.ts';
-import { columnsOf, identityOf, labelOf, rowTextOf, sourceOf, type Table } from './tables.ts';
+import { columnsOf, hashOf, identityOf, labelOf, rowTextOf, sourceOf, type Table } from './tables.ts';
 import { tupleAt } from './wal-records.ts';
 
-const [IDENTITY, XMIN, HASH, CTID, BYTES] = [0, 1, 2, 3, 4];
+const [IDENTITY, XMIN, HASH, CTID, BYTES, REFERENCED] = [0, 1, 2, 3, 4, 5];
 const FETCHED_BYTES = 2 << 20;
 const FETCHED_ROWS = 2000;
 const LARGEST_ROW = 64 << 20;
@@ -21,9 +21,13 @@ const LARGEST_ROW = 64 << 20;
 /** A table cannot be compared row by row. */
 export class NotComparable extends Error {}
 
-/** `OFFSET 0` makes the server build the text of a row only once. */
-const scanOf = (table: Table): string => `SELECT identity, xid, md5(text), place, octet_length(text) FROM (SELECT ${identityOf(table, 't')},
-  t.xmin, t.ctid, ${rowTextOf(table, 't')} FROM ${sourceOf(table)} t OFFSET 0) s(identity, xid, place, text) ORDER BY identity COLLATE "C"`;
+/** `OFFSET 0` makes the server build the text of a row only once. `referenced` are columns besides the key that other rows refer to. */
+const scanOf = (
+  table: Table,
+  referenced: readonly string[],
+): string => `SELECT identity, xid, md5(text), place, octet_length(text), referenced
+  FROM (SELECT ${identityOf(table, 't')}, t.xmin, t.ctid, ${rowTextOf(table, 't')}, ${referenced.length === 0 ? "''" : hashOf('t', referenced)}
+  FROM ${sourceOf(table)} t OFFSET 0) s(identity, xid, place, text, referenced) ORDER BY identity COLLATE "C"`;
 
 const NOTHING = "SELECT '' WHERE false";
 
@@ -65,24 +69,28 @@ export class TableChanges {
   /** Why none of the changes can be applied. */
   readonly #obstacle: string | null;
   readonly #isReferenced: boolean;
+  readonly #referenced: readonly string[];
 
   constructor(comparison: Comparison, own: Table, other: Table | null, obstacle: string | null) {
     this.#comparison = comparison;
     this.#own = own;
     this.#other = other;
     this.#obstacle = obstacle;
-    this.#isReferenced = [...comparison.loser.tables.values()].some(({ foreignKeys }) =>
-      foreignKeys.some(({ parent }) => own.within.includes(parent)),
+    const keys = [...comparison.loser.tables.values()].flatMap(({ foreignKeys }) =>
+      foreignKeys.filter(({ parent }) => own.within.includes(parent)),
     );
+    const columns = keys.flatMap((key) => key.columns.map(({ parent }) => parent));
+    this.#isReferenced = keys.length > 0;
+    this.#referenced = [...new Set(columns)].filter((name) => own.key?.includes(name) !== true);
   }
 
   /** Throws NotComparable and ServerError. */
   async *read(): AsyncGenerator<readonly Change[]> {
     const { loser, winner, progress } = this.#comparison;
-    const winnerRows = winner.session.batches(this.#other === null ? NOTHING : scanOf(this.#other));
+    const winnerRows = winner.session.batches(this.#other === null ? NOTHING : scanOf(this.#other, this.#referenced));
     let count = 0;
     progress(`comparing ${labelOf(this.#own)}`);
-    for await (const pairs of merged(loser.session.batches(scanOf(this.#own)), winnerRows)) {
+    for await (const pairs of merged(loser.session.batches(scanOf(this.#own, this.#referenced)), winnerRows)) {
       count += pairs.length;
       const all = Math.max(count, this.#own.estimatedRows).toLocaleString('en');
       progress(`comparing ${labelOf(this.#own)}: ${count.toLocaleString('en')} of about ${all} rows`);
@@ -91,7 +99,7 @@ export class TableChanges {
   }
 
   async #classified(pairs: readonly Pair[]): Promise<readonly Found[]> {
-    const { loser, winner, histories, dependencies } = this.#comparison;
+    const { loser, winner, histories } = this.#comparison;
     // An unlogged table is empty after a promotion, so every row of it is the loser's own.
     if (this.#own.isUnlogged) return pairs.map((pair) => [pair, { kind: 'inserted', conflict: null }]);
     const differing = pairs.filter(([a, b]) => a?.[HASH] !== b?.[HASH] || histories?.loser.has(Number(a?.[XMIN])) === true);
@@ -107,7 +115,7 @@ export class TableChanges {
     return differing.flatMap((pair): Found[] => {
       const [own, other] = pair;
       const verdict = classify(version(own, histories?.loser, this.#own), version(other, histories?.winner, this.#other));
-      if (verdict === null && own !== null && other === null && this.#isReferenced) dependencies.assert(isAbsent(own[IDENTITY] as string));
+      if (own !== null && this.#isReferenced) this.#linkReferences(own, other, verdict);
       return verdict === null ? [] : [[pair, verdict]];
     });
   }
@@ -132,22 +140,47 @@ export class TableChanges {
         table: table.oid,
         identity,
         kind,
-        conflict: this.#obstacle ?? conflict,
+        conflict:
+          this.#obstacle ??
+          conflict ??
+          (own === null && this.#wasMoved(other as Row) ? 'an update moved this row to another partition' : null),
         row: values?.slice(0, table.columns.length) ?? null,
         winnerRow: otherRows.get(other?.[CTID]) ?? null,
         winnerHash: other?.[HASH] ?? null,
+        transaction: this.#transactionOf(own, other),
       };
     });
-    await checkConstraints(this.#comparison, this.#other ?? table, changes, this.#isReferenced);
+    await checkConstraints(this.#comparison, this.#other ?? table, changes);
     return changes;
   }
 
-  /** An update of a key looks like a deletion and a conflict. The deletion must not be applied alone. */
+  #wasMoved(other: Row): boolean {
+    return this.#comparison.histories?.loser.wasMoved(this.#own.file, tupleOf(other)) === true;
+  }
+
+  #transactionOf(own: Row | null, other: Row | null): number | null {
+    const since = this.#comparison.histories?.loser;
+    const xid = own === null ? since?.deleterOf(this.#own.file, tupleOf(other as Row)) : Number(own[XMIN]);
+    return xid == null ? null : (since?.topOf(xid) ?? null);
+  }
+
+  /** Rows may still refer to one that both sides updated, if it has kept the values that they refer to: it is the same row. */
+  #linkReferences(own: Row, other: Row | null, verdict: Verdict | null): void {
+    const { dependencies } = this.#comparison;
+    const identity = own[IDENTITY] as string;
+    const isSameRow = own[REFERENCED] === other?.[REFERENCED] && (verdict === null || verdict.kind === 'updated');
+    if (isSameRow) return;
+    if (verdict === null) dependencies.assert(isAbsent(identity));
+    else dependencies.implies(inConflict(identity), isAbsent(identity));
+  }
+
+  /** An update of a key looks like a deletion and another change. The deletion must not be applied alone. */
   #linkKeyChange(own: Row | null, other: Row | null, identity: string): void {
     const { histories, dependencies } = this.#comparison;
     const { oid, file } = this.#own;
     if (own === null && other !== null) dependencies.implies(updateInConflict(oid, tupleOf(other)), inConflict(identity));
-    const origin = own === null || other !== null ? null : (histories?.loser.originOf(file, tupleOf(own)) ?? null);
-    if (origin !== null) dependencies.assert(updateInConflict(oid, origin));
+    const origin = own === null ? null : (histories?.loser.originOf(file, tupleOf(own)) ?? null);
+    if (origin !== null && (other === null || tupleOf(other) !== origin))
+      dependencies.implies(inConflict(identity), updateInConflict(oid, origin));
   }
 }

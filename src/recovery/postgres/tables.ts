@@ -40,6 +40,10 @@ export interface Table {
   readonly key: readonly string[] | null;
   readonly unique: readonly Uniqueness[];
   readonly foreignKeys: readonly ForeignKey[];
+  /** The definitions of everything that may refuse a row. */
+  readonly rules: readonly string[];
+  /** The triggers that fire even for replicated rows, each with the words that enable it so. */
+  readonly stubbornTriggers: readonly { readonly name: string; readonly mode: string }[];
 }
 
 const operator = (oid: string): string =>
@@ -78,6 +82,16 @@ const FOREIGN_KEYS = list(
     AND NOT EXISTS (SELECT FROM pg_constraint above WHERE above.oid = f.conparentid AND above.conrelid = f.conrelid)`,
 );
 
+const RULES = `ARRAY(SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = c.oid AND contype IN ('c', 'f', 'x')
+  UNION SELECT regexp_replace(pg_get_indexdef(indexrelid), '.*? USING ', '') FROM pg_index WHERE indrelid = c.oid AND indisunique
+  UNION SELECT attname || ' NOT NULL' FROM pg_attribute WHERE attrelid = c.oid AND attnotnull AND attnum > 0
+  UNION SELECT coalesce(pg_get_partition_constraintdef(c.oid), ''))`;
+
+const TRIGGERS = list(
+  "json_build_object('name', tgname, 'mode', CASE tgenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END)",
+  "pg_trigger WHERE tgrelid = c.oid AND tgenabled IN ('A', 'R')",
+);
+
 const TABLES = `SELECT c.oid::bigint, nspname AS schema, relname AS name, relkind = 'p' AS "isPartitioned", relpersistence = 'u' AS "isUnlogged",
   (SELECT oid FROM pg_database WHERE datname = current_database()) || '/' || relfilenode AS file,
   ARRAY(SELECT c.oid::bigint UNION SELECT relid::oid::bigint FROM pg_partition_ancestors(c.oid)) AS within,
@@ -86,7 +100,8 @@ const TABLES = `SELECT c.oid::bigint, nspname AS schema, relname AS name, relkin
     `json_build_object('name', attname, 'type', format_type(atttypid, atttypmod), 'isGenerated', attgenerated <> '') ORDER BY attnum`,
     'pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped',
   )} AS columns,
-  coalesce(${keyOf('pg_partition_root(c.oid)')}, ${keyOf('c.oid')}) AS key, ${UNIQUE} AS unique, ${FOREIGN_KEYS} AS "foreignKeys"
+  coalesce(${keyOf('pg_partition_root(c.oid)')}, ${keyOf('c.oid')}) AS key, ${UNIQUE} AS unique, ${FOREIGN_KEYS} AS "foreignKeys",
+  ${RULES} AS rules, ${TRIGGERS} AS "stubbornTriggers"
 FROM pg_class c JOIN pg_namespace ON pg_namespace.oid = relnamespace
 WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY nspname, relname`;
 
@@ -102,10 +117,15 @@ export const labelOf = ({ schema, name }: Table): string => `${schema}.${name}`;
 export const haveSameShape = (a: Table, b: Table): boolean =>
   JSON.stringify([a.schema, a.name, a.columns, a.key, a.isUnlogged]) === JSON.stringify([b.schema, b.name, b.columns, b.key, b.isUnlogged]);
 
+/** Whether the winner's table may refuse a row that the loser's has accepted. */
+export const hasNewRules = (winner: Table, loser: Table | undefined): boolean =>
+  winner.rules.some((rule) => loser?.rules.includes(rule) !== true);
+
 const qualified = (alias: string, names: readonly string[]): string => names.map((name) => `${alias}.${quoted(name)}`).join(', ');
 const namesOf = ({ columns }: Table): readonly string[] => columns.map(({ name }) => name);
 
 export const columnsOf = (table: Table, alias: string): string => qualified(alias, namesOf(table));
+export const hashOf = (alias: string, names: readonly string[]): string => `md5(ROW(${qualified(alias, names)})::text)`;
 /** Sorted, because partitions may order their columns differently. */
 export const rowTextOf = (table: Table, alias: string): string => `ROW(${qualified(alias, namesOf(table).toSorted())})::text`;
 

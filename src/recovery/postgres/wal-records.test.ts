@@ -21,7 +21,7 @@ function logOf(records: readonly { readonly xid: number; readonly length: number
     record.writeUInt32LE(record.length, 0);
     record.writeUInt32LE(xid, 4);
     record.writeBigUInt64LE(BigInt(previous), 8);
-    record.set(switches ? [0x40, 0] : [0, 1], 16);
+    record.set(switches ? [0x40, 0] : [0, 2], 16);
     enterPage();
     previous = START + at;
     for (const byte of record) {
@@ -34,7 +34,7 @@ function logOf(records: readonly { readonly xid: number; readonly length: number
 }
 
 function readerOf(xids: number[]) {
-  return new WalReader(layout, START, { transaction: (xid) => void xids.push(xid), tuple() {} });
+  return new WalReader(layout, START, { transaction: (xid) => void xids.push(xid), tuple() {}, deleted() {}, subtransaction() {} });
 }
 
 const records = fc.array(

@@ -1,6 +1,6 @@
 /**
  * Reads PostgreSQL's write-ahead log (xlog_internal.h, xlogrecord.h, heapam_xlog.h; the layout is the same from 13 to 18). It yields
- * only what tells two sides apart: the transaction of each record, and the row versions that inserts and updates make. Unlike
+ * only what tells two sides apart: the transaction of each record, and the row versions that it makes and deletes. Unlike
  * `pg_walinspect`, this needs no extension, and works on a standby and before version 15. It knows only little-endian servers.
  */
 
@@ -17,8 +17,12 @@ export const TUPLES_PER_BLOCK = 2048;
 
 export interface WalListener {
   transaction(xid: number): void;
+  /** A commit names the subtransactions of its transaction. */
+  subtransaction(xid: number, top: number): void;
+  /** `isMove`: an update moves the row to another partition, and the transaction's next insert is that row. */
+  deleted(file: string, tuple: number, xid: number, isMove: boolean): void;
   /** `file` is `DATABASE/RELFILENODE`. `replaced`: the version that an update replaces, or null for an insert. */
-  tuple(file: string, tuple: number, replaced: number | null): void;
+  tuple(file: string, tuple: number, replaced: number | null, xid: number): void;
 }
 
 /** The log is not what was expected, so nothing may be concluded from it. */
@@ -26,7 +30,8 @@ export class UnreadableWal extends Error {}
 
 const RECORD_HEADER = 24;
 const [LONG_HEADER, OVERWRITES_CONTINUATION] = [0x2, 0x8];
-const [XLOG, HEAP2, HEAP] = [0, 9, 10];
+const [XLOG, XACT, HEAP2, HEAP] = [0, 1, 9, 10];
+const [COMMIT_WITH_INFO, HAS_DATABASE, HAS_SUBTRANSACTIONS, DELETE, IS_PARTITION_MOVE] = [0x80, 0x1, 0x2, 0x10, 0x10];
 const [SWITCH, INSERT, UPDATE, HOT_UPDATE, MULTI_INSERT, INIT_PAGE] = [0x40, 0x00, 0x20, 0x40, 0x50, 0x80];
 const [HAS_IMAGE, SAME_RELATION, HAS_HOLE] = [0x10, 0x80, 0x01];
 const [DATA_SHORT, DATA_LONG, ORIGIN, TOP_XID] = [255, 254, 253, 252];
@@ -64,21 +69,33 @@ function bodyOf(record: Buffer, version: number): Body {
   }
 }
 
-function reportTuples(record: Buffer, version: number, listener: WalListener): void {
+function reportTuples(record: Buffer, xid: number, version: number, listener: WalListener): void {
   const [info, manager] = [record.readUInt8(16), record.readUInt8(17)];
   const operation = info & 0x70;
-  const isUpdate = manager === HEAP && (operation === UPDATE || operation === HOT_UPDATE);
-  const isInsert = manager === HEAP && operation === INSERT;
-  if (!isUpdate && !isInsert && !(manager === HEAP2 && operation === MULTI_INSERT)) return;
+  if (manager === HEAP ? ![INSERT, DELETE, UPDATE, HOT_UPDATE].includes(operation) : manager !== HEAP2 || operation !== MULTI_INSERT)
+    return;
   const { blocks, main } = bodyOf(record, version);
   const [target, source = target] = blocks;
   if (target === undefined || source === undefined) throw new UnreadableWal('a heap record names no block');
+  const { file, block } = target;
   const offset = (at: number): number => record.readUInt16LE(main + at);
-  if (isUpdate) listener.tuple(target.file, tupleAt(target.block, offset(12)), tupleAt(source.block, offset(4)));
-  else if (isInsert) listener.tuple(target.file, tupleAt(target.block, offset(0)), null);
-  else
-    for (let i = 0; i < offset(2); i++)
-      listener.tuple(target.file, tupleAt(target.block, info & INIT_PAGE ? i + 1 : offset(4 + 2 * i)), null);
+  if (manager === HEAP2)
+    for (let i = 0; i < offset(2); i++) listener.tuple(file, tupleAt(block, info & INIT_PAGE ? i + 1 : offset(4 + 2 * i)), null, xid);
+  else if (operation === INSERT) listener.tuple(file, tupleAt(block, offset(0)), null, xid);
+  else if (operation === DELETE)
+    listener.deleted(file, tupleAt(block, offset(4)), xid, (record.readUInt8(main + 7) & IS_PARTITION_MOVE) !== 0);
+  else listener.tuple(file, tupleAt(block, offset(12)), tupleAt(source.block, offset(4)), xid);
+}
+
+/** The list follows the time, the flags, and the database if a flag says so. Of a very long one, only the start was kept. */
+function reportSubtransactions(record: Buffer, xid: number, version: number, listener: WalListener): void {
+  if (record.readUInt8(17) !== XACT || (record.readUInt8(16) & 0xf0) !== COMMIT_WITH_INFO) return;
+  const { main } = bodyOf(record, version);
+  const flags = record.readUInt32LE(main + 8);
+  if (!(flags & HAS_SUBTRANSACTIONS)) return;
+  const count = main + (flags & HAS_DATABASE ? 20 : 12);
+  const end = Math.min(record.length - 3, count + 4 + 4 * record.readUInt32LE(count));
+  for (let at = count + 4; at < end; at += 4) listener.subtransaction(record.readUInt32LE(at), xid);
 }
 
 export class WalReader {
@@ -145,7 +162,8 @@ export class WalReader {
     [this.#previous, this.#partial] = [start, null];
     const xid = record.readUInt32LE(4);
     if (xid !== 0) this.#listener.transaction(xid);
-    reportTuples(record, this.#layout.version, this.#listener);
+    reportTuples(record, xid, this.#layout.version, this.#listener);
+    reportSubtransactions(record, xid, this.#layout.version, this.#listener);
     return record.readUInt8(17) === XLOG && (record.readUInt8(16) & 0xf0) === SWITCH;
   }
 }

@@ -33,5 +33,12 @@ export const restoreWinnerStep = (winner: Server): Step => ({
   id: `restore ${winner.node}`,
   title: `Restore the settings of ${winner.node}`,
   undo: 'unneeded',
-  run: (context) => restore(context, winner),
+  async run(context) {
+    await restore(context, winner);
+    const idle = await winner.use((session) =>
+      session.value("SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE NOT active"),
+    );
+    if (idle !== null)
+      context.say(`Nobody uses these slots of ${winner.node}, which keep its WAL: ${idle}. Set ${SLOT} on their standbys, or drop them.`);
+  },
 });

@@ -157,7 +157,7 @@ class RedisCluster implements RecoverableCluster {
       primaryWithStandbys('redis', servers, synchronousStandbys, this.#sentinels !== null);
     return {
       advice: [
-        `The losing side's writes needed ${Math.min(...losersOf(plan).map(({ node }) => replicasNeeded(recall, node)))} connected replicas, in a cluster of ${count} servers.`,
+        `The cluster had ${count} servers. Connected replicas that the losing side needed: ${Math.min(...losersOf(plan).map(({ node }) => replicasNeeded(recall, node)))}.`,
         `With ${proposed} servers, min-replicas-to-write ${needed} stops a primary without a majority, but only after min-replicas-max-lag (10 s).`,
         `Only a client that follows each write with WAIT ${needed} knows that a majority has it. The audit assumes that, and models Redis as a primary with standbys.`,
       ],

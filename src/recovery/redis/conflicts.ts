@@ -1,5 +1,5 @@
 /**
- * Sorts the loser's commands into those that can be replayed on the winner and those in conflict. A command conflicts if the winner has
+ * Sorts the loser's commands into those whose result the winner can take and those in conflict. A command conflicts if the winner has
  * also written one of its keys since the fork. The conflict spreads to the rest of its transaction, and to all commands on those keys.
  */
 import { isUtf8 } from 'node:buffer';
@@ -7,14 +7,16 @@ import { createHash } from 'node:crypto';
 import { type Fact, factOf, Implications } from '../implications.ts';
 import type { FileWriter } from '../saved-files.ts';
 import type { Tally } from '../tally.ts';
-import { encoded, nameOf, type Transaction } from './commands.ts';
+import { nameOf, type Transaction } from './commands.ts';
 import type { KeyFinder } from './keys.ts';
 
 /** These have no keys, and leave the others' alone. */
-const CODE = /^(SCRIPT|FUNCTION)$/;
+export const CODE = /^(SCRIPT|FUNCTION)$/;
 
 /** The database is left out, because that of the winner's first commands may be unknown. */
 const keyFact = (key: Buffer): Fact => factOf(createHash('sha1').update(key).digest('hex'));
+
+const namesIn = (transaction: Transaction): string => [...new Set(transaction.map(({ command }) => nameOf(command)))].join(' and ');
 
 export class Conflicts {
   readonly #keys: KeyFinder;
@@ -44,7 +46,7 @@ export class Conflicts {
 
   async addOfWinner(transaction: Transaction): Promise<void> {
     const facts = await this.#factsOf(transaction);
-    if (facts === null) this.doubtAll('the winner ran a command that may touch any key');
+    if (facts === null) this.doubtAll(`the winner ran ${namesIn(transaction)}, which may touch any key`);
     for (const fact of facts ?? []) {
       this.#ofWinner.add(fact);
       this.#implications.assert(fact);
@@ -53,7 +55,7 @@ export class Conflicts {
 
   async addOfLoser(transaction: Transaction): Promise<void> {
     const facts = await this.#factsOf(transaction);
-    if (facts === null) this.doubtAll('the loser ran a command that may touch any key');
+    if (facts === null) this.doubtAll(`the loser ran ${namesIn(transaction)}, which may touch any key`);
     // A ring makes each key imply all others.
     if (facts !== null && facts.length > 1)
       for (const [i, fact] of facts.entries()) this.#implications.implies(fact, facts[(i + 1) % facts.length] as Fact);
@@ -71,34 +73,20 @@ export class Conflicts {
 const shown = (word: Buffer): string | { readonly base64: string } =>
   isUtf8(word) ? word.toString() : { base64: word.toString('base64') };
 
-export interface CommandFiles {
-  /** Every command as JSON. */
-  readonly all: FileWriter;
-  /** Those without a conflict, for `redis-cli --pipe`. */
-  readonly replay: FileWriter;
-  readonly tally: Tally;
-}
-
-/** Returns the number of commands in the file for the replay. */
-export async function writeCommands(transactions: AsyncIterable<Transaction>, conflicts: Conflicts, files: CommandFiles): Promise<number> {
-  let [number, replayed] = [0, 0];
-  let selected: number | null = null;
+/** Writes every command as a line of JSON. */
+export async function writeCommands(
+  transactions: AsyncIterable<Transaction>,
+  conflicts: Conflicts,
+  file: FileWriter,
+  tally: Tally,
+): Promise<void> {
+  let number = 0;
   for await (const transaction of transactions) {
     const conflict = await conflicts.of(transaction);
     number++;
     for (const { database, command } of transaction) {
-      files.all.write(`${JSON.stringify({ transaction: number, database, command: command.map(shown), conflict })}\n`);
-      files.tally.count(`database ${database ?? 'unknown'}`, 'commands', conflict, () => command.slice(0, 2).join(' '));
+      file.write(`${JSON.stringify({ transaction: number, database, command: command.map(shown), conflict })}\n`);
+      tally.count(`database ${database ?? 'unknown'}`, 'commands', conflict, () => command.slice(0, 2).join(' '));
     }
-    if (conflict !== null) continue;
-    if (transaction.length > 1) files.replay.write(encoded(['MULTI']));
-    for (const { database, command } of transaction) {
-      if (database !== selected) files.replay.write(encoded(['SELECT', String(database)]));
-      selected = database;
-      files.replay.write(encoded(command));
-    }
-    if (transaction.length > 1) files.replay.write(encoded(['EXEC']));
-    replayed += transaction.length;
   }
-  return replayed;
 }

@@ -3,8 +3,6 @@ import { ServerError } from '../step.ts';
 import { type Command, nameOf } from './commands.ts';
 import { listOf, type Server } from './server.ts';
 
-/** These reach another database than the selected one. */
-const ACROSS_DATABASES = /^(MOVE|SWAPDB)$/;
 const LONGEST_WORD = 64;
 
 type Positions = readonly [first: number, last: number, step: number] | 'movable' | null;
@@ -40,11 +38,17 @@ export class KeyFinder {
   /** Null: it may touch any key, as FLUSHALL does. */
   async keysOf(command: Command): Promise<readonly Buffer[] | null> {
     const name = nameOf(command);
-    if (ACROSS_DATABASES.test(name) || (name === 'COPY' && command.length > 4)) return null;
     if (!this.#positions.has(name)) this.#positions.set(name, await this.#positionsOf(name));
     const positions = this.#positions.get(name) ?? null;
     if (positions === null || positions === 'movable') return positions && (await this.#asked(command));
     const [first, last, step] = positions;
     return command.filter((_, i) => i >= first && i <= (last < 0 ? command.length + last : last) && (i - first) % step === 0);
   }
+}
+
+/** The other database that MOVE or COPY writes to. */
+export function targetOf(command: Command): number | null {
+  if (nameOf(command) === 'MOVE') return Number(command[2]);
+  const at = nameOf(command) === 'COPY' ? command.findIndex((word, i) => i > 2 && word.toString().toUpperCase() === 'DB') : -1;
+  return at < 0 ? null : Number(command[at + 1]);
 }

@@ -9,6 +9,7 @@ import { NotCommands, nameOf, selectedAfter, transactionsIn } from './commands.t
 import { Conflicts, writeCommands } from './conflicts.ts';
 import { refusesWrites } from './fence.ts';
 import { KeyFinder } from './keys.ts';
+import { Reapply } from './reapply.ts';
 import { backlog, fullCopy, NotInBacklog } from './replication-link.ts';
 import { type Fields, isDenied, type Server } from './server.ts';
 
@@ -62,35 +63,35 @@ async function saveCommands({ context, loser, winner, folder, tally, files }: Sa
     });
     const known = await databaseAt(loser, fork, info).catch((error: unknown) => (isUnreadable(error) ? null : Promise.reject(error)));
     const own = (database: number | null) => transactionsIn(createReadStream(context.files.path(spool)), database);
-    const conflicts = new Conflicts(new KeyFinder(loser));
-    const winnerInfo = await winner.info();
+    const keys = new KeyFinder(loser);
+    const [conflicts, reapply] = [new Conflicts(keys), new Reapply(context, keys)];
     let isGuessed = false;
     for await (const transaction of own(known)) {
       context.progress(`reading the commands of ${loser.node}`);
       isGuessed ||= transaction[0]?.database === null;
       await conflicts.addOfLoser(transaction);
     }
-    const database = known ?? onlyDatabase([info, winnerInfo]);
+    const database = known ?? onlyDatabase([info, await winner.info()]);
+    await reapply.noteWinner(winner, own(database));
     if (isGuessed && database === null) conflicts.doubtAll('the database of the first commands is not known');
     try {
-      for await (const transaction of transactionsIn(backlog(winner, id, fork.position, offsetOf(winnerInfo)), null))
+      for await (const transaction of transactionsIn(backlog(winner, id, fork.position, offsetOf(await winner.info())), null))
         await conflicts.addOfWinner(transaction);
     } catch (error) {
       if (!isUnreadable(error)) throw error;
       conflicts.doubtAll("not checked, because the winner's commands since the fork cannot be read from its backlog");
     }
-    const count = await context.files.write(allFile, (all) =>
-      context.files.write(replayFile, (replay) => writeCommands(own(database), conflicts, { all, replay, tally })),
-    );
+    await context.files.write(allFile, (file) => writeCommands(own(database), conflicts, file, tally));
+    const count = await context.files.write(replayFile, (file) => reapply.write(loser, own(database), conflicts, file));
     files.push({ path: allFile, use: 'every command since the fork, with its conflict' });
     if (count === 0) context.files.remove(replayFile);
-    else files.push({ path: replayFile, use: `give it once to \`redis-cli --pipe\` to apply the ${count} without a conflict` });
+    else files.push({ path: replayFile, use: `give it to \`redis-cli --pipe\` to restore the ${count} keys without a conflict` });
     return isGuessed
       ? `the database of the first commands, which the backlog does not show${database === null ? '' : ` (${database} is assumed)`}`
       : null;
   } catch (error) {
     if (!isUnreadable(error)) throw error;
-    return `the commands since the fork, which ${isDenied(error) ? 'this user may not read (PSYNC)' : 'its backlog no longer has'}`;
+    return `the commands since the fork, which ${isDenied(error) ? 'this user may not read (PSYNC, DUMP)' : 'its backlog no longer has'}`;
   } finally {
     context.files.remove(spool);
   }
