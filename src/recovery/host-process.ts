@@ -50,13 +50,14 @@ function exists(pid: number): boolean {
   }
 }
 
-function startSupervisor(words: readonly string[], base: string): Promise<unknown> {
+function startSupervisor(words: readonly string[], base: string, env: NodeJS.ProcessEnv): Promise<unknown> {
   const log = onDisk(`${base}.log`, () => {
     makeFolder(dirname(base));
     return openSync(`${base}.log`, 'a', OWNER_ONLY);
   });
   const child = spawn(process.execPath, ['--input-type=commonjs', '-e', SUPERVISOR, `${base}.status`], {
     detached: true,
+    env,
     stdio: ['pipe', log, log],
   });
   closeSync(log);
@@ -66,11 +67,11 @@ function startSupervisor(words: readonly string[], base: string): Promise<unknow
 }
 
 /** Runs the attempt with the files `BASE.status` and `BASE.log`, or waits for it if it has begun before. `tick` may throw. */
-export async function runDetached(words: readonly string[], base: string, tick: () => void): Promise<Result> {
+export async function runDetached(words: readonly string[], base: string, env: NodeJS.ProcessEnv, tick: () => void): Promise<Result> {
   const path = `${base}.status`;
   let hasEnded = false;
   if (!existsSync(path))
-    void startSupervisor(words, base).then(() => {
+    void startSupervisor(words, base, env).then(() => {
       hasEnded = true;
     });
   for (; ; await sleep(POLL_MS)) {

@@ -6,4 +6,4 @@ export { losersOf, planOf, type RecoveryPlan, winnerOf } from './plan.ts';
 export { lockFolder, type RecoveryFolder, recoveriesIn } from './recovery-folder.ts';
 export { fingerprintOf, movedBy, refusal, type Side, type Situation } from './situation.ts';
 export type { Assessment, Prevention, RecoverableCluster, SavedWrites } from './step.ts';
-export type { Surroundings } from './step-context.ts';
+export { printable, type Surroundings } from './step-context.ts';

@@ -12,6 +12,10 @@ import { type SavedWrites, ServerError, type StepContext } from './step.ts';
 const STALLED_MS = 120_000;
 const POLL_MS = 100;
 
+/** Names from a server must not control a terminal. */
+export const printable = (text: string): string =>
+  text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
 export interface Surroundings {
   readonly hosts: HostCommands;
   /** How long to wait for a person, or for a server that makes no progress. */
@@ -20,6 +24,12 @@ export interface Surroundings {
   print(text: string): void;
   progress(text: string): void;
 }
+
+/** A server would inherit them, and prefer them to its own password for replication. */
+const withoutPasswords = (environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
+  Object.fromEntries(
+    Object.entries(environment).filter(([name]) => !/^(PGPASSWORD|PGPASSFILE|ETCDCTL_\w+|PATRONI_RESTAPI_PASSWORD)$/.test(name)),
+  );
 
 export class JournalledContext implements StepContext {
   readonly files: RecoveryFolder['files'];
@@ -58,7 +68,7 @@ export class JournalledContext implements StepContext {
   }
 
   say(text: string): void {
-    this.#surroundings.print(`   ${text}`);
+    this.#surroundings.print(`   ${printable(text)}`);
     this.#journal.append({ type: 'said', step: this.#step, text });
   }
 
@@ -69,7 +79,7 @@ export class JournalledContext implements StepContext {
 
   progress(text: string): void {
     this.checkInterruption();
-    this.#surroundings.progress(text);
+    this.#surroundings.progress(printable(text));
   }
 
   until(what: string, check: () => Promise<true | string>): Promise<void> {
@@ -96,7 +106,9 @@ export class JournalledContext implements StepContext {
     const base = this.files.path(`commands/${fileNameOf(node)}-${action}-${rounds + failures}`);
     // The arguments are not shown, because they may hold a password.
     this.say(`Running the command \`${action}\` of ${node}.`);
-    const result = await runDetached(words, base, () => this.progress(`the command \`${action}\` of ${node} is running`));
+    const result = await runDetached(words, base, action === 'start' ? withoutPasswords(process.env) : process.env, () =>
+      this.progress(`the command \`${action}\` of ${node} is running`),
+    );
     if (result === 0) return;
     this.remember(failuresKey, failures + 1);
     const outcome = typeof result === 'number' ? `exit code ${result}` : result;

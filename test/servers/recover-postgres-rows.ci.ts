@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import type { Client } from 'pg';
 import { describe, expect, it } from 'vitest';
-import { postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
+import { commandsFor, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
 import { byLevel } from '../support/level.ts';
 import { connect, splitPostgres } from '../support/split-postgres.ts';
@@ -142,6 +142,35 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     ]);
     expect(psql(winner, file?.path)).toMatchObject({ status: 0, stderr: '' });
     expect(await winner.sql("SELECT concat(count(*), (SELECT tgenabled FROM pg_trigger WHERE tgname = 'log')) FROM log")).toBe('1A');
+  });
+
+  it('an update that has no record after the fork hides no deletion of the other side', async () => {
+    let open = null as unknown as Client;
+    const tables = ['copied', 'back', 'begun'].map(
+      (name) => `CREATE TABLE ${name} (id int PRIMARY KEY, v int); INSERT INTO ${name} VALUES (1, 0)`,
+    );
+    const {
+      stage,
+      loser: old,
+      winner: promoted,
+      lightcone,
+      addresses,
+      rows,
+    } = await splitPostgres(tables, async (server) => {
+      open = await connect(server);
+      await open.query('BEGIN; UPDATE begun SET v = 1');
+    });
+    await open.query('COMMIT');
+    await old.sql('UPDATE copied SET v = 1; DELETE FROM back', 'VACUUM FULL copied');
+    await promoted.sql('DELETE FROM copied; DELETE FROM begun; UPDATE back SET v = 1', 'VACUUM FULL back');
+    stage.write('other.json', JSON.stringify({ recover: 1, hosts: commandsFor(stage, promoted.port, promoted.data) }));
+    const { code, out, err } = await lightcone(`recover ${addresses} --apply --keep ${old.node} --hosts other.json`);
+    expect(code, out + err).toBe(0);
+    expect(rows().map(({ table, conflict }) => `${table}: ${conflict}`)).toEqual([
+      'back: the loser inserted this row, or updated one that the winner deleted',
+      'begun: the winner inserted this row, or updated one that the loser deleted',
+      'copied: the winner inserted this row, or updated one that the loser deleted',
+    ]);
   });
 
   it('odd names and values survive exactly, and stay data in the SQL file and the review', async () => {

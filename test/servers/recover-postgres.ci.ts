@@ -52,7 +52,7 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
     const { code, out } = await lightcone(`recover ${addresses}`);
     expect(code).toBe(0);
     expect(out).toMatch(
-      new RegExp(`${loser.node} +primary +1 +0/\\w+ +[\\d,]+ bytes[sS]+forked at LSN 0/\\w+[sS]+Proposal: keep ${winner.node}`),
+      new RegExp(`${loser.node} +primary +1 +0/\\w+ +[\\d,]+ bytes[\\s\\S]+forked at LSN 0/\\w+[\\s\\S]+Proposal: keep ${winner.node}`),
     );
     expect(out.replace(/\s+/g, ' ')).toMatch(/has written the most log.* 1\. Fence .* IRREVERSIBLE.* --apply --keep \S+ --expect \w{8} $/);
     expect(existsSync(stage.path('lightcone-recovery'))).toBe(false);

@@ -6,6 +6,7 @@ import {
   type HostCommands,
   movedBy,
   planOf,
+  printable,
   type RecoverableCluster,
   type Side,
   type Situation,
@@ -58,7 +59,7 @@ export const evidenceLines = ({ evidence }: Situation): readonly string[] => evi
 export const undoInWords = (undo: string): string =>
   undo === 'irreversible' ? 'IRREVERSIBLE' : undo === 'unneeded' ? 'Needs no undo' : `Undo: ${undo}`;
 
-const capitalised = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+const capitalised = (text: string): string => printable(`${text.charAt(0).toUpperCase()}${text.slice(1)}.`);
 
 export interface PlanReport {
   readonly headline: string;
@@ -77,6 +78,7 @@ export function planReport(cluster: RecoverableCluster, assessment: Assessment, 
   const unknown = Object.keys(hosts).filter((node) => !cluster.nodes.includes(node));
   const notes = [
     ...assessment.notes,
+    ...(sides.length > 2 ? ['each losing side is compared with the winner only, so their saved writes may conflict with each other'] : []),
     ...unknown.map((node) => `the commands of ${node} are not used, because no address names that server`),
     ...(args.positionals.some((address) => address !== withoutPassword(address)) ? ['the command below leaves out your passwords'] : []),
   ];

@@ -1,13 +1,14 @@
 /** The review of a recovery, made from its journal, as Markdown and as a page. */
 import { audit, type PlanInput, parsePlan } from '../../planner/index.ts';
-import type {
-  Journal,
-  JournalRecord,
-  Prevention,
-  RecoverableCluster,
-  RecoveryFolder,
-  RecoveryPlan,
-  SavedWrites,
+import {
+  type Journal,
+  type JournalRecord,
+  type Prevention,
+  printable,
+  type RecoverableCluster,
+  type RecoveryFolder,
+  type RecoveryPlan,
+  type SavedWrites,
 } from '../../recovery/index.ts';
 import { counted } from '../shell/report.ts';
 import { type Section, sectionsAsMarkdown } from '../shell/sections.ts';
@@ -17,20 +18,16 @@ import { evidenceLines, sidesSection, undoInWords } from './plan-report.ts';
 
 /** The rules of `plan audit` that are about quorums. The others need facts that the servers do not know, such as their places. */
 const QUORUM_RULES: readonly string[] = ['acknowledged-writes-at-risk', 'one-node-stops-it', 'even-number-of-voters'];
-const LONGEST_TEXT = 200;
+const LONGEST_TEXT = 400;
 
-/** Text from a server must neither fill a page nor control a terminal. */
-function shown(text: string): string {
-  const printable = text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`);
-  return printable.length > LONGEST_TEXT ? `${printable.slice(0, LONGEST_TEXT)}...` : printable;
-}
+const shown = (text: string): string => printable(text.length > LONGEST_TEXT ? `${text.slice(0, LONGEST_TEXT)}...` : text);
 
 const writesIn = ({ counts }: SavedWrites): number => counts.flatMap(({ writes }) => Object.values(writes)).reduce((a, b) => a + b, 0);
 
 /** What was saved of each loser, and what to do with each file. */
 export function savedSections({ journal, files }: RecoveryFolder): readonly Section[] {
   return journal.saved.map(({ saved }) => ({
-    title: `Saved ${journal.lastSaved.some((last) => last.saved === saved) ? '' : 'earlier '}from ${saved.node}: ${counted(writesIn(saved), 'write')}, ${counted(saved.conflicts, 'conflict')}`,
+    title: `Saved ${journal.lastSaved.some((last) => last.saved === saved) ? '' : 'earlier '}from ${saved.node}: ${counted(writesIn(saved), 'write')}, ${counted(saved.conflicts, 'conflict')}${saved.gaps.length === 0 ? '' : ', and a full copy'}`,
     lines: [
       ...saved.gaps.map((gap) => `Only in the full copy: ${shown(gap)}.`),
       ...saved.files.map(({ path, use }) => `${files.path(path)}: ${use}.`),
@@ -114,7 +111,7 @@ export async function writeReview(cluster: RecoverableCluster, folder: RecoveryF
   const prevention = cluster.prevention(plan, (key) => journal.recall(key));
   const total = (count: (one: SavedWrites) => number): number => saved.map(count).reduce((a, b) => a + b, 0);
   const outcome = `${counted(total(writesIn), 'write')} saved, ${total(({ conflicts }) => conflicts)} of them in conflict`;
-  const headline = `Split brain ended: ${plan.keep} was kept; ${outcome}.`;
+  const headline = `Split brain ended: ${plan.keep} was kept; ${outcome}${total(({ gaps }) => gaps.length) === 0 ? '' : '; more may be only in a full copy'}.`;
   const sides = sidesSection(plan, cluster.system);
   const sections = [
     { ...sides, title: 'The fork', lines: [...(sides.lines ?? []), ...evidenceLines(plan)] },

@@ -24,7 +24,7 @@ export const base64 = (text: string): string => Buffer.from(text).toString('base
 export class Member {
   readonly address: EtcdAddress;
   readonly #timeoutMs: number;
-  readonly #hashes: EtcdMember;
+  #hashes: EtcdMember;
   #token: string | null = null;
 
   constructor(address: EtcdAddress, timeoutMs: number) {
@@ -35,6 +35,12 @@ export class Member {
 
   get node(): string {
     return this.address.node;
+  }
+
+  /** A token names an index of its log, for which a member of another log would wait. */
+  forgetLogin(): void {
+    this.#token = null;
+    this.#hashes = new EtcdMember(this.address);
   }
 
   #post(path: string, body: object, timeoutMs: number): Promise<IncomingMessage> {

@@ -118,6 +118,7 @@ export const rejoinStep = (replacement: Replacement): Step => ({
 /** A learner does not answer HashKV, so it is compared as a voter. */
 async function promote(context: StepContext, { member, winner }: Replacement): Promise<void> {
   const old = entryOf(context, member);
+  member.forgetLogin();
   if (old.isLearner === true) return context.say(`${member.node} was a learner, and stays one. A learner cannot be compared.`);
   await context.until(`${member.node} has caught up and is promoted`, async () => {
     const listed = (await winner.members()).find(hasPeersOf(old));

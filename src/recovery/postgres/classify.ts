@@ -6,8 +6,8 @@ export interface Version {
   readonly hash: string;
   /** Whether this side wrote it after the fork. Null: that cannot be known. */
   readonly isNew: boolean | null;
-  /** Whether it was written by updating a row that both sides had. */
-  readonly isUpdate: boolean;
+  /** Whether it was written by updating a row that both sides had. Null: it may have been. */
+  readonly isUpdate: boolean | null;
 }
 
 export type ChangeKind = 'inserted' | 'updated' | 'deleted' | 'undecided';
@@ -35,11 +35,15 @@ function onBothSides(loser: Version, winner: Version): Verdict | null {
 export function classify(loser: Version | null, winner: Version | null): Verdict | null {
   if (loser !== null && winner !== null) return onBothSides(loser, winner);
   if ((loser ?? winner)?.isNew === null) return UNDECIDED;
+  if (loser?.isNew === true && loser.isUpdate === null)
+    return { kind: 'undecided', conflict: 'the loser inserted this row, or updated one that the winner deleted' };
   if (loser?.isNew === true)
     return loser.isUpdate
       ? { kind: 'updated', conflict: 'the winner deleted this row, or the update changed its key' }
       : { kind: 'inserted', conflict: null };
   if (winner === null) return null;
   if (winner.isNew === false) return { kind: 'deleted', conflict: null };
+  if (winner.isUpdate === null)
+    return { kind: 'undecided', conflict: 'the winner inserted this row, or updated one that the loser deleted' };
   return winner.isUpdate ? { kind: 'deleted', conflict: 'the winner updated this row, or changed its key' } : null;
 }

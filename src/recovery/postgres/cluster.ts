@@ -16,7 +16,7 @@ import { type Evidence, evidenceIn, movedBy, refusal, type Side, sidesOf } from 
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
 import { fenceStep } from './fence.ts';
 import { fullCopyStep } from './full-copy.ts';
-import { inspect } from './inspect.ts';
+import { inspect, unequalLimits } from './inspect.ts';
 import { Patroni } from './patroni.ts';
 import { preventionOf } from './prevention.ts';
 import { compareStep, reopenStep } from './reopen.ts';
@@ -82,7 +82,7 @@ class PostgresCluster implements RecoverableCluster {
       sides,
       evidence: [...(lock.length === 1 ? lock : []), ...evidenceIn(graph, sides, 'timeline')],
       obstacles: findings.flatMap(({ obstacles }) => obstacles),
-      notes: [...findings.flatMap(({ notes }) => notes), ...unnamed],
+      notes: [...findings.flatMap(({ notes }) => notes), ...(await unequalLimits(servers)), ...unnamed],
     };
   }
 

@@ -2,6 +2,7 @@
 import type { FileWriter } from '../saved-files.ts';
 import { catalogChanges } from './catalog-changes.ts';
 import type { Change, Comparison } from './change.ts';
+import { UNDECIDED } from './classify.ts';
 import { isRefusal } from './session.ts';
 import { NotComparable, TableChanges } from './table-changes.ts';
 import { haveSameShape, labelOf, type Table } from './tables.ts';
@@ -41,7 +42,7 @@ async function spoolTable(comparison: Comparison, table: Table, spool: FileWrite
   const failure = await attempt(comparison, async () => {
     for await (const changes of new TableChanges(comparison, table, isShared && !table.isUnlogged ? other : null, obstacle).read()) {
       count += changes.length;
-      undecided += changes.filter(({ kind }) => kind === 'undecided').length;
+      undecided += changes.filter(({ conflict }) => conflict === UNDECIDED.conflict).length;
       spool.write(changes.map(spooled).join(''));
     }
   });

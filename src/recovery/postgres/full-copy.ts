@@ -60,7 +60,7 @@ export const fullCopyStep = (server: Server, side: Side, hasCopy: boolean): Step
       const result = await check();
       if (result !== true) throw refusal(`the command \`copy\` has ended, but ${result}; if the copy is elsewhere, add --have-copy`);
     } else {
-      const { host, port, login } = server.address;
+      const { host, port } = server.address;
       const command = [
         'pg_basebackup',
         '-h',
@@ -68,7 +68,7 @@ export const fullCopyStep = (server: Server, side: Side, hasCopy: boolean): Step
         '-p',
         String(port),
         '-U',
-        login.user,
+        await server.administrator(),
         '-D',
         copyFolder,
         '-F',

@@ -19,13 +19,15 @@ interface Facts {
   readonly mayAlterSystem: boolean;
   readonly slots: string | null;
   readonly isSynchronous: boolean;
+  readonly subscriptions: string | null;
 }
 
 const FACTS = `SELECT current_setting('server_version_num')::int AS version, ${IS_SUPERUSER} AS "isSuperuser",
   pg_has_role('pg_monitor', 'USAGE') AS "seesSessions", EXISTS (SELECT FROM pg_stat_activity WHERE application_name LIKE 'Patroni%') AS "hasPatroni",
   coalesce(current_setting('allow_alter_system', true), 'on') = 'on' AS "mayAlterSystem",
   (SELECT string_agg(slot_name || ' (' || slot_type || ')', ', ') FROM pg_replication_slots) AS slots,
-  current_setting('synchronous_standby_names') <> '' AS "isSynchronous"`;
+  current_setting('synchronous_standby_names') <> '' AS "isSynchronous",
+  (SELECT string_agg(subname, ', ') FROM pg_subscription WHERE subenabled) AS subscriptions`;
 
 async function inspectLogin(server: Server, { isSuperuser, seesSessions }: Facts, { obstacles, notes }: Findings): Promise<void> {
   const { node } = server;
@@ -56,5 +58,18 @@ export async function inspect(server: Server, patroni: Patroni | null): Promise<
     findings.notes.push(`if ${node} loses, it is copied anew, because pg_rewind needs wal_log_hints or data checksums`);
   if (facts.slots !== null) findings.notes.push(`if ${node} loses, its replication slots are gone: ${facts.slots}`);
   if (facts.isSynchronous) findings.notes.push(`if ${node} loses, its synchronous_standby_names is replaced by the winner's`);
+  if (facts.subscriptions !== null)
+    findings.notes.push(`if ${node} loses, first disable its subscriptions, which write behind a fence: ${facts.subscriptions}`);
   return findings;
+}
+
+/** A standby does not start with a lower value of one of these than its primary has. */
+const LIMITS = `SELECT name, setting FROM pg_settings
+  WHERE name IN ('max_connections', 'max_worker_processes', 'max_wal_senders', 'max_prepared_transactions', 'max_locks_per_transaction')`;
+
+export async function unequalLimits(servers: readonly Server[]): Promise<readonly string[]> {
+  const all = await Promise.all(servers.map((server) => server.use((session) => session.rows(LIMITS))));
+  const values = [...new Set(all.flat().map((row) => row.join()))];
+  const unequal = (all[0] ?? []).filter(([name]) => values.filter((value) => value.startsWith(`${name},`)).length > 1);
+  return unequal.map(([name]) => `the servers differ in ${name}: a standby with a lower value than the winner's will not start`);
 }

@@ -105,14 +105,15 @@ async function follows(context: StepContext, { server, side, winner, look }: Res
   return following(graph, server.node, winner.node);
 }
 
-function printedCommands({ winner: { address } }: Resync, installation: Installation, isRewind: boolean): readonly (readonly string[])[] {
+async function printedCommands({ winner }: Resync, installation: Installation, isRewind: boolean): Promise<readonly (readonly string[])[]> {
   const { folder } = installation;
-  const { host, port, login } = address;
+  const { host, port } = winner.address;
   const quote = (value: string): string => (/^[\w.:-]+$/.test(value) ? value : `'${value.replace(/['\\]/g, '\\$&')}'`);
-  const source = `host=${quote(host)} port=${port} user=${quote(login.user)} dbname=postgres`;
+  const source = `host=${quote(host)} port=${port} user=${quote(await winner.administrator())} dbname=postgres`;
   const replace = [
+    ['pg_basebackup', '-d', source, '-D', `${folder}.new`, '-c', 'fast', '--write-recovery-conf'],
     ['mv', '-T', folder, `${folder}.lost`],
-    ['pg_basebackup', '-d', source, '-D', folder, '-c', 'fast', '--write-recovery-conf'],
+    ['mv', '-T', `${folder}.new`, folder],
   ];
   return [
     ...(isRewind ? [['pg_rewind', '-D', folder, '--source-server', source, '--write-recovery-conf']] : replace),
@@ -159,7 +160,7 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   if (isDone) return await onHost(context, node, 'start', [startCommand(installation)], check);
   await context.askOperator(
     `Run this on the host of ${node}, as the owner of its files`,
-    printedCommands(resync, installation, against === null),
+    await printedCommands(resync, installation, against === null),
     check,
   );
 }

@@ -31,6 +31,8 @@ export interface SaveResult {
   readonly hasWal: boolean;
 }
 
+/** The review has all. */
+const SAID_GAPS = 5;
 const SNAPSHOT = 'SELECT txid_current_snapshot()';
 export const DATABASES = "SELECT datname, datallowconn FROM pg_database WHERE datname <> 'template0' ORDER BY datname";
 const PREPARED = "SELECT format('the prepared transaction %L in %I, which is undecided', gid, database) FROM pg_prepared_xacts";
@@ -147,6 +149,7 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
   const unknown = history.problem === null ? [] : [`which side made each difference (${history.problem})`];
   const gaps = [...unknown, ...unread, ...saving.gaps, ...prepared];
   const result: SaveResult = { folder: saving.folder, snapshot, position, hasGaps: gaps.length > 0, hasWal: history.problem === null };
+  for (const gap of gaps.slice(0, SAID_GAPS)) context.say(`Not saved row by row: ${gap}.`);
   context.remember(`save of ${server.node}`, result);
   context.reportSaved({ node: server.node, ...saving.tally.summary, gaps, files: saving.files });
 }

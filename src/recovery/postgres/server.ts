@@ -80,6 +80,11 @@ export class Server {
     return this.use((session) => session.holds(condition));
   }
 
+  /** The user for the commands that a person runs. */
+  async administrator(): Promise<string> {
+    return (await this.holds(IS_SUPERUSER)) ? this.address.login.user : 'postgres';
+  }
+
   /** Makes `read` work behind the fence. This is a write, so it must precede the snapshot that shows that no write follows. */
   async prepareReading(): Promise<void> {
     await this.use(async (session) => {

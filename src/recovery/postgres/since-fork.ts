@@ -52,6 +52,9 @@ export class SinceFork implements WalListener {
   readonly #moved = new TupleMap();
   /** The transactions that are between the two halves of such a move. */
   readonly #moving = new Set<number>();
+  readonly #created = new Set<string>();
+  /** The files in which a version from before the fork was deleted or replaced. */
+  readonly #touched = new Set<string>();
   readonly #tops = new Map<number, number>();
 
   transaction(xid: number): void {
@@ -60,11 +63,16 @@ export class SinceFork implements WalListener {
     bits[(xid & 0xffff) >> 3] = (bits[(xid & 0xffff) >> 3] as number) | (1 << (xid & 7));
   }
 
+  created(file: string): void {
+    this.#created.add(file);
+  }
+
   subtransaction(xid: number, top: number): void {
     if (this.#tops.size < MOST_SUBTRANSACTIONS) this.#tops.set(xid, top);
   }
 
   tuple(file: string, tuple: number, replaced: number | null, xid: number): void {
+    if (replaced !== null) this.#touched.add(file);
     if (replaced === null) this.#origins.set(file, tuple, this.#moving.delete(xid) ? MOVED : INSERTED);
     else this.#origins.set(file, tuple, this.#origins.get(file, replaced) ?? replaced);
   }
@@ -72,10 +80,26 @@ export class SinceFork implements WalListener {
   deleted(file: string, tuple: number, xid: number, isMove: boolean): void {
     const origin = this.#origins.get(file, tuple) ?? tuple;
     if (origin === INSERTED) return;
+    this.#touched.add(file);
     if (isMove) this.#moving.add(xid);
     if (origin === MOVED) return;
     this.#writers.set(file, origin, xid);
     if (isMove) this.#moved.set(file, origin, xid);
+  }
+
+  isRewritten(file: string): boolean {
+    return this.#created.has(file);
+  }
+
+  /** Whether a key from before the fork may have left the table. */
+  mayHaveDeleted(file: string): boolean {
+    return this.#touched.has(file) || this.#created.has(file);
+  }
+
+  /** Whether a version descends from one before the fork. Null: it has no record, because it was written before the fork or was copied. */
+  isUpdate(file: string, tuple: number): boolean | null {
+    const origin = this.#origins.get(file, tuple);
+    return origin === undefined ? null : origin !== INSERTED;
   }
 
   /** The version from before the fork that this one descends from. Null: there is none, or the table was rewritten. */

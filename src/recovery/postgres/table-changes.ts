@@ -106,15 +106,21 @@ export class TableChanges {
     const xidsAt = (side: 0 | 1): number[] => differing.flatMap((pair) => (pair[side] === null ? [] : [Number(pair[side][XMIN])]));
     await histories?.loser.complete(xidsAt(0), winner.session);
     await histories?.winner.complete(xidsAt(1), loser.session);
-    const version = (row: Row | null, since: SinceFork | undefined, table: Table | null): Version | null =>
+    const [ownFile, otherFile] = [this.#own.file, this.#other?.file ?? ''];
+    const version = (row: Row | null, since: SinceFork | undefined, file: string, isDoubtful: boolean): Version | null =>
       row && {
         hash: row[HASH] as string,
         isNew: since?.has(Number(row[XMIN])) ?? null,
-        isUpdate: (since?.originOf(table?.file ?? '', tupleOf(row)) ?? null) !== null,
+        isUpdate: since?.isUpdate(file, tupleOf(row)) ?? (isDoubtful ? null : false),
       };
+    // A row of the winner without a record could hide a deletion of the loser, which would then be saved nowhere.
+    const mayHideDeletion = histories?.loser.mayHaveDeleted(ownFile) === true || histories?.winner.isRewritten(otherFile) === true;
     return differing.flatMap((pair): Found[] => {
       const [own, other] = pair;
-      const verdict = classify(version(own, histories?.loser, this.#own), version(other, histories?.winner, this.#other));
+      const verdict = classify(
+        version(own, histories?.loser, ownFile, histories?.loser.isRewritten(ownFile) === true),
+        version(other, histories?.winner, otherFile, mayHideDeletion),
+      );
       if (own !== null && this.#isReferenced) this.#linkReferences(own, other, verdict);
       return verdict === null ? [] : [[pair, verdict]];
     });
@@ -178,9 +184,13 @@ export class TableChanges {
   #linkKeyChange(own: Row | null, other: Row | null, identity: string): void {
     const { histories, dependencies } = this.#comparison;
     const { oid, file } = this.#own;
-    if (own === null && other !== null) dependencies.implies(updateInConflict(oid, tupleOf(other)), inConflict(identity));
-    const origin = own === null ? null : (histories?.loser.originOf(file, tupleOf(own)) ?? null);
-    if (origin !== null && (other === null || tupleOf(other) !== origin))
+    // After a rewrite the places no longer match, so any such conflict holds back every deletion.
+    const isRewritten = histories?.loser.isRewritten(file) === true || histories?.winner.isRewritten(this.#other?.file ?? '') === true;
+    if (own === null) return dependencies.implies(updateInConflict(oid, isRewritten ? 0 : tupleOf(other as Row)), inConflict(identity));
+    const origin = histories?.loser.originOf(file, tupleOf(own)) ?? null;
+    if (isRewritten && histories?.loser.isUpdate(file, tupleOf(own)) !== false)
+      dependencies.implies(inConflict(identity), updateInConflict(oid, 0));
+    else if (origin !== null && (other === null || tupleOf(other) !== origin))
       dependencies.implies(inConflict(identity), updateInConflict(oid, origin));
   }
 }

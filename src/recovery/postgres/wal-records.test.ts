@@ -34,7 +34,13 @@ function logOf(records: readonly { readonly xid: number; readonly length: number
 }
 
 function readerOf(xids: number[]) {
-  return new WalReader(layout, START, { transaction: (xid) => void xids.push(xid), tuple() {}, deleted() {}, subtransaction() {} });
+  return new WalReader(layout, START, {
+    transaction: (xid) => void xids.push(xid),
+    tuple() {},
+    created() {},
+    deleted() {},
+    subtransaction() {},
+  });
 }
 
 const records = fc.array(

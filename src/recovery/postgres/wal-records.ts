@@ -17,6 +17,8 @@ export const TUPLES_PER_BLOCK = 2048;
 
 export interface WalListener {
   transaction(xid: number): void;
+  /** A table has got a new file, as by VACUUM FULL or TRUNCATE. Rows that are copied into it have no records. */
+  created(file: string): void;
   /** A commit names the subtransactions of its transaction. */
   subtransaction(xid: number, top: number): void;
   /** `isMove`: an update moves the row to another partition, and the transaction's next insert is that row. */
@@ -30,7 +32,8 @@ export class UnreadableWal extends Error {}
 
 const RECORD_HEADER = 24;
 const [LONG_HEADER, OVERWRITES_CONTINUATION] = [0x2, 0x8];
-const [XLOG, XACT, HEAP2, HEAP] = [0, 1, 9, 10];
+const [XLOG, XACT, STORAGE, HEAP2, HEAP] = [0, 1, 2, 9, 10];
+const CREATE = 0x10;
 const [COMMIT_WITH_INFO, HAS_DATABASE, HAS_SUBTRANSACTIONS, DELETE, IS_PARTITION_MOVE] = [0x80, 0x1, 0x2, 0x10, 0x10];
 const [SWITCH, INSERT, UPDATE, HOT_UPDATE, MULTI_INSERT, INIT_PAGE] = [0x40, 0x00, 0x20, 0x40, 0x50, 0x80];
 const [HAS_IMAGE, SAME_RELATION, HAS_HOLE] = [0x10, 0x80, 0x01];
@@ -85,6 +88,13 @@ function reportTuples(record: Buffer, xid: number, version: number, listener: Wa
   else if (operation === DELETE)
     listener.deleted(file, tupleAt(block, offset(4)), xid, (record.readUInt8(main + 7) & IS_PARTITION_MOVE) !== 0);
   else listener.tuple(file, tupleAt(block, offset(12)), tupleAt(source.block, offset(4)), xid);
+}
+
+function reportFile(record: Buffer, version: number, listener: WalListener): void {
+  if (record.readUInt8(17) !== STORAGE || (record.readUInt8(16) & 0xf0) !== CREATE) return;
+  const { main } = bodyOf(record, version);
+  // The main fork has the number 0.
+  if (record.readUInt32LE(main + 12) === 0) listener.created(`${record.readUInt32LE(main + 4)}/${record.readUInt32LE(main + 8)}`);
 }
 
 /** The list follows the time, the flags, and the database if a flag says so. Of a very long one, only the start was kept. */
@@ -163,6 +173,7 @@ export class WalReader {
     const xid = record.readUInt32LE(4);
     if (xid !== 0) this.#listener.transaction(xid);
     reportTuples(record, xid, this.#layout.version, this.#listener);
+    reportFile(record, this.#layout.version, this.#listener);
     reportSubtransactions(record, xid, this.#layout.version, this.#listener);
     return record.readUInt8(17) === XLOG && (record.readUInt8(16) & 0xf0) === SWITCH;
   }
