@@ -60,6 +60,7 @@ class SimulatedTimeout {
       if (this.#repeats) this.refresh();
       inFlow(this.#callback);
     });
+    this.#event.isBackground = !this.#referenced;
     return this;
   }
 
@@ -79,12 +80,16 @@ class SimulatedTimeout {
   }
 
   ref(): this {
-    this.#referenced = true;
-    return this;
+    return this.#setReferenced(true);
   }
 
   unref(): this {
-    this.#referenced = false;
+    return this.#setReferenced(false);
+  }
+
+  #setReferenced(referenced: boolean): this {
+    this.#referenced = referenced;
+    if (this.#event !== null) this.#event.isBackground = !referenced;
     return this;
   }
 

@@ -22,6 +22,8 @@ export interface Instance {
   readonly service: string | null;
   readonly entry: URL;
   readonly port: number | null;
+  /** The definition names its port. A service with the default one may be a worker. */
+  readonly mustListen?: boolean;
   readonly env: ServiceDefinition['env'];
 }
 
@@ -85,7 +87,14 @@ export function checkedInstances(services: unknown, source: string, base: URL): 
     if (stray !== undefined) refuseDefinition(source, `\`services.${service}\` has no \`${stray}\`; it has ${SERVICE_FIELDS.join(', ')}`);
     const entry = checkedStart(fields, `services.${service}.`, source, base);
     const { nodes = 1, port = PORT, env } = given as NamedService;
-    return Array.from({ length: nodes }, (_, i) => ({ name: `${service}-${i + 1}`, service, entry, port, env }));
+    return Array.from({ length: nodes }, (_, i) => ({
+      name: `${service}-${i + 1}`,
+      service,
+      entry,
+      port,
+      mustListen: typeof fields.port === 'number',
+      env,
+    }));
   });
   if (instances.length > MOST_NODES) refuseDefinition(source, `\`services\` has ${instances.length} instances; the limit is ${MOST_NODES}`);
   return instances;

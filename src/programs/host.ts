@@ -47,6 +47,8 @@ export class Host {
   readonly #past = new Set<string>();
   readonly #options: HostOptions;
   #port = FIRST_FREE_PORT;
+  /** The ports on which it listens or once did. */
+  readonly #openedPorts = new Set<number>();
 
   constructor(
     id: NodeId,
@@ -98,10 +100,23 @@ export class Host {
     return port !== null && this.#listeners.has(port);
   }
 
+  hasListenedOn(port: number): boolean {
+    return this.#openedPorts.has(port);
+  }
+
+  get isIdle(): boolean {
+    return this.#listeners.size === 0 && this.#connections.size === 0;
+  }
+
+  get wasUsed(): boolean {
+    return this.#openedPorts.size + this.#connections.size + this.#past.size > 0;
+  }
+
   /** False: the port is taken. */
   listen(port: number, accept: Accept, local: boolean): boolean {
     if (this.#listeners.has(port)) return false;
     this.#listeners.set(port, { accept, local });
+    this.#openedPorts.add(port);
     return true;
   }
 

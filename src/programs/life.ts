@@ -14,6 +14,8 @@ export interface Scheduled {
   readonly atUs: number;
   /** Null: cancelled, or done. */
   run: (() => void) | null;
+  /** It does not keep the process alive, like a timer after `unref`. */
+  isBackground: boolean;
 }
 
 /** 1 January 2030: what a program does must not depend on today's date. */
@@ -134,6 +136,9 @@ export class Life {
   readonly listener: Listener | null;
   /** Takes each line that the process prints. */
   onLine: (line: string) => void = () => undefined;
+  /** Called once, within the process, when it has nothing left to wait for. */
+  onIdle: (() => void) | null = null;
+  lastPrinted = '';
   /** By time; what is for the same time, in the order in which it was asked for. The next one stands last. */
   readonly #agenda: Scheduled[] = [];
 
@@ -157,11 +162,19 @@ export class Life {
 
   schedule(delayUs: number, run: () => void): Scheduled {
     const context = new AsyncResource('simulated');
-    const event: Scheduled = { atUs: this.nowUs + Math.round(delayUs), run: () => context.runInAsyncScope(() => markSimulated(run)) };
+    const event: Scheduled = {
+      atUs: this.nowUs + Math.round(delayUs),
+      run: () => context.runInAsyncScope(() => markSimulated(run)),
+      isBackground: false,
+    };
     let at = this.#agenda.length;
     while (at > 0 && (this.#agenda[at - 1] as Scheduled).atUs <= event.atUs) at--;
     this.#agenda.splice(at, 0, event);
     return event;
+  }
+
+  get hasScheduledWork(): boolean {
+    return this.#agenda.some(({ run, isBackground }) => run !== null && !isBackground);
   }
 
   /** Does what is due; when the next thing is. */
@@ -189,8 +202,8 @@ export class Life {
 
   /** Adds text to the log of the process, without colours and control characters. */
   print(text: string): void {
-    for (const line of stripVTControlCharacters(text.slice(0, LONGEST_PRINT)).split('\n'))
-      if (line.trim() !== '') this.onLine(line.replace(/\p{Cc}/gu, ' ').trimEnd());
+    this.lastPrinted = stripVTControlCharacters(text.slice(0, LONGEST_PRINT));
+    for (const line of this.lastPrinted.split('\n')) if (line.trim() !== '') this.onLine(line.replace(/\p{Cc}/gu, ' ').trimEnd());
   }
 
   /** An error that nobody caught ends a process. */
@@ -203,6 +216,6 @@ export class Life {
 /** A process whose code the real event loop has called. Nothing that it schedules is ever run. */
 export class StrayLife extends Life {
   override schedule(): Scheduled {
-    return { atUs: Number.POSITIVE_INFINITY, run: null };
+    return { atUs: Number.POSITIVE_INFINITY, run: null, isBackground: true };
   }
 }

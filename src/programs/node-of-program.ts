@@ -60,6 +60,7 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     else if (input.kind === 'request') this.#ask(life, input.request);
     else if (input.kind === 'persisted') this.#synced(life, input.token);
     const nextUs = life.runDue();
+    this.#noticeIdle(life);
     diskOf(this.#program.id).settle();
     const why = refusal();
     if (why !== null) throw why;
@@ -77,6 +78,13 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     mount(life, diskOf(id), (done) => this.#sync(done));
     life.run(() => this.#program.start(life));
     return life;
+  }
+
+  #noticeIdle(life: Life): void {
+    const { onIdle } = life;
+    if (onIdle === null || this.#host?.isIdle !== true || this.#syncing.size > 0 || life.hasScheduledWork) return;
+    life.onIdle = null;
+    life.run(onIdle);
   }
 
   #receive(life: Life, from: NodeId, segment: Segment): void {

@@ -1,17 +1,20 @@
 /** `sql` and `redis`: how the code of a test reads and writes the databases, over the simulated network. */
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
+import { inspect } from 'node:util';
 import type { Client } from 'pg';
 import { LightconeError } from '../core/index.ts';
 import { type DatabaseName, databases } from './databases.ts';
 import { outside, stopRun } from './life.ts';
 
+type Word = string | number;
+
 /** Direct access to the databases of a program. */
 export interface Queries {
   /** Runs a statement on PostgreSQL and returns its rows: `sql('select * from orders where id = $1', [id])`. */
   sql<Row = { readonly [column: string]: unknown }>(text: string, values?: readonly unknown[]): Promise<Row[]>;
-  /** Runs a command on Redis and returns its reply: `redis('LRANGE', 'jobs', 0, -1)`. */
-  redis<Reply = unknown>(...command: readonly (string | number)[]): Promise<Reply>;
+  /** Runs a command on Redis and returns its reply: `redis('LRANGE', 'jobs', 0, -1)`. An array is spread. */
+  redis<Reply = unknown>(...command: readonly (Word | readonly Word[])[]): Promise<Reply>;
 }
 
 async function connectPostgres(onEnd: () => void): Promise<Client> {
@@ -41,7 +44,7 @@ function parseReply(data: Buffer, at: number): { readonly value: unknown; readon
   return { value: items, end };
 }
 
-async function askRedis(command: readonly (string | number)[]): Promise<unknown> {
+async function askRedis(command: readonly Word[]): Promise<unknown> {
   const socket = connect(databases.redis.port, 'redis');
   socket.write(`*${command.length}\r\n${command.map((word) => `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`).join('')}`);
   let data = Buffer.alloc(0);
@@ -68,9 +71,13 @@ export function createQueries(available: readonly DatabaseName[]): Queries {
       const results = [await (await session).query(text, [...values])].flat();
       return (results.at(-1)?.rows ?? []) as Row[];
     },
-    async redis<Reply>(...command: readonly (string | number)[]): Promise<Reply> {
+    async redis<Reply>(...command: readonly (Word | readonly Word[])[]): Promise<Reply> {
       if (!available.includes('redis')) throw misuse("`redis` needs `databases: ['redis']`");
-      return (await askRedis(command)) as Reply;
+      const words = command.flat();
+      for (const word of words)
+        if (!['string', 'number', 'bigint'].includes(typeof word))
+          throw misuse(`\`redis\` takes strings and numbers, not ${inspect(word)}`);
+      return (await askRedis(words)) as Reply;
     },
   };
 }

@@ -5,6 +5,7 @@ import { LightconeError, type NodeId, synchronous } from '../core/index.ts';
 import { withAdvice } from './complaints.ts';
 import type { CheckedService } from './definition.ts';
 import { type Instance, PORT } from './deployment.ts';
+import { doubtfulExit, failedExit } from './endings.ts';
 import { Kernel } from './kernel.ts';
 import { type Life, outside, stopRun } from './life.ts';
 import type { Program } from './node-of-program.ts';
@@ -39,8 +40,10 @@ export class RunOfProgram {
   readonly #kernels = new Map<NodeId, Kernel>();
   readonly #started = new Set<NodeId>();
   readonly #up = new Set<NodeId>();
-  /** The latest process of each instance that clients ask. */
-  readonly #frontProcesses = new Map<Instance, Life>();
+  /** The latest process of each instance. */
+  readonly #processes = new Map<Instance, Life>();
+  /** Why the latest process of an instance seems to have died, although its exit code is 0. */
+  readonly #doubts = new Map<Instance, string>();
 
   constructor(program: CheckedService) {
     this.#program = program;
@@ -58,6 +61,14 @@ export class RunOfProgram {
   /** The names of all servers, in the order of their ids. */
   get servers(): readonly string[] {
     return [...this.#instances.map(({ name }) => name), ...this.#program.databases, ...this.#hosts.keys()];
+  }
+
+  get serverCount(): number {
+    return this.#instances.length + this.#program.databases.length + this.#hosts.size;
+  }
+
+  isInstance(id: NodeId): boolean {
+    return id <= this.#instances.length;
   }
 
   /** How a process finds the others. The name of a service leads to its first instance. */
@@ -126,8 +137,17 @@ export class RunOfProgram {
 
   /** After the faults: what is missing until clients can ask all instances again, or null. */
   restarting(): string | null {
-    const [late] = [...this.#frontProcesses].find(([{ port }, life]) => port !== null && !hostOf(life).listensOn(port)) ?? [];
-    return late === undefined ? null : `${late.name} does not listen again after the faults have healed`;
+    const [late] =
+      [...this.#processes].find(([one, life]) => one.port !== null && this.#front.includes(one) && !hostOf(life).listensOn(one.port)) ?? [];
+    if (late !== undefined) return `${late.name} does not listen again after the faults have healed`;
+    const [deaf] =
+      [...this.#processes].find(([{ port, mustListen }, life]) => mustListen && !hostOf(life).hasListenedOn(port ?? PORT)) ?? [];
+    return deaf === undefined ? null : `${deaf.name} does not listen on port ${deaf.port} (a worker has \`port: null\`)`;
+  }
+
+  /** Why one of the services seems to be dead, or null. */
+  deadService(): string | null {
+    return this.#doubts.values().next().value ?? null;
   }
 
   /** With `rolling`, an instance first starts when the one before it is up, as in a deployment. Their migrations then do not collide. */
@@ -136,8 +156,17 @@ export class RunOfProgram {
     const instance = this.#instances[id - 1] as Instance;
     const isFirst = !this.startsAgain(id);
     const [isFront, startUs] = [this.#front.includes(instance), life.nowUs];
-    if (isFront) this.#frontProcesses.set(instance, life);
+    this.#processes.set(instance, life);
+    this.#doubts.delete(instance);
     let loaded = false;
+    life.onIdle = () => {
+      // Clients ask each instance of a program with one `entry`, so only its exit code is needed to tell that it is dead.
+      const isNamed = instance.service !== null;
+      const ending = { isLoaded: loaded || !isNamed, hasWorked: !isFirst || hostOf(life).wasUsed };
+      const [failure, doubt] = [failedExit(life, ending), isNamed ? doubtfulExit(life, ending) : null];
+      if (failure !== null) life.fails(failure);
+      else if (doubt !== null) this.#doubts.set(instance, doubt);
+    };
     life.main = outside(() => realpathSync(instance.entry));
     load(instance.entry.href).then(
       () => {

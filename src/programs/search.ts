@@ -176,8 +176,10 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
 const KEEP_STATE = 'if `hosts`, `operations` or `check` keep data in variables of their module, move it into `state`';
 
 /** An operation that was never acknowledged, and a database or host that no service used, was not tested. */
-function withUnreached({ goals }: Subject, result: SeedsResult): SeedsResult {
-  const evidence = evidenceIn(result);
+function withUnreached({ goals, model }: Subject, result: SeedsResult): SeedsResult {
+  const { reads, ...withoutReads } = evidenceIn(result);
+  // One of the user's own operations may be named `read`, but has no written value to find.
+  const evidence = model === null ? withoutReads : evidenceIn(result);
   const never = result.failures.length > 0 ? [] : goals.filter(({ name }) => result.coverage.get(name) === 0);
   return { ...result, evidence: { ...evidence, limits: [...evidence.limits, ...never.map(({ about }) => `runs in which ${about}`)] } };
 }

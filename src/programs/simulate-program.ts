@@ -21,6 +21,7 @@ import { drawFault, type FaultTargets } from './drawn-faults.ts';
 import { Kernel } from './kernel.ts';
 import { type Life, sleep } from './life.ts';
 import { NodeOfProgram } from './node-of-program.ts';
+import { LINGER_MS } from './operations/final-check.ts';
 import { createQueries, type Queries } from './queries.ts';
 import { instancesOf, type RunOfProgram, urlOfInstance } from './run-of-program.ts';
 import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
@@ -121,6 +122,7 @@ export async function simulateProgram<T, State = undefined>(
     first ??= run;
     hadFaults ||= run.drawn.length > 0;
     if (typeof ended !== 'string' && 'value' in ended) {
+      if (run.deadService !== null) throw nothingTested(run.deadService, next);
       value = ended.value;
       continue;
     }
@@ -152,6 +154,8 @@ class Scenario<T> implements Simulation {
   readonly seed: number;
   /** One line for each drawn fault that began. */
   readonly drawn: string[] = [];
+  /** Why a service seemed to be dead when the scenario ended. */
+  deadService: string | null = null;
   readonly #service: CheckedService;
   readonly #plan: Plan;
   readonly #subject: Subject;
@@ -220,16 +224,23 @@ class Scenario<T> implements Simulation {
 
   #process(id: NodeId): NodeOfProgram {
     const run = this.#currentRun();
-    const end = (how: Ended<T>): void => {
-      this.#ended ??= how;
+    const fail = (error: unknown): void => {
+      if (this.#ended === null || 'value' in this.#ended) this.#ended = { error };
       this.#controls?.stop();
+    };
+    const succeed = (life: Life, value: T): void => {
+      this.#ended ??= { value };
+      this.#faults = [];
+      this.deadService = run.deadService();
+      // What the scenario has begun and not awaited may still fail.
+      life.schedule(LINGER_MS * 1000, () => this.#controls?.stop());
     };
     const start = (life: Life): void => {
       this.#life = life;
       if (this.#faults.length > 0) this.#drawFaults(life, new Random(this.seed, 'drawn faults'));
       this.#scenario(this, { ...createQueries(this.#service.databases), hosts: run.hostRequests, state: run.state }).then(
-        (value) => end({ value }),
-        (error: unknown) => end({ error }),
+        (value) => succeed(life, value),
+        fail,
       );
     };
     return new NodeOfProgram({
@@ -239,7 +250,7 @@ class Scenario<T> implements Simulation {
       env: { ...(process.env as { [name: string]: string }), TZ: 'UTC', LC_ALL: 'en_US.UTF-8' },
       ...run.network,
       kernel: new Kernel(),
-      listener: { printed: (method, text) => this.#printed.push({ method, text }), failed: (error) => end({ error }) },
+      listener: { printed: (method, text) => this.#printed.push({ method, text }), failed: fail },
       start,
     });
   }

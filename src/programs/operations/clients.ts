@@ -24,7 +24,7 @@ export const usedGoal = (name: string): Goal => ({ name: `${name} used`, about: 
 const errorOfStatus = (status = 0): string | null => (status >= 400 ? `HTTP_${status}` : null);
 
 /** The seed in a run's reason for not having been checked. Undefined: it is another reason. */
-export const uncheckedSeed = (reason: string): string | undefined => /`check` .* in seed (\d+)/.exec(reason)?.[1];
+export const uncheckedSeed = (reason: string): string | undefined => /`check` .*? in seed (\d+)/.exec(reason)?.[1];
 
 export class Clients extends Invariants {
   readonly #program: CheckedOperations;
@@ -36,6 +36,8 @@ export class Clients extends Invariants {
   readonly #finalCheck = new FinalCheck();
   /** The databases and hosts to which a service has sent something. */
   readonly #used = new Set<NodeId>();
+  /** The servers to which an operation has sent something. */
+  readonly #asked = new Set<NodeId>();
   #violation: InvariantViolation | null = null;
   #unchecked: string | null = '`check` never ran';
 
@@ -139,10 +141,25 @@ export class Clients extends Invariants {
       settleMs === undefined,
     );
     if (outcome.kind === 'failed') this.#violation ??= new InvariantViolation('check', outcome.message);
-    if (outcome.kind !== 'unfinished') this.#unchecked = null;
+    if (outcome.kind === 'failed') this.#unchecked = null;
+    else if (outcome.kind === 'undecided') this.#unchecked = `\`check\` could not decide in seed ${seed}: ${outcome.message}`;
+    else if (outcome.kind === 'passed') this.#unchecked = this.#whyPassIsEmpty(seed);
+  }
+
+  #whyPassIsEmpty(seed: number): string | null {
+    const dead = this.#run.deadService();
+    if (dead !== null) return `\`check\` passed in seed ${seed}, but ${dead}`;
+    const isHost = (id: NodeId): boolean => this.#run.hostAt(id) !== undefined;
+    // Operations may also leave work for a service: in a database, or in the `state` of a stub.
+    const isReached =
+      [...this.#asked].some((id) => this.#run.isInstance(id) || (this.#used.has(id) && !isHost(id))) ||
+      (this.#run.state !== undefined && [...this.#used].some(isHost));
+    return isReached ? null : 'no operation reached a service, or a database that a service uses: does it send its request?';
   }
 
   override sent(from: NodeId, to: NodeId): void {
+    // The first client runs `check`.
+    if (from > this.#run.serverCount + 1) this.#asked.add(to);
     const backend = this.#used.has(to) ? undefined : this.#run.backendBetween(from, to);
     if (backend === undefined) return;
     this.#used.add(to);

@@ -50,7 +50,8 @@ export interface CheckContext<State = undefined> extends Surroundings<State> {
   readonly hosts: { readonly [origin: string]: readonly HostRequest[] };
   /**
    * For what only has to hold in the end, such as "all jobs are done". Repeats `condition` until it neither throws nor returns
-   * false, and returns its result. After `timeoutMs` of simulated time (two minutes) it throws the last failure.
+   * false, 0, '', null or NaN, and returns its result.
+   * After `timeoutMs` of simulated time (two minutes) it throws the last failure.
    */
   eventually<T>(condition: () => T, options?: { readonly timeoutMs?: number }): Promise<Awaited<T>>;
 }

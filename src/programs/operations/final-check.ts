@@ -2,18 +2,23 @@
  * Runs the user's `check` at the end of a run. Its first failure is final, because evidence may expire or be cleaned up before a
  * second attempt. Only what the user puts into `eventually` is retried.
  */
+import { inspect } from 'node:util';
 import { LightconeError } from '../../core/index.ts';
 import { type Life, sleep, stopRun } from '../life.ts';
 import { type CheckContext, LONGEST_MS } from './definition.ts';
-import { describeError, isMistake } from './user-errors.ts';
+import { describeError, isLanguageError, isMistake } from './user-errors.ts';
 
 /** For `check` itself, and by default for each `eventually`. */
 export const CHECK_LIMIT_MS = 120_000;
 const FIRST_RETRY_MS = 500;
 /** Lets the queries and assertions end that `check` has started but not awaited. */
-const LINGER_MS = 500;
+export const LINGER_MS = 500;
 
-const RETURNED_FALSE = 'it returned false';
+/** A function that only asserts returns undefined. */
+const isNegative = (result: unknown): boolean => result !== undefined && !result;
+const returned = (result: unknown): string => `it returned ${inspect(result)}`;
+const TWO_CAUSES =
+  '. That is a mistake in `check`, or the service left something missing that `check` reads, such as a row: assert that it is there';
 const PASSED_LATER =
   '. It passed two minutes later: either the evidence was gone by then, or the condition needs time and belongs in `eventually`';
 const stillFailed = (ms: number): string =>
@@ -22,7 +27,7 @@ const stillFailed = (ms: number): string =>
 /** The part of a failure's message that has to stay the same while it is shrunk: the assertion's place, and how it went on. */
 export const signatureOf = (message: string): string => /(\(\S+:\d+\))?(\. It (passed two|still failed) .*)?$/.exec(message)?.[0] ?? '';
 
-export type CheckOutcome = { readonly kind: 'passed' | 'unfinished' } | { readonly kind: 'failed'; readonly message: string };
+export type CheckOutcome = { readonly kind: 'passed' | 'unfinished' } | { readonly kind: 'failed' | 'undecided'; readonly message: string };
 type Check = (eventually: CheckContext['eventually']) => unknown;
 
 /** One call of `check`. */
@@ -66,7 +71,11 @@ class Attempt {
   }
 
   async #complete(check: Check): Promise<void> {
-    if ((await check((condition, options) => this.#eventually(condition, options?.timeoutMs))) === false) throw new Error(RETURNED_FALSE);
+    const result = await check((condition, options) => this.#eventually(condition, options?.timeoutMs));
+    if (result === false) throw new Error(returned(result));
+    // It may count what is right, or what is wrong.
+    if (isNegative(result))
+      throw stopRun(new LightconeError('LC_USAGE', `\`check\` has a mistake: ${returned(result)}; return true, false or nothing`));
     for (let isIdle = false; !isIdle; ) {
       isIdle = this.#waiting === 0;
       await sleep(this.#life, LINGER_MS);
@@ -87,7 +96,7 @@ class Attempt {
       for (let pauseMs = FIRST_RETRY_MS; ; pauseMs *= 2) {
         try {
           const result = await condition();
-          if (result === false) throw new Error(RETURNED_FALSE);
+          if (isNegative(result)) throw new Error(returned(result));
           return result;
         } catch (error) {
           if (this.#nowMs >= endMs) this.#gaveUp.set(error, timeoutMs);
@@ -111,6 +120,7 @@ export class FinalCheck {
     try {
       return { kind: (await first.run(check)) ? 'passed' : 'unfinished' };
     } catch (error) {
+      if (isLanguageError(error)) return { kind: 'undecided', message: describeError(error) + TWO_CAUSES };
       if (isMistake(error)) throw new LightconeError('LC_USAGE', `\`check\` has a mistake: ${describeError(error)}`);
       const passesLater = explains && !first.hasWaitedInVain && (await this.#passesLater(life, check));
       return { kind: 'failed', message: first.describe(error) + (passesLater ? PASSED_LATER : '') };

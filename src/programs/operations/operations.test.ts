@@ -118,6 +118,54 @@ describe('a program with its own operations', () => {
     await expect(calm({ services, operations: { pay } })).rejects.toThrow(`no operation was acknowledged; pay ended with ${code}`);
   });
 
+  it.each([0, '', null, Number.NaN])('takes %j for a success neither in `eventually` nor from check', async (value) => {
+    await expect(calm({ check: ({ eventually }: CheckContext) => eventually(() => value) })).rejects.toThrow(
+      /^check: it returned (0|''|null|NaN)\. It still failed/,
+    );
+    await expect(calm({ check: () => value })).rejects.toThrow(/`check` has a mistake: it returned (0|''|null|NaN)/);
+  });
+
+  const firstOf = (rows: readonly { n: number }[]): number => (rows[0] as { n: number }).n;
+  it.each([
+    ['TypeError', () => firstOf([])],
+    ['TypeError', ({ eventually }: CheckContext) => eventually(() => firstOf([]))],
+    ['ReferenceError', () => Promise.reject(new ReferenceError('rowz is not defined'))],
+  ])('is unknown if check throws a %s, and names both causes', async (name, check) => {
+    await expect(calm({ check })).rejects.toThrow(
+      new RegExp(`^Nothing was tested: \`check\` .* in seed 1: ${name}: .*a mistake in \`check\`, or .* missing`),
+    );
+  });
+
+  it('waits in `eventually` for a missing row, and fails if a request of check does', async () => {
+    const check = ({ eventually }: CheckContext) => eventually(() => firstOf(isLate() ? [{ n: 1 }] : []));
+    expect((await calm({ check })).verdict).toBe('pass');
+    await expect(calm({ check: () => fetch('http://api:81') })).rejects.toThrow(/^check: TypeError: fetch failed/);
+  });
+
+  it.each([
+    ['sends nothing', () => undefined],
+    ['calls only a stub', () => fetch('https://pay.example')],
+  ])('is unknown if the operation %s, even if check calls the service', async (_, pay) => {
+    await expect(calm({ operations: { pay }, check: ({ url }: CheckContext) => fetch(url) })).rejects.toThrow(
+      /^Nothing was tested: .*no operation reached a service/,
+    );
+  });
+
+  it('passes if operations reach a worker only through a database', async () => {
+    const entry = new URL('consumer.mjs', folder);
+    writeFileSync(entry, "import net from 'node:net'; net.connect(6379, 'redis').write('*1\\r\\n$4\\r\\nPING\\r\\n');");
+    const operations = { push: ({ redis }: OperationContext) => redis('RPUSH', 'jobs', 1) };
+    const queue = { services: { worker: { entry, port: null } }, databases: ['redis'], engine: 'stand-in', operations };
+    expect((await calm(queue)).verdict).toBe('pass');
+  });
+
+  it('gives the name of an operation no meaning', async () => {
+    const read = ({ url, id }: OperationContext) => fetch(url).then(() => (id % 2 === 0 ? null : Promise.reject(new Error('no'))));
+    const program = searchedProgram(payments({ faults: [], operations: { read }, check: () => true }), 'test', folder);
+    const { result } = await searchProgram(program, { firstSeed: 1, seeds: 1 });
+    expect([result.verdict, result.notTested]).toEqual(['pass', []]);
+  });
+
   it('is unknown if check hangs in one seed, although others pass', async () => {
     const check = ({ history }: CheckContext) => (history.some(({ round }) => round > 5) ? new Promise(() => undefined) : true);
     await expect(checkProgram({ ...payments({ faults: [], check }), seeds: 10 })).rejects.toThrow(
@@ -201,6 +249,20 @@ describe('a scenario by hand', () => {
       },
     );
     expect(seen).toMatchObject([{ method: 'PUT', path: '/a?b', body: [1], status: 200, answer: 'fine', lost: false }]);
+  });
+
+  it('fails by a rejection that it does not await', async () => {
+    const run = simulateProgram({ entry: plain }, async (sim) => void fetch(sim.url('n1')).then(() => assert.fail('too late')));
+    await expect(run).rejects.toThrow(/^too late/);
+  });
+
+  it('spreads an array in a command of `redis`, and refuses what is no word', async () => {
+    const options = { entry: plain, databases: ['redis'], engine: 'stand-in' } as const;
+    const deleted = simulateProgram(options, (_, { redis }) => redis('MSET', 'a', 1, 'b', 2).then(() => redis('DEL', ['a', 'b'])));
+    expect(await deleted).toBe(2);
+    await expect(simulateProgram(options, (_, { redis }) => redis('SET', 'a', {} as string))).rejects.toThrow(
+      'strings and numbers, not {}',
+    );
   });
 
   it('meets drawn faults, and names them when it fails', async () => {

@@ -75,7 +75,9 @@ export function operationsProgram(program: CheckedOperations): SearchedProgram {
     plan(seed, nodes, faults) {
       if (program.instances !== undefined && nodes !== program.nodes)
         throw new LightconeError('LC_USAGE', `${program.name} has \`services\`: set the \`nodes\` of each there`, { nodes });
-      const startMs = startTimes.get(nodes) ?? measureStart(services, planAfter(0, 0, nodes, []), () => currentRun().starting());
+      const startMs =
+        startTimes.get(nodes) ??
+        measureStart(services, planAfter(0, 0, nodes, []), () => currentRun().starting() ?? currentRun().deadService());
       startTimes.set(nodes, startMs);
       return planAfter(startMs, seed, nodes, faults);
     },
@@ -104,9 +106,10 @@ function measureStart(services: Subject, plan: Plan, starting: () => string | nu
   const { timeUs, violation } = simulate(subject, idle, { control });
   const refused = refusal();
   if (refused !== null) throw refused;
-  const problem = violation?.message ?? starting();
+  const problem = violation?.message.replace(/^program-ended: /, '') ?? starting();
   if (problem === null) return Math.ceil((1.25 * timeUs) / 100_000) * 100 + 100;
-  const complaint = takeComplaint();
+  const printed = takeComplaint();
+  const complaint = printed !== null && problem.includes(printed) ? null : printed;
   throw stopRun(
     new LightconeError(
       'LC_FILE',

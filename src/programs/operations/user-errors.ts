@@ -7,6 +7,10 @@ export const isAssertion = (error: unknown): boolean =>
 export const isMistake = (error: unknown): boolean =>
   error instanceof ReferenceError || (error instanceof Error && 'severity' in error && /^42/.test(String(Reflect.get(error, 'code'))));
 
+/** An error of the language, as when code reads a row that is not there. A failed `fetch` is a TypeError too, but has a cause. */
+export const isLanguageError = (error: unknown): boolean =>
+  error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined);
+
 const OWN_FRAME = /^ +at .*programs[\\/](?:operations[\\/](?:clients|final-check)|node-internals|life)\.[jt]s/m;
 
 /** The error's text, and the place in the user's code that threw it. */
