@@ -64,7 +64,12 @@ export function chooseEngine(name: DatabaseName, choice: EngineChoice | undefine
   const reason = `the real ${server.title} cannot run here: ${real.message}`;
   // Who names a binary wants that one.
   if (chosen === 'real' || process.env[server.variable]) throw new LightconeError('LC_ENVIRONMENT', reason, { database: name });
-  return { ...standIn, notTested: `${standIn.notTested}; ${reason}` };
+  const prepare = async (): Promise<void> => {
+    await standIn.prepare?.().catch((error: Error) => {
+      throw new LightconeError('LC_ENVIRONMENT', `${error.message}; ${reason}`, { database: name }, error);
+    });
+  };
+  return { ...standIn, prepare, notTested: `${standIn.notTested}; ${reason}` };
 }
 
 /** The settings of a plan name its real servers. Runs that were saved before there were any name none. */

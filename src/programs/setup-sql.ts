@@ -11,8 +11,10 @@ interface CopyConnection {
 }
 
 const missingRole = (error: unknown): string | undefined => /^role "(.+)" does not exist$/.exec((error as Error).message)?.[1];
-/** A file without one is a single transaction, so a failure leaves nothing of it behind. */
-const COMMIT = /^\s*commit\b/im;
+/** Comments, strings, quoted names and the bodies of functions. */
+const NO_STATEMENT = /--.*|\/\*[\s\S]*?\*\/|\bE'(?:\\[\s\S]|[^'\\])*'|'[^']*'|"[^"]*"|(?<!\w)(\$(?:[a-z_]\w*)?\$)[\s\S]*?\1/gi;
+/** A file that does not is a single transaction, so a failure leaves nothing of it behind. */
+const commits = (sql: string): boolean => /(^|;)\s*commit\b/i.test(sql.replace(NO_STATEMENT, ' '));
 
 function send(pg: Pg, client: Client, { sql, copies }: SqlFile): Promise<void> {
   const rows = [...copies];
@@ -32,7 +34,7 @@ async function sendCreatingRoles(pg: Pg, client: Client, file: SqlFile): Promise
       return await send(pg, client, file);
     } catch (error) {
       const role = missingRole(error);
-      if (role === undefined || COMMIT.test(file.sql)) throw error;
+      if (role === undefined || commits(file.sql)) throw error;
       await client.query(`ROLLBACK; CREATE ROLE ${client.escapeIdentifier(role)} LOGIN`);
     }
   }
@@ -52,6 +54,7 @@ export async function runSqlFiles(files: readonly SqlFile[], url: string, pg: Pg
     await client.connect();
     try {
       await sendCreatingRoles(pg, client, file);
+      if (client.getTransactionStatus() === 'T') throw new Error('it ends within a transaction, which would be rolled back: add a COMMIT');
     } catch (error) {
       throw new Error(describeFailure(file, error), { cause: error });
     } finally {

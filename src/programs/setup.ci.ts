@@ -84,6 +84,12 @@ describe('the setup of a program', () => {
     expect(await rowsAfter({ setup: new URL('dump', folder) })).toEqual([1, 2, 3, 4, 9]);
   });
 
+  it('creates a role although a procedure, a string and a comment have a COMMIT', async () => {
+    const procedure = 'create procedure p() language plpgsql as $body$ begin\nCOMMIT;\nend $body$;';
+    const text = `create table t (n int); -- it's;commit\nalter table t owner to app;\n${procedure} select '\ncommit'; /*\ncommit */`;
+    expect(await rowsAfter({ setup: file('procedure.sql', text) })).toEqual([9]);
+  });
+
   it.each(['', 'process.exit(0)'])('waits for a script that does not await its work: %j', async (ending) => {
     expect(await rowsAfter({ setup: file('migrate.mjs', script(ending)) })).toEqual([1, 9]);
   });
@@ -99,6 +105,7 @@ describe('the setup of a program', () => {
     ['data.sql', 'create table t (n int);\nCOPY t (n) FROM stdin;\n1\n\\.\nnonsense', /data\.sql:5: syntax error/],
     ['psql.sql', '\\connect shop', /psql\.sql:1: syntax error at or near "\\"; commands of psql are not available/],
     ['commit.sql', 'create table t ();\nCOMMIT;\ngrant all on t to app', /role "app" does not exist; create it in an earlier file$/],
+    ['open.sql', 'BEGIN;\ncreate table t (n int);', /open\.sql: it ends within a transaction.*COMMIT/],
     ['config.mjs', 'export default { client: "pg" };', /failed: it connected to no database; it has to run the migrations/],
     ['exits.mjs', script("console.error('no table'); process.exit(1)"), /failed: it ended itself with code 1; it printed: no table$/],
     ['code.mjs', script('process.exitCode = 2'), /failed: it set the exit code 2$/],

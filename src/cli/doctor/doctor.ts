@@ -35,10 +35,11 @@ function diagnose(args: Arguments, io: Io): number {
     throw usageError(`there is no system ${JSON.stringify(only)}; ${suggestion(only, Object.keys(systems))}`, { system: only });
   const found = doctor(Object.values(systems).filter(({ name }) => only === undefined || name === only));
   const missing = found.flatMap(({ missing: lacks }) => lacks);
-  const packages = [...new Set(missing.map((requirement) => requirement.package))];
+  const engines = databaseNames.filter((name) => only === undefined || name === only).map(diagnoseEngine);
+  const forEngines = engines.flatMap(({ lacks }) => /apt-get install ([^)]+)/.exec(lacks ?? '')?.[1]?.split(' ') ?? []);
+  const packages = [...new Set([...missing.map((requirement) => requirement.package), ...forEngines])];
   const install = packages.length === 0 ? null : `apt-get install -y --no-install-recommends ${packages.join(' ')}`;
   const faults = faultTools();
-  const engines = databaseNames.filter((name) => only === undefined || name === only).map(diagnoseEngine);
   if (args.has('json'))
     io.out(
       JSON.stringify(

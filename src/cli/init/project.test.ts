@@ -54,6 +54,11 @@ it.each([
   expect(projectWith({ scripts: { migrate }, dependencies: { pg: '8' } }, files)).toMatchObject(expected);
 });
 
+it('init finds the migrations of Knex without a script', () => {
+  const { migrator } = projectWith({ dependencies: { pg: '8', knex: '3' } }, ['knexfile.js', 'migrations/1_create.js']);
+  expect(migrator).toEqual({ tool: 'knex', config: 'knexfile.js' });
+});
+
 it('init takes no configuration file for a service or a worker', () => {
   const scripts = { start: 'pm2 start ecosystem.config.js', worker: 'graphile-worker -C src/jobs.js' };
   const project = projectWith({ scripts }, ['ecosystem.config.js', 'src/jobs.js', 'server.js']);

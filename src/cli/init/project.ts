@@ -107,13 +107,14 @@ export function readProject(): Project {
   const entries = [...start, ...wordsOf(scripts, 'dev'), ...(typeof main === 'string' ? [main] : []), ...USUAL];
   const hasPostgres = databases.includes('postgres');
   const setup = hasPostgres ? (SCHEMAS.find(hasSql) ?? fromScript(MIGRATION_SCRIPT, programOf)) : null;
+  const knexWithoutScript = uses('knex') && !Object.keys(scripts).some((name) => MIGRATION_SCRIPT.test(name)) ? migratorOf(['knex']) : null;
   return {
     service: findFile(entries.filter((path) => !path.includes('.config.'))),
     worker: fromScript(/(^|:)worker$/, programOf),
     env: Object.fromEntries(variables),
     databases,
     setup,
-    migrator: hasPostgres && setup === null ? fromScript(MIGRATION_SCRIPT, migratorOf) : null,
+    migrator: hasPostgres && setup === null ? (fromScript(MIGRATION_SCRIPT, migratorOf) ?? knexWithoutScript) : null,
     unsupported: UNSUPPORTED.filter((name) => Object.hasOwn(dependencies ?? {}, name)),
     runsVitest: uses('vitest'),
   };

@@ -60,6 +60,7 @@ it('without a server or a compiler, a pass and doctor say that a stand-in answer
   expect([refused.code, refused.err]).toEqual([5, expect.stringMatching(`^LC_ENVIRONMENT: the real Redis cannot run here: ${why}`)]);
   const { out } = await lightcone('doctor postgres', bare);
   expect(out).toMatch(/postgres only PGlite \S+; the real server cannot run: no C compiler is installed/);
+  expect(out).toMatch(/To install what is missing .* gcc libc6-dev/);
 });
 
 it('an endless script is unknown', async () => {

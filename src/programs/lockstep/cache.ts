@@ -1,12 +1,28 @@
 /** The user's cache folder, for what takes seconds to make: the compiled C code, and an empty PostgreSQL cluster. */
 import { createHash } from 'node:crypto';
-import { accessSync, constants, existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statfsSync,
+  statSync,
+} from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 
 const UNFINISHED = 'unfinished-';
 const ABANDONED_AFTER_MS = 3_600_000;
 const WRITABLE_BY_OTHERS = 0o022;
+/** An empty cluster of PostgreSQL takes about 30 MB. */
+const ENOUGH_BYTES = 50e6;
+
+export class CacheIsFull extends Error {}
 
 /** Programs are run from the cache, so nobody else may be able to write to it. */
 function createPrivateFolder(path: string): string {
@@ -35,6 +51,13 @@ function removeAbandoned(cache: string): void {
   }
 }
 
+/** A copy or a compiler that runs out of space may report any error. */
+export function explainFailure(error: unknown, cache: string, freeBytes: number): unknown {
+  if (freeBytes >= ENOUGH_BYTES) return error;
+  const advice = `make room for ${ENOUGH_BYTES / 1e6} MB, or name another folder in XDG_CACHE_HOME`;
+  return new CacheIsFull(`the disk of ${cache} has only ${Math.floor(freeBytes / 1e6)} MB free: ${advice}`, { cause: error });
+}
+
 /**
  * The folder that `fill` made for these inputs, now or earlier. It appears by one rename, so processes and threads need no lock:
  * each makes its own, and the first one wins.
@@ -51,7 +74,8 @@ export function cached(name: string, inputs: readonly (string | Buffer)[], fill:
     fill(draft);
     renameSync(draft, folder);
   } catch (error) {
-    if (!existsSync(folder)) throw error;
+    const { bavail, bsize } = statfsSync(cache);
+    if (!existsSync(folder)) throw explainFailure(error, cache, bavail * bsize);
   } finally {
     rmSync(draft, { recursive: true, force: true });
   }

@@ -3,6 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import { EPOCH_MS } from '../life.ts';
+import { CacheIsFull } from './cache.ts';
 import { Conductor, type Order, type Outcome } from './conductor.ts';
 import { captureFolder, type FileTree, NO_FILES, restoreFolder } from './folders.ts';
 import { buildNativeCode, type NativeCode } from './native.ts';
@@ -50,7 +51,7 @@ export class RealServer {
       this.#empty = this.kind.createEmpty(this.installed.binary, this.#conductor, this.#native);
     } catch (error) {
       this.#conductor?.close();
-      throw this.cannotRun((error as Error).message);
+      throw this.cannotRun((error as Error).message, error instanceof CacheIsFull);
     }
   }
 
@@ -125,12 +126,16 @@ export class RealServer {
     return lines.slice(-5).findLast((line) => /FATAL|PANIC/.test(line)) ?? lines.at(-1) ?? '';
   }
 
-  cannotRun(reason: string): LightconeError {
+  cannotRun(reason: string, hasOwnAdvice = false): LightconeError {
     const advice = `name another build in ${this.kind.variable}, or choose \`engine: 'stand-in'\``;
-    return new LightconeError('LC_ENVIRONMENT', `${this.label} cannot run in the simulator (${reason}): ${advice}`, {
-      engine: this.label,
-      reason,
-    });
+    return new LightconeError(
+      'LC_ENVIRONMENT',
+      `${this.label} cannot run in the simulator${hasOwnAdvice ? `: ${reason}` : ` (${reason}): ${advice}`}`,
+      {
+        engine: this.label,
+        reason,
+      },
+    );
   }
 
   #readLog(): string {
