@@ -13,6 +13,7 @@ import { type Figure, wallMs } from './measure.ts';
 
 export const name = 'recover';
 
+const COMMAND = join(root, 'bench/built-command.js');
 const ROWS = 1_000_000;
 const FENCED = ['recover-postgres', 'recover-postgres-patroni', 'recover-redis-sentinel', 'recover-etcd'];
 const TABLE = `CREATE TABLE users (id serial PRIMARY KEY, name text UNIQUE, note text, at timestamptz DEFAULT now());
@@ -20,7 +21,7 @@ const TABLE = `CREATE TABLE users (id serial PRIMARY KEY, name text UNIQUE, note
 
 /** Runs the recovery, and samples the peak of its resident memory. */
 async function recover(stage: Stage, args: readonly string[]): Promise<number> {
-  const child = spawn(process.execPath, [join(root, 'bin/lightcone.js'), 'recover', ...args], { cwd: stage.folder });
+  const child = spawn(process.execPath, [COMMAND, 'recover', ...args], { cwd: stage.folder });
   let peakMb = 0;
   child.stdout.on('data', () => {
     const status = child.exitCode === null ? readFileSync(`/proc/${child.pid}/status`, 'utf8') : '';
@@ -76,9 +77,10 @@ async function million(changed: number): Promise<readonly Figure[]> {
 }
 
 export async function run(): Promise<Figure[]> {
+  execFileSync(join(root, 'node_modules/.bin/tsc'), ['-b'], { cwd: root });
   const figures: Figure[] = [];
   for (const drill of recoveryDrills.filter((one) => FENCED.includes(one.name))) {
-    const { failures, fencedAfterMs } = await runScene(drill, 'undisturbed', new AbortController().signal);
+    const { failures, fencedAfterMs } = await runScene(drill, 'undisturbed', new AbortController().signal, COMMAND);
     if (failures.length > 0 || fencedAfterMs === null) throw new Error(`${drill.name}: ${failures.join('; ')}`);
     figures.push({
       metric: `fenced, ${drill.name}`,

@@ -1,4 +1,5 @@
 /** `lightcone recover` prints a plan that ends a split brain, and carries it out with `--apply --keep NODE`. */
+import { setFlagsFromString } from 'node:v8';
 import { exitCodes } from '../../core/index.ts';
 import { readDocument, textOf } from '../../documents/index.ts';
 import {
@@ -24,7 +25,6 @@ import { sectionsAsText } from '../shell/sections.ts';
 import type { Io, Verb } from '../shell/verb.ts';
 import { fileText, tlsOptions, tlsSettings } from '../watch/watch-clusters.ts';
 import { applyCommand, planReport } from './plan-report.ts';
-import { savedSections, writeReview } from './review.ts';
 
 const FOLDER = 'lightcone-recovery';
 const TIMEOUT_MS = 5000;
@@ -87,6 +87,7 @@ async function apply(
 ): Promise<void> {
   await prepare(cluster, folder, args, io);
   await applyPlan(cluster, folder, surroundings);
+  const { savedSections, writeReview } = await import('./review.ts');
   const review = await writeReview(cluster, folder);
   folder.journal.append({ type: 'finished' });
   const headline = `Recovered: ${args.text('keep')} was kept, and every other server follows it.`;
@@ -127,6 +128,8 @@ async function act(cluster: RecoverableCluster, hosts: HostCommands, args: Argum
 async function run(args: Arguments, io: Io): Promise<number> {
   if (args.has('apply') && !args.has('keep'))
     throw usageError('--apply needs --keep NODE, because a person must choose the side: run the command without --apply to see the sides');
+  // Rows pass through by the million. By default the heap would grow to four times what is alive.
+  setFlagsFromString('--heap-growing-percent=60');
   const timeout = args.text('timeout');
   const hosts = await hostCommands(args.text('hosts'));
   const cluster = await openCluster(args.positionals, {

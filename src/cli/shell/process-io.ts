@@ -138,9 +138,8 @@ function endedEarly(code: number): readonly [text: string, exit: number] {
   ];
 }
 
-/** Commands that run for days beside other services: they collect garbage early, and so need less memory. */
-const thrifty: ReadonlySet<string> = new Set(['watch']);
-const THRIFTY = { maxYoungGenerationSizeMb: 12 };
+/** Commands that run for days or read millions of rows collect garbage early, and so need less memory: the young generation in MB. */
+const youngGenerationMb: { readonly [command: string]: number } = { watch: 12, recover: 24 };
 
 /** Commands that take SIGTERM as Ctrl-C: those that run as services, and those that act on the user's cluster. */
 const services: ReadonlySet<string> = new Set(['watch', 'up', 'gossip', 'validate', 'recover']);
@@ -210,7 +209,7 @@ export function main(args: readonly string[], entry: URL = entryPoint()): Promis
     workerData: start,
     stdin: true,
     env: SHARE_ENV,
-    resourceLimits: thrifty.has(args[0] ?? '') ? THRIFTY : {},
+    resourceLimits: Object.hasOwn(youngGenerationMb, args[0] ?? '') ? { maxYoungGenerationSizeMb: youngGenerationMb[args[0] ?? ''] } : {},
   });
   const write = (stream: NodeJS.WriteStream, text: string): void => {
     line.clear();

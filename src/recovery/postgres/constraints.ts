@@ -22,6 +22,9 @@ const candidates = (table: Table): string =>
 export const joinOf = ({ columns }: ForeignKey, child: string, parent: string): string =>
   columns.map((column) => `${parent}.${quoted(column.parent)} ${column.operator} ${child}.${quoted(column.own)}`).join(' AND ');
 
+const differs = ({ columns }: Table, { row, winnerRow }: Change, name: string): boolean =>
+  columns.some((column, i) => column.name === name && row?.[i] !== winnerRow?.[i]);
+
 function holdersQuery(table: Table, { parts, predicate, areNullsEqual }: Uniqueness): string {
   const matches = parts.map(({ expression, operator }, i) => {
     const equal = `(${expression}) ${operator} k.lightcone_${i}`;
@@ -56,7 +59,11 @@ async function* inTheWay(
 /** A holder that the winner has not touched was deleted or changed by the loser, so an insert only depends on that change. */
 async function checkUniqueness(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
   for (const index of table.unique) {
-    const open = changes.filter(({ conflict, row }) => conflict === null && row !== null);
+    const columns = index.parts.map(({ column }) => column);
+    // An update that keeps the winner's own values of a plain index collides with nothing.
+    const mayCollide = (change: Change): boolean =>
+      change.kind !== 'updated' || index.predicate !== 'true' || columns.some((name) => name === null || differs(table, change, name));
+    const open = changes.filter((change) => change.conflict === null && change.row !== null && mayCollide(change));
     for await (const [change, isNew, holder, values] of inTheWay(comparison, holdersQuery(table, index), open, 'row')) {
       if (isNew || change.kind === 'updated') {
         change.conflict = isNew
@@ -69,9 +76,9 @@ async function checkUniqueness(comparison: Comparison, table: Table, changes: re
 }
 
 /** Whether a change takes away the values by which rows refer to the winner's row. */
-function takesAway(table: Table, { columns }: ForeignKey, { conflict, kind, row, winnerRow }: Change): boolean {
-  const differs = (name: string): boolean => table.columns.some((column, i) => column.name === name && row?.[i] !== winnerRow?.[i]);
-  return conflict === null && (kind === 'deleted' || (kind === 'updated' && columns.some(({ parent }) => differs(parent))));
+function takesAway(table: Table, { columns }: ForeignKey, change: Change): boolean {
+  const { conflict, kind } = change;
+  return conflict === null && (kind === 'deleted' || (kind === 'updated' && columns.some(({ parent }) => differs(table, change, parent))));
 }
 
 /** A child that the winner has not touched was deleted or changed by the loser, unless its foreign key is new. */

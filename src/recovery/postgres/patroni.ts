@@ -13,6 +13,7 @@ const STARTED = 'SELECT floor(1000 * extract(epoch FROM pg_postmaster_start_time
 export class Patroni {
   readonly #members: readonly ServerAddress[];
   readonly #timeoutMs: number;
+  readonly #known = new Map<Server, ServerAddress | undefined>();
 
   constructor(members: readonly ServerAddress[], timeoutMs: number) {
     this.#members = members;
@@ -52,8 +53,15 @@ export class Patroni {
     }
   }
 
-  /** The member that runs a server, found by the moment at which its PostgreSQL started. */
+  /** The member that runs a server. It is asked only until it is known, because the fence waits for that. */
   async memberOf(server: Server): Promise<ServerAddress | undefined> {
+    const member = this.#known.get(server) ?? (await this.#findMember(server));
+    this.#known.set(server, member);
+    return member;
+  }
+
+  /** It is found by the moment at which its PostgreSQL started. */
+  async #findMember(server: Server): Promise<ServerAddress | undefined> {
     const startedMs = Number(await server.use((session) => session.value(STARTED)));
     const statuses = await Promise.all(this.#members.map((member) => this.#ask(member, 'GET', '/patroni')));
     const startOf = ({ postmaster_start_time: time }: Json): number => Date.parse(String(time).replace(' ', 'T'));

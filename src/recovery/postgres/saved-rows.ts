@@ -15,7 +15,7 @@ const ORDER: readonly ChangeKind[] = ['deleted', 'updated', 'inserted', 'undecid
 /** `readline` would also end a line at separators that JSON leaves as they are. */
 export async function* changesIn(path: string, kind: ChangeKind | null): AsyncGenerator<readonly Change[]> {
   let rest: string[] = [];
-  for await (const chunk of createReadStream(path, { encoding: 'utf8', highWaterMark: 1 << 18 })) {
+  for await (const chunk of createReadStream(path, { encoding: 'utf8', highWaterMark: 1 << 16 })) {
     rest.push(chunk as string);
     if (!(chunk as string).includes('\n')) continue;
     const lines = rest.join('').split('\n');
@@ -70,15 +70,16 @@ export async function writeRows(comparison: Comparison, { database, spool, rows,
   const holds = comparison.dependencies.settle();
   const conflictOf = ({ conflict, identity }: Change): string | null =>
     conflict ?? (holds(inConflict(identity)) ? 'it depends on a row that is in conflict, or that the winner lacks' : null);
-  const [split, changed] = [new Set<number | null>(), new Set<Table>()];
+  const [split, changed, kinds] = [new Set<number | null>(), new Set<Table>(), new Set<ChangeKind>()];
   for await (const changes of changesIn(spool, null))
     for (const change of changes) {
+      kinds.add(change.kind);
       if (conflictOf(change) === null) changed.add(comparison.winner.tables.get(change.table) as Table);
       else if (change.transaction !== null) split.add(change.transaction);
     }
   sql.write(switchingTriggers(changed, 'off'));
   const counts: RowCounts = { changes: 0, applicable: 0, partial: 0 };
-  for (const kind of ORDER)
+  for (const kind of ORDER.filter((one) => kinds.has(one)))
     for await (const changes of changesIn(spool, kind)) {
       comparison.progress(`writing the changes of ${database}: ${counts.changes.toLocaleString('en')}`);
       for (const change of changes) {

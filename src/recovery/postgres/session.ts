@@ -11,7 +11,7 @@ export type Row = readonly (string | null)[];
 export const APPLICATION = 'lightcone recover';
 /** No line of pg_hba.conf admits the connection. */
 export const NOT_ADMITTED = '28000';
-const FETCHED_ROWS = 10_000;
+const FETCHED_ROWS = 2000;
 
 /** A version that lacks one of these ignores it. The first two let this session work behind the fence. */
 const SETTINGS = {

@@ -32,8 +32,9 @@ const scanOf = (
 const NOTHING = "SELECT '' WHERE false";
 
 function tupleOf(row: Row): number {
-  const [block = '', offset = ''] = (row[CTID] as string).slice(1, -1).split(',');
-  return tupleAt(Number(block), Number(offset));
+  const ctid = row[CTID] as string;
+  const comma = ctid.indexOf(',');
+  return tupleAt(Number(ctid.slice(1, comma)), Number(ctid.slice(comma + 1, -1)));
 }
 
 /** The values of the rows, by `ctid`. `more` are further expressions after them. */

@@ -30,7 +30,7 @@ class Runs {
   readonly #stage: Stage;
   readonly #args: readonly string[];
 
-  constructor(stage: Stage, { addresses, keep, hosts }: Scene) {
+  constructor(stage: Stage, { addresses, keep, hosts }: Scene, command: string) {
     this.#stage = stage;
     const file = stage.write('hosts.json', JSON.stringify({ recover: 1, hosts }));
     this.#args = [
@@ -104,12 +104,12 @@ const readableByOthers = (folder: string): readonly string[] =>
     return statSync(path).isDirectory() && name !== 'full-copy' ? readableByOthers(path) : [];
   });
 
-export async function runScene(drill: RecoveryDrill, disturbance: Disturbance, signal: AbortSignal): Promise<Outcome> {
+export async function runScene(drill: RecoveryDrill, disturbance: Disturbance, signal: AbortSignal, command = COMMAND): Promise<Outcome> {
   const stage = new Stage(signal);
   try {
     mkdirSync(stage.path('disk'));
     const scene = await drill.build(stage);
-    const runs = new Runs(stage, scene);
+    const runs = new Runs(stage, scene, command);
     const failures: string[] = [];
     let [result, remark]: readonly [Ended | null, string] = [null, ''];
     if (disturbance === 'killed') [result, remark] = await killedAtEachStep(runs, stage, failures);
