@@ -34,7 +34,7 @@ class Runs {
     this.#stage = stage;
     const file = stage.write('hosts.json', JSON.stringify({ recover: 1, hosts }));
     this.#args = [
-      COMMAND,
+      command,
       'recover',
       ...addresses,
       '--apply',
