@@ -89,12 +89,23 @@ describe('laying out a bank', () => {
     expect(passing.join(' ')).toBe('01110 01220 02120 02210 11100 11110 11111 11120 11210 12110 12200 21110 21200 22100');
   });
 
-  it('the nearest replica spends money twice, and a majority stops exactly if one region holds half of the replicas', () => {
+  it('a design without majorities is not told about majorities', () => {
+    for (const { design } of all.filter((each) => each.design.confirms === 'the nearest' && Math.max(...counts(each.design)) < 2))
+      expect(
+        bank
+          .grade(design)
+          .map(({ sentence }) => sentence)
+          .join(),
+        JSON.stringify(design),
+      ).not.toContain('majority');
+  });
+
+  it('the nearest of several replicas spends money twice, and a majority stops exactly if one region holds half of the replicas', () => {
     for (const { design, faults } of all) {
       const total = counts(design).reduce((a, b) => a + b);
       const where = JSON.stringify(design);
       if (total === 0) expect(faults, where).toEqual(['No replicas']);
-      else if (design.confirms === 'the nearest') expect(faults[0], where).toBe('Double spend');
+      else if (design.confirms === 'the nearest') expect(faults[0], where).toBe(total === 1 ? null : 'Double spend');
       else expect([faults[0], faults[2] === 'Stops'], where).toEqual([null, 2 * Math.max(...counts(design)) >= total]);
     }
   });

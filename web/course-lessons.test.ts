@@ -6,6 +6,7 @@ import { cardsOf } from './course/model/entry.ts';
 import { type Chosen, initialChoice, isClip, type Lesson, withinBounds } from './course/model/lesson.ts';
 import { spansOf } from './course/model/prose.ts';
 import { isCloseEnough, parseNumber, tiers } from './course/model/question.ts';
+import { markedAt } from './course/model/runs.ts';
 import { courseShelf } from './course/shelf.ts';
 import { fragmentOf, openFragment } from './lab/model/sharing.ts';
 import { figure } from './shared/format.ts';
@@ -40,6 +41,8 @@ describe.each(entries.filter((entry) => 'lesson' in entry))('the lesson $id', (e
       expect(options.filter(({ right }) => right).length, where).toBe(1);
       for (const names of [options.map(({ label }) => label), variants.map(({ rule }) => rule)])
         expect(new Set(names).size, where).toBe(Math.max(2, names.length));
+      for (const clip of variants.map(({ shows }) => shows).filter(isClip))
+        expect(markedAt(clip, clip.endUs).length, 'only the wrong answer is marked').toBeLessThanOrEqual(1);
       const cards = variants.flatMap(({ rule, result, detail = '', verdict }) => [rule, result, detail, verdict.text]);
       expect(garbled([...situation, question, ...options.map(({ label }) => label), ...explanation, ...cards]), where).toEqual([]);
     }
@@ -69,6 +72,24 @@ describe.each(entries.filter((entry) => 'lesson' in entry))('the lesson $id', (e
   it('has a review question in each tier', async () => {
     expect(new Set((await cardsOf(entry)).map(({ question }) => question.tier))).toEqual(new Set(tiers));
   });
+});
+
+it.each([
+  [
+    'generals',
+    { nodes: 5, rank: 'lieutenant', victims: 'n2' },
+    'n2 hears “attack” from ==3 of 4== sources. n4 and n5 hear “attack” from ==4 of 4==',
+  ],
+  ['quorums', { copies: 3, writes: 1, reads: 1 }, 'a write still works with ==2 copies== down'],
+  ['quorums', { copies: 3, writes: 1, reads: 1 }, 'can be gone once ==1 copy is== destroyed'],
+  ['quorums', { copies: 3, writes: 1, reads: 1 }, 'how n2 got x = 2'],
+  ['quorums', { copies: 5, writes: 5, reads: 5 }, 'a write needs ==every copy=='],
+  ['deployment-vote', { pay: 'ready', mail: 'hangs' }, 'Unsafe rule, harmless this time'],
+  ['split-control-plane', {}, 'n3 was the leader'],
+])('the lesson %s with %j says “%s”', async (id, chosen, words) => {
+  const entry = entries.filter((each) => 'lesson' in each).find((each) => each.id === id);
+  const { explanation = [], variants = [] } = (await entry?.lesson())?.default.exercise(chosen) ?? {};
+  expect([...explanation, ...variants.map(({ verdict }) => verdict.text)].join(' ')).toContain(words);
 });
 
 it.each(entries)('the review questions of $id are well formed for 50 seeds', async (entry) => {

@@ -69,6 +69,8 @@ describe.skipIf(browserMissing)('the playbook’s page (needs Chromium)', { time
     const name = '<b>shop</b>: #1';
     await page.getByLabel('The name of the system').fill(name);
     await shows(page, '.file', `name: "${name}"`);
+    await page.reload();
+    await shows(page, '.file', `name: "${name}"`);
     const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Download plan.yaml')]);
     expect(readFileSync(await download.path(), 'utf8')).toBe(await page.locator('.file').first().textContent());
     await press(page, 'Copy watch.yaml');

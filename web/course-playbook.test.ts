@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { parseWatch } from '../src/monitor/index.ts';
-import { audit, parsePlan } from '../src/planner/index.ts';
+import { audit, losingWrites, parsePlan } from '../src/planner/index.ts';
 import { parseScenario } from '../src/scenario/index.ts';
 import { byLevel } from '../test/support/level.ts';
 import { type Needs, places, playbookOf, problemOf } from './course/playbook/playbook.ts';
@@ -41,6 +41,17 @@ it.each(allNeeds)(
   },
   120_000,
 );
+
+it.each(allNeeds)('the page names what its files cost and need (case %#)', (needs) => {
+  const { why, files } = playbookOf(needs);
+  const { plan } = parsed(needs);
+  const canLoseWrites = losingWrites(plan, 'node').length > 0;
+  expect([/lose the .*writes/.test(why), plan.mayLoseWrites === true]).toEqual([canLoseWrites, canLoseWrites]);
+  for (const { note, text } of files) {
+    if (note.includes('lightcone check') && text.includes('roundTrips')) expect(note).toContain('for the simulator only');
+    if (text.includes('postgres://')) expect(note).toContain('pg_monitor');
+  }
+});
 
 it.each([
   'true',

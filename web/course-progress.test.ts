@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { LightconeError, Random } from '../src/core/index.ts';
+import { LightconeError } from '../src/core/index.ts';
 import { entries } from './course/contents.ts';
 import { addDays, dayOf, isDay, relativeDay } from './course/model/calendar.ts';
 import { cardsOf } from './course/model/entry.ts';
-import { drawMasteryCheck, hasPassed } from './course/model/mastery.ts';
+import { hasPassed, masteryCard, masteryOrder } from './course/model/mastery.ts';
 import {
   type CardState,
   formatProgress,
@@ -157,6 +157,17 @@ describe('spaced repetition', () => {
     );
   });
 
+  it('a question that was scheduled while the clock was years ahead is due', () => {
+    const card = cardIn(finishEntry(noProgress, 'cap', ['cap/a'], noon(3650)));
+    expect([0, 3649, 3650].map((day) => isDue(card, dayOf(noon(day))))).toEqual([true, false, false]);
+  });
+
+  it.each([true, false])('an answer (right: %s) to a question with the largest time that a file may hold is read back', (isRight) => {
+    const imported = parseProgress(VERSION_1.replace('1798891200000', String(1e15)), 'file');
+    const answered = recordAnswer(imported, 'cap/statement', isRight, noon(9));
+    expect(parseProgress(formatProgress(answered), 'file')).toEqual(answered);
+  });
+
   it('days are real dates, across months and leap years', () => {
     expect([addDays('2028-02-28', 2), addDays('2027-12-31', 1)]).toEqual(['2028-03-01', '2028-01-01']);
     expect(['2028-02-29', '2027-02-29', '2027-13-01', '27-1-1'].map(isDay)).toEqual([true, false, false, false]);
@@ -244,7 +255,7 @@ describe('the store of progress', () => {
 it('the mastery check asks about every entry once, in all tiers, and 80 % pass', async () => {
   const cards = (await Promise.all(entries.map(cardsOf))).flat();
   for (let seed = 1; seed <= 20; seed++) {
-    const drawn = drawMasteryCheck(new Random(seed, 'check'), cards);
+    const drawn = await Promise.all(masteryOrder(seed, entries).map((entry, i) => masteryCard(seed, entry, i)));
     expect(drawn.map(({ entry }) => entry.id).sort()).toEqual([...new Set(cards.map(({ entry }) => entry.id))].sort());
     for (const tier of tiers) expect(drawn.filter(({ question }) => question.tier === tier).length, `seed ${seed}`).toBeGreaterThan(2);
   }

@@ -6,8 +6,8 @@ import { Random } from '../src/core/index.ts';
 import { browserMissing } from './browser.ts';
 import { entries } from './course/contents.ts';
 import { type Card, cardsOf } from './course/model/entry.ts';
-import { drawMasteryCheck } from './course/model/mastery.ts';
-import { parseProgress } from './course/model/progress.ts';
+import { masteryCard, masteryOrder } from './course/model/mastery.ts';
+import { formatProgress, noProgress, parseProgress } from './course/model/progress.ts';
 import { shuffled } from './course/model/question.ts';
 import { narrow, plainText, visit, wide } from './testing-course.ts';
 import { complaintsOf, enter, labInBrowser, press, shows } from './testing-lab.ts';
@@ -77,7 +77,7 @@ describe.skipIf(browserMissing)('the course’s map, review and progress (needs 
     await page.keyboard.press('Enter');
     await shows(page, 'h1', 'Eli believes that the plan is sushi.');
     await page.goBack();
-    await shows(page, 'h1', 'The dinner party');
+    await shows(page, '.revealed', 'Right. Each call began');
     expect(trouble).toEqual([]);
     await page.close();
   });
@@ -118,15 +118,35 @@ describe.skipIf(browserMissing)('the course’s map, review and progress (needs 
     await page.close();
   });
 
-  it('the mastery check is open from the start, and names what was missed', async () => {
+  it('an open review starts when questions become due, and a question of another version is not counted', async () => {
+    const { page, trouble } = await newLearner();
+    await page.clock.setFixedTime(new Date(2027, 2, 1, 9));
+    await finish(page, 'cap');
+    await visit(page, '');
+    const cards = new Map([['cap/newer-question', { streak: 0, due: '2027-03-01', answeredMs: 0 }]]);
+    const buffer = Buffer.from(formatProgress({ ...noProgress, cards }));
+    await page.locator('input[type=file]').setInputFiles({ name: 'newer.json', mimeType: 'application/json', buffer });
+    await shows(page, '.progress-file', 'Merged');
+    await shows(page, '.map-tools', 'The next review is tomorrow.');
+    await visit(page, 'review');
+    await shows(page, '.prose', 'Nothing is due. The next review is tomorrow.');
+    await page.clock.setFixedTime(new Date(2027, 2, 2, 9));
+    await page.evaluate(() => dispatchEvent(new Event('focus')));
+    await shows(page, '.revealed', 'Question 1 of 3');
+    expect(trouble).toEqual([]);
+    await page.close();
+  });
+
+  it('the mastery check is open from the start, goes on after a reload, and names what was missed', async () => {
     const { page, trouble } = await newLearner({ ...wide, scheme: 'dark' });
     const seed = new Date(2027, 2, 1).getTime();
     await page.clock.setFixedTime(seed);
     await visit(page, 'mastery');
-    const queue = drawMasteryCheck(new Random(seed, 'mastery'), await allCards());
+    const queue = await Promise.all(masteryOrder(seed, entries).map((entry, i) => masteryCard(seed, entry, i)));
     for (const [i, card] of queue.entries()) {
       await answer(page, card, seed, i > 0);
-      await press(page, 'Next');
+      if (i === 2) await page.reload();
+      else await press(page, 'Next');
     }
     await shows(page, '.prose', `Passed. You got ${queue.length - 1} of ${queue.length} right.`);
     await shows(page, '.next', queue[0]?.entry.title ?? '');

@@ -62,6 +62,14 @@ describe.each(Object.entries({ ...caseStudies, ...failurePatterns }))('%s', (nam
     expect(study.runs.flatMap(({ story }) => story).join()).not.toMatch(/undefined|NaN|Infinity/);
   });
 
+  it('has pictures that last until every rule that breaks has broken', () => {
+    for (const { picture } of study.runs) {
+      if (picture.kind !== 'cluster') continue;
+      const unseen = picture.recording.violations.filter(({ atUs }) => atUs > picture.endMs * 1000);
+      expect(unseen.map(({ invariant }) => invariant)).toEqual([]);
+    }
+  });
+
   it('offers the computed answer among its choices', () => {
     expect(study.question.choices.filter((choice) => choice === study.question.answer)).toHaveLength(1);
   });

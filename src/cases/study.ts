@@ -10,6 +10,10 @@ export interface ClusterPicture extends ScriptedRun {
   /** The last moment that does not give the outcome away. */
   readonly pauseMs: number;
   readonly endMs: number;
+  /** The diagram writes each new value beside its lane. */
+  readonly showsValues?: boolean;
+  /** The index of the operation that is to blame for a violation. */
+  readonly offending?: number;
 }
 
 export interface MinedBlock {

@@ -166,7 +166,7 @@ export function Operations({
   atUs,
   marked,
 }: LayerProps & { readonly atUs: number; readonly marked: readonly number[] }): JSX.Element {
-  const { x, y, left, width: right, fromUs, toUs } = layout;
+  const { x, y, left, width: right, bottom, fromUs, toUs } = layout;
   const taken: { readonly top: number; readonly from: number; readonly to: number }[] = [];
   const shown = recording.operations
     .map((operation, row) => ({ operation, row, isMarked: marked.includes(row) }))
@@ -178,8 +178,10 @@ export function Operations({
     const text = (isMarked ? '✕ ' : '') + operationText(operation, atUs);
     const width = text.length * 6 + 14;
     const from = Math.max(left, Math.min(x(startUs), right - width - 4));
+    // Below the last lane, the label must end above the times of the axis.
+    const [above, below] = [y(node) - 8 - LABEL_HEIGHT, Math.min(y(node) + 8, bottom + 6 - LABEL_HEIGHT)];
     // The words about the cone stand above the first lane.
-    const places = node === 1 ? [y(node) + 8, y(node) - 8 - LABEL_HEIGHT] : [y(node) - 8 - LABEL_HEIGHT, y(node) + 8];
+    const places = node === 1 ? [below, above] : [above, below];
     const farther = [y(node) - 10 - 2 * LABEL_HEIGHT, y(node) + 10 + LABEL_HEIGHT];
     const isFree = (top: number): boolean =>
       !taken.some((other) => Math.abs(other.top - top) < LABEL_HEIGHT && from < other.to && other.from < from + width);

@@ -20,6 +20,8 @@ import './stage.css';
 
 export interface StageProps extends Viewpoint {
   readonly chosen?: RecordedMessage | null;
+  /** The links that are drawn. The default is all. */
+  readonly isLinked?: ((a: NodeId, b: NodeId) => boolean) | undefined;
   readonly onSelect?: (node: NodeId) => void;
   /** `oneWay`: Shift was held. `from` is the selected node if it is one of the two. */
   readonly onLink?: (from: NodeId, to: NodeId, oneWay: boolean) => void;
@@ -142,9 +144,11 @@ function Timer({
 }
 
 /** A link that works in one direction has an arrow for that direction. */
-function Links({ recording, selected, onLink, cuts }: StageProps & { readonly cuts: ReadonlySet<string> }): JSX.Element {
+function Links({ recording, selected, onLink, cuts, isLinked }: StageProps & { readonly cuts: ReadonlySet<string> }): JSX.Element {
   const servers = serversOf(recording);
-  const pairs = servers.flatMap((a) => servers.filter((b) => b > a).map((b) => (b === selected ? ([b, a] as const) : ([a, b] as const))));
+  const pairs = servers.flatMap((a) =>
+    servers.filter((b) => b > a && (isLinked?.(a, b) ?? true)).map((b) => (b === selected ? ([b, a] as const) : ([a, b] as const))),
+  );
   return (
     <g>
       {pairs.map(([a, b]) => {

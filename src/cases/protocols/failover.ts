@@ -57,6 +57,9 @@ const HEARTBEAT_US = 250_000;
 const STAGGER_US = 250_000;
 const FIRST: Term = { epoch: 1, by: 1 };
 
+/** A key may say whose name it is: `ada (east)` and `ada (west)` are one name. */
+const nameIn = (key: string): string => key.replace(/ \(.*\)$/, '');
+
 const compare = (a: Term, b: Term): number => a.epoch - b.epoch || a.by - b.by;
 
 class Server extends StateNode<State, Message> {
@@ -165,7 +168,7 @@ class Server extends StateNode<State, Message> {
     const { role, term, copy } = state;
     if (call.f === 'read') return answer(out, call, this.isTooOld(now) ? 'too stale' : this.names());
     if (role !== 'primary') return term.by === this.id ? undefined : out.send(term.by, { type: 'forward', call }, 0);
-    const isTaken = copy.entries.some(({ name }) => name === call.key);
+    const isTaken = copy.entries.some(({ name }) => nameIn(name) === nameIn(call.key));
     if (!isTaken) state.copy = { term, entries: [...copy.entries, { name: call.key, epoch: term.epoch, request: call.id }] };
     state.waiting.push({ call, length: state.copy.entries.length, result: isTaken ? 'taken' : 'done' });
     this.replicate(false, now, out);
@@ -214,9 +217,9 @@ class Promises extends Invariants {
   override answered(by: NodeId, _to: NodeId, { id: request, value }: Reply): void {
     if (value !== 'done') return;
     const name = this.#names.get(request) ?? '';
-    const first = this.#acknowledged.find((each) => each.name === name);
+    const first = this.#acknowledged.find((each) => nameIn(each.name) === nameIn(name));
     this.#acknowledged.push({ name, by, request });
-    if (first !== undefined) fail('unique-name', `n${first.by} and n${by} both gave out the name ${name}`);
+    if (first !== undefined) fail('unique-name', `n${first.by} and n${by} both gave out the name ${nameIn(name)}`);
   }
 
   override stepped(id: NodeId, node: AnyNode): void {

@@ -43,6 +43,7 @@ const pictureOf = (run: ScriptedRun): StudyRun['picture'] => ({
   pauseMs: 4200,
   endMs: 5300,
   selected: 2,
+  offending: LOOK_UP,
 });
 
 function failure(run: ScriptedRun): StudyRun {
@@ -53,7 +54,7 @@ function failure(run: ScriptedRun): StudyRun {
     outcome: outcomeOf(run),
     shown: breaks(run, 'linearizability') && lookUp.result === String(OLD_POD) && scale.outcome !== 'ok',
     story: [
-      `The majority elects n${electionsOf(run.recording).at(-1)?.node} and moves the service to pod ${NEW_POD}. An autoscaler in the small zone tries to write too, and gets **${scale.result}**. ` +
+      `n${electionsOf(run.recording)[0]?.node} was the leader, and still believes that it is. The majority elects n${electionsOf(run.recording).at(-1)?.node} and moves the service to pod ${NEW_POD}. An autoscaler in the small zone tries to write too, and gets **${scale.result}**. ` +
         'A minority cannot write, so two autoscalers cannot both act.',
       `The harm is in the reads. **${timeInWords(lookUp.endUs - move.endUs)}** after the move, n2 still names pod ${lookUp.result}, which is gone. Nothing in the answer says that it is old.`,
     ],
@@ -70,7 +71,7 @@ function fix(run: ScriptedRun): StudyRun {
     shown: isClean(run) && lookUp.outcome !== 'ok' && elsewhere.result === String(NEW_POD),
     story: [
       `n2 cannot confirm its copy, and the proxy gives up after **${timeInWords(lookUp.endUs - lookUp.startUs)}**. The same question on the larger side gets pod ${elsewhere.result}.`,
-      'The small zone cannot learn the new endpoint, but it now knows that it does not know. Make such a read part of its health check, and the load balancer sends its traffic to the other zones.',
+      'The small zone cannot learn the new endpoint, but it now gets an error instead of an old answer. Make such a read part of its health check, and the load balancer sends its traffic to the other zones.',
     ],
     picture: pictureOf(run),
   };

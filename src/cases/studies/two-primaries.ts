@@ -21,8 +21,8 @@ const signUps = (copies: number): ScriptedRun =>
       3400,
     ),
     operations: [
-      { atMs: 2500, node: 'n1', f: 'add', key: 'ada' },
-      { atMs: 2600, node: 'n3', f: 'add', key: 'ada' },
+      { atMs: 2500, node: 'n1', f: 'add', key: 'ada (east)' },
+      { atMs: 2600, node: 'n3', f: 'add', key: 'ada (west)' },
     ],
   });
 
@@ -46,7 +46,7 @@ function failure(run: ScriptedRun): StudyRun {
         `It checks its own copy, finds the name free, and says yes in **${timeInWords(east.endUs - east.startUs)}**. So does the new primary.`,
       `When the link returns, n1 is overwritten. The eastern account vanishes **${timeInWords((lost?.atUs ?? 0) - east.endUs)}** after it was confirmed.`,
     ],
-    picture: { kind: 'cluster', ...run, fromMs: 0, pauseMs: 2400, endMs: 3800, selected: 1 },
+    picture: { kind: 'cluster', ...run, fromMs: 0, pauseMs: 2400, endMs: 4900, selected: 1, showsValues: true },
   };
 }
 
@@ -61,7 +61,7 @@ function fix(run: ScriptedRun): StudyRun {
       `n1 still believes that it is the primary, but it cannot reach ${MAJORITY} copies. Its customer gets **${east.result}**, and can try again later.`,
       `The west confirms the name in **${timeInWords(west.endUs - west.startUs)}**. That round trip is the price, on every write. A majority for the election alone is not enough.`,
     ],
-    picture: { kind: 'cluster', ...run, fromMs: 0, pauseMs: 2400, endMs: 3800, selected: 1 },
+    picture: { kind: 'cluster', ...run, fromMs: 0, pauseMs: 2400, endMs: 4900, selected: 1, showsValues: true },
   };
 }
 

@@ -162,14 +162,18 @@ function storeText({ plan, latency }: Answer, { protocol, because, meanWriteMs, 
   return ` ${what} (\`simulate ${simulated[protocol]}\`).`;
 }
 
+function oversoldText({ share, perDay, windowMs }: NonNullable<Answer['data'][number]['oversold']>, requestsPerSecond: number): string {
+  const isCapped = Math.round(perDay) < Math.round(share * requestsPerSecond * 86_400);
+  const daily = `${Math.round(perDay).toLocaleString('en-US')} a day`;
+  const amount = isCapped ? `. The item's stock and demand limit that to ${daily}` : `: ${daily}`;
+  return ` Sold from data that is ${msText(windowMs)} ms old, ${chanceText(share)} of the purchases would be sold twice${amount}.`;
+}
+
 function data(answer: Answer): Section[] {
   const { data: items } = answer;
   if (items.length === 0) return [];
-  const lines = items.map(({ name, model, because, next, whyNot, oversold, store }) => {
-    const cost =
-      oversold === null
-        ? ''
-        : ` Sold from data that is ${msText(oversold.windowMs)} ms old, ${chanceText(oversold.share)} of the purchases would be sold twice: ${Math.round(oversold.perDay).toLocaleString('en-US')} a day.`;
+  const lines = items.map(({ name, model, because, next, whyNot, oversold, store }, i) => {
+    const cost = oversold === null ? '' : oversoldText(oversold, answer.plan.data[i]?.requestsPerSecond ?? 0);
     return `${name}: ${model}, because ${because}. Why not ${next}: ${whyNot}.${store === null ? '' : storeText(answer, store)}${cost}`;
   });
   return [{ title: 'Consistency by kind of data', lines }];

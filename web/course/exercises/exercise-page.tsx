@@ -1,11 +1,12 @@
 /** A design exercise: the learner chooses, all checks run, and the picture shows the first that the design fails. */
 import type { ComponentType, JSX } from 'preact';
-import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { usePlayhead, wantsMotion } from '../../shared/hooks.ts';
 import type { PageProps } from '../model/entry.ts';
 import type { Clip } from '../model/runs.ts';
 import { EntryTitle, KnobRows, NextLink, Paragraphs, Revealed } from '../view/parts.tsx';
 import { RunPanel, TakeOver } from '../view/run-panel.tsx';
+import { useKeptState } from '../view/use-kept-state.ts';
 import { type Check, type DesignExercise, firstDesign, passes } from './design-exercise.ts';
 import { LayoutView } from './layout-view.tsx';
 import './exercise.css';
@@ -66,9 +67,9 @@ function Result({ checks, shown, onShow }: ResultProps): JSX.Element {
 
 export function exercisePage(exercise: DesignExercise): ComponentType<PageProps> {
   return function ExercisePage({ entry, markDone }) {
-    const [chosen, choose] = useState(() => firstDesign(exercise));
+    const [chosen, choose] = useKeptState(`${entry.id} choices`, () => firstDesign(exercise));
     /** The check in the picture. Null until the design is tested. */
-    const [index, show] = useState<number | null>(null);
+    const [index, show] = useKeptState<number | null>(`${entry.id} check`, () => null);
     const checks = useMemo(() => exercise.grade(chosen), [chosen]);
     const shown = checks[index ?? 0] ?? checks[0];
     const { shows } = shown;

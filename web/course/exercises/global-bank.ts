@@ -23,7 +23,8 @@ function checksOf(plan: Plan, replicas: Layout['replicas']): readonly [Check, ..
     .reduce((a, b) => (slowestOf(b)[1] > slowestOf(a)[1] ? b : a));
   const shown = (one: LayoutCase, limitMs: number): Layout => ({ ...one, replicas, limitMs });
   const waits = (one: LayoutCase): string => `${slowestOf(one)[0]} waits longest, ==${Math.round(slowestOf(one)[1])} ms==`;
-  const tooWeak = audit(plan).some(({ rule }) => rule.name === 'weaker-than-needed');
+  const isAlone = plan.nodes.length === 1;
+  const tooWeak = !isAlone && audit(plan).some(({ rule }) => rule.name === 'weaker-than-needed');
   const stops = !Number.isFinite(slowestOf(worst)[1]);
   const left = plan.nodes.filter(({ region }) => region !== worst.lost).length;
   return [
@@ -31,8 +32,8 @@ function checksOf(plan: Plan, replicas: Layout['replicas']): readonly [Check, ..
       name: 'Money is spent once',
       fault: tooWeak ? 'Double spend' : null,
       sentence: tooWeak
-        ? 'The nearest replica answers before the others know. Two cities can ==both pay out the same balance==.'
-        : 'A majority puts all transfers into one order before it confirms them.',
+        ? 'The nearest replica answers before the others know. Two replicas can ==both pay out the same balance==.'
+        : `${isAlone ? 'The only replica' : 'A majority'} puts all transfers into one order before it confirms them.`,
       shows: shown(usual, LIMIT_MS),
     },
     {
@@ -45,7 +46,7 @@ function checksOf(plan: Plan, replicas: Layout['replicas']): readonly [Check, ..
       name: 'A region is lost',
       fault: stops ? 'Stops' : slowestOf(worst)[1] > AFTER_LOSS_MS ? 'Too slow' : null,
       sentence: stops
-        ? `Without ${worst.lost}, ==${left} of ${plan.nodes.length} replicas== are left. That is no majority, so every transfer stops.`
+        ? `Without ${worst.lost}, ==${left} of ${plan.nodes.length} replicas== are left${left === 0 ? '' : '. That is no majority'}, so every transfer stops.`
         : `The worst region to lose is ${worst.lost}. Then ${waits(worst)}.`,
       shows: shown(worst, AFTER_LOSS_MS),
     },

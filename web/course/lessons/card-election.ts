@@ -34,7 +34,7 @@ function reason(clip: Clip, shuffle: boolean, groups: string): string {
   if (groups !== '3–2')
     return `No group has three players, so no card helps. After ==${roundsOf(clip, [1, 2, 3, 4, 5])} rounds== there is still no leader. That is the price of never having two.`;
   if (!shuffle)
-    return `All stand at the same moment, and each has given its vote to itself before any request arrives. ==${roundsOf(clip, larger)} rounds== have ended like that, and so will all others. Now try random cards.`;
+    return `All become candidates at the same moment, and each has given its vote to itself before any request arrives. ==${roundsOf(clip, larger)} rounds== have ended like that, and so will all others. Now try random cards.`;
   return `==n${leadersOf(clip)[0]}== asked while the others on its side were still waiting, and got their votes. The two on the other side are in ==round ${roundsOf(clip, [2, 3])}==, and can never collect three.`;
 }
 

@@ -10,9 +10,13 @@ const needed = quorumOf({ voters: [1, 2, 3, 4], faults: 1 });
 
 const readyIn = (clip: Clip): number => nodesWhere(clip, ({ value }) => value === 'ready').length;
 
-function variant(rule: string, clip: Clip): Variant {
+function variant(rule: string, clip: Clip, isSafeRule: boolean): Variant {
   const { result, took } = operationOf(clip, 0);
-  const verdict = judged(result === 'abort' || readyIn(clip) >= needed, 'Safe with one liar', 'One liar could cause this');
+  const isJustified = result === 'abort' || readyIn(clip) >= needed;
+  const verdict: Variant['verdict'] =
+    isJustified && !isSafeRule
+      ? { verdict: 'unknown', text: 'Unsafe rule, harmless this time' }
+      : judged(isJustified, 'Safe with one liar', 'One liar could cause this');
   return { rule, result: result === 'go' ? 'Go' : 'Abort', detail: `after ${took}`, verdict, shows: clip };
 }
 
@@ -35,6 +39,7 @@ export default defineLesson({
     return {
       situation: [
         `Four services vote on a release. **api** and **cart** are ready, **pay** is ${pay}, and **mail** ${mail}.`,
+        'First each says whether it is ready. Then each sees the answers of all, and votes “go” or “abort” on those, not on its own state.',
         'The vote must stay safe even if one of the four is faulty and says whatever it likes.',
       ],
       question: 'What is the decision?',
@@ -46,12 +51,12 @@ export default defineLesson({
       explanation: [
         `Go needs ==${needed} of 4== matching answers, and ==${ready}== said “ready”. ${
           ready < needed
-            ? 'That is most of those who answered, but one of the two might be the liar. Silence is not a yes, so the vote aborts when its patience ends.'
+            ? 'That is most of those who answered, but one of the two might be the liar. A service that does not answer is not counted as ready, so the vote aborts after its time-out.'
             : 'Even if one of them lies, most of the honest services are ready. If your release needs all four, ask for unanimity, and accept that any one can block it.'
         }`,
-        'An honest “not ready” is no fault, and a time-out is no lie. A Byzantine service is one that tells different askers different things. Any two groups of three share an honest voter, who votes once, so no two askers get opposite decisions.',
+        'A service that says “not ready”, or does not answer, is not lying. A Byzantine service is one that tells different askers different things. Any two groups of three share an honest voter, who votes once, so no two askers get opposite decisions.',
       ],
-      variants: [variant('Three of four must be ready', clip), variant('Most answers win', lax)],
+      variants: [variant('Three of four must be ready', clip, true), variant('Most answers win', lax, false)],
       facts: {
         'it is a go exactly if three are ready': result === (ready >= 3 ? 'go' : 'abort') && needed === 3,
         'the services answer as the text says':
@@ -95,7 +100,7 @@ process.exit();`,
         'One that does not answer in time',
         'One that crashes after it has answered',
       ],
-      why: 'Disagreeing is honest, and silence looks like a crash. Contradicting yourself is neither.',
+      why: 'An honest service may disagree or crash. Only a Byzantine one gives two answers to one question.',
     }),
     calculation('quorum', (random) => {
       const faults = 2 + random.below(5);

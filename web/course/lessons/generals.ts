@@ -33,12 +33,27 @@ function variant(clip: Clip, rank: Rank): Variant {
   return { rule: `${clip.story.nodes} generals`, result: outcomeOf(clip, rank), verdict, shows: clip };
 }
 
+/** How many of the orders that reach a lieutenant say “attack”. */
+const attacksHeardBy = ({ run: { recording } }: Clip, node: number): number =>
+  recording.messages.filter(
+    ({ from, to, text, change }) => to === node && from !== to && from <= recording.servers && (change?.text ?? text).includes('attack'),
+  ).length;
+
+function tally(clip: Clip): string {
+  const lieutenants = loyalWho(clip, 'lieutenant', 'attack').filter((node) => node !== 1);
+  const groups = [...Map.groupBy(lieutenants, (node) => attacksHeardBy(clip, node))];
+  const sentences = groups.map(
+    ([count, nodes]) =>
+      `${namesOf(clip, nodes)} ${nodes.length === 1 ? 'hears' : 'hear'} “attack” from ==${count} of ${clip.story.nodes - 1}== sources.`,
+  );
+  return sentences.join(' ');
+}
+
 function reason(clip: Clip, rank: Rank): string {
   const outcome = outcomeOf(clip, rank);
   if (outcome === 'They split')
-    return `==${namesOf(clip, loyalWho(clip, rank, 'attack'))}== attacks alone. Its lieutenant n2 heard “attack” from n1 and “retreat” from you. It would hear the same if n1 were the traitor, so it cannot tell whom to believe.`;
-  if (rank === 'lieutenant')
-    return `Each loyal lieutenant hears “attack” from ==${clip.story.nodes - 2} of ${clip.story.nodes - 1}== sources. You are outvoted.`;
+    return `The commander ==${namesOf(clip, loyalWho(clip, rank, 'attack'))}== attacks alone. The lieutenant n2 heard “attack” from n1 and “retreat” from you. It would hear the same if n1 were the traitor, so it cannot tell whom to believe.`;
+  if (rank === 'lieutenant') return `${tally(clip)} You are outvoted.`;
   return `The lieutenants compare what you told them, so all count the same orders, and ==${outcome.toLowerCase()}==. A lying commander can choose the outcome, but cannot split them.`;
 }
 

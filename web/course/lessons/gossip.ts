@@ -56,7 +56,7 @@ export default defineLesson({
       ],
       explanation: [
         `Round by round, ==${listed(counts.map(String))}== people know. At first the news multiplies. Then it slows down, because the last ones are found only by chance: ==${told - (counts.at(-1) ?? 0) + 1} of ${told}== messages went to somebody who knew.`,
-        `That waste buys a lot. Nobody is in charge, no single message matters, and the rounds grow only with the logarithm of the crowd. In a round model of the same rule, ${figure(CROWD)} people need ==${crowd.rounds} rounds==.`,
+        `The repeated messages make gossip robust. Nobody is in charge, no single message matters, and the rounds grow only with the logarithm of the crowd. In a round model of the same rule, ${figure(CROWD)} people need ==${crowd.rounds} rounds==.`,
         'But nobody ever learns that everybody knows. Gossip spreads news; it does not make a decision.',
       ],
       variants: [variant('Everybody passes it on', clip), variant('Only Ana tells it', alone)],

@@ -10,7 +10,7 @@ const BLUFF = 53;
 
 function run(liars: readonly number[], victims: string, mutant?: string): Clip {
   const story = { seed: 5, operations: [{ atMs: 100, node: 'n1', f: 'deal' }], ...(mutant !== undefined && { mutant }) };
-  return withLie(runClip(highestCard, story, { selected: 1, pauseMs: 198, endMs: 850 }), {
+  return withLie(runClip(highestCard, story, { selected: 1, pauseMs: 198, endMs: 850, showsValues: true }), {
     applies: ({ from, to, text }) => liars.includes(from) && text.startsWith('n2 holds') && (victims === 'everybody' || to === 1),
     isTold: (text) => text === `n2 holds ${BLUFF}`,
   });
@@ -42,7 +42,7 @@ export default defineLesson({
     return {
       situation: [
         'Five players each get a number, and show it to the next two. Then everybody reports what they have seen. For each card, a player believes the majority of its three witnesses.',
-        `You are **n2**. You hold ==${cardOf(clip, 2)}==, and claim ${BLUFF}${helper === 'nobody' ? '' : ', as does n3'}. The highest card is really n${holder}’s ==${cardOf(clip, holder)}==.`,
+        `You are **n2**. You hold ==${cardOf(clip, 2)}==, and claim ${BLUFF}.${helper === 'nobody' ? '' : ` n3 also reports that you hold ${BLUFF}.`} The highest card is really n${holder}’s ==${cardOf(clip, holder)}==.`,
       ],
       question: 'Whom do the honest players name as the winner?',
       options: [

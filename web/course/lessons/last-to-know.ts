@@ -16,7 +16,7 @@ const story = {
     { atMs: 3550, node: 'n3', f: 'read' },
   ],
 };
-const framing = { selected: 3, fromMs: 1000, pauseMs: 3500, endMs: 4500 };
+const framing = { offending: 2, selected: 3, fromMs: 1000, pauseMs: 3500, endMs: 4500 };
 
 function variant(rule: string, clip: Clip): Variant {
   const { outcome, result, took } = operationOf(clip, -1);

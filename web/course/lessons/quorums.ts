@@ -48,6 +48,11 @@ function variant({ clip, readers, writers, isFresh }: Trial): Variant {
   return { rule, result: `x = ${result}`, detail: `after ${took}`, verdict: judged(isFresh, 'A fresh read', 'A stale read'), shows: clip };
 }
 
+const needs = (operation: string, spare: number): string =>
+  spare === 0
+    ? `${operation} needs ==every copy== to answer`
+    : `${operation} still works with ==${counted(spare, 'copy', 'copies')}== down`;
+
 const counts = [1, 2, 3, 4, 5];
 
 export default defineLesson({
@@ -60,11 +65,13 @@ export default defineLesson({
     const [own, other] = [trial(copies, reads, writes), trial(copies, ...rival(copies, reads, writes))];
     const { clip, writers, readers, isFresh } = own;
     const shared = readers.filter((node) => writers.includes(node));
+    const later = nodesWhere(clip, ({ value }) => value === 'x = 2').filter((node) => !writers.includes(node));
     const { result } = operationOf(clip, -1);
+    const only = (nodes: readonly number[]): string => (nodes.length === copies ? 'all copies' : `only ${namesOf(clip, nodes)}`);
     const obeysRule = (each: Trial): boolean => each.isFresh === each.readers.length + each.writers.length > copies;
     return {
       situation: [
-        `The network is as unkind as it can be. It lets the write x = 2 reach only ${namesOf(clip, writers)}, just enough to succeed. Then it lets a read reach only ${namesOf(clip, readers)}.`,
+        `The network does its worst. At first it lets the write x = 2 reach ${only(writers)}, just enough to succeed. Then it lets a read reach ${only(readers)}.`,
       ],
       question: 'What does the read return?',
       options: [
@@ -75,7 +82,8 @@ export default defineLesson({
         isFresh
           ? `R + W is ==${reads + writes}==, more than the ${copies} copies, so the two groups must overlap. Here they share ==${namesOf(clip, shared)}==, and the newer version wins.`
           : `R + W is ==${reads + writes}==, not more than the ${copies} copies, so the two groups can miss each other. The read succeeds, and nothing tells the client that it is stale.`,
-        `You pay in availability: these writes survive the loss of ==${counted(copies - writes, 'copy', 'copies')}==, and these reads of ==${copies - reads}==.`,
+        ...(later.length === 0 ? [] : [`Later, the replicas pass the write on. That is how ${namesOf(clip, later)} got x = 2 in the end.`]),
+        `Larger quorums cost availability: ${needs('a write', copies - writes)}, and ${needs('a read', copies - reads)}. But an acknowledged write can be gone once ==${counted(writes, 'copy is', 'copies are')}== destroyed.`,
         'R + W > N is still not linearizable. While a write is under way, one reader may see it and a later reader may not.',
       ],
       variants: [variant(own), variant(other)],

@@ -51,6 +51,8 @@ export interface AtWork {
   readonly prints: string;
   /** The default is 0. */
   readonly exitCode?: number;
+  /** An edit of the file after which the command passes. The test makes it too. */
+  readonly remedy?: { readonly from: string; readonly to: string; readonly prints: string };
 }
 
 export interface Exercise {

@@ -16,7 +16,8 @@ export class ProgressStore {
   progress: Progress = noProgress;
   /** Why progress is not saved, or was not read. */
   problem: string | null = null;
-  #wasDamaged = false;
+  /** The saved text that could not be read. */
+  damaged: string | null = null;
 
   /** `storage` is a function because the mere access to `localStorage` can throw. */
   constructor(storage: () => Slots) {
@@ -37,9 +38,10 @@ export class ProgressStore {
     try {
       const text = formatProgress(this.progress);
       if (text !== formatProgress(saved)) this.#storage().setItem(STORAGE_KEY, text);
-      this.problem = this.#wasDamaged
-        ? `The saved progress was damaged, and is kept as “${STORAGE_KEY}.damaged”. Import a copy if you have one.`
-        : null;
+      this.problem =
+        this.damaged !== null
+          ? `The saved progress was damaged, and is kept as “${STORAGE_KEY}.damaged”. Import a copy if you have one.`
+          : null;
     } catch (error) {
       this.#failed(error);
     }
@@ -54,7 +56,7 @@ export class ProgressStore {
       if (!(error instanceof LightconeError) || error.data.newer === true) throw error;
       this.#storage().setItem(`${STORAGE_KEY}.damaged`, text ?? '');
       this.#storage().setItem(STORAGE_KEY, formatProgress(noProgress));
-      this.#wasDamaged = true;
+      this.damaged = text;
       return noProgress;
     }
   }

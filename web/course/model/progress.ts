@@ -29,6 +29,8 @@ export const noProgress: Progress = { done: new Map(), cards: new Map(), mastery
 
 const FORMAT = 'lightcone-course-progress';
 const VERSION = 1;
+/** The largest count or time that a file may hold. */
+export const MOST_COUNT = 1e15;
 export const MOST_PROGRESS_BYTES = 1_000_000;
 
 function union<T>(a: ReadonlyMap<string, T>, b: ReadonlyMap<string, T>, choose: (a: T, b: T) => T): ReadonlyMap<string, T> {
@@ -95,9 +97,9 @@ class Reader {
     return typeof value === 'string' && isDay(value) ? value : this.#wrong(path, value, 'a day such as 2026-03-29');
   }
 
-  count(value: unknown, path: string, least = 0, most = 1e15): number {
+  count(value: unknown, path: string, least = 0, most = MOST_COUNT): number {
     const fits = typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most;
-    return fits ? value : this.#wrong(path, value, `a whole number from ${least}${most < 1e15 ? ` to ${most}` : ''}`);
+    return fits ? value : this.#wrong(path, value, `a whole number from ${least}${most < MOST_COUNT ? ` to ${most}` : ''}`);
   }
 
   map<T>(value: unknown, path: string, read: (value: unknown, path: string) => T): ReadonlyMap<string, T> {

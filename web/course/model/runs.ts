@@ -18,6 +18,8 @@ export interface Framing {
   readonly endMs: number;
   /** The diagram writes each new value beside its lane. */
   readonly showsValues?: boolean;
+  /** The index of the operation that is to blame. By default the diagram marks all that contradict each other. */
+  readonly offending?: number;
 }
 
 export interface Clip {
@@ -29,11 +31,12 @@ export interface Clip {
   readonly pauseUs: number;
   readonly endUs: number;
   readonly showsValues?: boolean;
+  readonly offending?: number | undefined;
 }
 
 /** Runs a story. It may hold only what the playground can make, so that the playground can take it over. */
 export function runClip(protocol: LabProtocol, parts: Partial<Omit<Story, 'protocol'>>, framing: Framing): Clip {
-  const { selected, fromMs = 0, pauseMs, endMs, showsValues = false } = framing;
+  const { selected, fromMs = 0, pauseMs, endMs, showsValues = false, offending } = framing;
   const story = { ...emptyStory(protocol), durationMs: endMs + 1000, ...parts };
   return {
     protocol,
@@ -41,6 +44,7 @@ export function runClip(protocol: LabProtocol, parts: Partial<Omit<Story, 'proto
     run: runStory(protocol, story),
     selected,
     showsValues,
+    offending,
     fromUs: fromMs * 1000,
     pauseUs: pauseMs * 1000,
     endUs: endMs * 1000,
@@ -48,6 +52,10 @@ export function runClip(protocol: LabProtocol, parts: Partial<Omit<Story, 'proto
 }
 
 export const verdictOf = ({ run, endUs }: Clip): Verdict => verdictAt(run.recording, endUs);
+
+/** The operations that the diagram marks as wrong. */
+export const markedAt = ({ run, offending }: Clip, atUs: number): readonly number[] =>
+  (verdictAt(run.recording, atUs).violation?.operations ?? []).filter((index) => index === (offending ?? index));
 
 export const stateOf = (clip: Clip, node: NodeId, atUs = clip.endUs): RecordedState => stateAt(clip.run.recording, node, atUs) ?? { atUs };
 

@@ -8,14 +8,14 @@ import slowRaft from './slow-raft.ts';
 export default defineLesson({
   exercise: () => exerciseOf(consensusTimeouts(), inPlayground(slowRaft)),
   atWork: {
-    text: 'Try your time-out on a slow network before production does:',
+    text: 'Try your time-out on a slow network. No data is lost either way, so this scenario counts the elections:',
     file: {
       name: 'slow.yaml',
       text: `scenario: 1
 name: congestion
 target: raft
 nodes: 3
-settings: { electionTimeoutMs: 2000 }
+settings: { electionTimeoutMs: 300, preVote: false }
 workload:
   kind: register
   clients: 3
@@ -28,11 +28,13 @@ faults:
     atMs: 5000
     forMs: 8000
 checks:
-  - check: linearizability
+  - { check: elections, maxEpochGrowth: 2 }
 `,
     },
     command: 'npx lightcone simulate raft --scenario slow.yaml',
-    prints: 'PASS  linearizability',
+    prints: 'VIOLATION  elections\nthe epoch grew by 19',
+    exitCode: 1,
+    remedy: { from: 'electionTimeoutMs: 300', to: 'electionTimeoutMs: 2000', prints: 'PASS elections' },
   },
   questions: [
     recall('safe', {

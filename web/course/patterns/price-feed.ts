@@ -7,6 +7,7 @@ export default labProtocol(priceFeed, {
   controls: [{ setting: 'cellSize', label: 'Cell size', choices: [0, 1, 2, 3] }],
   usPerPixel: 9000,
   legend: { settled: 'its price', hues: 'a colour each for the right and the wrong price' },
+  isLinked: (a, b) => Math.abs(a - b) === 1,
   onlyInLab: true,
   speed: 1,
   hint: 'Damage the price at any service. With a cell size of 0 there are no boundaries.',

@@ -5,6 +5,7 @@ import { saveFile } from '../../shared/files.tsx';
 import { showDuration } from '../../shared/format.ts';
 import type { PageProps } from '../model/entry.ts';
 import { EntryTitle, KnobRows, NextLink, Paragraphs, Prose } from '../view/parts.tsx';
+import { useKeptState } from '../view/use-kept-state.ts';
 import { type Needs, type Playbook, type PlaybookFile, places, playbookOf, problemOf } from './playbook.ts';
 import './playbook.css';
 
@@ -151,7 +152,7 @@ function Advice({ playbook: { title, why, conflict, writeMs } }: { readonly play
 }
 
 export default function PlaybookPage({ entry, markDone }: PageProps): JSX.Element {
-  const [needs, setNeeds] = useState(initial);
+  const [needs, setNeeds] = useKeptState(entry.id, () => initial);
   const change = (changed: Partial<Needs>): void => setNeeds((old) => ({ ...old, ...changed }));
   const problem = problemOf(needs);
   const playbook = useMemo(() => (problem === null ? playbookOf(needs) : null), [needs]);

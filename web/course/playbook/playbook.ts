@@ -35,6 +35,8 @@ const consensus = {
   about: 'The leader is cut off, and no read may return an old value.',
   checks: ['linearizability', 'split-brain'],
 };
+const realServers = (system: Architecture['system']): string =>
+  `This file is for the simulator only. \`lightcone check ${system}\` tests real servers on your machine, with scenarios of its own.`;
 const PRIMARY_ALERTS = 'It alerts on two primaries, on none, and on lag.';
 
 const architectures = {
@@ -45,7 +47,7 @@ const architectures = {
     data: { kind: 'audit' },
     scenario: consensus,
     system: 'postgres',
-    notes: ['Raft stands in for PostgreSQL and its failover here. `lightcone check postgres` tests real servers.', PRIMARY_ALERTS],
+    notes: [`Raft stands in for PostgreSQL and its failover here. ${realServers('postgres')}`, PRIMARY_ALERTS],
   },
   consensus: {
     title: 'Consensus on three servers',
@@ -54,15 +56,12 @@ const architectures = {
     data: { kind: 'configuration' },
     scenario: consensus,
     system: 'etcd',
-    notes: [
-      'It cuts off the leader. `lightcone check etcd` tests real servers.',
-      'It alerts on a lost majority, on lag, and on members whose data differ.',
-    ],
+    notes: [`It cuts off the leader. ${realServers('etcd')}`, 'It alerts on a lost majority, on lag, and on members whose data differ.'],
   },
   merging: {
     title: 'Every site writes, and they merge later',
-    why: 'No write waits for another site, so concurrent writes must merge. Keep the data in the types of `lightcone/crdt`, with a PostgreSQL server at each site.',
-    mechanism: { protocol: 'causal' },
+    why: 'No write waits for another site, so concurrent writes must merge. Keep the data in the types of `lightcone/crdt`, with a PostgreSQL server at each site. The price: if a server is destroyed, you lose the confirmed writes that it had not yet passed on.',
+    mechanism: { protocol: 'causal', mayLoseWrites: true },
     data: { kind: 'documents', conflicts: 'merge' },
     scenario: {
       target: 'crdt:map',
@@ -88,7 +87,7 @@ const architectures = {
     },
     system: 'postgres',
     notes: [
-      'Raft with local reads stands in for PostgreSQL here, so no failover loses a write. `lightcone check postgres` tests real servers.',
+      `Raft with local reads stands in for PostgreSQL here, so no failover loses a write. ${realServers('postgres')}`,
       PRIMARY_ALERTS,
     ],
   },
@@ -196,7 +195,8 @@ export function playbookOf(needs: Needs): Playbook {
   const planned = parsePlan(plan, 'plan.yaml', () => '');
   const isImpossible = needs.alwaysWritable && architecture !== architectures.merging;
   const conflict = `No system gives both: sites that cannot talk cannot keep ${needs.audit ? 'one order of changes' : 'each other’s reads current'} (CAP). These files give up writes at a site that is cut off. Keep the data that must stay writable in a second store, and answer again for that.`;
-  const login = system === 'postgres' ? ' Put the password of the user `watcher` into `WATCHER_PASSWORD`.' : '';
+  const login =
+    system === 'postgres' ? ' Create a user `watcher` in the role `pg_monitor`, and put its password into `WATCHER_PASSWORD`.' : '';
   const file = (name: string, heading: string, note: string, content: object, command: string): PlaybookFile => ({
     name,
     title: heading,

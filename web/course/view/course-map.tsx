@@ -9,7 +9,7 @@ import { entries, sections } from '../contents.ts';
 import { hasPassed, PASS_PERCENT } from '../model/mastery.ts';
 import { formatProgress, merge, readProgressFile } from '../model/progress.ts';
 import { courseAddress, Title } from './parts.tsx';
-import { reviewStatus } from './review.tsx';
+import { ReviewStatus } from './review.tsx';
 import type { Learner } from './use-progress.ts';
 
 export function CourseMap({ learner, unknownPage }: { readonly learner: Learner; readonly unknownPage: string }): JSX.Element {
@@ -36,7 +36,10 @@ export function CourseMap({ learner, unknownPage }: { readonly learner: Learner;
       </div>
       <div class="map-tools">
         <a class="tile" href={courseAddress('review')}>
-          <span class="eyebrow">Review</span> <span class="tile-title">{reviewStatus(learner)}</span>
+          <span class="eyebrow">Review</span>{' '}
+          <span class="tile-title">
+            <ReviewStatus learner={learner} />
+          </span>
         </a>
         <a class="tile" href={courseAddress('mastery')}>
           <span class="eyebrow">Mastery check</span>{' '}

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { Tabs } from '../../lab/view/tabs.tsx';
 import { Boundary } from '../../shared/boundary.tsx';
 import { Brand } from '../../shared/brand.tsx';
+import { saveFile } from '../../shared/files.tsx';
 import { Lazy } from '../../shared/lazy.tsx';
 import { registerDesignPages } from '../cases/pages.ts';
 import { entries } from '../contents.ts';
@@ -26,12 +27,25 @@ export function Course({ page }: { readonly page: string }): JSX.Element {
         </nav>
       </header>
       <div class="course">
-        <div aria-live="polite">{learner.problem !== null && <p class="storage-problem">{learner.problem}</p>}</div>
+        <div aria-live="polite">{learner.problem !== null && <StorageProblem learner={learner} />}</div>
         <Boundary key={page}>
           <Page page={page} learner={learner} />
         </Boundary>
       </div>
     </>
+  );
+}
+
+function StorageProblem({ learner: { problem, damaged } }: { readonly learner: Learner }): JSX.Element {
+  return (
+    <p class="storage-problem">
+      {problem}{' '}
+      {damaged !== null && (
+        <button type="button" onClick={() => saveFile('lightcone-progress-damaged.json', damaged)}>
+          Download the damaged copy
+        </button>
+      )}
+    </p>
   );
 }
 

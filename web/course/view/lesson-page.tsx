@@ -1,12 +1,13 @@
 /** A lesson in three steps: the learner predicts, the simulator runs, and the text explains that run. */
 import type { JSX } from 'preact';
-import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { type Playhead, usePlayhead, wantsMotion } from '../../shared/hooks.ts';
 import { Lazy } from '../../shared/lazy.tsx';
 import type { PageProps } from '../model/entry.ts';
 import { type Exercise, initialChoice, isClip, type Lesson, type Variant } from '../model/lesson.ts';
 import { AtWorkSection, EntryTitle, KnobRows, NextLink, Options, Paragraphs, Revealed } from './parts.tsx';
 import { RunPanel, TakeOver, Variants } from './run-panel.tsx';
+import { useKeptState } from './use-kept-state.ts';
 
 const steps = ['Predict', 'Run', 'Explain'] as const;
 type Step = (typeof steps)[number];
@@ -27,9 +28,9 @@ const timesOf = ({ shows }: Variant): { readonly pauseUs: number; readonly endUs
   isClip(shows) ? shows : { pauseUs: 0, endUs: PLAY_US };
 
 export function LessonPage({ lesson, entry, markDone }: PageProps & { readonly lesson: Lesson }): JSX.Element {
-  const [chosen, choose] = useState(() => initialChoice(lesson));
+  const [chosen, choose] = useKeptState(`${entry.id} choices`, () => initialChoice(lesson));
   const exercise = useMemo(() => lesson.exercise(chosen), [chosen]);
-  const [attempt, setAttempt] = useState(start);
+  const [attempt, setAttempt] = useKeptState(`${entry.id} attempt`, () => start);
   const { step, guess, shown } = attempt;
   const variant = exercise.variants[shown] ?? exercise.variants[0];
   const { pauseUs, endUs } = timesOf(variant);

@@ -152,7 +152,7 @@ export function KnobRows({ knobs, chosen, onChange }: KnobsProps): JSX.Element {
   );
 }
 
-export function AtWorkSection({ atWork: { text, file, command, prints } }: { readonly atWork: AtWork }): JSX.Element {
+export function AtWorkSection({ atWork: { text, file, command, prints, remedy } }: { readonly atWork: AtWork }): JSX.Element {
   return (
     <section class="at-work">
       <h2 class="eyebrow">At work</h2>
@@ -167,6 +167,9 @@ export function AtWorkSection({ atWork: { text, file, command, prints } }: { rea
         <kbd>{command}</kbd>
         <samp>{prints}</samp>
       </pre>
+      {remedy !== undefined && (
+        <Paragraphs texts={[`Change \`${remedy.from}\` to \`${remedy.to}\`, and it prints \`${remedy.prints}\`.`]} />
+      )}
     </section>
   );
 }

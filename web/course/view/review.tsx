@@ -1,19 +1,20 @@
 /** The two pages of questions: the review of what is due, and the mastery check. */
-import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import type { ComponentChildren, JSX } from 'preact';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { Random } from '../../../src/core/index.ts';
 import { counted } from '../../shared/format.ts';
 import { Lazy } from '../../shared/lazy.tsx';
 import { entries } from '../contents.ts';
 import { relativeDay } from '../model/calendar.ts';
 import { type Card, cardsOf, type Entry } from '../model/entry.ts';
-import { drawMasteryCheck, hasPassed, PASS_PERCENT } from '../model/mastery.ts';
+import { hasPassed, masteryCard, masteryOrder, PASS_PERCENT } from '../model/mastery.ts';
 import { merge, noProgress } from '../model/progress.ts';
 import { listed } from '../model/prose.ts';
 import { shuffled } from '../model/question.ts';
 import { isDue, isLearned, REVIEW_DAYS, recordAnswer } from '../model/schedule.ts';
 import { courseAddress, Revealed, Title } from './parts.tsx';
 import { Quiz } from './quiz.tsx';
+import { useKeptState } from './use-kept-state.ts';
 import type { Learner } from './use-progress.ts';
 
 interface Props {
@@ -26,8 +27,22 @@ const loadCards = async (wanted: readonly Entry[]): Promise<readonly Card[]> => 
 
 const belongsTo = (cardId: string, { id }: Entry): boolean => cardId.startsWith(`${id}/`);
 
-export function reviewStatus({ progress, today }: Learner): string {
-  const cards = [...progress.cards].filter(([id]) => entries.some((entry) => belongsTo(id, entry))).map(([, card]) => card);
+const entriesOf = (cardIds: readonly string[]): readonly Entry[] => entries.filter((entry) => cardIds.some((id) => belongsTo(id, entry)));
+
+/** Loads the questions of these entries, and again when the list changes. */
+function WithCards(props: { readonly of: readonly Entry[]; children(cards: readonly Card[]): ComponentChildren }): JSX.Element {
+  return (
+    <Lazy of={props.of.map(({ id }) => id).join()} load={() => loadCards(props.of)}>
+      {props.children}
+    </Lazy>
+  );
+}
+
+/** Progress may name questions that this version does not have. `loaded` shows which those are, for the entries that it covers. */
+function statusOf({ progress, today }: Learner, loaded: readonly Card[]): string {
+  const exists = (id: string): boolean =>
+    loaded.some(({ entry }) => belongsTo(id, entry)) ? loaded.some((card) => card.id === id) : entriesOf([id]).length > 0;
+  const cards = [...progress.cards].filter(([id]) => exists(id)).map(([, card]) => card);
   if (cards.length === 0) return 'Finish a lesson, and its questions come back tomorrow.';
   const due = cards.filter((card) => isDue(card, today)).length;
   if (due > 0) return `${counted(due, 'question is', 'questions are')} due.`;
@@ -35,12 +50,17 @@ export function reviewStatus({ progress, today }: Learner): string {
   return next === undefined ? `You have learned all ${cards.length} questions so far.` : `The next review is ${relativeDay(next, today)}.`;
 }
 
+/** It loads only the entries that have a question due. */
+export function ReviewStatus({ learner }: Props): ComponentChildren {
+  const due = [...learner.progress.cards].filter(([, card]) => isDue(card, learner.today)).map(([id]) => id);
+  return due.length === 0 ? statusOf(learner, []) : <WithCards of={entriesOf(due)}>{(cards) => statusOf(learner, cards)}</WithCards>;
+}
+
 export function ReviewPage({ learner }: Props): JSX.Element {
-  const started = entries.filter((entry) => [...learner.progress.cards.keys()].some((id) => belongsTo(id, entry)));
   return (
     <main class="questions">
       <Title above={`On days ${listed(REVIEW_DAYS.map(String))}`} text="Review" />
-      <Lazy load={() => loadCards(started)}>{(cards) => <Review learner={learner} cards={cards} />}</Lazy>
+      <WithCards of={entriesOf([...learner.progress.cards.keys()])}>{(cards) => <Review learner={learner} cards={cards} />}</WithCards>
     </main>
   );
 }
@@ -55,14 +75,20 @@ function Review({ learner, cards }: Props & { readonly cards: readonly Card[] })
     const state = progress.cards.get(id);
     return state !== undefined && isDue(state, today);
   };
-  const [round, setRound] = useState(() => roundOf(cards.filter(isCardDue)));
+  const due = cards.filter(isCardDue);
+  const [round, setRound] = useState(() => roundOf(due));
   const { seed, queue, at } = round;
   const card = queue[at];
+  // Questions become due while the page is open: at midnight, or by an import in another tab.
+  const startsRound = card === undefined && due.length > 0;
+  useLayoutEffect(() => {
+    if (startsRound) setRound(roundOf(due));
+  }, [startsRound]);
   if (card === undefined)
     return (
       <Revealed label="Summary">
         <p class="prose">
-          {at === 0 ? 'Nothing is due.' : 'That is all for now.'} {reviewStatus(learner)}
+          {at === 0 ? 'Nothing is due.' : 'That is all for now.'} {statusOf(learner, cards)}
         </p>
         <p class="buttons">
           <BackToMap />
@@ -91,60 +117,60 @@ const BackToMap = (): JSX.Element => (
   </a>
 );
 
+interface Attempt {
+  readonly seed: number;
+  /** Whether each answer so far was right. */
+  readonly answers: readonly boolean[];
+}
+
 export function MasteryPage({ learner }: Props): JSX.Element {
-  const [seed, setSeed] = useState(newSeed);
+  const [attempt, setAttempt] = useKeptState<Attempt>('mastery', () => ({ seed: newSeed(), answers: [] }));
   return (
     <main class="questions">
       <Title above={`One question on each topic · ${PASS_PERCENT}\u00a0% passes`} text="Mastery check" />
-      <Lazy load={() => loadCards(entries)}>
-        {(cards) => <MasteryCheck key={seed} learner={learner} cards={cards} seed={seed} onAgain={() => setSeed(seed + 1)} />}
-      </Lazy>
+      <MasteryCheck key={attempt.seed} learner={learner} attempt={attempt} onChange={setAttempt} />
     </main>
   );
 }
 
-function MasteryCheck(
-  props: Props & { readonly cards: readonly Card[]; readonly seed: number; readonly onAgain: () => void },
-): JSX.Element {
-  const { learner, cards, seed, onAgain } = props;
-  const [queue] = useState(() => drawMasteryCheck(new Random(seed, 'mastery'), cards));
-  const [at, setAt] = useState(0);
-  const [missed, setMissed] = useState<readonly Card[]>([]);
-  const resultWith = (misses: readonly Card[]) => ({ day: learner.today, right: queue.length - misses.length, asked: queue.length });
-  const card = queue[at];
-  if (card !== undefined) {
-    const answered = (isRight: boolean): void => {
-      const misses = isRight ? missed : [...missed, card];
-      const mastery = at === queue.length - 1 ? resultWith(misses) : null;
-      setMissed(misses);
-      learner.update((old) => merge(recordAnswer(old, card.id, isRight, new Date()), { ...noProgress, mastery }));
+function MasteryCheck(props: Props & { readonly attempt: Attempt; readonly onChange: (attempt: Attempt) => void }): JSX.Element {
+  const { learner, attempt, onChange } = props;
+  const { seed, answers } = attempt;
+  const queue = useMemo(() => masteryOrder(seed, entries), [seed]);
+  const [at, setAt] = useState(answers.length);
+  const resultOf = (all: readonly boolean[]) => ({ day: learner.today, right: all.filter(Boolean).length, asked: all.length });
+  const asked = queue[at];
+  if (asked !== undefined) {
+    const answered = ({ id }: Card, isRight: boolean): void => {
+      const all = [...answers, isRight];
+      const mastery = all.length === queue.length ? resultOf(all) : null;
+      onChange({ seed, answers: all });
+      learner.update((old) => merge(recordAnswer(old, id, isRight, new Date()), { ...noProgress, mastery }));
     };
+    const position = `Question ${at + 1} of ${queue.length}`;
     return (
-      <Quiz
-        key={at}
-        card={card}
-        seed={seed}
-        position={`Question ${at + 1} of ${queue.length}`}
-        onAnswer={answered}
-        onNext={() => setAt(at + 1)}
-      />
+      <Lazy key={at} load={() => masteryCard(seed, asked, at)}>
+        {(card) => (
+          <Quiz card={card} seed={seed} position={position} onAnswer={(isRight) => answered(card, isRight)} onNext={() => setAt(at + 1)} />
+        )}
+      </Lazy>
     );
   }
-  const result = resultWith(missed);
+  const [result, missed] = [resultOf(answers), queue.filter((_, i) => answers[i] === false)];
   return (
     <Revealed label="Result">
       <p class="prose">
         <b>{hasPassed(result) ? 'Passed.' : 'Not yet.'}</b> You got {result.right} of {result.asked} right.{' '}
         {missed.length > 0 && 'What you missed is in tomorrow’s review, and on these pages:'}
       </p>
-      {missed.map(({ entry }) => (
+      {missed.map((entry) => (
         <a key={entry.id} class="next" href={courseAddress(entry.id)}>
           <span class="eyebrow">{entry.topic}</span> {entry.title}
         </a>
       ))}
       <p class="buttons">
         <BackToMap />
-        <button type="button" onClick={onAgain}>
+        <button type="button" onClick={() => onChange({ seed: seed + 1, answers: [] })}>
           Try other questions
         </button>
       </p>

@@ -5,14 +5,14 @@ import type { NodeId } from '../../../src/core/index.ts';
 import { lightCone, nameOf } from '../../../src/report/index.ts';
 import { fragmentOf } from '../../lab/model/sharing.ts';
 import { addressOf } from '../../lab/view/tabs.tsx';
-import { beliefOf, truthOf, verdictAt } from '../../shared/caption.ts';
+import { beliefOf, truthOf } from '../../shared/caption.ts';
 import { classes } from '../../shared/drawing.ts';
 import type { Playhead } from '../../shared/hooks.ts';
 import { Scrubber } from '../../shared/scrubber.tsx';
 import { SpaceTime } from '../../shared/space-time.tsx';
 import { Stage } from '../../shared/stage.tsx';
 import type { Variant } from '../model/lesson.ts';
-import type { Clip } from '../model/runs.ts';
+import { type Clip, markedAt } from '../model/runs.ts';
 import { Prose } from './parts.tsx';
 
 export interface RunPanelProps {
@@ -40,7 +40,7 @@ export function RunPanel({ clip, playhead, untilUs = clip.endUs, children }: Run
   return (
     <section class={classes('panel picture', recording.messages.length < FEW_MESSAGES && 'sparse')} aria-label="The run">
       <div class="picture-top">
-        <Stage {...viewpoint} onSelect={pick} />
+        <Stage {...viewpoint} isLinked={clip.protocol.isLinked} onSelect={pick} />
         {children || (
           <div class="beside">
             <h2 class="eyebrow">Belief and truth</h2>
@@ -59,7 +59,7 @@ export function RunPanel({ clip, playhead, untilUs = clip.endUs, children }: Run
         range={range}
         hideFuture
         showsValues={clip.showsValues ?? false}
-        marked={verdictAt(recording, atUs).violation?.operations ?? []}
+        marked={markedAt(clip, atUs)}
         label={`Space-time diagram with the past light cone of ${nameOf(recording, selected)}`}
       />
       <Scrubber recording={recording} playhead={playhead} endUs={untilUs} hideLater />

@@ -7,6 +7,7 @@ import { ProgressStore } from '../model/progress-store.ts';
 export interface Learner {
   readonly progress: Progress;
   readonly problem: string | null;
+  readonly damaged: string | null;
   readonly today: Day;
   update(change: (progress: Progress) => Progress): void;
 }
@@ -33,5 +34,5 @@ export function useProgress(): Learner {
       listening.abort();
     };
   }, []);
-  return { progress: store.progress, problem: store.problem, today: dayOf(new Date()), update };
+  return { progress: store.progress, problem: store.problem, damaged: store.damaged, today: dayOf(new Date()), update };
 }

@@ -36,6 +36,8 @@ export interface LabProtocol {
   readonly hasNoRules?: boolean;
   /** What pictures call the servers, in at most six characters. Stories keep `n1`, `n2` and so on. */
   readonly names?: readonly string[];
+  /** Whether two servers talk to each other. Pictures leave out the other links. By default all do. */
+  readonly isLinked?: (a: NodeId, b: NodeId) => boolean;
   /** The speed at which the playground starts. The default is a tenth of real time. */
   readonly speed?: 0.33 | 1;
   /** The scale of the diagram. */

@@ -129,7 +129,14 @@ function World({ session, viewpoint, verdict }: PanelProps): JSX.Element {
           {verdict.text}
         </p>
       </div>
-      <Stage {...viewpoint} chosen={chosen} onSelect={commands.select} onLink={commands.toggleLink} onMessage={commands.choose} />
+      <Stage
+        {...viewpoint}
+        isLinked={protocol.isLinked}
+        chosen={chosen}
+        onSelect={commands.select}
+        onLink={commands.toggleLink}
+        onMessage={commands.choose}
+      />
       {chosen === null ? nodeActions : <MessageActions recording={recording} message={chosen} atUs={atUs} commands={commands} />}
     </section>
   );

@@ -27,5 +27,5 @@ export const highestCardDescription: Pick<Subject, 'describe' | 'describeMessage
     const { holder, card } = message as CardClaim;
     return { type: 'claim', text: `n${holder} holds ${card}`, epoch: holder };
   },
-  actions: { deal: { request: () => ({ f: 'deal' }), result: (winner) => `n${String(winner)} wins` } },
+  actions: { deal: { request: () => ({ f: 'deal' }), result: (winner) => `the dealer is told n${String(winner)}` } },
 };
