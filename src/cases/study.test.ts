@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { serversOf, stateAt } from '../report/index.ts';
 import { caseStudies, failurePatterns } from './all-studies.ts';
 import { grouped, isShown, type StudyRun } from './study.ts';
 
@@ -62,11 +63,12 @@ describe.each(Object.entries({ ...caseStudies, ...failurePatterns }))('%s', (nam
     expect(study.runs.flatMap(({ story }) => story).join()).not.toMatch(/undefined|NaN|Infinity/);
   });
 
-  it('has pictures that last until every rule that breaks has broken', () => {
+  it('has pictures that last until every server has its final value', () => {
     for (const { picture } of study.runs) {
       if (picture.kind !== 'cluster') continue;
-      const unseen = picture.recording.violations.filter(({ atUs }) => atUs > picture.endMs * 1000);
-      expect(unseen.map(({ invariant }) => invariant)).toEqual([]);
+      const { recording, endMs } = picture;
+      const valuesAt = (atUs: number) => serversOf(recording).map((node) => stateAt(recording, node, atUs)?.value);
+      expect(valuesAt(endMs * 1000)).toEqual(valuesAt(recording.endUs));
     }
   });
 
