@@ -26,7 +26,8 @@ export class LocalClock {
   /** Returns the first world time from `nowUs` on at which the clock shows at least `localUs`, if it does not jump. */
   world(localUs: number, nowUs: number): number {
     if (this.#ppm === 0) {
-      const at = this.#anchorWorld + localUs - this.#anchorLocal;
+      // The event queue counts whole microseconds.
+      const at = Math.ceil(this.#anchorWorld + localUs - this.#anchorLocal);
       return at > nowUs ? at : nowUs;
     }
     if (this.local(nowUs) >= localUs) return nowUs;

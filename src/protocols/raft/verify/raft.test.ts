@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
 import type { NodeId } from '../../../core/index.ts';
 import type { Replica } from '../../../ordering/index.ts';
-import { type AnyNode, campaign, goalsOf, Invariants, type Subject } from '../../../simulation/index.ts';
+import { type AnyNode, campaign, goalsOf, Invariants, recordRun, type Subject, scriptedPlan } from '../../../simulation/index.ts';
 import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
 import { type Raft, RaftInvariants, type RaftMessage, type RaftRecord } from '../index.ts';
 import { raft } from './definition.ts';
@@ -49,4 +49,12 @@ test.each([
   const subject: Subject = { ...raft.subject(mutant), invariants: () => new PaperInvariants() };
   const [failure] = campaign({ subject, seeds: 300 }).failures;
   expect(failure?.result.violation?.invariant).toMatch(invariant);
+});
+
+test('a heartbeat interval that is no whole number of microseconds keeps the first leader', () => {
+  const subject = raft.subject();
+  const settings = { electionTimeoutMs: 2000, heartbeatMs: 2000 / 3 };
+  const script = { seed: 1, nodes: 3, durationMs: 20_000, settings, faults: [], operations: [], messageFaults: [] };
+  const { nodes } = recordRun(subject, scriptedPlan(subject, script)).recording;
+  expect(nodes.slice(0, 3).map(({ states }) => states.at(-1)?.epoch)).toEqual([1, 1, 1]);
 });
