@@ -90,3 +90,15 @@ it('a study is not shown if one run misbehaves, or if it has no fix', () => {
 it('large numbers are grouped in thousands', () => {
   expect([7, 999, 7117, 100_000, 1_234_567].map(grouped)).toEqual(['7', '999', '7,117', '100,000', '1,234,567']);
 });
+
+it('the picture of the PBFT replica that was lied to shows the batch that it committed', () => {
+  const picture = failurePatterns.byzantine?.().runs.at(-1)?.picture;
+  if (picture?.kind !== 'cluster') throw new Error('the fix has no simulated run');
+  const { recording } = picture;
+  const committedAt = (node: number) =>
+    stateAt(recording, node, recording.endUs)
+      ?.entries?.filter(({ settled }) => settled)
+      .map(({ id, text }) => [id, text]);
+  expect(committedAt(2)).toHaveLength(1);
+  expect(committedAt(4)).toEqual(committedAt(2));
+});

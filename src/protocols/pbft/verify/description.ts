@@ -2,7 +2,28 @@
 import type { KeyValue } from '../../../ordering/index.ts';
 import { commandEntry, SHOWN_ENTRIES, shortValue } from '../../../report/index.ts';
 import type { Subject } from '../../../simulation/index.ts';
-import { messageTypes, type Pbft, type PbftMessage } from '../index.ts';
+import { type Batch, type Digest, messageTypes, NULL_BATCH, NULL_DIGEST, type Pbft, type PbftMessage } from '../index.ts';
+
+interface ShownSlot {
+  readonly seq: number;
+  readonly digest: Digest;
+  readonly batch: Batch | null;
+  readonly isCommitted: boolean;
+  readonly hue: number;
+}
+
+/** What is committed may differ from what was proposed to this replica. The proposal is shown only until then. */
+function shownOf({ seq, digest, batch, batches, committed, view }: ReturnType<Pbft['slotsKnown']>[number]): ShownSlot {
+  const hue = Math.max(0, view) + 1;
+  if (committed === null) return { seq, digest, batch, isCommitted: false, hue };
+  return {
+    seq,
+    digest: committed,
+    batch: committed === NULL_DIGEST ? NULL_BATCH : (batches.get(committed) ?? null),
+    isCommitted: true,
+    hue,
+  };
+}
 
 export const pbftDescription: Pick<Subject, 'describe' | 'describeMessage'> = {
   describe(node) {
@@ -10,11 +31,12 @@ export const pbftDescription: Pick<Subject, 'describe' | 'describeMessage'> = {
     const { view, active, isPrimary, service } = pbft;
     const slots = pbft
       .slotsKnown()
+      .map(shownOf)
       .filter(({ batch }) => batch !== null)
       .sort((a, b) => a.seq - b.seq);
-    const entries = slots.slice(-SHOWN_ENTRIES).flatMap(({ seq, digest, batch, committed, view: proposedIn }) => {
+    const entries = slots.slice(-SHOWN_ENTRIES).flatMap(({ seq, digest, batch, isCommitted, hue }) => {
       const ops = batch === null || batch.length === 0 ? [null] : batch.map(({ op }) => op);
-      return ops.map((op, i) => commandEntry(`${seq}/${digest}/${i}`, op, committed !== null, Math.max(0, proposedIn) + 1));
+      return ops.map((op, i) => commandEntry(`${seq}/${digest}/${i}`, op, isCommitted, hue));
     });
     return {
       role: !active ? 'new view' : isPrimary ? 'primary' : 'backup',
