@@ -12,8 +12,7 @@ import {
   recordRun,
   replayOf,
   type Settings,
-  type Subject,
-  withScript,
+  scriptedPlan,
 } from '../../../src/simulation/index.ts';
 import type { LabProtocol } from './lab-protocol.ts';
 
@@ -81,53 +80,10 @@ export function openingOf(protocol: LabProtocol): Scene {
   return { story: { ...emptyStory(protocol), ...given }, atUs: atMs * 1000, selected };
 }
 
-const links = (minUs: number, maxUs: number): Plan['links'] => ({
-  minUs,
-  maxUs,
-  tailPpm: 0,
-  tailUs: 0,
-  lossPpm: 0,
-  duplicatePpm: 0,
-  reorderPpm: 0,
-});
-
-function planOf({ settings, linkUs = [55_000, 90_000] }: LabProtocol, subject: Subject, story: Story): Plan {
-  const plan: Plan = {
-    seed: story.seed,
-    nodes: story.nodes,
-    clients: 0,
-    durationMs: story.durationMs,
-    settings: { ...settings, ...story.settings },
-    links: links(...linkUs),
-    clientLinks: links(4000, 6000),
-    disk: { syncMinUs: 1000, syncMaxUs: 4000 },
-    clockOffsetUs: 0,
-    clockDriftPpm: 0,
-    workload: {
-      keys: 1,
-      thinkMinUs: 1,
-      thinkMaxUs: 1,
-      readPpm: 0,
-      casPpm: 0,
-      adminPpm: 0,
-      staleReads: false,
-      operations: 0,
-      placement: 'pinned',
-      keyOrder: 'uniform',
-    },
-    faults: story.faults,
-    messageFaults: story.messageFaults,
-    afterViolation: 'continue',
-    encoded: false,
-    liveness: null,
-  };
-  return withScript(subject, plan, story.operations);
-}
-
 /** @throws LC_USAGE or LC_SCENARIO for an unknown mutant or operation */
 export function runStory(protocol: LabProtocol, story: Story): StoryRun {
   const subject = protocol.definition.subject(story.mutant);
-  const plan = planOf(protocol, subject, story);
+  const plan = scriptedPlan(subject, { ...story, settings: { ...protocol.settings, ...story.settings } }, protocol.linkUs);
   const { recording, result } = recordRun(subject, plan, { maxSteps: MOST_STEPS });
   const endUs = Math.max(1, recording.endUs - 1);
   // What the checks at the end of the run find must be within reach of the playhead.
