@@ -94,8 +94,8 @@ describe.skipIf(browserMissing)('the lab (needs Chromium)', { timeout: 120_000 }
     await enter(page, 'n5, leader');
     await shows(page, 'h1', 'n5 believes it leads.');
     await enter(page, 'Cut the link between n1 and n5', 'Shift+Enter');
-    await page.getByLabel('Mend the link between n1 and n5').waitFor();
-    expect(await page.getByLabel('Mend the link between n1 and n5').locator('.cut').count()).toBe(1);
+    await page.getByLabel('Restore the link between n1 and n5').waitFor();
+    expect(await page.getByLabel('Restore the link between n1 and n5').locator('.cut').count()).toBe(1);
     await enter(page, 'heartbeat from n5 to n4');
     await enter(page, 'Rewrite');
     await shows(page, '.message-text', 'rewritten');

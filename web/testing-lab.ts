@@ -58,7 +58,7 @@ export async function faultAndRecovery(openLab: OpenLab, name: string, looks: Lo
   const { page, trouble } = await openLab(looks);
   await chooseProtocol(page, name);
   expect(await complaintsOf(page)).toEqual([]);
-  await press(page, 'Mend all');
+  await press(page, 'Restore all');
   await scrub(page, 2000);
   await press(page, /^n2,/);
   await press(page, 'Kill');

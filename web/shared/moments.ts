@@ -10,7 +10,7 @@ export interface Moment {
 }
 
 const faultWords: { readonly [kind: string]: readonly [begins: string, ends: string] } = {
-  partition: ['links cut', 'mended'],
+  partition: ['links cut', 'restored'],
   kill: ['killed', 'restarted'],
   restart: ['restarted', ''],
   pause: ['paused', 'resumed'],
@@ -33,9 +33,9 @@ export function momentsOf(recording: Recording): readonly Moment[] {
       ({ node, atUs, epoch }): Moment => ({ atUs, text: `${nameOf(recording, node)} leads`, hue: hueOf(epoch), kind: 'election' }),
     ),
   ];
-  // Links that are mended while others are cut are one change of the partition.
+  // Links that are restored while others are cut are one change of the partition.
   const isRecut = ({ atUs, text }: Moment): boolean =>
-    text === 'mended' && all.some((each) => each.atUs === atUs && each.text === 'links cut');
+    text === 'restored' && all.some((each) => each.atUs === atUs && each.text === 'links cut');
   return [...new Map(all.filter((moment) => !isRecut(moment)).map((moment) => [`${moment.atUs} ${moment.text}`, moment])).values()];
 }
 

@@ -159,7 +159,7 @@ function Links({ recording, selected, onLink, cuts, isLinked }: StageProps & { r
         const tip = middle + (there ? -0.03 : 0.03);
         const arrow = `M${at(2 * middle - tip, 5)}L${at(tip)}L${at(2 * middle - tip, -5)}`;
         const [low, high] = [nameOf(recording, Math.min(a, b)), nameOf(recording, Math.max(a, b))];
-        const label = `${there || back ? 'Mend' : 'Cut'} the link between ${low} and ${high}`;
+        const label = `${there || back ? 'Restore' : 'Cut'} the link between ${low} and ${high}`;
         return (
           <g key={`${low} ${high}`} class="link" {...(onLink && pressable(label, (shift) => onLink(a, b, shift)))}>
             <path class="hit" d={`M${at(0.04)}L${at(0.96)}`} />

@@ -118,7 +118,7 @@ export function NodeActions(props: NodeActionsProps): JSX.Element {
         aria-disabled={active.length === 0}
         onClick={() => active.length > 0 && act({ kind: 'end', which: () => true })}
       >
-        Mend all
+        Restore all
       </button>
     </fieldset>
   );
