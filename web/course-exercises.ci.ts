@@ -54,7 +54,7 @@ describe.skipIf(browserMissing)('the design exercises (need Chromium)', { timeou
     await page.close();
   });
 
-  it('a link to a page loads at most 300 kB gzipped, or 335 kB if it compares Raft with PBFT', async () => {
+  it('a link to a page loads at most 300 kB gzipped', async () => {
     const { page } = await openLab();
     const all = appliedSections.flatMap(({ entries }) => entries.map(({ id }) => id));
     for (const id of byLevel({ test: ['byzantine', 'consensus-timeouts', 'playbook'], all })) {
@@ -67,7 +67,7 @@ describe.skipIf(browserMissing)('the design exercises (need Chromium)', { timeou
       });
       const sizes = await Promise.all(urls.map(async (url) => gzipSync(await (await fetch(url)).arrayBuffer()).length));
       const total = sizes.reduce((a, b) => a + b);
-      expect.soft(total, id).toBeLessThanOrEqual(id === 'byzantine' ? 335_000 : 300_000);
+      expect.soft(total, id).toBeLessThanOrEqual(300_000);
     }
     await page.close();
   });

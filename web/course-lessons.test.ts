@@ -3,10 +3,10 @@ import { Random } from '../src/core/index.ts';
 import { byLevel } from '../test/support/level.ts';
 import { entries } from './course/contents.ts';
 import { cardsOf } from './course/model/entry.ts';
-import { type Chosen, initialChoice, isClip, type Lesson, withinBounds } from './course/model/lesson.ts';
+import { type Chosen, initialChoice, isClip, type Lesson, wholeLesson, withinBounds } from './course/model/lesson.ts';
 import { spansOf } from './course/model/prose.ts';
 import { isCloseEnough, parseNumber, tiers } from './course/model/question.ts';
-import { markedAt } from './course/model/runs.ts';
+import { type Clip, markedAt, operationOf, stateOf } from './course/model/runs.ts';
 import { courseShelf } from './course/shelf.ts';
 import { fragmentOf, openFragment } from './lab/model/sharing.ts';
 import { figure } from './shared/format.ts';
@@ -29,7 +29,7 @@ it('the ids of entries are distinct, and fit into an address', () => {
 
 describe.each(entries.filter((entry) => 'lesson' in entry))('the lesson $id', (entry) => {
   it('has true facts and one right answer, whatever the learner chooses', async () => {
-    const lesson = (await entry.lesson()).default;
+    const lesson = await wholeLesson((await entry.lesson()).default);
     for (const chosen of allChoices(lesson)) {
       const { facts, options, situation, question, explanation, variants } = lesson.exercise(chosen);
       const where = JSON.stringify(chosen);
@@ -49,7 +49,7 @@ describe.each(entries.filter((entry) => 'lesson' in entry))('the lesson $id', (e
   });
 
   it('hands the playground the very same runs', async () => {
-    const lesson = (await entry.lesson()).default;
+    const lesson = await wholeLesson((await entry.lesson()).default);
     const choices = [initialChoice(lesson), ...allChoices(lesson).slice(byLevel({ test: -2, all: 0 }))];
     for (const chosen of new Map(choices.map((each) => [JSON.stringify(each), each])).values()) {
       const clips = lesson
@@ -90,6 +90,21 @@ it.each([
   const entry = entries.filter((each) => 'lesson' in each).find((each) => each.id === id);
   const { explanation = [], variants = [] } = (await entry?.lesson())?.default.exercise(chosen) ?? {};
   expect([...explanation, ...variants.map(({ verdict }) => verdict.text)].join(' ')).toContain(words);
+});
+
+it('the cascade is drawn with exactly the links that its services use', async () => {
+  const { default: lesson } = await import('./course/patterns/cascade.ts');
+  const { protocol, run } = lesson.exercise({}).variants[0].shows as Clip;
+  const services = [1, 2, 3, 4, 5, 6];
+  for (const a of services)
+    for (const b of services.slice(a))
+      expect(protocol.isLinked?.(a, b) ?? true, `${a} ${b}`).toBe(run.recording.messages.some(({ from, to }) => from === a && to === b));
+});
+
+it('in the highest card, the dealer’s answer is not shown as the belief of the player beside it', async () => {
+  const { default: lesson } = await import('./course/lessons/highest-card.ts');
+  const clip = lesson.exercise({ helper: 'n3', victims: 'n1' }).variants[0].shows as Clip;
+  expect([clip.showsValues, stateOf(clip, 1).value, operationOf(clip, 0).result]).toEqual([true, 'n2 wins', 'the dealer is told n5']);
 });
 
 it.each(entries)('the review questions of $id are well formed for 50 seeds', async (entry) => {

@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core';
 import { expect } from 'vitest';
 import type { Looks } from './browser.ts';
 import type { LessonEntry } from './course/model/entry.ts';
-import { initialChoice, isClip } from './course/model/lesson.ts';
+import { initialChoice, isClip, wholeLesson } from './course/model/lesson.ts';
 import { spansOf } from './course/model/prose.ts';
 import { complaintsOf, type OpenLab, press, shows } from './testing-lab.ts';
 
@@ -31,7 +31,7 @@ export const plainText = (text: string): string =>
 /** Answers wrongly, then rightly, looks at each variant, and takes the last one over. */
 export async function finishLesson(openLab: OpenLab, entry: LessonEntry, looks: Looks): Promise<void> {
   const { page, trouble } = await openLab(looks);
-  const lesson = (await entry.lesson()).default;
+  const lesson = await wholeLesson((await entry.lesson()).default);
   const { options, explanation, variants } = lesson.exercise(initialChoice(lesson));
   await visit(page, entry.id);
   await page.locator('.picture svg').first().waitFor();
@@ -48,7 +48,10 @@ export async function finishLesson(openLab: OpenLab, entry: LessonEntry, looks: 
     await shows(page, '.option.right', plainText(options.find((option) => option.right)?.label ?? ''));
     if (!right) expect(await complaintsOf(page)).toEqual([]);
   }
-  await page.locator('.variant').last().click();
+  await page
+    .locator('.variant')
+    .nth(variants.length - 1)
+    .click();
   await page.locator('.variant:last-child[aria-pressed=true]').waitFor();
   expect(await complaintsOf(page)).toEqual([]);
   const { shows: last } = variants.at(-1) ?? variants[0];

@@ -1,5 +1,6 @@
 export { caseStudies, failurePatterns } from './all-studies.ts';
-export { byzantine, lyingRaft } from './patterns/byzantine.ts';
+export { byzantine } from './patterns/byzantine.ts';
+export { byzantineFailure, lyingRaft } from './patterns/byzantine-failure.ts';
 export { cascade } from './patterns/cascade.ts';
 export { consensusTimeouts, SLOW_LINK_US, slowRaft, slowRaftSettings } from './patterns/consensus-timeouts.ts';
 export { informationLag } from './patterns/information-lag.ts';

@@ -46,7 +46,7 @@ export function cascade(): Study {
     runs: [
       told('failure', 'Everybody trusts the one before', open, breaks(open, 'containment') && wrongIn(open) === SERVICES, [
         `Each service faithfully replaces its good copy with the bad one. The last is reached after **${timeInWords(lastUs - DAMAGE_MS * 1000)}**, and no good copy is left to restore from.`,
-        'Replication spreads a mistake as reliably as it spreads the truth.',
+        'Replication copies a wrong value as reliably as a right one.',
       ]),
       told('fix', `Cells of ${CELL_SIZE}, checked at each boundary`, isolated, isClean(isolated) && wrongIn(isolated) === CELL_SIZE, [
         `The first service of each cell verifies the publisher’s checksum. n${CELL_SIZE + 1} refuses the bad copy and keeps its last good one, so the damage stays at **${wrongIn(isolated)} services**.`,

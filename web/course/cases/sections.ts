@@ -1,15 +1,16 @@
 /** The sections of the course's map that follow its lessons. */
+import type { DesignExercise } from '../exercises/design-exercise.ts';
 import type { PageEntry, Section } from '../model/entry.ts';
 
-/** By id. `pages.ts` fills it. */
-export const pageLoaders = new Map<string, PageEntry['page']>();
-
-const designPage = (id: string, topic: string, title: string): PageEntry => ({
+const exercise = (id: string, title: string, load: () => Promise<{ readonly default: DesignExercise }>): PageEntry => ({
   id,
-  topic,
+  topic: 'Design exercise',
   title,
   minutes: 5,
-  page: () => pageLoaders.get(id)?.() ?? Promise.reject(new Error(`no page is registered as ${id}`)),
+  async page() {
+    const [{ exercisePage }, loaded] = await Promise.all([import('../exercises/exercise-page.tsx'), load()]);
+    return { default: exercisePage(loaded.default) };
+  },
 });
 
 export const appliedSections: readonly Section[] = [
@@ -87,10 +88,16 @@ export const appliedSections: readonly Section[] = [
     title: 'Design',
     about: 'You choose, and the simulator or the planner tries to break it.',
     entries: [
-      designPage('design-failover', 'Design exercise', 'Prevent split brain'),
-      designPage('design-models', 'Design exercise', 'Four products, four promises'),
-      designPage('design-bank', 'Design exercise', 'Lay out a global bank'),
-      designPage('playbook', 'Playbook', 'From your needs to three files'),
+      exercise('design-failover', 'Prevent split brain', () => import('../exercises/prevent-split-brain.ts')),
+      exercise('design-models', 'Four products, four promises', () => import('../exercises/choose-models.ts')),
+      exercise('design-bank', 'Lay out a global bank', () => import('../exercises/global-bank.ts')),
+      {
+        id: 'playbook',
+        topic: 'Playbook',
+        title: 'From your needs to three files',
+        minutes: 5,
+        page: () => import('../playbook/playbook-page.tsx'),
+      },
     ],
   },
 ];

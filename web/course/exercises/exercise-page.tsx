@@ -66,7 +66,7 @@ function Result({ checks, shown, onShow }: ResultProps): JSX.Element {
 }
 
 export function exercisePage(exercise: DesignExercise): ComponentType<PageProps> {
-  return function ExercisePage({ entry, markDone }) {
+  return function ExercisePage({ entry, next, markDone }) {
     const [chosen, choose] = useKeptState(`${entry.id} choices`, () => firstDesign(exercise));
     /** The check in the picture. Null until the design is tested. */
     const [index, show] = useKeptState<number | null>(`${entry.id} check`, () => null);
@@ -92,8 +92,8 @@ export function exercisePage(exercise: DesignExercise): ComponentType<PageProps>
           <KnobRows
             knobs={exercise.knobs}
             chosen={chosen}
-            onChange={(next) => {
-              choose(next);
+            onChange={(changed) => {
+              choose(changed);
               show(null);
             }}
           />
@@ -118,7 +118,7 @@ export function exercisePage(exercise: DesignExercise): ComponentType<PageProps>
                 <TakeOver clip={shows} atUs={shows.endUs} />
               </p>
             )}
-            <NextLink entry={entry} />
+            <NextLink next={next} />
           </div>
         )}
       </main>

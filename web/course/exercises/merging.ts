@@ -82,5 +82,5 @@ export default labProtocol(definition, {
   operations: () => [...['A', 'B', 'C'].map((key) => ({ label: `Add ${key}`, f: 'add', key })), { label: 'Read', f: 'read' }],
   onlyInLab: true,
   hasNoRules: true,
-  hint: 'Every replica accepts writes at once. Cut a link, write on both sides, and mend it.',
+  hint: 'Every replica accepts writes at once. Cut a link, write on both sides, and restore it.',
 });

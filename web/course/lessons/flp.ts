@@ -81,7 +81,7 @@ export default defineLesson({
       explanation: [
         `n1 is in ==${stateOf(clip, 1).role}==, and both outcomes are still possible. Whenever a message would settle the matter, the adversary delivers another first. None took longer than ==${duration(longestUs)}==.`,
         'Waiting longer is no way out, because a slow node looks exactly like a dead one. Fischer, Lynch and Paterson proved that **every** deterministic protocol that survives one crash has such an endless run, if delays have no bound.',
-        'So consensus is not impossible, only not guaranteed to end. A coin spoils the adversary’s plan. Raft and Paxos stay safe always, and finish once the network is calm.',
+        'So consensus is not impossible, only not guaranteed to end. If nodes break ties at random, the adversary cannot plan ahead. Raft and Paxos stay safe always, and finish once the network is calm.',
       ],
       variants: [
         variant('Fixed rules, and the adversary', clip),

@@ -14,6 +14,8 @@ interface Listing {
 
 export interface PageProps {
   readonly entry: Entry;
+  /** The entry that follows on the map. After the last comes the mastery check. */
+  readonly next: Entry | undefined;
   /** Marks the entry as done, and schedules its review questions. */
   readonly markDone: () => void;
 }

@@ -69,11 +69,16 @@ export interface Exercise {
 export interface Lesson<K extends Knobs = Knobs> {
   readonly knobs?: K;
   exercise(chosen: Chosen<K>): Exercise;
+  /** For later variants that need much code: it replaces `exercise` once the learner has made a guess. */
+  wholeExercise?(): Promise<{ exercise(chosen: Chosen<K>): Exercise }>;
   readonly atWork: AtWork;
   readonly questions: readonly Question[];
 }
 
 export const defineLesson = <const K extends Knobs>(lesson: Lesson<K>): Lesson => lesson;
+
+export const wholeLesson = async (lesson: Lesson): Promise<Lesson> =>
+  lesson.wholeExercise === undefined ? lesson : { ...lesson, exercise: (await lesson.wholeExercise()).exercise };
 
 export const initialChoice = ({ knobs = {} }: Lesson): Chosen =>
   Object.fromEntries(Object.entries(knobs).map(([name, { choices, initial }]) => [name, initial ?? choices[0] ?? '']));

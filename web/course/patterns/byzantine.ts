@@ -1,13 +1,13 @@
 /** The failure pattern of a server that says wrong things. */
-import { byzantine } from '../../../src/cases/index.ts';
-import pbft from '../../lab/protocols/pbft.ts';
+import { byzantineFailure } from '../../../src/cases/index.ts';
 import { exerciseOf, inPlayground } from '../cases/study-lesson.ts';
 import { defineLesson } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';
 import lyingRaft from './lying-raft.ts';
 
 export default defineLesson({
-  exercise: () => exerciseOf(byzantine(), inPlayground(lyingRaft, pbft)),
+  exercise: () => exerciseOf(byzantineFailure(), inPlayground(lyingRaft)),
+  wholeExercise: () => import('./byzantine-with-fix.ts'),
   atWork: {
     text: 'Let the simulator take over a server and search for a lie that works:',
     command: 'npx lightcone simulate pbft --nodes 4 --liars 1 --seeds 5',
@@ -18,7 +18,7 @@ export default defineLesson({
       prompt: 'Which of these is Byzantine behaviour?',
       right: 'A server sends two peers different values for the same log position',
       wrong: ['A server answers “not ready”', 'A server is slow', 'A server crashes and restarts'],
-      why: 'An honest no, a delay and a crash all stay within the protocol. Contradicting oneself does not.',
+      why: 'A correct server may refuse, be slow or crash. It never sends two different values for one position.',
     }),
     calculation('servers', (random) => {
       const liars = random.between(1, 6);

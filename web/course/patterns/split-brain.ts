@@ -39,7 +39,7 @@ checks:
       prompt: 'When do two servers that both call themselves the primary lose data?',
       right: 'When both can confirm writes',
       wrong: ['As soon as both believe it', 'Only when their clocks differ', 'Only when one of them crashes'],
-      why: 'Two believers cannot be ruled out, because news takes time. A majority for writes lets only one of them act.',
+      why: 'Two servers may both believe that they are the primary, because news takes time. A majority for writes lets only one of them act.',
     }),
     calculation('tolerated', (random) => {
       const nodes = random.pick([3, 4, 5, 6, 7, 8]);

@@ -151,7 +151,7 @@ function Advice({ playbook: { title, why, conflict, writeMs } }: { readonly play
   );
 }
 
-export default function PlaybookPage({ entry, markDone }: PageProps): JSX.Element {
+export default function PlaybookPage({ entry, next, markDone }: PageProps): JSX.Element {
   const [needs, setNeeds] = useKeptState(entry.id, () => initial);
   const change = (changed: Partial<Needs>): void => setNeeds((old) => ({ ...old, ...changed }));
   const problem = problemOf(needs);
@@ -171,7 +171,7 @@ export default function PlaybookPage({ entry, markDone }: PageProps): JSX.Elemen
         ))}
       </section>
       <div class="lesson-rest">
-        <NextLink entry={entry} />
+        <NextLink next={next} />
       </div>
     </main>
   );

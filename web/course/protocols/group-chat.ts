@@ -57,7 +57,7 @@ export default smallProtocol<LogMessage<Said>, Item<Said>, never, { order: ChatO
     controls: [{ setting: 'order', label: 'Sort by', choices: Object.keys(orders) }],
     operations: () => ['Where?', 'Here'].map((key) => ({ label: `Say “${key}”`, f: 'say', key })),
     legend: { settled: 'shown', hues: 'a colour for each author' },
-    hint: `Ben’s clock is ${BEN_IS_SLOW_MS / 1000} seconds slow. Cut a phone off, write on both sides, and mend the links.`,
+    hint: `Ben’s clock is ${BEN_IS_SLOW_MS / 1000} seconds slow. Cut a phone off, write on both sides, and restore the links.`,
     opening: { nodes: 3, operations: [{ atMs: 300, node: 'n1', f: 'say', key: 'Lunch?' }], atMs: 340, selected: 2 },
   },
 );

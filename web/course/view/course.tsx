@@ -5,7 +5,6 @@ import { Boundary } from '../../shared/boundary.tsx';
 import { Brand } from '../../shared/brand.tsx';
 import { saveFile } from '../../shared/files.tsx';
 import { Lazy } from '../../shared/lazy.tsx';
-import { registerDesignPages } from '../cases/pages.ts';
 import { entries } from '../contents.ts';
 import { cardsOf, type Entry } from '../model/entry.ts';
 import { finishEntry } from '../model/schedule.ts';
@@ -13,8 +12,6 @@ import { CourseMap } from './course-map.tsx';
 import { MasteryPage, ReviewPage } from './review.tsx';
 import { type Learner, useProgress } from './use-progress.ts';
 import './course.css';
-
-registerDesignPages();
 
 export function Course({ page }: { readonly page: string }): JSX.Element {
   const learner = useProgress();
@@ -59,7 +56,8 @@ function Page({ page, learner }: { readonly page: string; readonly learner: Lear
 function EntryPage({ entry, learner }: { readonly entry: Entry; readonly learner: Learner }): JSX.Element {
   const propsWith = (cards: readonly { readonly id: string }[]) => {
     const ids = cards.map(({ id }) => id);
-    return { entry, markDone: () => learner.update((progress) => finishEntry(progress, entry.id, ids, new Date())) };
+    const next = entries[entries.indexOf(entry) + 1];
+    return { entry, next, markDone: () => learner.update((progress) => finishEntry(progress, entry.id, ids, new Date())) };
   };
   if ('page' in entry)
     return (

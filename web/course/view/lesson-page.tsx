@@ -1,10 +1,10 @@
 /** A lesson in three steps: the learner predicts, the simulator runs, and the text explains that run. */
 import type { JSX } from 'preact';
-import { useLayoutEffect, useMemo } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { type Playhead, usePlayhead, wantsMotion } from '../../shared/hooks.ts';
 import { Lazy } from '../../shared/lazy.tsx';
 import type { PageProps } from '../model/entry.ts';
-import { type Exercise, initialChoice, isClip, type Lesson, type Variant } from '../model/lesson.ts';
+import { type Exercise, initialChoice, isClip, type Lesson, type Variant, wholeLesson } from '../model/lesson.ts';
 import { AtWorkSection, EntryTitle, KnobRows, NextLink, Options, Paragraphs, Revealed } from './parts.tsx';
 import { RunPanel, TakeOver, Variants } from './run-panel.tsx';
 import { useKeptState } from './use-kept-state.ts';
@@ -27,11 +27,25 @@ const start: Attempt = { step: 'Predict', guess: null, shown: 0 };
 const timesOf = ({ shows }: Variant): { readonly pauseUs: number; readonly endUs: number } =>
   isClip(shows) ? shows : { pauseUs: 0, endUs: PLAY_US };
 
-export function LessonPage({ lesson, entry, markDone }: PageProps & { readonly lesson: Lesson }): JSX.Element {
+type LessonProps = PageProps & { readonly lesson: Lesson };
+
+export function LessonPage(props: LessonProps): JSX.Element {
+  const [hasGuessed, setGuessed] = useState(false);
+  return (
+    <Lazy of={hasGuessed} load={async () => (hasGuessed ? wholeLesson(props.lesson) : props.lesson)}>
+      {(lesson) => <LoadedLesson {...props} lesson={lesson} onGuess={() => setGuessed(true)} />}
+    </Lazy>
+  );
+}
+
+function LoadedLesson({ lesson, entry, next, markDone, onGuess }: LessonProps & { readonly onGuess: () => void }): JSX.Element {
   const [chosen, choose] = useKeptState(`${entry.id} choices`, () => initialChoice(lesson));
-  const exercise = useMemo(() => lesson.exercise(chosen), [chosen]);
+  const exercise = useMemo(() => lesson.exercise(chosen), [lesson, chosen]);
   const [attempt, setAttempt] = useKeptState(`${entry.id} attempt`, () => start);
   const { step, guess, shown } = attempt;
+  useLayoutEffect(() => {
+    if (guess !== null) onGuess();
+  }, [guess]);
   const variant = exercise.variants[shown] ?? exercise.variants[0];
   const { pauseUs, endUs } = timesOf(variant);
   const playhead = usePlayhead(pauseUs, step === 'Predict' ? pauseUs : endUs, (endUs - pauseUs) / PLAY_US);
@@ -68,8 +82,8 @@ export function LessonPage({ lesson, entry, markDone }: PageProps & { readonly l
           <KnobRows
             knobs={lesson.knobs}
             chosen={chosen}
-            onChange={(next) => {
-              choose(next);
+            onChange={(changed) => {
+              choose(changed);
               setAttempt(start);
             }}
           />
@@ -83,7 +97,7 @@ export function LessonPage({ lesson, entry, markDone }: PageProps & { readonly l
         {step === 'Explain' && (
           <Explanation exercise={exercise} attempt={attempt} atUs={playhead.atUs} onRestart={restart}>
             <AtWorkSection atWork={lesson.atWork} />
-            <NextLink entry={entry} />
+            <NextLink next={next} />
           </Explanation>
         )}
       </div>

@@ -3,8 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { addressOf } from '../../lab/view/tabs.tsx';
 import { classes } from '../../shared/drawing.ts';
-import { entries } from '../contents.ts';
-import type { Entry } from '../model/entry.ts';
+import type { Entry, PageProps } from '../model/entry.ts';
 import { type AtWork, type Chosen, choicesOf, type Knobs, type Option, withinBounds } from '../model/lesson.ts';
 import { spansOf } from '../model/prose.ts';
 
@@ -174,8 +173,7 @@ export function AtWorkSection({ atWork: { text, file, command, prints, remedy } 
   );
 }
 
-export function NextLink({ entry }: { readonly entry: Entry }): JSX.Element {
-  const next = entries[entries.indexOf(entry) + 1];
+export function NextLink({ next }: Pick<PageProps, 'next'>): JSX.Element {
   return (
     <a class="next" href={courseAddress(next?.id ?? 'mastery')}>
       <span class="eyebrow">Next</span> {next?.title ?? 'The mastery check'}
