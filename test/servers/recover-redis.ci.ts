@@ -22,6 +22,8 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
     const winner = await loser.replica();
     const [own, other] = [clientOf(loser), clientOf(winner)];
     await own.mset('gone', 1, 'counter', 10);
+    await own.hset('large', Object.fromEntries(Array.from({ length: 1030 }, (_, i) => [`f${i}`, i])));
+    await own.mset('temporary', 'only in the copy', 'lock', 1);
     await own.wait(1, 0);
     await winner.call('REPLICAOF NO ONE');
     const binary = Buffer.from([0, 255, 13, 10, 42]);
@@ -38,7 +40,8 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
     await own.sunionstore('tainted', 'alice:set', 'tainted');
     // Its first deadline has passed when the file is replayed.
     await own.multi().set('session', 'kept', 'PX', 1).pexpire('session', 3_600_000).set('moved', 'x').move('moved', 5).exec();
-    await own.set('raced', 'loser');
+    await own.pipeline().set('raced', 'loser').hset('large', 'f0', 'loser').del('lock').rename('temporary', 'final').exec();
+    await other.del('temporary');
     await other.pipeline().set('alice', 'winner').sadd('alice:set', 'b').exec();
     const { lightcone } = commandIn(stage.folder);
     const addresses = [loser, winner].map(({ port }) => `redis://127.0.0.1:${port}`).join(' ');
@@ -53,16 +56,21 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
       'alice:mail',
       'alice',
       'tainted',
+      'temporary',
     ]);
-    await other.set('raced', 'winner');
+    expect(readFileSync(savedFiles(folder, 'dump.rdb')[0] as string, 'latin1')).toContain('only in the copy');
+    await other.pipeline().set('raced', 'winner').expire('lock', 3600).exec();
+    // Reads move the entries of a growing hash table.
+    for (let i = 0; i < 1030; i++) await other.hget('large', `f${i}`);
     const input = readFileSync(savedFiles(folder, 'reapply.resp')[0] as string);
     const replay = spawnSync(join(dirname(redisProgram as string), 'redis-cli'), ['-p', `${winner.port}`, '--pipe'], {
       input,
       encoding: 'utf8',
     });
-    expect(replay.stdout).toContain('errors: 1');
+    expect(replay.stdout).toContain('errors: 2');
     expect(replay.stderr).toContain('skipped, because it has changed since it was saved: "raced"');
     expect(await other.mget('session', 'raced', 'moved')).toEqual(['kept', 'winner', null]);
+    expect([await other.hget('large', 'f0'), await other.get('lock')]).toEqual(['loser', '1']);
     expect(await other.pttl('session')).toBeGreaterThan(0);
     expect(await winner.call('INFO keyspace')).toContain('db5:keys=1');
     expect(await other.getBuffer(binary)).toEqual(binary);
@@ -77,9 +85,12 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
     const { lightcone } = commandIn(stage.folder);
     const applying = `recover redis://127.0.0.1:${primary.port} redis://127.0.0.1:${stranger.port} --apply --keep 127.0.0.1:${primary.port}`;
     expect((await lightcone(applying)).err).toContain('they may be unrelated');
-    await primary.replica();
+    const replica = await primary.replica('replica-read-only no');
+    expect((await lightcone(`${applying} redis://127.0.0.1:${replica.port} --same-cluster`)).err).toContain(
+      'accepts writes that no other server has',
+    );
     await primary.sentinel();
-    expect((await lightcone(`${applying} --same-cluster`)).err).toContain(`Sentinels manage 127.0.0.1:${primary.port}`);
+    expect((await lightcone(`${applying} --same-cluster`)).err).toContain('Sentinels manage these servers');
     expect(await stranger.call('SET a 1')).toBe('OK');
   });
 });

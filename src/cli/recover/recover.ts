@@ -165,7 +165,7 @@ export const recoverVerb: Verb = {
       summary: 'the commands that stop, rewind and start each server; default: they are printed for you',
     },
     { name: 'folder', kind: 'text', value: 'FOLDER', summary: 'where the journal, the saved writes and the review go', default: FOLDER },
-    { name: 'have-copy', kind: 'flag', summary: 'PostgreSQL: you have taken a full copy of the fenced side in another way' },
+    { name: 'have-copy', kind: 'flag', summary: 'you have taken a full copy of the fenced side in another way (PostgreSQL, Redis)' },
     { name: 'same-cluster', kind: 'flag', summary: 'Redis: the servers were one cluster, although a restart has erased the signs of it' },
     {
       name: 'undo',

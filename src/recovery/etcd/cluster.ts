@@ -54,6 +54,11 @@ class EtcdCluster implements RecoverableCluster {
 
   readonly look = (): Promise<ReplicationGraph> => this.#graph(this.#options.timeoutMs);
 
+  async #leaderOf(member: Member): Promise<Member> {
+    const upstream = (await this.look()).servers.find(({ node }) => node === member.node)?.upstream?.node;
+    return upstream == null ? member : this.#member(upstream);
+  }
+
   /** Only two logs have a fork. Altered data may be of any revision. */
   async #withForks(sides: readonly Side[]): Promise<readonly Side[]> {
     const result = sides.map((side) => ({ ...side, forks: { ...side.forks } }));
@@ -95,7 +100,14 @@ class EtcdCluster implements RecoverableCluster {
     const isOneLog = losers.some((side) => sharesLog(side, winnerOf(plan)));
     const replacements = losers.flatMap((side) =>
       [side.node, ...side.followers].map(
-        (node): Replacement => ({ member: this.#member(node), isHead: node === side.node, sharesLog: isOneLog, winner, look: this.look }),
+        (node): Replacement => ({
+          member: this.#member(node),
+          isHead: node === side.node,
+          sharesLog: isOneLog,
+          winner,
+          leader: () => this.#leaderOf(winner),
+          look: this.look,
+        }),
       ),
     );
     const heads = losers.map(({ node }) => this.#member(node));

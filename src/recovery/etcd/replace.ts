@@ -1,5 +1,6 @@
 /** The steps that replace an etcd member: stop and remove it, add it again as a learner with an empty folder, compare, promote. */
-import type { ReplicationGraph } from '../../monitor/index.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { object, type ReplicationGraph } from '../../monitor/index.ts';
 import { checkOnce, hasStopped, onHost } from '../on-host.ts';
 import { refusal } from '../situation.ts';
 import { ServerError, type Step, type StepContext } from '../step.ts';
@@ -14,6 +15,8 @@ export interface Replacement {
   /** Whether it is in the winner's Raft group. */
   readonly sharesLog: boolean;
   readonly winner: Member;
+  /** Only the leader promotes a learner if logins are on: a follower does not pass the token on. */
+  leader(): Promise<Member>;
   look(): Promise<ReplicationGraph>;
 }
 
@@ -115,8 +118,26 @@ export const rejoinStep = (replacement: Replacement): Step => ({
   run: (context) => rejoin(context, replacement),
 });
 
+const DIVERGES =
+  'The kept database has writes that its log lacks, as after a crash and --force-new-cluster. Restore the whole cluster from a snapshot of the kept member';
+
+/** A learner may show only its status. At equal indexes, the revisions must be equal. */
+async function checkRevision(learner: Member, winner: Member): Promise<void> {
+  const state = async (): Promise<readonly string[]> => {
+    const statuses = await Promise.all([learner, winner].map((member) => member.call('maintenance/status').catch(() => null)));
+    return statuses.flatMap((status) => [String(status?.raftAppliedIndex), String(object(status?.header).revision)]);
+  };
+  const first = await state();
+  const [index, revision, otherIndex, otherRevision] = first;
+  // The two fields of a status are not read at one instant, so the difference must last.
+  if (index !== otherIndex || revision === otherRevision || (await sleep(500).then(state)).join() !== first.join()) return;
+  throw refusal(
+    `${learner.node} gets no vote, because the same log gives it revision ${revision}, and ${winner.node} ${otherRevision}. ${DIVERGES}`,
+  );
+}
+
 /** A learner does not answer HashKV, so it is compared as a voter. */
-async function promote(context: StepContext, { member, winner }: Replacement): Promise<void> {
+async function promote(context: StepContext, { member, winner, leader }: Replacement): Promise<void> {
   const old = entryOf(context, member);
   member.forgetLogin();
   if (old.isLearner === true) return context.say(`${member.node} was a learner, and stays one. A learner cannot be compared.`);
@@ -124,7 +145,8 @@ async function promote(context: StepContext, { member, winner }: Replacement): P
     const listed = (await winner.members()).find(hasPeersOf(old));
     if (listed === undefined) throw new ServerError(member.node, 'NOT_LISTED', 'it is no member');
     if (listed.isLearner !== true) return true;
-    await winner.call('cluster/member/promote', { ID: listed.ID });
+    await checkRevision(member, winner);
+    await (await leader()).call('cluster/member/promote', { ID: listed.ID });
     return 'it is still a learner';
   });
   await context.until(`${member.node} can be compared`, async () => {
@@ -136,7 +158,7 @@ async function promote(context: StepContext, { member, winner }: Replacement): P
       areEqualAt(member, winner, 0).then(async (result) => ((await isIdle()) ? result : null));
     const isEqual = (await areEqualAt(member, winner, revision)) ?? (await newest());
     if (isEqual === false)
-      throw refusal(`${member.node} differs from ${winner.node} again: check its disk, and that both run one version of etcd`);
+      throw refusal(`${member.node} differs from ${winner.node} again. Check that both run one version of etcd. Otherwise: ${DIVERGES}`);
     if (isEqual === true) context.say(`${member.node} and ${winner.node} have equal hashes at revision ${revision}.`);
     return isEqual ?? 'their compactions differ';
   });

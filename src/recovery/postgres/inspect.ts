@@ -20,6 +20,7 @@ interface Facts {
   readonly slots: string | null;
   readonly isSynchronous: boolean;
   readonly subscriptions: string | null;
+  readonly restores: boolean;
 }
 
 const FACTS = `SELECT current_setting('server_version_num')::int AS version, ${IS_SUPERUSER} AS "isSuperuser",
@@ -27,7 +28,7 @@ const FACTS = `SELECT current_setting('server_version_num')::int AS version, ${I
   coalesce(current_setting('allow_alter_system', true), 'on') = 'on' AS "mayAlterSystem",
   (SELECT string_agg(slot_name || ' (' || slot_type || ')', ', ') FROM pg_replication_slots) AS slots,
   current_setting('synchronous_standby_names') <> '' AS "isSynchronous",
-  (SELECT string_agg(subname, ', ') FROM pg_subscription WHERE subenabled) AS subscriptions`;
+  (SELECT string_agg(subname, ', ') FROM pg_subscription WHERE subenabled) AS subscriptions, current_setting('restore_command') <> '' AS restores`;
 
 async function inspectLogin(server: Server, { isSuperuser, seesSessions }: Facts, { obstacles, notes }: Findings): Promise<void> {
   const { node } = server;
@@ -60,6 +61,8 @@ export async function inspect(server: Server, patroni: Patroni | null): Promise<
   if (facts.isSynchronous) findings.notes.push(`if ${node} loses, its synchronous_standby_names is replaced by the winner's`);
   if (facts.subscriptions !== null)
     findings.notes.push(`if ${node} loses, first disable its subscriptions, which write behind a fence: ${facts.subscriptions}`);
+  if (facts.restores)
+    findings.notes.push(`${node} reads a WAL archive: if the higher timeline loses, move its .history file out of the archive first`);
   return findings;
 }
 

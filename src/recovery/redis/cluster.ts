@@ -70,17 +70,24 @@ class RedisCluster implements RecoverableCluster {
     const obstacles: string[] = [];
     const unnamed = (await this.#sentinels?.unnamed()) ?? [];
     if (unnamed.length > 0) obstacles.push(`the Sentinels at ${listed(unnamed)} would erase one side: add their addresses`);
-    for (const { node } of sides) {
+    for (const node of serversIn({ sides, evidence: [] })) {
       const server = this.#server(node);
+      const { slave_read_only, role } = await server.info();
+      if (slave_read_only === '0')
+        obstacles.push(
+          `the replica ${node} accepts writes that no other server has: copy it with redis-cli --rdb, then set replica-read-only yes`,
+        );
+      if (role !== 'master' && sides.some((side) => side.node === node))
+        obstacles.push(`the replica ${node} cannot be read without its primary: run REPLICAOF NO ONE there, and plan again`);
       const [, listeners = 0] = listOf(await server.tryCall('PUBSUB', 'NUMSUB', '__sentinel__:hello'));
       if (this.#sentinels === null && Number(listeners) > 0)
-        obstacles.push(`Sentinels manage ${node}, and would erase one side: add each as redis-sentinel://HOST:PORT/NAME`);
+        obstacles.push(`Sentinels manage these servers, and would erase one side: add each as redis-sentinel://HOST:PORT/NAME`);
       if (this.#sentinels !== null && listOf(await server.tryCall('COMMAND', 'INFO', 'SLAVEOF'))[0] === null)
         obstacles.push(
           `${node} has renamed SLAVEOF, and a pause would lose that name in the Sentinels: stop them, and leave their addresses out`,
         );
     }
-    return obstacles;
+    return [...new Set(obstacles)];
   }
 
   async assess(graph: ReplicationGraph): Promise<Assessment> {
@@ -94,7 +101,13 @@ class RedisCluster implements RecoverableCluster {
     for (const { node, leads } of sides)
       if (leads && (await this.#sentinels?.areAllAt(this.#server(node))) === true)
         chosen.push({ node, reason: 'is where the Sentinels send clients' });
+    const versions = await Promise.all(
+      sides.map(async ({ node }) => (await this.#server(node).info()).redis_version?.replace(/\.\d+$/, '')),
+    );
     const notes = [
+      ...(new Set(versions).size > 1
+        ? ['the sides run different versions, and an older winner cannot restore the values of a newer loser']
+        : []),
       ...(this.#sentinels === null
         ? []
         : ['Sentinel erases a second primary about ten seconds after it reaches it, so apply before the network heals']),
@@ -111,7 +124,7 @@ class RedisCluster implements RecoverableCluster {
     return [
       ...(sentinels === null ? [] : [sentinels.pauseStep()]),
       ...losers.filter(({ leads }) => leads).map(({ node }) => fenceStep(this.#server(node))),
-      ...losers.map((side) => saveStep(this.#server(side.node), side, winner)),
+      ...losers.map((side) => saveStep(this.#server(side.node), side, winner, this.#options.hasCopy)),
       ...(sentinels === null ? [] : [sentinels.switchStep(winner)]),
       ...resyncs.flatMap((resync) => [resyncStep(resync), compareStep(resync), reopenStep(resync)]),
       settleStep(

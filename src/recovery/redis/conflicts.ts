@@ -11,7 +11,7 @@ import { nameOf, type Transaction } from './commands.ts';
 import type { KeyFinder } from './keys.ts';
 
 /** These have no keys, and leave the others' alone. */
-export const CODE = /^(SCRIPT|FUNCTION)$/;
+const CODE = /^(SCRIPT|FUNCTION)$/;
 
 /** The database is left out, because that of the winner's first commands may be unknown. */
 const keyFact = (key: Buffer): Fact => factOf(createHash('sha1').update(key).digest('hex'));
@@ -56,6 +56,7 @@ export class Conflicts {
   async addOfLoser(transaction: Transaction): Promise<void> {
     const facts = await this.#factsOf(transaction);
     if (facts === null) this.doubtAll(`the loser ran ${namesIn(transaction)}, which may touch any key`);
+    if (transaction.some(({ command }) => nameOf(command) === 'FUNCTION')) for (const fact of facts ?? []) this.#implications.assert(fact);
     // A ring makes each key imply all others.
     if (facts !== null && facts.length > 1)
       for (const [i, fact] of facts.entries()) this.#implications.implies(fact, facts[(i + 1) % facts.length] as Fact);
@@ -65,6 +66,7 @@ export class Conflicts {
   async of(transaction: Transaction): Promise<string | null> {
     this.#holds ??= this.#implications.settle();
     const facts = (await this.#factsOf(transaction)) ?? [];
+    if (transaction.some(({ command }) => nameOf(command) === 'FUNCTION')) return 'functions are not reapplied: load them yourself';
     if (facts.some((fact) => this.#ofWinner.has(fact))) return 'both sides wrote this key';
     return facts.some(this.#holds) ? 'it shares a key with a command that is in conflict' : this.#general;
   }

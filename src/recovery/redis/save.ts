@@ -1,4 +1,4 @@
-/** The step that saves a Redis loser: its commands since the fork, or else a full copy. And the proof that it has written nothing since. */
+/** The step that saves a Redis loser: its commands since the fork, and a full copy. And the proof that it has written nothing since. */
 import { closeSync, createReadStream, existsSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { Fork } from '../../monitor/index.ts';
 import { makeFolder, onDisk } from '../saved-files.ts';
@@ -85,13 +85,13 @@ async function saveCommands({ context, loser, winner, folder, tally, files }: Sa
     const count = await context.files.write(replayFile, (file) => reapply.write(loser, own(database), conflicts, file));
     files.push({ path: allFile, use: 'every command since the fork, with its conflict' });
     if (count === 0) context.files.remove(replayFile);
-    else files.push({ path: replayFile, use: `give it to \`redis-cli --pipe\` to restore the ${count} keys without a conflict` });
+    else files.push({ path: replayFile, use: `give it to \`redis-cli --pipe\` to restore the keys without a conflict (${count})` });
     return isGuessed
       ? `the database of the first commands, which the backlog does not show${database === null ? '' : ` (${database} is assumed)`}`
       : null;
   } catch (error) {
     if (!isUnreadable(error)) throw error;
-    return `the commands since the fork, which ${isDenied(error) ? 'this user may not read (PSYNC, DUMP)' : 'its backlog no longer has'}`;
+    return `the commands since the fork, which ${isDenied(error) ? 'this user may not read (PSYNC, DUMP, EVAL)' : 'its backlog no longer has'}`;
   } finally {
     context.files.remove(spool);
   }
@@ -144,7 +144,7 @@ async function checkFenced(server: Server, info: Fields): Promise<void> {
     throw new Redo(`fence ${server.node}`, `${server.node} is no longer fenced`);
 }
 
-async function save(context: StepContext, loser: Server, side: Side, winner: Server): Promise<void> {
+async function save(context: StepContext, loser: Server, side: Side, winner: Server, hasCopy: boolean): Promise<void> {
   await checkFenced(loser, await loser.info());
   const info = await loser.info();
   const saving: Saving = { context, loser, winner, folder: context.folderToSave(loser.node), tally: new Tally(), files: [] };
@@ -152,7 +152,8 @@ async function save(context: StepContext, loser: Server, side: Side, winner: Ser
   let gap: string | null = 'the writes since the fork, whose position is not known';
   // A restart from a snapshot may keep the history's id without its latest commands.
   if (fork !== null && info.run_id === side.history) gap = await saveCommands(saving, fork, info);
-  const [id, offset] = gap === null ? [info.master_replid, offsetOf(info)] : ((await saveCopy(saving)) ?? [null, 0]);
+  // A command such as RENAME does not hold the value, and the stream lacks what was written while the server was a replica.
+  const [id, offset] = gap === null && hasCopy ? [info.master_replid, offsetOf(info)] : ((await saveCopy(saving)) ?? [null, 0]);
   context.remember(`save of ${loser.node}`, { run: info.run_id, id, offset });
   context.reportSaved({ node: loser.node, ...saving.tally.summary, gaps: gap === null ? [] : [gap], files: saving.files });
 }
@@ -173,9 +174,9 @@ export async function checkUnchanged(context: StepContext, server: Server): Prom
   }
 }
 
-export const saveStep = (loser: Server, side: Side, winner: Server): Step => ({
+export const saveStep = (loser: Server, side: Side, winner: Server, hasCopy: boolean): Step => ({
   id: `save ${loser.node}`,
-  title: `Save the commands of ${loser.node} since the fork and find their conflicts, or take a full copy if its backlog is too short`,
+  title: `Save the commands of ${loser.node} since the fork, find their conflicts, and take a full copy`,
   undo: 'unneeded',
-  run: (context) => save(context, loser, side, winner),
+  run: (context) => save(context, loser, side, winner, hasCopy),
 });

@@ -29,7 +29,8 @@ async function sceneOf(
         ...(await keysOf(winner)),
         ...savedLines<{ command: string[] }>(folder, 'commands.jsonl').map(({ command }) => command[1]),
       ]);
-      for (const copy of savedFiles(folder, 'dump.rdb'))
+      // Where there are commands, they alone must have every write.
+      for (const copy of savedFiles(folder, 'commands.jsonl').length === 0 ? savedFiles(folder, 'dump.rdb') : [])
         for (const key of await keysOf(await RedisServer.primary(stage, `dir ${dirname(copy)}`))) found.add(key);
       return acknowledged.filter((name) => !found.has(name));
     },
