@@ -43,7 +43,9 @@ async function costsOf(opened: OpenPage, protocol: string): Promise<Costs> {
   const { page } = opened;
   await page.getByLabel('Protocol', { exact: true }).selectOption(protocol);
   await page.waitForSelector(`html[data-painted="${protocol}"]`);
-  await page.getByLabel('Nodes', { exact: true }).selectOption({ label: '5' });
+  const nodes = page.getByLabel('Nodes', { exact: true });
+  // Some protocols of the course have a fixed size.
+  if ((await nodes.locator('option').allTextContents()).includes('5')) await nodes.selectOption({ label: '5' });
   await page.evaluate(frames(3));
   const times: number[] = [];
   for (const selector of gestures) times.push(await workOf(opened, click(selector)));
