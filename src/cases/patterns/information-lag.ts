@@ -47,7 +47,7 @@ export function informationLag(): Study {
     basis: illustration('A small model of a primary with asynchronous replicas.'),
     setup: 'The primary n1 takes the writes, and replicas serve reads. The stream of changes to n3 stalls, without any error.',
     question: {
-      text: 'A customer places an order, and then looks it up at n3. What comes back?',
+      text: 'A customer places an order, and then looks it up at n3. What does n3 return?',
       choices: Object.values(outcomes),
       answer: failure.outcome,
     },

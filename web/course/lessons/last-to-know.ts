@@ -20,7 +20,7 @@ const framing = { offending: 2, selected: 3, fromMs: 1000, pauseMs: 3500, endMs:
 
 function variant(rule: string, clip: Clip): Variant {
   const { outcome, result, took } = operationOf(clip, -1);
-  return { rule, result: outcome === 'ok' ? `x = ${result}` : 'No answer', detail: `after ${took}`, verdict: verdictOf(clip), shows: clip };
+  return { rule, result: outcome === 'ok' ? `x = ${result}` : 'Timed out', detail: `after ${took}`, verdict: verdictOf(clip), shows: clip };
 }
 
 export default defineLesson({
@@ -32,31 +32,31 @@ export default defineLesson({
     const confirming = cone.slice(0, 5).filter((newsUs) => newsUs >= read.startUs).length;
     return {
       situation: [
-        `The network splits two against three. The larger side elects ${named(clip, 5)} and writes x = 2. Nobody can tell ${named(clip, 3)}, the old leader.`,
+        `A partition leaves the leader, ${named(clip, 3)}, with one follower. The other three nodes make ${named(clip, 5)} their leader and commit x = 2. No message about this crosses the partition.`,
       ],
-      question: 'A client asks n3 for x. What comes back?',
+      question: 'How does a read of x at n3 end?',
       options: [
-        { label: 'x = 1', note: 'the value it has', right: read.result === '1' },
-        { label: 'x = 2', note: 'the newest value', right: read.result === '2' },
-        { label: 'No answer', note: 'the client gives up', right: read.outcome !== 'ok' },
+        { label: 'x = 1', note: 'from n3’s own copy', right: read.result === '1' },
+        { label: 'x = 2', note: 'as committed by n5', right: read.result === '2' },
+        { label: 'It times out', note: 'n3 never replies', right: read.outcome !== 'ok' },
       ],
       explanation: [
-        `n3 does hold x = 1, but it cannot tell whether that is still true. Its last news of n5 is ==${duration(clip.endUs - (cone[4] ?? 0))} old==.`,
-        `So before it answers, a Raft leader waits for a majority to confirm that it still leads. Only ==${confirming} of 5== did, itself included. Raft would rather be silent than wrong.`,
+        `The copy at n3 says x = 1. But n3 has heard nothing from n5 for ==${duration(clip.endUs - (cone[4] ?? 0))}==, and a newer write could have been committed in that time.`,
+        `Raft therefore holds each read until more than half of the nodes have acknowledged the leader again. Counting its own, n3 collects ==${confirming} of the 3== acknowledgements that it needs, so the read times out and no outdated value is returned.`,
       ],
-      variants: [variant('Raft, which asks a majority', clip), variant('A leader that does not ask', hasty)],
+      variants: [variant('Reads confirmed by a majority', clip), variant('Reads served without a check', hasty)],
       facts: {
         'n3 and n5 both believe that they lead': nodesWhere(clip, ({ leads }) => leads === true, clip.pauseUs).join() === '3,5',
         'x = 2 is acknowledged before the question':
           (operationOf(clip, 1).endUs ?? 0) < clip.pauseUs && operationOf(clip, 1).outcome === 'ok',
         'n3 holds x = 1': stateOf(clip, 3).value === 'x = 1',
         'the read gets no answer, and no majority confirms it': read.outcome !== 'ok' && confirming < 3,
-        'the leader that does not ask breaks linearizability': verdictOf(hasty).text.includes('linearizability'),
+        'the read without a check breaks linearizability': verdictOf(hasty).text.includes('linearizability'),
       },
     };
   },
   atWork: {
-    text: 'Test your reads while the leader is cut off. This search finds the bug in a leader that does not ask:',
+    text: 'Test your reads while the leader is cut off. This search finds the bug in a leader that skips the check:',
     command: 'npx lightcone simulate raft --mutant stale-read-index --seeds 20',
     prints: 'VIOLATION  read-confirmed',
     exitCode: 1,
@@ -74,7 +74,7 @@ export default defineLesson({
       return {
         prompt: `A leader of ${nodes} voting nodes gets a read. How many other nodes must confirm that it still leads?`,
         value: others,
-        unit: others === 1 ? 'node' : 'nodes',
+        unit: 'nodes',
         why: `A majority of ${nodes} is ${others + 1}, and the leader counts itself.`,
       };
     }),

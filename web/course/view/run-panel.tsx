@@ -74,7 +74,7 @@ export interface VariantsProps {
   readonly onShow: (index: number) => void;
 }
 
-export function Variants({ title = 'The same run, one rule apart', variants, shown, onShow }: VariantsProps): JSX.Element {
+export function Variants({ title = 'What a different rule changes', variants, shown, onShow }: VariantsProps): JSX.Element {
   return (
     <div class="beside">
       <h2 class="eyebrow">{title}</h2>
