@@ -6,6 +6,7 @@ import { type DesignExercise, firstDesign, passes } from './course/exercises/des
 import bank from './course/exercises/global-bank.ts';
 import failover from './course/exercises/prevent-split-brain.ts';
 import type { Chosen } from './course/model/lesson.ts';
+import { type Clip, operationOf } from './course/model/runs.ts';
 import { courseShelf } from './course/shelf.ts';
 import { fragmentOf, openFragment } from './lab/model/sharing.ts';
 
@@ -62,6 +63,12 @@ describe('choosing a model', () => {
       ['Out of order', 'Overdrawn', null, 'Out of order'],
       ['Loses writes', 'Overdrawn', 'Loses writes', 'Loses writes'],
     ]);
+  });
+
+  it('under Strong, a read gets no answer or shows every confirmed write', () => {
+    const clip = models.grade({ chat: 'Strong', bank: 'Strong', leaderboard: 'Strong', document: 'Strong' })[0].shows as Clip;
+    expect(operationOf(clip, 2).outcome).not.toBe('ok');
+    expect(operationOf(clip, -1).result).toBe('Tea?, Yes, Bye');
   });
 
   it('one design passes, and the planner advises the same models', () => {

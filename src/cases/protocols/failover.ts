@@ -1,7 +1,7 @@
 /**
  * A primary with standbys and automatic failover, whose quorums and rules are settings. It stores a list of unique names, and the
  * primary sends the whole list with each heartbeat. With two majorities, `newestData` and no `failBack`, it is a small
- * Viewstamped Replication (Oki and Liskov 1988). It keeps nothing on disk, and reads are answered from the local copy.
+ * Viewstamped Replication (Oki and Liskov 1988). It keeps nothing on disk, and by default reads are answered from the local copy.
  */
 import { type Effects, fail, type Input, type NodeId, type Reply, type Request, StateNode } from '../../core/index.ts';
 import type { NodeState } from '../../report/index.ts';
@@ -23,6 +23,8 @@ export type FailoverSettings = {
   readonly timeoutMs: number;
   /** A standby refuses reads when its copy left the primary longer ago than this. 0: never. */
   readonly maxLagMs: number;
+  /** Reads go to the primary, and wait until what they return has enough copies. They are linearizable while no failover happens. */
+  readonly primaryReads: boolean;
 };
 
 /** An epoch and the node that began it, so that no two primaries have the same term. */
@@ -166,8 +168,12 @@ class Server extends StateNode<State, Message> {
   serve(call: Call, now: number, out: Out): void {
     const { state } = this;
     const { role, term, copy } = state;
-    if (call.f === 'read') return answer(out, call, this.isTooOld(now) ? 'too stale' : this.names());
+    if (call.f === 'read' && !this.settings.primaryReads) return answer(out, call, this.isTooOld(now) ? 'too stale' : this.names());
     if (role !== 'primary') return term.by === this.id ? undefined : out.send(term.by, { type: 'forward', call }, 0);
+    if (call.f === 'read') {
+      state.waiting.push({ call, length: copy.entries.length, result: this.names() });
+      return this.commit(out);
+    }
     const isTaken = copy.entries.some(({ name }) => nameIn(name) === nameIn(call.key));
     if (!isTaken) state.copy = { term, entries: [...copy.entries, { name: call.key, epoch: term.epoch, request: call.id }] };
     state.waiting.push({ call, length: state.copy.entries.length, result: isTaken ? 'taken' : 'done' });
@@ -240,7 +246,7 @@ export const nameActions: NonNullable<Subject['actions']> = {
 export const failover = defineProtocol<Message, never, never, FailoverSettings>({
   name: 'failover',
   timers: ['election', 'heartbeat'],
-  settings: { votes: 3, copies: 3, newestData: true, failBack: false, resigns: false, timeoutMs: 700, maxLagMs: 0 },
+  settings: { votes: 3, copies: 3, newestData: true, failBack: false, resigns: false, timeoutMs: 700, maxLagMs: 0, primaryReads: false },
   survives: ['partition', 'delay'],
   create: (id, peers, { settings }) => new Server(id, peers, settings),
   client: scriptedClient,

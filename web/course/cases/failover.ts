@@ -15,6 +15,7 @@ export default labProtocol(failover, {
     { setting: 'newestData', label: 'Newest data', choices: [false, true] },
     { setting: 'failBack', label: 'Fail back', choices: [false, true] },
     { setting: 'resigns', label: 'Resign', choices: [false, true] },
+    { setting: 'primaryReads', label: 'Read at primary', choices: [false, true] },
   ],
   operations: () => [...['ada', 'bob'].map((key) => ({ label: `Add ${key}`, f: 'add', key })), { label: 'Read', f: 'read' }],
   legend: { settled: 'acknowledged', unsettled: 'too few copies', hues: 'E1, E2: epochs, a colour each' },

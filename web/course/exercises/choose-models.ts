@@ -14,7 +14,8 @@ const mergingModels = { Causal: 'causal', Eventual: 'eventual', 'Last wins': 'la
 
 function run(model: Model, parts: Pick<Story, 'faults' | 'operations'>, endMs: number): Clip {
   const framing = { selected: 3, pauseMs: 300, endMs };
-  if (model === 'Strong') return runClip(failover, { ...parts, nodes: 3, settings: { copies: 2, timeoutMs: 0 } }, framing);
+  if (model === 'Strong')
+    return runClip(failover, { ...parts, nodes: 3, settings: { copies: 2, timeoutMs: 0, primaryReads: true } }, framing);
   return runClip(merging, { ...parts, nodes: 3, settings: { model: mergingModels[model] } }, framing);
 }
 
@@ -85,7 +86,7 @@ function checkBank(model: Model): Check {
 export default defineExercise({
   brief: [
     'A **chat** must never show an answer before its question, and a **document** no edit before its line. A **leaderboard** must show each score as soon as it arrives. All three must take writes offline, and lose none. A **bank** must never pay the same money twice.',
-    'Strong waits for a majority. Causal and eventual merge all writes, and causal keeps each behind those that its writer had seen. Last wins keeps the newest whole copy.',
+    'Strong sends every read and write to one primary, which answers only with what a majority has. Causal and eventual merge all writes, and causal keeps each behind those that its writer had seen. Last wins keeps the newest whole copy.',
   ],
   knobs: {
     chat: { label: 'Chat', choices },

@@ -37,7 +37,7 @@ function checksOf(plan: Plan, replicas: Layout['replicas']): readonly [Check, ..
       shows: shown(usual, LIMIT_MS),
     },
     {
-      name: `Transfers within ${LIMIT_MS} ms`,
+      name: `Median transfer within ${LIMIT_MS} ms`,
       fault: slowestOf(usual)[1] > LIMIT_MS ? 'Too slow' : null,
       sentence: `${usual.leader === null ? '' : `A transfer travels to the leader in ${usual.leader}, from there to a majority, and back. `}${waits(usual)}.`,
       shows: shown(usual, LIMIT_MS),
@@ -64,7 +64,7 @@ const count = (label: string, initial: number) => ({ label: `Replicas in ${label
 export default defineExercise({
   brief: [
     `A bank keeps one ledger for customers in New York, London and Singapore. It can afford ${MOST_REPLICAS} replicas, and no money may be spent twice.`,
-    `A transfer must take at most ${LIMIT_MS} ms from every city, and at most ${AFTER_LOSS_MS} ms while any one region is lost. The planner picks the leader that is best on average.`,
+    `The median transfer must take at most ${LIMIT_MS} ms from every city, and at most ${AFTER_LOSS_MS} ms while any one region is lost. The planner picks the leader that is best on average.`,
   ],
   knobs: {
     Virginia: count('Virginia', 1),
