@@ -61,6 +61,9 @@ describe.skipIf(browserMissing)('the playbook’s page (needs Chromium)', { time
       .getByLabel('No')
       .check();
     await shows(page, '.advice h2', 'Every site writes');
+    await shows(page, '.file', 'kind: cart');
+    await page.getByLabel('chat', { exact: true }).check();
+    await shows(page, '.file', 'kind: chat');
     await page.getByLabel('region', { exact: true }).check();
     await page.getByLabel('Region of server 2').selectOption('virginia');
     await shows(page, '.conflict', 'Choose three different regions');

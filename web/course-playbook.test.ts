@@ -2,10 +2,10 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { parseWatch } from '../src/monitor/index.ts';
-import { audit, losingWrites, parsePlan } from '../src/planner/index.ts';
+import { answer, audit, losingWrites, parsePlan } from '../src/planner/index.ts';
 import { parseScenario } from '../src/scenario/index.ts';
 import { byLevel } from '../test/support/level.ts';
-import { type Needs, places, playbookOf, problemOf } from './course/playbook/playbook.ts';
+import { kindsOf, type Needs, places, playbookOf, problemOf } from './course/playbook/playbook.ts';
 import { toYaml } from './course/playbook/yaml-text.ts';
 import { allNeeds, someNeeds } from './testing-playbook.ts';
 
@@ -52,6 +52,21 @@ it.each(allNeeds)('the page names what its files cost and need (case %#)', (need
     if (text.includes('postgres://')) expect(note).toContain('pg_monitor');
   }
 });
+
+const architectures = [...new Map(allNeeds.map((needs) => [`${playbookOf(needs).title}, without a ${needs.survives}`, needs]))];
+
+it.each(architectures)(
+  'the plan is about the chosen data, and the page foretells any other advice: %s',
+  (_, needs) => {
+    for (const kind of kindsOf(needs).kinds) {
+      const { plan } = parsed({ ...needs, kind });
+      expect(plan.data.map((data) => data.kind)).toEqual([kind]);
+      const isForetold = playbookOf({ ...needs, kind }).files[0]?.note.includes('writes are faster');
+      expect(answer(plan).data[0]?.store?.because, kind).toBe(isForetold ? 'sooner' : undefined);
+    }
+  },
+  60_000,
+);
 
 it.each([
   'true',

@@ -6,7 +6,7 @@ import { showDuration } from '../../shared/format.ts';
 import type { PageProps } from '../model/entry.ts';
 import { EntryTitle, KnobRows, NextLink, Paragraphs, Prose } from '../view/parts.tsx';
 import { useKeptState } from '../view/use-kept-state.ts';
-import { type Needs, type Playbook, type PlaybookFile, places, playbookOf, problemOf } from './playbook.ts';
+import { kindsOf, type Needs, type Playbook, type PlaybookFile, places, playbookOf, problemOf } from './playbook.ts';
 import './playbook.css';
 
 const initial: Needs = {
@@ -50,6 +50,22 @@ function Questions({ needs, change }: FormProps): JSX.Element {
         </section>
       ))}
     </>
+  );
+}
+
+function KindOfData({ needs, change }: FormProps): JSX.Element | null {
+  const { kinds, kind } = kindsOf(needs);
+  if (kinds.length === 1) return null;
+  return (
+    <section class="need">
+      <h2 class="eyebrow">Data</h2>
+      <KnobRows
+        knobs={{ kind: { label: 'Which is closest to your data?', choices: kinds } }}
+        chosen={{ kind }}
+        onChange={(chosen) => change({ kind: chosen.kind as typeof kind })}
+      />
+      <p class="soft">These fit your answers above. The plan gives its reasons for the one that you choose.</p>
+    </section>
   );
 }
 
@@ -162,6 +178,7 @@ export default function PlaybookPage({ entry, next, markDone }: PageProps): JSX.
         <EntryTitle entry={entry} />
         <Paragraphs texts={['Answer for one kind of data at a time. Nothing that you type leaves this page.']} />
         <Questions needs={needs} change={change} />
+        <KindOfData needs={needs} change={change} />
         <Servers needs={needs} change={change} />
       </div>
       <section class="panel advice" aria-label="Your files">

@@ -4,6 +4,8 @@ import { toYaml } from './yaml-text.ts';
 
 export const places = ['virginia', 'ohio', 'oregon', 'sao-paulo', 'ireland', 'frankfurt', 'mumbai', 'singapore', 'tokyo'] as const;
 
+type Kind = Plan['data'][number]['kind'];
+
 export interface Needs {
   /** Any text. */
   readonly name: string;
@@ -11,6 +13,8 @@ export interface Needs {
   /** Every site takes writes while it is cut off. */
   readonly alwaysWritable: boolean;
   readonly audit: boolean;
+  /** The planner's kind of data. One that does not fit the other answers is replaced by the first that does. */
+  readonly kind?: Kind;
   readonly survives: 'zone' | 'region';
   /** To survive a zone, only the first is used. */
   readonly regions: readonly [string, string, string];
@@ -23,7 +27,9 @@ interface Architecture {
   readonly why: string;
   /** The fields of the plan that say how replicas agree. */
   readonly mechanism: object;
-  readonly data: object;
+  /** The kinds of data that need what it gives. */
+  readonly kinds: readonly [Kind, ...Kind[]];
+  readonly conflicts?: 'merge';
   readonly scenario: { readonly target: string; readonly about: string; readonly checks: readonly string[]; readonly readMode?: 'stale' };
   readonly system: 'etcd' | 'postgres';
   /** What the scenario and the watch configuration cover. */
@@ -44,7 +50,7 @@ const architectures = {
     title: 'One ordered log, copied before it is confirmed',
     why: 'An audit trail needs one order without gaps. Append events to PostgreSQL with a synchronous standby and automatic failover; `lightcone/events` is such a store.',
     mechanism: { postgres: { synchronousStandbys: 1, failover: 'automatic' } },
-    data: { kind: 'audit' },
+    kinds: ['audit'],
     scenario: consensus,
     system: 'postgres',
     notes: [`Raft stands in for PostgreSQL and its failover here. ${realServers('postgres')}`, PRIMARY_ALERTS],
@@ -53,7 +59,7 @@ const architectures = {
     title: 'Consensus on three servers',
     why: 'Every read and write goes through a majority, as in etcd. The side of a partition that has no majority refuses both.',
     mechanism: { protocol: 'raft' },
-    data: { kind: 'configuration' },
+    kinds: ['stock', 'money', 'locks', 'names'],
     scenario: consensus,
     system: 'etcd',
     notes: [`It cuts off the leader. ${realServers('etcd')}`, 'It alerts on a lost majority, on lag, and on members whose data differ.'],
@@ -62,7 +68,8 @@ const architectures = {
     title: 'Every site writes, and they merge later',
     why: 'No write waits for another site, so concurrent writes must merge. Keep the data in the types of `lightcone/crdt`, with a PostgreSQL server at each site. The price: if a server is destroyed, you lose the confirmed writes that it had not yet passed on.',
     mechanism: { protocol: 'causal', mayLoseWrites: true },
-    data: { kind: 'documents', conflicts: 'merge' },
+    kinds: ['cart', 'chat', 'documents', 'counters'],
+    conflicts: 'merge',
     scenario: {
       target: 'crdt:map',
       about: 'One site is cut off while all write, and all must end with the same data.',
@@ -78,7 +85,7 @@ const architectures = {
     title: 'One primary, with asynchronous replicas',
     why: 'Nothing that you asked for needs a write to wait for a second server. The price: replicas lag, and a failover can lose the newest writes.',
     mechanism: { postgres: { synchronousStandbys: 0, failover: 'automatic' }, mayLoseWrites: true },
-    data: { kind: 'feed' },
+    kinds: ['profile', 'catalogue', 'feed'],
     scenario: {
       target: 'raft',
       about: 'The leader is cut off while replicas serve reads.',
@@ -127,6 +134,12 @@ function architectureOf({ audit, strong, alwaysWritable }: Needs): Architecture 
   return alwaysWritable ? architectures.merging : architectures.replicas;
 }
 
+/** The kinds of data that fit the answers, and the one that the plan describes. */
+export function kindsOf(needs: Needs): { readonly kinds: readonly Kind[]; readonly kind: Kind } {
+  const { kinds } = architectureOf(needs);
+  return { kinds, kind: kinds.find((kind) => kind === needs.kind) ?? kinds[0] };
+}
+
 /** One sentence on what must be corrected first, or null. It does not repeat a host, which may hold a password. */
 export function problemOf(needs: Needs): string | null {
   const { name, survives, regions, hosts } = needs;
@@ -139,12 +152,14 @@ export function problemOf(needs: Needs): string | null {
   return new Set(addresses).size < 3 ? 'The three servers must have different addresses.' : null;
 }
 
-function planOf({ name, survives, regions }: Needs, { mechanism, data }: Architecture): object {
+function planOf(needs: Needs, { mechanism, conflicts }: Architecture): object {
+  const { name, survives, regions } = needs;
+  const { kind } = kindsOf(needs);
   const nodes = ['a', 'b', 'c'].map((zone, i) => ({
     name: `n${i + 1}`,
     ...(survives === 'zone' ? { region: regions[0], zone } : { region: regions[i] }),
   }));
-  return { plan: 1, name, ...mechanism, nodes, needs: { survives }, data: [{ name: 'main', ...data }] };
+  return { plan: 1, name, ...mechanism, nodes, needs: { survives }, data: [{ name: kind, kind, ...(conflicts && { conflicts }) }] };
 }
 
 function scenarioOf(plan: Plan, { target, about, checks, readMode }: Architecture['scenario']): object {
@@ -197,6 +212,10 @@ export function playbookOf(needs: Needs): Playbook {
   const conflict = `No system gives both: sites that cannot talk cannot keep ${needs.audit ? 'one order of changes' : 'each other’s reads current'} (CAP). These files give up writes at a site that is cut off. Keep the data that must stay writable in a second store, and answer again for that.`;
   const login =
     system === 'postgres' ? ' Create a user `watcher` in the role `pg_monitor`, and put its password into `WATCHER_PASSWORD`.' : '';
+  const faster =
+    architecture === architectures.replicas && needs.survives === 'region'
+      ? ' It will also point out that writes are faster if every region takes its own. You would then have to merge their conflicts, which one primary spares you.'
+      : '';
   const file = (name: string, heading: string, note: string, content: object, command: string): PlaybookFile => ({
     name,
     title: heading,
@@ -213,7 +232,7 @@ export function playbookOf(needs: Needs): Playbook {
       file(
         'plan.yaml',
         'Plan it',
-        'The planner gives latency and availability. Add your measured round trips when you have them.',
+        `The planner gives latency and availability. Add your measured round trips when you have them.${faster}`,
         plan,
         'plan',
       ),
