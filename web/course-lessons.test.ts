@@ -5,7 +5,7 @@ import { entries } from './course/contents.ts';
 import { cardsOf } from './course/model/entry.ts';
 import { type Chosen, initialChoice, isClip, type Lesson, wholeLesson, withinBounds } from './course/model/lesson.ts';
 import { spansOf } from './course/model/prose.ts';
-import { isCloseEnough, parseNumber, tiers } from './course/model/question.ts';
+import { gradeTyped, tiers, unitOf } from './course/model/question.ts';
 import { type Clip, markedAt, operationOf, stateOf } from './course/model/runs.ts';
 import { courseShelf } from './course/shelf.ts';
 import { fragmentOf, openFragment } from './lab/model/sharing.ts';
@@ -107,6 +107,18 @@ it('in the highest card, the dealer’s answer is not shown as the belief of the
   expect([clip.showsValues, stateOf(clip, 1).value, operationOf(clip, 0).result]).toEqual([true, 'n2 wins', 'the dealer is told n5']);
 });
 
+it.each(entries)('no review question of $id has a plural after 1, or a unit that gives the answer away', async (entry) => {
+  for (const { id, question } of await cardsOf(entry)) {
+    const all = Array.from({ length: 400 }, (_, seed) => question.pose(new Random(seed, id))).filter((posed) => 'value' in posed);
+    const texts = all.map((posed) => `${posed.prompt} ${figure(posed.value)} ${unitOf(posed)}. ${posed.why}`);
+    expect(
+      texts.find((text) => /(?<![\d.,]|\+ )1 (?!ms\b|is\b|has\b)[a-z]+s\b/.test(text)),
+      id,
+    ).toBeUndefined();
+    expect(new Set(all.map(({ unit }) => unit)).size, id).toBeLessThan(2);
+  }
+});
+
 it.each(entries)('the review questions of $id are well formed for 50 seeds', async (entry) => {
   const cards = await cardsOf(entry);
   expect(new Set(cards.map(({ id }) => id)).size).toBe(cards.length);
@@ -117,7 +129,7 @@ it.each(entries)('the review questions of $id are well formed for 50 seeds', asy
       const where = `${id}, seed ${seed}`;
       prompts.add(posed.prompt);
       expect(garbled([posed.prompt, posed.why]), where).toEqual([]);
-      if ('value' in posed) expect(isCloseEnough(posed, parseNumber(figure(posed.value)) ?? Number.NaN), where).toBe(true);
+      if ('value' in posed) expect(gradeTyped(posed, `${figure(posed.value)} ${unitOf(posed)}`), where).toBe(true);
       else expect(new Set([posed.right, ...posed.wrong]).size, where).toBe(Math.max(3, posed.wrong.length + 1));
     }
     if (question.tier === 'calculation') expect(prompts.size, id).toBeGreaterThan(3);

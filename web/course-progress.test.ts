@@ -15,10 +15,11 @@ import {
   type Progress,
   parseProgress,
   readProgressFile,
+  salvageProgress,
 } from './course/model/progress.ts';
 import { ProgressStore, STORAGE_KEY } from './course/model/progress-store.ts';
 import { spansOf } from './course/model/prose.ts';
-import { parseNumber, tiers } from './course/model/question.ts';
+import { gradeTyped, readingsOf, tiers, unitOf } from './course/model/question.ts';
 import { finishEntry, isDue, isLearned, recordAnswer } from './course/model/schedule.ts';
 
 const seeded = { seed: 1, numRuns: 200 };
@@ -101,15 +102,48 @@ describe('the format of progress', () => {
 
   it.each([
     ['', 'is empty: choose a file that Export wrote'],
-    [VERSION_1.slice(0, 90), 'is not JSON: choose a file that Export wrote'],
+    [VERSION_1.slice(0, 80), 'is not JSON: choose a file that Export wrote'],
     ['null', 'holds no progress of this course: choose a file that Export wrote'],
     ['{"lab": {}}', 'holds no progress of this course: choose a file that Export wrote'],
     [VERSION_1.replace('"version": 1', '"version": 2'), 'has version 2, and this lab reads version 1: update Lightcone'],
-    [VERSION_1.replace('2027-01-04', '2027-02-30'), 'has "2027-02-30" at cards.cap/statement.due, where a day such as 2026-03-29 belongs'],
-    [VERSION_1.replace('"right": 12', '"right": 16'), 'has 16 at mastery.right, where a whole number from 0 to 15 belongs'],
     [' '.repeat(MOST_PROGRESS_BYTES + 1), 'has 1000001 bytes, and the most is 1000000'],
   ])('bad file %# is refused with its reason', async (text, reason) => {
-    await expect(readProgressFile(new File([text], 'mine.json'))).rejects.toThrow(`"mine.json" ${reason}`);
+    await expect(readProgressFile(new File([text], 'mine.json'), noProgress)).rejects.toThrow(`"mine.json" ${reason}`);
+  });
+
+  const whole = parseProgress(VERSION_1, 'file');
+
+  it.each([
+    [VERSION_1.replace('2027-01-04', '2027-02-30'), 'has "2027-02-30" at cards.cap/statement.due, where a day', { cards: new Map() }],
+    [VERSION_1.replace('2027-01-01', '2027-01-1'), 'has "2027-01-1" at done.cap', { done: new Map() }],
+    [VERSION_1.replace('"right": 12', '"right": 16'), 'has 16 at mastery.right, where a whole number from 0 to 15', { mastery: null }],
+    [VERSION_1.slice(0, -12), 'is not JSON', { mastery: null }],
+  ])('damaged file %# loses only the damaged record', async (text, damage, lost) => {
+    const imported = await readProgressFile(new File([text], 'mine.json'), noProgress);
+    expect(imported).toEqual({ progress: { ...whole, ...lost }, damage: expect.stringContaining(damage) });
+  });
+
+  it('a text that is cut anywhere gives only records that it had, and all of them if it is whole', () => {
+    fc.assert(
+      fc.property(progresses, fc.nat(), (progress, cut) => {
+        const text = formatProgress(progress);
+        expect(salvageProgress(text)).toEqual(progress);
+        expect(formatProgress(merge(progress, salvageProgress(text.slice(0, cut % text.length))))).toBe(text);
+      }),
+      seeded,
+    );
+  });
+
+  it('an import is refused if its export could not be imported', async () => {
+    const cards = Object.fromEntries(Array.from({ length: 12_000 }, (_, i) => [`x/${i}`, { streak: 0, due: '2027-01-01', answeredMs: 0 }]));
+    const file = new File([JSON.stringify({ ...JSON.parse(VERSION_1), cards })], 'big.json');
+    await expect(readProgressFile(file, noProgress)).rejects.toThrow('would bring your progress to');
+  });
+
+  it('a short mastery check does not replace a long one, nor a failure a pass', () => {
+    const result = (right: number, asked: number) => ({ ...noProgress, mastery: { day: '2027-01-01', right, asked } });
+    expect(merge(result(24, 25), result(1, 1))).toEqual(result(24, 25));
+    expect(merge(result(16, 25), result(15, 15))).toEqual(result(15, 15));
   });
 });
 
@@ -200,6 +234,7 @@ describe('the store of progress', () => {
       slots,
       isFull: false,
       getItem: (key: string) => slots.get(key) ?? null,
+      removeItem: (key: string) => void slots.delete(key),
       setItem(key: string, text: string) {
         if (self.isFull) throw new DOMException('full', 'QuotaExceededError');
         slots.set(key, text);
@@ -243,12 +278,36 @@ describe('the store of progress', () => {
     ]);
   });
 
-  it('damaged progress is set aside, and saving goes on', () => {
-    const shared = storage('{"format":');
+  it('only progress that is neither saved nor exported is at risk', () => {
+    const shared = Object.assign(storage(VERSION_1), { isFull: true });
     const store = new ProgressStore(() => shared);
+    expect(store.isAtRisk).toBe(false);
     finish(store, 'a');
-    expect([shared.slots.get(`${STORAGE_KEY}.damaged`), store.problem]).toEqual(['{"format":', expect.stringContaining('was damaged')]);
-    expect(doneIn(new ProgressStore(() => shared))).toEqual(['a']);
+    expect(store.isAtRisk).toBe(true);
+    store.export();
+    expect(store.isAtRisk).toBe(false);
+  });
+
+  const badDay = VERSION_1.replace('2027-01-04', '2027-01-4');
+
+  it('damaged progress is salvaged, and every damaged text is offered until it is deleted', () => {
+    const shared = storage(badDay);
+    finish(new ProgressStore(() => shared), 'a');
+    const reloaded = new ProgressStore(() => shared);
+    expect([doneIn(reloaded), reloaded.damaged, reloaded.problem]).toEqual([['a', 'cap'], badDay, null]);
+    shared.slots.set(STORAGE_KEY, '{"format":');
+    reloaded.update();
+    expect(new ProgressStore(() => shared).damaged).toBe(`${badDay}\n{"format":`);
+    reloaded.deleteDamaged();
+    const last = new ProgressStore(() => shared);
+    expect([doneIn(last), last.damaged, reloaded.damaged]).toEqual([['a', 'cap'], null, null]);
+  });
+
+  it('damaged progress in a full storage is salvaged, offered and left in its place', () => {
+    const shared = Object.assign(storage(badDay), { isFull: true });
+    const store = new ProgressStore(() => shared);
+    expect([doneIn(store), store.damaged, store.problem]).toEqual([['cap'], badDay, expect.stringContaining('full')]);
+    expect([...shared.slots.values()]).toEqual([badDay]);
   });
 });
 
@@ -263,12 +322,34 @@ it('the mastery check asks about every entry once, in all tiers, and 80 % pass',
 });
 
 it('numbers are read as people type them', () => {
-  const typed = ['1,200', '1 200', ' 27.3 ', '27,3', '0,125', '−60', '.5', '', '12 ms', '1e3', '1,2,3'];
-  expect(typed.map(parseNumber)).toEqual([1200, 1200, 27.3, 27.3, 0.125, -60, 0.5, null, null, null, null]);
+  const typed = ['1 200', ' 27.3 ', '27,3', '0,125', '−60', '.5', '+10', '~10', '1.024,5'];
+  expect(typed.map(readingsOf)).toEqual([[1200], [27.3], [27.3], [0.125], [-60], [0.5], [10], [10], [1024.5]]);
+  expect(['', '1e3', '1,2,3', '1/10'].flatMap(readingsOf)).toEqual([]);
+  expect(readingsOf('1.024')).toEqual([1.024, 1024]);
   fc.assert(
-    fc.property(fc.integer({ min: -1e9, max: 1e9 }), (cents) => parseNumber((cents / 100).toLocaleString('en-US')) === cents / 100),
+    fc.property(fc.integer({ min: -1e9, max: 1e9 }), fc.constantFrom('en-US', 'de-DE', 'fr-FR', 'de-CH'), (cents, locale) =>
+      readingsOf((cents / 100).toLocaleString(locale)).includes(cents / 100),
+    ),
     seeded,
   );
+});
+
+it.each([
+  ['1.024', 1024, 'nodes', true],
+  ['1,024 Nodes', 1024, 'nodes', true],
+  ['1.025', 1024, 'nodes', false],
+  ['10 %', 10, '%', true],
+  ['$10', 10, 'dollars', true],
+  ['1 copy', 1, 'copies', true],
+  ['2 s', 2, 'ms', null],
+  ['10%', 10, 'nodes', null],
+])('the answer %j to a question about %d %s is graded %s', (typed, value, unit, grade) => {
+  expect(gradeTyped({ prompt: '', why: '', value, unit }, typed)).toBe(grade);
+});
+
+it('the unit after 1 is in the singular', () => {
+  const units = ['members', 'copies', 'ms', 'of them'].map((unit) => unitOf({ prompt: '', why: '', value: 1, unit }));
+  expect(units).toEqual(['member', 'copy', 'ms', 'of them']);
 });
 
 it('marked-up text is split into its spans, and other text stays as it is', () => {

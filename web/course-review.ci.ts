@@ -8,6 +8,7 @@ import { entries } from './course/contents.ts';
 import { type Card, cardsOf } from './course/model/entry.ts';
 import { masteryCard, masteryOrder } from './course/model/mastery.ts';
 import { formatProgress, noProgress, parseProgress } from './course/model/progress.ts';
+import { STORAGE_KEY } from './course/model/progress-store.ts';
 import { shuffled } from './course/model/question.ts';
 import { narrow, plainText, visit, wide } from './testing-course.ts';
 import { complaintsOf, enter, labInBrowser, press, shows } from './testing-lab.ts';
@@ -137,7 +138,7 @@ describe.skipIf(browserMissing)('the course’s map, review and progress (needs 
     await page.close();
   });
 
-  it('the mastery check is open from the start, goes on after a reload, and names what was missed', async () => {
+  it('the mastery check is open from the start, goes on after a reload or a visit to the map, and names what was missed', async () => {
     const { page, trouble } = await newLearner({ ...wide, scheme: 'dark' });
     const seed = new Date(2027, 2, 1).getTime();
     await page.clock.setFixedTime(seed);
@@ -146,6 +147,7 @@ describe.skipIf(browserMissing)('the course’s map, review and progress (needs 
     for (const [i, card] of queue.entries()) {
       await answer(page, card, seed, i > 0);
       if (i === 2) await page.reload();
+      else if (i === 4) for (const name of ['', 'mastery']) await visit(page, name);
       else await press(page, 'Next');
     }
     await shows(page, '.prose', `Passed. You got ${queue.length - 1} of ${queue.length} right.`);
@@ -186,6 +188,40 @@ describe.skipIf(browserMissing)('the course’s map, review and progress (needs 
     await page.close();
   });
 
+  it('a missed question is still repeated after a reload, and only once', async () => {
+    const { page } = await newLearner();
+    const now = new Date(2027, 2, 1, 9);
+    await page.clock.setFixedTime(now);
+    const card = (await allCards())[0] as Card;
+    const text = formatProgress({ ...noProgress, cards: new Map([[card.id, { streak: 0, due: '2027-03-01', answeredMs: 0 }]]) });
+    await page.evaluate(([key = '', value = '']) => localStorage.setItem(key, value), [STORAGE_KEY, text]);
+    await visit(page, 'review');
+    for (const _ of ['first', 'repeated']) {
+      await answer(page, card, now.getTime(), false);
+      await page.reload();
+    }
+    await shows(page, '.prose', 'Nothing is due.');
+    await page.close();
+  });
+
+  it('damaged progress is salvaged, and its copy is offered after reloads until it is deleted', async () => {
+    const { page, trouble } = await newLearner(narrow);
+    const text = formatProgress({ ...noProgress, done: new Map(Object.entries({ cap: '2027-01-01', bank: '2027-01-2' })) });
+    await page.evaluate(([key = '', value = '']) => localStorage.setItem(key, value), [STORAGE_KEY, text]);
+    await visit(page, '');
+    await shows(page, '.storage-problem', 'was damaged');
+    await page.reload();
+    await shows(page, '.map-start', '1 of');
+    const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Download the damaged copy')]);
+    expect([readFileSync(await download.path(), 'utf8'), ...(await complaintsOf(page))]).toEqual([text]);
+    await page.locator('input[type=file]').setInputFiles(await download.path());
+    await shows(page, '.progress-file', /Merged 1 finished page.*The rest is damaged/);
+    await press(page, 'Delete the damaged copy');
+    await page.locator('.storage-problem').waitFor({ state: 'detached' });
+    expect(trouble).toEqual([]);
+    await page.close();
+  });
+
   it('without storage the course goes on, and says that nothing is saved', async () => {
     const { page, trouble } = await newLearner();
     await page.addInitScript(() => {
@@ -201,6 +237,14 @@ describe.skipIf(browserMissing)('the course’s map, review and progress (needs 
     await shows(page, '.tile.done', 'Answer, or be right');
     await shows(page, '.storage-problem', 'nothing is saved. Export your progress');
     expect([...(await complaintsOf(page)), ...trouble]).toEqual([]);
+    await shows(page, '.progress-file', 'It is not saved');
+    await page.locator('.progress-file').scrollIntoViewIfNeeded();
+    expect(await page.evaluate(() => scrollY)).toBeGreaterThan(300);
+    expect((await page.locator('.storage-problem').boundingBox())?.y).toBeGreaterThanOrEqual(0);
+    const asksBeforeClosing = () => page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })));
+    expect(await asksBeforeClosing()).toBe(true);
+    await Promise.all([page.waitForEvent('download'), press(page, 'Export now')]);
+    expect(await asksBeforeClosing()).toBe(false);
     await page.close();
   });
 });

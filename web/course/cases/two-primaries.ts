@@ -38,7 +38,7 @@ needs: { survives: node }
         prompt: `A promotion needs the votes of ${votes} of ${nodes} servers. How many copies must a write wait for, so that a replaced primary cannot confirm it?`,
         value: nodes - votes + 1,
         unit: 'copies',
-        why: `At most ${nodes - votes} servers have not voted. One more copy must come from a voter, who refuses the old primary.`,
+        why: `At most ${nodes - votes} of the servers did not vote. One more copy must come from a voter, who refuses the old primary.`,
       };
     }),
     design('both-coasts', {

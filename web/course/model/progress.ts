@@ -2,6 +2,7 @@
 import { LightconeError } from '../../../src/core/index.ts';
 import { show } from '../../../src/scenario/index.ts';
 import { type Day, isDay } from './calendar.ts';
+import { hasPassed } from './mastery.ts';
 
 export interface CardState {
   /** The number of right answers since the last wrong one. */
@@ -21,7 +22,7 @@ export interface Progress {
   /** The day on which each entry was first finished. */
   readonly done: ReadonlyMap<string, Day>;
   readonly cards: ReadonlyMap<string, CardState>;
-  /** The best result. */
+  /** The best result: a pass before a failure, then the most right answers. */
   readonly mastery: MasteryResult | null;
 }
 
@@ -32,6 +33,8 @@ const VERSION = 1;
 /** The largest count or time that a file may hold. */
 export const MOST_COUNT = 1e15;
 export const MOST_PROGRESS_BYTES = 1_000_000;
+/** What an import leaves free for the learner's own progress. */
+const RESERVED_BYTES = 50_000;
 
 function union<T>(a: ReadonlyMap<string, T>, b: ReadonlyMap<string, T>, choose: (a: T, b: T) => T): ReadonlyMap<string, T> {
   const all = new Map(a);
@@ -46,7 +49,7 @@ const newerCard = (a: CardState, b: CardState): CardState =>
 
 function betterResult(a: MasteryResult | null, b: MasteryResult | null): MasteryResult | null {
   if (a === null || b === null) return a ?? b;
-  return (a.right * b.asked - b.right * a.asked || a.asked - b.asked || compare(b.day, a.day)) > 0 ? a : b;
+  return (Number(hasPassed(a)) - Number(hasPassed(b)) || a.right - b.right || b.asked - a.asked || compare(b.day, a.day)) > 0 ? a : b;
 }
 
 export const merge = (a: Progress, b: Progress): Progress => ({
@@ -82,7 +85,7 @@ class Reader {
   }
 
   refuse(problem: string, advice = 'choose a file that Export wrote', details = {}): never {
-    throw new LightconeError('LC_USAGE', `${this.#source} ${problem}: ${advice}`, details);
+    throw new LightconeError('LC_USAGE', `${this.#source} ${problem}: ${advice}`, { ...details, problem });
   }
 
   #wrong(path: string, value: unknown, wanted: string): never {
@@ -145,9 +148,60 @@ export function parseProgress(text: string, source: string): Progress {
   };
 }
 
-/** @throws LC_USAGE with one sentence */
-export async function readProgressFile(file: Pick<File, 'name' | 'size' | 'text'>): Promise<Progress> {
+/** Whether `parseProgress` threw because the text is damaged, and not because it is of a newer version. */
+export const isDamage = (error: unknown): error is LightconeError => error instanceof LightconeError && error.data.newer !== true;
+
+/** A name with a day, or with the fields of a question or of the mastery result. */
+const RECORD = /("(?:[^"\\\n]|\\.){0,200}")\s*:\s*("[\d-]{10}"|\{\s*"(?:streak|due|answeredMs|day|right|asked)"[^{}]{0,300}\})/g;
+
+/** Every record that is still whole in a damaged text, which need not be JSON. */
+export function salvageProgress(text: string): Progress {
+  const reader = new Reader('the damaged progress');
+  const [done, cards] = [new Map<string, Day>(), new Map<string, CardState>()];
+  let mastery: MasteryResult | null = null;
+  for (const [, name = '', json = ''] of text.matchAll(RECORD)) {
+    try {
+      const [id, value]: [string, unknown] = [JSON.parse(name), JSON.parse(json)];
+      if (id === 'mastery') mastery = reader.mastery(value);
+      else if (isObject(value)) cards.set(id, reader.card(value, id));
+      else if (id !== 'due' && id !== 'day') done.set(id, reader.day(value, id));
+    } catch (error) {
+      if (!(error instanceof SyntaxError || isDamage(error))) throw error;
+    }
+  }
+  return { done, cards, mastery };
+}
+
+export const isEmpty = ({ done, cards, mastery }: Progress): boolean => done.size + cards.size === 0 && mastery === null;
+
+export interface Imported {
+  readonly progress: Progress;
+  /** What is wrong with the file, if only a part of it could be read. */
+  readonly damage: string | null;
+}
+
+function parseOrSalvage(text: string, source: string): Imported {
+  try {
+    return { progress: parseProgress(text, source), damage: null };
+  } catch (error) {
+    if (!isDamage(error) || !text.includes(FORMAT)) throw error;
+    const progress = salvageProgress(text);
+    if (isEmpty(progress)) throw error;
+    return { progress, damage: String(error.data.problem) };
+  }
+}
+
+/**
+ * Reads a file that is to be merged with `own`.
+ * @throws LC_USAGE with one sentence, also if an export of the two would be too large to import
+ */
+export async function readProgressFile(file: Pick<File, 'name' | 'size' | 'text'>, own: Progress): Promise<Imported> {
   const source = show(file.name);
-  if (file.size > MOST_PROGRESS_BYTES) new Reader(source).refuse(`has ${file.size} bytes, and the most is ${MOST_PROGRESS_BYTES}`);
-  return parseProgress(await file.text().catch(() => new Reader(source).refuse('cannot be read')), source);
+  const reader: Reader = new Reader(source);
+  if (file.size > MOST_PROGRESS_BYTES) reader.refuse(`has ${file.size} bytes, and the most is ${MOST_PROGRESS_BYTES}`);
+  const imported = parseOrSalvage(await file.text().catch(() => reader.refuse('cannot be read')), source);
+  const bytes = new Blob([formatProgress(merge(own, imported.progress))]).size;
+  const most = MOST_PROGRESS_BYTES - RESERVED_BYTES;
+  if (bytes > most) reader.refuse(`would bring your progress to ${bytes} bytes, and the most is ${most}`);
+  return imported;
 }

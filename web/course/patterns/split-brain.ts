@@ -47,7 +47,7 @@ checks:
       return {
         prompt: `Writes and promotions each need a majority of ${nodes} servers. How many servers can be cut off while the rest goes on?`,
         value: nodes - majority,
-        unit: nodes - majority === 1 ? 'server' : 'servers',
+        unit: 'servers',
         why: `A majority of ${nodes} is ${majority}.`,
       };
     }),

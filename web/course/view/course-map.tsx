@@ -3,11 +3,12 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { LightconeError } from '../../../src/core/index.ts';
 import { classes, shortened } from '../../shared/drawing.ts';
-import { OpenButton, saveFile } from '../../shared/files.tsx';
+import { OpenButton } from '../../shared/files.tsx';
 import { counted } from '../../shared/format.ts';
 import { entries, sections } from '../contents.ts';
 import { hasPassed, PASS_PERCENT } from '../model/mastery.ts';
-import { formatProgress, merge, readProgressFile } from '../model/progress.ts';
+import { merge, readProgressFile } from '../model/progress.ts';
+import { listed } from '../model/prose.ts';
 import { courseAddress, Title } from './parts.tsx';
 import { ReviewStatus } from './review.tsx';
 import type { Learner } from './use-progress.ts';
@@ -71,13 +72,16 @@ export function CourseMap({ learner, unknownPage }: { readonly learner: Learner;
   );
 }
 
-function ProgressFile({ learner: { progress, update } }: { readonly learner: Learner }): JSX.Element {
+function ProgressFile({ learner: { progress, problem, update, exportFile } }: { readonly learner: Learner }): JSX.Element {
   const [outcome, setOutcome] = useState({ text: '', isError: false });
   const importFile = async (file: File): Promise<void> => {
     try {
-      const read = await readProgressFile(file);
+      const { progress: read, damage } = await readProgressFile(file, progress);
       update((own) => merge(own, read));
-      const text = `Merged ${counted(read.done.size, 'finished page')} and ${counted(read.cards.size, 'question')} with your progress.`;
+      const parts = [counted(read.done.size, 'finished page'), counted(read.cards.size, 'question')];
+      if (read.mastery !== null) parts.push('a mastery result');
+      const rest = damage === null ? '' : ` The rest is damaged: the file ${damage}.`;
+      const text = `Merged ${listed(parts)} with your progress.${rest}`;
       setOutcome({ text, isError: false });
     } catch (error) {
       if (!(error instanceof LightconeError)) throw error;
@@ -87,9 +91,12 @@ function ProgressFile({ learner: { progress, update } }: { readonly learner: Lea
   return (
     <section class="map-section progress-file">
       <h2>Your progress</h2>
-      <p class="soft">It stays in this browser, under this address. An import adds to it and removes nothing.</p>
+      <p class={problem === null ? 'soft' : 'red'}>
+        {problem === null ? 'It stays in this browser, under this address.' : 'It is not saved, and lasts only until you close this tab.'}{' '}
+        An import adds to it and removes nothing.
+      </p>
       <p class="buttons">
-        <button type="button" onClick={() => saveFile('lightcone-progress.json', formatProgress(progress))}>
+        <button type="button" onClick={exportFile}>
           Export
         </button>
         <OpenButton label="Import" onFile={(file) => void importFile(file)} />

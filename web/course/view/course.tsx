@@ -24,7 +24,7 @@ export function Course({ page }: { readonly page: string }): JSX.Element {
         </nav>
       </header>
       <div class="course">
-        <div aria-live="polite">{learner.problem !== null && <StorageProblem learner={learner} />}</div>
+        <StorageProblems learner={learner} />
         <Boundary key={page}>
           <Page page={page} learner={learner} />
         </Boundary>
@@ -33,16 +33,30 @@ export function Course({ page }: { readonly page: string }): JSX.Element {
   );
 }
 
-function StorageProblem({ learner: { problem, damaged } }: { readonly learner: Learner }): JSX.Element {
+/** It stays at the top of the window, because saving can fail at the end of a long page. */
+function StorageProblems({ learner: { problem, damaged, exportFile, deleteDamaged } }: { readonly learner: Learner }): JSX.Element {
   return (
-    <p class="storage-problem">
-      {problem}{' '}
-      {damaged !== null && (
-        <button type="button" onClick={() => saveFile('lightcone-progress-damaged.json', damaged)}>
-          Download the damaged copy
-        </button>
+    <div class="storage-problems" aria-live="polite">
+      {problem !== null && (
+        <p class="storage-problem">
+          {problem}{' '}
+          <button type="button" onClick={exportFile}>
+            Export now
+          </button>
+        </p>
       )}
-    </p>
+      {damaged !== null && (
+        <p class="storage-problem">
+          The saved progress was damaged. The course goes on with every part that could be read.{' '}
+          <button type="button" onClick={() => saveFile('lightcone-progress-damaged.json', damaged)}>
+            Download the damaged copy
+          </button>{' '}
+          <button type="button" onClick={deleteDamaged}>
+            Delete the damaged copy
+          </button>
+        </p>
+      )}
+    </div>
   );
 }
 

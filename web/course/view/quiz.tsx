@@ -4,7 +4,7 @@ import { useId, useMemo, useState } from 'preact/hooks';
 import { Random } from '../../../src/core/index.ts';
 import { figure } from '../../shared/format.ts';
 import type { Card } from '../model/entry.ts';
-import { isCloseEnough, parseNumber, shuffled } from '../model/question.ts';
+import { gradeTyped, shuffled, unitOf } from '../model/question.ts';
 import { courseAddress, Options, Paragraphs, Prose, Revealed } from './parts.tsx';
 
 export interface QuizProps {
@@ -36,14 +36,12 @@ export function Quiz({ card: { id, entry, question }, seed, position, onAnswer, 
   const isOpen = wasRight === null;
   const check = (event: TargetedEvent): void => {
     event.preventDefault();
-    const number = parseNumber(typed);
-    const isRight = 'value' in posed ? (number === null ? undefined : isCloseEnough(posed, number)) : options[picked ?? -1]?.right;
-    if (isRight === undefined)
-      return setHint('value' in posed ? 'Type a number without its unit, such as 12 or 3.5.' : 'Choose an answer first.');
+    const isRight = 'value' in posed ? gradeTyped(posed, typed) : (options[picked ?? -1]?.right ?? null);
+    if (isRight === null) return setHint('value' in posed ? 'Type a number, such as 12 or 3.5.' : 'Choose an answer first.');
     setRight(isRight);
     onAnswer(isRight);
   };
-  const solution = 'value' in posed ? ` The answer is ==${figure(posed.value)} ${posed.unit}==.` : '';
+  const solution = 'value' in posed ? ` The answer is ==${figure(posed.value)} ${unitOf(posed)}==.` : '';
   return (
     <Revealed label={position}>
       <p class="eyebrow">

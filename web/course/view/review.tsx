@@ -14,8 +14,8 @@ import { shuffled } from '../model/question.ts';
 import { isDue, isLearned, REVIEW_DAYS, recordAnswer } from '../model/schedule.ts';
 import { courseAddress, Revealed, Title } from './parts.tsx';
 import { Quiz } from './quiz.tsx';
-import { useKeptState } from './use-kept-state.ts';
 import type { Learner } from './use-progress.ts';
+import { useTabState } from './use-tab-state.ts';
 
 interface Props {
   readonly learner: Learner;
@@ -76,7 +76,9 @@ function Review({ learner, cards }: Props & { readonly cards: readonly Card[] })
     return state !== undefined && isDue(state, today);
   };
   const due = cards.filter(isCardDue);
-  const [round, setRound] = useState(() => roundOf(due));
+  const [missed, setMissed] = useTabState('missed', () => ({ day: today, ids: [] as readonly string[] }));
+  const toRepeat = missed.day === today ? missed.ids : [];
+  const [round, setRound] = useState(() => roundOf(cards.filter((each) => isCardDue(each) || toRepeat.includes(each.id))));
   const { seed, queue, at } = round;
   const card = queue[at];
   // Questions become due while the page is open: at midnight, or by an import in another tab.
@@ -103,7 +105,9 @@ function Review({ learner, cards }: Props & { readonly cards: readonly Card[] })
   const answered = (isRight: boolean): void => {
     update((old) => recordAnswer(old, card.id, isRight, new Date()));
     // A missed question comes once more at the end of the round.
-    if (!isRight && queue.indexOf(card) === at) setRound({ ...round, queue: [...queue, card] });
+    const comesAgain = !isRight && queue.indexOf(card) === at && !toRepeat.includes(card.id);
+    setMissed({ day: today, ids: comesAgain ? [...toRepeat, card.id] : toRepeat.filter((id) => id !== card.id) });
+    if (comesAgain) setRound({ ...round, queue: [...queue, card] });
   };
   const next = (): void => setRound({ ...round, at: at + 1 });
   return (
@@ -124,7 +128,7 @@ interface Attempt {
 }
 
 export function MasteryPage({ learner }: Props): JSX.Element {
-  const [attempt, setAttempt] = useKeptState<Attempt>('mastery', () => ({ seed: newSeed(), answers: [] }));
+  const [attempt, setAttempt] = useTabState<Attempt>('mastery', () => ({ seed: newSeed(), answers: [] }));
   return (
     <main class="questions">
       <Title above={`One question on each topic · ${PASS_PERCENT}\u00a0% passes`} text="Mastery check" />

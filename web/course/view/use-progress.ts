@@ -1,5 +1,6 @@
 /** The learner's progress and today's date, kept up to date while other tabs change the one and midnight changes the other. */
 import { useEffect, useState } from 'preact/hooks';
+import { saveFile } from '../../shared/files.tsx';
 import { type Day, dayOf } from '../model/calendar.ts';
 import type { Progress } from '../model/progress.ts';
 import { ProgressStore } from '../model/progress-store.ts';
@@ -10,10 +11,18 @@ export interface Learner {
   readonly damaged: string | null;
   readonly today: Day;
   update(change: (progress: Progress) => Progress): void;
+  exportFile(): void;
+  deleteDamaged(): void;
 }
 
 /** It outlives a visit to the playground, which matters when nothing can be saved. */
 const store = new ProgressStore(() => localStorage);
+
+addEventListener('beforeunload', (event) => {
+  if (store.isAtRisk) event.preventDefault();
+});
+
+const exportFile = (): void => saveFile('lightcone-progress.json', store.export());
 
 const REFRESH_MS = 60_000;
 
@@ -34,5 +43,10 @@ export function useProgress(): Learner {
       listening.abort();
     };
   }, []);
-  return { progress: store.progress, problem: store.problem, damaged: store.damaged, today: dayOf(new Date()), update };
+  const deleteDamaged = (): void => {
+    store.deleteDamaged();
+    redraw({});
+  };
+  const { progress, problem, damaged } = store;
+  return { progress, problem, damaged, today: dayOf(new Date()), update, exportFile, deleteDamaged };
 }
