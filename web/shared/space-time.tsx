@@ -162,7 +162,7 @@ function ConeRim(props: ConeProps): JSX.Element {
       <path class="rim" d={`M${rimOf(props)}`} />
       {x(atUs) - top > 290 && (
         <text class="aside" x={x(atUs) - 16} y={TOP + 22}>
-          has happened, but {name} cannot know
+          {name} has no news of this yet
         </text>
       )}
       {top > left + 170 && (
