@@ -90,7 +90,7 @@ async function killedAtEachStep(runs: Runs, stage: Stage, failures: string[]): P
 async function withFullDisk(runs: Runs, stage: Stage, failures: string[]): Promise<readonly [Ended, string]> {
   const disk = stage.path('disk');
   const isMounted = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_KB}k`, 'tmpfs', disk]).status === 0;
-  if (isMounted) stage.atEnd(() => spawnSync('umount', [disk]));
+  if (isMounted) stage.atEnd(() => spawnSync('umount', ['--lazy', disk]));
   const first = await runs.run(isMounted ? [] : ['prlimit', `--fsize=${DISK_KB * 1024}`]);
   if (first.code !== 5 || !first.err.includes('LC_DISK_FULL')) failures.push(`a full disk gave the exit code ${first.code}`);
   if (isMounted) spawnSync('mount', ['-o', 'remount,size=500m', disk]);
