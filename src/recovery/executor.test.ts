@@ -6,6 +6,7 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { replicationGraph, watchedSystem } from '../monitor/index.ts';
 import { applyPlan, undoPlan } from './executor.ts';
 import { parseHostCommands } from './host-commands.ts';
+import { isFailedCommand } from './host-process.ts';
 import { Journal } from './journal.ts';
 import { recoveriesIn } from './recovery-folder.ts';
 import { fileNameOf } from './saved-files.ts';
@@ -165,6 +166,7 @@ describe('a host command', () => {
   it('runs again after it has failed, and its arguments appear nowhere', async () => {
     await expect(run(applyPlan, rewind, node('process.exit(3)', 'secret'))).rejects.toThrow('failed (exit code 3)');
     await expect(run(applyPlan, rewind, { 'b:2': { rewind: ['no-such-program'] } })).rejects.toThrow('failed (ENOENT)');
+    await expect(run(applyPlan, rewind, node('process.exit(1)'))).rejects.toSatisfy(isFailedCommand);
     await run(applyPlan, rewind, node(''));
     expect(readFileSync(join(root, '1/journal.jsonl'), 'utf8')).not.toContain('secret');
   });

@@ -29,7 +29,7 @@ require('node:child_process').spawn(program, args, { stdio: ['ignore', 1, 2] })
   .on('error', (error) => end(error.code))
   .on('exit', (code, signal) => end(code ?? signal));`;
 
-export class HostCommandFailed extends LightconeError {}
+export const isFailedCommand = (error: unknown): boolean => error instanceof LightconeError && error.data.hostCommand !== undefined;
 
 /** An exit code, a signal, or the code of an error such as ENOENT. */
 type Result = number | string;

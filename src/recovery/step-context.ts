@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../core/index.ts';
 import { shellWord } from '../report/index.ts';
 import { type HostAction, type HostCommands, hostAndPort, withValues } from './host-commands.ts';
-import { HostCommandFailed, runDetached } from './host-process.ts';
+import { runDetached } from './host-process.ts';
 import type { RecoveryFolder } from './recovery-folder.ts';
 import { fileNameOf } from './saved-files.ts';
 import { type SavedWrites, ServerError, type StepContext } from './step.ts';
@@ -112,9 +112,10 @@ export class JournalledContext implements StepContext {
     if (result === 0) return;
     this.remember(failuresKey, failures + 1);
     const outcome = typeof result === 'number' ? `exit code ${result}` : result;
-    throw new HostCommandFailed(
+    throw new LightconeError(
       'LC_ENVIRONMENT',
       `the command \`${action}\` of ${node} failed (${outcome}): read ${base}.log, correct it, and run the same command again`,
+      { hostCommand: action },
     );
   }
 

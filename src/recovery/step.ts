@@ -54,7 +54,7 @@ export interface StepContext {
   hasHostCommand(node: string, action: HostAction): boolean;
   /**
    * Runs the configured command, with `{name}` in its arguments replaced by `values`. After a resume it waits for a command that is
-   * still running, and does not repeat one that has succeeded. Throws HostCommandFailed.
+   * still running, and does not repeat one that has succeeded. Throws an error that `isFailedCommand` recognises.
    */
   runHostCommand(node: string, action: HostAction, values?: { readonly [name: string]: string }): Promise<void>;
 }

@@ -21,7 +21,7 @@ interface Followed {
 export class HistoryReader {
   readonly #context: StepContext;
   #sides: readonly [loser: Followed, winner: Followed] | null = null;
-  /** Why there are no histories. */
+  /** Why the WAL since the fork cannot be used. Null: it can. */
   problem: string | null = null;
 
   private constructor(context: StepContext) {

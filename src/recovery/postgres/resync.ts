@@ -1,6 +1,6 @@
 /** The steps that turn a server of the losing side into a standby of the winner: stop, `pg_rewind` or a new copy, start. */
 import { isAnswering, type ReplicationGraph } from '../../monitor/index.ts';
-import { HostCommandFailed } from '../host-process.ts';
+import { isFailedCommand } from '../host-process.ts';
 import { checkOnce, following, hasStopped, onHost } from '../on-host.ts';
 import type { Side } from '../situation.ts';
 import { Redo, type Step, type StepContext } from '../step.ts';
@@ -127,7 +127,7 @@ async function rewound(context: StepContext, node: string): Promise<boolean> {
     await context.runHostCommand(node, 'rewind');
     return true;
   } catch (error) {
-    if (!(error instanceof HostCommandFailed) || !context.hasHostCommand(node, 'replace')) throw error;
+    if (!isFailedCommand(error) || !context.hasHostCommand(node, 'replace')) throw error;
     context.say('The command `rewind` failed, so the server is copied anew.');
     context.remember(`rewind failed at ${node}`, true);
     return false;
