@@ -41,7 +41,7 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
       },
       // A passing test prints nothing, but a simulated program with databases names them when it passes.
       onConsoleLog: (text) => !/^Lightcone: \d+ seeds? passed on /.test(text),
-      reporters: ['minimal', './tools/summary-reporter.ts'],
+      reporters: ['minimal', './tools/summary-reporter.ts', ...(suffixes.includes('campaign') ? ['./tools/progress-reporter.ts'] : [])],
       // Vitest starts projects in the order of their names: the files that wait come first, the short pure ones last.
       projects: [...new Set(files.map(workersOf))].map((name) => ({
         extends: true,
