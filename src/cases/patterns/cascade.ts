@@ -57,7 +57,7 @@ export function cascade(): Study {
       alert: 'spreading-inconsistency',
       sentence: 'Wrong data spread: n1, then n2.',
       limits:
-        'It follows the alert contradiction, so it needs digests of the data: from etcd with `compareEveryMs`, or from a collector of your own. ' +
+        'It builds on the `contradiction` alert, so it needs digests of the data: from etcd with `compareEveryMs`, or from a collector of your own. ' +
         'It clears when every copy is equally wrong. It does not detect a cascade of overload.',
     },
   };

@@ -68,7 +68,7 @@ export function splitBrain(): Study {
       alert: 'split-brain',
       sentence: 'Split brain: n1 (epoch 1) and n2 (epoch 2) take writes as primary of one cluster.',
       limits:
-        'It fires when two looks in a row find two primaries. The watcher must reach both sides; otherwise it reports a silent server.',
+        'It fires when two polls in a row find two primaries. The watcher must reach both sides; otherwise it reports a silent server.',
     },
   };
 }

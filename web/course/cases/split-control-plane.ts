@@ -8,7 +8,7 @@ import { exerciseOf, inPlayground } from './study-lesson.ts';
 export default defineLesson({
   exercise: () => exerciseOf(splitControlPlane(), inPlayground(raft)),
   atWork: {
-    text: 'Check that no zone holds a majority of your control plane. This one does:',
+    text: 'Check that no zone holds a majority of your control plane. Here zone a does:',
     file: {
       name: 'zones.yaml',
       text: `plan: 1

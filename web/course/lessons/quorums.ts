@@ -83,7 +83,7 @@ export default defineLesson({
           ? `R + W is ==${reads + writes}==, more than the ${copies} copies, so the two groups must overlap. Here they share ==${namesOf(clip, shared)}==, and the newer version wins.`
           : `R + W is ==${reads + writes}==, not more than the ${copies} copies, so the two groups can miss each other. The read succeeds, and nothing tells the client that it is stale.`,
         ...(later.length === 0 ? [] : [`Later, the replicas pass the write on. That is how ${namesOf(clip, later)} got x = 2 in the end.`]),
-        `Larger quorums cost availability: ${needs('a write', copies - writes)}, and ${needs('a read', copies - reads)}. But an acknowledged write can be gone once ==${counted(writes, 'copy is', 'copies are')}== destroyed.`,
+        `Larger quorums cost availability: ${needs('a write', copies - writes)}, and ${needs('a read', copies - reads)}. A small W costs durability: destroying ==${counted(writes, 'copy', 'copies')}== can lose an acknowledged write.`,
         'R + W > N is still not linearizable. While a write is under way, one reader may see it and a later reader may not.',
       ],
       variants: [variant(own), variant(other)],

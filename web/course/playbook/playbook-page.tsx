@@ -4,7 +4,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { saveFile } from '../../shared/files.tsx';
 import { showDuration } from '../../shared/format.ts';
 import type { PageProps } from '../model/entry.ts';
-import { EntryTitle, KnobRows, NextLink, Paragraphs, Prose } from '../view/parts.tsx';
+import { Command, EntryTitle, KnobRows, NextLink, Paragraphs, Prose } from '../view/parts.tsx';
 import { useKeptState } from '../view/use-kept-state.ts';
 import { kindsOf, type Needs, type Playbook, type PlaybookFile, places, playbookOf, problemOf } from './playbook.ts';
 import './playbook.css';
@@ -141,7 +141,7 @@ function FileSection({ file, onTaken }: { readonly file: PlaybookFile; readonly 
         {text}
       </pre>
       <pre>
-        <kbd>{command}</kbd>
+        <Command text={command} />
       </pre>
       <p class="buttons">
         <button type="button" onClick={download}>

@@ -151,6 +151,11 @@ export function KnobRows({ knobs, chosen, onChange }: KnobsProps): JSX.Element {
   );
 }
 
+/** A long command wraps before a flag, and not at the hyphens within one. */
+export const Command = ({ text }: { readonly text: string }): JSX.Element => (
+  <kbd>{text.split(/ (?=--)/).flatMap((part, i) => [i === 0 ? '' : ' ', <span key={i}>{part}</span>])}</kbd>
+);
+
 export function AtWorkSection({ atWork: { text, file, command, prints, remedy } }: { readonly atWork: AtWork }): JSX.Element {
   return (
     <section class="at-work">
@@ -163,7 +168,7 @@ export function AtWorkSection({ atWork: { text, file, command, prints, remedy } 
         </figure>
       )}
       <pre>
-        <kbd>{command}</kbd>
+        <Command text={command} />
         <samp>{prints}</samp>
       </pre>
       {remedy !== undefined && (
