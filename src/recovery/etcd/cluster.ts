@@ -18,7 +18,7 @@ import { fenceStep, unfence } from './fence.ts';
 import { forkOf } from './hashes.ts';
 import { lockAt } from './lock.ts';
 import { LONG_MS, Member } from './member.ts';
-import { entryOf, identifyStep, promoteStep, type Replacement, rejoinStep, removeStep } from './replace.ts';
+import { entryOf, identifyStep, promoteStep, type Replacement, rejoinStep, removeStep, stopStep } from './replace.ts';
 import { saveStep, snapshotStep } from './save.ts';
 import { etcdSides, sharesLog } from './sides.ts';
 
@@ -127,6 +127,7 @@ class EtcdCluster implements RecoverableCluster {
       ...(isOneLog ? heads.map(snapshotStep) : []),
       ...heads.map((head) => fenceStep(head, isOneLog)),
       ...losers.map(({ node, forks }) => saveStep(this.#member(node), winner, forks[plan.keep]?.position ?? null, isOneLog)),
+      ...(isOneLog ? [] : replacements.map(stopStep)),
       ...replacements.map(removeStep),
       ...(isOneLog ? [reopen] : []),
       ...replacements.flatMap((replacement) => [rejoinStep(replacement), promoteStep(replacement)]),

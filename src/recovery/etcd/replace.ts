@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { object, type ReplicationGraph } from '../../monitor/index.ts';
 import { checkOnce, hasStopped, onHost } from '../on-host.ts';
 import { refusal } from '../situation.ts';
-import { ServerError, type Step, type StepContext } from '../step.ts';
+import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { areEqualAt } from './hashes.ts';
 import type { Listed, Member } from './member.ts';
 import { checkUnchanged } from './save.ts';
@@ -39,18 +39,43 @@ export const identifyStep = (replacements: readonly Replacement[], heads: readon
   },
 });
 
-const stopOnHost = (context: StepContext, { member, look }: Replacement): Promise<void> =>
-  onHost(context, member.node, 'stop', [['systemctl', 'stop', 'etcd']], () => hasStopped(look, member.node));
+async function checkSaved(context: StepContext, { member, isHead }: Replacement): Promise<void> {
+  const version = String(context.recall(`save of ${member.node}`));
+  if (isHead) await checkOnce(context, `removal of ${member.node}`, version, () => checkUnchanged(context, member));
+}
+
+async function stop(context: StepContext, replacement: Replacement): Promise<void> {
+  const { member, isHead, look } = replacement;
+  await checkSaved(context, replacement);
+  // A person may take hours, so the check goes on until the member has stopped.
+  await onHost(context, member.node, 'stop', [['systemctl', 'stop', 'etcd']], async () => {
+    const state = await hasStopped(look, member.node);
+    if (state !== true && isHead) await checkUnchanged(context, member);
+    return state;
+  });
+}
+
+/** The configured command `start` is for a new member, so a person starts the old one. */
+async function startAgain(context: StepContext, { member, look }: Replacement): Promise<void> {
+  if ((await hasStopped(look, member.node)) !== true) return;
+  const request = `Start ${member.node} on its host with its data folder, but never with --force-new-cluster`;
+  await context.askOperator(request, [['systemctl', 'start', 'etcd']], () => member.header().then(() => true));
+}
+
+/** For a member with another log than the winner's. One of the same log ends itself when it is removed. */
+export const stopStep = (replacement: Replacement): Step => ({
+  id: `stop ${replacement.member.node}`,
+  title: `Stop ${replacement.member.node} (on its host)${replacement.isHead ? ', if it has taken no writes since the save' : ''}`,
+  undo: { title: `start ${replacement.member.node}`, run: (context) => startAgain(context, replacement) },
+  run: (context) => stop(context, replacement),
+});
 
 /** etcd refuses a change of members until its peers have been connected for five seconds, so each is tried until it works. */
 async function remove(context: StepContext, replacement: Replacement): Promise<void> {
-  const { member, winner, isHead, sharesLog, look } = replacement;
+  const { member, winner, sharesLog, look } = replacement;
   const { ID } = entryOf(context, member);
-  if (isHead)
-    await checkOnce(context, `removal of ${member.node}`, String(context.recall(`save of ${member.node}`)), () =>
-      checkUnchanged(context, member),
-    );
-  if (!sharesLog) await stopOnHost(context, replacement);
+  if (sharesLog) await checkSaved(context, replacement);
+  else if ((await hasStopped(look, member.node)) !== true) throw new Redo(`stop ${member.node}`, `${member.node} is running again`);
   await context.until(`${member.node} is removed`, async () => {
     if ((await winner.members()).every((listed) => listed.ID !== ID)) return true;
     await winner.call('cluster/member/remove', { ID });
@@ -66,7 +91,7 @@ export const removeStep = (replacement: Replacement): Step => ({
   id: `remove ${replacement.member.node}`,
   title: replacement.sharesLog
     ? `Remove the member ${replacement.member.node}, which ends its process`
-    : `Stop ${replacement.member.node} (on its host), and remove it from the members of ${replacement.winner.node}`,
+    : `Remove ${replacement.member.node} from the members of ${replacement.winner.node}`,
   undo: 'irreversible',
   discards: true,
   run: (context) => remove(context, replacement),

@@ -4,10 +4,10 @@ import { EtcdServer, etcdProgram } from '../table/etcd-servers.ts';
 import type { Stage } from '../table/stage.ts';
 import { PADDING, type RecoveryDrill, type Scene, savedLines, Writers } from './scene.ts';
 
-const nodeOf = ({ url }: EtcdServer): string => new URL(url).host;
+export const nodeOf = ({ url }: EtcdServer): string => new URL(url).host;
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-function commandsFor(stage: Stage, member: EtcdServer): object {
+export function commandsFor(stage: Stage, member: EtcdServer): { readonly [node: string]: object } {
   const { name, url, peerUrl, pid } = member;
   const pidFile = stage.path(`${name}.pid`);
   stage.atEnd(() => existsSync(pidFile) && process.kill(Number(readFileSync(pidFile, 'utf8')), 'SIGKILL'));
@@ -46,10 +46,14 @@ async function sceneOf(stage: Stage, winners: readonly EtcdServer[], losers: rea
 const put = (member: EtcdServer, name: string): Promise<unknown> => member.put(name, PADDING);
 
 /** The forced member listens for peers at another port, as if it were cut off. */
+export async function forceNewCluster(stage: Stage, member: EtcdServer): Promise<void> {
+  await member.stop();
+  await member.start([member], ['--force-new-cluster', '--listen-peer-urls', `http://127.0.0.1:${await stage.ports.take()}`]);
+}
+
 async function forced(stage: Stage): Promise<Scene> {
   const [first, second, third] = await EtcdServer.cluster(stage);
-  await third.stop();
-  await third.start([third], ['--force-new-cluster', '--listen-peer-urls', `http://127.0.0.1:${await stage.ports.take()}`]);
+  await forceNewCluster(stage, third);
   await third.takesWrites();
   return await sceneOf(stage, [first, second], [third], put);
 }

@@ -95,14 +95,16 @@ export class EtcdServer {
     await this.call('auth/enable');
   }
 
+  async logIn(name: string): Promise<void> {
+    this.token = '';
+    this.token = String((await this.call('auth/authenticate', { name, password: PASSWORD })).token);
+  }
+
   /** Newer releases, such as 3.5.30, show their status only to the role `root`. */
   async allowStatus(): Promise<void> {
-    const logIn = async (name: string): Promise<void> => {
-      this.token = String((await this.call('auth/authenticate', { name, password: PASSWORD })).token);
-    };
-    await logIn('watcher');
+    await this.logIn('watcher');
     await this.call('maintenance/status').catch(async () => {
-      await logIn('root');
+      await this.logIn('root');
       await this.call('auth/user/grant', { user: 'watcher', role: 'root' });
     });
   }
