@@ -87,7 +87,8 @@ it.each([
   ['addon.later(overwrite)', 'real'],
   ['addon.readOnly(overwrite)', 'real'],
   ['addon.promise().then(() => { try { overwrite(); } catch {} })', 'real'],
-  ['addon.threadSafe(overwrite)', 'real'],
+  // This callback runs in the simulation, after the real file was read.
+  ['addon.threadSafe(overwrite)', expect.stringContaining('from before the run, and changes it, which is not simulated')],
 ])('%s leaves the real file alone', async (call, seen) => {
   const file = fileURLToPath(new URL('data', folder));
   writeFileSync(file, 'real');
@@ -99,7 +100,7 @@ const overwrite = () => fs.writeFileSync(file, 'overwritten');
 require('node:http').createServer((_, response) => { ${call}; response.end(fs.readFileSync(file)); }).listen(process.env.PORT);`,
   );
   const run = simulateProgram({ entry, nodes: 1 }, async (sim) => (await fetch(sim.url('n1'))).text());
-  expect(await run.catch((error: { readonly code?: string }) => error.code)).toBe(seen);
+  expect(await run.catch((error: Error) => error.message)).toEqual(seen);
   await sleep(200);
   expect(readFileSync(file, 'utf8')).toBe('real');
 });
