@@ -50,7 +50,9 @@ const reads = ({ f, argument }: TestOperation): boolean =>
 
 /** Nothing was tested without one success, or if clients tried to read and neither a read nor a comparison was answered. */
 export function testsSomething(operations: readonly TestOperation[]): boolean {
-  const showsState = (one: TestOperation): boolean => (one.f === 'cas' ? one.status !== 'info' : reads(one) && one.status === 'ok');
+  // A comparison that fails with an error code was never made.
+  const isMismatch = ({ f, status, code }: TestOperation): boolean => f === 'cas' && status === 'fail' && code === undefined;
+  const showsState = (one: TestOperation): boolean => isMismatch(one) || (one.status === 'ok' && (one.f === 'cas' || reads(one)));
   return operations.some(({ status }) => status === 'ok') && (!operations.some(reads) || operations.some(showsState));
 }
 
