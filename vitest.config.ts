@@ -7,11 +7,12 @@ import { isPure, moduleOf, root } from './tools/modules.ts';
 /**
  * Starting a process and loading the sources costs more than most test files do, so the files of `npm test` share workers.
  * Simulated programs patch Node.js, and share only with each other. A file runs alone if it uses `vi` (mocks, fake timers)
- * or says in a comment that it "needs its own process".
+ * or says in a comment that it "needs its own process". A campaign that "needs idle cores" runs after all others, by itself.
  */
-function workersOf(path: string): 'own process' | 'programs' | 'shared' | 'shared, pure' {
-  if (!path.endsWith('.test.ts')) return 'own process';
+function workersOf(path: string): 'idle cores' | 'own process' | 'programs' | 'shared' | 'shared, pure' {
   const text = readFileSync(join(root, path), 'utf8');
+  if (path.endsWith('.campaign.ts') && text.includes('needs idle cores')) return 'idle cores';
+  if (!path.endsWith('.test.ts')) return 'own process';
   if (/\bvi\.\w|needs its own process/.test(text)) return 'own process';
   const module = moduleOf(path);
   if (module === 'programs' || text.includes('/programs/')) return 'programs';
@@ -45,7 +46,12 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
       // Vitest starts projects in the order of their names: the files that wait come first, the short pure ones last.
       projects: [...new Set(files.map(workersOf))].map((name) => ({
         extends: true,
-        test: { name, include: files.filter((path) => workersOf(path) === name), isolate: name === 'own process' },
+        test: {
+          name,
+          include: files.filter((path) => workersOf(path) === name),
+          isolate: name === 'own process' || name === 'idle cores',
+          ...(name === 'idle cores' && { maxWorkers: 1, sequence: { groupOrder: 1 } }),
+        },
       })),
     },
   });

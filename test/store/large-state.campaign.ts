@@ -1,4 +1,7 @@
-/** The store with a million keys, and with a long run of overwrites, on three processes. The figures go to the test's annotations. */
+/**
+ * The store with a million keys, and with a long run of overwrites, on three processes. The figures go to the test's annotations.
+ * It measures pauses, so it needs idle cores.
+ */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
