@@ -124,7 +124,10 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
 
   it('a user who is no superuser is asked to run the fence, and no password is printed or stored', async () => {
     const split = await withAlice(
-      `CREATE ROLE reader LOGIN PASSWORD '${SECRET}' IN ROLE pg_monitor, pg_read_all_data`,
+      `SET password_encryption = 'scram-sha-256'; CREATE ROLE reader LOGIN PASSWORD '${SECRET}' IN ROLE pg_monitor`,
+      // PostgreSQL 13 lacks this role.
+      `DO $$ BEGIN GRANT pg_read_all_data TO reader;
+        EXCEPTION WHEN undefined_object THEN GRANT SELECT ON ALL TABLES IN SCHEMA public TO reader; GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO reader; END $$`,
       'CREATE ROLE app LOGIN',
     );
     const { loser, winner, started, folder } = split;

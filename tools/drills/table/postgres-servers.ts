@@ -66,7 +66,10 @@ export class PostgresServer {
     appendFileSync(`${this.data}/postgresql.conf`, `${SETTINGS.join('\n')}\n`);
     writeFileSync(`${this.data}/pg_hba.conf`, `${ACCESS.join('\n')}\n`);
     await this.start();
-    await this.sql(`CREATE ROLE watcher LOGIN PASSWORD '${PASSWORD}' IN ROLE pg_monitor; CREATE TABLE t (v text)`);
+    // The default of PostgreSQL 13 is MD5.
+    await this.sql(
+      `SET password_encryption = 'scram-sha-256'; CREATE ROLE watcher LOGIN PASSWORD '${PASSWORD}' IN ROLE pg_monitor; CREATE TABLE t (v text)`,
+    );
   }
 
   /** A new standby that streams from this server. */
