@@ -81,7 +81,7 @@ it.each([
     'n2 hears “attack” from ==3 of 4== sources. n4 and n5 hear “attack” from ==4 of 4==',
   ],
   ['quorums', { copies: 3, writes: 1, reads: 1 }, 'a write still works with ==2 copies== down'],
-  ['quorums', { copies: 3, writes: 1, reads: 1 }, 'can be gone once ==1 copy is== destroyed'],
+  ['quorums', { copies: 3, writes: 1, reads: 1 }, 'destroying ==1 copy== can lose an acknowledged write'],
   ['quorums', { copies: 3, writes: 1, reads: 1 }, 'how n2 got x = 2'],
   ['quorums', { copies: 5, writes: 5, reads: 5 }, 'a write needs ==every copy=='],
   ['deployment-vote', { pay: 'ready', mail: 'hangs' }, 'Unsafe rule, harmless this time'],
