@@ -6,7 +6,7 @@ import { commitVerdict, statisticsHidden } from './postgres/commit.ts';
 import { Links, type Reporter } from './postgres/links.ts';
 import { readStatus, type Status } from './postgres/status.ts';
 import { Subscribers } from './postgres/subscribers.ts';
-import { historyOf } from './postgres/timelines.ts';
+import { historyOf, receivedBy } from './postgres/timelines.ts';
 import type { PostgresAddress } from './postgres-address.ts';
 import { silenceOf } from './silence.ts';
 import type { Answer, Link, Silence, View } from './view.ts';
@@ -61,6 +61,7 @@ function standbyFields(reporter: Reporter, follows: Link, all: readonly Reporter
   return {
     follows,
     receives: follows.state !== 'down',
+    received: receivedBy(status),
     ...(status.timeline === null ? {} : history),
     ...(status.seesStatistics ? {} : { access: [statisticsHidden(status)] }),
     ...(status.delayMs === 0 ? {} : { delayMs: status.delayMs }),

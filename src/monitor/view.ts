@@ -130,6 +130,11 @@ export interface Answer {
   readonly epoch: number | null;
   /** How far it has written (a primary) or replayed (a standby), in bytes or entries. */
   readonly position: number;
+  /**
+   * How far a standby has stored the log, replayed or not. It is at least `position`. Null: it is replaying a stored log whose end
+   * it does not know, as after a restart.
+   */
+  readonly received?: number | null;
   /** Why a primary acknowledges no writes. Null: its status shows no such reason. */
   readonly heldBack: 'read-only' | 'no-synchronous-standby' | 'deposed' | null;
   /** Whether a standby is receiving from another server. Always true for a primary. */

@@ -27,6 +27,16 @@ type Range = readonly [first: number, last: number];
 const same = (server: Answer, primary: Answer): Lineage => ({ relation: 'same', behind: Math.max(0, primary.position - server.position) });
 const forked = (history: string | null, position: number): Lineage => ({ relation: 'diverged', fork: { history, position } });
 
+/** A standby may have acknowledged commits that it has not replayed yet. */
+const endOfLog = ({ position, received }: Answer): number => Math.max(position, received ?? 0);
+
+/** For a server that is still on `branch`, which the primary left at `endsAt`. */
+function onEarlierBranch(server: Answer, primary: Answer, branch: string, endsAt: number): Lineage {
+  if (endOfLog(server) > endsAt) return forked(branch, endsAt);
+  if (server.received !== null) return same(server, primary);
+  return { relation: 'unknown', reason: 'it has not replayed all of its log, which may go on beyond the fork' };
+}
+
 function branchesOf({ id, forkedAt, ancestors = [] }: LogHistory): readonly Branch[] {
   const earlier = ancestors.map((ancestor, i) => ({ ...ancestor, beginsAt: ancestors[i - 1]?.endsAt }));
   return [...earlier, { id, beginsAt: forkedAt ?? ancestors.at(-1)?.endsAt, endsAt: Number.POSITIVE_INFINITY }];
@@ -39,7 +49,7 @@ function onOneBranch(server: Answer, primary: Answer): Lineage {
   // Two primaries write different logs, even under one id.
   if (server.role === 'primary' && server.instance !== primary.instance) return { relation: 'diverged', fork: null };
   // A connected replica may be ahead only because it was asked later.
-  const isAhead = server.position > primary.position && server.follows?.state === 'down';
+  const isAhead = endOfLog(server) > primary.position && server.follows?.state === 'down';
   return isAhead ? forked(null, primary.position) : same(server, primary);
 }
 
@@ -50,7 +60,7 @@ function compareLogs(server: Answer, own: LogHistory, primary: Answer, other: Lo
     const shared = theirs.find((branch) => isSameBranch(mine, branch));
     if (shared === undefined) continue;
     const endsAt = Math.min(mine.endsAt, shared.endsAt);
-    if (Number.isFinite(endsAt)) return mine === ours.at(-1) && server.position <= endsAt ? same(server, primary) : forked(mine.id, endsAt);
+    if (Number.isFinite(endsAt)) return mine === ours.at(-1) ? onEarlierBranch(server, primary, mine.id, endsAt) : forked(mine.id, endsAt);
     // Two servers that were promoted at the same position get the same id. What they share is the branch before it.
     if (!arePrimaries || ours.length === 1 || theirs.length === 1) return onOneBranch(server, primary);
   }
@@ -58,7 +68,7 @@ function compareLogs(server: Answer, own: LogHistory, primary: Answer, other: Lo
   const isNoAncestor = arePrimaries || own.id === other.id || (server.epoch ?? 0) > (primary.epoch ?? Number.POSITIVE_INFINITY);
   const begins = (isNoAncestor ? [ours, theirs] : [theirs]).flatMap((branches) => branches.at(-1)?.beginsAt ?? []);
   const first = Math.min(...begins);
-  if (server.position > first) return forked(null, first);
+  if (endOfLog(server) > first) return forked(null, first);
   return { relation: 'unknown', reason: `it is not known whether history ${other.id} continues history ${own.id}` };
 }
 

@@ -4,7 +4,7 @@ import { postgresViews } from '../look-at-postgres.ts';
 import { findTruth } from '../one-truth.ts';
 import { commitVerdict, standbysNeeded } from './commit.ts';
 import type { Sender, Status } from './status.ts';
-import { historyOf } from './timelines.ts';
+import { historyOf, receivedBy } from './timelines.ts';
 
 const status = (more: Partial<Status>): Status => ({
   cluster: '7',
@@ -15,6 +15,8 @@ const status = (more: Partial<Status>): Status => ({
   isStandby: false,
   seesStatistics: true,
   position: 100,
+  flushed: null,
+  awaitsWal: null,
   committed: 5,
   timeline: 1,
   promotedAt: null,
@@ -64,6 +66,16 @@ it.each<[string, Partial<Status>, string]>([
   ['a server near the wraparound of transaction ids does not commit', { oldestXidAge: 2 ** 31 - 2_000_000 }, 'no'],
 ])('%s', (_title, more, can) => {
   expect(commitVerdict(status(more)).commit.can).toBe(can);
+});
+
+it.each<[string, Partial<Status>, number | null]>([
+  ['WAL that waits for replay counts as received', { flushed: 150, awaitsWal: false }, 150],
+  ['an unfinished record does not count as received', { flushed: 150, awaitsWal: true }, 100],
+  ['a new stream does not take the received position back', { flushed: 64, awaitsWal: false }, 100],
+  ['the received position is unknown while a restarted standby replays its own files', { awaitsWal: false }, null],
+  ['a standby that never streamed and has run out of WAL has received what it replayed', { awaitsWal: true }, 100],
+])('%s', (_title, more, received) => {
+  expect(receivedBy(status({ isStandby: true, ...more }))).toBe(received);
 });
 
 it('a history file gives every ancestor and its end', () => {

@@ -2,7 +2,7 @@
  * What one PostgreSQL server (11 or newer) reports about replication, and the queries that read it. The role `pg_monitor` shows
  * all that a verdict needs. Timeline history files and the configuration files are read only if the user may.
  */
-import type { PostgresQuery } from '../../systems/index.ts';
+import { type PostgresQuery, readCommitted } from '../../systems/index.ts';
 
 /** A row of `pg_stat_wal_receiver`. Without `pg_monitor` every field is null. */
 export interface Receiver {
@@ -40,6 +40,10 @@ export interface Status {
   readonly isStandby: boolean;
   readonly seesStatistics: boolean;
   readonly position: number;
+  /** `pg_last_wal_receive_lsn()` of a standby. Null: it has not asked for a stream since its start. */
+  readonly flushed: number | null;
+  /** Whether a standby's replay has run out of WAL. Null: this user may not see that. */
+  readonly awaitsWal: boolean | null;
   /** One more than the newest transaction id that has finished. Unlike the WAL position, a checkpoint does not move it. */
   readonly committed: number;
   /** Null for a standby that hides what it receives and replays: its control file may still name an older timeline. */
@@ -100,6 +104,9 @@ SELECT row_to_json(status) FROM (SELECT
   quote_ident(current_user) AS "user", host(inet_server_addr()) AS host, inet_server_port() AS port,
   standby AS "isStandby", sees AS "seesStatistics",
   pg_wal_lsn_diff(CASE WHEN standby THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, '0/0') AS position,
+  CASE WHEN standby THEN pg_wal_lsn_diff(pg_last_wal_receive_lsn(), '0/0') END AS flushed,
+  CASE WHEN standby AND sees THEN EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
+    AND wait_event IN ('RecoveryWalStream', 'RecoveryWalAll', 'RecoveryRetrieveRetryInterval')) END AS "awaitsWal",
   txid_snapshot_xmax(txid_current_snapshot()) AS committed,
   CASE WHEN NOT standby THEN ('x' || substring(pg_walfile_name(pg_current_wal_lsn()) FROM 1 FOR 8))::bit(32)::int
     ELSE coalesce((SELECT nullif(received_tli, 0) FROM pg_stat_wal_receiver WHERE status = 'streaming'),
@@ -147,7 +154,7 @@ type Privileges = { readonly [name in 'readsFiles' | 'listsWal' | 'readsConfigur
 
 /** Throws what `query` throws. */
 export async function readStatus(query: PostgresQuery): Promise<Status> {
-  const one = async (text: string): Promise<string | null> => (await query(text))[0]?.[0] ?? null;
+  const one = async (text: string): Promise<string | null> => (await query(readCommitted(text)))[0]?.[0] ?? null;
   const { readsFiles, listsWal, readsConfiguration, ...status } = JSON.parse((await one(STATUS)) ?? '') as Status & Privileges;
   const isUnsure = status.isStandby && status.receiver?.status !== 'streaming';
   if (isUnsure && !listsWal) return { ...status, timeline: null, historyFile: null };

@@ -19,3 +19,16 @@ export function historyOf({ timeline, historyFile, promotedAt }: Status): LogHis
   // Only timeline 2 has a parent that is certain.
   return timeline === 2 ? { ...own, ancestors: [{ id: '1', endsAt: promotedAt }] } : { ...own, forkedAt: promotedAt };
 }
+
+/**
+ * How far the WAL on a standby's disk reaches. Null: that is unknown. `pg_last_wal_receive_lsn()` alone does not say it
+ * (`RequestXLogStreaming` in PostgreSQL's source):
+ * - It is null after a restart, until replay has used up the WAL that was received before.
+ * - It falls back to the start of a segment when a stream is first requested, and on each new timeline.
+ * - It includes the first part of a record that the sender never finished. Replay then waits for more WAL.
+ */
+export function receivedBy({ position, flushed, awaitsWal, receiver, isPaused, delayMs }: Status): number | null {
+  if (awaitsWal === true && receiver?.status !== 'streaming') return position;
+  if (flushed !== null) return Math.max(position, flushed);
+  return awaitsWal === false || isPaused || delayMs > 0 ? null : position;
+}

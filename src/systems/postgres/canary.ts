@@ -7,7 +7,7 @@ import { beforehand, ok, type Perform, perform, Refused } from '../completion.ts
 import { always, Deadline } from '../patience.ts';
 import type { SystemClient } from '../system.ts';
 import type { Login } from './login.ts';
-import { identifier, Postgres } from './protocol.ts';
+import { identifier, Postgres, readCommitted } from './protocol.ts';
 
 const SCHEMA = 'lightcone';
 const TABLE = `${SCHEMA}.registers`;
@@ -23,7 +23,7 @@ const loginOf = ({ user = 'postgres', database = 'postgres', password }: CanaryS
  * would wait behind it, until the canary had taken all of the server's connections.
  */
 const limited = (statements: string, timeoutMs: number): string =>
-  `SELECT set_config('lock_timeout', '${Math.ceil(timeoutMs)}', true); ${statements}`;
+  readCommitted(`SELECT set_config('lock_timeout', '${Math.ceil(timeoutMs)}', true); ${statements}`);
 
 /** Writes a temporary file of about 60 kB. The canary's own row fits into pages that exist, so it would not notice a full disk. */
 const NEEDS_SPACE = `SELECT set_config('work_mem', '64kB', true), set_config('temp_tablespaces', '', true);

@@ -35,6 +35,12 @@ export const literal = (text: string): string => `'${text.replaceAll("'", "''")}
 /** Quotes a name as an identifier, unless it is a plain word. */
 export const identifier = (name: string): string => (/^[a-z_][a-z0-9_]*$/.test(name) ? name : `"${name.replaceAll('"', '""')}"`);
 
+/**
+ * Runs statements at READ COMMITTED, whatever `default_transaction_isolation` is: a standby refuses every query of a serializable
+ * transaction. The setting ends with the transaction, so it also works through a pooler.
+ */
+export const readCommitted = (statements: string): string => `SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ${statements}`;
+
 interface Message {
   readonly type: string;
   readonly body: Buffer;
