@@ -20,6 +20,8 @@ function statusOf(id: number, primaryPort: number | null, standbys: number): Pos
     ...{ isStandby: primaryPort !== null, seesStatistics: true, position: 50_331_976, committed: 735, timeline: 1 },
     ...{ promotedAt: null, historyFile: null, restoresOnly: false, isPaused: false, delayMs: 0, logicalSlots: [], subscriptions: [] },
     ...{ synchronousNames: '', commitsHang: false, oldestXidAge: 19, readOnly: 'off', synchronousCommit: 'on' },
+    flushed: null,
+    awaitsWal: null,
     receiver: primaryPort === null ? null : receiver,
     source: primaryPort === null ? null : `127.0.0.1:${primaryPort}`,
     senders: primaryPort === null ? new Array(standbys).fill(sender) : [],
