@@ -1,6 +1,7 @@
 /** The systems that can be recovered, by the scheme of an address. */
 import { LightconeError } from '../core/index.ts';
 import type { Access } from '../monitor/index.ts';
+import type { SavedRecoveryActions } from './saved-recovery.ts';
 import type { RecoverableCluster } from './step.ts';
 
 export interface ClusterOptions extends Access {
@@ -30,3 +31,12 @@ export async function openCluster(addresses: readonly string[], options: Cluster
     throw new LightconeError('LC_USAGE', `address 1 names no system that can be recovered: write ${recoverableForms}`);
   return (await load())(addresses, options);
 }
+
+/** By the name of the system in a plan. */
+export const savedRecoveryActions: { readonly [system: string]: SavedRecoveryActions } = {
+  postgres: {},
+
+  redis: {},
+
+  etcd: {},
+};

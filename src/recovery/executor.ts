@@ -1,6 +1,6 @@
 /**
  * Runs the steps of the journal's plan that are not done, or undoes those that are. Each step is journalled before it runs. Before it,
- * the situation is read again, and before one that discards data the saved files are verified.
+ * the situation is read again, and before one that discards data the saved files and the copies are verified.
  */
 import { LightconeError } from '../core/index.ts';
 import { findingOf } from '../monitor/index.ts';
@@ -34,16 +34,6 @@ export function stepsOf(cluster: RecoverableCluster, plan: RecoveryPlan): readon
 
 export const undoOf = ({ undo }: Step): string => (typeof undo === 'string' ? undo : undo.title);
 
-/** Each saved file must be as it was written. */
-async function verifySaved({ journal, files }: RecoveryFolder): Promise<void> {
-  for (const { digests } of journal.lastSaved)
-    for (const [path, digest] of Object.entries(digests))
-      if ((await files.digest(path)) !== digest)
-        throw refusal(
-          `${files.path(path)} is missing or has changed, so nothing more is discarded: put it back, or use --undo and start again`,
-        );
-}
-
 async function checkSituation(cluster: RecoverableCluster, { journal }: RecoveryFolder): Promise<void> {
   const saved = journal.since('plan').flatMap((record) => (record.type === 'saved' ? [record.saved.node] : []));
   const change = cluster.changeSince(journal.plan as RecoveryPlan, await cluster.look(), saved);
@@ -56,15 +46,16 @@ async function runStep(cluster: RecoverableCluster, step: Step, folder: Recovery
   context.checkInterruption();
   // Once the data are gone, a file that a person has moved away is no reason to leave the cluster broken.
   const hasBegun = journal.since('saved').some((record) => record.type === 'begin' && record.step === step.id);
-  if (step.discards === true && !hasBegun) await verifySaved(folder);
+  if (step.discards === true && !hasBegun) await context.verifySaved();
   journal.append({ type: 'begin', step: step.id, title: step.title, undo: undoOf(step) });
   await step.run(context);
-  for (const saved of context.saved) {
+  const digestsOf = async (paths: readonly string[]): Promise<{ readonly [path: string]: string }> => {
     await checkSituation(cluster, folder);
-    const digests: { [path: string]: string } = {};
-    for (const { path } of saved.files) digests[path] = (await files.digest(path)) ?? 'unreadable';
-    journal.append({ type: 'saved', step: step.id, saved, digests });
-  }
+    return await files.digests(paths, (path) => context.progress(`computing the checksum of ${path}`));
+  };
+  for (const saved of context.saved)
+    journal.append({ type: 'saved', step: step.id, saved, digests: await digestsOf(saved.files.map(({ path }) => path)) });
+  for (const copy of context.copies) journal.append({ type: 'copied', step: step.id, copy, digests: await digestsOf(copy.files) });
   journal.append({ type: 'done', step: step.id });
 }
 

@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { LightconeError } from '../core/index.ts';
 import type { RecoveryPlan } from './plan.ts';
 import { makeFolder, OWNER_ONLY, onDisk, syncFolder } from './saved-files.ts';
-import type { SavedWrites } from './step.ts';
+import type { SavedCopy, SavedWrites } from './step.ts';
 
 const VERSION = 1;
 
@@ -20,11 +20,13 @@ export type JournalEvent =
   | { readonly type: 'said' | 'failed' | 'outdated'; readonly step: string; readonly text: string }
   | { readonly type: 'fact'; readonly key: string; readonly value: unknown }
   | { readonly type: 'saved'; readonly step: string; readonly saved: SavedWrites; readonly digests: { readonly [path: string]: string } }
+  | { readonly type: 'copied'; readonly step: string; readonly copy: SavedCopy; readonly digests: { readonly [path: string]: string } }
   | { readonly type: 'finished' | 'withdrawn' | 'abandoned' };
 
 /** `at` is a time in ISO 8601. */
 export type JournalRecord = JournalEvent & { readonly at: string };
 export type SavedRecord = JournalRecord & { readonly type: 'saved' };
+export type CopiedRecord = JournalRecord & { readonly type: 'copied' };
 
 export type StepState = 'begun' | 'done' | 'undoing';
 
@@ -134,5 +136,24 @@ export class Journal {
   /** The newest saved set of each server. */
   get lastSaved(): readonly SavedRecord[] {
     return [...new Map(this.saved.map((record) => [record.saved.node, record])).values()];
+  }
+
+  /** Oldest first. */
+  get copies(): readonly CopiedRecord[] {
+    return this.#records.filter((record) => record.type === 'copied');
+  }
+
+  /**
+   * The saves and copies that no later one replaces. One that was followed by a discard is never replaced: a server that came back as
+   * a primary is saved again, but no longer has what the first save holds.
+   */
+  get kept(): readonly (SavedRecord | CopiedRecord)[] {
+    const kept = new Map<string, SavedRecord | CopiedRecord>();
+    let discards = 0;
+    for (const record of this.#records)
+      if (record.type === 'begin' && record.undo === 'irreversible') discards++;
+      else if (record.type === 'saved') kept.set(`${discards} save ${record.saved.node}`, record);
+      else if (record.type === 'copied') kept.set(`${discards} copy ${record.copy.node}`, record);
+    return [...kept.values()];
   }
 }

@@ -12,10 +12,10 @@ export interface RecoveryFolder {
   readonly files: SavedFiles;
 }
 
-function numbered(root: string, number: number): RecoveryFolder {
-  const folder = resolve(root, String(number));
-  return { journal: new Journal(join(folder, 'journal.jsonl')), files: new SavedFiles(folder) };
-}
+const JOURNAL = 'journal.jsonl';
+
+const recoveryAt = (folder: string): RecoveryFolder => ({ journal: new Journal(join(folder, JOURNAL)), files: new SavedFiles(folder) });
+const numbered = (root: string, number: number): RecoveryFolder => recoveryAt(resolve(root, String(number)));
 
 /** The recovery that is under way, or else a new one, and the last one if it is closed. It writes nothing. Throws LC_FILE. */
 export function recoveriesIn(root: string): { readonly current: RecoveryFolder; readonly closed: RecoveryFolder | null } {
@@ -23,6 +23,18 @@ export function recoveriesIn(root: string): { readonly current: RecoveryFolder; 
   const last = Math.max(1, ...names.filter((name) => /^[1-9]\d{0,8}$/.test(name)).map(Number));
   const latest = numbered(root, last);
   return latest.journal.isClosed ? { current: numbered(root, last + 1), closed: latest } : { current: latest, closed: null };
+}
+
+/** The recovery in a numbered folder, or the last one in a folder of such folders. Throws LC_FILE. */
+export function savedRecoveryIn(path: string): RecoveryFolder {
+  const inside = (): RecoveryFolder => {
+    const { current, closed } = recoveriesIn(path);
+    return closed ?? current;
+  };
+  const folder = existsSync(join(path, JOURNAL)) ? recoveryAt(resolve(path)) : inside();
+  if (folder.journal.plan === null)
+    throw new LightconeError('LC_FILE', `${path} holds no recovery: name the folder that \`recover --apply\` has written`, { path });
+  return folder;
 }
 
 /** Throws LC_RECOVERY if another process uses the folder. */

@@ -120,14 +120,36 @@ export class SavedFiles {
     onDisk(this.path(relative), () => rmSync(this.path(relative), { recursive: true, force: true }));
   }
 
-  /** The SHA-256 of a file. Null: it cannot be read. */
-  async digest(relative: string): Promise<string | null> {
+  /** The SHA-256 of a file. Null: it cannot be read. `progress` may throw. */
+  async digest(relative: string, progress: (path: string) => void = () => undefined): Promise<string | null> {
     const hash = createHash('sha256');
     try {
-      for await (const chunk of createReadStream(this.path(relative))) hash.update(chunk as Buffer);
-    } catch {
+      for await (const chunk of createReadStream(this.path(relative), { highWaterMark: BUFFER_BYTES })) {
+        hash.update(chunk as Buffer);
+        progress(relative);
+      }
+    } catch (error) {
+      if (error instanceof LightconeError) throw error;
       return null;
     }
     return hash.digest('hex');
+  }
+
+  /** Throws LC_FILE if a file cannot be read. */
+  async digests(paths: readonly string[], progress: (path: string) => void): Promise<{ readonly [path: string]: string }> {
+    const digests: { [path: string]: string } = {};
+    for (const path of paths) {
+      const digest = await this.digest(path, progress);
+      if (digest === null)
+        throw new LightconeError('LC_FILE', `${this.path(path)} cannot be read back: check the disk and the file's permissions`, { path });
+      digests[path] = digest;
+    }
+    return digests;
+  }
+
+  /** The path of the first file that is missing or has another digest. Null: all are intact. */
+  async firstChanged(digests: { readonly [path: string]: string }, progress: (path: string) => void): Promise<string | null> {
+    for (const [path, digest] of Object.entries(digests)) if ((await this.digest(path, progress)) !== digest) return this.path(path);
+    return null;
   }
 }

@@ -6,7 +6,8 @@ import { type HostAction, type HostCommands, hostAndPort, withValues } from './h
 import { runDetached } from './host-process.ts';
 import type { RecoveryFolder } from './recovery-folder.ts';
 import { fileNameOf } from './saved-files.ts';
-import { type SavedWrites, ServerError, type StepContext } from './step.ts';
+import { refusal } from './situation.ts';
+import { type SavedCopy, type SavedWrites, ServerError, type StepContext } from './step.ts';
 
 /** How long a server may make no progress, unless the user says otherwise. */
 const STALLED_MS = 120_000;
@@ -20,6 +21,8 @@ export interface Surroundings {
   readonly hosts: HostCommands;
   /** How long to wait for a person, or for a server that makes no progress. */
   readonly waitMs?: number | undefined;
+  /** A person states that a full copy of each loser exists elsewhere. */
+  readonly hasCopy?: boolean;
   readonly signal: AbortSignal;
   print(text: string): void;
   progress(text: string): void;
@@ -36,6 +39,8 @@ export class JournalledContext implements StepContext {
   readonly signal: AbortSignal;
   /** What the step has reported as saved. The executor records it with the digests of the files. */
   readonly saved: SavedWrites[] = [];
+  readonly copies: SavedCopy[] = [];
+  #isVerified = false;
   readonly #journal: RecoveryFolder['journal'];
   readonly #surroundings: Surroundings;
   readonly #step: string;
@@ -65,6 +70,26 @@ export class JournalledContext implements StepContext {
 
   reportSaved(saved: SavedWrites): void {
     this.saved.push(saved);
+  }
+
+  reportCopy(copy: SavedCopy): void {
+    this.copies.push(copy);
+  }
+
+  hasRecordedCopy(node: string): boolean {
+    return this.#journal.copies.some(({ copy }) => copy.node === node);
+  }
+
+  async verifySaved(): Promise<void> {
+    if (this.#isVerified) return;
+    const hasCopy = this.#surroundings.hasCopy === true;
+    for (const { type, digests } of this.#journal.kept) {
+      if (type === 'copied' && hasCopy) continue;
+      const changed = await this.files.firstChanged(digests, (path) => this.progress(`verifying ${path}`));
+      if (changed !== null)
+        throw refusal(`${changed} is missing or has changed, so nothing more is discarded: put it back, or use --undo and start again`);
+    }
+    this.#isVerified = true;
   }
 
   say(text: string): void {

@@ -14,6 +14,36 @@ export interface Conflict {
   readonly reason: string;
 }
 
+/** A row or key as the review shows it. A side that does not have it is null. */
+export interface ShownWrite {
+  readonly place: string;
+  readonly key: string;
+  readonly change: string;
+  /** Null: it is held back only because of the other writes of its transaction. */
+  readonly conflict: string | null;
+  readonly loser: { readonly [field: string]: string | null } | null;
+  readonly winner: { readonly [field: string]: string | null } | null;
+}
+
+/** A transaction that is in conflict, or several that can only be put back together. */
+export interface HeldTransaction {
+  /** "Transaction 812, committed at ..." */
+  readonly title: string;
+  readonly reason: string;
+  /** Some of its writes, with those in conflict first. */
+  readonly writes: readonly ShownWrite[];
+  readonly writeCount: number;
+}
+
+/** All data of a loser. */
+export interface SavedCopy {
+  readonly node: string;
+  /** The folder or file to show to a person. Like `files`, it is relative to the recovery's folder. */
+  readonly path: string;
+  /** Every file that belongs to the copy. */
+  readonly files: readonly string[];
+}
+
 /** The result of saving one loser. The review shows it. */
 export interface SavedWrites {
   readonly node: string;
@@ -22,6 +52,10 @@ export interface SavedWrites {
   readonly conflicts: number;
   /** The first few of them. */
   readonly examples: readonly Conflict[];
+  /** The first few transactions that are held back. A journal of an earlier release has only `examples`. */
+  readonly held?: readonly HeldTransaction[];
+  /** How many transactions the loser committed since the fork, and how many of them are held back. */
+  readonly transactions?: { readonly all: number; readonly held: number };
   /** What could not be saved write by write, and so is only in the full copy. */
   readonly gaps: readonly string[];
   /** Relative to the recovery's folder, each with what a person does with it. */
@@ -39,6 +73,15 @@ export interface StepContext {
   folderToSave(node: string): string;
   /** Records what was saved. From then on, no step that discards data runs unless these files are intact. */
   reportSaved(saved: SavedWrites): void;
+  /** Records a copy whose contents the step has verified. No step discards data unless each loser has one, and it is intact. */
+  reportCopy(copy: SavedCopy): void;
+  /** Whether a copy of this loser was recorded by an earlier step. */
+  hasRecordedCopy(node: string): boolean;
+  /**
+   * Throws LC_RECOVERY if a saved file or a copy has changed. The executor calls it before a step that discards data begins. A step
+   * that is resumed calls it if the data are still there.
+   */
+  verifySaved(): Promise<void>;
   /** Prints a line, which the review shows too. */
   say(text: string): void;
   /** Throws LC_INTERRUPTED after Ctrl-C, so long loops call it. */
@@ -73,7 +116,7 @@ export interface Step {
     | 'irreversible'
     | 'unneeded'
     | { readonly title: string; readonly resumesAutomation?: true; run(context: StepContext): Promise<void> };
-  /** It discards the loser's data, so the saved files are verified first. */
+  /** It discards the loser's data, so the saved files and the copies are verified first. */
   readonly discards?: true;
   /** It may have been killed at any point before, so it begins by finding out what is left to do. */
   run(context: StepContext): Promise<void>;
@@ -102,6 +145,10 @@ export class ServerError extends LightconeError {
 export interface Assessment extends Situation {
   /** Reasons why `--apply` would be refused, each with what to do. */
   readonly obstacles: readonly string[];
+  /** The same for what is an obstacle only if a certain side is kept, by that side's node. */
+  readonly obstaclesIfKept?: { readonly [node: string]: readonly string[] };
+  /** The estimated size of the copy and the saved writes of each side, by its node. The plan compares it with the free space. */
+  readonly bytesToSave?: { readonly [node: string]: number };
   /** What a person should know before applying. */
   readonly notes: readonly string[];
 }

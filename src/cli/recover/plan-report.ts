@@ -16,15 +16,15 @@ import {
 import { shellWord } from '../../report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Section } from '../shell/sections.ts';
+import { withoutPassword } from './cluster-options.ts';
+import { obstaclesOf } from './obstacles.ts';
 
 /** The options that the command of `--apply` needs too. */
 const CARRIED: readonly string[] = ['hosts', 'folder', 'timeout', 'wait', 'tls-ca', 'tls-cert', 'tls-key'];
 
-const withoutPassword = (address: string): string => address.replace(/^([a-z+-]+:\/\/[^:@/]*):.*@/s, '$1@').replace('://@', '://');
-
 export function applyCommand(args: Arguments, keep: string, fingerprint: string | null): string {
   const carried = CARRIED.flatMap((name) => (args.has(name) ? [`--${name}`, args.text(name) as string] : []));
-  const flags = ['tls', 'same-cluster', 'replan'].filter((name) => args.has(name)).map((name) => `--${name}`);
+  const flags = ['tls', 'have-copy', 'same-cluster', 'replan'].filter((name) => args.has(name)).map((name) => `--${name}`);
   const expect = fingerprint === null ? [] : ['--expect', fingerprint];
   const words = [...args.positionals.map(withoutPassword), ...carried, ...flags, '--apply', '--keep', keep, ...expect];
   return `npx lightcone recover ${words.map(shellWord).join(' ')}`;
@@ -69,10 +69,11 @@ export interface PlanReport {
 }
 
 export function planReport(cluster: RecoverableCluster, assessment: Assessment, hosts: HostCommands, args: Arguments): PlanReport {
-  const { sides, evidence, obstacles } = assessment;
+  const { sides, evidence } = assessment;
   const proposal = evidence[0]?.node ?? null;
   const keep = args.text('keep') ?? proposal ?? sides.find(({ leads }) => leads)?.node ?? '';
   const steps = stepsOf(cluster, planOf(cluster.system.name, cluster.nodes, assessment, keep));
+  const obstacles = obstaclesOf(assessment, keep, args);
   const fingerprint = fingerprintOf(assessment);
   const command = applyCommand(args, keep, fingerprint);
   const unknown = Object.keys(hosts).filter((node) => !cluster.nodes.includes(node));

@@ -23,13 +23,18 @@ import { parseTime } from '../shell/duration.ts';
 import { listed } from '../shell/listed.ts';
 import { sectionsAsText } from '../shell/sections.ts';
 import type { Io, Verb } from '../shell/verb.ts';
-import { fileText, tlsOptions, tlsSettings } from '../watch/watch-clusters.ts';
+import { tlsOptions } from '../watch/watch-clusters.ts';
+import { ADDRESSES, clusterOptions, TIMEOUT_MS, withoutPassword } from './cluster-options.ts';
+import { FOLDER, obstaclesOf, rootOf } from './obstacles.ts';
 import { applyCommand, planReport } from './plan-report.ts';
 
-const FOLDER = 'lightcone-recovery';
-const TIMEOUT_MS = 5000;
+const TLS = tlsOptions.map(({ name }) => name);
 
-const rootOf = (args: Arguments): string => args.text('folder') ?? FOLDER;
+/** The commands that work on the folder of a recovery, each with its options. */
+const subcommands: ReadonlyMap<string, { readonly options: readonly string[]; load(): Promise<Verb['run']> }> = new Map([
+  ['reapply', { options: ['apply', 'json', 'timeout', ...TLS], load: async () => (await import('./reapply.ts')).reapply }],
+  ['open', { options: ['port'], load: async () => (await import('./open-copy.ts')).openCopy }],
+]);
 
 async function hostCommands(path: string | undefined): Promise<HostCommands> {
   const kind = { code: 'LC_USAGE', name: 'file of host commands' } as const;
@@ -72,10 +77,23 @@ async function prepare(cluster: RecoverableCluster, { journal, files }: Recovery
     throw refusal(
       'the roles or histories have changed since the plan of --expect was printed: run the command without --apply to see them',
     );
-  const [obstacle] = assessment.obstacles;
-  if (obstacle !== undefined) throw refusal(`nothing was changed, because ${obstacle}`);
+  const [obstacle, ...others] = obstaclesOf(assessment, keep, args);
+  const more = others.length === 0 ? '' : `; the command without --apply lists ${others.length} more`;
+  if (obstacle !== undefined) throw refusal(`nothing was changed, because ${obstacle}${more}`);
   journal.begin(plan);
   io.out(`Keeping ${keep}. The journal and the saved writes go to ${files.folder}.`);
+}
+
+/** `reapply` needs the winner's user and database. A cluster of one address shows which nodes that address names. */
+async function rememberAddresses({ journal }: RecoveryFolder, args: Arguments, io: Io): Promise<void> {
+  if (journal.recall(ADDRESSES) !== undefined) return;
+  const entries: (readonly [string, string])[] = [];
+  for (const address of args.positionals.filter((one) => !/^(patroni|rediss?-sentinel):/.test(one))) {
+    const single = await openCluster([address], clusterOptions(args, io));
+    entries.push(...single.nodes.map((node) => [node, withoutPassword(address)] as const));
+    await single.close();
+  }
+  journal.append({ type: 'fact', key: ADDRESSES, value: Object.fromEntries(entries) });
 }
 
 async function apply(
@@ -86,6 +104,7 @@ async function apply(
   io: Io,
 ): Promise<void> {
   await prepare(cluster, folder, args, io);
+  await rememberAddresses(folder, args, io);
   await applyPlan(cluster, folder, surroundings);
   const { savedSections, writeReview } = await import('./review.ts');
   const review = await writeReview(cluster, folder);
@@ -113,7 +132,7 @@ async function undo(
 async function act(cluster: RecoverableCluster, hosts: HostCommands, args: Arguments, io: Io): Promise<number> {
   const wait = args.text('wait');
   const waitMs = wait === undefined ? undefined : parseTime('wait', wait);
-  const surroundings = { hosts, waitMs, signal: io.interruption, print: io.out, progress: io.progress };
+  const surroundings = { hosts, waitMs, hasCopy: args.has('have-copy'), signal: io.interruption, print: io.out, progress: io.progress };
   const lock = await lockFolder(rootOf(args));
   try {
     const { current } = recoveriesIn(rootOf(args));
@@ -125,38 +144,53 @@ async function act(cluster: RecoverableCluster, hosts: HostCommands, args: Argum
   }
 }
 
-async function run(args: Arguments, io: Io): Promise<number> {
+async function recover(args: Arguments, io: Io): Promise<number> {
+  if (args.has('port')) throw usageError('--port belongs to `recover open FOLDER`: leave it out');
+  if (args.has('apply') && args.has('json')) throw usageError('--json and --apply do not go together: leave one out');
   if (args.has('apply') && !args.has('keep'))
     throw usageError('--apply needs --keep NODE, because a person must choose the side: run the command without --apply to see the sides');
-  // Rows pass through by the million. By default the heap would grow to four times what is alive.
-  setFlagsFromString('--heap-growing-percent=60');
-  const timeout = args.text('timeout');
   const hosts = await hostCommands(args.text('hosts'));
-  const cluster = await openCluster(args.positionals, {
-    environment: io.environment,
-    tls: tlsSettings(args),
-    textOf: fileText,
-    timeoutMs: timeout === undefined ? TIMEOUT_MS : parseTime('timeout', timeout),
-    hasCopy: args.has('have-copy'),
-    isSameCluster: args.has('same-cluster'),
-    sentinelPassword: io.environment.REDIS_SENTINEL_PASSWORD,
-  });
-  // The monitor's connections do not keep a process alive.
-  const alive = setInterval(() => undefined, 60_000);
+  const cluster = await openCluster(args.positionals, clusterOptions(args, io));
   try {
     return await (args.has('apply') || args.has('undo') ? act : printPlan)(cluster, hosts, args, io);
   } finally {
     await cluster.close();
+  }
+}
+
+async function run(args: Arguments, io: Io): Promise<number> {
+  const [first = ''] = args.positionals;
+  const subcommand = subcommands.get(first);
+  const foreign = recoverVerb.options.find(({ name }) => args.has(name) && subcommand?.options.includes(name) === false);
+  if (foreign !== undefined) throw usageError(`\`recover ${first}\` has no option --${foreign.name}: leave it out`);
+  // Rows pass through by the million. By default the heap would grow to four times what is alive.
+  setFlagsFromString('--heap-growing-percent=60');
+  // The monitor's connections do not keep a process alive.
+  const alive = setInterval(() => undefined, 60_000);
+  try {
+    return await ((await subcommand?.load()) ?? recover)(args, io);
+  } finally {
     clearInterval(alive);
   }
 }
 
 export const recoverVerb: Verb = {
   ...listed.recover,
-  positionals: [{ name: 'SERVER', required: true, repeats: true, summary: `one address for each server: ${recoverableForms}` }],
+  positionals: [
+    {
+      name: 'SERVER',
+      required: true,
+      repeats: true,
+      summary: `one address for each server: ${recoverableForms}; or, after a recovery, \`reapply FOLDER [PRIMARY]\` or \`open FOLDER [NODE]\``,
+    },
+  ],
   options: [
     { name: 'keep', kind: 'text', value: 'NODE', summary: 'the HOST:PORT of the side that is kept' },
-    { name: 'apply', kind: 'flag', summary: 'carry out the plan, or resume it; without this, nothing is changed' },
+    {
+      name: 'apply',
+      kind: 'flag',
+      summary: 'carry out the plan or resume it, or with `reapply` commit the writes; without this, nothing is changed',
+    },
     { name: 'expect', kind: 'text', value: 'ID', summary: 'refuse if the situation is not that of the printed plan' },
     {
       name: 'hosts',
@@ -165,7 +199,7 @@ export const recoverVerb: Verb = {
       summary: 'the commands that stop, rewind and start each server; default: they are printed for you',
     },
     { name: 'folder', kind: 'text', value: 'FOLDER', summary: 'where the journal, the saved writes and the review go', default: FOLDER },
-    { name: 'have-copy', kind: 'flag', summary: 'you have taken a full copy of the fenced side in another way (PostgreSQL, Redis)' },
+    { name: 'have-copy', kind: 'flag', summary: 'you take a full copy of the losing side in another way, so none is taken or verified' },
     { name: 'same-cluster', kind: 'flag', summary: 'Redis: the servers were one cluster, although a restart has erased the signs of it' },
     {
       name: 'undo',
@@ -182,15 +216,25 @@ export const recoverVerb: Verb = {
     { name: 'replan', kind: 'flag', summary: 'replace the plan of an unfinished recovery after the situation has changed' },
     { name: 'wait', kind: 'text', value: 'TIME', summary: 'stop after waiting this long; default: 2m for a server, no limit for a person' },
     { name: 'timeout', kind: 'text', value: 'TIME', summary: 'how long a server may take to answer', default: `${TIMEOUT_MS}ms` },
-    { name: 'json', kind: 'flag', summary: 'print the plan as JSON', excludes: ['apply', 'undo'] },
+    { name: 'json', kind: 'flag', summary: 'print the plan, or the result of `reapply`, as JSON', excludes: ['undo'] },
+    {
+      name: 'port',
+      kind: 'integer',
+      value: 'PORT',
+      min: 1,
+      max: 65_535,
+      summary: 'with `open`: the port on 127.0.0.1; default: a free one',
+    },
     ...tlsOptions.map(({ excludes: _, ...option }) => option),
   ],
   examples: [
     ['recover postgres://10.0.0.1 postgres://10.0.0.2', 'prints the fork, the side to keep and every step; changes nothing'],
     [
       'recover postgres://10.0.0.1 postgres://10.0.0.2 --apply --keep 10.0.0.1:5432',
-      'fences the other side, saves its writes, and resyncs it',
+      'fences the other side, copies it, saves its writes, and resyncs it',
     ],
+    ['recover reapply lightcone-recovery', 'shows which saved transactions fit the winner now; --apply puts them back'],
+    ['recover open lightcone-recovery', 'serves the copy of the losing side, read-only, on a loopback port'],
   ],
   run,
 };

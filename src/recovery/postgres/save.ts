@@ -29,6 +29,8 @@ export interface SaveResult {
   readonly hasGaps: boolean;
   /** Whether both sides have their WAL back to the fork, which `pg_rewind` and the replay after it need. */
   readonly hasWal: boolean;
+  /** Absent in a save of an earlier release, which did not record whole transactions. */
+  readonly hasTransactions?: true;
 }
 
 /** The review has all. */
@@ -148,7 +150,14 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
   const prepared = (await server.use((session) => session.rows(PREPARED))).map(([text]) => text as string);
   const unknown = history.problem === null ? [] : [`which side made each difference (${history.problem})`];
   const gaps = [...unknown, ...unread, ...saving.gaps, ...prepared];
-  const result: SaveResult = { folder: saving.folder, snapshot, position, hasGaps: gaps.length > 0, hasWal: history.problem === null };
+  const result: SaveResult = {
+    folder: saving.folder,
+    snapshot,
+    position,
+    hasGaps: gaps.length > 0,
+    hasWal: history.problem === null,
+    hasTransactions: true,
+  };
   for (const gap of gaps.slice(0, SAID_GAPS)) context.say(`Not saved row by row: ${gap}.`);
   context.remember(`save of ${server.node}`, result);
   context.reportSaved({ node: server.node, ...saving.tally.summary, gaps, files: saving.files });

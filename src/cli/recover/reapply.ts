@@ -1,0 +1,113 @@
+/** `lightcone recover reapply FOLDER` puts the saved transactions back that fit the winner as it is now. */
+import { exitCodes } from '../../core/index.ts';
+import {
+  printable,
+  type ReapplyOutcome,
+  type ReapplyState,
+  type RecoveryFolder,
+  type RecoveryPlan,
+  refusal,
+  type SavedWrites,
+  savedRecoveryActions,
+  savedRecoveryIn,
+} from '../../recovery/index.ts';
+import { shellWord } from '../../report/index.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { counted } from '../shell/report.ts';
+import { type Section, sectionsAsText } from '../shell/sections.ts';
+import type { Io } from '../shell/verb.ts';
+import { ADDRESSES, clusterOptions, withoutPassword } from './cluster-options.ts';
+
+/** The report file has all. */
+const SHOWN_GROUPS = 10;
+const LONGEST_REASON = 300;
+
+class Totals {
+  readonly transactions: { [state in ReapplyState]: number } = { applied: 0, earlier: 0, skipped: 0, busy: 0 };
+  readonly examples: string[] = [];
+  leftOut = 0;
+
+  add({ database, group, transactions, state, reason }: ReapplyOutcome): void {
+    this.transactions[state] += transactions.length;
+    if (reason === null || ++this.leftOut > SHOWN_GROUPS) return;
+    const more = transactions.length > 1 ? ` and ${transactions.length - 1} more` : '';
+    const name = transactions.length === 0 ? '' : ` (transaction ${transactions[0]}${more})`;
+    this.examples.push(printable(`${database}, group ${group}${name}: ${reason.slice(0, LONGEST_REASON)}.`));
+  }
+}
+
+async function verifiedSaves({ journal, files }: RecoveryFolder, progress: (text: string) => void): Promise<readonly SavedWrites[]> {
+  const records = journal.kept.filter((record) => record.type === 'saved');
+  if (records.length === 0) throw refusal(`${files.folder} has no saved writes yet: finish the recovery first`);
+  if (journal.isWithdrawn)
+    throw refusal(`the recovery in ${files.folder} was undone, so both sides still have their writes: recover first`);
+  for (const { saved, digests } of records) {
+    if (saved.transactions === undefined)
+      throw refusal(`${files.folder} was saved by an earlier release, which did not record whole transactions: review its files by hand`);
+    // These two are there to be edited and run by hand.
+    const read = Object.entries(digests).filter(([path]) => !/reapply\.(sql|resp)$/.test(path));
+    const changed = await files.firstChanged(Object.fromEntries(read), (path) => progress(`verifying ${path}`));
+    if (changed !== null) throw refusal(`${changed} is missing or has changed since it was saved, so nothing is reapplied: put it back`);
+  }
+  return records.map(({ saved }) => saved);
+}
+
+function printReport(totals: Totals, gaps: readonly string[], report: string, args: Arguments, io: Io): void {
+  const isDryRun = !args.has('apply');
+  const { applied, earlier, skipped, busy } = totals.transactions;
+  const parts = [
+    `${counted(applied, 'transaction')} ${isDryRun ? 'would be put back' : 'put back'}`,
+    ...(earlier === 0 ? [] : [`${earlier} put back earlier`]),
+    `${skipped} skipped`,
+    ...(busy === 0 ? [] : [`${busy} postponed because the winner's clients needed their rows: run the command again`]),
+  ];
+  const more = totals.leftOut > SHOWN_GROUPS ? [`And ${totals.leftOut - SHOWN_GROUPS} more groups.`] : [];
+  const sections: readonly Section[] = [
+    { title: 'Not put back', lines: [...totals.examples, ...more] },
+    { title: 'Only in the full copy', lines: gaps.map((gap) => printable(`${gap}.`)) },
+  ];
+  const headline = `${isDryRun ? 'Dry run, nothing was changed: ' : ''}${parts.join(', ')}.`;
+  const command = `npx lightcone recover ${args.words.map(withoutPassword).map(shellWord).join(' ')} --apply`;
+  const filled = sections.filter(({ lines }) => lines?.length !== 0);
+  io.out(
+    `${sectionsAsText(headline, filled, io.width)}\n\nEvery group: ${report}${isDryRun && applied > 0 ? `\n\nTo apply:\n  ${command}` : ''}`,
+  );
+}
+
+export async function reapply(args: Arguments, io: Io): Promise<number> {
+  const [, path, given, extra] = args.positionals;
+  if (path === undefined || extra !== undefined)
+    throw usageError('write `recover reapply FOLDER`, and after it the address of the primary if that has changed');
+  const folder = savedRecoveryIn(path);
+  const { system, keep } = folder.journal.plan as RecoveryPlan;
+  const action = savedRecoveryActions[system]?.reapply;
+  if (action === undefined) throw refusal(`the writes of ${system} cannot be reapplied: review them in ${folder.files.path('saved')}`);
+  const progress = (text: string): void => {
+    io.breathe(() => 'each transaction was put back whole or not at all, and the same command goes on');
+    io.progress(printable(text));
+  };
+  const saves = await verifiedSaves(folder, progress);
+  const address = given ?? folder.journal.recall<{ readonly [node: string]: string }>(ADDRESSES)?.[keep];
+  if (address === undefined) throw usageError(`the folder does not have the address of ${keep}: write it after the folder`);
+  const [totals, isDryRun] = [new Totals(), !args.has('apply')];
+  const report = isDryRun ? 'reapply-dry-run.jsonl' : 'reapply.jsonl';
+  await folder.files.write(report, (file) =>
+    action({
+      folder,
+      saves,
+      address,
+      options: clusterOptions(args, io),
+      isDryRun,
+      progress,
+      report(outcome) {
+        totals.add(outcome);
+        file.write(`${JSON.stringify(outcome)}\n`);
+      },
+    }),
+  );
+  const gaps = saves.flatMap((saved) => saved.gaps);
+  if (args.has('json'))
+    io.out(JSON.stringify({ isDryRun, transactions: totals.transactions, gaps, report: folder.files.path(report) }, null, 2));
+  else printReport(totals, gaps, folder.files.path(report), args, io);
+  return totals.transactions.busy === 0 ? exitCodes.pass : exitCodes.unknown;
+}

@@ -1,0 +1,67 @@
+/** What a system does with the folder of a recovery afterwards: it puts saved writes back, and opens a copy. */
+import type { ClusterOptions } from './clusters.ts';
+import type { RecoveryFolder } from './recovery-folder.ts';
+import type { SavedCopy, SavedWrites } from './step.ts';
+
+/**
+ * - `applied`: it was put back, or in a dry run it would be.
+ * - `earlier`: an earlier run has put it back.
+ * - `skipped`: it does not fit the winner, and nothing of it was applied.
+ * - `busy`: it gave way to the winner's clients each time, and nothing of it was applied.
+ */
+export type ReapplyState = 'applied' | 'earlier' | 'skipped' | 'busy';
+
+/** What became of a group of transactions, which is put back whole or not at all. */
+export interface ReapplyOutcome {
+  readonly node: string;
+  readonly database: string;
+  /** Its number in the saved files. */
+  readonly group: number;
+  /** As the saved files name them. */
+  readonly transactions: readonly (number | string)[];
+  readonly writes: number;
+  readonly state: ReapplyState;
+  readonly reason: string | null;
+}
+
+export interface ReapplyRequest {
+  readonly folder: RecoveryFolder;
+  /** Their files have been verified. */
+  readonly saves: readonly SavedWrites[];
+  /** The winner, or the primary that has followed it. */
+  readonly address: string;
+  readonly options: ClusterOptions;
+  readonly isDryRun: boolean;
+  /** Called once for each group. */
+  report(outcome: ReapplyOutcome): void;
+  /** Throws LC_INTERRUPTED after Ctrl-C, so long loops call it. */
+  progress(text: string): void;
+}
+
+export interface OpenRequest {
+  readonly folder: RecoveryFolder;
+  /** Its files have been verified, and must not be changed. */
+  readonly copy: SavedCopy;
+  /** On 127.0.0.1. Undefined: any free port. */
+  readonly port: number | undefined;
+  readonly environment: ClusterOptions['environment'];
+  /** Throws LC_INTERRUPTED after Ctrl-C, so long loops call it. */
+  progress(text: string): void;
+}
+
+/** A read-only server on a scratch copy of the saved files. */
+export interface OpenedCopy {
+  /** How to connect, and what else a person should know. */
+  readonly lines: readonly string[];
+  /** Settles with a sentence if the server ends by itself. */
+  readonly ended: Promise<string>;
+  /** Stops the server, and removes the scratch copy. */
+  close(): Promise<void>;
+}
+
+export interface SavedRecoveryActions {
+  /** Throws LightconeErrors without secrets. */
+  reapply?(request: ReapplyRequest): Promise<void>;
+  /** Leaves nothing behind if it throws. */
+  openCopy?(request: OpenRequest): Promise<OpenedCopy>;
+}
