@@ -12,8 +12,11 @@ export type Disturbance = (typeof disturbances)[number];
 
 const COMMAND = fileURLToPath(new URL('../../../bin/lightcone.js', import.meta.url));
 const DISK_KB = 64;
+const ROOMY = 'size=1g';
 /** A step is killed this long after it has announced itself, in turn. */
 const KILL_DELAYS_MS = [0, 40, 150];
+
+const preloading = (file: string): readonly string[] => ['env', `NODE_OPTIONS=--import=${new URL(file, import.meta.url).href}`];
 
 export interface Outcome {
   readonly failures: readonly string[];
@@ -73,7 +76,7 @@ async function killedAtEachStep(runs: Runs, stage: Stage, failures: string[]): P
   const atEnds = stage.write('killed-steps', '');
   const begun = new Set<string>();
   for (let kills = 0; ; kills++) {
-    const result = await runs.run(['env', `NODE_OPTIONS=--import=${new URL('./kill-before-done.js', import.meta.url).href}`], (out) => {
+    const result = await runs.run(preloading('kill-before-done.js'), (out) => {
       const step = [...out.matchAll(/^(\d+)\/\d+ /gm)].find(([, number = '']) => !begun.has(number));
       if (step === undefined) return null;
       begun.add(step[1] as string);
@@ -89,11 +92,13 @@ async function killedAtEachStep(runs: Runs, stage: Stage, failures: string[]): P
 /** A small file system needs root. Without it, a limit on the size of files makes the same writes fail. */
 async function withFullDisk(runs: Runs, stage: Stage, failures: string[]): Promise<readonly [Ended, string]> {
   const disk = stage.path('disk');
-  const isMounted = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_KB}k`, 'tmpfs', disk]).status === 0;
+  const isMounted = spawnSync('mount', ['-t', 'tmpfs', '-o', ROOMY, 'tmpfs', disk]).status === 0;
   if (isMounted) stage.atEnd(() => spawnSync('umount', ['--lazy', disk]));
-  const first = await runs.run(isMounted ? [] : ['prlimit', `--fsize=${DISK_KB * 1024}`]);
+  const first = await runs.run(
+    isMounted ? [...preloading('shrink-disk.js'), `DISK_KB=${DISK_KB}`] : ['prlimit', `--fsize=${DISK_KB * 1024}`],
+  );
   if (first.code !== 5 || !first.err.includes('LC_DISK_FULL')) failures.push(`a full disk gave the exit code ${first.code}`);
-  if (isMounted) spawnSync('mount', ['-o', 'remount,size=500m', disk]);
+  if (isMounted) spawnSync('mount', ['-o', `remount,${ROOMY}`, disk]);
   return [await runs.run(), isMounted ? 'on a full file system' : 'with a limit on the size of files'];
 }
 

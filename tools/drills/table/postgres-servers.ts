@@ -3,8 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { LightconeError } from '../../../src/core/index.ts';
 import type { ManagedProcess } from '../../../src/nemesis/index.ts';
-import { binariesOf, findBinary, systemNamed, withPostgres } from '../../../src/systems/index.ts';
+import { findBinary, systemNamed, withPostgres } from '../../../src/systems/index.ts';
 import { pgbouncer } from '../../servers.ts';
+import { programOf } from './programs.ts';
 import type { Stage } from './stage.ts';
 
 const postgres = systemNamed('postgres');
@@ -102,7 +103,12 @@ export class PostgresServer {
 
   /** Does not wait for an answer. */
   async spawn(): Promise<void> {
-    this.#process = await this.#stage.start(this.#name, binariesOf(postgres)('postgres'), ['-D', this.data, '-p', String(this.port)], USER);
+    this.#process = await this.#stage.start(
+      this.#name,
+      programOf('postgres', 'postgres'),
+      ['-D', this.data, '-p', String(this.port)],
+      USER,
+    );
   }
 
   /** Copies its files during a restart. Returns the function that restarts it from that copy. */
@@ -226,7 +232,7 @@ export class PostgresServer {
 
   async #tool(name: string, args: readonly string[]): Promise<void> {
     const owner = `${name}-${this.port}`;
-    const { code } = await (await this.#stage.start(owner, binariesOf(postgres)(name), args, USER)).exited;
+    const { code } = await (await this.#stage.start(owner, programOf('postgres', name), args, USER)).exited;
     if (code !== 0) throw new LightconeError('LC_ENVIRONMENT', `${name} failed: ${readFileSync(this.#stage.path(`${owner}.log`), 'utf8')}`);
   }
 }
