@@ -2,7 +2,7 @@
 import { type JsonSchema, Validator } from '../scenario/index.ts';
 
 const actions = {
-  copy: 'PostgreSQL: takes a full copy of the server, if something cannot be saved row by row; `{copyFolder}` is its place',
+  copy: 'PostgreSQL: runs `pg_basebackup` into `{copyFolder}`; without it, `recover` takes the copy itself',
   stop: 'stops the server',
   rewind: 'PostgreSQL: runs `pg_rewind --write-recovery-conf` against `{keepHost}` and `{keepPort}`',
   replace: "moves the server's data folder away; for PostgreSQL, it then runs `pg_basebackup --write-recovery-conf`",

@@ -1,5 +1,6 @@
 export { type ClusterOptions, openCluster, recoverableForms, savedRecoveryActions } from './clusters.ts';
 export { applyPlan, stepsOf, undoOf, undoPlan } from './executor.ts';
+export { lackOfSpace } from './free-space.ts';
 export { type HostCommands, parseHostCommands } from './host-commands.ts';
 export type { Journal, JournalRecord } from './journal.ts';
 export { losersOf, planOf, type RecoveryPlan, winnerOf } from './plan.ts';

@@ -11,6 +11,9 @@ import type { SavedCopy, SavedWrites } from './step.ts';
 
 const VERSION = 1;
 
+/** The key of a fact whose value is a node: an irreversible step has begun, but has not touched the data of this one. */
+export const INTACT = 'data are intact';
+
 export type JournalEvent =
   /** A later plan replaces an earlier one, after that was undone or the situation changed. */
   | { readonly type: 'plan'; readonly version: number; readonly plan: RecoveryPlan }
@@ -149,11 +152,17 @@ export class Journal {
    */
   get kept(): readonly (SavedRecord | CopiedRecord)[] {
     const kept = new Map<string, SavedRecord | CopiedRecord>();
-    let discards = 0;
+    // By node: how often it may have lost its data, and whether that has happened since it was last saved or copied.
+    const generations = new Map<string, number>();
+    const discarded = new Set<string>();
     for (const record of this.#records)
-      if (record.type === 'begin' && record.undo === 'irreversible') discards++;
-      else if (record.type === 'saved') kept.set(`${discards} save ${record.saved.node}`, record);
-      else if (record.type === 'copied') kept.set(`${discards} copy ${record.copy.node}`, record);
+      if (record.type === 'begin' && record.undo === 'irreversible') for (const node of generations.keys()) discarded.add(node);
+      else if (record.type === 'fact' && record.key === INTACT) discarded.delete(record.value as string);
+      else if (record.type === 'saved' || record.type === 'copied') {
+        const { node } = record.type === 'saved' ? record.saved : record.copy;
+        generations.set(node, (generations.get(node) ?? 0) + Number(discarded.delete(node)));
+        kept.set(`${generations.get(node)} ${record.type} ${node}`, record);
+      }
     return [...kept.values()];
   }
 }

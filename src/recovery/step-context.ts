@@ -1,4 +1,5 @@
 /** What a step works with: the journal, the files, waiting, a person, and host commands. */
+import { existsSync, readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../core/index.ts';
 import { shellWord } from '../report/index.ts';
@@ -33,6 +34,8 @@ const withoutPasswords = (environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
   Object.fromEntries(
     Object.entries(environment).filter(([name]) => !/^(PGPASSWORD|PGPASSFILE|ETCDCTL_\w+|PATRONI_RESTAPI_PASSWORD)$/.test(name)),
   );
+
+const failuresKey = (node: string, action: HostAction): string => `failures of ${action} ${node}`;
 
 export class JournalledContext implements StepContext {
   readonly files: RecoveryFolder['files'];
@@ -124,8 +127,7 @@ export class JournalledContext implements StepContext {
   async runHostCommand(node: string, action: HostAction, values: { readonly [name: string]: string } = {}): Promise<void> {
     const { host: keepHost, port: keepPort } = hostAndPort(this.#journal.plan?.keep ?? '');
     const words = withValues(this.#surroundings.hosts[node]?.[action] ?? [], { ...hostAndPort(node), keepHost, keepPort, ...values });
-    const failuresKey = `failures of ${action} ${node}`;
-    const failures = this.recall<number>(failuresKey) ?? 0;
+    const failures = this.recall<number>(failuresKey(node, action)) ?? 0;
     // A step that runs again after it had ended, or under a new plan, needs its commands again.
     const rounds = this.#journal.records.filter(({ type }) => type === 'plan' || type === 'outdated' || type === 'withdrawn').length;
     const base = this.files.path(`commands/${fileNameOf(node)}-${action}-${rounds + failures}`);
@@ -135,13 +137,23 @@ export class JournalledContext implements StepContext {
       this.progress(`the command \`${action}\` of ${node} is running`),
     );
     if (result === 0) return;
-    this.remember(failuresKey, failures + 1);
+    this.forgetHostCommand(node, action);
     const outcome = typeof result === 'number' ? `exit code ${result}` : result;
     throw new LightconeError(
       'LC_ENVIRONMENT',
       `the command \`${action}\` of ${node} failed (${outcome}): read ${base}.log, correct it, and run the same command again`,
       { hostCommand: action },
     );
+  }
+
+  hasStartedHostCommand(node: string, action: HostAction): boolean {
+    const folder = this.files.path('commands');
+    const isStatus = (name: string): boolean => name.startsWith(`${fileNameOf(node)}-${action}-`) && name.endsWith('.status');
+    return existsSync(folder) && readdirSync(folder).some(isStatus);
+  }
+
+  forgetHostCommand(node: string, action: HostAction): void {
+    this.remember(failuresKey(node, action), (this.recall<number>(failuresKey(node, action)) ?? 0) + 1);
   }
 
   async #poll(what: string, check: () => Promise<true | string>, patienceMs: number): Promise<void> {

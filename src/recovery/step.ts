@@ -100,6 +100,10 @@ export interface StepContext {
    * still running, and does not repeat one that has succeeded. Throws an error that `isFailedCommand` recognises.
    */
   runHostCommand(node: string, action: HostAction, values?: { readonly [name: string]: string }): Promise<void>;
+  /** Whether this command was ever started in this recovery, whatever became of it. */
+  hasStartedHostCommand(node: string, action: HostAction): boolean;
+  /** Counts a command that has ended as failed, so that `runHostCommand` runs it again. */
+  forgetHostCommand(node: string, action: HostAction): void;
 }
 
 export interface Step {
