@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import type { Side } from '../../src/recovery/index.ts';
+import { type Side, savedRecoveryIn } from '../../src/recovery/index.ts';
 import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
 import { savedFiles } from '../../tools/drills/recover/scene.ts';
 import { missingPrograms } from '../../tools/drills/table/postgres-servers.ts';
@@ -83,5 +83,9 @@ describe.skipIf(missingPrograms().length > 0)('a recovery of release 0343bf1b (n
     expect(out).toContain('Resuming the recovery');
     expect(await loser.sql("SELECT concat(pg_is_in_recovery(), ' ', string_agg(name, ', ')) FROM users")).toBe('t only on the winner');
     for (const path of savedFiles(folder, '.rows.jsonl')) expect(readFileSync(path, 'utf8')).toContain('only on the loser');
+    const copies = savedFiles(folder, 'base.tar').map((path) => readFileSync(path).includes('only on the loser'));
+    expect(copies).toEqual(name === 'after-rewind' ? [] : [true]);
+    const { kept } = savedRecoveryIn(folder).journal;
+    expect(kept.map(({ step }) => step)).toEqual([`save ${loser.node}`, ...copies.map(() => `copy ${loser.node}`)]);
   });
 });

@@ -285,8 +285,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     );
     const waiting = await lightcone(`${applying} --wait 1s`);
     expect(waiting.code, waiting.out + waiting.err).toBe(5);
-    expect(waiting.out).toMatch(/\$ pg_basebackup -h 127.0.0.1 -p \d+ -U postgres -D \S+full-copy/);
-    expect(waiting.out).not.toContain('Stop 127');
+    expect(waiting.out).toMatch(/The full copy is in \S+full-copy[\s\S]+\$ pg_ctl stop/);
     const { code, out, err } = await lightcone(`${applying} --hosts hosts.json`);
     expect(code, out + err).toBe(0);
     const gaps = out.replace(/\s+/g, ' ');

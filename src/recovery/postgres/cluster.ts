@@ -12,17 +12,21 @@ import {
 } from '../../monitor/index.ts';
 import type { ClusterOptions } from '../clusters.ts';
 import { changeAmongPrimaries, losersOf, type RecoveryPlan, winnerOf } from '../plan.ts';
-import { type Evidence, evidenceIn, movedBy, refusal, type Side, sidesOf } from '../situation.ts';
+import { type Evidence, evidenceIn, movedBy, refusal, sidesOf } from '../situation.ts';
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
+import { checkSavesStep, unlessResynced } from './before-discard.ts';
+import { copyStep } from './copy/copy-step.ts';
 import { fenceStep } from './fence.ts';
-import { fullCopyStep } from './full-copy.ts';
 import { inspect, unequalLimits } from './inspect.ts';
 import { Patroni } from './patroni.ts';
 import { preventionOf } from './prevention.ts';
 import { compareStep, reopenStep } from './reopen.ts';
-import { type Resync, resyncStep, stopStep } from './resync.ts';
+import { replayStep } from './replay.ts';
+import { type Resync, resyncStep } from './resync.ts';
 import { saveStep, sequencesStep } from './save.ts';
 import { IS_FENCED, Server } from './server.ts';
+import { isRefusal } from './session.ts';
+import { stopStep } from './stop.ts';
 import { prepareWinnerStep, restoreWinnerStep } from './winner-settings.ts';
 
 const patroniForm = { system: "Patroni's REST API", scheme: 'patroni', port: 8008, login: true };
@@ -88,20 +92,27 @@ class PostgresCluster implements RecoverableCluster {
 
   steps(plan: RecoveryPlan): readonly Step[] {
     const [winner, winnerSide, losers] = [this.#server(plan.keep), winnerOf(plan), losersOf(plan)];
-    const each = (step: (server: Server, side: Side) => Step): Step[] => losers.map((side) => step(this.#server(side.node), side));
+    const { hasCopy } = this.#options;
     const resyncs = losers.flatMap((side) =>
-      [side.node, ...side.followers].map((node): Resync => ({ server: this.#server(node), side, winner, winnerSide, look: this.look })),
+      [side.node, ...side.followers].map(
+        (node): Resync => ({ server: this.#server(node), side, winner, winnerSide, hasCopy, look: this.look }),
+      ),
     );
+    const heads = resyncs.filter(({ server, side }) => server.node === side.node);
+    const each = (chosen: readonly Resync[], step: (resync: Resync) => Step): Step[] => chosen.map((one) => unlessResynced(one, step(one)));
+    const [primaries, standbys] = [heads.filter(({ side }) => side.leads), heads.filter(({ side }) => !side.leads)];
     const patroni = this.#patroni;
     return [
       ...(patroni === null ? [] : [patroni.pauseStep()]),
-      ...losers.filter(({ leads }) => leads).map(({ node }) => fenceStep(this.#server(node))),
+      ...primaries.map(({ server }) => fenceStep(server)),
       prepareWinnerStep(winner, movedBy(winnerSide) ?? 0),
-      ...each((server) => sequencesStep(server, winner)),
-      ...each((server, side) => saveStep([server, side], [winner, winnerSide])),
-      ...each((server, side) => fullCopyStep(server, side, this.#options.hasCopy)),
+      ...each(standbys, ({ server }) => replayStep(server, this.look)),
+      ...each(heads, ({ server }) => sequencesStep(server, winner)),
+      ...each(heads, ({ server, side }) => saveStep([server, side], [winner, winnerSide])),
+      ...each(heads, ({ server, side }) => copyStep(server, side, hasCopy)),
       ...(patroni === null ? [] : [patroni.confirmStep()]),
-      ...resyncs.map(stopStep),
+      ...each(resyncs, stopStep),
+      checkSavesStep(heads),
       ...resyncs.flatMap((resync) => [resyncStep(resync), compareStep(resync), reopenStep(resync)]),
       restoreWinnerStep(winner),
       ...(patroni === null ? [] : [patroni.resumeStep(winner)]),
@@ -124,7 +135,7 @@ class PostgresCluster implements RecoverableCluster {
   async lock(plan: RecoveryPlan): Promise<void> {
     for (const { node } of plan.sides)
       await this.#lockAt(this.#server(node)).catch((error: unknown) =>
-        error instanceof ServerError && node !== plan.keep ? null : Promise.reject(error),
+        error instanceof ServerError && !isRefusal(error) && node !== plan.keep ? null : Promise.reject(error),
       );
     if (await this.#server(plan.keep).holds(IS_FENCED))
       throw refusal(`${plan.keep} is fenced by a recovery that keeps another side: resume that one, or take it back with --undo`);

@@ -1,8 +1,8 @@
 /** What a person should know of the servers before `--apply`, and what would make it fail. It only reads. */
 import { FENCE_DATABASE } from '../../monitor/index.ts';
 import { ServerError } from '../step.ts';
+import { installationOf } from './installation.ts';
 import type { Patroni } from './patroni.ts';
-import { installationOf } from './resync.ts';
 import { IS_SUPERUSER, type Server } from './server.ts';
 import { withSession } from './session.ts';
 

@@ -4,6 +4,7 @@ import type { Step, StepContext } from '../step.ts';
 import { closedRoles, withRules } from './access-rules.ts';
 import { compareTables } from './compare.ts';
 import { unfence } from './fence.ts';
+import { liftDelay, restoringDelay } from './replay.ts';
 import type { Resync } from './resync.ts';
 import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
 import { withSession } from './session.ts';
@@ -29,6 +30,7 @@ export const compareStep = ({ server, winner }: Resync): Step => ({
       await context.until(`${server.node} admits this user`, () =>
         withSession(server.open(server.address.login.database), async () => true as const),
       );
+      await liftDelay(context, server);
     } else context.say(`Only a superuser could keep readers off ${server.node} meanwhile.`);
     await compareTables(context, server, winner);
   },
@@ -46,7 +48,7 @@ async function reopen(context: StepContext, { server, winner, look }: Resync): P
   }
   // A resync brings the winner's settings along, unless the user's command keeps the server's own.
   const restored = restoring(context, (await server.holds(IS_FENCED)) ? server.node : winner.node, [SLOT]);
-  await unfence(server, restored, context);
+  await unfence(server, [...restored, ...restoringDelay(context, server.node)], context);
 }
 
 export const reopenStep = (resync: Resync): Step => ({

@@ -1,11 +1,13 @@
-/** The steps that turn a server of the losing side into a standby of the winner: stop, `pg_rewind` or a new copy, start. */
+/** The step that turns a stopped server of the losing side into a standby of the winner: `pg_rewind` or a new copy, and a start. */
 import { isAnswering, type ReplicationGraph } from '../../monitor/index.ts';
 import { isFailedCommand } from '../host-process.ts';
-import { checkOnce, following, hasStopped, onHost } from '../on-host.ts';
+import { INTACT } from '../journal.ts';
+import { following, hasStopped, onHost } from '../on-host.ts';
 import type { Side } from '../situation.ts';
 import { Redo, type Step, type StepContext } from '../step.ts';
-import { checkCopyExists } from './full-copy.ts';
-import { cameBackKey, checkUnchanged, hasComeBack, saveResultOf } from './save.ts';
+import { CHECK_STEP, hasStartedDiscard, mayDiscard, resyncKey } from './before-discard.ts';
+import { type Installation, installationKey, startCommand } from './installation.ts';
+import { cameBackKey, hasComeBack, saveResultOf } from './save.ts';
 import { IS_FENCED, type Server } from './server.ts';
 
 export interface Resync {
@@ -14,76 +16,10 @@ export interface Resync {
   readonly side: Side;
   readonly winner: Server;
   readonly winnerSide: Side;
+  /** A person states that a full copy exists. */
+  readonly hasCopy: boolean;
   look(): Promise<ReplicationGraph>;
 }
-
-/** What the printed commands need, read while the server runs. A user without `pg_monitor` sees no paths. */
-interface Installation {
-  readonly folder: string;
-  readonly options: string;
-  readonly canRewind: boolean;
-}
-
-const setting = (name: string): string => `(SELECT setting FROM pg_settings WHERE name = '${name}')`;
-
-/** The winner's files replace this server's, so what makes it itself goes on the command line. */
-const INSTALLATION = `SELECT coalesce(${setting('data_directory')}, 'DATA_FOLDER') AS folder,
-  (SELECT string_agg(format('-c %s=''%s''', name, replace(setting, '''', '''\\''''')), ' ' ORDER BY name) FROM pg_settings
-    WHERE name IN ('port', 'listen_addresses', 'config_file', 'hba_file', 'ident_file', 'unix_socket_directories')) AS options,
-  (${setting('wal_log_hints')} = 'on' OR ${setting('data_checksums')} = 'on') AND ${setting('full_page_writes')} = 'on' AS "canRewind"`;
-
-export const installationOf = async (server: Server): Promise<Installation> =>
-  (await server.use((session) => session.objects<Installation>(INSTALLATION)))[0] as Installation;
-
-const LOGICAL_SLOTS = "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE slot_type = 'logical'";
-
-const keyOf = ({ server }: Resync): string => `installation of ${server.node}`;
-
-const startCommand = ({ folder, options }: Installation): readonly string[] => [
-  'pg_ctl',
-  'start',
-  '-D',
-  folder,
-  '-l',
-  `${folder}/start.log`,
-  '-o',
-  options,
-];
-
-async function stop(context: StepContext, resync: Resync): Promise<void> {
-  const { server, side, look } = resync;
-  const checked = server.node === side.node ? saveResultOf(context, side.node).snapshot : 'follower';
-  await checkOnce(context, `stop of ${server.node}`, checked, async () => {
-    if (server.node === side.node) await checkUnchanged(context, server);
-    context.remember(keyOf(resync), await installationOf(server));
-    const slots = await server.use((session) => session.value(LOGICAL_SLOTS));
-    if (slots !== null)
-      context.say(`The logical slots of ${server.node} end here, so their consumers must start anew at the winner: ${slots}.`);
-  });
-  // A person may take hours, so the check goes on until the server has stopped.
-  const isStopped = async (): Promise<true | string> => {
-    const state = await hasStopped(look, server.node);
-    if (state !== true && server.node === side.node) await checkUnchanged(context, server).finally(() => server.close());
-    return state;
-  };
-  server.close();
-  const { folder } = context.recall<Installation>(keyOf(resync)) as Installation;
-  await onHost(context, server.node, 'stop', [['pg_ctl', 'stop', '-D', folder, '-m', 'fast']], isStopped);
-}
-
-export const stopStep = (resync: Resync): Step => ({
-  id: `stop ${resync.server.node}`,
-  title: `Stop ${resync.server.node} (on its host)${resync.server.node === resync.side.node ? ', if it has committed nothing since the save' : ''}`,
-  undo: {
-    title: `start ${resync.server.node}`,
-    async run(context) {
-      const installation = context.recall<Installation>(keyOf(resync));
-      const answers = (): Promise<true | string> => resync.server.use(async () => true as const);
-      if (installation !== undefined) await onHost(context, resync.server.node, 'start', [startCommand(installation)], answers);
-    },
-  },
-  run: (context) => stop(context, resync),
-});
 
 /** Why `pg_rewind` would fail, or would succeed and leave the loser's rows in place. Null: it will do. */
 function againstRewind(context: StepContext, resync: Resync): string | null {
@@ -91,7 +27,9 @@ function againstRewind(context: StepContext, resync: Resync): string | null {
   if (side.epoch === winnerSide.epoch) return 'both sides have the same timeline number, so pg_rewind would change nothing';
   if (hasComeBack(context, server.node)) return 'it has been a primary again since';
   if (!saveResultOf(context, side.node).hasWal) return 'the WAL since the fork is not known to be complete';
-  return context.recall<Installation>(keyOf(resync))?.canRewind === true ? null : 'pg_rewind needs wal_log_hints or data checksums';
+  return context.recall<Installation>(installationKey(resync.server.node))?.canRewind === true
+    ? null
+    : 'pg_rewind needs wal_log_hints or data checksums';
 }
 
 /** Whether it follows the winner. A server that came back as an open primary is a new split brain, which is fenced and saved anew. */
@@ -134,29 +72,52 @@ async function rewound(context: StepContext, node: string): Promise<boolean> {
   }
 }
 
+const replacedKey = (node: string): string => `files replaced at ${node}`;
+
+/** Throws Redo if the server runs with its old data. */
+async function checkNotRunning(context: StepContext, { server, look }: Resync, wasTold: boolean): Promise<void> {
+  const { node } = server;
+  const isPrimary = (await look()).servers.filter(isAnswering).some((one) => one.node === node && one.role === 'primary');
+  // Once its files are being replaced, a running standby is the one that was started afterwards.
+  if (isPrimary ? !(await server.holds(IS_FENCED)) && wasTold : wasTold || (await hasStopped(look, node)) === true) return;
+  if (!hasStartedDiscard(context, node)) context.remember(INTACT, node);
+  throw new Redo(`stop ${node}`, `${node} is running again`);
+}
+
+/** Before 16, pg_rewind reads the timeline from the control file, which only a checkpoint after the promotion updates. */
+async function checkpoint(context: StepContext, { winner, winnerSide }: Resync): Promise<void> {
+  const isCurrent = async (): Promise<true | string> =>
+    (await winner.holds(`timeline_id = ${winnerSide.epoch} FROM pg_control_checkpoint()`)) || 'it has made no checkpoint yet';
+  if ((await isCurrent()) !== true) await winner.asSuperuser(context, 'checkpoint', ['CHECKPOINT'], isCurrent);
+}
+
 async function resynchronise(context: StepContext, resync: Resync): Promise<void> {
-  const { server, winner, look } = resync;
+  const { server, side, look } = resync;
   const { node } = server;
   const check = (): Promise<true | string> => follows(context, resync);
   if ((await check()) === true) return;
-  if (await server.holds(`${IS_FENCED} AND NOT pg_is_in_recovery()`).catch(() => false))
-    throw new Redo(`stop ${node}`, `${node} is running again`);
-  const { snapshot } = saveResultOf(context, resync.side.node);
-  // Once its files are being replaced, a running server is the one that was started afterwards.
-  if (context.recall(`resync of ${node}`) !== snapshot) {
-    if ((await hasStopped(look, node)) !== true) throw new Redo(`stop ${node}`, `${node} is running again`);
-    checkCopyExists(context, resync.side.node);
-    // Before 16, pg_rewind reads the timeline from the control file, which only a checkpoint after the promotion updates.
-    const isCurrent = async (): Promise<true | string> =>
-      (await winner.holds(`timeline_id = ${resync.winnerSide.epoch} FROM pg_control_checkpoint()`)) || 'it has made no checkpoint yet';
-    if ((await isCurrent()) !== true) await winner.asSuperuser(context, 'checkpoint', ['CHECKPOINT'], isCurrent);
-    context.remember(`resync of ${node}`, snapshot);
+  if (!mayDiscard(context, resync)) {
+    if (context.recall(resyncKey(side.node)) === undefined) context.remember(INTACT, side.node);
+    throw new Redo(CHECK_STEP, `${side.node} has no verified copy`);
+  }
+  const { snapshot } = saveResultOf(context, side.node);
+  const wasTold = context.recall(resyncKey(node)) === snapshot;
+  await checkNotRunning(context, resync, wasTold);
+  if (context.recall(replacedKey(node)) !== snapshot) await context.verifySaved();
+  if (!wasTold) {
+    await checkpoint(context, resync);
+    context.remember(resyncKey(node), snapshot);
+  } else if (!hasStartedDiscard(context, node) && (context.hasHostCommand(node, 'rewind') || context.hasHostCommand(node, 'replace'))) {
+    // A person may have done the work meanwhile. No command may run on a server that is up.
+    await context.until(`${node} is stopped, or follows the winner`, async () => (await check()) === true || hasStopped(look, node));
+    if ((await check()) === true) return;
   }
   const against = context.recall(`rewind failed at ${node}`) === true ? 'pg_rewind has failed' : againstRewind(context, resync);
   if (against !== null) context.say(`${node} needs a new copy: ${against}.`);
-  const installation = context.recall<Installation>(keyOf(resync)) as Installation;
+  const installation = context.recall<Installation>(installationKey(resync.server.node)) as Installation;
   let isDone = against === null && context.hasHostCommand(node, 'rewind') && (await rewound(context, node));
   if (!isDone && context.hasHostCommand(node, 'replace')) isDone = await context.runHostCommand(node, 'replace').then(() => true);
+  if (isDone) context.remember(replacedKey(node), snapshot);
   if (isDone) return await onHost(context, node, 'start', [startCommand(installation)], check);
   await context.askOperator(
     `Run this on the host of ${node}, as the owner of its files`,

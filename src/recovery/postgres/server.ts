@@ -52,20 +52,27 @@ export class Server {
   }
 
   /** A session of the given user, in the database that a fence leaves open if need be. */
-  async #openControl(): Promise<Session> {
+  async #behindFence(open: (database: string) => Promise<Session>): Promise<Session> {
     try {
-      return await this.open(this.address.login.database);
+      return await open(this.address.login.database);
     } catch (error) {
       if (!(error instanceof ServerError) || error.reason !== NOT_ADMITTED) throw error;
-      return await this.open(FENCE_DATABASE).catch(() => Promise.reject(error));
+      return await open(FENCE_DATABASE).catch((later: unknown) => {
+        throw later instanceof ServerError && later.reason === NOT_ADMITTED ? error : later;
+      });
     }
+  }
+
+  /** A session for a base backup. */
+  replicate(): Promise<Session> {
+    return this.#behindFence((database) => Session.replicating(this.#as({ database }), this.#timeoutMs));
   }
 
   /** The session is kept until `close`, and holds the recovery's lock. `work` must leave no transaction open. */
   async use<T>(work: (session: Session) => Promise<T>): Promise<T> {
     if ((await this.#control?.answersWithin(this.#timeoutMs)) !== true) {
       this.#control?.close();
-      this.#control = await this.#openControl();
+      this.#control = await this.#behindFence((database) => this.open(database));
     }
     return await work(this.#control as Session);
   }
@@ -85,14 +92,19 @@ export class Server {
     return (await this.holds(IS_SUPERUSER)) ? this.address.login.user : 'postgres';
   }
 
-  /** Makes `read` work behind the fence. This is a write, so it must precede the snapshot that shows that no write follows. */
-  async prepareReading(): Promise<void> {
-    await this.use(async (session) => {
-      if (this.#rescuePassword !== null || !(await session.holds(`${IS_SUPERUSER} AND ${IS_FENCED} AND NOT pg_is_in_recovery()`))) return;
+  /**
+   * Makes `read` work behind the fence. This is a write, so it must precede the snapshot that shows that no write follows.
+   * Returns whether it has written.
+   */
+  prepareReading(): Promise<boolean> {
+    return this.use(async (session) => {
+      if (this.#rescuePassword !== null || !(await session.holds(`${IS_SUPERUSER} AND ${IS_FENCED} AND NOT pg_is_in_recovery()`)))
+        return false;
       const password = randomBytes(24).toString('base64url');
       const verb = (await session.holds(`to_regrole('${RESCUER}') IS NULL`)) ? 'CREATE' : 'ALTER';
       await session.rows(`${verb} ROLE ${RESCUER} SUPERUSER LOGIN PASSWORD ${literal(scramVerifier(password))}`);
       this.#rescuePassword = password;
+      return true;
     });
   }
 

@@ -1,5 +1,6 @@
 /** A session at a PostgreSQL server. Every value arrives as the server's own text, so nothing is rounded or converted. */
 import pg from 'pg';
+import { LightconeError } from '../../core/index.ts';
 import type { PostgresAddress } from '../../monitor/index.ts';
 import { tlsOptions } from '../../systems/index.ts';
 import { refusal } from '../situation.ts';
@@ -7,6 +8,14 @@ import { ServerError } from '../step.ts';
 import { TEXT_SETTINGS } from './sql-text.ts';
 
 export type Row = readonly (string | null)[];
+
+/** Takes what a COPY TO STDOUT or a BASE_BACKUP sends. An error that it throws ends the session. */
+export interface CopyListener {
+  data(bytes: Buffer): void;
+  /** A COPY begins. */
+  begin?(): void;
+  row?(fields: Row): void;
+}
 
 export const APPLICATION = 'lightcone recover';
 /** No line of pg_hba.conf admits the connection. */
@@ -32,6 +41,12 @@ const SETTINGS = {
 const SET_ALL = `SELECT pg_catalog.set_config(name, value, false) FROM pg_catalog.json_each_text($1)
   JOIN pg_catalog.pg_settings ON key OPERATOR(pg_catalog.=) name`;
 
+/** The parts of the driver's messages that a CopyListener gets. */
+interface CopyMessage {
+  readonly chunk: Buffer;
+  readonly fields: Row;
+}
+
 const asText = { getTypeParser: () => (text: string) => text } as unknown as pg.CustomTypesConfig;
 
 const serverError = (node: string, error: unknown): ServerError => {
@@ -39,8 +54,10 @@ const serverError = (node: string, error: unknown): ServerError => {
   return new ServerError(node, code, message || code);
 };
 
-async function connected({ host, port, login, tls }: PostgresAddress, isEncrypted: boolean, timeoutMs: number): Promise<pg.Client> {
+async function connected(address: PostgresAddress, isEncrypted: boolean, timeoutMs: number, replicates: boolean): Promise<pg.Client> {
+  const { host, port, login, tls } = address;
   const client = new pg.Client({
+    ...(replicates ? { replication: 'database' } : {}),
     host,
     port,
     user: login.user,
@@ -73,13 +90,15 @@ export class Session {
   }
 
   /** With the server's own settings, as an application would get them. Throws ServerError. */
-  static async plain(address: PostgresAddress, timeoutMs: number): Promise<Session> {
+  static async plain(address: PostgresAddress, timeoutMs: number, replicates = false): Promise<Session> {
     const { node, tls } = address;
     const isEncrypted = tls !== undefined && tls.optional !== 'allow';
     try {
-      const first = connected(address, isEncrypted, timeoutMs);
+      const first = connected(address, isEncrypted, timeoutMs, replicates);
       const other = (error: NodeJS.ErrnoException): Promise<pg.Client> =>
-        connected(address, !isEncrypted, timeoutMs).catch((later) => Promise.reject(error.code === NOT_ADMITTED ? error : later));
+        connected(address, !isEncrypted, timeoutMs, replicates).catch((later) =>
+          Promise.reject(error.code === NOT_ADMITTED ? error : later),
+        );
       return new Session(node, await (tls?.optional === undefined ? first : first.catch(other)));
     } catch (error) {
       throw serverError(node, error);
@@ -91,9 +110,27 @@ export class Session {
     const session = await Session.plain(address, timeoutMs);
     try {
       const announced = (session.#client as unknown as { readonly processID: number }).processID;
+      // A standby refuses every query of a serializable transaction, which may be the default.
+      await session.rows('BEGIN ISOLATION LEVEL READ COMMITTED');
       if ((await session.value('SELECT pg_catalog.pg_backend_pid()')) !== String(announced))
         throw refusal(`${address.node} is a connection pooler, through which a server cannot be fenced: name the server's own port`);
       await session.rows(SET_ALL, [JSON.stringify(SETTINGS)]);
+      await session.rows('COMMIT');
+      return session;
+    } catch (error) {
+      session.close();
+      throw error;
+    }
+  }
+
+  /**
+   * A session that takes the commands of replication, and queries without parameters. It is bound to a database, so `pg_hba.conf`
+   * needs no line for `replication`. Throws ServerError.
+   */
+  static async replicating(address: PostgresAddress, timeoutMs: number): Promise<Session> {
+    const session = await Session.plain(address, timeoutMs, true);
+    try {
+      await session.rows("SET default_transaction_isolation = 'read committed'; SET statement_timeout = 0; SET search_path = pg_catalog");
       return session;
     } catch (error) {
       session.close();
@@ -141,6 +178,39 @@ export class Session {
       yield rows;
     }
     await this.rows(`CLOSE ${cursor}`);
+  }
+
+  /** The server waits while the listener works, so the memory is constant. Throws ServerError, LC_INTERRUPTED and what the listener throws. */
+  async copyOut(command: string, listener: CopyListener, signal: AbortSignal): Promise<void> {
+    const { connection } = this.#client;
+    const failures: unknown[] = [];
+    const fail = (error: unknown): void => {
+      failures.push(error);
+      connection.stream.destroy();
+    };
+    const handlers = Object.entries({
+      // The driver uses its buffer again.
+      copyData: ({ chunk }: CopyMessage) => listener.data(Buffer.from(chunk)),
+      copyOutResponse: () => listener.begin?.(),
+      dataRow: ({ fields }: CopyMessage) => listener.row?.(fields),
+    }).map(([event, handle]) => {
+      const guarded = (message: CopyMessage): void => {
+        try {
+          if (failures.length === 0) handle(message);
+        } catch (error) {
+          fail(error);
+        }
+      };
+      return [event, guarded] as const;
+    });
+    const interrupt = (): void =>
+      fail(new LightconeError('LC_INTERRUPTED', `interrupted while copying ${this.node}: the same command resumes`));
+    for (const [event, handler] of handlers) connection.on(event, handler);
+    signal.addEventListener('abort', interrupt);
+    await this.rows(command).catch((error: unknown) => failures.push(error));
+    signal.removeEventListener('abort', interrupt);
+    for (const [event, handler] of handlers) connection.off(event, handler);
+    if (failures.length > 0) throw failures[0];
   }
 
   /** It does not wait, because the server may be frozen. */

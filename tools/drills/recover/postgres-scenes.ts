@@ -31,8 +31,17 @@ const writeAt = (port: number) => (name: string) =>
     UPDATE updates SET done = true WHERE name = '${name}'; DELETE FROM deletes WHERE name = '${name}'; COMMIT`,
   );
 
-/** The host commands of a server on this machine. The server that they start is stopped at the end. */
-export function commandsFor(stage: Stage, port: number, data: string): object {
+const copyCommand = (options: readonly string[]): readonly string[] => [
+  postgresTool('pg_basebackup'),
+  ...'-N -c fast -h {host} -p {port} -U postgres -D {copyFolder}'.split(' '),
+  ...options,
+];
+
+/**
+ * The host commands of a server on this machine. The server that they start is stopped at the end. With `copyOptions`, `pg_basebackup`
+ * takes the full copy, and otherwise `recover` itself.
+ */
+export function commandsFor(stage: Stage, port: number, data: string, copyOptions?: readonly string[]): object {
   const owner = (name: string, ...args: readonly string[]): string[] => [...AS_OWNER, postgresTool(name), ...args];
   const source = 'host={keepHost} port={keepPort} user=postgres';
   stage.atEnd(() => {
@@ -42,22 +51,7 @@ export function commandsFor(stage: Stage, port: number, data: string): object {
   const replace = `mv "$1" "$1.$$" && ${postgresTool('pg_basebackup')} -N -R -c fast -d "$2" -D "$1"`;
   return {
     [`${HOST}:${port}`]: {
-      copy: [
-        postgresTool('pg_basebackup'),
-        '-N',
-        '-c',
-        'fast',
-        '-F',
-        'tar',
-        '-h',
-        '{host}',
-        '-p',
-        '{port}',
-        '-U',
-        'postgres',
-        '-D',
-        '{copyFolder}',
-      ],
+      ...(copyOptions === undefined ? {} : { copy: copyCommand(copyOptions) }),
       stop: owner('pg_ctl', 'stop', '-m', 'fast', '-D', data),
       rewind: owner('pg_rewind', '-N', '-R', '-D', data, '--source-server', source),
       replace: [...AS_OWNER, 'sh', '-c', replace, 'sh', data, source],
@@ -127,7 +121,7 @@ async function sameTimeline(stage: Stage): Promise<Scene> {
   await old.stop();
   await first.promote();
   await second.promote();
-  return await sceneOf(stage, [first.port, second.port], [], commandsFor(stage, second.port, second.data));
+  return await sceneOf(stage, [first.port, second.port], [], commandsFor(stage, second.port, second.data, ['-F', 'tar']));
 }
 
 /** A change of the configuration wakes both members, so neither looks again for a whole `loop_wait`. */

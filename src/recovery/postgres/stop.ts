@@ -1,0 +1,83 @@
+/** The step that stops a server of a losing side, once all that it has is saved and copied. */
+import { isAnswering } from '../../monitor/index.ts';
+import { hasStopped, onHost } from '../on-host.ts';
+import { refusal } from '../situation.ts';
+import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
+import { checkSaveFormat, hasCurrentCopy } from './copy/copy-step.ts';
+import { type Installation, installationKey, installationOf, startAgain } from './installation.ts';
+import { hasReplayedAll } from './replay.ts';
+import type { Resync } from './resync.ts';
+import { checkUnchanged, saveResultOf } from './save.ts';
+
+const LOGICAL_SLOTS = "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE slot_type = 'logical'";
+
+/** A follower is neither saved nor copied, so it must have no WAL that the loser lacks. The loser is asked last, because it moves on. */
+async function checkFollowers({ server, side, look }: Resync): Promise<void> {
+  if (side.followers.length === 0) return;
+  const followers = (await look()).servers.filter(isAnswering).filter(({ node }) => side.followers.includes(node));
+  const stored = `CASE WHEN pg_is_in_recovery() THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
+    ELSE pg_current_wal_insert_lsn() END - '0/0'`;
+  const end = Number(await server.use((session) => session.value(`SELECT ${stored}`)));
+  const ahead = followers.find(({ view }) => view.epoch === side.epoch && (view.received ?? view.position) > end);
+  if (ahead !== undefined)
+    throw refusal(`${ahead.node} has received WAL that ${side.node} lacks, so it needs a save of its own: use --replan`);
+}
+
+/** Throws Redo unless the loser has nothing that is not saved. */
+async function checkLoser(context: StepContext, { server, side, look }: Resync): Promise<void> {
+  await checkUnchanged(context, server);
+  if (side.leads) return;
+  const replayed = await hasReplayedAll(look, server.node);
+  // A server that has stopped meanwhile fails here, and is not taken for one with more WAL.
+  if (replayed !== true && (await server.holds('pg_is_in_recovery()')))
+    throw new Redo(`replay ${server.node}`, `${server.node} has received WAL that it has not replayed`);
+}
+
+/** After a resume, a server that has passed the check may be shutting down. Any other error says nothing about its data. */
+async function mayBeStopping(context: StepContext, { server: { node }, look }: Resync): Promise<boolean> {
+  if ((await look()).servers.filter(isAnswering).some((one) => one.node === node)) return false;
+  return !context.hasHostCommand(node, 'stop') || context.hasStartedHostCommand(node, 'stop') || (await hasStopped(look, node)) === true;
+}
+
+async function checkBeforeStop(context: StepContext, resync: Resync): Promise<void> {
+  const { server, side, hasCopy } = resync;
+  const { node } = server;
+  if (node === side.node) {
+    await checkLoser(context, resync);
+    checkSaveFormat(context, node);
+    if (!hasCopy && !hasCurrentCopy(context, node)) throw new Redo(`copy ${node}`, `${node} has no verified copy`);
+    await checkFollowers(resync);
+  }
+  context.remember(installationKey(node), await installationOf(server));
+  const slots = await server.use((session) => session.value(LOGICAL_SLOTS));
+  if (slots !== null) context.say(`The logical slots of ${node} end here, so their consumers must start anew at the winner: ${slots}.`);
+}
+
+async function stop(context: StepContext, resync: Resync): Promise<void> {
+  const { server, side, look } = resync;
+  const { node } = server;
+  const checked = node === side.node ? saveResultOf(context, node).snapshot : 'follower';
+  try {
+    await checkBeforeStop(context, resync);
+    context.remember(`stop of ${node}`, checked);
+  } catch (error) {
+    const wasChecked = error instanceof ServerError && context.recall(`stop of ${node}`) === checked;
+    if (!wasChecked || !(await mayBeStopping(context, resync))) throw error;
+  }
+  // A person may take hours, so the check goes on until the server has stopped.
+  const isStopped = async (): Promise<true | string> => {
+    const state = await hasStopped(look, node);
+    if (state !== true && node === side.node) await checkLoser(context, resync).finally(() => server.close());
+    return state;
+  };
+  server.close();
+  const { folder } = context.recall<Installation>(installationKey(node)) as Installation;
+  await onHost(context, node, 'stop', [['pg_ctl', 'stop', '-D', folder, '-m', 'fast']], isStopped);
+}
+
+export const stopStep = (resync: Resync): Step => ({
+  id: `stop ${resync.server.node}`,
+  title: `Stop ${resync.server.node} (on its host)${resync.server.node === resync.side.node ? ', if it has committed nothing since the save' : ''}`,
+  undo: { title: `start ${resync.server.node}`, run: (context) => startAgain(context, resync.server) },
+  run: (context) => stop(context, resync),
+});
