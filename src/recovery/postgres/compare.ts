@@ -6,6 +6,7 @@
 import { merged } from '../merge.ts';
 import { refusal } from '../situation.ts';
 import type { StepContext } from '../step.ts';
+import { GaveWay, givingWay } from './give-way.ts';
 import { DATABASES } from './save.ts';
 import type { Server } from './server.ts';
 import { isRefusal, type Session, withSession } from './session.ts';
@@ -40,6 +41,17 @@ interface Outcome {
 
 const DIFFERS = 'differs';
 
+/** Reading the definitions of tables locks them, until the savepoint is rolled back. */
+async function tablesAt(winner: Server, session: Session): Promise<readonly Table[]> {
+  await session.rows('SAVEPOINT catalog');
+  const tables = await givingWay(winner, session, () => tablesOf(session));
+  await session.rows('ROLLBACK TO catalog');
+  return [...tables.values()];
+}
+
+/** Whether an error leaves a table uncompared, and the servers usable. */
+const isRetryable = (error: unknown): error is Error => error instanceof GaveWay || isRefusal(error);
+
 async function compareOnce(
   context: StepContext,
   servers: readonly [Server, Server],
@@ -50,7 +62,7 @@ async function compareOnce(
   return await withSession(winner.open(database), async (other) => {
     await other.rows('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
     const oldest = (await other.value('SELECT txid_snapshot_xmin(txid_current_snapshot())')) as string;
-    const all = [...(await tablesOf(other)).values()];
+    const all = await tablesAt(winner, other);
     const tables = all.filter(({ oid, isPartitioned, isUnlogged }) => !isPartitioned && !isUnlogged && (only?.failures.has(oid) ?? true));
     const position = tables.length === 0 ? 0 : await winner.flushedPosition();
     await context.until(`${standby.node} has caught up`, async () => {
@@ -64,8 +76,10 @@ async function compareOnce(
       await both('SAVEPOINT part');
       for (const table of tables) {
         context.progress(`comparing ${labelOf(table)} in ${database}`);
-        const result = await areEqual(context, table, own, other, oldest).catch((error: unknown) =>
-          isRefusal(error) ? error.message : Promise.reject(error),
+        // A lock at the standby holds up its replay, for which the winner's commits may wait.
+        const atStandby = (): Promise<boolean> => givingWay(standby, own, () => areEqual(context, table, own, other, oldest));
+        const result = await givingWay(winner, other, atStandby).catch((error: unknown) =>
+          isRetryable(error) ? error.message : Promise.reject(error),
         );
         if (result !== true)
           failures.set(table.oid, `${labelOf(table)} in ${database} ${result === false ? DIFFERS : `was not compared (${result})`}`);
@@ -81,13 +95,13 @@ export async function compareTables(context: StepContext, standby: Server, winne
   let compared = 0;
   for (const [name, isOpen] of await winner.use((session) => session.rows(DATABASES))) {
     let outcome: Outcome | null = null;
-    try {
-      for (let attempt = 0; isOpen === 't' && attempt < ATTEMPTS && outcome?.failures.size !== 0; attempt++)
+    for (let attempt = 1; isOpen === 't' && attempt <= ATTEMPTS && outcome?.failures.size !== 0; attempt++)
+      try {
         outcome = await compareOnce(context, [standby, winner], name as string, outcome);
-    } catch (error) {
-      if (!isRefusal(error)) throw error;
-      context.say(`The database ${name} was not compared (${error.message}).`);
-    }
+      } catch (error) {
+        if (!isRetryable(error)) throw error;
+        if (attempt === ATTEMPTS) context.say(`The database ${name} was not compared (${error.message}).`);
+      }
     compared += outcome?.compared ?? 0;
     for (const failure of outcome?.failures.values() ?? []) {
       if (failure.endsWith(DIFFERS))
