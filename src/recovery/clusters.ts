@@ -34,7 +34,9 @@ export async function openCluster(addresses: readonly string[], options: Cluster
 
 /** By the name of the system in a plan. */
 export const savedRecoveryActions: { readonly [system: string]: SavedRecoveryActions } = {
-  postgres: {},
+  postgres: {
+    reapply: async (request) => (await import('./postgres/reapply/reapply.ts')).reapplyPostgres(request),
+  },
 
   redis: {},
 

@@ -86,6 +86,8 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
     io.breathe(() => 'each transaction was put back whole or not at all, and the same command goes on');
     io.progress(printable(text));
   };
+  const isFinal = folder.journal.records.some((record) => record.type === 'begin' && record.undo === 'irreversible');
+  if (args.has('apply') && !isFinal) throw refusal(`the recovery in ${folder.files.folder} can still be undone: finish it first`);
   const saves = await verifiedSaves(folder, progress);
   const address = given ?? folder.journal.recall<{ readonly [node: string]: string }>(ADDRESSES)?.[keep];
   if (address === undefined) throw usageError(`the folder does not have the address of ${keep}: write it after the folder`);

@@ -1,6 +1,7 @@
 /** The review of a recovery, made from its journal, as Markdown and as a page. */
 import { audit, type PlanInput, parsePlan } from '../../planner/index.ts';
 import {
+  type HeldTransaction,
   type Journal,
   type JournalRecord,
   type Prevention,
@@ -9,7 +10,10 @@ import {
   type RecoveryFolder,
   type RecoveryPlan,
   type SavedWrites,
+  type ShownWrite,
+  savedRecoveryActions,
 } from '../../recovery/index.ts';
+import { shellWord } from '../../report/index.ts';
 import { counted } from '../shell/report.ts';
 import { type Section, sectionsAsMarkdown } from '../shell/sections.ts';
 import { sectionsAsHtml } from '../shell/sections-html.ts';
@@ -24,29 +28,76 @@ const shown = (text: string): string => printable(text.length > LONGEST_TEXT ? `
 
 const writesIn = ({ counts }: SavedWrites): number => counts.flatMap(({ writes }) => Object.values(writes)).reduce((a, b) => a + b, 0);
 
-/** What was saved of each loser, and what to do with each file. */
-export function savedSections({ journal, files }: RecoveryFolder): readonly Section[] {
-  return journal.saved.map(({ saved }) => ({
-    title: `Saved ${journal.lastSaved.some((last) => last.saved === saved) ? '' : 'earlier '}from ${saved.node}: ${counted(writesIn(saved), 'write')}, ${counted(saved.conflicts, 'conflict')}${saved.gaps.length === 0 ? '' : ', and a full copy'}`,
-    lines: [
-      ...saved.gaps.map((gap) => `Only in the full copy: ${shown(gap)}.`),
-      ...saved.files.map(({ path, use }) => `${files.path(path)}: ${use}.`),
-    ],
-  }));
+function contentsOf(saved: SavedWrites): string {
+  const writes = counted(writesIn(saved), 'write');
+  if (saved.transactions === undefined || saved.transactions.all === 0) return `${writes}, ${counted(saved.conflicts, 'conflict')}`;
+  return `${writes} in ${counted(saved.transactions.all, 'transaction')}, of which ${saved.transactions.held} held back`;
 }
 
-function detailSections(saved: SavedWrites): readonly Section[] {
+/** What was saved of each loser, and what to do with it. */
+export function savedSections({ journal, files }: RecoveryFolder): readonly Section[] {
+  const { kept } = journal;
+  const command = (verb: string): string => `npx lightcone recover ${verb} ${shellWord(files.folder)}`;
+  const saves = journal.saved.map((record) => ({
+    title: `Saved ${kept.includes(record) ? '' : 'earlier '}from ${record.saved.node}: ${contentsOf(record.saved)}`,
+    lines: [
+      ...record.saved.gaps.map((gap) => `Only in the full copy: ${shown(gap)}.`),
+      ...record.saved.files.map(({ path, use }) => `${files.path(path)}: ${use}.`),
+    ],
+  }));
+  const copies = kept.flatMap((record) => (record.type === 'copied' ? [record.copy] : []));
+  const mayReapply = savedRecoveryActions[journal.plan?.system ?? '']?.reapply !== undefined;
+  const next = [
+    ...copies.map(
+      ({ node, path }) =>
+        `The verified copy of ${node} is ${files.path(path)}. To read it: ${command('open')}${copies.length > 1 ? ` ${node}` : ''}`,
+    ),
+    ...(mayReapply && journal.lastSaved.some(({ saved }) => (saved.transactions?.all ?? 0) > 0)
+      ? [`To see which transactions fit the winner now, and to put them back: ${command('reapply')}`]
+      : []),
+  ];
+  return [...saves, ...(next.length === 0 ? [] : [{ title: 'What to do next', lines: next }])];
+}
+
+/** One line of the table for each field, with the first line naming the row. */
+function sideBySide({ place, key, change, conflict, loser, winner }: ShownWrite): readonly (readonly string[])[] {
+  const value = (row: ShownWrite['loser'], name: string): string =>
+    row === null ? '(absent)' : row[name] === null ? 'NULL' : (row[name] ?? '');
+  const fields = Object.keys({ ...loser, ...winner });
+  return (fields.length === 0 ? [''] : fields).map((name, i) =>
+    [
+      i === 0 ? `${place}: ${key}` : '',
+      i === 0 ? `${change}${conflict === null ? '' : `; ${conflict}`}` : '',
+      loser !== null && winner !== null && loser[name] !== winner[name] ? `${name} (differs)` : name,
+      value(loser, name),
+      value(winner, name),
+    ].map(shown),
+  );
+}
+
+function heldSection({ title, reason, writes, writeCount }: HeldTransaction, loser: string, winner: string): Section {
+  const table = { head: ['row', 'change', 'field', `lost: ${loser}`, `kept: ${winner}`], rows: writes.flatMap(sideBySide) };
+  const more = writeCount > writes.length ? [`The saved files have ${counted(writeCount - writes.length, 'more write')} of it.`] : [];
+  return { title: shown(title), ...(writes.length === 0 ? {} : { table }), lines: [`Held back: ${shown(reason)}.`, ...more] };
+}
+
+function detailSections(saved: SavedWrites, winner: string): readonly Section[] {
+  const { node, held = [], transactions } = saved;
   const kinds = [...new Set(saved.counts.flatMap(({ writes }) => Object.keys(writes)))];
   const counts = saved.counts.map(({ place, writes }) => [shown(place), ...kinds.map((kind) => String(writes[kind] ?? 0))]);
-  const conflicts = saved.examples.map(({ place, key, reason }) => [place, key, reason].map(shown));
+  const conflicts = held.length > 0 ? [] : saved.examples.map(({ place, key, reason }) => [place, key, reason].map(shown));
   const more = saved.conflicts - conflicts.length;
+  const summary = `${transactions?.held} of ${counted(transactions?.all ?? 0, 'transaction')} are held back. Those that wrote the same row form a group.`;
   const sections: readonly Section[] = [
-    { title: `Writes of ${saved.node}`, table: { head: ['place', ...kinds], rows: counts } },
-    {
-      title: `Conflicts of ${saved.node}`,
-      table: { head: ['place', 'key', 'reason'], rows: conflicts },
-      lines: more > 0 ? [`The saved files have ${more} more.`] : [],
-    },
+    { title: `Writes of ${node}`, table: { head: ['place', ...kinds], rows: counts } },
+    held.length > 0
+      ? { title: `Conflicts of ${node}`, lines: [summary, `The first ${counted(held.length, 'group')} follow. The saved files have all.`] }
+      : {
+          title: `Conflicts of ${node}`,
+          table: { head: ['place', 'key', 'reason'], rows: conflicts },
+          lines: more > 0 ? [`The saved files have ${more} more.`] : [],
+        },
+    ...held.map((one) => heldSection(one, node, winner)),
   ];
   return sections.filter(({ table }) => table?.rows.length !== 0);
 }
@@ -107,16 +158,16 @@ function preventionSection({ advice, found, proposed }: Prevention): Section {
 export async function writeReview(cluster: RecoverableCluster, folder: RecoveryFolder): Promise<string> {
   const { journal, files } = folder;
   const plan = journal.plan as RecoveryPlan;
-  const saved = journal.lastSaved.map((record) => record.saved);
+  const saved = journal.kept.flatMap((record) => (record.type === 'saved' ? [record.saved] : []));
   const prevention = cluster.prevention(plan, (key) => journal.recall(key));
   const total = (count: (one: SavedWrites) => number): number => saved.map(count).reduce((a, b) => a + b, 0);
-  const outcome = `${counted(total(writesIn), 'write')} saved, ${total(({ conflicts }) => conflicts)} of them in conflict`;
+  const outcome = `${counted(total(writesIn), 'write')} saved, ${total(({ conflicts }) => conflicts)} of them held back`;
   const headline = `Split brain ended: ${plan.keep} was kept; ${outcome}${total(({ gaps }) => gaps.length) === 0 ? '' : '; more may be only in a full copy'}.`;
   const sides = sidesSection(plan, cluster.system);
   const sections = [
     { ...sides, title: 'The fork', lines: [...(sides.lines ?? []), ...evidenceLines(plan)] },
     ...savedSections(folder),
-    ...saved.flatMap(detailSections),
+    ...saved.flatMap((one) => detailSections(one, plan.keep)),
     preventionSection(prevention),
     actions(journal),
     timeline(journal),

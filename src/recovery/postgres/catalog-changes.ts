@@ -4,12 +4,19 @@ import { merged } from '../merge.ts';
 import type { Comparison } from './change.ts';
 import { RESCUER } from './server.ts';
 import type { Row } from './session.ts';
+import { scanned, TableHistory } from './table-history.ts';
 
 const SHOWN_NAMES = 5;
 
+/** The file of a row of `pg_class`, as the WAL names it. */
+export const CLASS_FILE = `CASE WHEN relisshared THEN 0 ELSE (SELECT oid FROM pg_database WHERE datname = current_database()) END
+  || '/' || pg_relation_filenode(oid)`;
+
 /** All catalogs but the statistics, each with whether this user may read it. */
-const CATALOGS = `SELECT relname, has_table_privilege(oid, 'SELECT') FROM pg_class
+const CATALOGS = `SELECT relname, has_table_privilege(oid, 'SELECT'), ${CLASS_FILE} FROM pg_class
   WHERE relnamespace = 'pg_catalog'::regnamespace AND relkind = 'r' AND relname !~ '^pg_statistic(_ext_data)?$' AND ($1 OR NOT relisshared)`;
+
+const CHANGES_CATALOG = 'it also changed the schema, roles or large objects';
 
 /** VACUUM, ANALYZE and TRUNCATE change these, partly without a transaction. */
 const VOLATILE = `'{relpages,reltuples,relallvisible,relallfrozen,relfrozenxid,relminmxid,relfilenode,relhasindex,relhasrules,
@@ -21,9 +28,9 @@ const NAME =
 /** The schemas of temporary tables stay when their session has ended. The rescuer's role is no change either. */
 const scanOf = (
   catalogs: readonly string[],
-): string => `SELECT * FROM (SELECT md5(catalog || fields::text), xid, catalog, ${NAME} FROM (${catalogs
-  .map((name) => `SELECT '${name}', xmin, to_jsonb(c) - ${VOLATILE} FROM ${name} c`)
-  .join(' UNION ALL ')} OFFSET 0) entries(catalog, xid, fields)) hashed(hash, xid, catalog, name)
+): string => `SELECT * FROM (SELECT md5(catalog || fields::text), xid, catalog, ${NAME}, place FROM (${catalogs
+  .map((name) => `SELECT '${name}', xmin, ctid, to_jsonb(c) - ${VOLATILE} FROM ${name} c`)
+  .join(' UNION ALL ')} OFFSET 0) entries(catalog, xid, place, fields)) hashed(hash, xid, catalog, name, place)
   WHERE coalesce(name, '') !~ '^(pg_(toast_)?temp_[0-9]+|${RESCUER})$' ORDER BY hash COLLATE "C"`;
 
 /** A text that is about the whole server, and not about the database in which it was found. */
@@ -33,26 +40,53 @@ export const SHARED_CATALOG =
 /** Catalogs that say nothing to a person if others are named too. */
 const SECONDARY = /^pg_(depend|shdepend|type|attrdef|index)$/;
 
-/** One text for each kind of change. `withShared`: also the catalogs of the whole server, such as roles. */
-export async function catalogChanges({ loser, winner, histories }: Comparison, withShared: boolean): Promise<readonly string[]> {
+async function catalogHistories(
+  { winner, histories }: Comparison,
+  catalogs: readonly Row[],
+  withShared: boolean,
+): Promise<ReadonlyMap<unknown, TableHistory>> {
+  if (histories === null) return new Map();
+  const otherFiles = new Map((await winner.session.rows(CATALOGS, [withShared])).map(([name, , file]) => [name, file]));
+  return new Map(catalogs.map(([name, , file]) => [name, new TableHistory(histories, file as string, otherFiles.get(name) ?? null)]));
+}
+
+/**
+ * One text for each kind of change. It holds the transactions that made them, because only their rows could be put back.
+ * `withShared`: also the catalogs of the whole server, such as roles.
+ */
+export async function catalogChanges(comparison: Comparison, withShared: boolean): Promise<readonly string[]> {
+  const { loser, winner, transactions } = comparison;
   const catalogs = await loser.session.rows(CATALOGS, [withShared]);
+  const histories = await catalogHistories(comparison, catalogs, withShared);
+  for (const [name, history] of histories) history.holdContested(name as string);
   const named = (readable: string): string[] => catalogs.filter((row) => row[1] === readable).map(([name]) => name as string);
-  const changed = new Map<string, Set<string>>();
+  const holdAll = (catalog: unknown, reason: string): void => {
+    for (const writer of histories.get(catalog)?.writers ?? []) transactions.hold(writer, reason);
+  };
+  for (const name of named('f')) holdAll(name, `it wrote to ${name}, which this user may not read`);
+  const [changed, unattributed] = [new Map<string, Set<string>>(), new Set<unknown>()];
+  const isLosers = ([, xid, catalog, , place]: Row, isOwn: boolean): boolean => {
+    const [history, version] = [histories.get(catalog), scanned('', place as string, xid as string)];
+    if (history === undefined) return true;
+    const writer = history[isOwn ? 'loser' : 'winner'].writerOf(version);
+    if ((writer !== null) !== isOwn) return false;
+    const transaction = writer ?? history.replacerOf(version);
+    if (transaction === null) unattributed.add(catalog);
+    else transactions.hold(transaction, CHANGES_CATALOG);
+    return true;
+  };
   const scan = scanOf(named('t'));
   for await (const pairs of merged(loser.session.batches(scan), winner.session.batches(scan))) {
-    const only = (side: 0 | 1): Row[] => pairs.flatMap((pair) => (pair[1 - side] === null ? [pair[side] as Row] : []));
-    const xids = (rows: readonly Row[]): number[] => rows.map(([, xid]) => Number(xid));
-    const [own, other] = [only(0), only(1)];
-    await histories?.loser.complete(xids(own), winner.session);
-    await histories?.winner.complete(xids(other), loser.session);
-    const made = own.filter(([, xid]) => histories?.loser.has(Number(xid)) ?? true);
-    const dropped = other.filter(([, xid]) => histories?.winner.has(Number(xid)) !== true);
-    for (const [, , catalog, name] of [...made, ...dropped]) {
+    const rows = pairs.flatMap(([own, other]) =>
+      (own === null || other === null) && isLosers((own ?? other) as Row, own !== null) ? [(own ?? other) as Row] : [],
+    );
+    for (const [, , catalog, name] of rows) {
       const names = changed.get(catalog as string) ?? new Set<string>();
       if (name != null && names.size <= SHOWN_NAMES) names.add(name);
       changed.set(catalog as string, names);
     }
   }
+  for (const catalog of unattributed) holdAll(catalog, CHANGES_CATALOG);
   const telling = [...changed].filter(([catalog]) => !SECONDARY.test(catalog));
   const parts = (telling.length === 0 ? [...changed] : telling).sort().map(([catalog, names]) => {
     const shown = [...names].slice(0, SHOWN_NAMES).sort();

@@ -1,27 +1,37 @@
 /** A row that the loser changed, and what its comparison works with. */
 
-import type { Implications } from '../implications.ts';
+import type { ChangeGraph } from './change-graph.ts';
 import type { ChangeKind } from './classify.ts';
 import type { Histories } from './histories.ts';
+import type { Server } from './server.ts';
 import type { Row, Session } from './session.ts';
+import { TableHistory } from './table-history.ts';
 import type { Table } from './tables.ts';
+import type { Transactions } from './transactions.ts';
 
 export interface Change {
   readonly table: number;
   readonly identity: string;
   readonly kind: ChangeKind;
   conflict: string | null;
+  /** The conflict is with a constraint, and not with what the winner did to this row. */
+  mayFitLater: boolean;
   /** The loser's values, in the order of the columns. Null: it has no such row. */
   readonly row: Row | null;
-  /** The winner's row with the same key, or the one that it collides with. */
-  winnerRow: Row | null;
-  /** The hash of the winner's row with the same key. */
-  readonly winnerHash: string | null;
-  /** The loser's transaction that made the change. Null: it is not known. */
-  readonly transaction: number | null;
+  /** The winner's row with the same key. */
+  readonly winnerRow: Row | null;
+  /** Another row of the winner, which has one of its unique values. */
+  collidesWith: Row | null;
+  /** The `ctid` of `winnerRow`, if the table has no key. */
+  readonly winnerPlace: string | null;
+  /** The number of the loser's transaction that wrote the row last. Null: it is not known. */
+  readonly writer: number | null;
+  /** Whether rows that refer to this one need the change. */
+  readonly providesReference: boolean;
 }
 
 export interface ComparedSide {
+  readonly server: Server;
   /** It is in a transaction with one snapshot. */
   readonly session: Session;
   readonly tables: ReadonlyMap<number, Table>;
@@ -29,9 +39,20 @@ export interface ComparedSide {
 
 /** One database on both sides. */
 export interface Comparison {
+  /** The oid of the database on the loser. */
+  readonly database: string;
   readonly loser: ComparedSide;
   readonly winner: ComparedSide;
   readonly histories: Histories | null;
-  readonly dependencies: Implications;
+  /** The loser's. There are none without `histories`. */
+  readonly transactions: Transactions;
+  readonly graph: ChangeGraph;
   progress(text: string): void;
+}
+
+export function historyOf(
+  { loser, winner, histories }: Pick<Comparison, 'loser' | 'winner' | 'histories'>,
+  oid: number,
+): TableHistory | null {
+  return histories && new TableHistory(histories, loser.tables.get(oid)?.file ?? '', winner.tables.get(oid)?.file ?? null);
 }

@@ -1,67 +1,189 @@
-/** Compares one database on both sides, and spools the loser's changes to a file. What cannot be compared is a gap. */
-import type { FileWriter } from '../saved-files.ts';
-import { catalogChanges } from './catalog-changes.ts';
-import type { Change, Comparison } from './change.ts';
+/**
+ * Compares one database on both sides, and spools the loser's changes. What cannot be compared is a gap. A transaction is held back
+ * unless every file that it wrote is accounted for, so what the comparison does not understand is never put back in part.
+ */
+import { CLASS_FILE, catalogChanges } from './catalog-changes.ts';
+import { type Change, type Comparison, historyOf } from './change.ts';
 import { UNDECIDED } from './classify.ts';
+import { GaveWay, givingWay } from './give-way.ts';
 import { isRefusal } from './session.ts';
+import { databaseOf } from './since-fork.ts';
+import type { Spool } from './spool.ts';
 import { NotComparable, TableChanges } from './table-changes.ts';
-import { haveSameShape, labelOf, type Table } from './tables.ts';
+import { type TableHistory, UNEXPLAINED } from './table-history.ts';
+import { haveSameShape, labelOf, sourceOf, type Table } from './tables.ts';
 
-export interface Gaps {
-  readonly texts: string[];
-  /** The tables whose changes are not all known. */
-  readonly tables: Set<Table>;
+/** The winner has changed a table during the comparison, or was about to. The comparison must begin again with a new snapshot. */
+export class Disturbed extends Error {}
+
+/** The files whose writes need no saving, or are judged by `catalogChanges`. */
+const OTHER_FILES = `SELECT ${CLASS_FILE} FROM pg_class WHERE relkind IN ('t', 'm')
+  OR relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace`;
+
+export interface Spooled {
+  readonly gaps: readonly string[];
+  /** The transactions that wrote to the applications' tables, or are held back. */
+  readonly members: readonly number[];
+  /** The loser's tables that have changes. */
+  readonly tables: readonly Table[];
 }
 
-/** A line of the spool begins with the kind of its change, so that a pass can skip it unparsed. */
-export const spooled = (change: Change): string => `${change.kind} ${JSON.stringify(change)}\n`;
+export class DatabaseChanges {
+  readonly #comparison: Comparison;
+  readonly #spool: Spool;
+  readonly #isLastTry: boolean;
+  /** By the number of a transaction, 1 if it is a member. */
+  readonly #isMember: Uint8Array;
+  readonly #changed = new Set<Table>();
+  /** The transaction that stands for all unknown ones. */
+  #unknown: number | null = null;
 
-/** Returns why `work` failed, if both sessions can go on after that. */
-async function attempt({ loser, winner }: Comparison, work: () => Promise<void>): Promise<string | null> {
-  const both = (statement: string): Promise<unknown> => Promise.all([loser, winner].map(({ session }) => session.rows(statement)));
-  await both('SAVEPOINT part');
-  try {
-    await work();
-    return null;
-  } catch (error) {
-    if (!isRefusal(error) && !(error instanceof NotComparable)) throw error;
-    return error.message;
-  } finally {
-    // This also releases the locks, of which a server has only so many.
-    await both('ROLLBACK TO part; RELEASE part').catch(() => undefined);
+  /** In the last try, a table that is disturbed becomes a gap. */
+  constructor(comparison: Comparison, spool: Spool, isLastTry: boolean) {
+    this.#comparison = comparison;
+    this.#spool = spool;
+    this.#isLastTry = isLastTry;
+    this.#isMember = new Uint8Array(comparison.transactions.count);
   }
-}
 
-async function spoolTable(comparison: Comparison, table: Table, spool: FileWriter): Promise<string | null> {
-  const other = comparison.winner.tables.get(table.oid);
-  const isShared = other !== undefined && haveSameShape(table, other);
-  let obstacle = table.key === null ? 'the table has no key' : null;
-  if (!isShared) obstacle = other === undefined ? 'the winner has no such table' : 'the table has another definition on the winner';
-  if (table.isUnlogged) obstacle = 'the table is unlogged, so it was never replicated';
-  let [count, undecided] = [0, 0];
-  const failure = await attempt(comparison, async () => {
-    for await (const changes of new TableChanges(comparison, table, isShared && !table.isUnlogged ? other : null, obstacle).read()) {
-      count += changes.length;
-      undecided += changes.filter(({ conflict }) => conflict === UNDECIDED.conflict).length;
-      spool.write(changes.map(spooled).join(''));
+  /** Throws Disturbed and ServerError. */
+  async compare(withSharedCatalogs: boolean): Promise<Spooled> {
+    const { loser, transactions, database } = this.#comparison;
+    const gaps: string[] = [];
+    const failure = await this.#attempt(async () => void gaps.push(...(await catalogChanges(this.#comparison, withSharedCatalogs))));
+    if (failure !== null) {
+      gaps.push(`the catalogs (${failure})`);
+      this.#hold(transactions.inDatabase(database), 'the catalogs could not be compared');
     }
-  });
-  if (failure !== null || table.isUnlogged) return failure;
-  if (!isShared || (obstacle !== null && count > 0)) return obstacle;
-  return undecided > 0 && comparison.histories !== null ? 'rows differ that neither side has written since the fork' : null;
-}
-
-export async function spoolDatabase(comparison: Comparison, withSharedCatalogs: boolean, spool: FileWriter): Promise<Gaps> {
-  const gaps: Gaps = { texts: [], tables: new Set() };
-  const failure = await attempt(comparison, async () => void gaps.texts.push(...(await catalogChanges(comparison, withSharedCatalogs))));
-  if (failure !== null) gaps.texts.push(`the catalogs (${failure})`);
-  // A standby has no rows in unlogged tables, and refuses to read them.
-  const isStandby = await comparison.loser.session.holds('pg_is_in_recovery()');
-  for (const table of comparison.loser.tables.values()) {
-    const gap = table.isPartitioned || (table.isUnlogged && isStandby) ? null : await spoolTable(comparison, table, spool);
-    if (gap === null) continue;
-    gaps.texts.push(`${labelOf(table)} (${gap})`);
-    gaps.tables.add(table);
+    // A standby has no rows in unlogged tables, and refuses to read them.
+    const isStandby = await loser.session.holds('pg_is_in_recovery()');
+    for (const table of loser.tables.values()) {
+      const gap = table.isPartitioned || (table.isUnlogged && isStandby) ? null : await this.#compareTable(table);
+      if (gap !== null) gaps.push(`${labelOf(table)} (${gap})`);
+    }
+    await this.#holdWritersOfUnknownFiles();
+    const isMember = (number: number): boolean =>
+      number === this.#unknown ||
+      this.#isMember[number] === 1 ||
+      (transactions.holdOf(number) !== null && transactions.xidOf(number) !== null);
+    return { gaps, members: transactions.inDatabase(database).filter(isMember), tables: [...this.#changed] };
   }
-  return gaps;
+
+  #hold(numbers: Iterable<number>, reason: string): void {
+    for (const number of numbers) this.#comparison.transactions.hold(number, reason);
+  }
+
+  /** Returns why `work` failed, if both sessions can go on after that. */
+  async #attempt(work: () => Promise<void>): Promise<string | null> {
+    const { loser, winner } = this.#comparison;
+    const both = (statement: string): Promise<unknown> => Promise.all([loser, winner].map(({ session }) => session.rows(statement)));
+    await both('SAVEPOINT part');
+    try {
+      await givingWay(winner.server, winner.session, work);
+      return null;
+    } catch (error) {
+      const isDisturbed = error instanceof GaveWay || error instanceof Disturbed;
+      if (isDisturbed && !this.#isLastTry) throw new Disturbed(error.message);
+      // A server that is short of space or memory has said nothing about the table.
+      if (isDisturbed || error instanceof NotComparable || (isRefusal(error) && !error.reason.startsWith('53'))) return error.message;
+      throw error;
+    } finally {
+      // This also releases the locks, of which a server has only so many.
+      await both('ROLLBACK TO part; RELEASE part').catch(() => undefined);
+    }
+  }
+
+  /** TRUNCATE and a rewrite also change what an older snapshot sees. */
+  async #lock(table: Table): Promise<void> {
+    const { session } = this.#comparison.winner;
+    const isCurrent = (): Promise<boolean> => session.holds(`pg_relation_filenode(${table.oid}) = ${table.file.split('/')[1]}`);
+    if (await isCurrent()) await session.rows(`SELECT FROM ${sourceOf(table)} LIMIT 0`);
+    if (!(await isCurrent())) throw new Disturbed('the winner rewrote or dropped it during the comparison');
+  }
+
+  /** Returns the gap, if it is one. */
+  async #compareTable(table: Table): Promise<string | null> {
+    const comparison = this.#comparison;
+    const [other, history] = [comparison.winner.tables.get(table.oid), table.isUnlogged ? null : historyOf(comparison, table.oid)];
+    const shared = other !== undefined && haveSameShape(table, other) && !table.isUnlogged ? other : null;
+    let obstacle = table.key === null && history?.isRewritten === true ? 'the table has no key, and was rewritten' : null;
+    if (shared === null) obstacle = other === undefined ? 'the winner has no such table' : 'the table has another definition on the winner';
+    if (table.isUnlogged) obstacle = 'the table is unlogged, so it was never replicated';
+    const writers = history?.writers ?? [];
+    let isUndecided = false;
+    const failure = await this.#attempt(async () => {
+      if (shared !== null) await this.#lock(shared);
+      for await (const changes of new TableChanges(comparison, table, shared, history, obstacle).read()) {
+        isUndecided ||= changes.some(({ conflict }) => conflict === UNDECIDED.conflict);
+        this.#record(table, changes, history?.isRewritten === true ? writers[0] : undefined);
+      }
+    });
+    if (history === null) return failure;
+    const uncontested = shared === null ? 0 : history.holdContested(labelOf(table));
+    const doubt = failure ?? obstacle ?? (isUndecided ? UNEXPLAINED : history.doubt(uncontested));
+    this.#judgeWriters(table, history, writers, doubt);
+    if (failure === null && doubt !== UNEXPLAINED && (obstacle === null || writers.length === 0)) return null;
+    if (writers.length > 0) this.#holdReferrers(table);
+    return doubt;
+  }
+
+  /** `rewriter` stands for the writers of a rewritten table, where the one that deleted a row is not known. */
+  #record(table: Table, changes: readonly Change[], rewriter: number | undefined): void {
+    const { transactions, graph, database } = this.#comparison;
+    this.#spool.append(changes);
+    this.#changed.add(table);
+    for (const { identity, kind, conflict, mayFitLater, writer, providesReference } of changes) {
+      let number = writer ?? rewriter;
+      // The `xmin` of a frozen row may be that of any transaction.
+      if (number === undefined || !transactions.isIn(number, database)) number = this.#unknownTransaction();
+      this.#isMember[number] = 1;
+      graph.add(identity, kind, number, providesReference);
+      if (conflict !== null) transactions.hold(number, `${labelOf(table)}: ${conflict}`, !mayFitLater);
+    }
+  }
+
+  #unknownTransaction(): number {
+    const { transactions, database } = this.#comparison;
+    if (this.#unknown === null) {
+      this.#unknown = transactions.add(database, [], 0);
+      transactions.hold(this.#unknown, 'the transactions of these rows are not known');
+    }
+    return this.#unknown;
+  }
+
+  #judgeWriters(table: Table, history: TableHistory, writers: readonly number[], doubt: string | null): void {
+    const { transactions, histories, winner } = this.#comparison;
+    for (const writer of writers) {
+      this.#isMember[writer] = 1;
+      if (history.isRewritten) transactions.join(writer, writers[0] as number);
+    }
+    if (doubt !== null) this.#hold(writers, `${labelOf(table)}: ${doubt}`);
+    if (history.hasUnknownRewriter && winner.tables.has(table.oid))
+      this.#hold([...writers, ...(histories?.loser.droppers ?? [])], `${labelOf(table)}: the transaction that rewrote it is not known`);
+  }
+
+  /** A row that refers to a table with unknown changes may mean a row that the winner lacks. */
+  #holdReferrers(parent: Table): void {
+    for (const table of this.#comparison.loser.tables.values())
+      if (table.foreignKeys.some((key) => parent.within.includes(key.parent)))
+        this.#hold(
+          historyOf(this.#comparison, table.oid)?.writers ?? [],
+          `${labelOf(table)}: it refers to ${labelOf(parent)}, which is held back`,
+        );
+  }
+
+  async #holdWritersOfUnknownFiles(): Promise<void> {
+    const { loser, histories, database } = this.#comparison;
+    if (histories === null) return;
+    const others = (await loser.session.rows(OTHER_FILES)).map(([file]) => file as string);
+    const logged = [...loser.tables.values()].flatMap(({ file, isUnlogged }) => (isUnlogged ? [] : [file]));
+    const { transactions } = histories.loser;
+    // A transaction that changed the schema may have dropped a table besides.
+    const isRewrite = (file: string): boolean => transactions.holdOf(histories.loser.creatorOf(file) ?? -1) === null;
+    const ofOthers = others.map((file) => histories.loser.ancestorsOf(file)).filter((files) => files.every(isRewrite));
+    const known = new Set([others, ...ofOthers, ...logged.map((file) => histories.loser.ancestorsOf(file))].flat());
+    for (const file of histories.loser.writtenFiles)
+      if (databaseOf(file) === database && !known.has(file))
+        this.#hold(histories.loser.historyOf(file).transactions, 'it wrote to a table that was dropped or made unlogged afterwards');
+  }
 }

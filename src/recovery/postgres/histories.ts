@@ -5,6 +5,7 @@ import type { Server } from './server.ts';
 import { SinceFork } from './since-fork.ts';
 import { WalFiles } from './wal-files.ts';
 import { UnreadableWal, WalReader } from './wal-records.ts';
+import { walStart } from './wal-start.ts';
 
 export interface Histories {
   readonly loser: SinceFork;
@@ -35,16 +36,28 @@ export class HistoryReader {
       histories.problem = 'the position of the fork is not known';
       return histories;
     }
-    const follow = ([server, { epoch }]: readonly [Server, Side]) =>
+    const progress = (): void => context.progress('looking for transactions that were open at the fork');
+    const look = ([server, { epoch }]: readonly [Server, Side]) =>
       histories.#reading(server, async () => {
-        const [files, since] = [await WalFiles.open(server, epoch ?? 1), new SinceFork()];
-        return { server, files, since, reader: new WalReader(files.layout, fork, since), shared: await files.bytesBefore(fork) };
+        const files = await WalFiles.open(server, epoch ?? 1);
+        return { server, files, shared: await files.bytesBefore(fork), start: await walStart(files, fork, progress) };
       });
-    const [lost, kept] = [await follow(loser), await follow(winner)];
+    const [lost, kept] = [await look(loser), await look(winner)];
     if (lost === null || kept === null) return histories;
     // Two promotions at one position give two histories the same timeline, and a later fork on it is not the first one.
-    if (lost.shared.equals(kept.shared)) histories.#sides = [lost, kept];
-    else histories.problem = 'the sides forked before the position that their timelines show';
+    if (!lost.shared.equals(kept.shared)) {
+      histories.problem = 'the sides forked before the position that their timelines show';
+      return histories;
+    }
+    // The WAL before the fork is the same on both sides, and one may have more of it.
+    const source = lost.start.horizon === null || (kept.start.horizon !== null && lost.start.position <= kept.start.position) ? lost : kept;
+    const follow = async ({ server, files }: typeof lost): Promise<Followed> => {
+      const since = new SinceFork(fork, source.start.horizon);
+      const reader = new WalReader(files.layout, source.start.position, since);
+      await source.files.feed(reader, fork, progress);
+      return { server, files, since, reader };
+    };
+    histories.#sides = await histories.#reading(source.server, async () => [await follow(lost), await follow(kept)] as const);
     return histories;
   }
 

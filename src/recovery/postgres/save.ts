@@ -1,22 +1,15 @@
 /** The steps that save a PostgreSQL loser's writes, and the proof that it has written nothing since. */
 
-import { Implications } from '../implications.ts';
-import { fileNameOf } from '../saved-files.ts';
 import type { Side } from '../situation.ts';
-import { Redo, type SavedWrites, type Step, type StepContext } from '../step.ts';
+import { Redo, type Step, type StepContext } from '../step.ts';
 import { Tally } from '../tally.ts';
-import { SHARED_CATALOG } from './catalog-changes.ts';
-import type { Comparison } from './change.ts';
-import { spoolDatabase } from './database-changes.ts';
 import { HistoryReader } from './histories.ts';
-import { beginning, ENDING } from './reapply-sql.ts';
-import { blockAround, writeRows } from './saved-rows.ts';
-import { advanceSequences, sharedSequences } from './sequences.ts';
+import { type Saving, saveDatabase, saveUnreadDatabases } from './save-database.ts';
+import { advanceSequences } from './sequences.ts';
 import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
 import { isRefusal, type Session, withSession } from './session.ts';
 import { earlierValues } from './settings.ts';
 import { literal } from './sql-text.ts';
-import { tablesOf } from './tables.ts';
 
 export type Party = readonly [server: Server, side: Side];
 
@@ -49,6 +42,9 @@ export const saveResultOf = (context: StepContext, node: string): SaveResult => 
 export const cameBackKey = (node: string): string => `restarted as primary ${node}`;
 export const hasComeBack = (context: StepContext, node: string): boolean => context.recall(cameBackKey(node)) === true;
 
+/** The database is missing, is closed, or does not admit this user. Any other error says nothing about it. */
+const UNREADABLE = ['3D000', '55000', '28000', '42501'];
+
 /** Runs `work` for each database. Returns a text for each that one of the sides does not let this user read. */
 async function eachDatabase(
   loser: Server,
@@ -61,48 +57,11 @@ async function eachDatabase(
     try {
       await withSession(loser.read(database), (own) => withSession(winner.open(database), (other) => work(database, own, other)));
     } catch (error) {
-      // A server that is merely full will have room again.
-      if (!isRefusal(error) || error.reason === '53300') throw error;
+      if (!isRefusal(error) || !UNREADABLE.includes(error.reason)) throw error;
       unread.push(`the database ${database} (${error.message})`);
     }
   }
   return unread;
-}
-
-interface Saving {
-  readonly context: StepContext;
-  readonly folder: string;
-  readonly tally: Tally;
-  readonly gaps: string[];
-  readonly files: SavedWrites['files'][number][];
-}
-
-async function saveDatabase(saving: Saving, database: string, comparison: Comparison, isFirst: boolean): Promise<void> {
-  const { files } = saving.context;
-  const base = `${saving.folder}/${fileNameOf(database)}`;
-  const [spool, rowsFile, sqlFile] = [`${base}.spool`, `${base}.rows.jsonl`, `${base}.reapply.sql`];
-  try {
-    const gaps = await files.write(spool, (file) => spoolDatabase(comparison, isFirst, file));
-    saving.gaps.push(...gaps.texts.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${database}: ${gap}`)));
-    await blockAround(comparison, files.path(spool), gaps.tables);
-    const sequences = await sharedSequences(comparison.loser.session, comparison.winner.session);
-    const { changes, applicable, partial } = await files.write(rowsFile, (rows) =>
-      files.write(sqlFile, async (sql) => {
-        sql.write(beginning(database, sequences));
-        const counts = await writeRows(comparison, { database, spool: files.path(spool), rows, sql, tally: saving.tally });
-        sql.write(ENDING);
-        return counts;
-      }),
-    );
-    if (changes === 0) files.remove(rowsFile);
-    else saving.files.push({ path: rowsFile, use: 'every changed row, with its conflict' });
-    const what = applicable === 0 ? 'advance the sequences' : `apply the ${applicable} without a conflict`;
-    const warning = partial === 0 ? '' : `; ${partial} of them, marked PARTIAL, share a transaction with a conflict`;
-    if (applicable === 0 && sequences.every(({ behind }) => behind <= 0n)) files.remove(sqlFile);
-    else saving.files.push({ path: sqlFile, use: `review it, then run it with \`psql -v ON_ERROR_STOP=1\` to ${what}${warning}` });
-  } finally {
-    files.remove(spool);
-  }
 }
 
 async function saveConfiguration({ context, folder, files }: Saving, server: Server): Promise<void> {
@@ -123,29 +82,25 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
   await server.prepareReading();
   const position = await server.flushedPosition();
   const snapshot = (await server.use((session) => session.value(SNAPSHOT))) as string;
-  const saving: Saving = { context, folder: context.folderToSave(server.node), tally: new Tally(), gaps: [], files: [] };
   const history = await HistoryReader.open(
     context,
     hasComeBack(context, server.node) ? [server, { ...loser[1], forks: {} }] : loser,
     winner,
   );
+  const saving: Saving = {
+    context,
+    servers: [server, winner[0]],
+    histories: () => history.current(position),
+    folder: context.folderToSave(server.node),
+    tally: new Tally(),
+    compared: new Set(),
+    gaps: [],
+    files: [],
+  };
   // Most of the WAL is read before any snapshot holds back the winner's vacuum.
-  await history.current(position);
-  let isFirst = true;
-  const unread = await eachDatabase(server, winner[0], async (database, own, other) => {
-    const sideOf = async (session: Session) => {
-      await session.rows('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
-      return { session, tables: await tablesOf(session) };
-    };
-    const sides = { loser: await sideOf(own), winner: await sideOf(other) };
-    const rest = {
-      histories: await history.current(position),
-      dependencies: new Implications(),
-      progress: (text: string) => context.progress(text),
-    };
-    await saveDatabase(saving, database, { ...sides, ...rest }, isFirst);
-    isFirst = false;
-  });
+  await saving.histories();
+  const unread = await eachDatabase(server, winner[0], (database, own, other) => saveDatabase(saving, database, own, other));
+  await saveUnreadDatabases(saving);
   await saveConfiguration(saving, server);
   const prepared = (await server.use((session) => session.rows(PREPARED))).map(([text]) => text as string);
   const unknown = history.problem === null ? [] : [`which side made each difference (${history.problem})`];
@@ -159,6 +114,7 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
     hasTransactions: true,
   };
   for (const gap of gaps.slice(0, SAID_GAPS)) context.say(`Not saved row by row: ${gap}.`);
+  if (gaps.length > SAID_GAPS) context.say(`And ${gaps.length - SAID_GAPS} more, which the review lists.`);
   context.remember(`save of ${server.node}`, result);
   context.reportSaved({ node: server.node, ...saving.tally.summary, gaps, files: saving.files });
 }
@@ -187,7 +143,7 @@ export const sequencesStep = (loser: Server, winner: Server): Step => ({
 
 export const saveStep = (loser: Party, winner: Party): Step => ({
   id: `save ${loser[0].node}`,
-  title: `Save the rows that only ${loser[0].node} inserted, changed or deleted, and find their conflicts`,
+  title: `Save the transactions that only ${loser[0].node} committed, and find their conflicts`,
   undo: 'unneeded',
   run: (context) => save(context, loser, winner),
 });

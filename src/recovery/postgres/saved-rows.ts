@@ -1,31 +1,24 @@
-/** Turns the spooled changes of a database into its two files: all rows as JSON, and SQL for those without a conflict. */
-import { createReadStream } from 'node:fs';
+/** Writes groups of transactions to the three files of their database, and counts them for the review. */
+import { setImmediate as yieldToEvents } from 'node:timers/promises';
 import type { FileWriter } from '../saved-files.ts';
-import type { Tally } from '../tally.ts';
-import type { Change, Comparison } from './change.ts';
-import type { ChangeKind } from './classify.ts';
-import { inConflict } from './dependencies.ts';
-import { statementOf, switchingTriggers } from './reapply-sql.ts';
+import type { ShownWrite } from '../step.ts';
+import { SHOWN_WRITES, type Tally } from '../tally.ts';
+import type { Comparison } from './change.ts';
+import type { Group } from './groups.ts';
+import { GroupSql, type NamedRow, type SavedGroup, type SavedRow } from './reapply/saved-groups.ts';
+import { commentSql } from './reapply/sql-file.ts';
 import type { Row } from './session.ts';
+import type { Spool, SpooledChange } from './spool.ts';
 import { labelOf, type Table } from './tables.ts';
+import type { Transactions } from './transactions.ts';
 
-/** A deletion or an update may free a unique value that an insert takes. */
-const ORDER: readonly ChangeKind[] = ['deleted', 'updated', 'inserted', 'undecided'];
+const NAMED_TRANSACTIONS = 5;
+const PROGRESS_ROWS = 5000;
+const HELD_WITH_OTHERS = 'its transaction is held back';
 
-/** `readline` would also end a line at separators that JSON leaves as they are. */
-export async function* changesIn(path: string, kind: ChangeKind | null): AsyncGenerator<readonly Change[]> {
-  let rest: string[] = [];
-  for await (const chunk of createReadStream(path, { encoding: 'utf8', highWaterMark: 1 << 16 })) {
-    rest.push(chunk as string);
-    if (!(chunk as string).includes('\n')) continue;
-    const lines = rest.join('').split('\n');
-    rest = [lines.pop() as string];
-    yield lines.filter((line) => line.startsWith(kind ?? '')).map((line) => JSON.parse(line.slice(line.indexOf(' '))) as Change);
-  }
-}
-
-const named = ({ columns }: Table, values: Row | null): object | null =>
-  values && Object.fromEntries(columns.map(({ name }, i) => [name, values[i]]));
+/** `Object.fromEntries` also takes a column that is named `__proto__`. */
+const named = ({ columns }: Table, values: Row | null): NamedRow | null =>
+  values && Object.fromEntries(columns.map(({ name }, i) => [name, values[i] ?? null]));
 
 function keyText(table: Table, values: Row | null): string {
   const shown = table.columns.flatMap(({ name }, i) =>
@@ -38,65 +31,114 @@ function keyText(table: Table, values: Row | null): string {
   return [...shown, ...more].join(', ');
 }
 
-/** Nothing is applied to a table whose changes are not all known, nor to one that refers to it. */
-export async function blockAround(comparison: Comparison, spool: string, incomplete: ReadonlySet<Table>): Promise<void> {
-  if (incomplete.size === 0) return;
-  const oids = new Set([...incomplete].flatMap(({ within }) => within));
-  for await (const changes of changesIn(spool, null))
-    for (const { table: oid, identity } of changes) {
-      const table = comparison.loser.tables.get(oid) as Table;
-      if (incomplete.has(table) || table.foreignKeys.some(({ parent }) => oids.has(parent)))
-        comparison.dependencies.assert(inConflict(identity));
-    }
+const shownWrite = (table: Table, { kind, conflict, row, winnerRow, collidesWith }: SpooledChange): ShownWrite => ({
+  place: labelOf(table),
+  key: keyText(table, row ?? winnerRow),
+  change: kind,
+  conflict,
+  loser: named(table, row),
+  winner: named(table, collidesWith ?? winnerRow),
+});
+
+export function savedGroupOf({ number, family, transactions: members, changes, needs, hold }: Group, all: Transactions): SavedGroup {
+  const timeMs = all.timeMsOf(members.at(-1) as number);
+  return {
+    group: number,
+    family,
+    transactions: [...members].flatMap((member) => all.xidOf(member) ?? []),
+    committedAt: timeMs === 0 ? null : new Date(timeMs).toISOString(),
+    writes: changes.length,
+    needs,
+    conflict: hold?.reason ?? null,
+    isTried: hold?.isFinal !== true,
+  };
 }
 
-export interface RowFiles {
+export function titleOf(database: string, { group, transactions, committedAt }: SavedGroup): string {
+  const more = transactions.length > NAMED_TRANSACTIONS ? ` and ${transactions.length - NAMED_TRANSACTIONS} more` : '';
+  const names = `${transactions.length === 1 ? 'transaction' : 'transactions'} ${transactions.slice(0, NAMED_TRANSACTIONS).join(', ')}${more}`;
+  const time =
+    committedAt === null ? '' : `, ${transactions.length === 1 ? 'committed' : 'until'} ${committedAt.slice(0, 19).replace('T', ' ')} UTC`;
+  return `Group ${group} of ${database}: ${transactions.length === 0 ? 'unknown transactions' : names}${time}`;
+}
+
+export interface GroupFiles {
   readonly database: string;
-  readonly spool: string;
+  /** The SQL file numbers them from 1. */
+  readonly tables: readonly Table[];
+  readonly spool: Spool;
+  readonly groups: FileWriter;
   readonly rows: FileWriter;
   readonly sql: FileWriter;
   readonly tally: Tally;
 }
 
-export interface RowCounts {
-  changes: number;
-  /** Those in the SQL file. */
-  applicable: number;
-  /** Those among them whose transaction also made a change that is in conflict. */
-  partial: number;
-}
+export class GroupWriter {
+  /** The groups that a reapply tries. */
+  tried = 0;
+  readonly #comparison: Comparison;
+  readonly #files: GroupFiles;
+  readonly #sql: GroupSql;
+  readonly #numbers: ReadonlyMap<number, number>;
+  #rows = 0;
 
-export async function writeRows(comparison: Comparison, { database, spool, rows, sql, tally }: RowFiles): Promise<RowCounts> {
-  const holds = comparison.dependencies.settle();
-  const conflictOf = ({ conflict, identity }: Change): string | null =>
-    conflict ?? (holds(inConflict(identity)) ? 'it depends on a row that is in conflict, or that the winner lacks' : null);
-  const [split, changed, kinds] = [new Set<number | null>(), new Set<Table>(), new Set<ChangeKind>()];
-  for await (const changes of changesIn(spool, null))
-    for (const change of changes) {
-      kinds.add(change.kind);
-      if (conflictOf(change) === null) changed.add(comparison.winner.tables.get(change.table) as Table);
-      else if (change.transaction !== null) split.add(change.transaction);
+  constructor(comparison: Comparison, files: GroupFiles) {
+    this.#comparison = comparison;
+    this.#files = files;
+    this.#sql = new GroupSql((text) => files.sql.write(text));
+    this.#numbers = new Map(files.tables.map(({ oid }, i) => [oid, i + 1]));
+  }
+
+  async write(group: Group): Promise<void> {
+    const { database, spool, groups, sql, tally } = this.#files;
+    const saved = savedGroupOf(group, this.#comparison.transactions);
+    const [title, reason] = [titleOf(database, saved), saved.conflict];
+    groups.write(`${JSON.stringify(saved)}\n`);
+    const remark = reason === null ? '' : `. ${saved.isTried ? 'It did not fit when it was saved' : 'It is left out'}: ${reason}`;
+    sql.write(`\n${commentSql(`${title}${remark}.`)}`);
+    if (saved.isTried) this.#sql.group(saved);
+    this.tried += Number(saved.isTried);
+    const [conflicting, others]: [SpooledChange[], SpooledChange[]] = [[], []];
+    for (const number of group.changes) {
+      const change = spool.read(number);
+      const examples = change.conflict === null ? others : conflicting;
+      if (examples.length < SHOWN_WRITES) examples.push(change);
+      this.#writeChange(saved, change, this.#comparison.graph.writers[number] as number);
+      if (this.#rows % PROGRESS_ROWS !== 0) continue;
+      // Ctrl-C arrives as an event.
+      await yieldToEvents();
+      this.#comparison.progress(`writing the changes of ${database}: ${this.#rows.toLocaleString('en')}`);
     }
-  sql.write(switchingTriggers(changed, 'off'));
-  const counts: RowCounts = { changes: 0, applicable: 0, partial: 0 };
-  for (const kind of ORDER.filter((one) => kinds.has(one)))
-    for await (const changes of changesIn(spool, kind)) {
-      comparison.progress(`writing the changes of ${database}: ${counts.changes.toLocaleString('en')}`);
-      for (const change of changes) {
-        const table = comparison.loser.tables.get(change.table) as Table;
-        const [number, conflict, { transaction }] = [++counts.changes, conflictOf(change), change];
-        const [row, winner] = [named(table, change.row), named(table, change.winnerRow)];
-        rows.write(
-          `${JSON.stringify({ number, schema: table.schema, table: table.name, change: kind, conflict, transaction, row, winner })}\n`,
-        );
-        tally.count(`${database}: ${labelOf(table)}`, kind, conflict, () => keyText(table, change.row ?? change.winnerRow));
-        if (conflict !== null) continue;
-        if (split.has(transaction)) sql.write(`-- PARTIAL: transaction ${transaction} also made a change that is in conflict\n`);
-        sql.write(statementOf(table, change, number));
-        counts.applicable++;
-        counts.partial += Number(split.has(transaction));
-      }
-    }
-  sql.write(switchingTriggers(changed, 'on'));
-  return counts;
+    this.#sql.flush();
+    const writes = (): ShownWrite[] => [...conflicting, ...others].map((change) => shownWrite(this.#tableOf(change), change));
+    tally.countTransactions(
+      saved.transactions.length,
+      reason === null ? null : () => ({ title, reason, writes: writes(), writeCount: saved.writes }),
+    );
+  }
+
+  #tableOf(change: SpooledChange): Table {
+    return this.#comparison.loser.tables.get(change.table) as Table;
+  }
+
+  #writeChange({ group, conflict: reason, isTried }: SavedGroup, change: SpooledChange, writer: number): void {
+    const { database, rows, tally } = this.#files;
+    const { kind, row, winnerRow, winnerPlace } = change;
+    const table = this.#tableOf(change);
+    const line: SavedRow = {
+      number: ++this.#rows,
+      schema: table.schema,
+      table: table.name,
+      change: kind,
+      conflict: change.conflict ?? (reason === null ? null : HELD_WITH_OTHERS),
+      transaction: this.#comparison.transactions.xidOf(writer),
+      group,
+      row: named(table, row),
+      winner: named(table, winnerRow ?? change.collidesWith),
+      ...(winnerPlace === null ? {} : { winnerPlace }),
+    };
+    rows.write(`${JSON.stringify(line)}\n`);
+    tally.count(`${database}: ${labelOf(table)}`, kind, line.conflict, () => keyText(table, row ?? winnerRow));
+    if (isTried) this.#sql.change(group, this.#numbers.get(table.oid) as number, row, winnerRow, winnerPlace);
+  }
 }

@@ -1,10 +1,12 @@
 /** Sequences that the loser has advanced further than the winner. The winner would give their numbers out again. */
 import type { Session } from './session.ts';
-import { literal } from './sql-text.ts';
+import { dollarQuoted, literal } from './sql-text.ts';
 import { sqlNameOf } from './tables.ts';
 
-/** More than this is left to the SQL file, where a person sees it. */
+/** More than this is left to the reapply. */
 const MOST_DRAWN = 10_000_000n;
+/** A statement blocks ALTER SEQUENCE, and the clients that queue behind that. */
+const DRAWN_AT_ONCE = 20_000n;
 
 export interface Sequence {
   readonly schema: string;
@@ -38,15 +40,22 @@ export async function advanceSequences(loser: Session, winner: Session): Promise
     const name = sqlNameOf(sequence);
     if (sequence.behind <= 0n || sequence.behind > MOST_DRAWN) continue;
     if (!(await winner.holds("has_sequence_privilege($1, 'USAGE, UPDATE')", [name]))) continue;
-    await winner.rows('SELECT count(nextval($1)) FROM generate_series(1, $2)', [name, String(sequence.behind)]);
+    for (let left = sequence.behind; left > 0n; left -= DRAWN_AT_ONCE)
+      await winner.rows('SELECT count(nextval($1)) FROM generate_series(1, least($2::int, $3))', [
+        name,
+        String(left),
+        String(DRAWN_AT_ONCE),
+      ]);
     advanced++;
   }
   return advanced;
 }
 
-/** It does nothing if the sequence is already further. */
+/** It does nothing if the sequence is already further, or is gone. */
 export function advanceStatement(sequence: Sequence): string {
   const [name, last] = [sqlNameOf(sequence), literal(sequence.last)];
   const isBehind = `last_value ${sequence.step.startsWith('-') ? '>' : '<'} ${last} OR (last_value = ${last} AND NOT is_called)`;
-  return `SELECT setval(${literal(name)}, ${last}) FROM ${name} WHERE ${isBehind};\n`;
+  const body = `BEGIN PERFORM setval(${literal(name)}, ${last}) FROM ${name} WHERE ${isBehind};
+  EXCEPTION WHEN undefined_table OR invalid_schema_name THEN NULL; END`;
+  return `DO ${dollarQuoted(body)};\n`;
 }

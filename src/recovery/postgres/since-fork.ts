@@ -1,135 +1,120 @@
 /**
- * What one side has done since the fork, from its WAL. Both sides use the same transaction ids for different transactions, so each has
- * its own set. For a row version it also knows whether it descends from one that both sides had: only that tells a row that this side
- * updated and the other deleted from a row that this side inserted.
+ * What one side has committed since the fork, from its WAL. The writes of a transaction wait until its commit record, so those of
+ * aborted transactions and savepoints, and of transactions that committed before the fork, leave no trace.
  */
-import type { Session } from './session.ts';
-import { TUPLES_PER_BLOCK, UnreadableWal, type WalListener } from './wal-records.ts';
+import { FileHistory } from './file-history.ts';
+import { Transactions } from './transactions.ts';
+import { precedes, type TransactionEnd, UnreadableWal, type WalListener } from './wal-records.ts';
 
-/** Eight bytes each. Beyond this, a full copy is the better way. */
-const MOST_TUPLES = 30_000_000;
-/** Beyond this, a subtransaction is shown as a transaction of its own. */
-const MOST_SUBTRANSACTIONS = 2_000_000;
-const INSERTED = 0;
-/** It descends from a version in another partition. No row has this place, because offsets begin at 1. */
-const MOVED = TUPLES_PER_BLOCK;
-const FIRST_NORMAL_XID = 3;
+/** About 24 bytes each. Beyond this, only the full copy has the loser's writes. */
+const MOST_WRITES = 30_000_000;
+/** A waiting write is four numbers: its place in the log, its file, the replaced version and the new one. With neither, it created the file. */
+const WRITE_FIELDS = 4;
+const EMPTY = new FileHistory();
 
-/** `txid_status` wants ids with their epoch, and refuses those of the future. */
-const NOT_COMMITTED = `SELECT xid FROM unnest($1::bigint[]) xid, txid_snapshot_xmax(txid_current_snapshot()) newest,
-  LATERAL (SELECT newest - ((newest - xid) % 4294967296 + 4294967296) % 4294967296 AS whole) id
-  WHERE CASE WHEN whole >= ${FIRST_NORMAL_XID} AND whole < newest THEN txid_status(whole) <> 'committed' END`;
+export const databaseOf = (file: string): string => file.slice(0, file.indexOf('/'));
 
-/** A number for each of some row versions, in an array for each block. */
-class TupleMap {
-  readonly #files = new Map<string, Map<number, number[]>>();
-  #size = 0;
-
-  get(file: string, tuple: number): number | undefined {
-    return this.#files.get(file)?.get(Math.floor(tuple / TUPLES_PER_BLOCK))?.[tuple % TUPLES_PER_BLOCK];
-  }
-
-  set(file: string, tuple: number, value: number): void {
-    const blocks = this.#files.get(file) ?? new Map<number, number[]>();
-    const block = Math.floor(tuple / TUPLES_PER_BLOCK);
-    const offsets = blocks.get(block) ?? [];
-    this.#files.set(file, blocks.set(block, offsets));
-    this.#size -= offsets.length;
-    offsets[tuple % TUPLES_PER_BLOCK] = value;
-    this.#size += offsets.length;
-    if (this.#size > MOST_TUPLES) throw new UnreadableWal(`it has more than ${MOST_TUPLES.toLocaleString('en')} new row versions`);
-  }
+/** The writes of several subtransactions in the order of the log. */
+function inOrder(lists: readonly (readonly number[])[]): readonly number[] {
+  if (lists.length === 1) return lists[0] as readonly number[];
+  const all = lists.flat();
+  const starts = Uint32Array.from({ length: all.length / WRITE_FIELDS }, (_, i) => i * WRITE_FIELDS);
+  starts.sort((a, b) => (all[a] as number) - (all[b] as number));
+  return Array.from(all, (_, i) => all[(starts[Math.floor(i / WRITE_FIELDS)] as number) + (i % WRITE_FIELDS)] as number);
 }
 
 export class SinceFork implements WalListener {
-  /** A bit for each transaction id, in pages of 65,536. */
-  readonly #transactions = new Map<number, Uint8Array>();
-  /** The version from before the fork that a version descends from, `INSERTED` or `MOVED`. */
-  readonly #origins = new TupleMap();
-  /** For a version from before the fork, the last transaction that deleted its row. */
-  readonly #writers = new TupleMap();
-  /** The versions from before the fork whose rows went to another partition. */
-  readonly #moved = new TupleMap();
-  /** The transactions that are between the two halves of such a move. */
-  readonly #moving = new Set<number>();
-  readonly #created = new Set<string>();
-  /** The files in which a version from before the fork was deleted or replaced. */
-  readonly #touched = new Set<string>();
-  readonly #tops = new Map<number, number>();
+  readonly transactions = new Transactions();
+  readonly #fork: number;
+  readonly #horizon: number | null;
+  readonly #waiting = new Map<number, number[]>();
+  readonly #fileNames: string[] = [];
+  readonly #fileNumbers = new Map<string, number>();
+  readonly #histories = new Map<string, FileHistory>();
+  /** Null: the record did not name the transaction. */
+  readonly #creators = new Map<string, number | null>();
+  readonly #dropped = new Map<number, readonly string[]>();
+  #writes = 0;
 
-  transaction(xid: number): void {
-    const bits = this.#transactions.get(xid >>> 16) ?? new Uint8Array(8192);
-    this.#transactions.set(xid >>> 16, bits);
-    bits[(xid & 0xffff) >> 3] = (bits[(xid & 0xffff) >> 3] as number) | (1 << (xid & 7));
+  /** Transactions before `horizon` may have written before the first record that this gets. */
+  constructor(fork: number, horizon: number | null) {
+    this.#fork = fork;
+    this.#horizon = horizon;
   }
 
-  created(file: string): void {
-    this.#created.add(file);
+  written(xid: number, file: string, replaced: number, tuple: number): void {
+    if (++this.#writes > MOST_WRITES) throw new UnreadableWal(`it has more than ${MOST_WRITES.toLocaleString('en')} writes of rows`);
+    if (!this.#fileNumbers.has(file)) this.#fileNumbers.set(file, this.#fileNames.push(file) - 1);
+    const writes = this.#waiting.get(xid) ?? [];
+    this.#waiting.set(xid, writes);
+    writes.push(this.#writes, this.#fileNumbers.get(file) as number, replaced, tuple);
   }
 
-  subtransaction(xid: number, top: number): void {
-    if (this.#tops.size < MOST_SUBTRANSACTIONS) this.#tops.set(xid, top);
+  /** Another transaction may use its place before this one commits. */
+  withdrawn(xid: number, file: string, tuple: number): void {
+    const writes = this.#waiting.get(xid) ?? [];
+    let at = writes.length - WRITE_FIELDS;
+    while (at >= 0 && (writes[at + 1] !== this.#fileNumbers.get(file) || writes[at + 3] !== tuple)) at -= WRITE_FIELDS;
+    if (at >= 0) writes.splice(at, WRITE_FIELDS);
   }
 
-  tuple(file: string, tuple: number, replaced: number | null, xid: number): void {
-    if (replaced !== null) this.#touched.add(file);
-    if (replaced === null) this.#origins.set(file, tuple, this.#moving.delete(xid) ? MOVED : INSERTED);
-    else this.#origins.set(file, tuple, this.#origins.get(file, replaced) ?? replaced);
+  created(xid: number, file: string, position: number): void {
+    if (xid !== 0) this.written(xid, file, 0, 0);
+    else if (position >= this.#fork) this.#creators.set(file, null);
   }
 
-  deleted(file: string, tuple: number, xid: number, isMove: boolean): void {
-    const origin = this.#origins.get(file, tuple) ?? tuple;
-    if (origin === INSERTED) return;
-    this.#touched.add(file);
-    if (isMove) this.#moving.add(xid);
-    if (origin === MOVED) return;
-    this.#writers.set(file, origin, xid);
-    if (isMove) this.#moved.set(file, origin, xid);
+  running(): void {}
+
+  ended({ xid, isCommit, subtransactions, dropped, timeMs }: TransactionEnd, position: number): void {
+    const xids = [xid, ...subtransactions];
+    const lists = xids.map((one) => this.#waiting.get(one) ?? []).filter(({ length }) => length > 0);
+    for (const one of xids) this.#waiting.delete(one);
+    if (!isCommit || position < this.#fork || lists.length === 0) return;
+    const writes = inOrder(lists);
+    const fileAt = (at: number): string => this.#fileNames[writes[at + 1] as number] as string;
+    let database = '0';
+    for (let at = 0; at < writes.length && database === '0'; at += WRITE_FIELDS) database = databaseOf(fileAt(at));
+    const transaction = this.transactions.add(database, xids, timeMs);
+    if (this.#horizon !== null && precedes(xid, this.#horizon))
+      this.transactions.hold(transaction, 'it may have begun before the oldest WAL that is left');
+    if (dropped.length > 0) this.#dropped.set(transaction, dropped);
+    for (let at = 0; at < writes.length; at += WRITE_FIELDS)
+      this.#commit(transaction, fileAt(at), writes[at + 2] as number, writes[at + 3] as number);
   }
 
-  isRewritten(file: string): boolean {
-    return this.#created.has(file);
+  #commit(transaction: number, file: string, replaced: number, tuple: number): void {
+    if (replaced === 0 && tuple === 0) {
+      this.#creators.set(file, transaction);
+      return;
+    }
+    if (!this.#histories.has(file)) this.#histories.set(file, new FileHistory());
+    const earlier = this.historyOf(file).write(transaction, replaced, tuple);
+    if (earlier !== undefined && earlier !== transaction) this.transactions.join(earlier, transaction);
   }
 
-  /** Whether a key from before the fork may have left the table. */
-  mayHaveDeleted(file: string): boolean {
-    return this.#touched.has(file) || this.#created.has(file);
+  historyOf(file: string): FileHistory {
+    return this.#histories.get(file) ?? EMPTY;
   }
 
-  /** Whether a version descends from one before the fork. Null: it has no record, because it was written before the fork or was copied. */
-  isUpdate(file: string, tuple: number): boolean | null {
-    const origin = this.#origins.get(file, tuple);
-    return origin === undefined ? null : origin !== INSERTED;
+  get writtenFiles(): Iterable<string> {
+    return this.#histories.keys();
   }
 
-  /** The version from before the fork that this one descends from. Null: there is none, or the table was rewritten. */
-  originOf(file: string, tuple: number): number | null {
-    return this.#origins.get(file, tuple) || null;
+  /** The transactions that removed a file. */
+  get droppers(): Iterable<number> {
+    return this.#dropped.keys();
   }
 
-  /** The transaction that deleted the row of a version from before the fork. Null: none did, as in a TRUNCATE. */
-  deleterOf(file: string, tuple: number): number | null {
-    return this.#writers.get(file, tuple) ?? null;
+  /** Undefined: the file was there at the fork. Null: it is newer, but its transaction is unknown. */
+  creatorOf(file: string): number | null | undefined {
+    return this.#creators.get(file);
   }
 
-  wasMoved(file: string, tuple: number): boolean {
-    return this.#moved.get(file, tuple) !== undefined;
-  }
-
-  topOf(xid: number): number {
-    return this.#tops.get(xid) ?? xid;
-  }
-
-  has(xid: number): boolean {
-    return (((this.#transactions.get(xid >>> 16)?.[(xid & 0xffff) >> 3] ?? 0) >> (xid & 7)) & 1) === 1;
-  }
-
-  /**
-   * A subtransaction or a prepared transaction may have written before the fork and committed after it, without a record under its own
-   * id. The other side has not committed it, so this adds those of the ids that `other` does not show as committed.
-   */
-  async complete(xids: readonly number[], other: Session): Promise<void> {
-    const doubtful = [...new Set(xids)].filter((xid) => xid >= FIRST_NORMAL_XID && !this.has(xid));
-    if (doubtful.length > 0) for (const [xid] of await other.rows(NOT_COMMITTED, [doubtful])) this.transaction(Number(xid));
+  /** The file and those that it has replaced. If one transaction rewrote several tables, it has the earlier files of them all. */
+  ancestorsOf(file: string): readonly string[] {
+    const files = new Set([file]);
+    // A set's iterator also visits what is added meanwhile.
+    for (const one of files) for (const earlier of this.#dropped.get(this.#creators.get(one) ?? -1) ?? []) files.add(earlier);
+    return [...files];
   }
 }

@@ -16,6 +16,13 @@ export function quoted(name: string): string {
   return `U&"${doubled.replaceAll('\\', '\\\\').replace(HIDDEN, (sign) => `\\${hex(sign)}`)}"`;
 }
 
+/** The body of a function, between tags that do not occur in it. */
+export function dollarQuoted(body: string): string {
+  let tag = '$body$';
+  for (let n = 1; body.includes(tag); n++) tag = `$body${n}$`;
+  return `${tag}${body}${tag}`;
+}
+
 /** The input form of a composite value. */
 export const recordText = (values: readonly (string | null)[]): string =>
   `(${values.map((value) => (value === null ? '' : `"${value.replace(/["\\]/g, '$&$&')}"`)).join(',')})`;

@@ -5,13 +5,11 @@
 
 import { merged, type Pair } from '../merge.ts';
 import type { Change, Comparison } from './change.ts';
-import { classify, type Verdict, type Version } from './classify.ts';
+import { UNDECIDED, type Verdict } from './classify.ts';
 import { checkConstraints, joinOf } from './constraints.ts';
-import { inConflict, isAbsent, updateInConflict } from './dependencies.ts';
 import type { Row, Session } from './session.ts';
-import type { SinceFork } from './since-fork.ts';
+import { type Scanned, scanned, type TableHistory } from './table-history.ts';
 import { columnsOf, hashOf, identityOf, labelOf, rowTextOf, sourceOf, type Table } from './tables.ts';
-import { tupleAt } from './wal-records.ts';
 
 const [IDENTITY, XMIN, HASH, CTID, BYTES, REFERENCED] = [0, 1, 2, 3, 4, 5];
 const FETCHED_BYTES = 2 << 20;
@@ -31,11 +29,7 @@ const scanOf = (
 
 const NOTHING = "SELECT '' WHERE false";
 
-function tupleOf(row: Row): number {
-  const ctid = row[CTID] as string;
-  const comma = ctid.indexOf(',');
-  return tupleAt(Number(ctid.slice(1, comma)), Number(ctid.slice(comma + 1, -1)));
-}
+const versionOf = (row: Row | null): Scanned | null => row && scanned(row[HASH] as string, row[CTID] as string, row[XMIN] as string);
 
 /** The values of the rows, by `ctid`. `more` are further expressions after them. */
 async function fetched(session: Session, table: Table, rows: readonly Row[], more: readonly string[]): Promise<ReadonlyMap<unknown, Row>> {
@@ -48,7 +42,7 @@ async function fetched(session: Session, table: Table, rows: readonly Row[], mor
   return new Map(found.map((row) => [row[0], row.slice(1)]));
 }
 
-type Found = readonly [pair: Pair, verdict: Verdict];
+type Found = readonly [pair: Pair, verdict: Verdict, writer: number | null, providesReference: boolean];
 
 function* groupsOf(found: readonly Found[]): Generator<readonly Found[]> {
   let [from, bytes] = [0, 0];
@@ -69,13 +63,16 @@ export class TableChanges {
   readonly #other: Table | null;
   /** Why none of the changes can be applied. */
   readonly #obstacle: string | null;
+  /** Null: the WAL cannot be read. */
+  readonly #history: TableHistory | null;
   readonly #isReferenced: boolean;
   readonly #referenced: readonly string[];
 
-  constructor(comparison: Comparison, own: Table, other: Table | null, obstacle: string | null) {
+  constructor(comparison: Comparison, own: Table, other: Table | null, history: TableHistory | null, obstacle: string | null) {
     this.#comparison = comparison;
     this.#own = own;
     this.#other = other;
+    this.#history = history;
     this.#obstacle = obstacle;
     const keys = [...comparison.loser.tables.values()].flatMap(({ foreignKeys }) =>
       foreignKeys.filter(({ parent }) => own.within.includes(parent)),
@@ -95,103 +92,61 @@ export class TableChanges {
       count += pairs.length;
       const all = Math.max(count, this.#own.estimatedRows).toLocaleString('en');
       progress(`comparing ${labelOf(this.#own)}: ${count.toLocaleString('en')} of about ${all} rows`);
-      for (const group of groupsOf(await this.#classified(pairs))) yield await this.#changes(group);
+      for (const group of groupsOf(pairs.flatMap((pair) => this.#classified(pair)))) yield await this.#changes(group);
     }
   }
 
-  async #classified(pairs: readonly Pair[]): Promise<readonly Found[]> {
-    const { loser, winner, histories } = this.#comparison;
+  #classified(pair: Pair): readonly Found[] {
+    const [history, { transactions }] = [this.#history, this.#comparison];
+    const [own, other] = [versionOf(pair[0]), versionOf(pair[1])];
     // An unlogged table is empty after a promotion, so every row of it is the loser's own.
-    if (this.#own.isUnlogged) return pairs.map((pair) => [pair, { kind: 'inserted', conflict: null }]);
-    const differing = pairs.filter(([a, b]) => a?.[HASH] !== b?.[HASH] || histories?.loser.has(Number(a?.[XMIN])) === true);
-    const xidsAt = (side: 0 | 1): number[] => differing.flatMap((pair) => (pair[side] === null ? [] : [Number(pair[side][XMIN])]));
-    await histories?.loser.complete(xidsAt(0), winner.session);
-    await histories?.winner.complete(xidsAt(1), loser.session);
-    const [ownFile, otherFile] = [this.#own.file, this.#other?.file ?? ''];
-    const version = (row: Row | null, since: SinceFork | undefined, file: string, isDoubtful: boolean): Version | null =>
-      row && {
-        hash: row[HASH] as string,
-        isNew: since?.has(Number(row[XMIN])) ?? null,
-        isUpdate: since?.isUpdate(file, tupleOf(row)) ?? (isDoubtful ? null : false),
-      };
-    // A row of the winner without a record could hide a deletion of the loser, which would then be saved nowhere.
-    const mayHideDeletion = histories?.loser.mayHaveDeleted(ownFile) === true || histories?.winner.isRewritten(otherFile) === true;
-    return differing.flatMap((pair): Found[] => {
-      const [own, other] = pair;
-      const verdict = classify(
-        version(own, histories?.loser, ownFile, histories?.loser.isRewritten(ownFile) === true),
-        version(other, histories?.winner, otherFile, mayHideDeletion),
-      );
-      if (own !== null && this.#isReferenced) this.#linkReferences(own, other, verdict);
-      return verdict === null ? [] : [[pair, verdict]];
-    });
+    if (this.#own.isUnlogged) return [[pair, { kind: 'inserted', conflict: null }, transactions.numberOf(own?.xmin ?? 0), true]];
+    if (history === null) return own?.hash === other?.hash ? [] : [[pair, UNDECIDED, null, true]];
+    const writer = own && history.loser.writerOf(own);
+    if (this.#other === null) return writer === null ? [] : [[pair, { kind: 'inserted', conflict: null }, writer, true]];
+    const verdict = history.classify(own, other);
+    const replacer = other && history.replacerOf(other);
+    // One transaction has freed the key, and another has taken it.
+    if (writer !== null && replacer !== null) transactions.join(writer, replacer);
+    const isReferable = own !== null && this.#isReferenced;
+    // Rows may still refer to one that both sides updated, if it has kept the values that they refer to.
+    const isSame = isReferable && other !== null && pair[0]?.[REFERENCED] === pair[1]?.[REFERENCED] && history.isSameRow(own, other);
+    if (verdict !== null) return [[pair, verdict, writer ?? replacer, isReferable && !isSame]];
+    if (isReferable && !isSame && own.hash !== other?.hash) this.#comparison.graph.lacks(pair[0]?.[IDENTITY] as string);
+    return [];
   }
 
   async #changes(group: readonly Found[]): Promise<readonly Change[]> {
-    const { loser, winner, dependencies } = this.#comparison;
+    const { loser, winner, graph } = this.#comparison;
     const table = this.#own;
     const parents = table.foreignKeys.map((key) => {
       const parent = loser.tables.get(key.parent) as Table;
       return `(SELECT ${identityOf(parent, 'p')} FROM ${sourceOf(parent)} p WHERE ${joinOf(key, 't', 'p')} LIMIT 1)`;
     });
     const rowsAt = (side: 0 | 1): Row[] => group.flatMap(([pair]) => (pair[side] === null ? [] : [pair[side]]));
-    const ownRows = await fetched(loser.session, table, rowsAt(0), parents);
-    const otherRows = await fetched(winner.session, table, rowsAt(1), []);
-    const changes = group.map(([[own, other], { kind, conflict }]): Change => {
+    const [ownRows, otherRows] = await Promise.all([
+      fetched(loser.session, table, rowsAt(0), parents),
+      fetched(winner.session, table, rowsAt(1), []),
+    ]);
+    const changes = group.map(([[own, other], { kind, conflict }, writer, providesReference]): Change => {
       const identity = (own ?? other)?.[IDENTITY] as string;
       const values = ownRows.get(own?.[CTID]);
-      for (const parent of values?.slice(table.columns.length) ?? [])
-        if (parent !== null) dependencies.implies(isAbsent(parent), inConflict(identity));
-      this.#linkKeyChange(own, other, identity);
+      for (const parent of values?.slice(table.columns.length) ?? []) if (parent !== null) graph.refersTo(identity, parent);
       return {
         table: table.oid,
         identity,
         kind,
-        conflict:
-          this.#obstacle ??
-          conflict ??
-          (own === null && this.#wasMoved(other as Row) ? 'an update moved this row to another partition' : null),
+        conflict: this.#obstacle ?? conflict,
+        mayFitLater: false,
         row: values?.slice(0, table.columns.length) ?? null,
         winnerRow: otherRows.get(other?.[CTID]) ?? null,
-        winnerHash: other?.[HASH] ?? null,
-        transaction: this.#transactionOf(own, other),
+        collidesWith: null,
+        winnerPlace: table.key === null ? (other?.[CTID] ?? null) : null,
+        writer,
+        providesReference,
       };
     });
-    await checkConstraints(this.#comparison, this.#other ?? table, changes);
+    if (this.#other !== null) await checkConstraints(this.#comparison, this.#other, changes);
     return changes;
-  }
-
-  #wasMoved(other: Row): boolean {
-    return this.#comparison.histories?.loser.wasMoved(this.#own.file, tupleOf(other)) === true;
-  }
-
-  #transactionOf(own: Row | null, other: Row | null): number | null {
-    const since = this.#comparison.histories?.loser;
-    const xid = own === null ? since?.deleterOf(this.#own.file, tupleOf(other as Row)) : Number(own[XMIN]);
-    return xid == null ? null : (since?.topOf(xid) ?? null);
-  }
-
-  /** Rows may still refer to one that both sides updated, if it has kept the values that they refer to: it is the same row. */
-  #linkReferences(own: Row, other: Row | null, verdict: Verdict | null): void {
-    const { dependencies } = this.#comparison;
-    const identity = own[IDENTITY] as string;
-    const isSameRow = own[REFERENCED] === other?.[REFERENCED] && (verdict === null || verdict.kind === 'updated');
-    if (isSameRow) return;
-    if (verdict === null) dependencies.assert(isAbsent(identity));
-    else dependencies.implies(inConflict(identity), isAbsent(identity));
-  }
-
-  /** An update of a key looks like a deletion and another change. The deletion must not be applied alone. */
-  #linkKeyChange(own: Row | null, other: Row | null, identity: string): void {
-    const { histories, dependencies } = this.#comparison;
-    const { oid, file } = this.#own;
-    // After a rewrite the places no longer match, so any such conflict holds back every deletion.
-    const isRewritten = histories?.loser.isRewritten(file) === true || histories?.winner.isRewritten(this.#other?.file ?? '') === true;
-    if (own === null) return dependencies.implies(updateInConflict(oid, isRewritten ? 0 : tupleOf(other as Row)), inConflict(identity));
-    const origin = histories?.loser.originOf(file, tupleOf(own)) ?? null;
-    if (isRewritten && histories?.loser.isUpdate(file, tupleOf(own)) !== false)
-      dependencies.implies(inConflict(identity), updateInConflict(oid, 0));
-    else if (origin !== null && (other === null || tupleOf(other) !== origin))
-      dependencies.implies(inConflict(identity), updateInConflict(oid, origin));
   }
 }

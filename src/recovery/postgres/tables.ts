@@ -6,12 +6,16 @@ export interface Column {
   readonly name: string;
   readonly type: string;
   readonly isGenerated: boolean;
+  /** GENERATED ALWAYS AS IDENTITY, which an update cannot set. */
+  readonly isFixed: boolean;
 }
 
 /** A unique index or an exclusion constraint: two rows collide if each expression compares true by its operator. */
 export interface Uniqueness {
   readonly name: string;
   readonly isExclusion: boolean;
+  /** A trigger checks it, and not the index itself. */
+  readonly isDeferrable: boolean;
   /** `column` is null for an expression. */
   readonly parts: readonly { readonly expression: string; readonly column: string | null; readonly operator: string }[];
   readonly predicate: string;
@@ -19,6 +23,13 @@ export interface Uniqueness {
 }
 
 export interface ForeignKey {
+  readonly name: string;
+  /** It is a partition's copy of a key of the partitioned table. */
+  readonly isInherited: boolean;
+  /** MATCH FULL */
+  readonly isFull: boolean;
+  /** Its last column is a PERIOD. */
+  readonly isTemporal: boolean;
   readonly parent: number;
   readonly columns: readonly { readonly own: string; readonly parent: string; readonly operator: string }[];
 }
@@ -44,6 +55,12 @@ export interface Table {
   readonly rules: readonly string[];
   /** The triggers that fire even for replicated rows, each with the words that enable it so. */
   readonly stubbornTriggers: readonly { readonly name: string; readonly mode: string }[];
+  /** The same for rules. */
+  readonly hasStubbornRules: boolean;
+  /** It changes with the table's triggers, and so with its foreign keys and deferrable constraints. */
+  readonly triggerState: string;
+  /** Set for a table without a key whose rows from before the fork have the same places on both sides. */
+  readonly isMatchedByPlace?: true;
 }
 
 const operator = (oid: string): string =>
@@ -63,7 +80,7 @@ const EQUALITY = `(SELECT amopopr FROM pg_opclass JOIN pg_amop ON amopfamily = o
 
 const UNIQUE = list(
   `json_build_object('name', (SELECT relname FROM pg_class WHERE oid = indexrelid), 'predicate', coalesce(pg_get_expr(indpred, indrelid), 'true'),
-    'isExclusion', indisexclusion, 'areNullsEqual', coalesce(to_jsonb(i) -> 'indnullsnotdistinct', 'false'), 'parts', ${list(
+    'isExclusion', indisexclusion, 'isDeferrable', NOT indimmediate, 'areNullsEqual', coalesce(to_jsonb(i) -> 'indnullsnotdistinct', 'false'), 'parts', ${list(
       `json_build_object('expression', '(' || pg_get_indexdef(indexrelid, n + 1, false) || ')'
           || coalesce(' COLLATE ' || nullif(indcollation[n], 0)::regcollation, ''),
         'column', ${column('indrelid', 'indkey[n]')}, 'operator', ${operator(`coalesce((SELECT conexclop[n + 1] FROM pg_constraint WHERE conindid = indexrelid AND conexclop IS NOT NULL), ${EQUALITY})`)})`,
@@ -74,11 +91,12 @@ const UNIQUE = list(
 
 /** A key that refers to a partitioned table is repeated for each of its partitions. Those copies are left out. */
 const FOREIGN_KEYS = list(
-  `json_build_object('parent', confrelid::bigint, 'columns', ${list(
-    `json_build_object('own', ${column('conrelid', 'own')}, 'parent', ${column('confrelid', 'parent')}, 'operator', ${operator('equals')})`,
-    'unnest(conkey, confkey, conpfeqop) k(own, parent, equals)',
-  )})`,
-  `pg_constraint f WHERE conrelid = c.oid AND contype = 'f'
+  `json_build_object('name', conname, 'isInherited', conparentid <> 0, 'isFull', confmatchtype = 'f',
+    'isTemporal', coalesce(to_jsonb(f) -> 'conperiod', 'false'), 'parent', confrelid::bigint, 'columns', ${list(
+      `json_build_object('own', ${column('conrelid', 'own')}, 'parent', ${column('confrelid', 'parent')}, 'operator', ${operator('equals')})`,
+      'unnest(conkey, confkey, conpfeqop) k(own, parent, equals)',
+    )})`,
+  `pg_constraint f WHERE conrelid = c.oid AND contype = 'f' AND coalesce(to_jsonb(f) ->> 'conenforced', 'true')::boolean
     AND NOT EXISTS (SELECT FROM pg_constraint above WHERE above.oid = f.conparentid AND above.conrelid = f.conrelid)`,
 );
 
@@ -92,16 +110,21 @@ const TRIGGERS = list(
   "pg_trigger WHERE tgrelid = c.oid AND tgenabled IN ('A', 'R')",
 );
 
+export const triggerStateOf = (oid: string): string =>
+  `(SELECT md5(coalesce(string_agg(oid || tgenabled::text, ' ' ORDER BY oid), '')) FROM pg_trigger WHERE tgrelid = ${oid})`;
+
 const TABLES = `SELECT c.oid::bigint, nspname AS schema, relname AS name, relkind = 'p' AS "isPartitioned", relpersistence = 'u' AS "isUnlogged",
   (SELECT oid FROM pg_database WHERE datname = current_database()) || '/' || relfilenode AS file,
   ARRAY(SELECT c.oid::bigint UNION SELECT relid::oid::bigint FROM pg_partition_ancestors(c.oid)) AS within,
   greatest(reltuples, 0)::bigint AS "estimatedRows",
   ${list(
-    `json_build_object('name', attname, 'type', format_type(atttypid, atttypmod), 'isGenerated', attgenerated <> '') ORDER BY attnum`,
+    `json_build_object('name', attname, 'type', format_type(atttypid, atttypmod), 'isGenerated', attgenerated <> '',
+      'isFixed', attidentity = 'a') ORDER BY attnum`,
     'pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped',
   )} AS columns,
   coalesce(${keyOf('pg_partition_root(c.oid)')}, ${keyOf('c.oid')}) AS key, ${UNIQUE} AS unique, ${FOREIGN_KEYS} AS "foreignKeys",
-  ${RULES} AS rules, ${TRIGGERS} AS "stubbornTriggers"
+  ${RULES} AS rules, ${TRIGGERS} AS "stubbornTriggers", ${triggerStateOf('c.oid')} AS "triggerState",
+  EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_enabled IN ('A', 'R')) AS "hasStubbornRules"
 FROM pg_class c JOIN pg_namespace ON pg_namespace.oid = relnamespace
 WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY nspname, relname`;
 
@@ -130,7 +153,8 @@ export const hashOf = (alias: string, names: readonly string[]): string => `md5(
 export const rowTextOf = (table: Table, alias: string): string => `ROW(${qualified(alias, namesOf(table).toSorted())})::text`;
 
 /** A hash that identifies a row in its database, on both sides. Without a key, it identifies one version of a row. */
-export function identityOf(table: Table, alias: string, oid = `${alias}.tableoid`): string {
-  const text = table.key === null ? `${rowTextOf(table, alias)} || ${alias}.xmin` : `ROW(${qualified(alias, table.key)})::text`;
-  return `md5(${oid} || ${text})`;
+export function identityOf(table: Table, alias: string): string {
+  const version = table.isMatchedByPlace === true ? 'ctid' : 'xmin';
+  const text = table.key === null ? `${rowTextOf(table, alias)} || ${alias}.${version}` : `ROW(${qualified(alias, table.key)})::text`;
+  return `md5(${alias}.tableoid || ${text})`;
 }

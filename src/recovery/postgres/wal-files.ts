@@ -5,6 +5,7 @@ import { positionOf } from './sql-text.ts';
 import { UnreadableWal, type WalLayout, type WalReader } from './wal-records.ts';
 
 const CHUNK_BYTES = 2 << 20;
+const NO_PRIVILEGE = '42501';
 
 const LAYOUT = `SELECT current_setting('server_version_num')::int AS version, current_setting('wal_block_size')::int AS "pageBytes",
   (SELECT setting::bigint FROM pg_settings WHERE name = 'wal_segment_size') AS "segmentBytes"`;
@@ -16,7 +17,7 @@ async function fileBytes(session: Session, name: string, offset: number, length:
     .value('SELECT pg_read_binary_file($1, $2, $3, true)', [`pg_wal/${name}`, offset, length])
     .catch((error: unknown) => {
       const grant = 'GRANT EXECUTE ON FUNCTION pg_read_binary_file(text, bigint, bigint, boolean)';
-      throw isRefusal(error) ? new UnreadableWal(`this user may not read it (${grant})`) : error;
+      throw isRefusal(error) && error.reason === NO_PRIVILEGE ? new UnreadableWal(`this user may not read it (${grant})`) : error;
     });
   if (text === null) throw new UnreadableWal(`the file ${name} was recycled`);
   return Buffer.from(text.slice(2), 'hex');
@@ -62,6 +63,19 @@ export class WalFiles {
     const page = Math.floor((position - 1) / pageBytes) * pageBytes;
     const from = Math.min(position, page + (page % segmentBytes === 0 ? 40 : 24));
     return this.#server.use((session) => this.#bytes(session, from, position - from));
+  }
+
+  /** The start of the first segment from `from` on that the server still has, or else `last`. */
+  oldestKept(from: number, last: number): Promise<number> {
+    return this.#server.use(async (session) => {
+      for (let start = from; start < last; start += this.layout.segmentBytes) {
+        const header = await this.#bytes(session, start, 16).catch((error: unknown) =>
+          error instanceof UnreadableWal ? null : Promise.reject(error),
+        );
+        if (header?.length === 16 && Number(header.readBigUInt64LE(8)) === start) return start;
+      }
+      return last;
+    });
   }
 
   /** Feeds the reader up to `end`. Throws UnreadableWal. */

@@ -1,6 +1,6 @@
 /**
  * Reads PostgreSQL's write-ahead log (xlog_internal.h, xlogrecord.h, heapam_xlog.h; the layout is the same from 13 to 18). It yields
- * only what tells two sides apart: the transaction of each record, and the row versions that it makes and deletes. Unlike
+ * only the row versions that each transaction makes and deletes, and whether it commits (xact.h, standbydefs.h). Unlike
  * `pg_walinspect`, this needs no extension, and works on a standby and before version 15. It knows only little-endian servers.
  */
 
@@ -15,33 +15,53 @@ export interface WalLayout {
 export const tupleAt = (block: number, offset: number): number => block * TUPLES_PER_BLOCK + offset;
 export const TUPLES_PER_BLOCK = 2048;
 
-export interface WalListener {
-  transaction(xid: number): void;
-  /** A table has got a new file, as by VACUUM FULL or TRUNCATE. Rows that are copied into it have no records. */
-  created(file: string): void;
-  /** A commit names the subtransactions of its transaction. */
-  subtransaction(xid: number, top: number): void;
-  /** `isMove`: an update moves the row to another partition, and the transaction's next insert is that row. */
-  deleted(file: string, tuple: number, xid: number, isMove: boolean): void;
-  /** `file` is `DATABASE/RELFILENODE`. `replaced`: the version that an update replaces, or null for an insert. */
-  tuple(file: string, tuple: number, replaced: number | null, xid: number): void;
+/** The commit or abort record of a transaction. */
+export interface TransactionEnd {
+  readonly xid: number;
+  readonly isCommit: boolean;
+  /** Those that share its fate. One that was rolled back to a savepoint has an abort record of its own. */
+  readonly subtransactions: readonly number[];
+  /** The files that it removes, such as the one that VACUUM FULL has replaced. */
+  readonly dropped: readonly string[];
+  readonly timeMs: number;
 }
+
+/** A file is named `DATABASE/RELFILENODE`. `position` is where the record begins. */
+export interface WalListener {
+  /** An insert has no version that it `replaced`, and a deletion has no new `tuple`. These are then 0. */
+  written(xid: number, file: string, replaced: number, tuple: number): void;
+  /** INSERT ON CONFLICT has lost a race, and takes its row back. */
+  withdrawn(xid: number, file: string, tuple: number): void;
+  /** A table has got a new file, as by VACUUM FULL or TRUNCATE. Rows that are copied into it have no records. `xid` may be 0. */
+  created(xid: number, file: string, position: number): void;
+  ended(end: TransactionEnd, position: number): void;
+  /** Every transaction before `nextXid` has ended, but for these. */
+  running(xids: readonly number[], nextXid: number, position: number): void;
+}
+
+/** Whether one transaction id is older than another. They wrap around. */
+export const precedes = (a: number, b: number): boolean => ((a - b) | 0) < 0;
 
 /** The log is not what was expected, so nothing may be concluded from it. */
 export class UnreadableWal extends Error {}
 
 const RECORD_HEADER = 24;
-const [LONG_HEADER, OVERWRITES_CONTINUATION] = [0x2, 0x8];
-const [XLOG, XACT, STORAGE, HEAP2, HEAP] = [0, 1, 2, 9, 10];
-const CREATE = 0x10;
-const [COMMIT_WITH_INFO, HAS_DATABASE, HAS_SUBTRANSACTIONS, DELETE, IS_PARTITION_MOVE] = [0x80, 0x1, 0x2, 0x10, 0x10];
+const [CONTINUES, LONG_HEADER, OVERWRITES_CONTINUATION] = [0x1, 0x2, 0x8];
+const [XLOG, XACT, STORAGE, STANDBY, HEAP2, HEAP] = [0, 1, 2, 8, 9, 10];
+const [CREATE, RUNNING_XACTS, DELETE, IS_WITHDRAWN] = [0x10, 0x10, 0x10, 0x08];
+const [COMMIT, ABORT, COMMIT_PREPARED, ABORT_PREPARED, HAS_INFO] = [0x00, 0x20, 0x30, 0x40, 0x80];
+const [HAS_DATABASE, HAS_SUBTRANSACTIONS, HAS_FILES, HAS_INVALIDATIONS, IS_PREPARED, HAS_STATISTICS] = [0x1, 0x2, 0x4, 0x8, 0x10, 0x100];
+const POSTGRES_EPOCH_MS = Date.UTC(2000, 0, 1);
 const [SWITCH, INSERT, UPDATE, HOT_UPDATE, MULTI_INSERT, INIT_PAGE] = [0x40, 0x00, 0x20, 0x40, 0x50, 0x80];
 const [HAS_IMAGE, SAME_RELATION, HAS_HOLE] = [0x10, 0x80, 0x01];
 const [DATA_SHORT, DATA_LONG, ORIGIN, TOP_XID] = [255, 254, 253, 252];
-/** All headers and page images of a heap record, and so the start of its main data, lie within this. */
+/** All headers and page images of a heap record, and so the start of its main data, lie within this. Lists of transactions are kept whole. */
 const KEPT_BYTES = 256 * 1024;
 
 const uint64 = (bytes: Buffer, at: number): number => bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 2 ** 32;
+
+/** A file's name has three numbers. The first is its tablespace. */
+const fileAt = (record: Buffer, at: number): string => `${record.readUInt32LE(at + 4)}/${record.readUInt32LE(at + 8)}`;
 
 interface Body {
   readonly blocks: readonly { readonly file: string; readonly block: number }[];
@@ -64,7 +84,7 @@ function bodyOf(record: Buffer, version: number): Body {
     at += 3;
     if (flags & HAS_IMAGE) at += record.readUInt8(at + 4) & HAS_HOLE && record.readUInt8(at + 4) & compressed ? 7 : 5;
     if (!(flags & SAME_RELATION)) {
-      file = `${record.readUInt32LE(at + 4)}/${record.readUInt32LE(at + 8)}`;
+      file = fileAt(record, at);
       at += 12;
     }
     blocks[id] = { file, block: record.readUInt32LE(at) };
@@ -83,30 +103,59 @@ function reportTuples(record: Buffer, xid: number, version: number, listener: Wa
   const { file, block } = target;
   const offset = (at: number): number => record.readUInt16LE(main + at);
   if (manager === HEAP2)
-    for (let i = 0; i < offset(2); i++) listener.tuple(file, tupleAt(block, info & INIT_PAGE ? i + 1 : offset(4 + 2 * i)), null, xid);
-  else if (operation === INSERT) listener.tuple(file, tupleAt(block, offset(0)), null, xid);
-  else if (operation === DELETE)
-    listener.deleted(file, tupleAt(block, offset(4)), xid, (record.readUInt8(main + 7) & IS_PARTITION_MOVE) !== 0);
-  else listener.tuple(file, tupleAt(block, offset(12)), tupleAt(source.block, offset(4)), xid);
+    for (let i = 0; i < offset(2); i++) listener.written(xid, file, 0, tupleAt(block, info & INIT_PAGE ? i + 1 : offset(4 + 2 * i)));
+  else if (operation === INSERT) listener.written(xid, file, 0, tupleAt(block, offset(0)));
+  else if (operation !== DELETE) listener.written(xid, file, tupleAt(source.block, offset(4)), tupleAt(block, offset(12)));
+  else if (record.readUInt8(main + 7) & IS_WITHDRAWN) listener.withdrawn(xid, file, tupleAt(block, offset(4)));
+  else listener.written(xid, file, tupleAt(block, offset(4)), 0);
 }
 
-function reportFile(record: Buffer, version: number, listener: WalListener): void {
-  if (record.readUInt8(17) !== STORAGE || (record.readUInt8(16) & 0xf0) !== CREATE) return;
+/** The time is followed by flags, and these by the parts that they announce. Null: the record ends no transaction. */
+function transactionEndIn(record: Buffer, version: number): TransactionEnd | null {
+  const info = record.readUInt8(16);
+  const operation = info & 0x70;
+  if (![COMMIT, ABORT, COMMIT_PREPARED, ABORT_PREPARED].includes(operation)) return null;
   const { main } = bodyOf(record, version);
-  // The main fork has the number 0.
-  if (record.readUInt32LE(main + 12) === 0) listener.created(`${record.readUInt32LE(main + 4)}/${record.readUInt32LE(main + 8)}`);
+  const flags = info & HAS_INFO ? record.readUInt32LE(main + 8) : 0;
+  let at = main + (flags & HAS_DATABASE ? 20 : 12);
+  const list = <T>(flag: number, itemBytes: number, item: (at: number) => T): readonly T[] => {
+    if (!(flags & flag)) return [];
+    const [count, first] = [record.readUInt32LE(at), at + 4];
+    at = first + count * itemBytes;
+    if (at > record.length) throw new RangeError('the list leaves its record');
+    return Array.from({ length: count }, (_, i) => item(first + i * itemBytes));
+  };
+  const subtransactions = list(HAS_SUBTRANSACTIONS, 4, (from) => record.readUInt32LE(from));
+  const dropped = list(HAS_FILES, 12, (from) => fileAt(record, from));
+  list(HAS_STATISTICS, version >= 180_000 ? 16 : 12, () => null);
+  list(HAS_INVALIDATIONS, 16, () => null);
+  return {
+    xid: record.readUInt32LE(flags & IS_PREPARED ? at : 4),
+    isCommit: operation === COMMIT || operation === COMMIT_PREPARED,
+    subtransactions,
+    dropped,
+    timeMs: POSTGRES_EPOCH_MS + Math.floor(uint64(record, main) / 1000),
+  };
 }
 
-/** The list follows the time, the flags, and the database if a flag says so. Of a very long one, only the start was kept. */
-function reportSubtransactions(record: Buffer, xid: number, version: number, listener: WalListener): void {
-  if (record.readUInt8(17) !== XACT || (record.readUInt8(16) & 0xf0) !== COMMIT_WITH_INFO) return;
-  const { main } = bodyOf(record, version);
-  const flags = record.readUInt32LE(main + 8);
-  if (!(flags & HAS_SUBTRANSACTIONS)) return;
-  const count = main + (flags & HAS_DATABASE ? 20 : 12);
-  const end = Math.min(record.length - 3, count + 4 + 4 * record.readUInt32LE(count));
-  for (let at = count + 4; at < end; at += 4) listener.subtransaction(record.readUInt32LE(at), xid);
+function report(record: Buffer, position: number, version: number, listener: WalListener): void {
+  const [xid, operation, manager] = [record.readUInt32LE(4), record.readUInt8(16) & 0xf0, record.readUInt8(17)];
+  if (manager === XACT) {
+    const end = transactionEndIn(record, version);
+    if (end !== null) listener.ended(end, position);
+  } else if (manager === STORAGE && operation === CREATE) {
+    const { main } = bodyOf(record, version);
+    // The main fork has the number 0.
+    if (record.readUInt32LE(main + 12) === 0) listener.created(xid, fileAt(record, main), position);
+  } else if (manager === STANDBY && operation === RUNNING_XACTS) {
+    const { main } = bodyOf(record, version);
+    const xids = Array.from({ length: record.readUInt32LE(main) }, (_, i) => record.readUInt32LE(main + 24 + 4 * i));
+    listener.running(xids, record.readUInt32LE(main + 12), position);
+  } else reportTuples(record, xid, version, listener);
 }
+
+const isKeptWhole = (parts: readonly Buffer[]): boolean =>
+  [XACT, STANDBY].includes(Buffer.concat(parts.slice(0, 2), RECORD_HEADER).readUInt8(17));
 
 export class WalReader {
   readonly #layout: WalLayout;
@@ -115,7 +164,7 @@ export class WalReader {
   #previous: number | null = null;
   #partial: { readonly start: number; readonly parts: Buffer[]; kept: number; left: number } | null = null;
 
-  /** A record must begin at `from`, or after the page header there. */
+  /** A record must begin at `from`, unless that is the start of a page. The rest of an earlier record there is skipped. */
   constructor(layout: WalLayout, from: number, listener: WalListener) {
     this.#layout = layout;
     this.#position = from;
@@ -146,11 +195,13 @@ export class WalReader {
     if (flags & OVERWRITES_CONTINUATION && this.#position <= address) this.#partial = null;
     const limit = Math.min(page.length, end - address);
     let at = Math.max(flags & LONG_HEADER ? 40 : 24, this.#position - address);
+    if (flags & CONTINUES && this.#partial === null && this.#position <= address)
+      at = Math.min(page.length, at + Math.ceil(page.readUInt32LE(16) / 8) * 8);
     while (at < limit) {
       this.#partial ??= { start: address + at, parts: [], kept: 0, left: page.readUInt32LE(at) };
       const partial = this.#partial;
       const part = page.subarray(at, Math.min(limit, at + partial.left));
-      if (partial.kept < KEPT_BYTES) partial.parts.push(part);
+      if (partial.kept < KEPT_BYTES || isKeptWhole(partial.parts)) partial.parts.push(part);
       partial.kept += part.length;
       partial.left -= part.length;
       at += part.length;
@@ -170,11 +221,7 @@ export class WalReader {
     if (this.#previous === null ? !(previous < start) : previous !== this.#previous)
       throw new UnreadableWal('a record does not follow the one before it');
     [this.#previous, this.#partial] = [start, null];
-    const xid = record.readUInt32LE(4);
-    if (xid !== 0) this.#listener.transaction(xid);
-    reportTuples(record, xid, this.#layout.version, this.#listener);
-    reportFile(record, this.#layout.version, this.#listener);
-    reportSubtransactions(record, xid, this.#layout.version, this.#listener);
+    report(record, start, this.#layout.version, this.#listener);
     return record.readUInt8(17) === XLOG && (record.readUInt8(16) & 0xf0) === SWITCH;
   }
 }

@@ -1,0 +1,100 @@
+/**
+ * The changes of one database, and which of them need others. An order of the loser's user 7 must not be attached to the winner's
+ * user 7, and a unique value can be taken only after it was freed. The rows themselves are in a file, and this needs about 40 bytes for each.
+ */
+import type { ChangeKind } from './classify.ts';
+import { strongComponents } from './strong-components.ts';
+
+/** A deletion or an update may free a unique value that an insert takes. */
+const ORDER: readonly ChangeKind[] = ['deleted', 'updated', 'inserted', 'undecided'];
+
+/** 52 bits of the hash that identifies a row. */
+const numberOf = (identity: string): number => Number.parseInt(identity.slice(0, 13), 16);
+
+/** Change `from[i]` needs change `to[i]`. */
+export interface Needs {
+  readonly from: number[];
+  readonly to: number[];
+}
+
+export interface Resolved {
+  readonly needs: Needs;
+  /** The changes that refer to a row that the winner no longer has. */
+  readonly orphans: readonly number[];
+  /** Among changes that go together, the one with the lower rank is applied first. */
+  readonly ranks: Float64Array;
+}
+
+export class ChangeGraph {
+  /** For each change, the number of its transaction. */
+  readonly writers: number[] = [];
+  readonly #rows: number[] = [];
+  /** Twice the place in `ORDER`, plus 1 if it provides a reference. */
+  readonly #flags: number[] = [];
+  readonly #references: Needs = { from: [], to: [] };
+  readonly #successions: Needs = { from: [], to: [] };
+  readonly #lacking = new Set<number>();
+
+  /** Changes are numbered from 0. */
+  add(identity: string, kind: ChangeKind, writer: number, providesReference: boolean): void {
+    this.#rows.push(numberOf(identity));
+    this.#flags.push(2 * ORDER.indexOf(kind) + Number(providesReference));
+    this.writers.push(writer);
+  }
+
+  /** A changed row has a foreign key to another row, which may have been changed too. */
+  refersTo(child: string, parent: string): void {
+    this.#references.from.push(numberOf(child));
+    this.#references.to.push(numberOf(parent));
+  }
+
+  /** A row can be changed only after another one. */
+  follows(later: string, earlier: string): void {
+    this.#successions.from.push(numberOf(later));
+    this.#successions.to.push(numberOf(earlier));
+  }
+
+  /** The loser has not changed this row, and the winner has deleted it or changed the values by which others refer to it. */
+  lacks(identity: string): void {
+    this.#lacking.add(numberOf(identity));
+  }
+
+  /** Returns the search for the change of a row. */
+  #index(): (row: number) => number | null {
+    const rows = this.#rows;
+    const isNeeded = this.#references.from.length + this.#successions.from.length > 0;
+    const order = Uint32Array.from(isNeeded ? rows.keys() : []).sort((a, b) => (rows[a] as number) - (rows[b] as number));
+    return (row) => {
+      let [low, high] = [0, order.length];
+      while (low < high) {
+        const middle = (low + high) >>> 1;
+        if ((rows[order[middle] as number] as number) < row) low = middle + 1;
+        else high = middle;
+      }
+      return rows[order[low] as number] === row ? (order[low] as number) : null;
+    };
+  }
+
+  resolve(): Resolved {
+    const changeOf = this.#index();
+    const needs: Needs = { from: [], to: [] };
+    const link = ({ from, to }: Needs, counts: (change: number) => boolean): void => {
+      for (const [i, row] of from.entries()) {
+        const [change, needed] = [changeOf(row), changeOf(to[i] as number)];
+        if (change === null || needed === null || !counts(needed)) continue;
+        needs.from.push(change);
+        needs.to.push(needed);
+      }
+    };
+    link(this.#successions, () => true);
+    const count = this.#rows.length;
+    const sequence = strongComponents(count, needs.from, needs.to).of;
+    link(this.#references, (parent) => (this.#flags[parent] as number) % 2 === 1);
+    const { from, to } = this.#references;
+    return {
+      needs,
+      orphans: to.flatMap((parent, i) => (this.#lacking.has(parent) ? (changeOf(from[i] as number) ?? []) : [])),
+      ranks: Float64Array.from(this.#flags, (flags, change) => (flags >> 1) * count + (sequence[change] as number)),
+    };
+  }
+}

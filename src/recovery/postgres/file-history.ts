@@ -1,0 +1,62 @@
+/** What the committed transactions of one side did to one file of a table since the fork. A row version is known by its place. */
+import { TUPLES_PER_BLOCK } from './wal-records.ts';
+
+/** The origin of a row that was inserted after the fork. No version has this place. */
+export const INSERTED = 0;
+
+/** A number for each of some row versions, in an array for each block. */
+class TupleMap {
+  readonly #blocks = new Map<number, number[]>();
+
+  get(tuple: number): number | undefined {
+    return this.#blocks.get(Math.floor(tuple / TUPLES_PER_BLOCK))?.[tuple % TUPLES_PER_BLOCK];
+  }
+
+  set(tuple: number, value: number): void {
+    const block = Math.floor(tuple / TUPLES_PER_BLOCK);
+    const offsets = this.#blocks.get(block) ?? [];
+    this.#blocks.set(block, offsets);
+    offsets[tuple % TUPLES_PER_BLOCK] = value;
+  }
+
+  forEach(visit: (tuple: number, value: number) => void): void {
+    for (const [block, offsets] of this.#blocks)
+      offsets.forEach((value, offset) => {
+        visit(block * TUPLES_PER_BLOCK + offset, value);
+      });
+  }
+}
+
+/** An *old* version is one without a record: it is from before the fork, or a rewrite of the table has copied it into this file. */
+export class FileHistory {
+  /** The transactions that wrote to it. */
+  readonly transactions: number[] = [];
+  /** For each new version, the old one that it descends from, or `INSERTED`. */
+  readonly origins = new TupleMap();
+  /** For each new version, its transaction. */
+  readonly writers = new TupleMap();
+  /** For each old version that was updated or deleted, the transaction that did it. */
+  readonly replacers = new TupleMap();
+  replacedOldRows = 0;
+  deletedOldRows = 0;
+  /** The new versions that have not been updated or deleted. */
+  liveVersions = 0;
+
+  /** Transactions must come in the order of their commits. Returns the one that wrote the replaced version, if that is new. */
+  write(transaction: number, replaced: number, tuple: number): number | undefined {
+    if (this.transactions.at(-1) !== transaction) this.transactions.push(transaction);
+    const earlier = replaced === 0 ? undefined : this.writers.get(replaced);
+    const origin = earlier === undefined ? replaced : (this.origins.get(replaced) as number);
+    if (earlier !== undefined) this.liveVersions--;
+    else if (replaced !== 0) {
+      this.replacers.set(replaced, transaction);
+      this.replacedOldRows++;
+    }
+    if (tuple !== 0) {
+      this.origins.set(tuple, origin);
+      this.writers.set(tuple, transaction);
+      this.liveVersions++;
+    } else if (origin !== INSERTED) this.deletedOldRows++;
+    return earlier;
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Divides the transactions of a database into groups, each of which is put back whole or not at all. Transactions are in one group if
+ * they wrote the same row, or if they need each other. A group comes after those that it needs, and is held back if one of them is.
+ */
+import type { ChangeGraph } from './change-graph.ts';
+import { adjacency, strongComponents } from './strong-components.ts';
+import { type Hold, stronger, type Transactions } from './transactions.ts';
+
+export interface Group {
+  /** From 1, in the order of a reapply. */
+  readonly number: number;
+  /** The first of the groups that are connected to it by needs. They follow each other. */
+  readonly family: number;
+  /** Their numbers, in the order of their commits. */
+  readonly transactions: Int32Array;
+  /** In the order in which they can be applied. */
+  readonly changes: Int32Array;
+  readonly needs: readonly number[];
+  readonly hold: Hold | null;
+}
+
+/** Returns the search for the items that belong to a group. */
+function bucketed(groups: number, items: readonly number[], groupOf: (item: number, i: number) => number): (group: number) => Int32Array {
+  const { starts, targets } = adjacency(groups, items.map(groupOf), items);
+  return (group) => targets.subarray(starts[group], starts[group + 1]);
+}
+
+/** `members`: the database's transactions that count, in ascending order. The writers of all changes are among them. */
+export function* groupsOf(transactions: Transactions, members: readonly number[], graph: ChangeGraph): Generator<Group> {
+  const { needs, orphans, ranks } = graph.resolve();
+  for (const change of orphans) transactions.hold(graph.writers[change] as number, 'it refers to a row that the winner no longer has');
+  const setOfRoot = new Int32Array(transactions.count).fill(-1);
+  let sets = 0;
+  for (const member of members) if (setOfRoot[transactions.rootOf(member)] === -1) setOfRoot[transactions.rootOf(member)] = sets++;
+  const setOf = (transaction: number): number => setOfRoot[transactions.rootOf(transaction)] as number;
+  const [from, to] = [needs.from, needs.to].map((changes) => changes.map((change) => setOf(graph.writers[change] as number))) as [
+    number[],
+    number[],
+  ];
+  const { of: componentOfSet, count } = strongComponents(sets, from, to);
+  const familyOfSet = strongComponents(sets, from.concat(to), to.concat(from)).of;
+  const families = new Int32Array(count);
+  for (const [set, component] of componentOfSet.entries()) families[component] = familyOfSet[set] as number;
+  const order = Int32Array.from(families.keys()).sort((a, b) => (families[a] as number) - (families[b] as number) || a - b);
+  const groupOfComponent = new Int32Array(count);
+  for (const [group, component] of order.entries()) groupOfComponent[component] = group;
+  const groupOfSet = (set: number): number => groupOfComponent[componentOfSet[set] as number] as number;
+  const membersOf = bucketed(count, members, (member) => groupOfSet(setOf(member)));
+  const changesOf = bucketed(count, [...graph.writers.keys()], (change) => groupOfSet(setOf(graph.writers[change] as number)));
+  const neededBy = bucketed(count, to.map(groupOfSet), (_, edge) => groupOfSet(from[edge] as number));
+  /** 0: not held, 1: held for now, 2: held for good. */
+  const levels = new Uint8Array(count);
+  for (let group = 0, family = 0; group < count; group++) {
+    if (families[order[group] as number] !== families[order[family] as number]) family = group;
+    const needed = [...new Set(neededBy(group))].filter((other) => other !== group).sort((a, b) => a - b);
+    let hold: Hold | null = null;
+    for (const member of membersOf(group)) hold = stronger(hold, transactions.holdOf(member));
+    for (const other of needed)
+      if (levels[other] !== 0)
+        hold = stronger(hold, { reason: `it needs group ${other + 1}, which is held back`, isFinal: levels[other] === 2 });
+    levels[group] = hold === null ? 0 : 1 + Number(hold.isFinal);
+    yield {
+      number: group + 1,
+      family: family + 1,
+      transactions: membersOf(group),
+      changes: changesOf(group).sort((a, b) => (ranks[a] as number) - (ranks[b] as number)),
+      needs: needed.map((other) => other + 1),
+      hold,
+    };
+  }
+}

@@ -1,0 +1,218 @@
+/**
+ * The temporary tables and procedures that put groups of transactions back. The SQL file and `recover reapply` both run these, so they
+ * follow the same rules. Each group is one transaction of the winner, and is rolled back as soon as a client waits for it.
+ *
+ * A large object records which groups were put back, in the transaction of each. A table would not do: a publication FOR ALL TABLES
+ * would send its rows to subscribers that lack it, and stop them.
+ */
+import { hasWaiters } from '../give-way.ts';
+import { dollarQuoted, literal, TEXT_SETTINGS } from '../sql-text.ts';
+import { triggerStateOf } from '../tables.ts';
+
+/** The SQLSTATEs with which the procedures end a subtransaction. */
+const [UNFIT, BUSY, ROLLED_BACK] = ['LC001', 'LC002', 'LC003'];
+const ATTEMPTS = 6;
+/** A client waits at most for one lock timeout and one interval between two looks for waiters. */
+const [LOCK_TIMEOUT, LOOK_INTERVAL] = ['40ms', '15ms'];
+/** The ledger begins with the id of the save. A byte for each group follows. */
+const ID_BYTES = 16;
+
+const SETTINGS = {
+  ...TEXT_SETTINGS,
+  default_transaction_isolation: 'read committed',
+  statement_timeout: '0',
+  transaction_timeout: '0',
+  jit: 'off',
+};
+
+/** A version that lacks a setting ignores it. */
+const settingsSql = (): string => `SET client_encoding = 'UTF8';
+DO $$ BEGIN PERFORM pg_catalog.set_config(name, value, false) FROM pg_catalog.json_each_text(${literal(JSON.stringify(SETTINGS))})
+  JOIN pg_catalog.pg_settings ON pg_catalog.lower(key) OPERATOR(pg_catalog.=) pg_catalog.lower(name); END $$;
+`;
+
+const TABLES = `CREATE TEMP TABLE lightcone_tables (id int PRIMARY KEY, name text, obstacle text, relation text, trigger_state text,
+  is_deferrable boolean, triggers_off text, triggers_on text);
+CREATE TEMP TABLE lightcone_groups (id int PRIMARY KEY, family int, writes bigint, needs int[], state text, reason text);
+CREATE TEMP TABLE lightcone_changes (group_id int, table_id int, new_row text[], old_row text[], old_place tid, id bigserial);
+CREATE INDEX ON lightcone_changes (group_id, id);
+`;
+
+/** The oid follows from the id. If an object of an application has it, the next one is taken. */
+const LEDGER = `CREATE FUNCTION pg_temp.lightcone_ledger(save uuid, creates boolean) RETURNS oid LANGUAGE plpgsql AS $$
+DECLARE
+  ledger bigint := 3000000000 + ('x' || left(save::text, 7))::bit(28)::int;
+BEGIN
+  WHILE EXISTS (SELECT FROM pg_largeobject_metadata WHERE oid = ledger::oid) LOOP
+    IF lo_get(ledger::oid, 0, ${ID_BYTES}) = uuid_send(save) THEN RETURN ledger; END IF;
+    ledger := ledger + 1;
+  END LOOP;
+  IF NOT creates THEN RETURN NULL; END IF;
+  PERFORM lo_from_bytea(ledger::oid, uuid_send(save));
+  EXECUTE format('COMMENT ON LARGE OBJECT %s IS %L', ledger, 'lightcone recover: the saved transactions that were put back');
+  RETURN ledger;
+END $$;
+`;
+
+const GIVE_WAY = `CREATE FUNCTION pg_temp.lightcone_give_way() RETURNS timestamptz LANGUAGE plpgsql AS $$ BEGIN
+  IF ${hasWaiters('pg_backend_pid()')} THEN RAISE SQLSTATE '${BUSY}'; END IF;
+  RETURN clock_timestamp() + interval '${LOOK_INTERVAL}';
+END $$;
+`;
+
+/** A client that added a duplicate first has seen no conflict, and may commit at any time. One that adds it later checks it itself. */
+const AWAIT_WRITERS = `CREATE FUNCTION pg_temp.lightcone_await_writers(relations oid[]) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  deadline timestamptz := clock_timestamp() + interval '2s';
+  writers text[];
+BEGIN
+  LOOP
+    writers := ARRAY(SELECT virtualtransaction FROM pg_locks WHERE relation = ANY(relations) AND mode = 'RowExclusiveLock' AND granted
+      AND database = (SELECT oid FROM pg_database WHERE datname = current_database()) AND pid IS DISTINCT FROM pg_backend_pid()
+      AND (writers IS NULL OR pid IS NULL OR virtualtransaction = ANY(writers)));
+    EXIT WHEN cardinality(writers) = 0;
+    IF pg_temp.lightcone_give_way() > deadline THEN RAISE SQLSTATE '${BUSY}'; END IF;
+    PERFORM pg_sleep(0.005);
+  END LOOP;
+END $$;
+`;
+
+const eachChange = (verb: string): string => `FOR change IN SELECT * FROM pg_temp.lightcone_changes WHERE group_id = number ORDER BY id LOOP
+    table_number := change.table_id;
+    problem := pg_temp.lightcone_${verb}(table_number, change.new_row, change.old_row, change.old_place);
+    IF problem IS NOT NULL THEN RAISE SQLSTATE '${UNFIT}' USING MESSAGE = problem; END IF;
+    IF clock_timestamp() > next_look THEN next_look := pg_temp.lightcone_give_way(); END IF;
+  END LOOP;`;
+
+/** Returns why the group does not fit, or NULL. An error that says nothing about its rows, such as a full disk, is not caught. */
+const PUT_BACK = `CREATE FUNCTION pg_temp.lightcone_put_back(number int) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  next_look timestamptz := clock_timestamp() + interval '${LOOK_INTERVAL}';
+  used pg_temp.lightcone_tables[] := ARRAY(SELECT t FROM pg_temp.lightcone_tables t
+    WHERE id IN (SELECT table_id FROM pg_temp.lightcone_changes WHERE group_id = number) ORDER BY id);
+  one pg_temp.lightcone_tables;
+  with_deferrable oid[];
+  change record;
+  table_number int;
+  problem text;
+BEGIN
+  FOREACH one IN ARRAY used LOOP
+    table_number := one.id;
+    IF one.obstacle IS NOT NULL THEN RAISE SQLSTATE '${UNFIT}' USING MESSAGE = one.obstacle; END IF;
+    EXECUTE format('LOCK ONLY %s IN ROW EXCLUSIVE MODE', one.relation);
+    IF ${triggerStateOf('one.relation::regclass')} <> one.trigger_state THEN
+      RAISE SQLSTATE '${UNFIT}' USING MESSAGE = 'its constraints or triggers have changed, so run lightcone recover reapply anew';
+    END IF;
+    IF one.triggers_off IS NOT NULL THEN EXECUTE one.triggers_off; END IF;
+    IF one.is_deferrable THEN with_deferrable := with_deferrable || one.relation::regclass::oid; END IF;
+    IF clock_timestamp() > next_look THEN next_look := pg_temp.lightcone_give_way(); END IF;
+  END LOOP;
+  ${eachChange('write')}
+  IF with_deferrable IS NOT NULL THEN PERFORM pg_temp.lightcone_await_writers(with_deferrable); END IF;
+  ${eachChange('check')}
+  FOREACH one IN ARRAY used LOOP
+    IF one.triggers_on IS NOT NULL THEN EXECUTE one.triggers_on; END IF;
+  END LOOP;
+  RETURN NULL;
+EXCEPTION
+  WHEN insufficient_privilege OR lock_not_available THEN RAISE;
+  WHEN SQLSTATE '${UNFIT}' OR integrity_constraint_violation OR data_exception OR syntax_error_or_access_rule_violation OR plpgsql_error
+      OR invalid_schema_name OR feature_not_supported OR program_limit_exceeded OR object_not_in_prerequisite_state THEN
+    RETURN (SELECT name FROM pg_temp.lightcone_tables WHERE id = table_number) || ': ' || SQLERRM;
+END $$;
+`;
+
+const DECIDE = `CREATE FUNCTION pg_temp.lightcone_decide(number int, ledger oid, is_dry boolean) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  own pg_temp.lightcone_groups := (SELECT g FROM pg_temp.lightcone_groups g WHERE id = number);
+  missing record;
+BEGIN
+  SELECT needed, state INTO missing FROM unnest(own.needs) needed, LATERAL (SELECT (SELECT state FROM pg_temp.lightcone_groups WHERE id = needed)) s
+    WHERE state IS NULL OR state NOT IN ('applied', 'earlier') ORDER BY state IS NOT DISTINCT FROM 'busy' LIMIT 1;
+  IF lo_get(ledger, ${ID_BYTES} + number, 1) = decode('01', 'hex') THEN
+    own.state := 'earlier';
+  ELSIF missing.needed IS NOT NULL THEN
+    own.state := coalesce(missing.state, 'skipped');
+    own.reason := format('it needs group %s, which was not put back', missing.needed);
+  ELSE
+    own.reason := CASE WHEN own.writes = (SELECT count(*) FROM pg_temp.lightcone_changes WHERE group_id = number)
+      THEN pg_temp.lightcone_put_back(number) ELSE 'some of its rows are missing from the file' END;
+    own.state := CASE WHEN own.reason IS NULL THEN 'applied' ELSE 'skipped' END;
+    IF own.reason IS NULL AND NOT is_dry THEN PERFORM lo_put(ledger, ${ID_BYTES} + number, decode('01', 'hex')); END IF;
+  END IF;
+  UPDATE pg_temp.lightcone_groups SET state = own.state, reason = own.reason WHERE id = number;
+END $$;
+`;
+
+/** A dry run tries a whole family, because a group needs the rows of others, and then rolls it back. Variables survive that. */
+const ATTEMPT = `CREATE FUNCTION pg_temp.lightcone_attempt(numbers int[], ledger oid, is_dry boolean) RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+  next_look timestamptz := clock_timestamp() + interval '${LOOK_INTERVAL}';
+  number int;
+  outcomes pg_temp.lightcone_groups[];
+  outcome pg_temp.lightcone_groups;
+BEGIN
+  FOREACH number IN ARRAY numbers LOOP
+    IF clock_timestamp() > next_look THEN next_look := pg_temp.lightcone_give_way(); END IF;
+    PERFORM pg_temp.lightcone_decide(number, ledger, is_dry);
+  END LOOP;
+  IF NOT is_dry THEN RETURN true; END IF;
+  outcomes := ARRAY(SELECT g FROM pg_temp.lightcone_groups g WHERE id = ANY(numbers));
+  RAISE SQLSTATE '${ROLLED_BACK}';
+EXCEPTION
+  WHEN SQLSTATE '${BUSY}' OR lock_not_available OR deadlock_detected THEN RETURN false;
+  WHEN SQLSTATE '${ROLLED_BACK}' THEN
+    FOREACH outcome IN ARRAY outcomes LOOP
+      UPDATE pg_temp.lightcone_groups SET state = outcome.state, reason = outcome.reason WHERE id = outcome.id;
+    END LOOP;
+    RETURN true;
+END $$;
+`;
+
+export const GAVE_WAY = 'it gave way to the clients of the winner each time';
+
+/**
+ * Decides the undecided groups. Its commits wait for neither the disk nor a standby, because the rows are locked
+ * meanwhile. Only the last one waits for the disk. A crash before that loses a group together with its entry in the ledger.
+ */
+const REAPPLY = `CREATE PROCEDURE pg_temp.lightcone_reapply(save uuid, is_dry boolean) LANGUAGE plpgsql AS $$
+DECLARE
+  ledger oid := pg_temp.lightcone_ledger(save, NOT is_dry);
+  numbers int[];
+  is_decided boolean;
+BEGIN
+  PERFORM set_config('session_replication_role', 'replica', false), set_config('lock_timeout', '${LOCK_TIMEOUT}', false),
+    set_config('synchronous_commit', 'off', false);
+  FOR numbers IN SELECT array_agg(id ORDER BY id) FROM pg_temp.lightcone_groups WHERE state IS NULL
+      GROUP BY CASE WHEN is_dry THEN family ELSE id END ORDER BY min(id) LOOP
+    FOR attempt IN 1..${ATTEMPTS} LOOP
+      is_decided := pg_temp.lightcone_attempt(numbers, ledger, is_dry);
+      COMMIT;
+      EXIT WHEN is_decided;
+      PERFORM pg_sleep(0.02 * attempt);
+    END LOOP;
+    IF NOT is_decided THEN UPDATE pg_temp.lightcone_groups SET state = 'busy', reason = '${GAVE_WAY}' WHERE id = ANY(numbers); END IF;
+  END LOOP;
+  RESET session_replication_role;
+  RESET lock_timeout;
+  SET synchronous_commit = local;
+  IF NOT is_dry THEN PERFORM lo_put(ledger, 0, uuid_send(save)); END IF;
+END $$;
+`;
+
+/** The lock ends with the session. A server needs a moment to notice that the client of another session has gone. */
+const guardSql = (database: string, id: string): string =>
+  `DO ${dollarQuoted(`BEGIN
+  IF current_database() <> ${literal(database)} THEN RAISE EXCEPTION 'this file is for the database %', ${literal(database)}; END IF;
+  FOR attempt IN 1..100 LOOP
+    IF pg_try_advisory_lock(('x' || left(md5(${literal(id)}), 16))::bit(64)::bigint) THEN RETURN; END IF;
+    PERFORM pg_sleep(0.1);
+  END LOOP;
+  RAISE EXCEPTION 'another session is putting these transactions back';
+END`)};\n`;
+
+/** Each part is sent on its own, so that the settings hold for what follows. */
+export const setUpSql = (database: string, id: string): readonly string[] => [
+  settingsSql(),
+  guardSql(database, id) + TABLES + LEDGER + GIVE_WAY + AWAIT_WRITERS + PUT_BACK + DECIDE + ATTEMPT + REAPPLY,
+];

@@ -1,0 +1,199 @@
+/** `recover reapply` for PostgreSQL. It loads the saved groups batch by batch, and runs the procedures of the SQL file on them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LightconeError } from '../../../core/index.ts';
+import { parsePostgresAddresses } from '../../../monitor/index.ts';
+import { linesIn } from '../../json-lines.ts';
+import { type RecoveryPlan, winnerOf } from '../../plan.ts';
+import type { ReapplyRequest, ReapplyState } from '../../saved-recovery.ts';
+import { refusal } from '../../situation.ts';
+import { GaveWay, givingWay } from '../give-way.ts';
+import { advanceStatement } from '../sequences.ts';
+import { IS_FENCED, Server } from '../server.ts';
+import { isRefusal, type Session } from '../session.ts';
+import { literal } from '../sql-text.ts';
+import { sqlNameOf, tablesOf } from '../tables.ts';
+import { GAVE_WAY, setUpSql } from './procedures.ts';
+import { GROUPS_FILE, GroupSql, type NamedRow, ROWS_FILE, type SavedDatabase, type SavedGroup, type SavedRow } from './saved-groups.ts';
+import { tableFunctions } from './table-functions.ts';
+
+/** A batch ends with the first family after this many groups and writes. */
+const BATCH_SIZE = 2000;
+const SENT_CHARACTERS = 1 << 20;
+/** How often the first undecided group may be cancelled for a client's sake. */
+const MOST_CANCELS = 5;
+const PROGRESS_MS = 100;
+const NO_SUCH_DATABASE = '3D000';
+
+const UNDECIDED = 'SELECT id, family FROM lightcone_groups WHERE state IS NULL ORDER BY id LIMIT 1';
+
+type Report = (group: SavedGroup, state: ReapplyState, reason: string | null) => void;
+
+/** Puts back the groups of one database of one loser. */
+class DatabaseReapply {
+  readonly #request: ReapplyRequest;
+  readonly #server: Server;
+  readonly #session: Session;
+  readonly #saved: SavedDatabase;
+  readonly #report: Report;
+  #batch: SavedGroup[] = [];
+  #sql = '';
+
+  constructor(request: ReapplyRequest, server: Server, session: Session, saved: SavedDatabase, report: Report) {
+    this.#request = request;
+    this.#server = server;
+    this.#session = session;
+    this.#saved = saved;
+    this.#report = report;
+  }
+
+  async run(groups: AsyncIterable<SavedGroup>, rows: AsyncIterator<SavedRow>): Promise<void> {
+    const { database, id, tables, sequences } = this.#saved;
+    for (const sql of setUpSql(database, id)) await this.#session.rows(sql);
+    await this.#session.rows(tableFunctions(tables, await this.#retrying(() => tablesOf(this.#session))));
+    if (!this.#request.isDryRun) for (const sequence of sequences) await this.#session.rows(advanceStatement(sequence));
+    const numbers = new Map(tables.map((table, i) => [sqlNameOf(table), i]));
+    const loading = new GroupSql((sql) => {
+      this.#sql += sql;
+    });
+    let size = 0;
+    for await (const group of groups) {
+      if (size >= BATCH_SIZE && group.family === group.group) {
+        await this.#decideBatch();
+        size = 0;
+      }
+      size += 1 + group.writes;
+      this.#batch.push(group);
+      if (group.isTried) loading.group(group);
+      for (let i = 0; i < group.writes; i++) {
+        const { schema, table: name, change, row, winner, winnerPlace = null } = (await rows.next()).value as SavedRow;
+        if (!group.isTried) continue;
+        const number = numbers.get(sqlNameOf({ schema, name })) as number;
+        const values = (named: NamedRow | null) => named && (tables[number]?.columns ?? []).map((column) => named[column] ?? null);
+        loading.change(group.group, number + 1, values(row), change === 'inserted' ? null : values(winner), winnerPlace);
+        if (this.#sql.length >= SENT_CHARACTERS) await this.#send();
+      }
+      loading.flush();
+    }
+    await this.#decideBatch();
+  }
+
+  async #retrying<T>(work: () => Promise<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++)
+      try {
+        return await givingWay(this.#server, this.#session, work);
+      } catch (error) {
+        if (!(error instanceof GaveWay)) throw error;
+        if (attempt === MOST_CANCELS) throw refusal(`${this.#server.node} keeps changing its schema: run the command again later`);
+      }
+  }
+
+  async #send(): Promise<void> {
+    this.#request.progress(`${this.#saved.database}: loading group ${this.#batch.at(-1)?.group}`);
+    const sql = this.#sql;
+    this.#sql = '';
+    await this.#session.rows(sql);
+  }
+
+  /** Ctrl-C cancels the call, which rolls back the group that it was at. */
+  async #call(low: number): Promise<void> {
+    const pid = await this.#session.value('SELECT pg_backend_pid()');
+    const sql = `CALL pg_temp.lightcone_reapply(${literal(this.#saved.id)}, ${this.#request.isDryRun})`;
+    const call = givingWay(this.#server, this.#session, () => this.#session.rows(sql));
+    const ended = call.then(
+      () => true,
+      () => true,
+    );
+    try {
+      while (!(await Promise.race([ended, sleep(PROGRESS_MS, false)])))
+        this.#request.progress(`${this.#saved.database}: groups ${low} to ${this.#batch.at(-1)?.group}`);
+    } catch (error) {
+      await this.#server.use((control) => control.rows('SELECT pg_cancel_backend($1)', [pid]));
+      throw error;
+    }
+    await call;
+  }
+
+  async #decideBatch(): Promise<void> {
+    const low = this.#batch[0]?.group;
+    if (low === undefined) return;
+    this.#sql += 'ANALYZE lightcone_groups, lightcone_changes';
+    await this.#send();
+    for (let [stuck, cancels] = ['', 0]; ; ) {
+      const isOver = await this.#call(low).then(
+        () => true,
+        (error: unknown) => (error instanceof GaveWay ? false : Promise.reject(error)),
+      );
+      if (isOver) break;
+      const [[id = null, family = null] = []] = await this.#session.rows(UNDECIDED);
+      [stuck, cancels] = [id ?? '', id === stuck ? cancels + 1 : 1];
+      if (cancels < MOST_CANCELS) continue;
+      const which = this.#request.isDryRun ? `family = ${family}` : `id = ${id}`;
+      await this.#session.rows(`UPDATE lightcone_groups SET state = 'busy', reason = $1 WHERE ${which}`, [GAVE_WAY]);
+    }
+    const outcomes = new Map(
+      (await this.#session.rows('SELECT id, state, reason FROM lightcone_groups')).map((row) => [Number(row[0]), row]),
+    );
+    for (const group of this.#batch.splice(0)) {
+      const [, state = 'skipped', reason = group.conflict] = outcomes.get(group.group) ?? [];
+      this.#report(group, state as ReapplyState, reason);
+    }
+    await this.#session.rows('TRUNCATE lightcone_groups, lightcone_changes');
+  }
+}
+
+/** Throws LC_RECOVERY unless the server is a primary of the recovered cluster, and this user may turn off triggers. */
+async function checkServer(server: Server, plan: RecoveryPlan): Promise<void> {
+  const { node } = server;
+  await server.use(async (session) => {
+    if (await session.holds(`pg_is_in_recovery() OR ${IS_FENCED}`))
+      throw refusal(`${node} is a standby or is fenced: write the address of the primary after the folder`);
+    if ((await session.value('SELECT system_identifier FROM pg_control_system()')) !== winnerOf(plan).history.split(' ')[0])
+      throw refusal(`${node} is a server of another cluster, by its identifier: write the address of the primary after the folder`);
+    await session.rows("SELECT set_config('session_replication_role', 'replica', true)").catch((error: unknown) => {
+      if (!isRefusal(error) || error.reason !== '42501') throw error;
+      throw refusal(
+        `this user may not turn off triggers at ${node} (session_replication_role): write a superuser's address after the folder`,
+      );
+    });
+  });
+}
+
+async function reapplyFile(request: ReapplyRequest, server: Server, node: string, path: string): Promise<void> {
+  const { files } = request.folder;
+  const lines = linesIn<SavedDatabase | SavedGroup>(files.path(path));
+  const saved = (await lines.next()).value as SavedDatabase;
+  if (saved.format !== 1) throw new LightconeError('LC_FILE', `${files.path(path)} has format ${saved.format}, not 1: update lightcone`);
+  const [groups, { database }] = [lines as AsyncIterable<SavedGroup>, saved];
+  const report: Report = ({ group, transactions, writes }, state, reason) =>
+    request.report({ node, database, group, transactions, writes, state, reason });
+  const open = (): Promise<Session | null> =>
+    server.open(database).catch((error: unknown) => (isRefusal(error) && error.reason === NO_SUCH_DATABASE ? null : Promise.reject(error)));
+  const session = saved.isUnread === true ? null : await open();
+  if (session === null) {
+    for await (const group of groups) report(group, 'skipped', group.conflict ?? 'the winner has no such database');
+    return;
+  }
+  const rows = linesIn<SavedRow>(files.path(`${path.slice(0, -GROUPS_FILE.length)}${ROWS_FILE}`));
+  try {
+    await new DatabaseReapply(request, server, session, saved, report).run(groups, rows);
+  } finally {
+    session.close();
+    await rows.return(undefined);
+  }
+}
+
+export async function reapplyPostgres(request: ReapplyRequest): Promise<void> {
+  const { environment, tls, textOf, timeoutMs } = request.options;
+  const plan = request.folder.journal.plan as RecoveryPlan;
+  const all = parsePostgresAddresses(request.address, 1, environment, { tls, textOf });
+  const chosen = all.length === 1 ? all[0] : all.find(({ node }) => node === plan.keep);
+  if (chosen === undefined) throw new LightconeError('LC_USAGE', 'the address names several servers: name only the primary');
+  const server = new Server(chosen, timeoutMs);
+  try {
+    await checkServer(server, plan);
+    for (const { node, files } of request.saves)
+      for (const { path } of files) if (path.endsWith(GROUPS_FILE)) await reapplyFile(request, server, node, path);
+  } finally {
+    server.close();
+  }
+}

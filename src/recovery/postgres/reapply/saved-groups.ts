@@ -1,0 +1,85 @@
+/** The lines of a database's saved files, and the SQL that loads them into the temporary tables of a reapply. */
+import type { ChangeKind } from '../classify.ts';
+import type { Sequence } from '../sequences.ts';
+import type { Row } from '../session.ts';
+import { literal } from '../sql-text.ts';
+import type { SavedTable } from './table-functions.ts';
+
+export const [ROWS_FILE, GROUPS_FILE, SQL_FILE] = ['.rows.jsonl', '.transactions.jsonl', '.reapply.sql'] as const;
+
+/** The first line of the file of transactions. */
+export interface SavedDatabase {
+  readonly format: 1;
+  /** It names this save in the winner's record of what was put back. */
+  readonly id: string;
+  readonly database: string;
+  readonly tables: readonly SavedTable[];
+  readonly sequences: readonly Sequence[];
+  /** The database could not be compared, so no rows were saved and every group is held back. */
+  readonly isUnread?: true;
+}
+
+/** Each further line. */
+export interface SavedGroup {
+  readonly group: number;
+  readonly family: number;
+  /** The loser's transaction ids. */
+  readonly transactions: readonly number[];
+  /** Of the last one, by the loser's clock. */
+  readonly committedAt: string | null;
+  readonly writes: number;
+  readonly needs: readonly number[];
+  readonly conflict: string | null;
+  /** Whether a reapply tries it: it has no conflict, or only one with a constraint, which the winner may no longer have. */
+  readonly isTried: boolean;
+}
+
+export type NamedRow = { readonly [column: string]: string | null };
+
+/** A line of the file of rows. The rows of a group follow each other, in the order in which they can be applied. */
+export interface SavedRow {
+  readonly number: number;
+  readonly schema: string;
+  readonly table: string;
+  readonly change: ChangeKind;
+  readonly conflict: string | null;
+  readonly transaction: number | null;
+  readonly group: number;
+  readonly row: NamedRow | null;
+  /** The winner's row with the same key. An insert has none, and shows the row that it collides with. */
+  readonly winner: NamedRow | null;
+  /** The `ctid` of the winner's row, in a table without a key. */
+  readonly winnerPlace?: string;
+}
+
+const STATEMENT_ROWS = 500;
+const STATEMENT_CHARACTERS = 1 << 20;
+
+const arraySql = (row: Row | null): string => (row === null ? 'NULL' : `ARRAY[${row.map(literal).join(', ')}]::text[]`);
+
+/** Writes the statements that load groups and their changes. */
+export class GroupSql {
+  readonly #write: (sql: string) => void;
+  #values: string[] = [];
+  #characters = 0;
+
+  constructor(write: (sql: string) => void) {
+    this.#write = write;
+  }
+
+  group({ group, family, writes, needs }: SavedGroup): void {
+    this.flush();
+    this.#write(`INSERT INTO lightcone_groups VALUES (${group}, ${family}, ${writes}, '{${needs.join(',')}}');\n`);
+  }
+
+  change(group: number, table: number, newRow: Row | null, oldRow: Row | null, place: string | null): void {
+    const values = `(${group}, ${table}, ${arraySql(newRow)}, ${arraySql(oldRow)}, ${literal(place)})`;
+    this.#characters += values.length;
+    if (this.#values.push(values) === STATEMENT_ROWS || this.#characters > STATEMENT_CHARACTERS) this.flush();
+  }
+
+  flush(): void {
+    if (this.#values.length > 0) this.#write(`INSERT INTO lightcone_changes VALUES\n  ${this.#values.join(',\n  ')};\n`);
+    [this.#values, this.#characters] = [[], 0];
+  }
+}

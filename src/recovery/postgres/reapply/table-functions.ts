@@ -1,0 +1,186 @@
+/**
+ * The SQL functions that write one table's rows and check them. Triggers must not fire, because the rows that they wrote are saved too.
+ * That also turns off foreign keys and deferrable constraints, which are triggers, so these are checked here, with the same locks.
+ * Both functions take the new row and the old one as arrays of text, and return why the change does not fit, or NULL.
+ */
+import { collisionOf, indexValuesOf } from '../constraints.ts';
+import { dollarQuoted, literal, quoted } from '../sql-text.ts';
+import { type Column, type ForeignKey, labelOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
+
+/** A table as the saved files name it. Its rows have their values in the order of `columns`. */
+export interface SavedTable {
+  readonly schema: string;
+  readonly name: string;
+  readonly columns: readonly string[];
+}
+
+const [NEW, OLD] = ['$1', '$2'] as const;
+type Values = typeof NEW | typeof OLD;
+
+/** The saved rows cannot be written to the table as it is now. */
+class Unusable extends Error {}
+
+class TableSql {
+  readonly #saved: SavedTable;
+  readonly #table: Table;
+  readonly #all: ReadonlyMap<number, Table>;
+
+  constructor(saved: SavedTable, table: Table, all: ReadonlyMap<number, Table>) {
+    this.#saved = saved;
+    this.#table = table;
+    this.#all = all;
+  }
+
+  #column(name: string): Column {
+    const column = this.#table.columns.find((one) => one.name === name);
+    if (column === undefined) throw new Unusable(`the winner has dropped the column ${name}`);
+    return column;
+  }
+
+  #text(values: Values, name: string): string {
+    const index = this.#saved.columns.indexOf(name);
+    if (index < 0) throw new Unusable(`the new column ${name} is part of a constraint`);
+    return `${values}[${index + 1}]`;
+  }
+
+  #typed(values: Values, name: string): string {
+    return `${this.#text(values, name)}::${this.#column(name).type}`;
+  }
+
+  /** A record prints each value as its type does, so this compares exactly, also types without an equality. */
+  #equals(values: Values): string {
+    const { columns } = this.#saved;
+    const stored = columns.map((name) => `t.${quoted(this.#column(name).name)}`);
+    return `ROW(${stored.join(', ')})::text = ROW(${columns.map((name) => this.#text(values, name)).join(', ')})::text`;
+  }
+
+  /** A key's own equality operator may be in a schema that is not searched. */
+  #isOldRow(): string {
+    const { key, unique } = this.#table;
+    const operators = new Map(
+      unique.flatMap(({ parts, isExclusion }) => (isExclusion ? [] : parts.map((part) => [part.column, part.operator]))),
+    );
+    const found = key?.map((name) => `t.${quoted(name)} ${operators.get(name) ?? '='} ${this.#typed(OLD, name)}`) ?? ['t.ctid = $3'];
+    return [...found, this.#equals(OLD)].join(' AND ');
+  }
+
+  write(): string {
+    const table = this.#table;
+    if (table.hasStubbornRules) throw new Unusable('it has a rule that cannot be turned off');
+    const written = this.#saved.columns.filter((name) => !this.#column(name).isGenerated);
+    const set = written.filter((name) => !this.#column(name).isFixed).map((name) => `${quoted(name)} = ${this.#typed(NEW, name)}`);
+    const values = `(${written.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${written.map((name) => this.#typed(NEW, name)).join(', ')})`;
+    const returning = `RETURNING ${this.#equals(NEW)} INTO lightcone_is_exact`;
+    const update =
+      set.length === 0
+        ? "RETURN 'it has no column that can be updated'"
+        : `UPDATE ${sourceOf(table)} t SET ${set.join(', ')} WHERE ${this.#isOldRow()} ${returning}`;
+    return `IF ${NEW} IS NULL THEN DELETE FROM ${sourceOf(table)} t WHERE ${this.#isOldRow()};
+  ELSIF ${OLD} IS NULL THEN INSERT INTO ${sqlNameOf(table)} AS t ${written.length === 0 ? 'DEFAULT VALUES' : values} ${returning};
+  ELSE ${update};
+  END IF;
+  IF NOT FOUND THEN RETURN 'the winner has changed or deleted a row since it was saved'; END IF;
+  RETURN CASE WHEN NOT lightcone_is_exact THEN 'a row would not get its saved values' END;`;
+  }
+
+  #differs(names: readonly string[]): string {
+    const row = (values: Values): string => `ARRAY[${names.map((name) => this.#text(values, name)).join(', ')}]`;
+    return `${row(NEW)} IS DISTINCT FROM ${row(OLD)}`;
+  }
+
+  #parentOf(key: ForeignKey): Table {
+    const parent = this.#all.get(key.parent);
+    if (parent === undefined || key.isTemporal) throw new Unusable(`the foreign key ${key.name} cannot be checked`);
+    return parent;
+  }
+
+  /** The lock keeps the parent until the commit. */
+  #checkParent(key: ForeignKey): string {
+    const own = key.columns.map((column) => column.own);
+    const nulls = `num_nulls(${own.map((name) => this.#text(NEW, name)).join(', ')})`;
+    const matches = key.columns.map((column) => `p.${quoted(column.parent)} ${column.operator} ${this.#typed(NEW, column.own)}`);
+    return `IF ${nulls} ${key.isFull ? `< ${own.length}` : '= 0'} AND ${this.#differs(own)} THEN
+    PERFORM FROM ${sourceOf(this.#parentOf(key))} p WHERE ${matches.join(' AND ')} FOR KEY SHARE OF p;
+    IF NOT FOUND THEN RETURN ${literal(`a row refers to one that the winner does not have (${key.name})`)}; END IF;
+  END IF;`;
+  }
+
+  /** The deletion has waited for every client that was adding a child, so a plain query sees them all. No action cascades. */
+  #checkChildren(child: Table, key: ForeignKey): string {
+    const referenced = key.columns.map((column) => column.parent);
+    const children = key.columns.map((column) => `${this.#typed(OLD, column.parent)} ${column.operator} c.${quoted(column.own)}`);
+    const parents = key.columns.map((column) => `p.${quoted(column.parent)} ${column.operator} c.${quoted(column.own)}`);
+    return `IF ${OLD} IS NOT NULL AND ${this.#differs(referenced)} THEN
+    IF EXISTS (SELECT FROM ${sourceOf(child)} c WHERE ${children.join(' AND ')}
+        AND NOT EXISTS (SELECT FROM ${sourceOf(this.#parentOf(key))} p WHERE ${parents.join(' AND ')} OFFSET 0))
+    THEN RETURN ${literal(`a row of ${labelOf(child)} refers to a row that it would remove (${key.name})`)}; END IF;
+  END IF;`;
+  }
+
+  /** The row is among those that collide with it, unless an operator of the constraint says otherwise. */
+  #checkDeferrable(index: Uniqueness): string {
+    const row = this.#saved.columns.map((name) => `${this.#typed(NEW, name)} AS ${quoted(name)}`);
+    const colliding = `SELECT FROM ${sourceOf(this.#table)} w WHERE ${index.predicate} AND ${collisionOf(index)} LIMIT 2`;
+    return `IF ${NEW} IS NOT NULL THEN
+    IF EXISTS (SELECT FROM (SELECT ${indexValuesOf(index)} FROM (SELECT ${row.join(', ')}) c WHERE ${index.predicate}) k
+      WHERE (SELECT count(*) FROM (${colliding}) colliding) > (${collisionOf(index, (_, i) => `k.lightcone_${i}`)})::int)
+    THEN RETURN ${literal(`another row of the winner has this value of ${index.name}`)}; END IF;
+  END IF;`;
+  }
+
+  check(): string {
+    const table = this.#table;
+    const referring = [...this.#all.values()].flatMap((child) =>
+      child.foreignKeys
+        .filter((key) => !key.isInherited && table.within.includes(key.parent))
+        .map((key) => this.#checkChildren(child, key)),
+    );
+    const deferrable = table.unique.filter(({ isDeferrable }) => isDeferrable).map((index) => this.#checkDeferrable(index));
+    return [...table.foreignKeys.map((key) => this.#checkParent(key)), ...referring, ...deferrable, 'RETURN NULL;'].join('\n  ');
+  }
+}
+
+const functionSql = (name: string, body: string): string =>
+  `CREATE FUNCTION pg_temp.${name}(text[], text[], tid) RETURNS text LANGUAGE plpgsql AS ${dollarQuoted(
+    `\n#variable_conflict use_column\nDECLARE lightcone_is_exact boolean;\nBEGIN\n  ${body}\nEND`,
+  )};\n`;
+
+/** `session_replication_role` does not stop these triggers. */
+function switchingTriggers(table: Table, state: 'on' | 'off'): string {
+  const statements = table.stubbornTriggers.map(
+    ({ name, mode }) => `ALTER TABLE ${sourceOf(table)} ${state === 'on' ? `ENABLE ${mode}` : 'DISABLE'} TRIGGER ${quoted(name)};`,
+  );
+  return literal(statements.length === 0 ? null : statements.join(' '));
+}
+
+function definitionOf(saved: SavedTable, number: number, all: ReadonlyMap<number, Table>, table: Table | undefined): string {
+  const insert = (columns: string, values: readonly string[]): string =>
+    `INSERT INTO pg_temp.lightcone_tables (id, name, ${columns}) VALUES (${[number, literal(`${saved.schema}.${saved.name}`), ...values].join(', ')});\n`;
+  if (table === undefined || table.isPartitioned) return insert('obstacle', [literal('the winner has no such table')]);
+  try {
+    const sql = new TableSql(saved, table, all);
+    const functions = functionSql(`lightcone_write_${number}`, sql.write()) + functionSql(`lightcone_check_${number}`, sql.check());
+    return `${functions}${insert('relation, trigger_state, is_deferrable, triggers_off, triggers_on', [
+      literal(sqlNameOf(table)),
+      literal(table.triggerState),
+      String(table.unique.some(({ isDeferrable }) => isDeferrable)),
+      switchingTriggers(table, 'off'),
+      switchingTriggers(table, 'on'),
+    ])}`;
+  } catch (error) {
+    if (!(error instanceof Unusable)) throw error;
+    return insert('obstacle', [literal(error.message)]);
+  }
+}
+
+const dispatcher = (verb: string, numbers: readonly number[]): string =>
+  `CREATE FUNCTION pg_temp.lightcone_${verb}(int, text[], text[], tid) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
+${numbers.map((number) => `  IF $1 = ${number} THEN RETURN pg_temp.lightcone_${verb}_${number}($2, $3, $4); END IF;\n`).join('')}END $$;\n`;
+
+/** The functions of the saved tables, which are numbered from 1. `all` are the winner's tables. */
+export function tableFunctions(saved: readonly SavedTable[], all: ReadonlyMap<number, Table>): string {
+  const byName = new Map([...all.values()].map((table) => [sqlNameOf(table), table]));
+  const numbers = saved.map((_, i) => i + 1);
+  const definitions = saved.map((table, i) => definitionOf(table, i + 1, all, byName.get(sqlNameOf(table))));
+  return [...definitions, dispatcher('write', numbers), dispatcher('check', numbers)].join('');
+}

@@ -1,0 +1,139 @@
+/** Saves one database of a loser: compares it under one snapshot of each side, groups its transactions, and writes its three files. */
+import { randomUUID } from 'node:crypto';
+import { fileNameOf } from '../saved-files.ts';
+import { refusal } from '../situation.ts';
+import type { SavedWrites, StepContext } from '../step.ts';
+import type { Tally } from '../tally.ts';
+import { SHARED_CATALOG } from './catalog-changes.ts';
+import { type Comparison, historyOf } from './change.ts';
+import { ChangeGraph } from './change-graph.ts';
+import { DatabaseChanges, Disturbed, type Spooled } from './database-changes.ts';
+import { GaveWay, givingWay } from './give-way.ts';
+import { groupsOf } from './groups.ts';
+import type { Histories } from './histories.ts';
+import { GROUPS_FILE, ROWS_FILE, type SavedDatabase, SQL_FILE } from './reapply/saved-groups.ts';
+import { beginningSql, endingSql } from './reapply/sql-file.ts';
+import { GroupWriter, savedGroupOf, titleOf } from './saved-rows.ts';
+import { sharedSequences } from './sequences.ts';
+import type { Server } from './server.ts';
+import type { Session } from './session.ts';
+import { Spool } from './spool.ts';
+import { type Table, tablesOf } from './tables.ts';
+import { Transactions } from './transactions.ts';
+
+/** How often a comparison begins while the winner's schema changes. */
+const TRIES = 3;
+const DATABASE_OID = 'SELECT oid FROM pg_database WHERE datname = current_database()';
+
+/** The save of one loser. */
+export interface Saving {
+  readonly context: StepContext;
+  readonly servers: readonly [loser: Server, winner: Server];
+  /** They cover every snapshot that was taken before the call. */
+  histories(): Promise<Histories | null>;
+  readonly folder: string;
+  readonly tally: Tally;
+  /** The oids of the databases that are done. */
+  readonly compared: Set<string>;
+  readonly gaps: string[];
+  readonly files: SavedWrites['files'][number][];
+}
+
+/** Reading the definition of a partition locks it, until the savepoint is rolled back. */
+async function winnerTables(server: Server, session: Session): Promise<ReadonlyMap<number, Table>> {
+  await session.rows('SAVEPOINT part');
+  const tables = await givingWay(server, session, () => tablesOf(session));
+  await session.rows('ROLLBACK TO part; RELEASE part');
+  return tables;
+}
+
+async function begin(saving: Saving, database: string, own: Session, other: Session): Promise<Comparison> {
+  for (const session of [own, other]) await session.rows('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
+  const loser = { server: saving.servers[0], session: own, tables: new Map(await tablesOf(own)) };
+  const winner = { server: saving.servers[1], session: other, tables: new Map(await winnerTables(saving.servers[1], other)) };
+  const histories = await saving.histories();
+  for (const { tables } of [loser, winner])
+    for (const table of tables.values())
+      if (table.key === null && historyOf({ loser, winner, histories }, table.oid)?.isRewritten === false)
+        tables.set(table.oid, { ...table, isMatchedByPlace: true });
+  const transactions = histories?.loser.transactions ?? new Transactions();
+  return { database, loser, winner, histories, transactions, graph: new ChangeGraph(), progress: (text) => saving.context.progress(text) };
+}
+
+async function writeFiles(saving: Saving, name: string, comparison: Comparison, spool: Spool, { members, tables }: Spooled): Promise<void> {
+  const { files } = saving.context;
+  const { loser, winner, transactions, graph } = comparison;
+  const shared = await sharedSequences(loser.session, winner.session);
+  const sequences = shared.flatMap(({ behind, ...sequence }) => (behind > 0n ? [sequence] : []));
+  if (members.length + sequences.length === 0) return;
+  const savedTables = tables.map((table) => ({ schema: table.schema, name: table.name, columns: table.columns.map((one) => one.name) }));
+  const saved: SavedDatabase = { format: 1, id: randomUUID(), database: name, tables: savedTables, sequences };
+  const base = `${saving.folder}/${fileNameOf(name)}`;
+  const tried = await files.write(`${base}${GROUPS_FILE}`, (groups) =>
+    files.write(`${base}${ROWS_FILE}`, (rows) =>
+      files.write(`${base}${SQL_FILE}`, async (sql) => {
+        groups.write(`${JSON.stringify(saved)}\n`);
+        sql.write(beginningSql(saved, winner.tables));
+        const writer = new GroupWriter(comparison, { database: name, tables, spool, groups, rows, sql, tally: saving.tally });
+        for (const group of groupsOf(transactions, members, graph)) await writer.write(group);
+        sql.write(endingSql(saved));
+        return writer.tried;
+      }),
+    ),
+  );
+  saving.files.push({ path: `${base}${GROUPS_FILE}`, use: 'every transaction, in groups that are put back whole, with its conflict' });
+  if (graph.writers.length === 0) files.remove(`${base}${ROWS_FILE}`);
+  else saving.files.push({ path: `${base}${ROWS_FILE}`, use: "every changed row, beside the winner's" });
+  if (tried + sequences.length === 0) files.remove(`${base}${SQL_FILE}`);
+  else saving.files.push({ path: `${base}${SQL_FILE}`, use: 'what `recover reapply --apply` does, as a file for psql' });
+}
+
+/** Throws ServerError. */
+export async function saveDatabase(saving: Saving, name: string, own: Session, other: Session): Promise<void> {
+  const oid = (await own.value(DATABASE_OID)) as string;
+  if (oid !== (await other.value(DATABASE_OID)))
+    return void saving.gaps.push(`the database ${name} (the winner has another one of this name)`);
+  const end = (): Promise<unknown> => Promise.all([own, other].map((session) => session.rows('ROLLBACK')));
+  for (let attempt = 1; !saving.compared.has(oid); attempt++) {
+    const spool = new Spool(saving.context.files.path(`${saving.folder}/${fileNameOf(name)}.spool`));
+    try {
+      const comparison = await begin(saving, oid, own, other);
+      const spooled = await new DatabaseChanges(comparison, spool, attempt === TRIES).compare(saving.compared.size === 0);
+      await end();
+      await writeFiles(saving, name, comparison, spool, spooled);
+      saving.gaps.push(...spooled.gaps.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${name}: ${gap}`)));
+      saving.compared.add(oid);
+    } catch (error) {
+      if (!(error instanceof Disturbed || error instanceof GaveWay)) throw error;
+      if (attempt === TRIES) throw refusal(`${other.node} keeps changing the schema of ${name}: run the same command again later`);
+      saving.context.say(`The comparison of ${name} begins again, because the winner is changing its tables.`);
+      await end();
+    } finally {
+      spool.remove();
+    }
+  }
+}
+
+/** Lists the transactions of the databases that were not compared, so that each is reported. */
+export async function saveUnreadDatabases(saving: Saving): Promise<void> {
+  const transactions = (await saving.histories())?.loser.transactions ?? new Transactions();
+  const names = new Map(
+    (await saving.servers[0].use((session) => session.rows('SELECT oid, datname FROM pg_database'))) as [string, string][],
+  );
+  for (const oid of transactions.databases.filter((one) => one !== '0' && !saving.compared.has(one))) {
+    const database = names.get(oid) ?? `dropped-${oid}`;
+    const [path, reason] = [`${saving.folder}/${fileNameOf(database)}${GROUPS_FILE}`, `the database ${database} could not be compared`];
+    const saved: SavedDatabase = { format: 1, id: randomUUID(), database, tables: [], sequences: [], isUnread: true };
+    const all = Int32Array.from(transactions.inDatabase(oid));
+    const hold = { reason, isFinal: true };
+    const group = savedGroupOf({ number: 1, family: 1, transactions: all, changes: new Int32Array(), needs: [], hold }, transactions);
+    await saving.context.files.writeText(path, `${JSON.stringify(saved)}\n${JSON.stringify(group)}\n`);
+    saving.tally.countTransactions(group.transactions.length, () => ({
+      title: titleOf(database, group),
+      reason,
+      writes: [],
+      writeCount: 0,
+    }));
+    saving.files.push({ path, use: 'its transactions, whose rows are only in the full copy' });
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * The history of one table on both sides. As long as neither side has rewritten it, a row version from before the fork has the same
+ * place on both, and the WAL says exactly who wrote which row. After a rewrite, only `xmin` is left for the copied rows, and a frozen
+ * row may have any `xmin`. Then all transactions that wrote the table go together, and what is in doubt is a conflict.
+ */
+import { classifyByPlace, classifyRewritten, type Verdict } from './classify.ts';
+import { type FileHistory, INSERTED } from './file-history.ts';
+import type { Histories } from './histories.ts';
+import type { SinceFork } from './since-fork.ts';
+import { tupleAt } from './wal-records.ts';
+
+export const UNEXPLAINED = 'its rows differ in a way that the WAL does not explain';
+
+/** A row version as a scan finds it. */
+export interface Scanned {
+  readonly hash: string;
+  readonly tuple: number;
+  readonly xmin: number;
+}
+
+/** `ctid` is a place as the server prints it. */
+export function scanned(hash: string, ctid: string, xmin: string): Scanned {
+  const comma = ctid.indexOf(',');
+  return { hash, tuple: tupleAt(Number(ctid.slice(1, comma)), Number(ctid.slice(comma + 1, -1))), xmin: Number(xmin) };
+}
+
+/** What is known of one side. */
+class Lineage {
+  readonly current: FileHistory;
+  readonly files: readonly string[];
+  readonly isRewritten: boolean;
+  readonly replacedOldRows: number;
+  readonly deletedOldRows: number;
+  readonly #since: SinceFork;
+
+  constructor(since: SinceFork, file: string, isRewritten: boolean) {
+    this.#since = since;
+    this.current = since.historyOf(file);
+    this.files = since.ancestorsOf(file);
+    this.isRewritten = isRewritten;
+    const histories = this.files.map((one) => since.historyOf(one));
+    this.replacedOldRows = histories.reduce((sum, { replacedOldRows }) => sum + replacedOldRows, 0);
+    this.deletedOldRows = histories.reduce((sum, { deletedOldRows }) => sum + deletedOldRows, 0);
+  }
+
+  /** Null: the version is from before the fork. */
+  writerOf({ tuple, xmin }: Scanned): number | null {
+    return this.current.writers.get(tuple) ?? (this.isRewritten ? this.#since.transactions.numberOf(xmin) : null);
+  }
+}
+
+export class TableHistory {
+  readonly loser: Lineage;
+  readonly winner: Lineage;
+  readonly isRewritten: boolean;
+  readonly #histories: Histories;
+  /** What the scan has found, to compare with what the WAL says. */
+  readonly #found = { newVersions: 0, replaced: 0, deleted: 0 };
+
+  /** `otherFile` is null if the winner has no such table. */
+  constructor(histories: Histories, ownFile: string, otherFile: string | null) {
+    const ownIsNew = histories.loser.creatorOf(ownFile) !== undefined;
+    const otherIsNew = otherFile !== null && histories.winner.creatorOf(otherFile) !== undefined;
+    const isUnexplained = otherFile !== null && ownFile !== otherFile && !ownIsNew && !otherIsNew;
+    this.loser = new Lineage(histories.loser, ownFile, ownIsNew || isUnexplained);
+    this.winner = new Lineage(histories.winner, otherFile ?? '', otherIsNew || isUnexplained);
+    this.isRewritten = this.loser.isRewritten || this.winner.isRewritten;
+    this.#histories = histories;
+  }
+
+  /** The loser's transactions that wrote or rewrote the table. One may occur twice. */
+  get writers(): readonly number[] {
+    const { loser } = this.#histories;
+    return this.loser.files.flatMap((file) => loser.historyOf(file).transactions.concat(loser.creatorOf(file) ?? []));
+  }
+
+  /** Whether the loser has rewritten the table in a transaction that the WAL does not name. */
+  get hasUnknownRewriter(): boolean {
+    const creators = this.loser.files.map((file) => this.#histories.loser.creatorOf(file));
+    return this.loser.isRewritten && (creators[0] === undefined || creators.includes(null));
+  }
+
+  /** The loser's transaction that updated or deleted what the winner has as `other`. */
+  replacerOf(other: Scanned): number | null {
+    const origin = this.winner.current.origins.get(other.tuple) ?? other.tuple;
+    return (this.isRewritten ? undefined : this.loser.current.replacers.get(origin)) ?? null;
+  }
+
+  /** Whether two versions are one row, and not two that have the same key. */
+  isSameRow(own: Scanned, other: Scanned): boolean {
+    const [a, b] = [this.loser.current.origins.get(own.tuple), this.winner.current.origins.get(other.tuple)];
+    if (a === INSERTED || b === INSERTED) return this.loser.writerOf(own) === null && own.hash === other.hash;
+    return this.isRewritten ? a !== undefined || this.loser.writerOf(own) === null : (a ?? own.tuple) === (b ?? other.tuple);
+  }
+
+  /** It must be called once for each key. Null: the loser has not changed the row. */
+  classify(own: Scanned | null, other: Scanned | null): Verdict | null {
+    if (own !== null && this.loser.current.writers.get(own.tuple) !== undefined) this.#found.newVersions++;
+    const verdict = this.isRewritten ? this.#classifyRewritten(own, other) : this.#classifyByPlace(own, other);
+    if (verdict?.kind === 'deleted') this.#found.deleted++;
+    return verdict;
+  }
+
+  #classifyByPlace(own: Scanned | null, other: Scanned | null): Verdict | null {
+    const version = (row: Scanned | null, side: FileHistory, opposite: FileHistory) => {
+      if (row === null) return null;
+      const origin = side.origins.get(row.tuple);
+      const isContested = opposite.replacers.get(origin ?? row.tuple) !== undefined;
+      return { hash: row.hash, isNew: origin !== undefined, isUpdate: origin !== undefined && origin !== INSERTED, isContested };
+    };
+    const [a, b] = [version(own, this.loser.current, this.winner.current), version(other, this.winner.current, this.loser.current)];
+    if (b?.isNew === false && b.isContested) this.#found.replaced++;
+    return classifyByPlace(a, b);
+  }
+
+  #classifyRewritten(own: Scanned | null, other: Scanned | null): Verdict | null {
+    const version = (row: Scanned | null, side: Lineage, isDoubtful: boolean) => {
+      if (row === null) return null;
+      const origin = side.current.origins.get(row.tuple);
+      const isUpdate = origin === undefined ? (isDoubtful ? null : false) : origin !== INSERTED;
+      return { hash: row.hash, isNew: side.writerOf(row) !== null, isUpdate };
+    };
+    return classifyRewritten(
+      version(own, this.loser, this.winner.isRewritten || this.winner.replacedOldRows > 0),
+      version(other, this.winner, this.loser.isRewritten || this.loser.deletedOldRows > 0),
+    );
+  }
+
+  /** Holds the loser's transactions that changed a row which the winner changed too. Returns how many rows only the loser changed. */
+  holdContested(name: string): number {
+    const { loser, winner } = this.#histories;
+    let uncontested = 0;
+    for (const file of this.loser.files.filter((one) => loser.creatorOf(one) === undefined))
+      loser.historyOf(file).replacers.forEach((tuple, transaction) => {
+        if (winner.historyOf(file).replacers.get(tuple) === undefined) uncontested++;
+        else loser.transactions.hold(transaction, `${name}: both sides changed or deleted the same row`);
+      });
+    return uncontested;
+  }
+
+  /** After every key was classified: why none of the table's transactions may be put back, or null. */
+  doubt(uncontested: number): string | null {
+    const { newVersions, replaced, deleted } = this.#found;
+    if (newVersions !== this.loser.current.liveVersions || (!this.isRewritten && replaced < uncontested)) return UNEXPLAINED;
+    if (!this.isRewritten) return null;
+    const { loser, winner } = this;
+    if (!loser.isRewritten && deleted > loser.replacedOldRows) return UNEXPLAINED;
+    // A rewrite may have been a TRUNCATE.
+    const loserMayHaveDeleted = loser.isRewritten || loser.deletedOldRows > 0;
+    const winnerMayHaveToo = winner.deletedOldRows > 0 || (winner.isRewritten && (loser.isRewritten || deleted < loser.deletedOldRows));
+    if (!loserMayHaveDeleted || !winnerMayHaveToo) return null;
+    return 'the table was rewritten, and both sides may have deleted the same row';
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * The transactions that a side committed after the fork, numbered from 0 in the order of their commits. Only the last values of a row
+ * are known, so those that wrote the same row are joined: they are put back together or not at all. It needs about 50 bytes for each.
+ */
+
+/** Why transactions are not put back. */
+export interface Hold {
+  readonly reason: string;
+  /** False: a constraint of the winner was in the way, so `reapply` tries it all the same. */
+  readonly isFinal: boolean;
+}
+
+const PAGE_BITS = 12;
+
+/** The stronger of two holds, or else the first. */
+export const stronger = (a: Hold | null, b: Hold | null): Hold | null => (a === null || (!a.isFinal && b?.isFinal === true) ? b : a);
+
+export class Transactions {
+  readonly #xids: number[] = [];
+  readonly #timesMs: number[] = [];
+  readonly #databases: number[] = [];
+  /** A disjoint-set forest. The root of a set is its first transaction. */
+  readonly #parents: number[] = [];
+  readonly #holds: (Hold | null)[] = [];
+  readonly #distinctHolds = new Map<string, Hold>();
+  readonly #byDatabase = new Map<string, number[]>();
+  /** By id, also that of a subtransaction, the number plus one. */
+  readonly #numbers = new Map<number, Uint32Array>();
+
+  get count(): number {
+    return this.#xids.length;
+  }
+
+  /** `xids` begin with that of the transaction itself. None: it stands for writes whose transaction is unknown. */
+  add(database: string, xids: readonly number[], timeMs: number): number {
+    const number = this.#xids.push(xids[0] ?? 0) - 1;
+    this.#timesMs.push(timeMs);
+    this.#databases.push(Number(database));
+    this.#parents.push(number);
+    this.#holds.push(null);
+    const others = this.#byDatabase.get(database) ?? [];
+    this.#byDatabase.set(database, others);
+    others.push(number);
+    for (const xid of xids) {
+      const page = this.#numbers.get(xid >>> PAGE_BITS) ?? new Uint32Array(2 ** PAGE_BITS);
+      this.#numbers.set(xid >>> PAGE_BITS, page);
+      page[xid % 2 ** PAGE_BITS] = number + 1;
+    }
+    return number;
+  }
+
+  /** A row that was frozen long ago may have the same id, so this proves nothing about a row. */
+  numberOf(xid: number): number | null {
+    const stored = this.#numbers.get(xid >>> PAGE_BITS)?.[xid % 2 ** PAGE_BITS] ?? 0;
+    return stored === 0 ? null : stored - 1;
+  }
+
+  xidOf(number: number): number | null {
+    return this.#xids[number] || null;
+  }
+
+  timeMsOf(number: number): number {
+    return this.#timesMs[number] as number;
+  }
+
+  /** By the oid of the database. Those that wrote only to catalogs of the whole server have 0. */
+  inDatabase(database: string): readonly number[] {
+    return this.#byDatabase.get(database) ?? [];
+  }
+
+  isIn(number: number, database: string): boolean {
+    return this.#databases[number] === Number(database);
+  }
+
+  get databases(): readonly string[] {
+    return [...this.#byDatabase.keys()];
+  }
+
+  rootOf(number: number): number {
+    const parents = this.#parents;
+    let at = number;
+    while (parents[at] !== at) {
+      parents[at] = parents[parents[at] as number] as number;
+      at = parents[at] as number;
+    }
+    return at;
+  }
+
+  join(a: number, b: number): void {
+    const [first, second] = [this.rootOf(a), this.rootOf(b)];
+    this.#parents[Math.max(first, second)] = Math.min(first, second);
+  }
+
+  hold(number: number, reason: string, isFinal = true): void {
+    const key = `${isFinal} ${reason}`;
+    const hold = this.#distinctHolds.get(key) ?? { reason, isFinal };
+    this.#distinctHolds.set(key, hold);
+    this.#holds[number] = stronger(this.holdOf(number), hold);
+  }
+
+  /** Only its own, and not that of a transaction that it is joined to. */
+  holdOf(number: number): Hold | null {
+    return this.#holds[number] ?? null;
+  }
+}
