@@ -26,6 +26,8 @@ export interface Change {
   readonly winnerPlace: string | null;
   /** The number of the loser's transaction that wrote the row last. Null: it is not known. */
   readonly writer: number | null;
+  /** Whether the loser has given the key of `winnerRow` to another row. */
+  readonly replacesRow: boolean;
   /** Whether rows that refer to this one need the change. */
   readonly providesReference: boolean;
 }

@@ -87,9 +87,12 @@ async function checkUniqueness(comparison: Comparison, table: Table, changes: re
   }
 }
 
-/** Whether a change takes away the values by which rows refer to the winner's row. */
-const takesAway = (table: Table, { columns }: ForeignKey, change: Change): boolean =>
-  change.kind === 'deleted' || (change.kind === 'updated' && columns.some(({ parent }) => differs(table, change, parent)));
+const changesReference = (table: Table, { columns }: ForeignKey, change: Change): boolean =>
+  change.kind === 'deleted' || columns.some(({ parent }) => differs(table, change, parent));
+
+/** Whether a change takes away the row that others refer to, or the values by which they do. */
+const takesAway = (table: Table, key: ForeignKey, change: Change): boolean =>
+  change.winnerRow !== null && (change.replacesRow || changesReference(table, key, change));
 
 /** A child that the winner has not touched was deleted or changed by the loser, and that must come first. */
 async function checkChildren(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
@@ -97,10 +100,13 @@ async function checkChildren(comparison: Comparison, table: Table, changes: read
     for (const key of child.foreignKeys.filter(({ parent }) => !child.isPartitioned && table.within.includes(parent))) {
       const query = `SELECT c.lightcone_n, w.ctid, w.xmin, ${identityOf(child, 'w')}
         FROM ${candidates(table)} JOIN ${sourceOf(child)} w ON ${joinOf(key, 'w', 'c')}`;
+      const reason = `a new or changed row of the winner in ${labelOf(child)} refers to it`;
       const taking = changes.filter((change) => takesAway(table, key, change));
       for await (const [change, isNew, identity] of inTheWay(comparison, child, query, taking, 'winnerRow'))
-        if (isNew) obstruct(change, `a new or changed row of the winner in ${labelOf(child)} refers to it`);
-        else comparison.graph.follows(change.identity, identity);
+        if (!isNew) comparison.graph.follows(change.identity, identity);
+        else if (changesReference(table, key, change)) obstruct(change, reason);
+        // No constraint would notice that the key now belongs to another row.
+        else [change.conflict, change.mayFitLater] = [reason, false];
     }
 }
 

@@ -42,9 +42,12 @@ async function fetched(session: Session, table: Table, rows: readonly Row[], mor
   return new Map(found.map((row) => [row[0], row.slice(1)]));
 }
 
-type Found = readonly [pair: Pair, verdict: Verdict, writer: number | null, providesReference: boolean];
+type Found = readonly [pair: Pair, verdict: Verdict, writer: number | null, isSameRow: boolean];
 
-function* groupsOf(found: readonly Found[]): Generator<readonly Found[]> {
+/** Rows may still refer to one that a side has updated, if it has kept the values that they refer to. */
+const keepsReference = ([own, other]: Pair, isSameRow: boolean): boolean => isSameRow && own?.[REFERENCED] === other?.[REFERENCED];
+
+function* portionsOf(found: readonly Found[]): Generator<readonly Found[]> {
   let [from, bytes] = [0, 0];
   for (const [i, [[loser, winner]]] of found.entries()) {
     const size = Math.max(Number(loser?.[BYTES] ?? 0), Number(winner?.[BYTES] ?? 0));
@@ -92,7 +95,7 @@ export class TableChanges {
       count += pairs.length;
       const all = Math.max(count, this.#own.estimatedRows).toLocaleString('en');
       progress(`comparing ${labelOf(this.#own)}: ${count.toLocaleString('en')} of about ${all} rows`);
-      for (const group of groupsOf(pairs.flatMap((pair) => this.#classified(pair)))) yield await this.#changes(group);
+      for (const group of portionsOf(pairs.flatMap((pair) => this.#classified(pair)))) yield await this.#changes(group);
     }
   }
 
@@ -100,19 +103,18 @@ export class TableChanges {
     const [history, { transactions }] = [this.#history, this.#comparison];
     const [own, other] = [versionOf(pair[0]), versionOf(pair[1])];
     // An unlogged table is empty after a promotion, so every row of it is the loser's own.
-    if (this.#own.isUnlogged) return [[pair, { kind: 'inserted', conflict: null }, transactions.numberOf(own?.xmin ?? 0), true]];
-    if (history === null) return own?.hash === other?.hash ? [] : [[pair, UNDECIDED, null, true]];
+    if (this.#own.isUnlogged) return [[pair, { kind: 'inserted', conflict: null }, transactions.numberOf(own?.xmin ?? 0), false]];
+    if (history === null) return own?.hash === other?.hash ? [] : [[pair, UNDECIDED, null, false]];
     const writer = own && history.loser.writerOf(own);
-    if (this.#other === null) return writer === null ? [] : [[pair, { kind: 'inserted', conflict: null }, writer, true]];
+    if (this.#other === null) return writer === null ? [] : [[pair, { kind: 'inserted', conflict: null }, writer, false]];
     const verdict = history.classify(own, other);
     const replacer = other && history.replacerOf(other);
     // One transaction has freed the key, and another has taken it.
     if (writer !== null && replacer !== null) transactions.join(writer, replacer);
-    const isReferable = own !== null && this.#isReferenced;
-    // Rows may still refer to one that both sides updated, if it has kept the values that they refer to.
-    const isSame = isReferable && other !== null && pair[0]?.[REFERENCED] === pair[1]?.[REFERENCED] && history.isSameRow(own, other);
-    if (verdict !== null) return [[pair, verdict, writer ?? replacer, isReferable && !isSame]];
-    if (isReferable && !isSame && own.hash !== other?.hash) this.#comparison.graph.lacks(pair[0]?.[IDENTITY] as string);
+    const isSameRow = own !== null && other !== null && history.isSameRow(own, other);
+    if (verdict !== null) return [[pair, verdict, writer ?? replacer, isSameRow]];
+    if (this.#isReferenced && own !== null && own.hash !== other?.hash && !keepsReference(pair, isSameRow))
+      this.#comparison.graph.lacks(pair[0]?.[IDENTITY] as string);
     return [];
   }
 
@@ -128,7 +130,7 @@ export class TableChanges {
       fetched(loser.session, table, rowsAt(0), parents),
       fetched(winner.session, table, rowsAt(1), []),
     ]);
-    const changes = group.map(([[own, other], { kind, conflict }, writer, providesReference]): Change => {
+    const changes = group.map(([[own, other], { kind, conflict }, writer, isSameRow]): Change => {
       const identity = (own ?? other)?.[IDENTITY] as string;
       const values = ownRows.get(own?.[CTID]);
       for (const parent of values?.slice(table.columns.length) ?? []) if (parent !== null) graph.refersTo(identity, parent);
@@ -143,7 +145,8 @@ export class TableChanges {
         collidesWith: null,
         winnerPlace: table.key === null ? (other?.[CTID] ?? null) : null,
         writer,
-        providesReference,
+        replacesRow: own !== null && other !== null && !isSameRow,
+        providesReference: own !== null && !keepsReference([own, other], isSameRow),
       };
     });
     if (this.#other !== null) await checkConstraints(this.#comparison, this.#other, changes);

@@ -63,7 +63,7 @@ END $$;
 /** A client that added a duplicate first has seen no conflict, and may commit at any time. One that adds it later checks it itself. */
 const AWAIT_WRITERS = `CREATE FUNCTION pg_temp.lightcone_await_writers(relations oid[]) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
-  deadline timestamptz := clock_timestamp() + interval '2s';
+  deadline timestamptz := clock_timestamp() + interval '500ms';
   writers text[];
 BEGIN
   LOOP

@@ -161,7 +161,7 @@ function definitionOf(saved: SavedTable, number: number, all: ReadonlyMap<number
     const sql = new TableSql(saved, table, all);
     const functions = functionSql(`lightcone_write_${number}`, sql.write()) + functionSql(`lightcone_check_${number}`, sql.check());
     return `${functions}${insert('relation, trigger_state, is_deferrable, triggers_off, triggers_on', [
-      literal(sqlNameOf(table)),
+      `format('%I.%I', ${literal(table.schema)}, ${literal(table.name)})`,
       literal(table.triggerState),
       String(table.unique.some(({ isDeferrable }) => isDeferrable)),
       switchingTriggers(table, 'off'),
