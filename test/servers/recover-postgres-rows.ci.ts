@@ -1,22 +1,12 @@
 /** What `lightcone recover` saves of a PostgreSQL loser, and what its SQL file does to the winner. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import type { Client } from 'pg';
 import { describe, expect, it } from 'vitest';
-import { commandsFor, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
+import { commandsFor } from '../../tools/drills/recover/postgres-scenes.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
 import { byLevel } from '../support/level.ts';
-import { connect, splitPostgres } from '../support/split-postgres.ts';
-
-const psql = ({ port }: { port: number }, path = '', database = 'postgres') =>
-  spawnSync(
-    postgresTool('psql'),
-    ['-X', '-q', '-v', 'ON_ERROR_STOP=1', '-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres', '-d', database, '-f', path],
-    {
-      encoding: 'utf8',
-    },
-  );
+import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
 
 const SHOP = `CREATE TABLE users (id serial PRIMARY KEY, name text UNIQUE, email text, note text, active boolean DEFAULT true);
   CREATE UNIQUE INDEX users_email ON users (lower(email)) WHERE active;
@@ -29,17 +19,17 @@ const SHOP = `CREATE TABLE users (id serial PRIMARY KEY, name text UNIQUE, email
   CREATE TRIGGER note AFTER INSERT ON rooms FOR EACH ROW WHEN (NEW.id = 2) EXECUTE FUNCTION note_room();
   INSERT INTO users (name, note) SELECT 'u' || g, 'old' FROM generate_series(1, 20) g`;
 
-const depends = 'it depends on a row that is in conflict, or that the winner lacks';
+const depends = 'its transaction is held back';
 const SHOP_CHANGES = {
   'users 1 updated': null,
   'users 2 updated': 'both sides changed this row',
   'users 3 deleted': null,
-  'users 6 updated': 'the winner deleted this row, or the update changed its key',
+  'users 6 updated': 'the winner deleted this row, or changed its key',
   'users 7 deleted': 'the winner updated this row, or changed its key',
   'users 8 updated': 'both sides changed this row, with equal values',
   'users 9 deleted': 'a new or changed row of the winner in public.orders_low refers to it',
-  'users 10 deleted': depends,
-  'users 110 updated': 'the winner deleted this row, or the update changed its key',
+  'users 10 deleted': null,
+  'users 110 inserted': null,
   'users 12 deleted': null,
   'users 101 inserted': null,
   'users 102 inserted': null,
@@ -80,11 +70,18 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     await slow.query('COMMIT');
     await prepared.query("COMMIT PREPARED 'p'");
     await loser.sql(
-      `INSERT INTO users (id, name, email) VALUES (201, 'alice', NULL), (202, 'bob', NULL), (203, 'mail', 'A@x'), (204, 'same id', NULL);
-      UPDATE users SET note = 'loser' WHERE id IN (1, 2, 6); UPDATE users SET note = 'equal' WHERE id = 8; UPDATE users SET id = 110 WHERE id = 10;
-      DELETE FROM users WHERE id IN (3, 7, 9, 12); INSERT INTO users VALUES (205, 'u12');
-      INSERT INTO orders VALUES (1, 204), (2, 202), (3, 5), (4, 2); INSERT INTO items VALUES (1, 1), (2, 2);
-      INSERT INTO rooms VALUES (1, '[1,5)'), (2, '[10,15)'); SELECT setval('users_id_seq', 500)`,
+      ...["201, 'alice', NULL", "202, 'bob', NULL", "203, 'mail', 'A@x'", "204, 'same id', NULL"].map(
+        (row) => `INSERT INTO users VALUES (${row})`,
+      ),
+      ...[1, 2, 6].map((id) => `UPDATE users SET note = 'loser' WHERE id = ${id}`),
+      "UPDATE users SET note = 'equal' WHERE id = 8",
+      'UPDATE users SET id = 110 WHERE id = 10',
+      ...[3, 7, 9, 12].map((id) => `DELETE FROM users WHERE id = ${id}`),
+      "INSERT INTO users VALUES (205, 'u12')",
+      ...['1, 204', '2, 202', '3, 5', '4, 2'].map((row) => `INSERT INTO orders VALUES (${row})`),
+      ...['1, 1', '2, 2'].map((row) => `INSERT INTO items VALUES (${row})`),
+      ...["1, '[1,5)'", "2, '[10,15)'"].map((row) => `INSERT INTO rooms VALUES (${row})`),
+      "SELECT setval('users_id_seq', 500)",
       "BEGIN; INSERT INTO users VALUES (299, 'rolled back'); ROLLBACK",
     );
     await winner.sql(
@@ -101,21 +98,29 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
       ),
     ).toEqual(SHOP_CHANGES);
     expect(await winner.sql("SELECT nextval('users_id_seq')")).toBe('501');
-    expect(readFileSync(`${folder}/review.md`, 'utf8')).toMatch(/\| id = 201, name = alice \| another row of the winner/);
+    const review = readFileSync(`${folder}/review.md`, 'utf8');
+    expect(review).toMatch(
+      /## Group \d+ of postgres: transaction \d+, committed .*\n\n.*\n.*\n\| public.users: id = 201, name = alice \| inserted; another row of the winner.* \| id \(differs\) \| 201 \| 301 \|/,
+    );
+    expect(review).toContain('| note (differs) | loser | winner |');
     await winner.sql("UPDATE users SET note = 'later' WHERE id = 3");
-    const applied = psql(winner, reapplySql()[0]?.path);
-    expect(applied.stderr).toMatch(/^psql:.*WARNING: {2}skipped, because their rows have changed since: changes \d\n$/);
-    expect(applied.status).toBe(0);
+    const applied = await psql(winner, reapplySql()[0]?.path);
+    expect(applied.err).toMatch(
+      /WARNING: {2}group \d+ was not put back: public.users: the winner has changed or deleted a row since it was saved/,
+    );
+    expect(applied.code).toBe(0);
     const users = await winner.sql(
       "SELECT string_agg(concat(id, ' ', note), ',' ORDER BY id) FROM users WHERE id IN (1, 3, 12, 101, 202, 205)",
     );
     expect(users).toBe('1 loser,3 later,101 ,202 ,205 ');
     expect(await winner.sql("SELECT string_agg(twice::text, ',') FROM audit")).toBe('4');
-    expect(psql(winner, reapplySql()[0]?.path).stderr).toContain('duplicate key');
-    expect(psql(winner, reapplySql()[0]?.path, 'template1').stderr).toContain('this file is for the database postgres');
+    await winner.sql('DELETE FROM audit');
+    expect((await psql(winner, reapplySql()[0]?.path)).out).toMatch(/earlier \| +11\n skipped \| +5\n/);
+    expect(await winner.sql('SELECT count(*) FROM audit')).toBe('0');
+    expect((await psql(winner, reapplySql()[0]?.path, 'template1')).err).toContain('this file is for the database postgres');
   });
 
-  it('the SQL file breaks no constraint of the winner, fires no trigger, and marks halves of transactions', async () => {
+  it('the SQL file breaks no constraint of the winner, fires no trigger, and applies no half of a transaction', async () => {
     const { loser, winner, lightcone, applying, rows, reapplySql } = await splitPostgres([STRICT]);
     await loser.sql(
       "UPDATE codes SET code = 'A2' WHERE id = 1",
@@ -134,17 +139,16 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     const applicable = rows().flatMap(({ table, conflict, row, winner: other }) =>
       conflict === null ? [`${table} ${(row ?? other)?.id}`] : [],
     );
-    expect(applicable.sort()).toEqual(['accounts 2', 'accounts 3', 'codes 3', 'log 1', 'logged 1', 'uses 3']);
-    const [file] = reapplySql();
-    expect([...(file?.text ?? '').matchAll(/^-- PARTIAL: .*\n.*?"public"\."(\w+)"/gm)].map(([, table]) => table)).toEqual([
-      'accounts',
-      'accounts',
-    ]);
-    expect(psql(winner, file?.path)).toMatchObject({ status: 0, stderr: '' });
+    expect(applicable.sort()).toEqual(['codes 3', 'log 1', 'logged 1', 'uses 3']);
+    expect(await psql(winner, reapplySql()[0]?.path)).toMatchObject({ code: 0 });
+    const rowsOf = (table: string) => `(SELECT string_agg(t::text, '' ORDER BY id) FROM ${table} t)`;
+    expect(await winner.sql(`SELECT concat_ws(' ', ${['accounts', 'uses', 'keys', 'events', 'later'].map(rowsOf).join()})`)).toBe(
+      '(1,99)(2,100)(3,0) (1,A)(3,C2) (1)(10) (1)(20)',
+    );
     expect(await winner.sql("SELECT concat(count(*), (SELECT tgenabled FROM pg_trigger WHERE tgname = 'log')) FROM log")).toBe('1A');
   });
 
-  it('an update that has no record after the fork hides no deletion of the other side', async () => {
+  it('an update before the fork or before a rewrite hides no deletion of the other side', async () => {
     let open = null as unknown as Client;
     const tables = ['copied', 'back', 'begun'].map(
       (name) => `CREATE TABLE ${name} (id int PRIMARY KEY, v int); INSERT INTO ${name} VALUES (1, 0)`,
@@ -166,9 +170,13 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     stage.write('other.json', JSON.stringify({ recover: 1, hosts: commandsFor(stage, promoted.port, promoted.data) }));
     const { code, out, err } = await lightcone(`recover ${addresses} --apply --keep ${old.node} --hosts other.json`);
     expect(code, out + err).toBe(0);
-    expect(rows().map(({ table, conflict }) => `${table}: ${conflict}`)).toEqual([
+    expect(
+      rows()
+        .map(({ table, conflict }) => `${table}: ${conflict}`)
+        .sort(),
+    ).toEqual([
       'back: the loser inserted this row, or updated one that the winner deleted',
-      'begun: the winner inserted this row, or updated one that the loser deleted',
+      'begun: the winner updated this row, or changed its key',
       'copied: the winner inserted this row, or updated one that the loser deleted',
     ]);
   });
@@ -215,10 +223,10 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     const expected = await contents(own);
     const { code, out, err } = await split.lightcone(`${split.applying} --hosts hosts.json`);
     expect(code, out + err).toBe(0);
-    expect(out).toContain('Everything was saved row by row.');
+    expect(out).not.toContain('Not saved row by row');
     const [file] = split.reapplySql();
     expect(file?.text).not.toMatch(/\n\s*\\|\r/);
-    expect(psql(split.winner, file?.path, database)).toMatchObject({ status: 0, stderr: '' });
+    expect(await psql(split.winner, file?.path, database)).toMatchObject({ code: 0, err: '' });
     expect(await contents(other)).toEqual(expected);
     const page = readFileSync(`${split.folder}/review.html`, 'utf8');
     expect(page).toContain('&lt;img src=x onerror=alert(1)&gt; | \\u001b[2J');
@@ -264,7 +272,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     });
     const { code, out, err } = await lightcone(`${applying} --hosts hosts.json`);
     expect(code, out + err).toBe(0);
-    expect(out).toContain('Everything was saved row by row.');
+    expect(out).not.toContain('Not saved row by row');
     const found = rows().map(
       ({ change, conflict, row, winner: kept }) => `${(row ?? kept)?.id} ${change} ${row?.value} ${conflict !== null}`,
     );
@@ -289,8 +297,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     const { code, out, err } = await lightcone(`${applying} --hosts hosts.json`);
     expect(code, out + err).toBe(0);
     const gaps = out.replace(/\s+/g, ' ');
-    for (const gap of ['public.t (the table has no key)', 'public.added (the winner has no such table)', 'dropped', 'pg_authid (newcomer)'])
-      expect(gaps).toContain(gap);
+    for (const gap of ['public.added (the winner has no such table)', 'dropped', 'pg_authid (newcomer)']) expect(gaps).toContain(gap);
     for (const gap of ['pg_largeobject_metadata', 'the database extra', "the prepared transaction 'open'"]) expect(gaps).toContain(gap);
     expect(gaps).not.toContain('untouched');
     expect(

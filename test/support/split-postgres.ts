@@ -1,10 +1,12 @@
 /** Two PostgreSQL primaries of one cluster, and `lightcone recover` on them. */
+import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import pg from 'pg';
 import { onTestFinished } from 'vitest';
-import { commandIn } from '../../src/cli/testing.ts';
-import { commandsFor, rewindablePrimary } from '../../tools/drills/recover/postgres-scenes.ts';
+import { commandIn, ended } from '../../src/cli/testing.ts';
+import { commandsFor, postgresTool, rewindablePrimary } from '../../tools/drills/recover/postgres-scenes.ts';
 import { savedFiles, savedLines } from '../../tools/drills/recover/scene.ts';
+import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { Stage } from '../../tools/drills/table/stage.ts';
 
 export function stageOfTest() {
@@ -21,16 +23,27 @@ export async function connect({ port }: { port: number }, database = 'postgres')
   return client;
 }
 
-/** The old primary is the loser, and its promoted standby the winner. `beforeFork` may leave transactions open. */
-export async function splitPostgres(schema: readonly string[], beforeFork = async (_loser: { port: number }) => {}) {
+/** Runs a file as its header says. */
+export function psql({ port }: { port: number }, path = '', database = 'postgres') {
+  const args = ['-X', '-q', '-v', 'ON_ERROR_STOP=1', '-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres', '-d', database, '-f', path];
+  return ended(spawn(postgresTool('psql'), args));
+}
+
+/** By default the old primary is the loser, and its promoted standby the winner. `beforeFork` may leave transactions open. */
+export async function splitPostgres(
+  schema: readonly string[] | ((server: PostgresServer) => Promise<unknown>),
+  beforeFork = async (_old: PostgresServer) => {},
+  keepsOldPrimary = false,
+) {
   const stage = stageOfTest();
-  const loser = await rewindablePrimary(stage, 'max_prepared_transactions = 5');
-  await loser.sql(...schema);
-  const winner = await loser.standby();
-  await beforeFork(loser);
-  await loser.sql('SELECT lo_unlink(lo_create(0))');
-  await winner.catchUp(loser);
-  await winner.promote();
+  const old = await rewindablePrimary(stage, 'max_prepared_transactions = 5');
+  await (typeof schema === 'function' ? schema(old) : old.sql(...schema));
+  const promoted = await old.standby();
+  await beforeFork(old);
+  await old.sql('SELECT lo_unlink(lo_create(0))');
+  await promoted.catchUp(old);
+  await promoted.promote();
+  const [loser, winner] = keepsOldPrimary ? [promoted, old] : [old, promoted];
   stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: commandsFor(stage, loser.port, loser.data) }));
   const { started, lightcone } = commandIn(stage.folder);
   const addresses = `${loser.address('postgres')} ${winner.address('postgres')}`;

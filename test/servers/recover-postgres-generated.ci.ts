@@ -1,0 +1,149 @@
+/** Random schemas and workloads on both sides of a fork, judged by a ledger of the acknowledged transactions. Several seeds share a fork. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import type { Client } from 'pg';
+import { describe, expect, it } from 'vitest';
+import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
+import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
+import { missingFor } from '../../tools/drills/table/programs.ts';
+import { type Acknowledged, begin, faultsOf, runChore, validate, versionsIn } from '../support/ledger/ledger.ts';
+import { type Freedom, Workload } from '../support/ledger/workload.ts';
+import { byLevel } from '../support/level.ts';
+import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
+
+const [FORKS, SEEDS_OF_A_FORK] = byLevel({ test: [1, 3], all: [32, 10] }) as [number, number];
+const BEFORE_SAVE: Freedom = { reusesKeys: true, truncates: true };
+const AFTER_SAVE: Freedom = { reusesKeys: false, truncates: false };
+const FIRST_XID = 5 * 2 ** 20;
+
+/** Freezes everything, and moves the counter of transaction ids. */
+async function jump(server: PostgresServer, epoch: number, xid: number) {
+  await server.sql('ALTER DATABASE template0 ALLOW_CONNECTIONS true');
+  execFileSync(postgresTool('vacuumdb'), ['-h', '127.0.0.1', '-p', `${server.port}`, '-U', 'postgres', '--all', '--freeze', '--quiet']);
+  await server.sql('ALTER DATABASE template0 ALLOW_CONNECTIONS false');
+  await server.stop();
+  const statuses = `${server.data}/pg_xact/${(xid / 2 ** 20).toString(16).toUpperCase().padStart(4, '0')}`;
+  for (const words of [
+    [postgresTool('pg_resetwal'), '-f', '-e', `${epoch}`, '-x', `${xid}`, '-u', `${xid - 1}`, '-D', server.data],
+    ['dd', 'if=/dev/zero', `of=${statuses}`, 'bs=8192', 'count=32', 'status=none'],
+  ]) {
+    const [program = '', ...args] = [...AS_OWNER, ...words];
+    execFileSync(program, args, { cwd: '/' });
+  }
+  await server.start();
+}
+
+/** With `wraps`, the transactions after the fork get the ids that the frozen rows have. */
+async function createSchemas(server: PostgresServer, workloads: readonly Workload[], wraps: boolean) {
+  if (wraps) await jump(server, 0, FIRST_XID);
+  for (const workload of workloads) await server.sql(...workload.setUp());
+  if (!wraps) return;
+  for (const xid of [1500 * 2 ** 20, 3000 * 2 ** 20]) await jump(server, 0, xid);
+  await jump(server, 1, FIRST_XID);
+}
+
+async function play(client: Client, workload: Workload, freedom: Freedom, ledger: Acknowledged[], count: number) {
+  for (let i = 0; i < count; i++) {
+    const acknowledged = await (await begin(client, workload, freedom))();
+    if (acknowledged !== null) ledger.push(acknowledged);
+    if (workload.random.chance(0.12)) await runChore(client, workload);
+  }
+}
+
+async function runFork(fork: number) {
+  const seeds = Array.from({ length: SEEDS_OF_A_FORK }, (_, i) => ({
+    workload: new Workload(1 + fork * SEEDS_OF_A_FORK + i),
+    base: new Set<string>(),
+    old: [] as Acknowledged[],
+    promoted: [] as Acknowledged[],
+    commitOpen: async (): Promise<Acknowledged | null> => null,
+  }));
+  const keepsOldPrimary = fork % 4 >= 2;
+  const split = await splitPostgres(
+    (server) =>
+      createSchemas(
+        server,
+        seeds.map(({ workload }) => workload),
+        fork % 3 === 0,
+      ),
+    async (server) => {
+      for (const seed of seeds) {
+        const client = await connect(server);
+        seed.base = await versionsIn(client, seed.workload.schema);
+        seed.commitOpen = await begin(client, seed.workload, { reusesKeys: true, truncates: false });
+      }
+      if (fork % 2 === 1) await server.sql('SELECT pg_switch_wal()', 'CHECKPOINT');
+    },
+    keepsOldPrimary,
+  );
+  const [loser, winner] = [await connect(split.loser), await connect(split.winner)];
+  const [old, promoted] = keepsOldPrimary ? [winner, loser] : [loser, winner];
+  const lone = new Set<Acknowledged | null>();
+  for (const seed of seeds) {
+    const { workload } = seed;
+    await play(old, workload, BEFORE_SAVE, seed.old, 3);
+    seed.old.push(...[await seed.commitOpen()].filter((one) => one !== null));
+    await play(old, workload, BEFORE_SAVE, seed.old, keepsOldPrimary ? workload.random.below(12) : 25);
+    await play(promoted, workload, BEFORE_SAVE, seed.promoted, keepsOldPrimary ? 25 : workload.random.below(12));
+    const insert = await (await begin(loser, workload, BEFORE_SAVE, workload.loneInsert()))();
+    seed[keepsOldPrimary ? 'promoted' : 'old'].push(insert as Acknowledged);
+    if (!workload.rewrites) lone.add(insert);
+  }
+  const ledgers = seeds.map((seed) => ({
+    ...seed,
+    won: keepsOldPrimary ? seed.old : seed.promoted,
+    lost: keepsOldPrimary ? seed.promoted : seed.old,
+  }));
+  /** The winner goes on meanwhile, with at most this many transactions for each seed. */
+  const beside = async <T>(count: number, work: Promise<T>) => {
+    let isOver = false;
+    const ended = work.finally(() => {
+      isOver = true;
+    });
+    for (let i = 0; i < count; i++)
+      for (const { workload, won } of ledgers) {
+        await play(winner, workload, AFTER_SAVE, won, 1);
+        if (!isOver) await new Promise((resolve) => setTimeout(resolve, 1500 / count / ledgers.length));
+      }
+    return await ended;
+  };
+  const succeeds = async (line: string, codes = [0]) => {
+    const { code, out, err } = await split.lightcone(line);
+    expect(codes, out + err).toContain(code);
+  };
+  await beside(3, succeeds(`${split.applying} --hosts hosts.json`));
+  await succeeds('recover reapply lightcone-recovery');
+  for (const { workload, base, won } of ledgers)
+    expect(faultsOf(base, won, await versionsIn(winner, workload.schema)), 'a dry run').toEqual([]);
+  const byFile = async () => expect((await psql(split.winner, split.reapplySql()[0]?.path)).code).toBe(0);
+  await beside(3, fork % 2 === 0 ? succeeds('recover reapply lightcone-recovery --apply', [0, 3]) : byFile());
+  await beside(3, Promise.resolve());
+  await succeeds('recover reapply lightcone-recovery --apply');
+  return { ledgers, lone, winner, report: `${split.folder}/reapply.jsonl` };
+}
+
+describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs PostgreSQL)', { timeout: 300_000 }, () => {
+  it.for(Array.from({ length: FORKS }, (_, fork) => [1 + fork * SEEDS_OF_A_FORK, (fork + 1) * SEEDS_OF_A_FORK, fork] as const))(
+    'seeds %i to %i: each transaction is put back whole or reported, and all constraints hold',
+    async ([, , fork]) => {
+      const { ledgers, lone, winner, report } = await runFork(fork);
+      const outcomes = new Map<number, { state: string; reason: string | null }>();
+      for (const line of readFileSync(report, 'utf8').trim().split('\n')) {
+        const outcome = JSON.parse(line);
+        for (const xid of outcome.transactions) outcomes.set(xid, outcome);
+      }
+      const isBack = (one: Acknowledged | null) => ['applied', 'earlier'].includes(outcomes.get(one?.xid ?? 0)?.state ?? '');
+      for (const { workload, base, won, lost } of ledgers) {
+        const unreported = lost.filter((one) => !isBack(one) && !outcomes.get(one.xid)?.reason);
+        expect(unreported, workload.schema).toEqual([]);
+        expect(faultsOf(base, [...won, ...lost.filter(isBack)], await versionsIn(winner, workload.schema)), workload.schema).toEqual([]);
+        expect(await validate(winner, workload), workload.schema).toEqual([]);
+      }
+      // Holding everything back would pass the checks above.
+      const all = ledgers.flatMap(({ lost }) => lost);
+      expect([...lone].filter((one) => !isBack(one))).toEqual([]);
+      expect(all.filter(isBack).length / all.length).toBeGreaterThan(0.1);
+      expect(all.filter(isBack).length).toBeLessThan(all.length);
+    },
+  );
+});
