@@ -38,7 +38,9 @@ export const savedRecoveryActions: { readonly [system: string]: SavedRecoveryAct
     reapply: async (request) => (await import('./postgres/reapply/reapply.ts')).reapplyPostgres(request),
   },
 
-  redis: {},
+  redis: {
+    openCopy: async (request) => (await import('./redis/open-copy.ts')).openRedisCopy(request),
+  },
 
-  etcd: {},
+  etcd: { openCopy: async (request) => (await import('./etcd/open-copy.ts')).openEtcdCopy(request) },
 };

@@ -1,8 +1,10 @@
 /** `lightcone recover` on etcd after --force-new-cluster: with logins, with a person who stops the loser, and with --undo. */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
 import { commandsFor, forceNewCluster, nodeOf } from '../../tools/drills/recover/etcd-scenes.ts';
-import { savedLines } from '../../tools/drills/recover/scene.ts';
+import { savedFiles, savedLines } from '../../tools/drills/recover/scene.ts';
 import { EtcdServer, etcdProgram, leaderAmong, PASSWORD } from '../../tools/drills/table/etcd-servers.ts';
 import { stageOfTest } from '../support/split-postgres.ts';
 
@@ -50,6 +52,35 @@ describe.skipIf(etcdProgram === null)('recover on etcd (needs etcd)', { timeout:
     const { code, err } = await ended;
     expect(code, out() + err).toBe(0);
     expect(savedKeys()).toEqual(['early']);
+  });
+
+  it('a damaged snapshot stops the removal; a whole one opens read-only, with the keys of leases that have run out', async () => {
+    const { stage, kept, loser, commands, apply } = await splitCluster();
+    const { ID: lease } = await loser.call('lease/grant', { TTL: 3600 });
+    await loser.call('kv/put', { key: btoa('leased'), value: btoa('x'), lease });
+    expect((await apply({ ...commands, stop: ['false'] }).ended).err).toContain('the command `stop`');
+    const [snapshot] = savedFiles(stage.path('lightcone-recovery/1'), 'snapshot.db') as [string];
+    const whole = readFileSync(snapshot);
+    writeFileSync(snapshot, whole.subarray(0, 1000));
+    expect((await apply({ ...commands }).ended).err).toContain('snapshot.db is missing or has changed');
+    expect(JSON.stringify(await kept.call('cluster/member/list'))).toContain(loser.peerUrl);
+    writeFileSync(snapshot, whole);
+    const [port, scratch] = [await stage.ports.take(), stage.path('scratch')];
+    mkdirSync(scratch);
+    const opened = commandIn(stage.folder).started(`recover open lightcone-recovery --port ${port}`, { TMPDIR: scratch });
+    stage.atEnd(() => opened.child.kill('SIGINT'));
+    await stage.until('the copy is open', () => opened.out().includes('is open') || opened.child.exitCode !== null);
+    const etcdctl = (line: string) => spawnSync('etcdctl', ['--endpoints', `127.0.0.1:${port}`, ...line.split(' ')], { encoding: 'utf8' });
+    expect(etcdctl('get early').stdout, opened.out()).toBe('early\nx\n');
+    for (const line of ['put a b', 'del early', 'alarm disarm', 'member add other --learner --peer-urls http://127.0.0.1:1'])
+      expect(etcdctl(line).stderr).toContain('this copy is read-only');
+    const post = (path: string) => fetch(`http://127.0.0.1:${port}/v3/${path}`, { method: 'POST', body: `{"key":"${btoa('leased')}"}` });
+    expect(await (await post('kv/range')).json()).toMatchObject({ kvs: [{ lease }] });
+    expect((await post('kv/deleterange')).status).toBe(403);
+    // The alarm is what keeps a lease from being revoked.
+    expect(await (await post('maintenance/status')).text()).toContain('alarm:CORRUPT');
+    opened.child.kill('SIGINT');
+    expect([(await opened.ended).code, readdirSync(scratch)]).toEqual([0, []]);
   });
 
   it('--undo lifts the fence after the command that stops the loser has failed', async () => {

@@ -11,6 +11,7 @@ import {
 } from '../../monitor/index.ts';
 import { raftGroup } from '../audited-plans.ts';
 import type { ClusterOptions } from '../clusters.ts';
+import { hasStopped } from '../on-host.ts';
 import { losersOf, type RecoveryPlan, serversIn, winnerOf } from '../plan.ts';
 import { bestBy, movedBy, refusal, type Side } from '../situation.ts';
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step } from '../step.ts';
@@ -19,7 +20,7 @@ import { forkOf } from './hashes.ts';
 import { lockAt } from './lock.ts';
 import { LONG_MS, Member } from './member.ts';
 import { entryOf, identifyStep, promoteStep, type Replacement, rejoinStep, removeStep, stopStep } from './replace.ts';
-import { saveStep, snapshotStep } from './save.ts';
+import { saveStep } from './save.ts';
 import { etcdSides, sharesLog } from './sides.ts';
 
 const etcd = watchedSystem(['http:']);
@@ -95,6 +96,16 @@ class EtcdCluster implements RecoverableCluster {
     };
   }
 
+  #saveStep({ node, followers, forks }: Side, winner: Member): Step {
+    return saveStep({
+      side: [this.#member(node), ...followers.map((one) => this.#member(one))],
+      winner,
+      fork: forks[winner.node]?.position ?? null,
+      hasCopy: this.#options.hasCopy,
+      hasStopped: async () => (await hasStopped(this.look, node)) === true,
+    });
+  }
+
   steps(plan: RecoveryPlan): readonly Step[] {
     const [winner, losers] = [this.#member(plan.keep), losersOf(plan)];
     const isOneLog = losers.some((side) => sharesLog(side, winnerOf(plan)));
@@ -104,6 +115,7 @@ class EtcdCluster implements RecoverableCluster {
           member: this.#member(node),
           isHead: node === side.node,
           sharesLog: isOneLog,
+          hasCopy: this.#options.hasCopy,
           winner,
           leader: () => this.#leaderOf(winner),
           look: this.look,
@@ -124,9 +136,8 @@ class EtcdCluster implements RecoverableCluster {
     };
     return [
       identifyStep(replacements, heads),
-      ...(isOneLog ? heads.map(snapshotStep) : []),
       ...heads.map((head) => fenceStep(head, isOneLog)),
-      ...losers.map(({ node, forks }) => saveStep(this.#member(node), winner, forks[plan.keep]?.position ?? null, isOneLog)),
+      ...losers.map((side) => this.#saveStep(side, winner)),
       ...(isOneLog ? [] : replacements.map(stopStep)),
       ...replacements.map(removeStep),
       ...(isOneLog ? [reopen] : []),

@@ -27,7 +27,7 @@ function promotion(learnerRevision: number) {
     },
   } as unknown as StepContext;
   const look = () => Promise.reject(new Error('not needed'));
-  const step = promoteStep({ member, winner, leader: async () => winner, look, isHead: true, sharesLog: false });
+  const step = promoteStep({ member, winner, leader: async () => winner, look, isHead: true, sharesLog: false, hasCopy: false });
   return { listed, ended: step.run(context) };
 }
 

@@ -4,6 +4,8 @@ import { object, type ReplicationGraph } from '../../monitor/index.ts';
 import { checkOnce, hasStopped, onHost } from '../on-host.ts';
 import { refusal } from '../situation.ts';
 import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
+import { isCopied } from './copy.ts';
+import { refusesWrites } from './fence.ts';
 import { areEqualAt } from './hashes.ts';
 import type { Listed, Member } from './member.ts';
 import { checkUnchanged } from './save.ts';
@@ -14,6 +16,7 @@ export interface Replacement {
   readonly isHead: boolean;
   /** Whether it is in the winner's Raft group. */
   readonly sharesLog: boolean;
+  readonly hasCopy: boolean;
   readonly winner: Member;
   /** Only the leader promotes a learner if logins are on: a follower does not pass the token on. */
   leader(): Promise<Member>;
@@ -39,7 +42,13 @@ export const identifyStep = (replacements: readonly Replacement[], heads: readon
   },
 });
 
-async function checkSaved(context: StepContext, { member, isHead }: Replacement): Promise<void> {
+function checkCopied(context: StepContext, { member, isHead, hasCopy }: Replacement): void {
+  if (isHead && !hasCopy && !isCopied(context, member)) throw new Redo(`save ${member.node}`, `${member.node} has no verified copy yet`);
+}
+
+async function checkSaved(context: StepContext, replacement: Replacement): Promise<void> {
+  const { member, isHead } = replacement;
+  checkCopied(context, replacement);
   const version = String(context.recall(`save of ${member.node}`));
   if (isHead) await checkOnce(context, `removal of ${member.node}`, version, () => checkUnchanged(context, member));
 }
@@ -74,8 +83,20 @@ export const stopStep = (replacement: Replacement): Step => ({
 async function remove(context: StepContext, replacement: Replacement): Promise<void> {
   const { member, winner, sharesLog, look } = replacement;
   const { ID } = entryOf(context, member);
-  if (sharesLog) await checkSaved(context, replacement);
-  else if ((await hasStopped(look, member.node)) !== true) throw new Redo(`stop ${member.node}`, `${member.node} is running again`);
+  const isListed = (await winner.members()).some((listed) => listed.ID === ID);
+  // A member of the same log that is no longer listed has ended. Nothing more can be copied, and the cluster waits behind its fence.
+  if (isListed || !sharesLog) {
+    checkCopied(context, replacement);
+    await context.verifySaved();
+  }
+  if (!sharesLog && (await hasStopped(look, member.node)) !== true)
+    throw new Redo(`stop ${member.node}`, `${member.node} is running again`);
+  if (sharesLog && isListed) {
+    await checkSaved(context, replacement);
+    // The member may be silent, but it shares its fence with the winner.
+    if (replacement.isHead && (await refusesWrites(winner)) !== true)
+      throw new Redo(`fence ${member.node}`, `${member.node} is no longer fenced`);
+  }
   await context.until(`${member.node} is removed`, async () => {
     if ((await winner.members()).every((listed) => listed.ID !== ID)) return true;
     await winner.call('cluster/member/remove', { ID });
@@ -123,6 +144,9 @@ async function rejoin(context: StepContext, { member, winner }: Replacement): Pr
     ((await winner.members()).find(hasPeersOf(old))?.name ?? '') !== '' ||
     'it has not joined: see its log, and whether it reaches its peers';
   if ((await hasJoined()) === true) return;
+  // The data folder outlives the removal, and is given up only now.
+  const emptied = `emptied ${member.node}`;
+  if (context.recall(emptied) !== old.ID) await context.verifySaved();
   const nameOf = (listed: Listed): string => (hasPeersOf(old)(listed) ? old.name : listed.name) ?? listed.ID;
   const initialCluster = members.flatMap((listed) => listed.peerURLs.map((url) => `${nameOf(listed)}=${url}`)).join();
   const values = { name: old.name ?? '', peerUrls: old.peerURLs.join(), initialCluster };
@@ -133,6 +157,7 @@ async function rejoin(context: StepContext, { member, winner }: Replacement): Pr
     return await context.askOperator(request, [['mv', '-T', 'DATA_FOLDER', 'DATA_FOLDER.lost'], ...printed], hasJoined);
   }
   await context.runHostCommand(member.node, 'replace', checkedValues(values));
+  context.remember(emptied, old.ID);
   await onHost(context, member.node, 'start', printed, hasJoined, values);
 }
 

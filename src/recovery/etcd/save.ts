@@ -1,15 +1,14 @@
-/** The steps that save an etcd loser: a snapshot, and the keys in which it differs from the winner. */
+/** The step that saves an etcd loser: a snapshot, and the keys in which it differs from the winner. */
 import { isUtf8 } from 'node:buffer';
-import { createHash } from 'node:crypto';
 import { object } from '../../monitor/index.ts';
 import { merged } from '../merge.ts';
-import { type FileWriter, fileNameOf } from '../saved-files.ts';
+import type { FileWriter } from '../saved-files.ts';
 import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { Tally } from '../tally.ts';
+import { adoptCopy, copySide, isCopied } from './copy.ts';
 import { refusesWrites } from './fence.ts';
-import { LONG_MS, listOf, type Member, TOO_LARGE } from './member.ts';
+import { type Listed, LONG_MS, listOf, type Member, TOO_LARGE } from './member.ts';
 
-const CHECKSUM_BYTES = 32;
 const PAGE_BYTES = 4 << 20;
 const [FIRST_PAGE, LARGEST_PAGE] = [32, 20_000];
 
@@ -20,22 +19,6 @@ export interface Entry {
   readonly create_revision: string;
   readonly mod_revision: string;
   readonly lease?: string;
-}
-
-/** etcd appends the SHA-256 of the file, as `etcdutl snapshot restore` expects. */
-async function writeSnapshot(context: StepContext, member: Member, file: FileWriter): Promise<void> {
-  const hash = createHash('sha256');
-  let [held, size]: [Buffer, number] = [Buffer.alloc(0), 0];
-  for await (const { blob = '' } of member.stream('maintenance/snapshot', {}, LONG_MS)) {
-    const piece = Buffer.from(String(blob), 'base64');
-    file.write(piece);
-    const bytes = Buffer.concat([held, piece]);
-    held = bytes.subarray(Math.max(0, bytes.length - CHECKSUM_BYTES));
-    hash.update(bytes.subarray(0, bytes.length - held.length));
-    size += piece.length;
-    context.progress(`taking a snapshot of ${member.node}: ${Math.round(size / 2 ** 20)} MB`);
-  }
-  if (!hash.digest().equals(held)) throw new ServerError(member.node, 'CHECKSUM', 'its snapshot is incomplete');
 }
 
 /** All keys at one revision, in ascending order. A row is the key in hexadecimal, and the entry as JSON. */
@@ -110,16 +93,6 @@ async function writeKeys(
   return tally;
 }
 
-const earlySnapshot = (node: string): string => `saved/${fileNameOf(node)}.snapshot.db`;
-
-/** Where the fence stops the winner too, the slow part of the save comes before it. */
-export const snapshotStep = (loser: Member): Step => ({
-  id: `snapshot ${loser.node}`,
-  title: `Take a snapshot of ${loser.node}`,
-  undo: 'unneeded',
-  run: (context) => context.files.write(earlySnapshot(loser.node), (file) => writeSnapshot(context, loser, file)),
-});
-
 /** Throws Redo if the loser has taken a write since it was saved, or could. */
 export async function checkUnchanged(context: StepContext, loser: Member): Promise<void> {
   if ((await refusesWrites(loser)) !== true) throw new Redo(`fence ${loser.node}`, `${loser.node} is no longer fenced`);
@@ -127,24 +100,44 @@ export async function checkUnchanged(context: StepContext, loser: Member): Promi
     throw new Redo(`save ${loser.node}`, `${loser.node} has taken writes since it was saved`);
 }
 
-export const saveStep = (loser: Member, winner: Member, fork: number | null, hasSnapshot: boolean): Step => ({
-  id: `save ${loser.node}`,
-  title: `Save ${hasSnapshot ? '' : 'a snapshot and '}the keys in which ${loser.node} differs from ${winner.node}`,
+export interface Saving {
+  /** The head first. */
+  readonly side: readonly [Member, ...Member[]];
+  readonly winner: Member;
+  /** The last shared revision, if that is known. */
+  readonly fork: number | null;
+  readonly hasCopy: boolean;
+  hasStopped(): Promise<boolean>;
+}
+
+async function save(context: StepContext, { side, winner, fork, hasCopy, hasStopped }: Saving): Promise<void> {
+  const [loser] = side;
+  // Once a loser was stopped for its removal, its address is silent or belongs to the member that replaces it.
+  const isReplaced = async (): Promise<boolean> => (await loser.header()).id !== context.recall<Listed>(`member ${loser.node}`)?.ID;
+  if (context.recall(`removal of ${loser.node}`) !== undefined && ((await hasStopped()) || (await isReplaced())))
+    return hasCopy || isCopied(context, loser) ? undefined : await adoptCopy(context, loser);
+  if ((await refusesWrites(loser)) !== true) throw new Redo(`fence ${loser.node}`, `${loser.node} is no longer fenced`);
+  // A member of the same log has then applied as much as the loser.
+  await winner.call('kv/range', { key: 'AA==' });
+  const { revision } = await loser.header();
+  const folder = context.folderToSave(loser.node);
+  const keys = `${folder}/keys.jsonl`;
+  const snapshots = hasCopy ? [] : await copySide(context, side, folder, revision);
+  const tally = await context.files.write(keys, (file) => writeKeys(context, [loser, winner], fork, file));
+  context.remember(`save of ${loser.node}`, revision);
+  const files = [
+    { path: keys, use: 'every key that differs, with both values; put back those that you want with etcdctl' },
+    ...snapshots.map((path) => ({
+      path,
+      use: 'all its data, with history, users and leases; `lightcone recover open` serves them read-only',
+    })),
+  ];
+  context.reportSaved({ node: loser.node, ...tally.summary, gaps: [], files });
+}
+
+export const saveStep = (saving: Saving): Step => ({
+  id: `save ${saving.side[0].node}`,
+  title: `Save ${saving.hasCopy ? '' : 'a verified snapshot and '}the keys in which ${saving.side[0].node} differs from ${saving.winner.node}`,
   undo: 'unneeded',
-  async run(context) {
-    if ((await refusesWrites(loser)) !== true) throw new Redo(`fence ${loser.node}`, `${loser.node} is no longer fenced`);
-    // A member of the same log has then applied as much as the loser.
-    await winner.call('kv/range', { key: 'AA==' });
-    const { revision } = await loser.header();
-    const folder = context.folderToSave(loser.node);
-    const [snapshot, keys] = [hasSnapshot ? earlySnapshot(loser.node) : `${folder}/snapshot.db`, `${folder}/keys.jsonl`];
-    if (!hasSnapshot) await context.files.write(snapshot, (file) => writeSnapshot(context, loser, file));
-    const tally = await context.files.write(keys, (file) => writeKeys(context, [loser, winner], fork, file));
-    context.remember(`save of ${loser.node}`, revision);
-    const files = [
-      { path: keys, use: 'every key that differs, with both values; put back those that you want with etcdctl' },
-      { path: snapshot, use: 'all its data, with history, users and leases; `etcdutl snapshot restore` opens it' },
-    ];
-    context.reportSaved({ node: loser.node, ...tally.summary, gaps: [], files });
-  },
+  run: (context) => save(context, saving),
 });

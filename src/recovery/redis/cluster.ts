@@ -17,7 +17,7 @@ import { changeAmongPrimaries, losersOf, type RecoveryPlan, serversIn, winnerOf 
 import { type Evidence, evidenceIn, refusal, type Side, sidesOf } from '../situation.ts';
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
 import { fenceStep, replicasNeeded } from './fence.ts';
-import { compareStep, type Resync, reopenStep, resyncStep, settleStep } from './resync.ts';
+import { compareStep, loginStep, type Resync, reopenStep, resyncStep, settleStep } from './resync.ts';
 import { saveStep } from './save.ts';
 import { Sentinels } from './sentinels.ts';
 import { listOf, Server } from './server.ts';
@@ -119,12 +119,22 @@ class RedisCluster implements RecoverableCluster {
   steps(plan: RecoveryPlan): readonly Step[] {
     const [winner, losers, sentinels] = [this.#server(plan.keep), losersOf(plan), this.#sentinels];
     const resyncs = losers.flatMap((side) =>
-      [side.node, ...side.followers].map((node): Resync => ({ server: this.#server(node), isHead: node === side.node, winner, sentinels })),
+      [side.node, ...side.followers].map(
+        (node): Resync => ({
+          server: this.#server(node),
+          isHead: node === side.node,
+          followers: side.followers.map((one) => this.#server(one)),
+          hasCopy: this.#options.hasCopy,
+          winner,
+          sentinels,
+        }),
+      ),
     );
     return [
       ...(sentinels === null ? [] : [sentinels.pauseStep()]),
       ...losers.filter(({ leads }) => leads).map(({ node }) => fenceStep(this.#server(node))),
       ...losers.map((side) => saveStep(this.#server(side.node), side, winner, this.#options.hasCopy)),
+      loginStep(resyncs, winner),
       ...(sentinels === null ? [] : [sentinels.switchStep(winner)]),
       ...resyncs.flatMap((resync) => [resyncStep(resync), compareStep(resync), reopenStep(resync)]),
       settleStep(

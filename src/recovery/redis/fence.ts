@@ -44,6 +44,7 @@ export const fenceStep = (server: Server): Step => ({
       const [replicas = DEFAULTS[REPLICAS], lag = DEFAULTS[LAG]] = [await server.setting(REPLICAS), await server.setting(LAG)];
       context.remember(keyOf(server), { [REPLICAS]: replicas === String(FENCE_REPLICAS) ? '0' : replicas, [LAG]: lag });
     }
+    context.remember(`fences of ${server.node}`, (context.recall<number>(`fences of ${server.node}`) ?? 0) + 1);
     const commands = [
       ['CONFIG', 'SET', LAG, '10'],
       ['CONFIG', 'SET', REPLICAS, String(FENCE_REPLICAS)],

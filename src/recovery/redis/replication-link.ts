@@ -1,7 +1,7 @@
 /** Poses as a replica, to get a part of a server's backlog or a copy of all its data (replication.c). */
 import { ServerError } from '../step.ts';
 import { Link } from './link.ts';
-import type { Server } from './server.ts';
+import type { Fields, Server } from './server.ts';
 
 const MARK_BYTES = 40;
 const CAPABILITIES = ['REPLCONF', 'capa', 'eof', 'capa', 'psync2'];
@@ -9,12 +9,18 @@ const CAPABILITIES = ['REPLCONF', 'capa', 'eof', 'capa', 'psync2'];
 /** The backlog does not reach back that far, or is of another history. */
 export class NotInBacklog extends Error {}
 
+/** Whether a server can send the history `id` from this offset on. An earlier history can be entered only before its end. */
+export function isInBacklog(info: Fields, id: string | null, from: number): boolean {
+  const end =
+    id === info.master_replid ? Number(info.master_repl_offset) : id === info.master_replid2 ? Number(info.second_repl_offset) - 1 : -1;
+  return info.repl_backlog_active === '1' && Number(info.repl_backlog_first_byte_offset) <= from + 1 && from <= end;
+}
+
 /** The bytes of the history `id` after the offset `from`, up to the offset `to`. Throws NotInBacklog and ServerError. */
 export async function* backlog(server: Server, id: string, from: number, to: number): AsyncGenerator<Buffer> {
   if (from === to) return;
   // A PSYNC that cannot be served makes the server fork for a full copy.
-  const { repl_backlog_active: isActive, repl_backlog_first_byte_offset: first, master_replid, master_replid2 } = await server.info();
-  if (isActive !== '1' || Number(first) > from + 1 || (id !== master_replid && id !== master_replid2)) throw new NotInBacklog();
+  if (!isInBacklog(await server.info(), id, from)) throw new NotInBacklog();
   const link = await Link.open(server);
   try {
     await link.ask(CAPABILITIES);
@@ -31,9 +37,12 @@ export async function fullCopy(
   take: (piece: Buffer) => void,
   waiting: () => void,
 ): Promise<readonly [id: string, offset: number]> {
+  // For a replica that names no version, Valkey 9 writes an old format, which cannot hold the deadlines of hash fields.
+  const version = /^\d+\.\d+\.\d+/.exec((await server.info()).valkey_version ?? '')?.[0];
   const link = await Link.open(server);
   try {
     await link.ask(CAPABILITIES);
+    if (version !== undefined && Number.parseInt(version, 10) >= 8) await link.ask(['REPLCONF', 'version', version]);
     const [, id = '', offset] = (await link.ask(['PSYNC', '?', '-1'], waiting)).split(' ');
     const header = await link.line(waiting);
     if (/^\$\d+$/.test(header)) {

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { refusal } from '../situation.ts';
 import { ServerError, type Step, type StepContext } from '../step.ts';
 import { unfence } from './fence.ts';
-import { checkUnchanged } from './save.ts';
+import { checkFollowers, checkSaved } from './saved-point.ts';
 import { restorePriority, type Sentinels } from './sentinels.ts';
 import { type Fields, Server } from './server.ts';
 
@@ -14,6 +14,9 @@ export interface Resync {
   readonly server: Server;
   /** Whether it holds its side's writes. Otherwise it is a follower. */
   readonly isHead: boolean;
+  /** The other servers of its side, if it is the head. */
+  readonly followers: readonly Server[];
+  readonly hasCopy: boolean;
   readonly winner: Server;
   readonly sentinels: Sentinels | null;
 }
@@ -45,14 +48,17 @@ async function askForPassword(context: StepContext, { server, winner }: Resync):
 }
 
 async function resynchronise(context: StepContext, resync: Resync): Promise<void> {
-  const { server, winner, isHead, sentinels } = resync;
+  const { server, winner, isHead, followers, hasCopy, sentinels } = resync;
   const check = (): Promise<true | string> => follows(server, winner);
   // A follower may have the winner's history already, but only by way of its old primary.
   if (isHead && (await check()) === true) return;
-  await askForPassword(context, resync);
   const info = await server.info();
   const isUnderWay = info.role !== 'master' && context.recall(`resync of ${server.node}`) === true;
-  if (isHead && !isUnderWay) await checkUnchanged(context, server);
+  if (isHead) await context.verifySaved();
+  if (isHead && !isUnderWay) {
+    await checkFollowers(followers, [server, winner]);
+    await checkSaved(context, server, hasCopy);
+  }
   context.remember(`resync of ${server.node}`, true);
   if (context.hasHostCommand(server.node, 'replace')) await context.runHostCommand(server.node, 'replace');
   else {
@@ -63,6 +69,16 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   }
   await context.until(`${server.node} follows ${winner.node}`, check);
 }
+
+/** It is a step of its own, so that no wait for a person lies between the verification of the copy and the discard. */
+export const loginStep = (resyncs: readonly Resync[], winner: Server): Step => ({
+  id: 'check the logins',
+  title: `Check that the losing servers have a password for ${winner.node}, if it wants one`,
+  undo: 'unneeded',
+  async run(context) {
+    for (const resync of resyncs) await askForPassword(context, resync);
+  },
+});
 
 export const resyncStep = (resync: Resync): Step => ({
   id: `resync ${resync.server.node}`,

@@ -10,6 +10,10 @@ export const isDenied = (error: unknown): boolean => error instanceof ServerErro
 
 export const listOf = (reply: RedisReply | undefined): readonly RedisReply[] => (Array.isArray(reply) ? reply : []);
 
+/** The databases that have keys, from INFO. */
+export const databasesIn = (info: Fields): readonly number[] =>
+  Object.keys(info).flatMap((name) => (/^db\d+$/.test(name) ? [Number(name.slice(2))] : []));
+
 export class Server {
   readonly address: RedisAddress;
   readonly timeoutMs: number;

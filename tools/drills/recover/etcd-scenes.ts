@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { EtcdServer, etcdProgram } from '../table/etcd-servers.ts';
 import type { Stage } from '../table/stage.ts';
-import { PADDING, type RecoveryDrill, type Scene, savedLines, Writers } from './scene.ts';
+import { PADDING, type RecoveryDrill, type Scene, savedFiles, savedLines, Writers } from './scene.ts';
 
 export const nodeOf = ({ url }: EtcdServer): string => new URL(url).host;
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -38,7 +38,10 @@ async function sceneOf(stage: Stage, winners: readonly EtcdServer[], losers: rea
         ...kept,
         ...savedLines<{ key: string; loser: unknown }>(folder, 'keys.jsonl').flatMap(({ key, loser: own }) => (own === null ? [] : [key])),
       ]);
-      return acknowledged.filter((name) => !found.has(name));
+      // The snapshot alone must also have every write that the winner lacks.
+      const copies = savedFiles(folder, 'snapshot.db').map((path) => readFileSync(path));
+      const isCopied = (name: string): boolean => kept.includes(name) || copies.some((bytes) => bytes.includes(name));
+      return acknowledged.filter((name) => !found.has(name) || !isCopied(name));
     },
   };
 }

@@ -1,0 +1,57 @@
+/** Two Redis primaries with a common history, for the tests of `lightcone recover`. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { Redis } from 'ioredis';
+import { runInProcess } from '../../src/cli/testing.ts';
+import { savedFiles } from '../../tools/drills/recover/scene.ts';
+import { RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
+import type { Stage } from '../../tools/drills/table/stage.ts';
+import { stageOfTest } from './split-postgres.ts';
+
+export const nodeOf = ({ port }: { port: number }) => `127.0.0.1:${port}`;
+
+export function clientOf(stage: Stage, { port }: { port: number }, db = 0) {
+  const client = new Redis({ port, host: '127.0.0.1', db });
+  stage.atEnd(() => client.disconnect());
+  return client.on('error', () => {});
+}
+
+/** `fork` promotes the replica, which is the side to keep. The commands run in this process. */
+export async function redisPair(...settings: string[]) {
+  const stage = stageOfTest();
+  const loser = await RedisServer.primary(stage, ...settings);
+  const winner = await loser.replica(...settings);
+  const [root, folder] = [stage.path('lightcone-recovery'), stage.path('lightcone-recovery/1')];
+  const recover = (flags = '', login = '') =>
+    runInProcess(
+      `recover redis://${login}${nodeOf(loser)} redis://${login}${nodeOf(winner)} --folder ${root} --keep ${nodeOf(winner)} ${flags}`.trim(),
+    );
+  return {
+    stage,
+    loser,
+    winner,
+    folder,
+    own: clientOf(stage, loser),
+    other: clientOf(stage, winner),
+    recover,
+    reapply: (flags = '') => runInProcess(`recover reapply ${folder} ${flags}`.trim()),
+    async fork() {
+      await catchUp(stage, winner, loser);
+      await winner.call('REPLICAOF NO ONE');
+    },
+  };
+}
+
+/** After a diskless copy, a primary streams only once its replica has acknowledged, which may take a second. */
+export async function catchUp(stage: Stage, replica: RedisServer, primary: RedisServer) {
+  const offset = Number((await primary.info()).master_repl_offset);
+  await stage.until('the replica has caught up', async () => Number((await replica.info()).slave_repl_offset) >= offset);
+}
+
+/** Gives the saved file to `redis-cli --pipe`. */
+export function pipeReapplyFile(folder: string, { port }: { port: number }) {
+  const [file] = savedFiles(folder, 'reapply.resp');
+  const input = file === undefined ? '' : readFileSync(file);
+  return spawnSync(join(dirname(redisProgram as string), 'redis-cli'), ['-p', `${port}`, '--pipe'], { input, encoding: 'utf8' });
+}
