@@ -38,12 +38,17 @@ export class Tally {
     if (++this.#conflicts <= SHOWN_CONFLICTS) this.#examples.push({ place, key: key().slice(0, LONGEST_KEY), reason: conflict });
   }
 
+  /** Whether the next transaction that is held back becomes an example. */
+  get wantsExample(): boolean {
+    return this.#held.length < SHOWN_TRANSACTIONS;
+  }
+
   /** Counts transactions that go together. `held` is null if they can be put back, and is asked only for an example. */
   countTransactions(count: number, held: (() => HeldTransaction) | null): void {
     this.#transactions.all += count;
     if (held === null) return;
     this.#transactions.held += count;
-    if (this.#held.length === SHOWN_TRANSACTIONS) return;
+    if (!this.wantsExample) return;
     const example = held();
     this.#held.push({ ...example, writes: example.writes.slice(0, SHOWN_WRITES).map(shortened) });
   }

@@ -32,7 +32,7 @@ const TLS = tlsOptions.map(({ name }) => name);
 
 /** The commands that work on the folder of a recovery, each with its options. */
 const subcommands: ReadonlyMap<string, { readonly options: readonly string[]; load(): Promise<Verb['run']> }> = new Map([
-  ['reapply', { options: ['apply', 'json', 'timeout', ...TLS], load: async () => (await import('./reapply.ts')).reapply }],
+  ['reapply', { options: ['apply', 'json', 'timeout', 'same-cluster', ...TLS], load: async () => (await import('./reapply.ts')).reapply }],
   ['open', { options: ['port'], load: async () => (await import('./open-copy.ts')).openCopy }],
 ]);
 
