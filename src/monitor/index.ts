@@ -1,4 +1,5 @@
 export type { Alert, Severity } from './alerts/alert.ts';
+export { readAlerts, writeAlerts } from './alerts/alert-file.ts';
 export { Alerting, type AlertingOptions, type FiringAlert, linkFrom, rulesWith } from './alerts/alerting.ts';
 export type { AlertSilence, Receiver } from './alerts/delivery.ts';
 export { type AlertGroup, jsonLines, logLines } from './alerts/formats.ts';

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -93,6 +93,44 @@ it('a folder belongs to one watch, and is free again after kill -9', async () =>
   next.take(observed(1000, [server('a', 'primary')]));
   await next.close();
   expect(readRecording(seen, { cluster: 'orders' }).observations).toHaveLength(1);
+});
+
+it('open alerts outlive kill -9 without any option, and those of a cluster that is no longer watched are resolved', async () => {
+  const [hook, received] = await answering('');
+  const [config, environment] = [join(folder, 'restarted.json'), { XDG_STATE_HOME: join(folder, 'state') }];
+  const watching = (clusters: object): void =>
+    writeFileSync(
+      config,
+      JSON.stringify({ watch: 1, everyMs: 100, timeoutMs: 60_000, clusters, alerts: { to: { webhook: { url: hook } } } }),
+    );
+  watching({ old: { servers: [await leader('1'), await leader('2')] } });
+  const first = commandIn(folder).started(`watch --config ${config}`, environment);
+  try {
+    await expect.poll(() => received.length, PATIENCE).toBe(1);
+  } finally {
+    first.child.kill('SIGKILL');
+    await first.ended;
+  }
+  watching({ new: { servers: [await leader('1')] } });
+  const io = recordingIo(environment);
+  const ended = run(['watch', '--config', config], io);
+  await expect.poll(() => received.length, PATIENCE).toBe(2);
+  io.interrupt();
+  await ended;
+  const [fired, resolved] = received.map((body) => JSON.parse(body));
+  const [{ fingerprint, startsAt }] = fired.alerts;
+  expect(resolved).toMatchObject({ status: 'resolved', groupKey: fired.groupKey, alerts: [{ status: 'resolved', fingerprint, startsAt }] });
+  expect(readdirSync(join(folder, 'state/lightcone'))).toEqual([]);
+});
+
+it('--alert-state refuses a file with other contents, and leaves it as it is', async () => {
+  const [path, io] = [join(folder, 'notes.json'), recordingIo()];
+  writeFileSync(path, '{"mine":1}');
+  expect(await run(['watch', '--alert-state', path, await leader('1')], io)).toBe(2);
+  expect([io.errText(), readFileSync(path, 'utf8')]).toEqual([
+    `LC_FILE: ${path} cannot be read: it is not a file of open alerts\n`,
+    '{"mine":1}',
+  ]);
 });
 
 it('what was seen becomes a trace that `check` judges, and a scenario that `simulate` repeats', async () => {

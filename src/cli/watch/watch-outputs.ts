@@ -20,6 +20,7 @@ import {
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import { secretText } from '../shell/secret.ts';
 import type { Io, Option } from '../shell/verb.ts';
+import { alertState, alertStateOption } from './watch-alert-state.ts';
 
 export interface Output {
   take(observation: Observation): void;
@@ -49,6 +50,7 @@ export const outputOptions: readonly Option[] = [
     repeats: true,
     excludes: ['once'],
   },
+  alertStateOption,
   {
     name: 'record',
     kind: 'text',
@@ -123,6 +125,7 @@ function openRecorder(args: Arguments, { recording, everyMs }: WatchConfiguratio
 export async function openOutputs(args: Arguments, configuration: WatchConfiguration, io: Io): Promise<Output> {
   const { http, alerts, clusters } = configuration;
   const receivers = [terminal(args, io), ...(alerts?.receivers ?? []), ...args.texts('alert').map((given) => receiver(given, io))];
+  const state = alertState(args, configuration, io);
   let alerting: Alerting | null = null;
   const recorder = openRecorder(args, configuration, io);
   const server = await openHttp(args, configuration, () => alerting?.firing() ?? [], io).catch(async (error) => {
@@ -130,7 +133,7 @@ export async function openOutputs(args: Arguments, configuration: WatchConfigura
     throw error;
   });
   const pages = args.text('url') ?? http?.url ?? server?.url ?? null;
-  const told = new Alerting({ ...alerts, receivers, pages, failed: io.err });
+  const told = new Alerting({ ...alerts, ...state, receivers, pages, failed: io.err });
   alerting = told;
   const objective = new ObjectiveWatch(alerts?.objective, alerts?.silences);
   return {

@@ -1,6 +1,7 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Observation, Trouble } from '../observation.ts';
 import { healthy, observed, server, splitBrain } from '../testing.ts';
+import type { Alert } from './alert.ts';
 import { Alerting, type AlertingOptions } from './alerting.ts';
 import type { Receiver } from './delivery.ts';
 import type { AlertGroup } from './formats.ts';
@@ -162,4 +163,118 @@ it('rules of your own: a limit for a measure, or another one in place of a usual
     ['6: +lag'],
     [{ labels: { node: 'b' }, sentence: 'staleness_seconds (b) is 7, above 5.' }],
   ]);
+});
+
+const silentB = trouble(START_MS, { kind: 'server-silent', severity: 'ticket', nodes: ['b'] });
+
+it('a receiver of whole groups also gets the alerts that still fire', async () => {
+  const make = (second: number, atMs: number) => healthy(atMs, { troubles: [trouble(START_MS), ...(second === 1 ? [silentB] : [])] });
+  const [whole, changes] = [told({ wantsWholeGroup: true }), told()];
+  for (const receiver of [whole, changes]) await run(receiver, make, 70);
+  expect(whole.messages).toEqual(['0: +split-brain', '30: +server-silent +split-brain', '61: -server-silent +split-brain']);
+  expect(changes.messages).toEqual(['0: +split-brain', '30: +server-silent', '61: -server-silent']);
+});
+
+const lockedOut = (node: string) => ({ node, silence: 'refuses this user and password', cause: 'watcher' }) as const;
+
+it('a split brain is not resolved while one of its sides refuses the watcher', async () => {
+  const receiver = told();
+  const hidden = (atMs: number): Observation => observed(atMs, [server('a', 'primary'), lockedOut('b')]);
+  await run(receiver, (second, atMs) => (second >= 5 && second < 100 ? hidden(atMs) : during(0, 5)(second, atMs)), 170);
+  expect(receiver.messages).toEqual(['0: +split-brain', '159: -split-brain']);
+});
+
+it('an outage is resolved once the primary answers, although a standby refuses the watcher', async () => {
+  const receiver = told();
+  const troubles = (second: number) => (second < 5 ? [trouble(START_MS, { kind: 'cannot-write' })] : []);
+  await run(receiver, (second, atMs) => observed(atMs, [server('a', 'primary'), lockedOut('b')], { troubles: troubles(second) }), 70);
+  expect(receiver.messages).toEqual(['0: +cannot-write', '64: -cannot-write']);
+});
+
+describe('after a restart', () => {
+  /** What a process has saved when it is killed after these seconds. */
+  async function savedBy(make: Parameters<typeof run>[1], seconds = 1, receiver = told(), more: Partial<AlertingOptions> = {}) {
+    let saved: readonly Alert[] = more.resumed ?? [];
+    const save = (open: readonly Alert[]): void => {
+      saved = open;
+    };
+    await run(receiver, make, seconds, { ...more, save });
+    return saved;
+  }
+  const calm = during(0, 0);
+
+  it('an alert that has ended is resolved, and then forgotten', async () => {
+    const receiver = told();
+    expect(await savedBy(calm, 70, receiver, { resumed: await savedBy(during(0, 9)) })).toEqual([]);
+    expect(receiver.messages).toEqual(['63: -split-brain']);
+  });
+
+  it('an alert that still fires is sent again with its first start, and not resolved', async () => {
+    const receiver = told();
+    const saved = await savedBy(during(20, 999), 200, receiver, { resumed: await savedBy(during(0, 9)) });
+    expect([receiver.messages, saved]).toMatchObject([['20: +split-brain'], [{ startsMs: START_MS, endsMs: null }]]);
+  });
+
+  it('an end that the receiver missed is sent at once', async () => {
+    const [first, second] = [told(), told()];
+    const failsLater = (at: number, atMs: number): Observation => {
+      first.fails = at > 5;
+      return during(0, 2)(at, atMs);
+    };
+    await run(second, calm, 2, { resumed: await savedBy(failsLater, 70, first) });
+    expect(second.messages).toEqual(['0: -split-brain']);
+  });
+
+  it('a new silence holds back an alert that still fires, but not its end', async () => {
+    const receiver = told();
+    await run(receiver, during(0, 10), 80, { resumed: await savedBy(during(0, 9)), silences: [{ alert: 'split-brain' }] });
+    expect(receiver.messages).toEqual(['69: -split-brain']);
+  });
+
+  it('an alert that was never sent is not kept', async () => {
+    expect(await savedBy(during(0, 9), 3, told(), { silences: [{ alert: 'split-brain' }] })).toEqual([]);
+  });
+
+  it.each<[Partial<Trouble>, number]>([
+    [{ kind: 'lost-write' }, 359],
+    [{ kind: 'agreement-fails', severity: 'ticket' }, 359],
+    [{ kind: 'stale-information', severity: 'ticket', nodes: ['b'] }, 169],
+  ])('%j waits until it could have been found again', async (more, second) => {
+    const receiver = told();
+    const delayed = (_second: number, atMs: number) =>
+      observed(atMs, [server('a', 'primary'), server('b', 'standby', 1, { delayMs: 100_000 })]);
+    await run(receiver, delayed, 400, { resumed: await savedBy(during(0, 9, more)) });
+    expect(receiver.messages).toEqual([`${second}: -${more.kind}`]);
+  });
+
+  it('an alert of the error budget stays while writes are late at its rate', async () => {
+    const burning = (value: (second: number) => number) => (second: number, atMs: number) =>
+      healthy(atMs, { measures: [{ name: 'error_budget_burn', labels: { window: '1h' }, value: value(second) }] });
+    const [resumed, goesOn, ends] = [await savedBy(burning(() => 20)), told(), told()];
+    await run(
+      goesOn,
+      burning((second) => (20 * second) / 3600),
+      200,
+      { resumed },
+    );
+    await run(
+      ends,
+      burning(() => 0),
+      200,
+      { resumed },
+    );
+    expect([goesOn.messages, ends.messages]).toEqual([[], ['63: -late-writes']]);
+  });
+
+  it('a failure to save is reported once, and alerts are still sent', async () => {
+    const receiver = told();
+    const save = (): never => {
+      throw new Error('the disk is full');
+    };
+    const { failures } = await run(receiver, during(0, 9), 5, { save });
+    expect([receiver.messages, failures]).toEqual([
+      ['0: +split-brain'],
+      ['Alerts that end during a restart will not be resolved: the disk is full.'],
+    ]);
+  });
 });

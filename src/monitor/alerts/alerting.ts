@@ -1,6 +1,6 @@
 /** From observations to everyone who is to be told. */
 import type { Observation } from '../observation.ts';
-import type { Alert } from './alert.ts';
+import { type Alert, keyOf } from './alert.ts';
 import { type AlertSilence, Delivery, isSilenced, type Receiver } from './delivery.ts';
 import { AlertJudge } from './judge.ts';
 import { burnRules } from './objective.ts';
@@ -14,8 +14,12 @@ export interface AlertingOptions {
   /** Additional rules. A rule replaces the built-in one of the same name. */
   readonly rules?: readonly AlertRule[];
   readonly silences?: readonly AlertSilence[];
-  /** Called when a receiver cannot be reached. */
+  /** Called when a receiver cannot be reached, or `save` throws. */
   readonly failed: (sentence: string) => void;
+  /** Called whenever the alerts change that receivers have not yet been told the end of. Keep them for the next process. */
+  readonly save?: (open: readonly Alert[]) => void;
+  /** What an earlier process saved last. Each is resolved, unless its trouble is found again. */
+  readonly resumed?: readonly Alert[];
 }
 
 const DOCUMENT = 'docs/reference/alerts.md';
@@ -38,32 +42,64 @@ export interface FiringAlert extends Alert {
   readonly isSilenced: boolean;
 }
 
+/** Changes when an alert begins, gets worse or ends, and not with its sentence. */
+const summaryOf = (alerts: readonly Alert[]): string => alerts.map((alert) => `${keyOf(alert)} ${alert.severity} ${alert.endsMs}`).join();
+
 export class Alerting {
   readonly #judge: AlertJudge;
   readonly #deliveries: readonly Delivery[];
   readonly #silences: readonly AlertSilence[];
-  #nowMs = 0;
+  readonly #save: AlertingOptions['save'];
+  readonly #failed: AlertingOptions['failed'];
+  #saved: string;
+  #cannotSave = false;
+  #nowMs: number | null = null;
 
-  constructor({ receivers, pages, rules = [], silences = [], failed }: AlertingOptions) {
-    this.#judge = new AlertJudge(rulesWith(rules), linkFrom(pages));
+  constructor({ receivers, pages, rules = [], silences = [], failed, save, resumed = [] }: AlertingOptions) {
+    const firing = resumed.filter(({ endsMs }) => endsMs === null);
+    this.#judge = new AlertJudge(rulesWith(rules), linkFrom(pages), firing);
     this.#silences = silences;
-    this.#deliveries = receivers.map((receiver) => new Delivery(receiver, silences, failed));
+    this.#deliveries = receivers.map((receiver) => new Delivery(receiver, silences, failed, resumed));
+    this.#save = save;
+    this.#failed = failed;
+    this.#saved = summaryOf(resumed);
   }
 
   /** The alerts that fire now, including those that are not sent to any receiver. */
   firing(): readonly FiringAlert[] {
-    return this.#judge.firing().map((alert) => ({ ...alert, isSilenced: isSilenced(alert, this.#silences, this.#nowMs) }));
+    return this.#judge.firing().map((alert) => ({ ...alert, isSilenced: isSilenced(alert, this.#silences, this.#nowMs ?? 0) }));
   }
 
   take(observation: Observation): void {
     this.#nowMs = observation.atMs;
     const changes = this.#judge.judge(observation);
     const firing = this.#judge.firing();
-    for (const delivery of this.#deliveries) delivery.take(changes, firing, this.#nowMs);
+    for (const delivery of this.#deliveries) delivery.take(changes, firing, observation.atMs);
+    // A request leaves only after this, so no receiver has an alert that a crash would forget.
+    this.#saveChanges(observation.atMs);
   }
 
   /** Makes one attempt to send the alerts that wait to be grouped. */
   async close(): Promise<void> {
-    await Promise.all(this.#deliveries.map((delivery) => delivery.close(this.#nowMs)));
+    const nowMs = this.#nowMs;
+    if (nowMs === null) return;
+    await Promise.all(this.#deliveries.map((delivery) => delivery.close(nowMs)));
+    this.#saveChanges(nowMs);
+  }
+
+  #saveChanges(nowMs: number): void {
+    if (this.#save === undefined) return;
+    const all = this.#deliveries.flatMap((delivery) => delivery.outstanding(nowMs));
+    const open = [...new Map(all.map((alert) => [keyOf(alert), alert])).values()];
+    const summary = summaryOf(open);
+    if (summary === this.#saved) return;
+    try {
+      this.#save(open);
+      [this.#saved, this.#cannotSave] = [summary, false];
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      if (!this.#cannotSave) this.#failed(`Alerts that end during a restart will not be resolved: ${why}.`);
+      this.#cannotSave = true;
+    }
   }
 }

@@ -15,6 +15,8 @@ export interface Receiver {
   readonly repeatMs?: number;
   /** After a message, alerts that are not urgent are collected for this long. The default is 30 s. */
   readonly groupMs?: number;
+  /** Whether each message also has the cluster's alerts that still fire, as Alertmanager's webhooks do. The default is only changes. */
+  readonly wantsWholeGroup?: boolean;
 }
 
 /** A planned silence. An absent field matches every alert. */
@@ -66,14 +68,19 @@ export class Delivery {
   readonly #waiting = new Map<string, Alert>();
   /** What it believes to hold. */
   readonly #told = new Set<string>();
+  #firing: readonly Alert[] = [];
   readonly #sentMs = new Map<string, number>();
   #repeatedMs = Number.NEGATIVE_INFINITY;
   #failures = 0;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #underWay: Promise<void> | null = null;
 
-  /** `failed` is called once for each time of trouble. */
-  constructor(receiver: Receiver, silences: readonly AlertSilence[], failed: (sentence: string) => void) {
+  /** `failed` is called once for each time of trouble. `resumed`: what an earlier process has told it, or still had to. */
+  constructor(receiver: Receiver, silences: readonly AlertSilence[], failed: (sentence: string) => void, resumed: readonly Alert[] = []) {
+    for (const alert of resumed) {
+      this.#told.add(keyOf(alert));
+      if (alert.endsMs !== null) this.#waiting.set(keyOf(alert), alert);
+    }
     this.#receiver = receiver;
     this.#silences = silences;
     this.#failed = failed;
@@ -81,12 +88,19 @@ export class Delivery {
 
   /** `changes`: what has begun or ended. `firing`: everything that holds. */
   take(changes: readonly Alert[], firing: readonly Alert[], nowMs: number): void {
+    this.#firing = firing;
     for (const alert of changes) this.#waiting.set(keyOf(alert), alert);
     for (const [key, alert] of this.#waiting)
       if (alert.endsMs !== null && !this.#told.has(key) && isSilenced(alert, this.#silences, nowMs)) this.#waiting.delete(key);
     if (this.#underWay !== null || nowMs < this.#notBeforeMs) return;
-    const group = this.#due(nowMs) ?? this.#repetition(firing, nowMs);
+    const group = this.#due(nowMs) ?? this.#repetition(nowMs);
     if (group !== null) this.#underWay = this.#send(group, nowMs);
+  }
+
+  /** The alerts that the receiver may believe to fire, or is about to. Those that are over have their end. */
+  outstanding(nowMs: number): readonly Alert[] {
+    const isSent = (alert: Alert): boolean => this.#told.has(keyOf(alert)) || !isSilenced(alert, this.#silences, nowMs);
+    return [...this.#firing, ...[...this.#waiting.values()].filter(({ endsMs }) => endsMs !== null)].filter(isSent);
   }
 
   /** Sends what still waits, once, unless the receiver was out of reach before. */
@@ -95,14 +109,27 @@ export class Delivery {
     if (this.#failures > 0) return;
     for (const cluster of new Set([...this.#waiting.values()].map((alert) => alert.cluster))) {
       const alerts = this.#open(cluster, nowMs);
-      if (alerts.length > 0) await this.#send({ cluster, alerts }, nowMs);
+      if (alerts.length > 0) await this.#send(this.#groupOf(cluster, alerts, nowMs), nowMs);
     }
   }
 
   #open(cluster: string, nowMs: number): readonly Alert[] {
-    return [...this.#waiting]
-      .filter(([key, alert]) => alert.cluster === cluster && (this.#told.has(key) || !isSilenced(alert, this.#silences, nowMs)))
-      .map(([, alert]) => alert);
+    const isOwed = (alert: Alert): boolean => alert.endsMs !== null && this.#told.has(keyOf(alert));
+    return [...this.#waiting.values()].filter(
+      (alert) => alert.cluster === cluster && (isOwed(alert) || !isSilenced(alert, this.#silences, nowMs)),
+    );
+  }
+
+  /** What the receiver knows to fire. A silence may have been added since an earlier process told it. */
+  #stillFiring(nowMs: number): readonly Alert[] {
+    return this.#firing.filter((alert) => this.#told.has(keyOf(alert)) && !isSilenced(alert, this.#silences, nowMs));
+  }
+
+  #groupOf(cluster: string, changes: readonly Alert[], nowMs: number): AlertGroup {
+    if (this.#receiver.wantsWholeGroup !== true) return { cluster, alerts: changes };
+    const changed = new Set(changes.map(keyOf));
+    const others = this.#stillFiring(nowMs).filter((alert) => alert.cluster === cluster && !changed.has(keyOf(alert)));
+    return { cluster, alerts: [...changes, ...others] };
   }
 
   #due(nowMs: number): AlertGroup | null {
@@ -111,15 +138,15 @@ export class Delivery {
       const alerts = this.#open(cluster, nowMs);
       const isUrgent = alerts.some(({ severity, endsMs }) => severity === 'page' && endsMs === null);
       const isLate = nowMs - (this.#sentMs.get(cluster) ?? Number.NEGATIVE_INFINITY) >= groupMs;
-      if (alerts.length > 0 && (isUrgent || isLate)) return { cluster, alerts };
+      if (alerts.length > 0 && (isUrgent || isLate)) return this.#groupOf(cluster, alerts, nowMs);
     }
     return null;
   }
 
-  #repetition(firing: readonly Alert[], nowMs: number): AlertGroup | null {
+  #repetition(nowMs: number): AlertGroup | null {
     const { repeatMs } = this.#receiver;
     if (repeatMs === undefined || nowMs - this.#repeatedMs < repeatMs) return null;
-    const alerts = firing.filter((alert) => this.#told.has(keyOf(alert)));
+    const alerts = this.#stillFiring(nowMs);
     if (alerts.length === 0) return null;
     this.#repeatedMs = nowMs;
     return { cluster: alerts[0]?.cluster ?? '', alerts };

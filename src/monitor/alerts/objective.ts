@@ -4,7 +4,7 @@
  * by a moment, and ends soon (Google, The Site Reliability Workbook, chapter 5).
  */
 import type { CanaryOperation, Measure, Observation } from '../observation.ts';
-import type { Severity } from './alert.ts';
+import type { Alert, Severity } from './alert.ts';
 import { type AlertSilence, isSilenced } from './delivery.ts';
 import type { AlertRule, Runbook } from './rule.ts';
 import { type Decided, Visibility } from './visibility.ts';
@@ -52,6 +52,14 @@ export const burnRules: readonly AlertRule[] = burns.map(({ window, over, severi
   severity,
   runbook,
 }));
+
+/** Whether the writes of the `seenMs` since a restart, if they went on for the whole window, would raise this alert again. */
+export function keepsBurning({ name, labels }: Alert, { measures }: Observation, seenMs: number): boolean {
+  const burn = burns.find(({ window }) => name === NAME && window === labels.window);
+  if (burn === undefined || seenMs >= burn.longMs) return false;
+  const measure = measures.find((one) => one.name === 'error_budget_burn' && one.labels.window === burn.window);
+  return ((measure?.value ?? 0) * burn.longMs) / seenMs > burn.over;
+}
 
 interface Minute extends Decided {
   /** The time in which these writes were judged. */

@@ -57,7 +57,7 @@ export function httpReceiver(kind: ReceiverKind, address: string): Receiver {
   const target = targetOf(kind, address);
   if (kind !== 'alertmanager') {
     const bodyOf = kind === 'slack' ? slackBody : webhookBody;
-    return { name: kind, send: (group) => post(target, bodyOf(group)) };
+    return { name: kind, wantsWholeGroup: kind === 'webhook', send: (group) => post(target, bodyOf(group)) };
   }
   const api = { ...target, url: new URL('api/v2/alerts', `${target.url.href.replace(/\/$/, '')}/`) };
   const send = (group: AlertGroup, nowMs: number): Promise<void> => post(api, alertmanagerBody(group, nowMs + OUTLIVES * REPEAT_MS));

@@ -76,7 +76,7 @@ const troubles: { readonly [kind in TroubleKind]: Runbook } = {
     meaning: "The primary does not answer or cannot commit, clients cannot reach it, or the canary's writes fail.",
     impact: 'Writes fail or hang. Replicas may still answer reads.',
     diagnosis:
-      'The alert gives the cause: a silent primary, a missing synchronous standby, a read-only setting, a full disk or memory. If the primary is silent, try it from another machine.',
+      'The alert gives the cause: a silent primary, one that accepts no new session, a missing synchronous standby, a read-only setting, a full disk or memory. A PostgreSQL server in a smart shutdown waits for its last session. If the primary is silent, try it from another machine.',
     remedy:
       'Remove the cause, or restart the primary. Promote a replica only after the old primary is stopped or fenced: otherwise there may be two.',
   },
@@ -117,7 +117,7 @@ const troubles: { readonly [kind in TroubleKind]: Runbook } = {
     remedy: 'Restart the server or repair the connection. If it was taken out for good, remove it from the watch.',
   },
   'watcher-problem': {
-    meaning: 'The watcher cannot log in, lacks a privilege, or is refused by a connection pooler.',
+    meaning: 'The watcher cannot log in, lacks a privilege, is refused by a connection pooler, or gets an error that it does not know.',
     impact: 'The cluster may be healthy, but a failure could go unnoticed.',
     diagnosis: 'The alert names the server, and the grant or setting that is missing.',
     remedy: 'Grant it, or correct the password, the certificate or the address. Restart the watch after you change its files.',
@@ -129,8 +129,8 @@ const troubles: { readonly [kind in TroubleKind]: Runbook } = {
     remedy: 'Add the missing server to the configuration. If the set-up is intended, silence this alert for the server.',
   },
   degraded: {
-    meaning: 'A server reports a fault that does not stop writes.',
-    impact: 'The cluster may tolerate fewer failures than it should.',
+    meaning: 'A server reports a fault that does not stop writes, such as paused replay or failing WAL archiving.',
+    impact: 'The cluster may tolerate fewer failures than it should. WAL that is not archived is missing from backups, and fills the disk.',
     diagnosis: "The alert says what the server reports. The server's log says since when.",
     remedy: 'Remove the cause. If it is intended, silence this alert for the server.',
   },
