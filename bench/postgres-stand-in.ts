@@ -1,6 +1,6 @@
 /** A server that logs in and answers the watcher as PostgreSQL does. Two cores cannot do the work of 200 real ones. */
 import { createServer, type Server } from 'node:net';
-import type { PostgresStatus } from '../src/monitor/testing.ts';
+import type { PostgresColumns } from '../src/monitor/testing.ts';
 
 function message(type: string, ...parts: readonly (string | number)[]): Buffer {
   const int = (value: number): Buffer => Buffer.from(value.toString(16).padStart(8, '0'), 'hex');
@@ -12,14 +12,16 @@ const READY = message('Z', 'I');
 const PARAMETERS = Array.from({ length: 14 }, (_, i) => message('S', `parameter_${i}\0value\0`));
 
 /** `primaryPort`: null for the primary, which has `standbys`. `id` tells the servers of a cluster apart. */
-function statusOf(id: number, primaryPort: number | null, standbys: number): PostgresStatus {
+function statusOf(id: number, primaryPort: number | null, standbys: number): PostgresColumns {
   const sender = { name: 'walreceiver', client: '127.0.0.1', state: 'streaming', sync: 'async', slot: null, isLogical: false };
   const receiver = { status: 'streaming', host: '127.0.0.1', port: primaryPort, slot: null, name: 'walreceiver', idleMs: 20 };
   return {
     ...{ cluster: '7588123456789012345', started: `1798258123.12345${id}`, user: 'watcher', host: '127.0.0.1', port: 5432 },
-    ...{ isStandby: primaryPort !== null, seesStatistics: true, position: 50_331_976, committed: 735, timeline: 1 },
-    ...{ promotedAt: null, historyFile: null, restoresOnly: false, isPaused: false, delayMs: 0, logicalSlots: [], subscriptions: [] },
+    ...{ isStandby: primaryPort !== null, seesStatistics: true, written: 50_331_976, replayed: 50_331_976, committed: 735 },
+    ...{ restoresOnly: false, isPaused: false, delayMs: 0, logicalSlots: [], subscriptions: [] },
     ...{ synchronousNames: '', commitsHang: false, oldestXidAge: 19, readOnly: 'off', synchronousCommit: 'on' },
+    ...{ writtenTimeline: 1, receivedTimeline: 1, controlTimeline: 1, areDatabasesReadOnly: false, archiver: null, isFull: false },
+    ...{ readsFiles: false, listsWal: true, readsConfiguration: false },
     flushed: null,
     awaitsWal: null,
     receiver: primaryPort === null ? null : receiver,

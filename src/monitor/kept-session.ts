@@ -30,10 +30,16 @@ export class KeptSession<S extends Session> {
   #polledAtMs = Number.NEGATIVE_INFINITY;
   /** The user may not have a second connection, so a session ends with the poll before its renewal. */
   #isLimited = false;
+  #hasFailedAtLogin = false;
 
   constructor(logins: Logins<S>, nowMs: () => number = () => performance.now()) {
     this.#logins = logins;
     this.#nowMs = nowMs;
+  }
+
+  /** Whether the error of the latest poll came from a login. */
+  get hasFailedAtLogin(): boolean {
+    return this.#hasFailedAtLogin;
   }
 
   /** One poll at a time. `timeoutMs` is for all of it. A single poll, and rare ones, keep nothing. Throws what the login and `work` throw. */
@@ -41,6 +47,7 @@ export class KeptSession<S extends Session> {
     const nowMs = this.#nowMs();
     const isFrequent = nowMs - this.#polledAtMs < RENEW_MS;
     this.#polledAtMs = nowMs;
+    this.#hasFailedAtLogin = false;
     this.#deadline.begin(timeoutMs);
     const kept = this.#session;
     if (kept?.isOpen !== true || (nowMs >= this.#renewAtMs && !this.#isLimited)) await this.#logIn();
@@ -82,6 +89,7 @@ export class KeptSession<S extends Session> {
       const limit = error instanceof Refused && this.#session?.isOpen === true ? this.#logins.limitIn(error) : null;
       // A server that shuts down may wait for the old session to end.
       if (limit === null) await this.#logOut();
+      this.#hasFailedAtLogin = limit !== 'user';
       if (limit !== 'user') throw error;
       this.#isLimited = true;
     }

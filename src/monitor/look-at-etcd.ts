@@ -1,13 +1,14 @@
 /** Asks the members of an etcd cluster for their status and member list, all at the same time. It only reads. */
 import { askEtcd, EtcdMember } from '../systems/index.ts';
-import { EtcdDigests } from './etcd/digests.ts';
+import { type Comparison, EtcdDigests } from './etcd/digests.ts';
 import { EtcdPeers } from './etcd/peers.ts';
 import { type Member, membersOf, type Status, statusOf } from './etcd/status.ts';
 import { etcdViews, isStatus } from './etcd/views.ts';
+import { Renewal } from './renewal.ts';
 import { type AddressForm, parseServerAddress, type ServerAddress, serversAt } from './server-address.ts';
-import { silenceOf } from './silence.ts';
+import { isOutage, silenceOf } from './silence.ts';
 import type { Encryption } from './tls-settings.ts';
-import type { Silence, View } from './view.ts';
+import type { Answer, Silence, View } from './view.ts';
 
 export type EtcdAddress = ServerAddress;
 
@@ -16,6 +17,7 @@ const etcdForm: AddressForm = { system: 'etcd', scheme: 'http', tlsScheme: 'http
 const LIST_MS = 15_000;
 /** A log entry that is no write may have changed the members. The leader's list is then read again at this interval. */
 const CHANGED_LIST_MS = 5000;
+const RENEW_MS = 10_000;
 
 interface MemberList {
   readonly key: string;
@@ -24,6 +26,8 @@ interface MemberList {
   /** The number of applied entries that made no revision. */
   readonly otherEntries: number;
   readonly members: readonly Member[];
+  /** The error with which the member refused the list. */
+  readonly refusal: string | null;
 }
 
 /** `place` counts from 1 and names the address in errors. Throws LC_USAGE. */
@@ -56,10 +60,16 @@ export async function lookAtEtcd(members: readonly EtcdAddress[], timeoutMs: num
   return etcdViews(await Promise.all(members.map(async (member) => toldBy(member, await ask(member, timeoutMs)))));
 }
 
+function withComparison(answer: Answer, comparison: Comparison): Answer {
+  const notCompared = [...(answer.notCompared ?? []), ...(comparison.notCompared ?? [])];
+  return { ...answer, ...comparison, ...(notCompared.length === 0 ? {} : { notCompared }) };
+}
+
 /** Returns a function that looks at the cluster over open connections, with member lists, peers and, if asked for, digests. */
 export function etcdCollector(members: readonly EtcdAddress[], compareEveryMs?: number): (timeoutMs: number) => Promise<readonly View[]> {
   const connections = new Map(members.map((member) => [member.node, new EtcdMember(member)]));
   const connectionTo = ({ node }: { readonly node: string }): EtcdMember => connections.get(node) as EtcdMember;
+  const renewals = members.map((member) => ({ member, renewal: new Renewal(RENEW_MS) }));
   const lists = new Map<string, MemberList>();
   const peers = new EtcdPeers(members);
   const digests = compareEveryMs === undefined ? null : new EtcdDigests(connections, compareEveryMs);
@@ -84,13 +94,15 @@ export function etcdCollector(members: readonly EtcdAddress[], compareEveryMs?: 
         untilMs,
         otherEntries,
         members: typeof json === 'string' ? (list?.key === key ? list.members : []) : membersOf(json),
+        refusal: typeof json === 'string' && !isOutage(json) ? json : null,
       };
       lists.set(status.node, list);
     }
-    return { ...status, members: list?.members ?? [] };
+    return { ...status, members: list?.members ?? [], ...(list?.refusal == null ? {} : { listRefusal: list.refusal }) };
   }
 
   async function statuses(timeoutMs: number): Promise<readonly (Status | Silence)[]> {
+    for (const { member, renewal } of renewals) if (renewal.takeTurn()) connectionTo(member).close();
     const answers = await Promise.all(members.map((member) => connectionTo(member).ask(timeoutMs)));
     const lender = members.find((_, i) => typeof answers[i] !== 'string');
     const isOneSilent = answers.some((answer) => typeof answer === 'string');
@@ -107,6 +119,6 @@ export function etcdCollector(members: readonly EtcdAddress[], compareEveryMs?: 
     const told = await statuses(timeoutMs);
     const [views] = await Promise.all([peers.addTo(etcdViews(told), timeoutMs), digests?.refresh(told.filter(isStatus), timeoutMs)]);
     if (digests === null) return views;
-    return told.map((one, i) => ({ ...(views[i] as View), ...(isStatus(one) ? digests.of(one) : {}) }));
+    return told.map((one, i) => (isStatus(one) ? withComparison(views[i] as Answer, digests.of(one)) : (views[i] as View)));
   };
 }

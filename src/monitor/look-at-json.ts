@@ -2,7 +2,7 @@
  * Asks servers that say in JSON over HTTP whether they lead, all at the same time. Where their answer has what, a list of
  * fields says; that of Patroni's REST API comes along.
  */
-import { askJson, type Json, object } from './ask-json.ts';
+import { askJsonWithStatus, isUnavailable, type Json, object } from './ask-json.ts';
 import type { ServerAddress } from './server-address.ts';
 import { silenceOf } from './silence.ts';
 import type { View } from './view.ts';
@@ -30,18 +30,23 @@ export const patroniFields: JsonFields = {
   instance: 'patroni.name',
 };
 
-const at = (json: Json, path: string | undefined): unknown =>
-  path?.split('.').reduce<unknown>((value, field) => object(value)[field], json) ?? null;
+const valueAt = (json: Json, path: string | undefined): unknown =>
+  path?.split('.').reduce<unknown>((value, field) => object(value)[field], json);
+const at = (json: Json, path: string | undefined): unknown => valueAt(json, path) ?? null;
 
 async function lookAt(server: ServerAddress, fields: JsonFields, timeoutMs: number): Promise<View> {
   const { node } = server;
-  const json = await askJson(server, fields.path, timeoutMs);
-  return typeof json === 'string' ? silenceOf(node, json) : jsonView(node, json, fields);
+  const { status, json } = await askJsonWithStatus(server, fields.path, timeoutMs);
+  if (typeof json === 'string') return silenceOf(node, json);
+  // A follower may answer a health check with 503 and its role.
+  return isUnavailable(status) && at(json, fields.role) === null ? silenceOf(node, `HTTP_${status}`) : jsonView(node, json, fields);
 }
 
 export function jsonView(node: string, json: Json, fields: JsonFields): View {
   const role = at(json, fields.role);
-  if (role === null) return { node, silence: `does not say whether it leads (no ${fields.role})` };
+  const silence = `does not say whether it leads (no ${fields.role})`;
+  // An answer without the field is an error message, or the configuration is wrong. With null the server says that it has no role.
+  if (role === null) return valueAt(json, fields.role) === null ? { node, silence } : { node, silence, cause: 'watcher' };
   const epoch = at(json, fields.epoch);
   const positions = (fields.position ?? []).map((path) => at(json, path)).filter((position) => position !== null);
   return {
@@ -53,6 +58,7 @@ export function jsonView(node: string, json: Json, fields: JsonFields): View {
     receives: true,
     epoch: epoch === null ? null : Number(epoch),
     position: Number(positions[0] ?? 0),
+    ...((fields.position ?? []).length > 0 && positions.length === 0 ? { unknown: ['position'] } : {}),
   };
 }
 

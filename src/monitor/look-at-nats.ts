@@ -2,10 +2,10 @@
  * Asks the monitoring ports of NATS servers who leads JetStream's cluster, all at the same time. It only reads. A leader that
  * hears no majority commits nothing, although it may not know yet.
  */
-import { askJson, type Json, object } from './ask-json.ts';
+import { askResource, type Json, object } from './ask-json.ts';
 import { clockReading } from './clock-reading.ts';
 import type { ServerAddress } from './server-address.ts';
-import { silenceOf } from './silence.ts';
+import { isOutage, silenceOf } from './silence.ts';
 import type { Answer, Link, ReportedFault, View } from './view.ts';
 
 /** Followers are heard every second, and elect another leader after 4 s at the earliest. */
@@ -72,14 +72,26 @@ function told(node: string, server: Json, stream: Json, clock: Pick<Answer, 'clo
   };
 }
 
+/** `/varz` has the meta group and the storage too, but does not show that JetStream has shut down. */
+function toldWithoutJsz(node: string, server: Json, clock: Pick<Answer, 'clock'>, code: string): Told | View {
+  const { meta, config, stats } = object(server.jetstream);
+  if (meta === undefined && object(server.cluster).name !== undefined) return silenceOf(node, code);
+  const found = told(node, server, { meta_cluster: meta, config, storage: object(stats).storage }, clock);
+  const notCompared = [{ what: 'state of JetStream', reason: `/jsz is refused (${code})` }];
+  return 'view' in found ? { ...found, view: { ...found.view, notCompared } } : found;
+}
+
 async function lookAt(server: ServerAddress, timeoutMs: number): Promise<Told | View> {
+  const { node } = server;
   const askedMs = Date.now();
-  const about = await askJson(server, '/varz', timeoutMs);
+  const about = await askResource(server, '/varz', timeoutMs);
   const answeredMs = Date.now();
-  const stream = typeof about === 'string' ? about : await askJson(server, '/jsz', Math.max(1, timeoutMs - (answeredMs - askedMs)));
-  if (typeof about === 'string' || typeof stream === 'string') return silenceOf(server.node, String(stream));
-  if (about.server_id === undefined) return silenceOf(server.node, 'NOT_NATS');
-  return told(server.node, about, stream, clockReading(Date.parse(String(about.now)), askedMs, answeredMs));
+  if (typeof about === 'string') return silenceOf(node, about);
+  if (about.server_id === undefined) return silenceOf(node, 'NOT_NATS');
+  const clock = clockReading(Date.parse(String(about.now)), askedMs, answeredMs);
+  const stream = await askResource(server, '/jsz', Math.max(1, timeoutMs - (answeredMs - askedMs)));
+  if (typeof stream !== 'string') return told(node, about, stream, clock);
+  return isOutage(stream) ? silenceOf(node, stream) : toldWithoutJsz(node, about, clock, stream);
 }
 
 /** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */

@@ -2,7 +2,7 @@
  * Asks the REST API of Patroni's members, all at the same time. It only reads. If Patroni cannot ask its PostgreSQL, it
  * answers with the role that it remembers, and without `xlog` (api.py, get_postgresql_status). That role proves nothing.
  */
-import { askJson, type Json, object } from './ask-json.ts';
+import { askJson, askResource, type Json, object } from './ask-json.ts';
 import { jsonView, patroniFields } from './look-at-json.ts';
 import type { ServerAddress } from './server-address.ts';
 import { silenceOf } from './silence.ts';
@@ -16,6 +16,8 @@ interface Told {
   readonly status: Json | string;
   /** Whether `synchronous_mode_strict` makes its commits wait for a standby that is not there. */
   readonly waits: boolean;
+  /** The error that kept that from being known. */
+  readonly refusal: string | null;
 }
 
 const isPrimary = ({ role, xlog }: Json): boolean => patroniFields.leads.includes(role) && xlog !== undefined;
@@ -66,14 +68,15 @@ function asStandbyLeader(view: Answer, own: Json): Answer {
   };
 }
 
-function viewOf({ node, status: own, waits }: Told, all: readonly Json[]): View {
+function viewOf({ node, status: own, waits, refusal }: Told, all: readonly Json[]): View {
   if (typeof own === 'string') return silenceOf(node, own);
   if (own.patroni !== undefined && own.xlog === undefined)
-    return { node, silence: `runs Patroni, but its PostgreSQL does not answer (${String(own.state)})` };
+    return { node, silence: `runs Patroni, but its PostgreSQL does not answer (${String(own.state)})`, cause: 'full' };
   const plain = jsonView(node, own, patroniFields);
   if (!hasAnswered(plain)) return plain;
   // Patroni 3.0.2 does not say its name.
   const view = { ...plain, instance: String(own.postmaster_start_time ?? plain.instance), faults: faultsOf(own) };
+  if (refusal !== null) return { ...view, notCompared: [{ what: 'synchronous mode', reason: `/config cannot be read (${refusal})` }] };
   if (view.role === 'primary') return waits ? { ...view, heldBack: 'no-synchronous-standby' } : view;
   if (own.role === 'standby_leader' && !all.some(isPrimary)) return asStandbyLeader(view, own);
   const follows = linkOf(own, all);
@@ -83,9 +86,10 @@ function viewOf({ node, status: own, waits }: Told, all: readonly Json[]): View 
 async function toldBy(server: ServerAddress, timeoutMs: number): Promise<Told> {
   const status = await askJson(server, patroniFields.path, timeoutMs);
   const isSynchronous = sendersOf(object(status)).some(({ sync_state }) => sync_state === 'sync' || sync_state === 'quorum');
-  const settings = isPrimary(object(status)) && !isSynchronous ? object(await askJson(server, '/config', timeoutMs)) : {};
+  const config = isPrimary(object(status)) && !isSynchronous ? await askResource(server, '/config', timeoutMs) : {};
+  const [settings, refusal] = [object(config), typeof config === 'string' ? config : null];
   const isOn = (value: unknown): boolean => /^(true|on|yes|1|quorum)$/i.test(String(value));
-  return { node: server.node, status, waits: isOn(settings.synchronous_mode) && isOn(settings.synchronous_mode_strict) };
+  return { node: server.node, status, refusal, waits: isOn(settings.synchronous_mode) && isOn(settings.synchronous_mode_strict) };
 }
 
 /** Returns the view of each member, in the order of the addresses. A member that does not answer within `timeoutMs` is silent. */

@@ -1,44 +1,51 @@
 /** Asks PostgreSQL servers for their part of the replication graph, all at the same time. It only reads. */
-import { identifier, openPostgres, type PostgresFailure, postgresFailure, withPostgres } from '../systems/index.ts';
+import { Deadline, identifier, openPostgres, postgresFailure } from '../systems/index.ts';
 import { FENCE_DATABASE, FENCE_STANDBY } from './fences.ts';
 import { KeptSession } from './kept-session.ts';
 import { commitVerdict, statisticsHidden } from './postgres/commit.ts';
+import { limitIn, silenceAfter } from './postgres/failures.ts';
 import { Links, type Reporter } from './postgres/links.ts';
-import { readStatus, type Status } from './postgres/status.ts';
+import { isUnread, type Status } from './postgres/status.ts';
+import { StatusReader } from './postgres/status-reader.ts';
 import { Subscribers } from './postgres/subscribers.ts';
 import { historyOf, receivedBy } from './postgres/timelines.ts';
 import type { PostgresAddress } from './postgres-address.ts';
-import { silenceOf } from './silence.ts';
-import type { Answer, Link, Silence, View } from './view.ts';
+import type { Answer, Link, ReportedFault, Silence, View } from './view.ts';
+import { listed } from './words.ts';
 
-/** PgBouncer gives all its errors one code. These are about the client; the others mean that it does not reach the server. */
-const POOLER_REFUSALS: readonly (readonly [message: RegExp, silence: string])[] = [
-  [/auth|password|no such user|not allowed|login rejected/i, 'is a pooler that refuses this user and password'],
-  [/no such database/i, 'is a pooler that has no such database'],
-  [/no more connections|query_wait_timeout/i, 'is a pooler that has no free connection'],
-  [/unsupported|SSL required|transaction blocks/i, "is a pooler whose settings refuse the watcher's session"],
-];
+type Report = Silence | { readonly node: string; readonly status: Status };
 
-/** Whose limit on connections is reached. The message may be translated, but it quotes the role if the limit is the role's. */
-function limitIn({ code, message }: PostgresFailure, user: string): 'server' | 'user' | null {
-  if (code === 'SQL_08P01') return /no more connections/i.test(message) ? 'user' : null;
-  if (code !== 'SQL_53300') return null;
-  return message.split(/\s*["«»]\s*/).includes(user) && !/database/i.test(message) ? 'user' : 'server';
+const archivingFaults = {
+  failing: 'fails to archive its WAL (see pg_stat_archiver and its log)',
+  stalled: 'has archived no WAL for a minute although files wait (see archive_command and its log)',
+} as const;
+
+function faultsOf({ isPaused, archiving, isFull }: Status): readonly ReportedFault[] {
+  const lesser = [...(isPaused ? ['has paused its replay of WAL'] : []), ...(archiving == null ? [] : [archivingFaults[archiving]])];
+  return [
+    ...(isFull === true ? [{ state: 'cannot-write', reason: 'takes no more connections, except reserved ones' } as const] : []),
+    ...(lesser.length === 0 ? [] : [{ state: 'degraded', reason: listed(lesser) } as const]),
+  ];
 }
 
-function silenceAfter({ node, login }: PostgresAddress, { code, message }: PostgresFailure): Silence {
-  const pooler = code === 'SQL_08P01' ? POOLER_REFUSALS.find(([pattern]) => pattern.test(message)) : undefined;
-  if (pooler !== undefined) return { node, silence: pooler[1], cause: 'watcher' };
-  if (code === 'SQL_08P01') return { node, silence: 'is a pooler that does not reach its server' };
-  if (limitIn({ code, message }, login.user) === 'user') return { node, silence: 'allows this user no more connections', cause: 'watcher' };
-  if (code !== 'SQL_42501') return silenceOf(node, code);
-  const denied = /\bfunction (\w+)/.exec(message)?.[1];
-  const privilege = /\bdatabase\b/.test(message)
-    ? `CONNECT ON DATABASE ${identifier(login.database)}`
-    : denied === undefined
-      ? 'pg_monitor'
-      : `EXECUTE ON FUNCTION ${denied}`;
-  return { node, silence: 'denies this user a privilege', cause: 'watcher', grant: `GRANT ${privilege} TO ${identifier(login.user)}` };
+function unknownOf(status: Status): NonNullable<Answer['unknown']> {
+  const isUnknown = {
+    cluster: isUnread(status, 'cluster'),
+    instance: isUnread(status, 'cluster') || isUnread(status, 'started'),
+    position: isUnread(status, status.isStandby ? 'replayed' : 'written'),
+    history: !status.isStandby && status.timeline === null,
+    committed: isUnread(status, 'committed'),
+  };
+  return (['cluster', 'instance', 'position', 'history', 'committed'] as const).filter((field) => isUnknown[field]);
+}
+
+/** A server that hides its identifier is taken to belong to the cluster of the others. One that hides its start is told by its address. */
+function withIdentity(report: Report, all: readonly Report[]): Report {
+  if (!('status' in report) || (report.status.unread ?? []).length === 0) return report;
+  const { node, status } = report;
+  const shown = all.flatMap((other) => ('status' in other && !isUnread(other.status, 'cluster') ? [other.status.cluster] : []));
+  const cluster = isUnread(status, 'cluster') ? (shown[0] ?? '') : status.cluster;
+  return { node, status: { ...status, cluster, started: isUnread(status, 'started') ? node : status.started } };
 }
 
 const instanceOf = ({ cluster, started }: Status): string => `${cluster} ${started}`;
@@ -65,19 +72,24 @@ function standbyFields(reporter: Reporter, follows: Link, all: readonly Reporter
     ...(status.timeline === null ? {} : history),
     ...(status.seesStatistics ? {} : { access: [statisticsHidden(status)] }),
     ...(status.delayMs === 0 ? {} : { delayMs: status.delayMs }),
-    ...(status.isPaused ? { faults: [{ state: 'degraded', reason: 'has paused its replay of WAL' }] } : {}),
   };
 }
 
 function primaryFields({ status }: Reporter): Partial<Answer> {
   const { access, ...verdict } = commitVerdict(status);
-  return { ...verdict, committed: status.committed, history: historyOf(status), ...(access.length === 0 ? {} : { access }) };
+  return {
+    ...verdict,
+    ...(isUnread(status, 'committed') ? {} : { committed: status.committed }),
+    ...(status.timeline === null ? {} : { history: historyOf(status) }),
+    ...(access.length === 0 ? {} : { access }),
+  };
 }
 
 /** `subscription`: undefined for a server of the cluster itself, and null for the standby of a subscriber. */
 function answerOf(reporter: Reporter, all: readonly Reporter[], links: Links, subscription: Link | null | undefined): Answer {
   const { node, status } = reporter;
   const members = links.unconfiguredAt(reporter);
+  const [faults, unknown] = [faultsOf(status), unknownOf(status)];
   const common: Answer = {
     node,
     cluster: status.cluster,
@@ -88,17 +100,26 @@ function answerOf(reporter: Reporter, all: readonly Reporter[], links: Links, su
     heldBack: null,
     receives: true,
     ...(members.length === 0 ? {} : { members }),
+    ...(faults.length === 0 ? {} : { faults }),
+    ...(unknown.length === 0 ? {} : { unknown }),
   };
-  if (subscription != null) return { ...common, membership: 'subscriber', follows: subscription, receives: subscription.state === 'live' };
+  // Applications do not write to a subscriber.
+  if (subscription != null) {
+    const lesser = faults.length === 0 ? {} : { faults: faults.map(({ reason }) => ({ state: 'degraded', reason }) as const) };
+    return { ...common, ...lesser, membership: 'subscriber', follows: subscription, receives: subscription.state === 'live' };
+  }
   if (!status.isStandby) return { ...common, ...primaryFields(reporter) };
   return { ...common, ...standbyFields(reporter, links.of(reporter), all), ...(subscription === null ? { membership: 'subscriber' } : {}) };
 }
 
+function withUnread(answer: Answer, { unread = [] }: Status): Answer {
+  if (unread.length === 0) return answer;
+  return { ...answer, notCompared: [...(answer.notCompared ?? []), ...unread.map(({ what, reason }) => ({ what, reason }))] };
+}
+
 /** Turns what each address reported into views, in the same order. */
-export function postgresViews(
-  reports: readonly (Silence | { readonly node: string; readonly status: Status })[],
-  subscribers = new Subscribers(),
-): readonly View[] {
+export function postgresViews(told: readonly Report[], subscribers = new Subscribers()): readonly View[] {
+  const reports = told.map((report) => withIdentity(report, told));
   const instances = new Map<string, Reporter & { readonly addresses: string[] }>();
   for (const report of reports) {
     if (!('status' in report)) continue;
@@ -115,14 +136,23 @@ export function postgresViews(
   return reports.map((report) => {
     if (!('status' in report)) return report;
     const reporter = instances.get(instanceOf(report.status)) as Reporter;
-    return { ...answerOf(reporter, reporters, links, subscriptions.get(reporter.node)), node: report.node };
+    return { ...withUnread(answerOf(reporter, reporters, links, subscriptions.get(reporter.node)), reporter.status), node: report.node };
   });
 }
 
 /** A fence closes the watcher's database too. It may outlast a resync, on what is then a standby. Null: neither is the case. */
-async function statusBehindFence(server: PostgresAddress, timeoutMs: number): Promise<Status | null> {
-  const result = await withPostgres(server, { ...server.login, database: FENCE_DATABASE }, timeoutMs, readStatus);
-  return 'value' in result && (result.value.synchronousNames === FENCE_STANDBY || result.value.isStandby) ? result.value : null;
+async function statusBehindFence(server: PostgresAddress, reader: StatusReader, timeoutMs: number): Promise<Status | null> {
+  const deadline = new Deadline(timeoutMs);
+  deadline.begin();
+  try {
+    const session = await openPostgres(server, { ...server.login, database: FENCE_DATABASE }, deadline.left);
+    const status = await reader.read(session.read).finally(session.close);
+    return status.synchronousNames === FENCE_STANDBY || status.isStandby ? status : null;
+  } catch (error) {
+    // The caller reports the refusal of the first login. Only a bug is thrown again.
+    postgresFailure(error);
+    return null;
+  }
 }
 
 /** Keeps a connection to each server until it is closed, and remembers which of them are logical subscribers. */
@@ -133,18 +163,20 @@ export function postgresCollector(servers: readonly PostgresAddress[]): {
   const subscribers = new Subscribers();
   const kept = servers.map((server) => ({
     server,
+    reader: new StatusReader(identifier(server.login.user)),
     session: new KeptSession({
       open: (timeLeft) => openPostgres(server, server.login, timeLeft),
       limitIn: (error) => limitIn(error, server.login.user),
     }),
   }));
-  const ask = async ({ server, session }: (typeof kept)[number], timeoutMs: number) => {
+  const ask = async ({ server, reader, session }: (typeof kept)[number], timeoutMs: number): Promise<Report> => {
     try {
-      return { node: server.node, status: await session.poll(timeoutMs, ({ query }) => readStatus(query)) };
+      return { node: server.node, status: await session.poll(timeoutMs, ({ read }) => reader.read(read)) };
     } catch (error) {
       const failure = postgresFailure(error);
-      const status = failure.code === 'SQL_28000' ? await statusBehindFence(server, timeoutMs) : null;
-      return status === null ? silenceAfter(server, failure) : { node: server.node, status };
+      const step = session.hasFailedAtLogin ? 'login' : reader.wasSearching ? 'search' : 'query';
+      const status = failure.code === 'SQL_28000' ? await statusBehindFence(server, reader, timeoutMs) : null;
+      return status === null ? silenceAfter(server, error, step) : { node: server.node, status };
     }
   };
   return {

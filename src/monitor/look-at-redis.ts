@@ -7,7 +7,7 @@ import { addressIn, isReading, type Reading, RedisReader } from './redis/reader.
 import { isPrimary, replicationView, sourceOf } from './redis/replication.ts';
 import { sentinelView, withSentinels } from './redis/sentinel.ts';
 import type { ServerAddress } from './server-address.ts';
-import type { Silence, View } from './view.ts';
+import type { View } from './view.ts';
 
 /** As many as a configuration may name. */
 const MAX_SERVERS = 1000;
@@ -51,7 +51,7 @@ export class RedisCollector {
     for (const node of rivals) this.#readers.get(node)?.forgetNodes();
     const byNode = new Map(views.map((view) => [view.node, view]));
     const services = readings.flatMap(({ service }) => service ?? []);
-    const viewOf = (one: Reading | Silence): View => {
+    const viewOf = (one: Reading | View): View => {
       if (!isReading(one)) return byNode.get(one.node) ?? { ...one, membership: 'monitor' };
       return one.service === undefined ? (byNode.get(one.node) as View) : sentinelView(one, one.service, views, services);
     };
@@ -62,9 +62,9 @@ export class RedisCollector {
     for (const reader of this.#readers.values()) reader.close();
   }
 
-  #read(nodes: readonly string[], timeoutMs: number): Promise<readonly (Reading | Silence)[]> {
+  #read(nodes: readonly string[], timeoutMs: number): Promise<readonly (Reading | View)[]> {
     const isWatched = (server: Fields): boolean => this.#readers.has(addressIn(server)) || this.#isConfigured(server.runid ?? '');
-    const read = async (node: string): Promise<Reading | Silence> => {
+    const read = async (node: string): Promise<Reading | View> => {
       const one = await (this.#readers.get(node) as RedisReader).read(timeoutMs, isWatched);
       if (isReading(one)) this.#ids.set(node, [one.info.run_id, myselfIn(one)?.id]);
       if (isReading(one) ? one.service !== undefined : one.membership === 'monitor') this.#sentinels.add(node);
@@ -83,8 +83,9 @@ export class RedisCollector {
     if (named.length === 0) return [];
     for (const { address, id } of named) if (this.#isConfigured(id)) this.#aliases.add(address);
     const wanted = new Set(named.map(({ address }) => address).filter((address) => !this.#aliases.has(address)));
+    const isComplete = readings.every(({ service }) => service?.hidesReplicas !== true);
     for (const [node, reader] of this.#readers) {
-      if (this.#configured.has(node) || wanted.has(node)) continue;
+      if (!isComplete || this.#configured.has(node) || wanted.has(node)) continue;
       reader.close();
       this.#readers.delete(node);
     }

@@ -160,7 +160,9 @@ it("Patroni, and a service of one's own that says in JSON whether it leads", asy
 
 it('Patroni: the remembered role of a stopped PostgreSQL makes no primary, and a standby may follow nobody', async () => {
   const said = async (...answers: readonly object[]): Promise<string> => {
-    const ports = await Promise.all(answers.map((answer) => http({ '/patroni': { patroni: { version: '3.0.2' }, ...answer } })));
+    const ports = await Promise.all(
+      answers.map((answer) => http({ '/patroni': { patroni: { version: '3.0.2' }, ...answer }, '/config': {} })),
+    );
     return findTruth(await look('patroni', ports)).sentence;
   };
   const primary = { role: 'master', xlog: { location: 9 }, timeline: 2, postmaster_start_time: '00:42:16.087728' };

@@ -1,4 +1,5 @@
 /** Turns the code of a failed exchange into a view that says why there is no answer, and whose problem that is. */
+import { constants } from 'node:os';
 import type { Silence } from './view.ts';
 
 /** In words that follow the server's name. */
@@ -40,6 +41,14 @@ const reasons: { readonly [code: string]: string } = {
   SQL_53300: 'takes no more connections',
   SQL_57P03: 'accepts no connections: it is starting up, shutting down, or no hot standby',
   SQL_57P01: 'is shutting down',
+  SQL_57P02: 'is restarting after a crash',
+  SQL_53000: 'lacks the resources for a new session',
+  SQL_55000: 'has closed this database to connections',
+  LOADING: 'is loading its data, and serves no clients',
+  LOGIN_STALLED: 'did not answer in time',
+  HTTP_502: 'is a proxy that does not reach its server',
+  HTTP_503: 'says that it is unavailable',
+  HTTP_504: 'is a proxy that does not reach its server',
   TLS_UNTRUSTED: 'has a certificate that no trusted authority signed: name its CA (--tls-ca, tls.caFile)',
   TLS_WRONG_NAME: 'has a certificate for another name: use that name in the address, or as tls.serverName',
   TLS_EXPIRED: 'has a certificate that has expired or is not valid yet',
@@ -56,10 +65,42 @@ const WATCHERS_OWN =
 /** Whether an error code shows a problem of the watcher, and none of the server. */
 export const isWatchersOwn = (code: string): boolean => WATCHERS_OWN.test(code);
 
+/** The server runs, and gives no client a session. */
+const TURNS_AWAY = /^(SQL_(53300|57P0[123])|MAX_CLIENTS|BUSY|LOADING|LOGIN_STALLED)$/;
+/** The watcher's own machine has run out of descriptors, ports or memory. */
+const LOCAL = /^(EMFILE|ENFILE|ENOMEM|ENOBUFS|EADDRNOTAVAIL)$/;
+const NO_ANSWER = /^(LC_TIMEOUT|CONNECTION_LOST|CLOSED|UNREACHABLE|TLS_FAILED|GARBLED_ANSWER|ENOTFOUND|EAI_\w+|HTTP_50[234])$/;
+/** etcd's errors for a member that cannot serve. A login needs a majority, and the gateway needs its own server. */
+const ETCD_UNAVAILABLE =
+  /^(NO_LEADER|LEADER_CHANGED|REQUEST_TIMED_OUT|CONTEXT_|SERVER_STOPPED|TOO_MANY_REQUESTS|CORRUPT_CLUSTER|MVCC_DATABASE_SPACE|TRANSPORT_|ERROR_READING_|\w*CONNECTION_)/;
+
+/** Whether an error code shows that the server is out of reach or out of service. Any other error says nothing against it. */
+export const isOutage = (code: string): boolean =>
+  TURNS_AWAY.test(code) ||
+  NO_ANSWER.test(code) ||
+  ETCD_UNAVAILABLE.test(code) ||
+  (Object.hasOwn(constants.errno, code) && !LOCAL.test(code));
+
+/** The view of a server that the watcher reaches, and that does not let it in for a reason that is not the watcher's. */
+export const turnsClientsAway = (node: string, code: string): Silence => ({
+  node,
+  silence: reasons[code] ?? `refuses new sessions (${code})`,
+  cause: 'full',
+});
+
+/** A server that answers with an error is running. */
+export const unexpectedError = (node: string, code: string): Silence => ({
+  node,
+  silence: `answers the watcher with the error ${code}`,
+  cause: 'watcher',
+});
+
 /** The view of a server after an exchange that failed with `code`. */
 export function silenceOf(node: string, code: string): Silence {
   const silence = reasons[code] ?? `does not answer (${code})`;
   if (isWatchersOwn(code)) return { node, silence, cause: 'watcher' };
-  if (code === 'SQL_53300' || code === 'MAX_CLIENTS') return { node, silence, cause: 'full' };
+  if (LOCAL.test(code)) return { node, silence: `could not be asked (${code} on the watcher's machine)`, cause: 'watcher' };
+  if (TURNS_AWAY.test(code)) return turnsClientsAway(node, code);
+  if (!isOutage(code)) return unexpectedError(node, code);
   return code === 'ECONNREFUSED' ? { node, silence, cause: 'refused' } : { node, silence };
 }

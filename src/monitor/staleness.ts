@@ -4,7 +4,7 @@
  * late by up to two looks.
  */
 import { type AnsweringServer, isAnswering, type ReplicationGraph, replicationGraph } from './graph/graph.ts';
-import type { Answer, View } from './view.ts';
+import { type Answer, isComparable, type View } from './view.ts';
 
 /** A standby that lags by more than this causes a warning. */
 export const STALE_MS = 10_000;
@@ -29,11 +29,11 @@ export class Staleness {
     const servers = graph.servers.filter(isAnswering);
     for (const { name, claimants } of graph.shards) {
       const primary = servers.find(({ node }) => node === claimants[0])?.view;
-      if (primary === undefined || claimants.length > 1) continue;
+      if (primary === undefined || claimants.length > 1 || !isComparable(primary)) continue;
       // If it becomes a standby again, its age counts from now and not from before its promotion.
       this.#marks.set(primary.node, { freshMs: nowMs, goal: primary.position, sinceMs: nowMs });
       for (const server of servers) {
-        const isUnknown = server.lineage?.relation === 'unknown' && server.upstream?.state !== 'down';
+        const isUnknown = server.lineage?.relation === 'unknown' && (server.upstream?.state !== 'down' || !isComparable(server.view));
         if (server.shard === name && server.lineage !== null && !isUnknown) ages.set(server.node, this.#age(server, primary, nowMs));
       }
     }

@@ -3,7 +3,7 @@ import type { Observation } from './observation.ts';
 import { findTruth } from './one-truth.ts';
 import type { Answer, View } from './view.ts';
 
-export type { Status as PostgresStatus } from './postgres/status.ts';
+export type { Columns as PostgresColumns } from './postgres/status-reader.ts';
 export { etcdWords, mongodbWords, mysqlWords, postgresWords, redisWords } from './words.ts';
 
 export const server = (node: string, role: Answer['role'], epoch = 1, more: Partial<Answer> = {}): Answer => ({

@@ -172,6 +172,8 @@ export interface Answer {
   readonly access?: readonly AccessProblem[];
   readonly notCompared?: readonly SkippedComparison[];
   readonly faults?: readonly ReportedFault[];
+  /** What the server refused to show. These fields are absent or hold placeholders, and nothing is concluded from them. */
+  readonly unknown?: readonly ('cluster' | 'instance' | 'position' | 'history' | 'committed')[];
 }
 
 export interface Silence {
@@ -180,7 +182,8 @@ export interface Silence {
   readonly silence: string;
   /**
    * `watcher`: the watcher's own problem (login, privilege, certificate, pooler), which says nothing against the server.
-   * `refused`: the host answers, but nothing listens at the port. `full`: the server runs, but turns every new client away.
+   * `refused`: the host answers, but nothing listens at the port. `full`: the server runs, but turns every new client away,
+   * for example at its limit on connections, or while it starts up or shuts down.
    * Absent: the server may be down, frozen or cut off.
    */
   readonly cause?: 'watcher' | 'refused' | 'full';
@@ -196,3 +199,8 @@ export interface Silence {
 export type View = Answer | Silence;
 
 export const hasAnswered = (view: View): view is Answer => 'role' in view;
+
+export const isUnknown = ({ unknown = [] }: Answer, field: NonNullable<Answer['unknown']>[number]): boolean => unknown.includes(field);
+
+/** Whether its position can be compared with another. */
+export const isComparable = (answer: Answer): boolean => !isUnknown(answer, 'position') && !isUnknown(answer, 'history');

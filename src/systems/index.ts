@@ -12,7 +12,7 @@ export { mysqlAccount } from './mysql/canary.ts';
 export { loadMysql, type MysqlRow, MysqlSession } from './mysql/session.ts';
 export { Deadline } from './patience.ts';
 export { askPostgres, openPostgres, type PostgresFailure, type PostgresQuery, postgresFailure, withPostgres } from './postgres/ask.ts';
-export { identifier, readCommitted } from './postgres/protocol.ts';
+export { identifier, readCommitted, StatementError } from './postgres/protocol.ts';
 export { askRedis } from './redis-sentinel/ask.ts';
 export { RedisConnection } from './redis-sentinel/kept-connection.ts';
 export { fieldsOf as redisFields, type Reply as RedisReply } from './redis-sentinel/resp.ts';

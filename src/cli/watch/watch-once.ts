@@ -58,7 +58,7 @@ function table({ servers }: ReplicationGraph, system: WatchedSystem): string {
       node,
       role,
       view.epoch === null ? 'not known' : String(view.epoch),
-      system.position(view.position),
+      view.unknown?.includes('position') === true ? 'not known' : system.position(view.position),
       behind(server, system),
       follows,
     ];

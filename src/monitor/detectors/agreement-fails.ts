@@ -2,7 +2,7 @@
 import type { Detector, Suspicion } from '../detector.ts';
 import { isUnwritable } from '../graph/state.ts';
 import type { CanaryOperation, Observation } from '../observation.ts';
-import type { Answer } from '../view.ts';
+import { type Answer, isUnknown } from '../view.ts';
 import { failedWrites, isRefused } from './canary-refused.ts';
 import { leaderIn, nodesOf, SURE_LOOKS } from './evidence.ts';
 
@@ -29,14 +29,20 @@ function undecided(history: readonly Observation[]): Found | null {
   };
 }
 
+/** A field that a server stops or starts to show is no change of leader. */
+function hasChanged(before: Answer, now: Answer): boolean {
+  const isAnother =
+    isUnknown(before, 'instance') || isUnknown(now, 'instance') ? before.node !== now.node : before.instance !== now.instance;
+  return isAnother || (before.epoch !== null && now.epoch !== null && before.epoch !== now.epoch);
+}
+
 function flapping(history: readonly Observation[]): Found | null {
   const changes: { readonly leader: Answer; readonly atMs: number }[] = [];
   let before: Answer | undefined;
   for (const observation of history) {
     const leader = leaderIn(observation);
     if (leader === undefined) continue;
-    if (before !== undefined && (before.instance !== leader.instance || before.epoch !== leader.epoch))
-      changes.push({ leader, atMs: observation.atMs });
+    if (before !== undefined && hasChanged(before, leader)) changes.push({ leader, atMs: observation.atMs });
     before = leader;
   }
   if (changes.length < MANY_CHANGES) return null;

@@ -1,11 +1,11 @@
 /** What detectors have in common: how views are shown as evidence, and which servers lead. */
 import { takesWrites } from '../graph/graph.ts';
 import type { Observation } from '../observation.ts';
-import { type Answer, hasAnswered, type View } from '../view.ts';
+import { type Answer, hasAnswered, isUnknown, type View } from '../view.ts';
 
 export const shownView = (view: View): string =>
   hasAnswered(view)
-    ? `${view.node} says: ${view.role} in epoch ${view.epoch ?? 'not known'}, at position ${view.position}`
+    ? `${view.node} says: ${view.role} in epoch ${view.epoch ?? 'not known'}, at position ${isUnknown(view, 'position') ? 'not known' : view.position}`
     : `${view.node} ${view.silence}`;
 
 export const nodesOf = ({ views }: Observation): readonly string[] => views.map(({ node }) => node);

@@ -4,6 +4,7 @@
  */
 import type { Detector } from '../detector.ts';
 import type { CanaryOperation, Observation } from '../observation.ts';
+import { isUnknown } from '../view.ts';
 import { leaderIn } from './evidence.ts';
 
 interface Loss {
@@ -31,7 +32,7 @@ function wasDeleted({ write, read }: Loss, since: readonly Observation[]): boole
     (leader, i) =>
       leader?.instance === first.instance && leader.epoch === first.epoch && leader.position >= (leaders[i - 1]?.position ?? 0),
   );
-  return goesOn && (leaders.at(-1)?.position ?? 0) > first.position;
+  return goesOn && (isUnknown(first, 'position') || (leaders.at(-1)?.position ?? 0) > first.position);
 }
 
 /** The lead may pass on during a look: only what two looks show counts. It is told for as long as the history goes back. */

@@ -27,6 +27,8 @@ export interface Status {
   readonly alarms: readonly string[];
   /** Empty if unknown. A learner does not list them. */
   readonly members: readonly Member[];
+  /** The error with which it refused to list them. */
+  readonly listRefusal?: string;
 }
 
 const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);

@@ -73,6 +73,9 @@ function answerOf(status: Status, all: readonly Status[]): Answer {
     history: { kind: 'consensus', isCommitted: true },
     receives: leader !== null,
     ...(leads(status) ? leading(status, all) : { heldBack: null, follows: link ?? { server: name(leader as string), state: 'live' } }),
+    ...(status.listRefusal === undefined
+      ? {}
+      : { notCompared: [{ what: 'members', reason: `MemberList is refused (${status.listRefusal})` }] }),
     // One list is enough for the graph: the leader's, if it answers.
     ...(members === status.members && members.length > 0 ? { members: members.map(named), ...(faults.length > 0 ? { faults } : {}) } : {}),
   };

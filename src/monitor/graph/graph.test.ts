@@ -111,6 +111,21 @@ it('a primary that turns new clients away cannot write, although its replica sti
   expect([stateWith({}), stateWith({ cause: 'full' })]).toEqual(['silence', 'cannot-write']);
 });
 
+it('a primary whose port is closed cannot write, although its replica still hears it', () => {
+  expect(statesOf([silent('a', { cause: 'refused' }), replica('b', link('a'))])).toEqual(['cannot-write']);
+});
+
+it('a server that turns clients away is not taken for the primary while another may be', () => {
+  const [full, lockedOut] = [silent('c', { cause: 'full' }), silent('a', { cause: 'watcher' })];
+  expect([...statesOf([lockedOut, full]), ...statesOf([silent('a'), replica('b', link('a')), full])]).toEqual(['silence', 'silence']);
+});
+
+it('a position that a primary does not show is no loss of data', () => {
+  const before = primary('a', { position: 90, history: log('1') });
+  const hiding = primary('a', { instance: 'new', position: 0, history: log('1'), unknown: ['position'] });
+  expect(statesOf([before], [hiding], [{ ...hiding, position: 50, unknown: [] }])).toEqual(['one-truth', 'one-truth', 'data-loss']);
+});
+
 describe('a primary that comes back', () => {
   it('with an older snapshot has lost data only if it had unsaved writes', () => {
     const restarted = primary('a', { instance: 'new', position: 50, history: log('y', ['x', 50]) });

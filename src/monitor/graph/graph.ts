@@ -8,6 +8,8 @@ import {
   type Answer,
   type Commit,
   hasAnswered,
+  isComparable,
+  isUnknown,
   type Link,
   type Membership,
   type NamedMember,
@@ -150,11 +152,17 @@ function namesOf<S extends GraphServer>(servers: readonly S[]): ReadonlyMap<stri
   return names;
 }
 
+/** A number that grows with each commit. NaN, which is neither more nor less than any other: the server does not show it. */
+function progressOf(view: Answer): number {
+  if (isUnknown(view, 'committed')) return Number.NaN;
+  return view.committed ?? (isUnknown(view, 'position') ? Number.NaN : view.position);
+}
+
 /** Only progress between two observations with rivals counts: before that, the server was entitled to write. */
 function advancedAt({ view }: AnsweringServer, earlier: GraphServer | undefined, before: Shard | undefined, atMs: number): number | null {
   if (earlier === undefined || !isAnswering(earlier) || earlier.view.instance !== view.instance) return null;
   if (before === undefined || before.claimants.length < 2 || !before.claimants.includes(earlier.node)) return null;
-  if ((view.committed ?? view.position) > (earlier.view.committed ?? earlier.view.position)) return atMs;
+  if (progressOf(view) > progressOf(earlier.view)) return atMs;
   return earlier.advancedAtMs !== null && atMs - earlier.advancedAtMs < ADVANCING_MS ? earlier.advancedAtMs : null;
 }
 
@@ -182,9 +190,11 @@ function continuityOf(
 ): Pick<Shard, 'lastPrimary' | 'trailsSinceMs' | 'loss'> {
   const last = before?.lastPrimary ?? null;
   const loss = before?.loss != null && atMs - before.loss.atMs < LOSS_MS ? before.loss : null;
-  if (sole === undefined || last === null) return { lastPrimary: sole ?? last, loss };
+  if (sole === undefined || !isComparable(sole)) return { lastPrimary: last, loss };
+  if (last === null) return { lastPrimary: sole, loss };
   const lost = { lastPrimary: sole, loss: { atMs, before: last, after: sole } };
-  if (hasGoneBack(last, sole)) return lost;
+  const isIdentified = !isUnknown(last, 'cluster') && !isUnknown(sole, 'cluster');
+  if (hasGoneBack(isIdentified ? last : { ...last, cluster: sole.cluster }, sole)) return lost;
   if (!trails(last, sole)) return { lastPrimary: sole, loss };
   if (!allTrail(last, sole, servers)) return { lastPrimary: last, loss };
   const trailsSinceMs = before?.trailsSinceMs ?? atMs;

@@ -1,5 +1,5 @@
 /** Compares the history of a server with that of its primary. Positions are compared only within one history. */
-import type { Answer, LogHistory, SetHistory } from '../view.ts';
+import { type Answer, isComparable, type LogHistory, type SetHistory } from '../view.ts';
 
 /** The last position that two histories share. */
 export interface Fork {
@@ -105,6 +105,8 @@ function compareSets(server: Answer, own: SetHistory, other: SetHistory): Lineag
 export function lineageOf(server: Answer, primary: Answer): Lineage {
   const [own, other] = [server.history, primary.history];
   if (server.cluster !== primary.cluster) return { relation: 'unknown', reason: 'it belongs to another cluster' };
+  if (!isComparable(server) || !isComparable(primary))
+    return { relation: 'unknown', reason: 'one of the two servers does not show its position or history' };
   if (own?.kind === 'log' && other?.kind === 'log') return compareLogs(server, own, primary, other);
   if (own?.kind === 'set' && other?.kind === 'set') return compareSets(server, own, other);
   if (server.role === 'primary') return { relation: 'unknown', reason: 'two leaders may write different logs' };
@@ -148,7 +150,8 @@ export function hasGoneBack(before: Answer, now: Answer): boolean {
     const continued = current.ancestors?.find(({ id }) => id === old.id);
     const hasRestarted = before.node === now.node && before.instance !== now.instance;
     // A recovery to an earlier point begins a new branch, as a promotion does.
-    if (hasRestarted && isBehind && now.stored === undefined && (now.committed ?? 0) < (before.committed ?? 0)) return true;
+    if (hasRestarted && isBehind && now.stored === undefined && (now.committed ?? Number.POSITIVE_INFINITY) < (before.committed ?? 0))
+      return true;
     if (continued !== undefined) {
       const lacksWrite = before.hasUnsavedWrites === true || continued.endsAt <= (before.stored?.wroteAfter ?? -1);
       return hasRestarted && lacksWrite && continued.endsAt < before.position;

@@ -2,7 +2,7 @@
  * Everything in a replication graph that keeps the cluster from being healthy. Health needs evidence: what is unknown is a
  * problem too, although it never pages.
  */
-import type { Answer } from '../view.ts';
+import type { Answer, Silence } from '../view.ts';
 import { listed, type Words } from '../words.ts';
 import { type AnsweringServer, type GraphServer, holdsData, isAnswering, isSilent, type ReplicationGraph, type Shard } from './graph.ts';
 import type { Lineage } from './lineage.ts';
@@ -108,14 +108,24 @@ function showsHiddenPrimary({ upstream, view }: AnsweringServer, { servers, need
   return (upstream.idleMs ?? 0) < HEARD_MS || candidates.every(({ view: { cause } }) => cause === 'refused');
 }
 
+/**
+ * Whether the primary gives clients no session. Its replicas keep their connections, so their links say nothing about that. A server
+ * that has never answered is the primary if a replica follows it, or if no other can be.
+ */
+function turnsClientsAway(silent: readonly GraphServer<Silence>[], led: readonly AnsweringServer[], needsMajority: boolean): boolean {
+  const possible = silent.filter(({ role }) => role !== 'standby');
+  const known = possible.filter(({ node, role }) => role === 'primary' || led.some(({ upstream }) => upstream?.node === node));
+  // The followers of a consensus leader that has just ended still name it, until they have elected another.
+  if (known.length > 0) return known.some(({ view: { cause } }) => cause === 'full' || (cause === 'refused' && !needsMajority));
+  return possible.some(({ view }) => view.cause === 'full') && possible.every(({ view }) => view.cause !== 'watcher');
+}
+
 function withoutPrimary(scope: Scope): readonly Problem[] {
   const { servers, replicas, words, where } = scope;
   const silent = servers.filter(isSilent).filter(holdsData);
   const led = replicas.filter((replica) => showsHiddenPrimary(replica, scope));
   const isBlocked = silent.some(({ view, role }) => view.cause === 'watcher' && role !== 'standby');
-  // Its replicas keep their connections, so their links say nothing about what clients get.
-  const isFull = silent.some(({ view, role }) => view.cause === 'full' && role !== 'standby');
-  if (!isFull && (isBlocked || (silent.length > 0 && led.length > 0))) return [];
+  if (!turnsClientsAway(silent, led, scope.needsMajority) && (isBlocked || (silent.length > 0 && led.length > 0))) return [];
   if (silent.length > 0) return about('cannot-write', servers, `Cannot write${where}: no ${words.primary} answers; ${silences(silent)}.`);
   const following = led.length > 0 ? led : replicas.filter(({ view }) => view.follows === undefined && view.receives);
   const elsewhere = `, and ${listed(nodesOf(following))} ${following.length === 1 ? 'follows' : 'follow'} a server that was not asked: name it, too`;

@@ -61,7 +61,7 @@ function viewMeasures({ views }: Observation): Measure[] {
       { name: 'server_up', labels, value: 1 },
       { name: 'server_leads', labels, value: role === 'primary' ? 1 : 0 },
       ...(epoch === null ? [] : [{ name: 'server_epoch', labels, value: epoch }]),
-      { name: 'server_position', labels, value: position },
+      ...(view.unknown?.includes('position') === true ? [] : [{ name: 'server_position', labels, value: position }]),
     ];
   });
 }

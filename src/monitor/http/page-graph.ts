@@ -1,7 +1,7 @@
 /** The replication graph as the status page draws it: in the system's own words, with every name resolved. */
 import { type AnsweringServer, type GraphServer, holdsData, isAnswering, isSilent, type ReplicationGraph } from '../graph/graph.ts';
 import type { Lineage } from '../graph/lineage.ts';
-import type { Link } from '../view.ts';
+import { isUnknown, type Link } from '../view.ts';
 import { listed, type Words } from '../words.ts';
 
 export interface PageNote {
@@ -110,7 +110,7 @@ function memberOf(server: GraphServer, graph: ReplicationGraph, words: Words): P
   if (!isAnswering(server)) return { ...bare, ...common, role: server.role === null ? 'no answer' : `no answer, was ${role}` };
   const { view, lineage, shard } = server;
   if (words.leaderless === true) return { ...bare, ...common, role };
-  const hasPosition = holdsData(server) || server.membership === 'subscriber';
+  const hasPosition = (holdsData(server) || server.membership === 'subscriber') && !isUnknown(view, 'position');
   return {
     ...common,
     role,

@@ -97,7 +97,7 @@ function serversOf(observation: Observation): readonly PageServer[] {
   return observation.views.map((view): PageServer => {
     const common = { node: view.node, role: roleOf(view), staleSeconds: ages.get(view.node) ?? null };
     if (!hasAnswered(view)) return { ...common, epoch: null, position: null, silence: view.silence };
-    return { ...common, epoch: view.epoch, position: view.position, silence: null };
+    return { ...common, epoch: view.epoch, position: view.unknown?.includes('position') === true ? null : view.position, silence: null };
   });
 }
 

@@ -19,7 +19,7 @@ function silenceAfter(server: Server, code: string): Silence {
   if (code === 'MONGODB_13' && user === undefined && database !== '$external') return own('wants a user and password');
   if (code === 'MONGODB_13') return { ...own('denies this user a privilege'), grant: mongodbGrant(server, 'clusterMonitor', 'admin') };
   if (code === 'MONGODB_93' || code === 'MONGODB_94') return { node, silence: 'is not a member of a replica set' };
-  if (code === 'MONGODB_91' || code === 'MONGODB_11600') return { node, silence: 'is shutting down' };
+  if (code === 'MONGODB_91' || code === 'MONGODB_11600') return { node, silence: 'is shutting down', cause: 'full' };
   // A server that answers with an error is running.
   return code.startsWith('MONGODB_') ? own(`answers the watcher with the error ${code}`) : silenceOf(node, code);
 }

@@ -59,7 +59,12 @@ export interface MongoStatus {
     };
   };
   /** Of a primary: why it takes no writes at all, if so, and the default write concern. */
-  readonly primary: { readonly blocked: string | null; readonly w: string | number } | null;
+  readonly primary: {
+    readonly blocked: string | null;
+    readonly w: string | number;
+    /** The commands that it refused, each with its error. The other fields show only what the remaining commands do. */
+    readonly refused?: readonly string[];
+  } | null;
 }
 
 interface ServerStatus {
@@ -103,10 +108,22 @@ async function defaultWriteConcern(run: AdminCommand): Promise<string | number> 
 
 export const selfOf = ({ members }: ReplicaSetStatus): MemberStatus | undefined => members.find(({ self }) => self === true);
 
+/** A failed login and a shutdown concern more than one command. */
+const ENDS_SESSION = /^MONGODB_(18|91|11600)$/;
+const NO_DEFAULT = /^MONGODB_(59|51301)$/;
+
 /** Needs the role `clusterMonitor`. Throws Broken and Refused. */
 export async function readMongoStatus(hello: Hello, run: AdminCommand): Promise<MongoStatus> {
   const set = (await run({ replSetGetStatus: 1 })) as unknown as ReplicaSetStatus;
   const config = (await run({ replSetGetConfig: 1 })).config as MongoStatus['config'];
   if (selfOf(set)?.stateStr !== 'PRIMARY') return { hello, set, config, primary: null };
-  return { hello, set, config, primary: { blocked: await whyBlocked(run), w: await defaultWriteConcern(run) } };
+  const refused: string[] = [];
+  const tolerant: AdminCommand = (command) =>
+    run(command).catch((error: unknown) => {
+      if (!(error instanceof Refused) || ENDS_SESSION.test(error.code) || (NO_DEFAULT.test(error.code) && 'getDefaultRWConcern' in command))
+        throw error;
+      refused.push(`${Object.keys(command)[0]} (${error.code})`);
+      return {};
+    });
+  return { hello, set, config, primary: { blocked: await whyBlocked(tolerant), w: await defaultWriteConcern(tolerant), refused } };
 }

@@ -1,5 +1,6 @@
 /** Turns the status of the members of a MongoDB replica set into views. A position is the time of an oplog entry, in seconds. */
 import type { Answer, Link, Membership, NamedMember, ReportedFault, Silence, View } from '../view.ts';
+import { listed } from '../words.ts';
 import { type Hello, type MemberConfig, type MemberStatus, type MongoStatus, selfOf } from './status.ts';
 import { delayMsOf, Progress, timeOf, unmetConcern } from './write-concern.ts';
 
@@ -38,12 +39,16 @@ function linkOf({ set }: MongoStatus, state: string): Link {
 
 /** Where the default write concern is another, writes that ask for a majority may hang while the others go on. */
 function primaryFields(status: MongoStatus, stuck: ReadonlySet<string>, isDeposed: boolean): Partial<Answer> {
-  const { blocked = null, w = 1 } = status.primary ?? {};
+  const { blocked = null, w = 1, refused = [] } = status.primary ?? {};
   if (isDeposed) return { heldBack: 'deposed', commit: { can: 'no', reason: 'has not learned of a newer term' } };
   const reason = blocked ?? unmetConcern(status, w, stuck);
   if (reason !== null) return { commit: { can: 'no', reason } };
   const lesser = unmetConcern(status, 'majority', stuck);
-  return { commit: { can: 'yes' }, faults: lesser === null ? [] : [{ state: 'degraded', reason: lesser }] };
+  const doubt = `does not show whether it commits, because it refuses ${listed(refused)}`;
+  return {
+    commit: refused.length === 0 ? { can: 'yes' } : { can: 'unknown', reason: doubt },
+    faults: lesser === null ? [] : [{ state: 'degraded', reason: lesser }],
+  };
 }
 
 function secondaryFields(status: MongoStatus, state: string, config: MemberConfig | undefined): Partial<Answer> {

@@ -1,7 +1,7 @@
 /** Whether a MySQL or MariaDB source can commit, by its settings and by what its statements wait for. */
 import type { Commit, ReportedFault } from '../view.ts';
 import type { BackupWait } from './activity.ts';
-import type { MysqlStatus } from './status.ts';
+import { GLOBAL_STATUS, isUnread, type MysqlStatus } from './status.ts';
 
 /** After a shorter wait, semi-synchronous replication gives up before anybody could act. */
 const LONG_WAIT_MS = 15_000;
@@ -34,6 +34,8 @@ export function commitOf(status: MysqlStatus, backupWait: BackupWait | null): Co
   if ((values.transaction_read_only ?? values.tx_read_only) === 'ON') return no('starts every session read-only (transaction_read_only)');
   if (values.offline_mode === 'ON') return no('is in offline_mode');
   if (lacksReplicas(status) && waitsForAbsent(status) && Number(values.rpl_semi_sync_source_timeout) > LONG_WAIT_MS) return no(SEMI_SYNC);
+  if (values.rpl_semi_sync_source_enabled === 'ON' && isUnread(status, GLOBAL_STATUS) && (waiting ?? []).length === 0)
+    return { can: 'unknown', reason: 'does not show whether it has semi-synchronous replicas' };
   if (waiting === null) return { can: 'unknown', reason: 'does not show what its statements wait for' };
   // In MariaDB a global read lock shows as the backup lock. In MySQL that one only holds up changes of the schema.
   if (backupWait === 'all') return no('holds writes back with a global read lock');
@@ -48,8 +50,11 @@ export function commitOf(status: MysqlStatus, backupWait: BackupWait | null): Co
 export function sourceFaults(status: MysqlStatus, backupWait: BackupWait | null): readonly ReportedFault[] {
   const { rpl_semi_sync_source_enabled: isWanted, rpl_semi_sync_source_status: isUsed } = status.values;
   const hasFallenBack = isWanted === 'ON' && (isUsed === 'OFF' || (lacksReplicas(status) && !waitsForAbsent(status)));
-  return [
+  // Only an administrator gets the one connection beyond the limit.
+  const isFull = Number(status.values.threads_connected) > Number(status.values.max_connections);
+  const lesser = [
     ...(hasFallenBack ? ['has fallen back from semi-synchronous to asynchronous replication'] : []),
     ...(backupWait === 'some' ? ['commits, but has writes to MyISAM or Aria tables that wait for a backup'] : []),
-  ].map((reason) => ({ state: 'degraded', reason }));
+  ].map((reason): ReportedFault => ({ state: 'degraded', reason }));
+  return isFull ? [{ state: 'cannot-write', reason: 'takes no more connections, except that of an administrator' }, ...lesser] : lesser;
 }

@@ -1,5 +1,6 @@
 /** Reads what one MySQL or MariaDB server says about its replication. */
 import { type MysqlRow, type MysqlSession, Refused } from '../../systems/index.ts';
+import type { SkippedComparison } from '../view.ts';
 
 /** A row of SHOW REPLICA STATUS. */
 export interface Channel {
@@ -31,11 +32,15 @@ export interface MysqlStatus {
   /** The states of the writes that wait for a lock, or have been running for some seconds. */
   readonly waiting: readonly string[] | null;
   readonly replicas: readonly { readonly serverId: number; readonly address: string | null }[] | null;
+  /** The statements that failed for another reason than a privilege. */
+  readonly unread?: readonly SkippedComparison[];
 }
+
+export const isUnread = ({ unread = [] }: MysqlStatus, what: string): boolean => unread.some((one) => one.what === what);
 
 const VARIABLES = `SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl\\_semi\\_sync\\_%' OR Variable_name IN ('version', 'server_id', 'server_uuid',
   'hostname', 'port', 'report_host', 'report_port', 'read_only', 'transaction_read_only', 'tx_read_only',
-  'innodb_read_only', 'innodb_force_recovery', 'offline_mode', 'log_bin',
+  'innodb_read_only', 'innodb_force_recovery', 'offline_mode', 'max_connections', 'log_bin',
   'log_slave_updates', 'gtid_mode', 'wsrep_on', 'group_replication_group_name')`;
 export const ROW_COUNTERS: readonly string[] = ['handler_write', 'handler_update', 'handler_delete'];
 export const STATEMENT_COUNTERS: readonly string[] = [
@@ -44,7 +49,7 @@ export const STATEMENT_COUNTERS: readonly string[] = [
 ];
 
 const WRITE_COUNTERS = `SHOW GLOBAL STATUS WHERE Variable_name IN ('${[...ROW_COUNTERS, ...STATEMENT_COUNTERS].join("', '")}', 'com_create_temporary_table')`;
-const SEMI_SYNC = "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%'";
+const STATUS = "SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl_semi_sync_%' OR Variable_name = 'Threads_connected'";
 /** Without PROCESS the process list silently shows only the user's own sessions. This table needs the same privilege, and refuses. */
 const NEEDS_PROCESS = 'SELECT count(*) FROM information_schema.INNODB_CMP';
 /** Statements that write rows. One that waits for a lock counts at once, because its client may give up soon. */
@@ -72,15 +77,16 @@ function channelOf(row: MysqlRow): Channel {
   };
 }
 
-/** Null if the user lacks the privilege. */
-async function unlessDenied(rows: Promise<readonly MysqlRow[]>): Promise<readonly MysqlRow[] | null> {
-  try {
-    return (await rows).map(withModernNames);
-  } catch (error) {
-    if (error instanceof Refused && ['MYSQL_1227', 'MYSQL_1045'].includes(error.code)) return null;
-    throw error;
-  }
-}
+const DENIED: readonly string[] = ['MYSQL_1227', 'MYSQL_1045'];
+/** Errors that are about the session, and not about one statement: a shutdown, a limit of the user, an expired password, a kill. */
+const ENDS_SESSION: readonly string[] = ['MYSQL_1053', 'MYSQL_1226', 'MYSQL_1820', 'MYSQL_1927', 'MYSQL_3032', 'MYSQL_4031'];
+
+/** The names under which statements appear in `unread`. */
+export const GTIDS = 'GTIDs';
+export const GLOBAL_STATUS = 'global status';
+
+const valuesOf = (rows: readonly MysqlRow[] | null): MysqlStatus['values'] =>
+  Object.fromEntries((rows ?? []).map(({ variable_name: name, value }) => [modern(name ?? ''), value ?? '']));
 
 /** MySQL has the new statements since 8.0.22, and lacks the old ones since 8.4. */
 function statementsFor(version: string): { readonly channels: string; readonly replicas: string } {
@@ -93,28 +99,42 @@ function statementsFor(version: string): { readonly channels: string; readonly r
 
 /** Throws Broken and Refused. */
 export async function readMysqlStatus(session: Pick<MysqlSession, 'query'>): Promise<MysqlStatus> {
-  const show = async (sql: string): Promise<MysqlStatus['values']> =>
-    Object.fromEntries((await session.query(sql)).map(({ Variable_name: name, Value: value }) => [modern(name ?? ''), value ?? '']));
-  const values = { ...(await show(VARIABLES)), ...(await show(SEMI_SYNC)) };
+  const unread: SkippedComparison[] = [];
+  /** Null if the server refuses it. `hasGrant`: a missing privilege is reported elsewhere, with its grant. */
+  const ask = async (what: string, sql: string, hasGrant = false): Promise<readonly MysqlRow[] | null> => {
+    try {
+      return (await session.query(sql)).map(withModernNames);
+    } catch (error) {
+      if (!(error instanceof Refused) || ENDS_SESSION.includes(error.code)) throw error;
+      if (!(hasGrant && DENIED.includes(error.code))) unread.push({ what, reason: `the statement is refused (${error.code})` });
+      return null;
+    }
+  };
+  const variables = valuesOf((await session.query(VARIABLES)).map(withModernNames));
+  const values = { ...variables, ...valuesOf(await ask(GLOBAL_STATUS, STATUS)) };
   const isMariadb = /mariadb/i.test(values.version ?? '');
-  if (isMariadb && values.log_bin === 'OFF') Object.assign(values, await show(WRITE_COUNTERS));
+  if (isMariadb && values.log_bin === 'OFF') Object.assign(values, valuesOf(await ask('write counters', WRITE_COUNTERS)));
   const statements = statementsFor(values.version ?? '');
   // SHOW VARIABLES would cut these off after 1,024 characters.
-  const [gtids] = await session.query(
-    isMariadb
-      ? 'SELECT @@global.gtid_binlog_state AS logged, @@global.gtid_slave_pos AS applied'
-      : 'SELECT @@global.gtid_executed AS logged',
-  );
-  const channels = await unlessDenied(session.query(statements.channels));
-  const seesAll = (await unlessDenied(session.query(NEEDS_PROCESS))) !== null;
-  const replicas = await unlessDenied(session.query(statements.replicas));
+  const [gtids] =
+    (await ask(
+      GTIDS,
+      isMariadb
+        ? 'SELECT @@global.gtid_binlog_state AS logged, @@global.gtid_slave_pos AS applied'
+        : 'SELECT @@global.gtid_executed AS logged',
+    )) ?? [];
+  const channels = await ask('replication status', statements.channels, true);
+  const seesAll = (await ask('process list', NEEDS_PROCESS, true)) !== null;
+  const waiting = seesAll ? await ask('process list', WAITING) : null;
+  const replicas = await ask('list of replicas', statements.replicas, true);
   return {
     isMariadb,
     values,
     logged: gtids?.logged ?? '',
     applied: gtids?.applied ?? '',
     channels: channels?.map(channelOf) ?? null,
-    waiting: seesAll ? (await session.query(WAITING)).map(({ state }) => state ?? '') : null,
+    waiting: waiting?.map(({ state }) => state ?? '') ?? null,
+    unread,
     replicas:
       replicas?.map(({ server_id: id, host, port }) => ({ serverId: Number(id), address: host ? addressOf(host, port ?? '') : null })) ??
       null,

@@ -7,7 +7,7 @@ import type { AccessProblem, Answer, Link, ReportedFault, Silence, SkippedCompar
 import { Activity } from './activity.ts';
 import { commitOf, isReadOnly, sourceFaults } from './commit.ts';
 import { historyOf, transactionsIn } from './gtid.ts';
-import { addressOf, type Channel, type MysqlStatus } from './status.ts';
+import { addressOf, type Channel, GTIDS, isUnread, type MysqlStatus } from './status.ts';
 import { idAlias, instanceOf, type MysqlReport, Topology } from './topology.ts';
 
 /** A replica counts as a source once it has committed writes of clients in this many observations within this time. */
@@ -43,9 +43,10 @@ function accessOf({ user, status }: MysqlReport): readonly AccessProblem[] {
   ];
 }
 
-function notComparedOf({ isMariadb, values, replicas }: MysqlStatus): readonly SkippedComparison[] {
+function notComparedOf({ isMariadb, values, replicas, unread = [] }: MysqlStatus): readonly SkippedComparison[] {
   const privilege = isMariadb ? 'REPLICATION MASTER ADMIN' : 'REPLICATION SLAVE';
   return [
+    ...unread,
     ...(replicas === null ? [{ what: 'members', reason: `listing its replicas needs ${privilege}` }] : []),
     ...(values.log_bin === 'ON' ? [] : [{ what: 'own writes', reason: 'it has no binary log' }]),
   ];
@@ -79,7 +80,8 @@ export class MysqlViews {
     const { node, status } = report;
     const before = this.#memories.get(node);
     const activity = before?.activity ?? new Activity();
-    activity.take(status, nowMs);
+    // Without GTIDs its count of writes would seem to fall, and then to grow.
+    if (!isUnread(status, GTIDS)) activity.take(status, nowMs);
     const own = activity.ownWrites;
     const received = (status.channels ?? []).map((channel) => channel.received).join();
     // What it wrote as a source does not count against it once it replicates.
@@ -122,7 +124,10 @@ function answerOf(report: MysqlReport, follows: Link | null, primary: MysqlRepor
   const { ownWrites, backupWait } = activity;
   const { server_id: id, hostname, port, report_host: reportedHost, report_port: reportedPort } = status.values;
   const isComparable =
-    hasGtids(status) && status.isMariadb === primary.status.isMariadb && (follows === null || status.channels?.length === 1);
+    hasGtids(status) &&
+    !isUnread(status, GTIDS) &&
+    status.isMariadb === primary.status.isMariadb &&
+    (follows === null || status.channels?.length === 1);
   const history = historyOf(status, isComparable ? primary.status : status, follows?.state === 'live');
   const writable: ReportedFault = { state: 'degraded', reason: 'is a replica that clients can write to (set read_only)' };
   const delayMs = Math.max(0, ...(status.channels ?? []).map((channel) => channel.delayMs));
@@ -137,6 +142,7 @@ function answerOf(report: MysqlReport, follows: Link | null, primary: MysqlRepor
     heldBack: follows === null && isReadOnly(status) ? 'read-only' : null,
     receives: follows?.state !== 'down',
     ...(isComparable ? { history } : {}),
+    ...(isUnread(status, GTIDS) ? { unknown: ['position', 'history', 'committed'] } : {}),
     ...(follows === null
       ? { commit: commitOf(status, backupWait), committed: ownWrites, faults: sourceFaults(status, backupWait) }
       : { follows, faults: isReadOnly(status) ? [] : [writable], ...(delayMs === 0 ? {} : { delayMs }) }),

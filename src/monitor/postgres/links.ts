@@ -3,7 +3,7 @@
  * (DNS, NAT, a pooler). Then it is paired with a WAL sender of another server that has its name and its slot.
  */
 import type { Link, NamedMember } from '../view.ts';
-import type { Receiver, Sender, Status } from './status.ts';
+import { isUnread, type Receiver, type Sender, type Status } from './status.ts';
 
 /** A server that answered, under the first of its addresses. */
 export interface Reporter {
@@ -18,7 +18,11 @@ const TOOLS: readonly string[] = ['pg_basebackup', 'pg_receivewal', 'barman_rece
 const addressOf = (host: string | null, port: number | null): string => `${host?.includes(':') === true ? `[${host}]` : host}:${port}`;
 const isStandbySender = ({ isLogical, state, name }: Sender): boolean => !isLogical && state !== 'backup' && !TOOLS.includes(name);
 
-function linkWithoutStream({ receiver, source, restoresOnly }: Status): Link {
+function linkWithoutStream(status: Status): Link {
+  const { receiver, source, restoresOnly } = status;
+  const unread = status.unread?.find(({ name }) => name === 'receiver' || name === 'settings');
+  if (unread !== undefined)
+    return { server: null, state: 'unknown', reason: `does not show whether it replicates, because ${unread.reason}` };
   if (receiver !== null && receiver.status === null) return { server: null, state: 'unknown' };
   if (restoresOnly)
     return { server: null, state: 'unknown', reason: 'restores WAL from an archive, which does not show whether it is current' };
@@ -53,7 +57,9 @@ export class Links {
 
   /** The standbys of this server that are not configured. They cannot be told while a configured server hides its link. */
   unconfiguredAt(server: Reporter): readonly NamedMember[] {
-    const isHidden = this.#silent.length > 0 || this.#reporters.some(({ status }) => !status.seesStatistics);
+    const isHidden =
+      this.#silent.length > 0 ||
+      this.#reporters.some(({ status }) => !status.seesStatistics || (status.isStandby && isUnread(status, 'receiver')));
     return isHidden
       ? []
       : (this.#free.get(server) ?? []).map(({ name, client }) => ({ name: `${name} at ${client ?? 'a local socket'}`, live: true }));
@@ -81,6 +87,7 @@ export class Links {
     const hasSlot = ({ slot }: Sender): boolean => slot === receiver.slot;
     if (
       source === undefined ||
+      isUnread(source.status, 'senders') ||
       this.#take(source, (sender) => hasSlot(sender) && sender.name === receiver.name) ||
       this.#take(source, hasSlot)
     )

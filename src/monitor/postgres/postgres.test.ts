@@ -107,6 +107,11 @@ it.each<[string, Parameters<typeof sentence>[0], RegExp]>([
     },
     /^One truth: a:5432 /,
   ],
+  [
+    'a server that hides its subscriptions is not taken for another cluster',
+    { a: { logicalSlots: ['s'] }, b: { cluster: '8', unread: [{ name: 'subscriptions', what: 'subscriptions', reason: 'refused' }] } },
+    /^Not known: b:5432 may be a logical subscriber/,
+  ],
   ['backups are no members', { a: { senders: [sender({ state: 'backup' }), sender({ name: 'pg_receivewal' })] } }, /is the primary\.$/],
   [
     'of two servers that subscribe to each other, the first is the primary',

@@ -4,11 +4,21 @@
  */
 import type { Link } from '../view.ts';
 import type { Reporter } from './links.ts';
+import { isUnread, type Status } from './status.ts';
 
 interface Subscribed {
   readonly publisher: string;
   readonly slots: readonly (string | null)[];
 }
+
+/** Whether a refusal hides the subscription that would explain why two servers belong to different clusters. */
+function maySubscribe(own: Status, other: Status): boolean {
+  if (own.isStandby || other.isStandby || own.cluster === other.cluster) return false;
+  if (isUnread(other, 'slots')) return own.subscriptions.length > 0 || isUnread(own, 'subscriptions');
+  return other.logicalSlots.length > 0 && isUnread(own, 'subscriptions');
+}
+
+const UNSEEN = 'may be a logical subscriber, but subscriptions or slots cannot be read';
 
 export class Subscribers {
   readonly #known = new Map<string, Subscribed>();
@@ -36,7 +46,10 @@ export class Subscribers {
       const known = this.#known.get(node);
       const own = status.isStandby ? [] : status.subscriptions.filter(({ slot }) => known?.slots.includes(slot) === true);
       const stopped = own.find(({ isRunning }) => !isRunning);
-      if (known === undefined || own.length === 0) this.#known.delete(node);
+      const possible = reporters.find((other) => !links.has(other.node) && maySubscribe(status, other.status))?.node;
+      const unseen = isUnread(status, 'subscriptions') ? (known?.publisher ?? possible) : known === undefined ? possible : undefined;
+      if (unseen !== undefined) links.set(node, { server: unseen, state: 'unknown', reason: UNSEEN });
+      else if (known === undefined || own.length === 0) this.#known.delete(node);
       else if (stopped === undefined) links.set(node, { server: known.publisher, state: 'live' });
       else links.set(node, { server: known.publisher, state: 'down', reason: `does not apply its subscription ${stopped.name}` });
     }

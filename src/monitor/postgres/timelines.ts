@@ -1,6 +1,6 @@
 /** A PostgreSQL server's history: its timeline, and where that branched off. */
 import type { LogHistory } from '../view.ts';
-import type { Status } from './status.ts';
+import { isUnread, type Status } from './status.ts';
 
 /** A line of a history file: the parent timeline, the WAL position at which it was left, and a reason. */
 const ENTRY = /^\s*(\d+)\s+([0-9A-F]+)\/([0-9A-F]+)/gim;
@@ -27,8 +27,10 @@ export function historyOf({ timeline, historyFile, promotedAt }: Status): LogHis
  * - It falls back to the start of a segment when a stream is first requested, and on each new timeline.
  * - It includes the first part of a record that the sender never finished. Replay then waits for more WAL.
  */
-export function receivedBy({ position, flushed, awaitsWal, receiver, isPaused, delayMs }: Status): number | null {
+export function receivedBy(status: Status): number | null {
+  const { position, flushed, awaitsWal, receiver, isPaused, delayMs } = status;
+  if (isUnread(status, 'replayed')) return flushed;
   if (awaitsWal === true && receiver?.status !== 'streaming') return position;
   if (flushed !== null) return Math.max(position, flushed);
-  return awaitsWal === false || isPaused || delayMs > 0 ? null : position;
+  return awaitsWal === false || isUnread(status, 'flushed') || isPaused || delayMs > 0 ? null : position;
 }

@@ -1,5 +1,6 @@
 /** Redis Cluster: which servers form a shard, and whether every hash slot is served. */
 import { type Answer, hasAnswered, type ReportedFault, type Silence, type View } from '../view.ts';
+import { listed } from '../words.ts';
 import { nodeAt } from './address.ts';
 import type { Reading } from './reader.ts';
 
@@ -64,7 +65,9 @@ const covers = (a: ClusterNode, b: ClusterNode): boolean =>
   a.id !== b.id && b.slots.length > 0 && b.slots.every(([first, last]) => a.slots.some(([from, to]) => from <= first && last <= to));
 
 /** Slots without an owner stop the writes to their keys even if the cluster's state is `ok` (`cluster-require-full-coverage no`). */
-function faultsOf(primaries: readonly Reading[]): readonly ReportedFault[] {
+function faultsOf(all: readonly Reading[]): readonly ReportedFault[] {
+  const primaries = all.filter(({ cluster }) => cluster?.info.cluster_slots_assigned !== undefined);
+  if (primaries.length === 0) return [];
   const allSay = (holds: (info: { readonly [name: string]: string }) => boolean): boolean =>
     primaries.every(({ cluster }) => holds(cluster?.info ?? {}));
   // Peers never learn that an owner has given up a slot, so one primary's word counts.
@@ -72,6 +75,14 @@ function faultsOf(primaries: readonly Reading[]): readonly ReportedFault[] {
     return [{ state: 'cannot-write', reason: 'knows hash slots without an owner' }];
   const reason = 'knows hash slots whose primary has failed';
   return allSay((info) => Number(info.cluster_slots_fail) > 0) ? [{ state: 'cannot-write', reason }] : [];
+}
+
+/** A node that refuses `CLUSTER NODES`, and that no other node places, cannot be compared: primaries of different shards are no rivals. */
+function withoutShard(view: View, readings: readonly Reading[]): View {
+  const { cluster, access = [] } = readings.find(({ node }) => node === view.node) ?? {};
+  if (cluster === undefined || cluster.nodes.length > 0 || access.length === 0) return view;
+  const [silence, grant] = [listed(access.map(({ problem }) => problem)), access.map((one) => one.grant).join('; ')];
+  return { node: view.node, silence, cause: 'watcher', grant };
 }
 
 export class ClusterShards {
@@ -84,7 +95,8 @@ export class ClusterShards {
   judge(views: readonly View[], readings: readonly Reading[]): { readonly views: readonly View[]; readonly rivals: readonly string[] } {
     const own = new Map(readings.flatMap((reading) => (myselfIn(reading) === undefined ? [] : [[reading.node, reading] as const])));
     const newest = newestOf([...own.values()]);
-    if (newest === undefined) return { views, rivals: [] };
+    const unplaced = (view: View): View => withoutShard(view, readings);
+    if (newest === undefined) return { views: views.map(unplaced), rivals: [] };
     // What a node says of itself takes precedence over gossip.
     const nodes = new Map((newest.cluster?.nodes ?? []).map((one) => [one.id, one]));
     for (const [node, reading] of own) {
@@ -107,7 +119,7 @@ export class ClusterShards {
     const judged = views.map((view): View => {
       const one = nodeOf(view);
       const head = heads.get(one?.id ?? '');
-      if (one === undefined || head === undefined) return view;
+      if (one === undefined || head === undefined) return unplaced(view);
       if (!hasAnswered(view)) return this.#silent(view, one, head);
       const isDeposed = one.primary === null && head !== one;
       if (isDeposed) rivals.push(view.node, ...views.filter((other) => nodeOf(other) === head).map(({ node }) => node));

@@ -18,6 +18,14 @@ export function countOf(info: Fields, what: 'keys' | 'expires'): number {
   return sum;
 }
 
+const NEARLY_FULL = 0.9;
+
+/** The share of `maxclients` that is in use. NaN before Redis 6.2. */
+export const connectionShare = (info: Fields): number =>
+  (Number(info.connected_clients) + Number(info.connected_slaves ?? 0) + Number(info.cluster_connections ?? 0)) / Number(info.maxclients);
+
+export const isNearlyFull = (info: Fields): boolean => connectionShare(info) >= NEARLY_FULL;
+
 function isFull(info: Fields): boolean {
   const { maxmemory = 0, used_memory, mem_not_counted_for_evict = 0, maxmemory_policy: policy = '' } = info;
   if (Number(maxmemory) === 0 || Number(used_memory) - Number(mem_not_counted_for_evict) <= Number(maxmemory)) return false;
@@ -41,8 +49,9 @@ export async function writabilityOf(info: Fields, before: Fields | null, setting
   let result: Writability = { heldBack: null, commit: { can: 'yes' } };
   if (info.rdb_last_bgsave_status === 'err') {
     const [stops, save] = [await setting('stop-writes-on-bgsave-error'), await setting('save')];
-    if (hasRefused('MISCONF') || (stops === 'yes' && save !== '')) return refuses('refuses writes because its last background save failed');
-    if (stops === null) result = hidden('does not show whether a failed save stops writes');
+    if (hasRefused('MISCONF') || (stops === 'yes' && (save ?? '') !== ''))
+      return refuses('refuses writes because its last background save failed');
+    if (stops === null || (stops === 'yes' && save === null)) result = hidden('does not show whether a failed save stops writes');
     result = { ...result, faults: [{ state: 'degraded', reason: 'failed in its last background save' }] };
   }
   // The field is there only if writes need replicas.

@@ -1,12 +1,11 @@
 /** The view of a Redis server from the section `replication` of `INFO`. */
 import type { Answer, Link, LogHistory, NamedMember, ReportedFault } from '../view.ts';
 import { nodeAt } from './address.ts';
-import type { Fields } from './commit.ts';
+import { connectionShare, type Fields, isNearlyFull } from './commit.ts';
 import { addressIn, type Reading } from './reader.ts';
 
 /** A replica acknowledges every second. */
 const HEARD_SECONDS = 10;
-const NEARLY_FULL = 0.9;
 
 export const isPrimary = ({ info }: Reading): boolean => info.role === 'master';
 
@@ -53,11 +52,10 @@ function othersOf(reading: Reading, followers: number, nodes: ReadonlySet<string
   return replicas.length <= followers ? [] : replicas.filter((name) => !nodes.has(name)).map((name) => ({ name }));
 }
 
-/** The watcher keeps its connection, so it is not turned away itself. Protected mode rejects clients too, but at any number. */
+/** The watcher keeps its connection to a full server, so it is not turned away itself. Protected mode rejects clients too, but at any number. */
 function isFull({ info, hasRejected = false }: Reading): boolean {
   if (info.maxclients === undefined) return hasRejected;
-  const used = Number(info.connected_clients) + Number(info.connected_slaves ?? 0) + Number(info.cluster_connections ?? 0);
-  return used >= Number(info.maxclients) * (hasRejected ? NEARLY_FULL : 1);
+  return hasRejected ? isNearlyFull(info) : connectionShare(info) >= 1;
 }
 
 function faultsOf(reading: Reading): readonly ReportedFault[] {
@@ -72,6 +70,7 @@ function faultsOf(reading: Reading): readonly ReportedFault[] {
 /** `sources`: the source of each replica that answers, by its `node`. */
 export function replicationView(reading: Reading, sources: ReadonlyMap<string, string>, nodes: ReadonlySet<string>): Answer {
   const { node, info, clock, isEmpty, stored, writability } = reading;
+  const access = [...(writability?.access ?? []), ...(reading.access ?? [])];
   const leads = isPrimary(reading);
   const source = sources.get(node) ?? '';
   const changes = Number(info.rdb_changes_since_last_save ?? 0);
@@ -97,6 +96,7 @@ export function replicationView(reading: Reading, sources: ReadonlyMap<string, s
     members: othersOf(reading, [...sources.values()].filter((other) => other === node).length, nodes),
     ...(leads ? writability : { follows: linkOf(reading, source) }),
     faults: faultsOf(reading),
+    ...(access.length === 0 ? {} : { access }),
     ...clock,
   };
 }

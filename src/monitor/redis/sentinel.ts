@@ -25,10 +25,15 @@ function beliefFaults({ primary }: Service, servers: readonly View[], all: reado
 }
 
 /** A Sentinel holds no data. `servers` are the views of those that do, and `all` is what every Sentinel says. */
-export function sentinelView({ node, info, clock }: Reading, service: Service, servers: readonly View[], all: readonly Service[]): Answer {
+export function sentinelView(
+  { node, info, clock, access = [] }: Reading,
+  service: Service,
+  servers: readonly View[],
+  all: readonly Service[],
+): Answer {
   const { primary, replicas, hasQuorum } = service;
   const faults = [...beliefFaults(service, servers, all)];
-  if (!hasQuorum) faults.push({ state: 'degraded', reason: 'is a Sentinel that reaches too few others for a fail-over' });
+  if (hasQuorum === false) faults.push({ state: 'degraded', reason: 'is a Sentinel that reaches too few others for a fail-over' });
   if (servers.length === 0 && has(primary, 'o_down')) faults.push({ state: 'cannot-write', reason: 'is a Sentinel whose primary is down' });
   return {
     node,
@@ -42,6 +47,7 @@ export function sentinelView({ node, info, clock }: Reading, service: Service, s
     receives: true,
     members: [primary, ...replicas].filter((one) => !servers.some((view) => isNamedBy(view, one))).map((one) => ({ name: addressIn(one) })),
     faults,
+    ...(access.length === 0 ? {} : { access }),
     ...clock,
   };
 }

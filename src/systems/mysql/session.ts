@@ -66,11 +66,12 @@ function optionsOf({ host, user = 'root', password, tls }: CanaryServer, socket:
   };
 }
 
-/** Destroys the socket when the time is up. Throws Broken and Refused. */
+/** Destroys the socket when the time is up. `LOGIN_STALLED`: the connection was made, but no session. Throws Broken and Refused. */
 async function within<T>(socket: Socket, timeoutMs: number, sent: boolean, work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(() => reject(new Broken('LC_TIMEOUT', sent)), timeoutMs);
+    const isStalled = (): boolean => !sent && socket.remoteAddress !== undefined;
+    timer = setTimeout(() => reject(new Broken(isStalled() ? 'LOGIN_STALLED' : 'LC_TIMEOUT', sent)), timeoutMs);
   });
   try {
     return await Promise.race([work, late]);

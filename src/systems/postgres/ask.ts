@@ -19,6 +19,8 @@ export interface PostgresSession {
   readonly isOpen: boolean;
   /** Throws Broken and Refused. */
   readonly query: PostgresQuery;
+  /** For statements that change nothing. The session stays open after a StatementError. */
+  readonly read: PostgresQuery;
   close(): void;
 }
 
@@ -30,6 +32,7 @@ export async function openPostgres(address: Destination, login: Login, patience:
       return server.isOpen;
     },
     query: async (text) => (await server.query(text)).rows,
+    read: async (text) => (await server.read(text)).rows,
     close: () => server.close(),
   };
 }

@@ -11,8 +11,12 @@ const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f]);
 /** No line of pg_hba.conf admits this kind of connection. */
 const NOT_ADMITTED = 'SQL_28000';
 
+/** A postmaster that cannot fork says so in the format of protocol 2, without a code (`report_fork_failure_to_client`). */
+export const noProcess = (): Refused => new Refused('SQL_53000', true, 'the server cannot start a process for the connection');
+
 const isOffered: Parser<boolean> = (bytes) => {
   const answer = bytes.toString('latin1', 0, 1);
+  if (answer === 'E') throw noProcess();
   if (answer !== 'S' && answer !== 'N') throw new Broken('NOT_POSTGRES', false);
   return { value: answer === 'S', used: 1 };
 };

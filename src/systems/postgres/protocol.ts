@@ -8,7 +8,7 @@ import { refusal } from '../definite-codes.ts';
 import type { Patience } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 import type { Parsed, Wire } from '../wire.ts';
-import { admitted } from './encryption.ts';
+import { admitted, noProcess } from './encryption.ts';
 import { type Challenge, type Login, OURS, parametersOf, passwordReply } from './login.ts';
 
 const PROTOCOL = 196_608;
@@ -18,6 +18,8 @@ const SERVER_PROOF = 12;
 /** The error of a standby, and of a server that is set to accept no writes (`default_transaction_read_only`). */
 const READ_ONLY = 'SQL_25006';
 const POOLER_ERROR = '08P01';
+/** An error with text where its length would be. */
+const NO_PROCESS = /^E[A-Za-z\u0080-\u00ff][ -\u00ff]{3}/;
 
 export type Row = readonly (string | null)[];
 export interface Answer {
@@ -40,6 +42,9 @@ export const identifier = (name: string): string => (/^[a-z_][a-z0-9_]*$/.test(n
  * transaction. The setting ends with the transaction, so it also works through a pooler.
  */
 export const readCommitted = (statements: string): string => `SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ${statements}`;
+
+/** A statement failed, and the server keeps the session: the severity is ERROR. */
+export class StatementError extends Refused {}
 
 interface Message {
   readonly type: string;
@@ -102,13 +107,15 @@ function answer(bytes: Buffer): Parsed<Answer | Refused> | null {
       // PgBouncer's own errors have no field V, and it hangs up after each.
       fatal = severity === 'FATAL' || severity === 'PANIC' || (severity === '' && code === POOLER_ERROR);
       // The end of a session says nothing of a commit that was under way, whatever its code.
-      refused = severity === 'ERROR' ? refusal('postgres', `SQL_${code}`, text) : new Refused(`SQL_${code}`, false, text);
+      const { definite } = refusal('postgres', `SQL_${code}`);
+      refused = severity === 'ERROR' ? new StatementError(`SQL_${code}`, definite, text) : new Refused(`SQL_${code}`, false, text);
     } else if (type === 'Z') return { value: refused ?? { rows, tag, warnings }, used: at };
   }
 }
 
 /** Reads a challenge, or all messages after it up to ReadyForQuery. */
 function welcome(bytes: Buffer): Parsed<Challenge | Answer | Refused> | null {
+  if (NO_PROCESS.test(bytes.toString('latin1', 0, HEADER))) throw noProcess();
   const first = message(bytes, 0);
   if (first === null) return null;
   const { type, body } = first.value;
@@ -158,15 +165,12 @@ export class Postgres {
 
   /** Several statements in one text form one transaction. Throws Refused and Broken. */
   query(text: string): Promise<Answer> {
-    const body = Buffer.from(`${text}\0`);
-    const head = Buffer.alloc(HEADER);
-    head.write('Q');
-    head.writeInt32BE(4 + body.length, 1);
-    return this.#ask(Buffer.concat([head, body])).then((said) => {
-      // A statement that was carried out is named in the answer.
-      if (said.tag === '') throw new Broken('NOT_POSTGRES', true);
-      return said;
-    });
+    return this.#query(text, false);
+  }
+
+  /** Like `query`, for statements that change nothing. The connection stays open after a StatementError. */
+  read(text: string): Promise<Answer> {
+    return this.#query(text, true);
   }
 
   /**
@@ -182,11 +186,20 @@ export class Postgres {
     this.#wire.finish();
   }
 
-  async #ask(question: Buffer): Promise<Answer> {
-    const said = await this.#wire.ask(question, answer, this.#patience());
-    if (!(said instanceof Refused)) return said;
-    // A server that shuts down says so and hangs up; one that takes no writes is left, because another server may.
-    if (!said.definite || said.code === READ_ONLY) this.#wire.close();
-    throw said;
+  async #query(text: string, onlyReads: boolean): Promise<Answer> {
+    const body = Buffer.from(`${text}\0`);
+    const head = Buffer.alloc(HEADER);
+    head.write('Q');
+    head.writeInt32BE(4 + body.length, 1);
+    const said = await this.#wire.ask(Buffer.concat([head, body]), answer, this.#patience());
+    if (said instanceof Refused) {
+      // A server that shuts down says so and hangs up; one that takes no writes is left, because another server may.
+      const isUsable = onlyReads ? said instanceof StatementError : said.definite && said.code !== READ_ONLY;
+      if (!isUsable) this.#wire.close();
+      throw said;
+    }
+    // A statement that was carried out is named in the answer.
+    if (said.tag === '') throw new Broken('NOT_POSTGRES', true);
+    return said;
   }
 }

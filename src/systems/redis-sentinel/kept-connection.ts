@@ -1,10 +1,11 @@
 /** A connection to one Redis server or Sentinel for an observer's repeated commands. It does not keep the process alive. */
-import { completionOf, Refused } from '../completion.ts';
+import { Broken, completionOf, Refused } from '../completion.ts';
 import { Deadline } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 import { type Login, Redis, type Reply } from './resp.ts';
 
-export type RedisResult = { readonly reply: Reply } | { readonly code: string };
+/** `isTurnedAway`: a new connection was accepted, and then closed or left without an answer. */
+export type RedisResult = { readonly reply: Reply } | { readonly code: string; readonly isTurnedAway?: true };
 
 /** Redis has only the code `ERR` for these. */
 function codeOf(error: unknown): string {
@@ -37,6 +38,8 @@ export class RedisConnection {
     } catch (error) {
       const code = codeOf(error);
       if (code === 'NOAUTH') this.close();
+      if (kept === null && error instanceof Broken && error.sent && ['LC_TIMEOUT', 'CONNECTION_LOST'].includes(code))
+        return { code, isTurnedAway: true };
       // In a fail-over, Sentinel closes the connections of all clients.
       return kept !== null && code === 'CONNECTION_LOST' ? await this.ask(...command) : { code };
     }
