@@ -1,6 +1,7 @@
 /** Random schemas and workloads on both sides of a fork, judged by a ledger of the acknowledged transactions. Several seeds share a fork. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from 'pg';
 import { describe, expect, it } from 'vitest';
 import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
@@ -50,6 +51,16 @@ async function play(client: Client, workload: Workload, freedom: Freedom, ledger
   }
 }
 
+/** The winner makes three transactions for each seed, spread over the time that the work is likely to take. */
+async function whileWriting<T>(winner: Client, ledgers: readonly { workload: Workload; won: Acknowledged[] }[], work: Promise<T>) {
+  const isOver = work.catch(() => null);
+  for (const { workload, won } of [...ledgers, ...ledgers, ...ledgers]) {
+    await play(winner, workload, AFTER_SAVE, won, 1);
+    await Promise.race([isOver, sleep(500 / ledgers.length)]);
+  }
+  return await work;
+}
+
 async function runFork(fork: number) {
   const seeds = Array.from({ length: SEEDS_OF_A_FORK }, (_, i) => ({
     workload: new Workload(1 + fork * SEEDS_OF_A_FORK + i),
@@ -94,30 +105,18 @@ async function runFork(fork: number) {
     won: keepsOldPrimary ? seed.old : seed.promoted,
     lost: keepsOldPrimary ? seed.promoted : seed.old,
   }));
-  /** The winner goes on meanwhile, with at most this many transactions for each seed. */
-  const beside = async <T>(count: number, work: Promise<T>) => {
-    let isOver = false;
-    const ended = work.finally(() => {
-      isOver = true;
-    });
-    for (let i = 0; i < count; i++)
-      for (const { workload, won } of ledgers) {
-        await play(winner, workload, AFTER_SAVE, won, 1);
-        if (!isOver) await new Promise((resolve) => setTimeout(resolve, 1500 / count / ledgers.length));
-      }
-    return await ended;
-  };
+  const beside = <T>(work: Promise<T>) => whileWriting(winner, ledgers, work);
   const succeeds = async (line: string, codes = [0]) => {
     const { code, out, err } = await split.lightcone(line);
     expect(codes, out + err).toContain(code);
   };
-  await beside(3, succeeds(`${split.applying} --hosts hosts.json`));
+  await beside(succeeds(`${split.applying} --hosts hosts.json`));
   await succeeds('recover reapply lightcone-recovery');
   for (const { workload, base, won } of ledgers)
     expect(faultsOf(base, won, await versionsIn(winner, workload.schema)), 'a dry run').toEqual([]);
   const byFile = async () => expect((await psql(split.winner, split.reapplySql()[0]?.path)).code).toBe(0);
-  await beside(3, fork % 2 === 0 ? succeeds('recover reapply lightcone-recovery --apply', [0, 3]) : byFile());
-  await beside(3, Promise.resolve());
+  await beside(fork % 2 === 0 ? succeeds('recover reapply lightcone-recovery --apply', [0, 3]) : byFile());
+  await beside(Promise.resolve());
   await succeeds('recover reapply lightcone-recovery --apply');
   return { ledgers, lone, winner, report: `${split.folder}/reapply.jsonl` };
 }

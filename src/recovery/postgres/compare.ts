@@ -52,6 +52,13 @@ async function tablesAt(winner: Server, session: Session): Promise<readonly Tabl
 /** Whether an error leaves a table uncompared, and the servers usable. */
 const isRetryable = (error: unknown): error is Error => error instanceof GaveWay || isRefusal(error);
 
+/** False: a session has ended, as it does when it keeps blocking a client. */
+const isRolledBack = (run: (statement: string) => Promise<unknown>): Promise<boolean> =>
+  run('ROLLBACK TO part').then(
+    () => true,
+    (error: unknown) => (isRefusal(error) ? Promise.reject(error) : false),
+  );
+
 async function compareOnce(
   context: StepContext,
   servers: readonly [Server, Server],
@@ -83,7 +90,10 @@ async function compareOnce(
         );
         if (result !== true)
           failures.set(table.oid, `${labelOf(table)} in ${database} ${result === false ? DIFFERS : `was not compared (${result})`}`);
-        await both('ROLLBACK TO part');
+        if (await isRolledBack(both)) continue;
+        const rest = tables.slice(tables.indexOf(table) + 1);
+        for (const one of rest) failures.set(one.oid, `${labelOf(one)} in ${database} was not compared (the session was ended)`);
+        break;
       }
       return { compared: (only?.compared ?? 0) + tables.length - failures.size, failures };
     });

@@ -6,7 +6,7 @@ import { CLASS_FILE, catalogChanges } from './catalog-changes.ts';
 import { type Change, type Comparison, historyOf } from './change.ts';
 import { UNDECIDED } from './classify.ts';
 import { GaveWay, givingWay } from './give-way.ts';
-import { isRefusal } from './session.ts';
+import { isRefusal, type Session } from './session.ts';
 import { databaseOf } from './since-fork.ts';
 import type { Spool } from './spool.ts';
 import { NotComparable, TableChanges } from './table-changes.ts';
@@ -20,6 +20,14 @@ export class Disturbed extends Error {}
 const OTHER_FILES = `SELECT ${CLASS_FILE} FROM pg_class WHERE relkind IN ('t', 'm')
   OR relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace`;
 
+/** What the earlier attempts at a comparison have shown. */
+export interface Patience {
+  /** Otherwise a table that is disturbed becomes a gap. */
+  readonly mayBeginAgain: boolean;
+  /** The oids of the tables that are not read, because reading them has blocked the winner's clients until the session was ended. */
+  readonly givenUp: Set<number>;
+}
+
 export interface Spooled {
   readonly gaps: readonly string[];
   /** The transactions that wrote to the applications' tables, or are held back. */
@@ -31,26 +39,25 @@ export interface Spooled {
 export class DatabaseChanges {
   readonly #comparison: Comparison;
   readonly #spool: Spool;
-  readonly #isLastTry: boolean;
+  readonly #patience: Patience;
   /** By the number of a transaction, 1 if it is a member. */
   readonly #isMember: Uint8Array;
   readonly #changed = new Set<Table>();
   /** The transaction that stands for all unknown ones. */
   #unknown: number | null = null;
 
-  /** In the last try, a table that is disturbed becomes a gap. */
-  constructor(comparison: Comparison, spool: Spool, isLastTry: boolean) {
+  constructor(comparison: Comparison, spool: Spool, patience: Patience) {
     this.#comparison = comparison;
     this.#spool = spool;
-    this.#isLastTry = isLastTry;
+    this.#patience = patience;
     this.#isMember = new Uint8Array(comparison.transactions.count);
   }
 
-  /** Throws Disturbed and ServerError. */
+  /** Throws Disturbed, GaveWay and ServerError. */
   async compare(withSharedCatalogs: boolean): Promise<Spooled> {
     const { loser, transactions, database } = this.#comparison;
     const gaps: string[] = [];
-    const failure = await this.#attempt(async () => void gaps.push(...(await catalogChanges(this.#comparison, withSharedCatalogs))));
+    const failure = await this.#attempt(0, async () => void gaps.push(...(await catalogChanges(this.#comparison, withSharedCatalogs))));
     if (failure !== null) {
       gaps.push(`the catalogs (${failure})`);
       this.#hold(transactions.inDatabase(database), 'the catalogs could not be compared');
@@ -73,24 +80,29 @@ export class DatabaseChanges {
     for (const number of numbers) this.#comparison.transactions.hold(number, reason);
   }
 
-  /** Returns why `work` failed, if both sessions can go on after that. */
-  async #attempt(work: () => Promise<void>): Promise<string | null> {
+  /** Returns why `work` failed, if both sessions can go on after that. The catalogs have the oid 0. */
+  async #attempt(oid: number, work: () => Promise<void>): Promise<string | null> {
     const { loser, winner } = this.#comparison;
-    const both = (statement: string): Promise<unknown> => Promise.all([loser, winner].map(({ session }) => session.rows(statement)));
-    await both('SAVEPOINT part');
-    try {
-      await givingWay(winner.server, winner.session, work);
-      return null;
-    } catch (error) {
-      const isDisturbed = error instanceof GaveWay || error instanceof Disturbed;
-      if (isDisturbed && !this.#isLastTry) throw new Disturbed(error.message);
-      // A server that is short of space or memory has said nothing about the table.
-      if (isDisturbed || error instanceof NotComparable || (isRefusal(error) && !error.reason.startsWith('53'))) return error.message;
+    const { mayBeginAgain, givenUp } = this.#patience;
+    if (givenUp.has(oid)) return "the winner's clients kept needing its lock";
+    for (const { session } of [loser, winner]) await session.rows('SAVEPOINT part');
+    const failure = await givingWay(winner.server, winner.session, work).then(
+      () => null,
+      (error: unknown) => error,
+    );
+    const isDisturbed = failure instanceof GaveWay || failure instanceof Disturbed;
+    if (isDisturbed && mayBeginAgain) throw failure;
+    // A server that is short of space or memory has said nothing about the table.
+    const isGap = isDisturbed || failure instanceof NotComparable || (isRefusal(failure) && !failure.reason.startsWith('53'));
+    if (failure !== null && !isGap) throw failure;
+    // This also releases the locks, of which a server has only so many.
+    const release = (session: Session): Promise<unknown> => session.rows('ROLLBACK TO part; RELEASE part');
+    await givingWay(winner.server, winner.session, () => release(winner.session)).catch((error: unknown) => {
+      if (error instanceof GaveWay && !mayBeginAgain) givenUp.add(oid);
       throw error;
-    } finally {
-      // This also releases the locks, of which a server has only so many.
-      await both('ROLLBACK TO part; RELEASE part').catch(() => undefined);
-    }
+    });
+    await release(loser.session);
+    return isGap ? failure.message : null;
   }
 
   /** TRUNCATE and a rewrite also change what an older snapshot sees. */
@@ -111,7 +123,7 @@ export class DatabaseChanges {
     if (table.isUnlogged) obstacle = 'the table is unlogged, so it was never replicated';
     const writers = history?.writers ?? [];
     let isUndecided = false;
-    const failure = await this.#attempt(async () => {
+    const failure = await this.#attempt(table.oid, async () => {
       if (shared !== null) await this.#lock(shared);
       for await (const changes of new TableChanges(comparison, table, shared, history, obstacle).read()) {
         isUndecided ||= changes.some(({ conflict }) => conflict === UNDECIDED.conflict);

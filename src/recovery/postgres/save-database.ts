@@ -7,7 +7,7 @@ import type { Tally } from '../tally.ts';
 import { SHARED_CATALOG } from './catalog-changes.ts';
 import { type Comparison, historyOf } from './change.ts';
 import { ChangeGraph } from './change-graph.ts';
-import { DatabaseChanges, Disturbed, type Spooled } from './database-changes.ts';
+import { DatabaseChanges, Disturbed, type Patience, type Spooled } from './database-changes.ts';
 import { GaveWay, givingWay } from './give-way.ts';
 import { groupsOf } from './groups.ts';
 import type { Histories } from './histories.ts';
@@ -16,13 +16,13 @@ import { beginningSql, endingSql } from './reapply/sql-file.ts';
 import { GroupWriter, savedGroupOf, titleOf } from './saved-rows.ts';
 import { sharedSequences } from './sequences.ts';
 import type { Server } from './server.ts';
-import type { Session } from './session.ts';
+import { type Session, withSession } from './session.ts';
 import { Spool } from './spool.ts';
 import { type Table, tablesOf } from './tables.ts';
 import { Transactions } from './transactions.ts';
 
-/** How often a comparison begins while the winner's schema changes. */
-const TRIES = 3;
+/** How often a comparison begins again for a table that the winner changes, and how often at all. */
+const [PATIENT_ATTEMPTS, MOST_ATTEMPTS] = [2, 12];
 const DATABASE_OID = 'SELECT oid FROM pg_database WHERE datname = current_database()';
 
 /** The save of one loser. */
@@ -41,10 +41,12 @@ export interface Saving {
 
 /** Reading the definition of a partition locks it, until the savepoint is rolled back. */
 async function winnerTables(server: Server, session: Session): Promise<ReadonlyMap<number, Table>> {
-  await session.rows('SAVEPOINT part');
-  const tables = await givingWay(server, session, () => tablesOf(session));
-  await session.rows('ROLLBACK TO part; RELEASE part');
-  return tables;
+  return await givingWay(server, session, async () => {
+    await session.rows('SAVEPOINT part');
+    const tables = await tablesOf(session);
+    await session.rows('ROLLBACK TO part; RELEASE part');
+    return tables;
+  });
 }
 
 async function begin(saving: Saving, database: string, own: Session, other: Session): Promise<Comparison> {
@@ -63,7 +65,7 @@ async function begin(saving: Saving, database: string, own: Session, other: Sess
 async function writeFiles(saving: Saving, name: string, comparison: Comparison, spool: Spool, { members, tables }: Spooled): Promise<void> {
   const { files } = saving.context;
   const { loser, winner, transactions, graph } = comparison;
-  const shared = await sharedSequences(loser.session, winner.session);
+  const shared = await givingWay(winner.server, winner.session, () => sharedSequences(loser.session, winner.session));
   const sequences = shared.flatMap(({ behind, ...sequence }) => (behind > 0n ? [sequence] : []));
   if (members.length + sequences.length === 0) return;
   const savedTables = tables.map((table) => ({ schema: table.schema, name: table.name, columns: table.columns.map((one) => one.name) }));
@@ -88,30 +90,38 @@ async function writeFiles(saving: Saving, name: string, comparison: Comparison, 
   else saving.files.push({ path: `${base}${SQL_FILE}`, use: 'what `recover reapply --apply` does, as a file for psql' });
 }
 
-/** Throws ServerError. */
-export async function saveDatabase(saving: Saving, name: string, own: Session, other: Session): Promise<void> {
+async function attemptSave(saving: Saving, name: string, own: Session, other: Session, patience: Patience): Promise<void> {
   const oid = (await own.value(DATABASE_OID)) as string;
   if (oid !== (await other.value(DATABASE_OID)))
     return void saving.gaps.push(`the database ${name} (the winner has another one of this name)`);
-  const end = (): Promise<unknown> => Promise.all([own, other].map((session) => session.rows('ROLLBACK')));
-  for (let attempt = 1; !saving.compared.has(oid); attempt++) {
-    const spool = new Spool(saving.context.files.path(`${saving.folder}/${fileNameOf(name)}.spool`));
+  const spool = new Spool(saving.context.files.path(`${saving.folder}/${fileNameOf(name)}.spool`));
+  try {
+    const comparison = await begin(saving, oid, own, other);
+    const spooled = await new DatabaseChanges(comparison, spool, patience).compare(saving.compared.size === 0);
+    for (const session of [own, other]) await session.rows('ROLLBACK');
+    await writeFiles(saving, name, comparison, spool, spooled);
+    saving.gaps.push(...spooled.gaps.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${name}: ${gap}`)));
+    saving.compared.add(oid);
+  } finally {
+    spool.remove();
+  }
+}
+
+/** Throws ServerError. */
+export async function saveDatabase(saving: Saving, name: string): Promise<void> {
+  const [loser, winner] = saving.servers;
+  const givenUp = new Set<number>();
+  for (let attempt = 1; ; attempt++)
     try {
-      const comparison = await begin(saving, oid, own, other);
-      const spooled = await new DatabaseChanges(comparison, spool, attempt === TRIES).compare(saving.compared.size === 0);
-      await end();
-      await writeFiles(saving, name, comparison, spool, spooled);
-      saving.gaps.push(...spooled.gaps.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${name}: ${gap}`)));
-      saving.compared.add(oid);
+      const patience = { mayBeginAgain: attempt <= PATIENT_ATTEMPTS, givenUp };
+      return await withSession(loser.read(name), (own) =>
+        withSession(winner.open(name), (other) => attemptSave(saving, name, own, other, patience)),
+      );
     } catch (error) {
       if (!(error instanceof Disturbed || error instanceof GaveWay)) throw error;
-      if (attempt === TRIES) throw refusal(`${other.node} keeps changing the schema of ${name}: run the same command again later`);
+      if (attempt === MOST_ATTEMPTS) throw refusal(`${winner.node} keeps changing the schema of ${name}: run the same command again later`);
       saving.context.say(`The comparison of ${name} begins again, because the winner is changing its tables.`);
-      await end();
-    } finally {
-      spool.remove();
     }
-  }
 }
 
 /** Lists the transactions of the databases that were not compared, so that each is reported. */

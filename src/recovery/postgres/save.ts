@@ -7,7 +7,7 @@ import { HistoryReader } from './histories.ts';
 import { type Saving, saveDatabase, saveUnreadDatabases } from './save-database.ts';
 import { advanceSequences } from './sequences.ts';
 import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
-import { isRefusal, type Session, withSession } from './session.ts';
+import { isRefusal, withSession } from './session.ts';
 import { earlierValues } from './settings.ts';
 import { literal } from './sql-text.ts';
 
@@ -46,16 +46,12 @@ export const hasComeBack = (context: StepContext, node: string): boolean => cont
 const UNREADABLE = ['3D000', '55000', '28000', '42501'];
 
 /** Runs `work` for each database. Returns a text for each that one of the sides does not let this user read. */
-async function eachDatabase(
-  loser: Server,
-  winner: Server,
-  work: (database: string, loser: Session, winner: Session) => Promise<void>,
-): Promise<readonly string[]> {
+async function eachDatabase(loser: Server, work: (database: string) => Promise<void>): Promise<readonly string[]> {
   const unread: string[] = [];
   for (const [name] of await loser.use((session) => session.rows(DATABASES))) {
     const database = name as string;
     try {
-      await withSession(loser.read(database), (own) => withSession(winner.open(database), (other) => work(database, own, other)));
+      await work(database);
     } catch (error) {
       if (!isRefusal(error) || !UNREADABLE.includes(error.reason)) throw error;
       unread.push(`the database ${database} (${error.message})`);
@@ -99,7 +95,7 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
   };
   // Most of the WAL is read before any snapshot holds back the winner's vacuum.
   await saving.histories();
-  const unread = await eachDatabase(server, winner[0], (database, own, other) => saveDatabase(saving, database, own, other));
+  const unread = await eachDatabase(server, (database) => saveDatabase(saving, database));
   await saveUnreadDatabases(saving);
   await saveConfiguration(saving, server);
   const prepared = (await server.use((session) => session.rows(PREPARED))).map(([text]) => text as string);
@@ -134,8 +130,8 @@ export const sequencesStep = (loser: Server, winner: Server): Step => ({
   async run(context) {
     await loser.prepareReading();
     let advanced = 0;
-    await eachDatabase(loser, winner, async (_, own, other) => {
-      advanced += await advanceSequences(own, other);
+    await eachDatabase(loser, async (name) => {
+      advanced += await withSession(loser.read(name), (own) => withSession(winner.open(name), (other) => advanceSequences(own, other)));
     });
     if (advanced > 0) context.say(`Sequences advanced: ${advanced}.`);
   },

@@ -126,10 +126,10 @@ export class TableChanges {
       return `(SELECT ${identityOf(parent, 'p')} FROM ${sourceOf(parent)} p WHERE ${joinOf(key, 't', 'p')} LIMIT 1)`;
     });
     const rowsAt = (side: 0 | 1): Row[] => group.flatMap(([pair]) => (pair[side] === null ? [] : [pair[side]]));
-    const [ownRows, otherRows] = await Promise.all([
-      fetched(loser.session, table, rowsAt(0), parents),
-      fetched(winner.session, table, rowsAt(1), []),
-    ]);
+    const fetching = [fetched(loser.session, table, rowsAt(0), parents), fetched(winner.session, table, rowsAt(1), [])] as const;
+    // Neither session may still be busy when an error is handled.
+    await Promise.allSettled(fetching);
+    const [ownRows, otherRows] = await Promise.all(fetching);
     const changes = group.map(([[own, other], { kind, conflict }, writer, isSameRow]): Change => {
       const identity = (own ?? other)?.[IDENTITY] as string;
       const values = ownRows.get(own?.[CTID]);

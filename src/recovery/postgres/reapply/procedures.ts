@@ -200,15 +200,13 @@ BEGIN
 END $$;
 `;
 
-/** The lock ends with the session. A server needs a moment to notice that the client of another session has gone. */
+/** The key of the advisory lock that keeps a second reapply of one save waiting. The lock ends with the session. */
+export const lockKeyOf = (id: string): string => `('x' || left(md5(${literal(id)}), 16))::bit(64)::bigint`;
+
 const guardSql = (database: string, id: string): string =>
   `DO ${dollarQuoted(`BEGIN
   IF current_database() <> ${literal(database)} THEN RAISE EXCEPTION 'this file is for the database %', ${literal(database)}; END IF;
-  FOR attempt IN 1..100 LOOP
-    IF pg_try_advisory_lock(('x' || left(md5(${literal(id)}), 16))::bit(64)::bigint) THEN RETURN; END IF;
-    PERFORM pg_sleep(0.1);
-  END LOOP;
-  RAISE EXCEPTION 'another session is putting these transactions back';
+  WHILE NOT pg_try_advisory_lock(${lockKeyOf(id)}) LOOP PERFORM pg_sleep(0.1); END LOOP;
 END`)};\n`;
 
 /** Each part is sent on its own, so that the settings hold for what follows. */

@@ -12,7 +12,7 @@ import { IS_FENCED, Server } from '../server.ts';
 import { isRefusal, type Session } from '../session.ts';
 import { literal } from '../sql-text.ts';
 import { sqlNameOf, tablesOf } from '../tables.ts';
-import { GAVE_WAY, setUpSql } from './procedures.ts';
+import { GAVE_WAY, lockKeyOf, setUpSql } from './procedures.ts';
 import { GROUPS_FILE, GroupSql, type NamedRow, ROWS_FILE, type SavedDatabase, type SavedGroup, type SavedRow } from './saved-groups.ts';
 import { tableFunctions } from './table-functions.ts';
 
@@ -21,7 +21,7 @@ const BATCH_SIZE = 2000;
 const SENT_CHARACTERS = 1 << 20;
 /** How often the first undecided group may be cancelled for a client's sake. */
 const MOST_CANCELS = 5;
-const PROGRESS_MS = 100;
+const [PROGRESS_MS, PAUSE_MS] = [100, 100];
 const NO_SUCH_DATABASE = '3D000';
 
 const UNDECIDED = 'SELECT id, family FROM lightcone_groups WHERE state IS NULL ORDER BY id LIMIT 1';
@@ -48,6 +48,11 @@ class DatabaseReapply {
 
   async run(groups: AsyncIterable<SavedGroup>, rows: AsyncIterator<SavedRow>): Promise<void> {
     const { database, id, tables, sequences } = this.#saved;
+    // The server may still be at work for a command that was killed.
+    while (!(await this.#session.holds(`pg_try_advisory_lock(${lockKeyOf(id)})`))) {
+      this.#request.progress(`${database}: waiting for another session that is putting these transactions back`);
+      await sleep(PAUSE_MS);
+    }
     for (const sql of setUpSql(database, id)) await this.#session.rows(sql);
     await this.#session.rows(tableFunctions(tables, await this.#retrying(() => tablesOf(this.#session))));
     if (!this.#request.isDryRun) for (const sequence of sequences) await this.#session.rows(advanceStatement(sequence));
@@ -124,6 +129,7 @@ class DatabaseReapply {
         (error: unknown) => (error instanceof GaveWay ? false : Promise.reject(error)),
       );
       if (isOver) break;
+      await sleep(PAUSE_MS);
       const [[id = null, family = null] = []] = await this.#session.rows(UNDECIDED);
       [stuck, cancels] = [id ?? '', id === stuck ? cancels + 1 : 1];
       if (cancels < MOST_CANCELS) continue;
