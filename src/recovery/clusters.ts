@@ -36,6 +36,7 @@ export async function openCluster(addresses: readonly string[], options: Cluster
 export const savedRecoveryActions: { readonly [system: string]: SavedRecoveryActions } = {
   postgres: {
     reapply: async (request) => (await import('./postgres/reapply/reapply.ts')).reapplyPostgres(request),
+    openCopy: async (request) => (await import('./postgres/copy/open-copy.ts')).openCopy(request),
   },
 
   redis: {

@@ -65,7 +65,7 @@ function rewind({ loser, winner }: Split) {
   execFileSync(program, args, { stdio: 'ignore', cwd: '/' });
 }
 
-const samples = byLevel({ test: ['after-stop', 'after-rewind'], all: ['after-save', 'after-stop', 'before-rewind', 'after-rewind'] });
+const samples = byLevel({ test: ['after-stop'], all: ['after-save', 'after-stop', 'before-rewind', 'after-rewind'] });
 
 describe.skipIf(missingPrograms().length > 0)('a recovery of release 0343bf1b (needs PostgreSQL and PgBouncer)', () => {
   it.each(samples)('resumes from the point %s', { timeout: 180_000 }, async (name) => {

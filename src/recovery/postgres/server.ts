@@ -14,7 +14,7 @@ export const IS_FENCED = `current_setting('synchronous_standby_names') = '${FENC
 const FLUSH = 'SELECT lo_unlink(lo_create(0))';
 
 /** The server stores this instead of the password, which so appears in none of its logs (RFC 5803). */
-function scramVerifier(password: string): string {
+export function scramVerifier(password: string): string {
   const salt = randomBytes(16);
   const salted = pbkdf2Sync(password, salt, 4096, 32, 'sha256');
   const key = (name: string): Buffer => createHmac('sha256', salted).update(name).digest();
@@ -85,6 +85,11 @@ export class Server {
 
   holds(condition: string): Promise<boolean> {
     return this.use((session) => session.holds(condition));
+  }
+
+  /** The database of the kept session. */
+  async controlDatabase(): Promise<string> {
+    return (await this.use((session) => session.value('SELECT current_database()'))) as string;
   }
 
   /** The user for the commands that a person runs. */

@@ -1,0 +1,181 @@
+/**
+ * Serves a full copy read-only. The single-user mode, which has no port and no background worker, first replays the copy's WAL and loads
+ * the unlogged rows. The server then runs as a standby without a source, which no setting of a session makes writable. A standby cannot
+ * read unlogged tables, so they become logged ones in the scratch copy.
+ */
+import { randomBytes } from 'node:crypto';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { LightconeError } from '../../../core/index.ts';
+import { FENCE_DATABASE } from '../../../monitor/index.ts';
+import { shellWord } from '../../../report/index.ts';
+import { lackOfSpace } from '../../free-space.ts';
+import { OWNER_ONLY, onDisk } from '../../saved-files.ts';
+import type { OpenedCopy, OpenRequest } from '../../saved-recovery.ts';
+import { refusal } from '../../situation.ts';
+import { printable } from '../../step-context.ts';
+import { scramVerifier } from '../server.ts';
+import { literal, TEXT_SETTINGS } from '../sql-text.ts';
+import { BadCopy } from './bad-copy.ts';
+import { CONTENTS, type Contents, type UnloggedData } from './contents.ts';
+import { findServer, serverOwner } from './local-programs.ts';
+import { LocalServer } from './local-server.ts';
+import { Scratch } from './unpack.ts';
+
+const HOST = '127.0.0.1';
+const READER = 'lightcone_reader';
+
+/** A login trigger is the only code of the original that would run unasked. */
+function configuration({ version, limits }: Contents): string {
+  const settings = {
+    listen_addresses: HOST,
+    unix_socket_directories: '',
+    fsync: 'off',
+    autovacuum: 'off',
+    max_wal_senders: 0,
+    max_logical_replication_workers: 0,
+    max_wal_size: '256MB',
+    recovery_target_timeline: 'current',
+    lock_timeout: '5s',
+    log_line_prefix: '',
+    lc_messages: 'C',
+    ...limits,
+    ...(version >= 17 ? { event_triggers: 'off' } : {}),
+  };
+  return Object.entries(settings)
+    .map(([name, value]) => `${name} = '${value}'\n`)
+    .join('');
+}
+
+/** The settings of roles and databases may load libraries, or make transactions serializable, which a standby refuses. */
+const unfencing = (password: string): readonly string[] => [
+  'DELETE FROM pg_db_role_setting',
+  `DROP ROLE IF EXISTS ${READER}`,
+  `CREATE ROLE ${READER} SUPERUSER LOGIN PASSWORD ${literal(scramVerifier(password))}`,
+];
+
+/** Triggers have fired for these rows once, and a check that is NOT VALID may refuse them. Both are off while they are loaded. */
+function loading({ encoding, tables, sequences }: UnloggedData, root: string): readonly string[] {
+  const isLoaded = `oid = ANY(ARRAY[${tables.map(({ name }) => literal(name)).join(', ')}]::regclass[])`;
+  return [
+    "UPDATE pg_class SET relpersistence = 'p' WHERE relpersistence = 'u'",
+    `UPDATE pg_class SET relchecks = 0, relhastriggers = false WHERE ${isLoaded}`,
+    ...tables.map(({ name, file }) => `COPY ${name} FROM ${literal(join(root, file))} (ENCODING ${literal(encoding)})`),
+    `UPDATE pg_class c SET relchecks = (SELECT count(*) FROM pg_constraint WHERE conrelid = c.oid AND contype = 'c'), relhastriggers = EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid) WHERE ${isLoaded}`,
+    ...sequences.map(({ name, value, isCalled }) => `SELECT setval(${literal(name)}, ${literal(value)}, ${isCalled})`),
+  ];
+}
+
+/** Throws LC_ENVIRONMENT if the port is taken. */
+function freePort(wanted: number | undefined): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const probe = createServer().once('error', ({ code }: NodeJS.ErrnoException) =>
+      reject(new LightconeError('LC_ENVIRONMENT', `the port ${wanted} of ${HOST} cannot be used (${code}): choose another --port`)),
+    );
+    probe.listen(wanted ?? 0, HOST, () => {
+      const { port } = probe.address() as AddressInfo;
+      probe.close(() => resolve(port));
+    });
+  });
+}
+
+class Opening {
+  readonly #program: string;
+  readonly #owner = serverOwner();
+  readonly #scratch: Scratch;
+  readonly #progress: OpenRequest['progress'];
+  #server: LocalServer | null = null;
+
+  constructor(program: string, progress: OpenRequest['progress']) {
+    this.#program = program;
+    this.#progress = progress;
+    const root = onDisk(tmpdir(), () => mkdtempSync(join(tmpdir(), 'lightcone-copy-')));
+    // The server's user must pass through it.
+    if (this.#owner !== null) chmodSync(root, 0o711);
+    this.#scratch = new Scratch(root, this.#owner);
+  }
+
+  #start(args: readonly string[], input?: string): LocalServer {
+    this.#server = new LocalServer(this.#program, args, this.#scratch.root, this.#owner, input);
+    return this.#server;
+  }
+
+  /** Returns the errors of single statements. */
+  async #runAlone(database: string, statements: readonly string[], what: string): Promise<readonly string[]> {
+    const settings = Object.entries(TEXT_SETTINGS).map(([name, value]) => `SET ${name} = ${literal(value)}`);
+    const server = this.#start(['--single', '-D', this.#scratch.data, '--', database], `${[...settings, ...statements].join('\n')}\n`);
+    await server.until(
+      () => false,
+      () => this.#progress(what),
+    );
+    if ((await server.ended) !== 0)
+      throw new LightconeError('LC_ENVIRONMENT', printable(`PostgreSQL fails while ${what}: ${server.failure}`));
+    return server.errors;
+  }
+
+  async open(save: string, contents: Contents, wantedPort: number | undefined): Promise<OpenedCopy> {
+    const scratch = this.#scratch;
+    const password = randomBytes(24).toString('base64url');
+    await scratch.unpack(save, () => this.#progress('unpacking the copy'));
+    scratch.write('postgresql.conf', configuration(contents));
+    scratch.write('pg_hba.conf', `host all ${READER} ${HOST}/32 scram-sha-256\n`);
+    scratch.write('pg_ident.conf', '');
+    const [error] = await this.#runAlone(FENCE_DATABASE, unfencing(password), "replaying the copy's WAL");
+    if (error !== undefined) throw new LightconeError('LC_ENVIRONMENT', printable(`the copy's user cannot be created: ${error}`));
+    const unloaded: string[] = [];
+    for (const data of contents.unlogged) {
+      const errors = await this.#runAlone(data.database, loading(data, scratch.root), `loading the unlogged tables of ${data.database}`);
+      unloaded.push(...errors.map((text) => printable(`Unlogged data of ${data.database} are missing here, and only in ${save}: ${text}`)));
+    }
+    // A standby's start would replace each relation that has one with its empty init fork.
+    for (const path of scratch.initForks) rmSync(path, { force: true });
+    scratch.write('standby.signal', '');
+    const port = await freePort(wantedPort);
+    const server = this.#start(['-D', scratch.data, '-p', String(port)]);
+    await server.until(
+      () => server.isReady,
+      () => this.#progress('starting PostgreSQL'),
+    );
+    const failure = (): string => printable(`PostgreSQL has ended: ${server.failure}`);
+    if (!server.isRunning) throw new LightconeError('LC_ENVIRONMENT', failure());
+    const passwordFile = join(scratch.root, 'pgpass');
+    onDisk(passwordFile, () => writeFileSync(passwordFile, `${HOST}:${port}:*:${READER}:${password}\n`, { mode: OWNER_ONLY }));
+    const lines = [
+      `PGPASSFILE=${shellWord(passwordFile)} psql postgres://${READER}@${HOST}:${port}/postgres`,
+      'That file has the password, and only you can read it. The variable PGPASSWORD must not be set.',
+      ...(contents.unlogged.length === 0 ? [] : ['Unlogged tables have their rows, and appear as logged ones.']),
+    ];
+    return { lines: [...lines, ...unloaded], ended: server.ended.then(failure), close: () => this.close() };
+  }
+
+  async close(): Promise<void> {
+    await this.#server?.stop();
+    rmSync(this.#scratch.root, { recursive: true, force: true });
+  }
+}
+
+export async function openCopy({ folder, copy, port, environment, progress }: OpenRequest): Promise<OpenedCopy> {
+  const save = folder.files.path(dirname(copy.path));
+  const contents = JSON.parse(readFileSync(join(save, CONTENTS), 'utf8')) as Contents;
+  if (contents.format !== 1) throw refusal(`${join(save, CONTENTS)} has the format ${contents.format}, not 1: update lightcone`);
+  if (contents.createsTablespace)
+    throw refusal(
+      `the WAL of this copy creates a tablespace, so its replay would write to the original path: restore ${save} on another machine`,
+    );
+  const program = findServer(contents.version, environment.PATH ?? '');
+  const rows = contents.unlogged.flatMap(({ tables }) => tables).reduce((sum, { file }) => sum + statSync(join(save, file)).size, 0);
+  // Unlogged rows are there as text, as tables, and in the WAL.
+  const lack = lackOfSpace(tmpdir(), contents.bytes + 4 * rows);
+  if (lack !== null)
+    throw new LightconeError('LC_DISK_FULL', `opening the copy needs ${lack}: free some space, or set TMPDIR to another folder`);
+  await freePort(port);
+  const opening = new Opening(program, progress);
+  try {
+    return await opening.open(save, contents, port);
+  } catch (error) {
+    await opening.close();
+    throw error instanceof BadCopy ? refusal(`the copy in ${save} cannot be unpacked, because ${error.message}`) : error;
+  }
+}

@@ -1,0 +1,104 @@
+/** For each side that can be kept: what would make that recovery fail, what it could save only in the copy, and the space that it needs. */
+import { isAnswering, type ReplicationGraph } from '../../monitor/index.ts';
+import { movedBy, type Side } from '../situation.ts';
+import type { Assessment } from '../step.ts';
+import { copyBytesOf, MAY_READ_WAL } from './copy/obtain-backup.ts';
+import { copyObstacles, fenceObstacles, fileObstacles, replayObstacles } from './inspect-loser.ts';
+import { type StartSettings, startProblems, startSettingsOf, winnerObstacles } from './inspect-winner.ts';
+import type { Server } from './server.ts';
+import { isRefusal, withSession } from './session.ts';
+import { WalFiles } from './wal-files.ts';
+import { UnreadableWal } from './wal-records.ts';
+
+type Findings = Required<Pick<Assessment, 'obstaclesIfKept' | 'bytesToSave' | 'notes'>>;
+
+export interface Inspected {
+  readonly graph: ReplicationGraph;
+  readonly sides: readonly Side[];
+  readonly hasCopy: boolean;
+  serverAt(node: string): Server;
+}
+
+const membersOf = ({ node, followers }: Side): readonly string[] => [node, ...followers];
+
+async function obstaclesIfLost({ graph, hasCopy, serverAt }: Inspected, side: Side): Promise<readonly string[]> {
+  const head = serverAt(side.node);
+  const unsure = graph.servers.filter(isAnswering).filter(({ node, view }) => side.followers.includes(node) && view.received === null);
+  return [
+    ...(await (side.leads ? fenceObstacles : replayObstacles)(head)),
+    ...(hasCopy ? [] : await copyObstacles(head, side.leads)),
+    ...(await Promise.all(membersOf(side).map((node) => fileObstacles(serverAt(node))))).flat(),
+    ...unsure.map(
+      ({ node }) => `${node} has stored WAL whose end it does not know: let it replay that, by pg_wal_replay_resume() or without recovery_min_apply_delay`,
+    ),
+  ];
+}
+
+/** Why a side's WAL does not reach back to a fork. Null: it does. */
+async function walProblem(server: Server, { epoch }: Side, fork: number): Promise<string | null> {
+  if (!(await server.holds(MAY_READ_WAL)))
+    return `this user may not read the WAL of ${server.node} (GRANT EXECUTE ON FUNCTION pg_read_binary_file(text, bigint, bigint, boolean))`;
+  try {
+    await (await WalFiles.open(server, epoch ?? 1)).bytesBefore(fork);
+    return null;
+  } catch (error) {
+    if (error instanceof UnreadableWal) return `the WAL of ${server.node} does not reach back to the fork (${error.message})`;
+    throw error;
+  }
+}
+
+async function walNotes({ serverAt, hasCopy }: Inspected, a: Side, b: Side): Promise<readonly string[]> {
+  const fork = a.forks[b.node]?.position;
+  const problems =
+    fork === undefined
+      ? [`the fork of ${a.node} and ${b.node} is not known`]
+      : (await Promise.all([a, b].map((side) => walProblem(serverAt(side.node), side, fork)))).filter((problem) => problem !== null);
+  const kept = `the loser's writes stay only in ${hasCopy ? 'your own copy' : 'its full copy'}, and in a list of the rows that differ`;
+  return problems.map((problem) => `${problem}, so no transaction can be told apart or put back: ${kept}`);
+}
+
+/** The winner is read as the given user, whom `pg_hba.conf` may not admit to every database. */
+async function closedDatabases(server: Server): Promise<readonly string[]> {
+  const notes: string[] = [];
+  const query = 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname <> current_database() ORDER BY 1';
+  for (const [name] of await server.use((session) => session.rows(query)))
+    await withSession(server.plain({ database: name as string }), async () => null).catch((error: unknown) => {
+      if (!isRefusal(error)) throw error;
+      notes.push(`if ${server.node} is kept, the loser's writes in ${name} stay only in the full copy (${error.message})`);
+    });
+  return notes;
+}
+
+/** A row is saved as JSON and as SQL. The WAL since the fork and the size of the data are both upper bounds of its size. */
+async function bytesToSaveOf({ serverAt, hasCopy }: Inspected, side: Side): Promise<number> {
+  const copy = await copyBytesOf(serverAt(side.node));
+  return (hasCopy ? 0 : copy) + Math.min(copy, movedBy(side) ?? 0);
+}
+
+/** Throws ServerError. */
+export async function inspectSides(inspected: Inspected): Promise<Findings> {
+  const { sides, serverAt } = inspected;
+  const bySide = async <T>(work: (side: Side) => Promise<T>, chosen: readonly Side[]): Promise<ReadonlyMap<string, T>> =>
+    new Map(await Promise.all(chosen.map(async (side) => [side.node, await work(side)] as const)));
+  const winners = sides.filter(({ leads }) => leads);
+  const losers = sides.filter((side) => winners.some((winner) => winner !== side));
+  const ifLost = await bySide((side) => obstaclesIfLost(inspected, side), losers);
+  const settings = new Map(await Promise.all(sides.flatMap(membersOf).map(async (node) => [node, await startSettingsOf(serverAt(node))] as const)));
+  const settingsAt = (node: string): StartSettings => settings.get(node) as StartSettings;
+  const notes = [...(await bySide(({ node }) => closedDatabases(serverAt(node)), winners)).values()].flat();
+  const obstaclesIfKept: { [node: string]: readonly string[] } = {};
+  for (const winner of winners) {
+    const others = sides.filter((side) => side !== winner);
+    const starts = others.flatMap(membersOf).map((node) => startProblems(node, settingsAt(node), winner.node, settingsAt(winner.node)));
+    obstaclesIfKept[winner.node] = [
+      ...others.flatMap(({ node }) => ifLost.get(node) ?? []),
+      ...(await winnerObstacles(serverAt(winner.node), starts.length)),
+      ...starts.flatMap(({ obstacles }) => obstacles),
+    ];
+    notes.push(...starts.flatMap((start) => start.notes.map((note) => `unless the resync brings another value along, ${note}`)));
+    for (const other of others.filter((side) => !side.leads || sides.indexOf(side) > sides.indexOf(winner)))
+      notes.push(...(await walNotes(inspected, other, winner)));
+  }
+  const bytesToSave = Object.fromEntries(await bySide((side) => bytesToSaveOf(inspected, side), losers));
+  return { obstaclesIfKept, bytesToSave, notes: [...new Set(notes)] };
+}
