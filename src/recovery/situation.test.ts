@@ -25,6 +25,18 @@ function situation(...views: View[]) {
 }
 
 describe('the sides of a split brain', () => {
+  it('the replica that has received the most leads a side, whatever it has replayed', () => {
+    const { sides } = situation(
+      server('a', 2, 400),
+      server('b', 1, 120, { ...standby(null), received: 130 }),
+      server('c', 1, 90, { ...standby(null), received: 150 }),
+    );
+    expect(sides.map((side) => [side.node, side.followers, movedBy(side)])).toEqual([
+      ['a', [], 300],
+      ['c', ['b'], 50],
+    ]);
+  });
+
   it('each has the fork, its distance from it, and the replicas behind it, also in a cascade', () => {
     const { sides } = situation(
       server('a', 1, 150),

@@ -14,6 +14,8 @@ export interface Side {
   readonly leads: boolean;
   readonly epoch: number | null;
   readonly position: number;
+  /** How far a replica has stored the log, if that is beyond `position`, up to which it has replayed. */
+  readonly received?: number;
   /** The other servers of the side. They have nothing that `node` lacks. */
   readonly followers: readonly string[];
   /** Identifies the side's history. It stays the same while the side only takes more writes. */
@@ -49,6 +51,15 @@ export function membersOf({ servers, shards }: ReplicationGraph): readonly Answe
   return members;
 }
 
+const endOfLog = ({ view }: AnsweringServer): number => Math.max(view.position, view.received ?? 0);
+
+/** A replica that leads a side will replay all that it has received, so that is what its followers are compared with. */
+function hasAllOf(head: AnsweringServer, replica: AnsweringServer): boolean {
+  const { relation } = lineageOf(replica.view, { ...head.view, position: endOfLog(head) });
+  // A primary moves on between two answers, but a replica with more log than another has it from elsewhere.
+  return relation === 'same' && (head.role === 'primary' || replica.view.epoch !== head.view.epoch || endOfLog(replica) <= endOfLog(head));
+}
+
 /** A replica belongs to the side that it is connected to, or else to any side that has all its data. */
 function headOf(
   replica: AnsweringServer,
@@ -60,7 +71,7 @@ function headOf(
     const { node } = source.upstream;
     source = members.find((member) => member.node === node) ?? source;
   }
-  return heads.includes(source) ? source : heads.find((head) => lineageOf(replica.view, head.view).relation === 'same');
+  return heads.includes(source) ? source : heads.find((head) => hasAllOf(head, replica));
 }
 
 /** A position is a fork only if the branch that it lies on is known. */
@@ -80,11 +91,15 @@ export function sidesOf(graph: ReplicationGraph): readonly Side[] {
   const heads = members.filter(({ role }) => role === 'primary');
   if (heads.length === 0) throw refusal('none of these servers is a primary, so there is no side to keep: add the address of the primary');
   const followers = new Map<AnsweringServer, string[]>();
-  const replicas = members.filter(({ role }) => role !== 'primary').sort((a, b) => b.view.position - a.view.position);
+  const replicas = members.filter(({ role }) => role !== 'primary').sort((a, b) => endOfLog(b) - endOfLog(a));
   for (const replica of replicas) {
     const head = headOf(replica, heads, members);
     if (head !== undefined) followers.set(head, [...(followers.get(head) ?? []), replica.node]);
     else if (heads.some((one) => lineageOf(replica.view, one.view).relation === 'diverged')) heads.push(replica);
+    else if (replica.view.received === null)
+      throw refusal(
+        `${replica.node} has stored WAL that may go on beyond the fork: let it replay that, by pg_wal_replay_resume() or without recovery_min_apply_delay, and run the same command again`,
+      );
     else throw refusal(`the history of ${replica.node} cannot be compared with that of a primary: \`lightcone watch --once\` says why`);
   }
   if (heads.length === 1)
@@ -94,6 +109,7 @@ export function sidesOf(graph: ReplicationGraph): readonly Side[] {
     leads: head.role === 'primary',
     epoch: head.view.epoch,
     position: head.view.position,
+    ...(endOfLog(head) > head.view.position ? { received: endOfLog(head) } : {}),
     followers: followers.get(head) ?? [],
     history: historyOf(head),
     forks: Object.fromEntries(heads.filter((other) => other !== head).map((other) => [other.node, forkBetween(head, other)])),
@@ -101,9 +117,9 @@ export function sidesOf(graph: ReplicationGraph): readonly Side[] {
 }
 
 /** How far a side has moved since its earliest fork. Null: a fork is unknown. */
-export function movedBy({ position, forks }: Side): number | null {
+export function movedBy({ position, received = position, forks }: Side): number | null {
   const starts = Object.values(forks).map((fork) => fork?.position ?? Number.NaN);
-  return starts.length === 0 || starts.some(Number.isNaN) ? null : Math.max(0, position - Math.min(...starts));
+  return starts.length === 0 || starts.some(Number.isNaN) ? null : Math.max(0, received - Math.min(...starts));
 }
 
 /** Evidence for the one side that has the highest score. There is none in a tie. */

@@ -46,7 +46,7 @@ export function sidesSection(situation: Situation, system: WatchedSystem): Secti
     side.node,
     system.needsMajority ? 'voter' : words[side.leads ? 'primary' : 'standby'],
     String(side.epoch ?? 'not known'),
-    position(side.position),
+    position(side.received ?? side.position),
     movedBy(side) === null ? 'not known' : `${movedBy(side)?.toLocaleString('en')} ${unit}`,
     side.followers.join(' ') || 'none',
   ];

@@ -17,7 +17,8 @@ import { type Assessment, type Prevention, type RecoverableCluster, ServerError,
 import { checkSavesStep, unlessResynced } from './before-discard.ts';
 import { copyStep } from './copy/copy-step.ts';
 import { fenceStep } from './fence.ts';
-import { inspect, unequalLimits } from './inspect.ts';
+import { inspect } from './inspect.ts';
+import { inspectSides } from './inspect-sides.ts';
 import { Patroni } from './patroni.ts';
 import { preventionOf } from './prevention.ts';
 import { compareStep, reopenStep } from './reopen.ts';
@@ -82,11 +83,16 @@ class PostgresCluster implements RecoverableCluster {
     const unnamed = graph.unconfigured.map(
       ({ name, address, namedBy }) => `${namedBy} has the standby ${address ?? name}, which was not named and is left alone`,
     );
+    const obstacles = findings.flatMap((one) => one.obstacles);
+    const inspected = { graph, sides, hasCopy: this.#options.hasCopy, serverAt: (node: string) => this.#server(node) };
+    // These queries need a supported version, and the right to see the servers' settings.
+    const bySide = findings.every(({ isReadable }) => isReadable) ? await inspectSides(inspected) : { notes: [] };
     return {
+      ...bySide,
       sides,
       evidence: [...(lock.length === 1 ? lock : []), ...evidenceIn(graph, sides, 'timeline')],
-      obstacles: findings.flatMap(({ obstacles }) => obstacles),
-      notes: [...findings.flatMap(({ notes }) => notes), ...(await unequalLimits(servers)), ...unnamed],
+      obstacles,
+      notes: [...bySide.notes, ...findings.flatMap(({ notes }) => notes), ...unnamed],
     };
   }
 

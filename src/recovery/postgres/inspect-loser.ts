@@ -80,7 +80,9 @@ async function backupObstacles(server: Server): Promise<readonly string[]> {
     return await withSession(server.replicate(), async () => []);
   } catch (error) {
     if (!isRefusal(error)) throw error;
-    return [error.reason === TOO_MANY_CONNECTIONS ? full : `${node} refuses a replication session (${error.message}): allow it, ${WITHOUT_COPY}`];
+    return [
+      error.reason === TOO_MANY_CONNECTIONS ? full : `${node} refuses a replication session (${error.message}): allow it, ${WITHOUT_COPY}`,
+    ];
   }
 }
 
@@ -95,10 +97,14 @@ async function unloggedObstacles(server: Server): Promise<readonly string[]> {
   const { node } = server;
   if (await server.holds(IS_SUPERUSER))
     return (await texts(server, CLOSED_WITH_UNLOGGED)).map(
-      (name) => `the database ${name} of ${node} has unlogged tables, and admits nobody to copy them: set its ALLOW_CONNECTIONS, ${WITHOUT_COPY}`,
+      (name) =>
+        `the database ${name} of ${node} has unlogged tables, and admits nobody to copy them: set its ALLOW_CONNECTIONS, ${WITHOUT_COPY}`,
     );
   const obstacles: string[] = [];
-  for (const name of await texts(server, 'SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND NOT datistemplate')) {
+  for (const name of await texts(
+    server,
+    'SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND NOT datistemplate',
+  )) {
     const problem = await withSession(server.open(name), (session) => session.value(UNREADABLE)).catch((error: unknown) =>
       isRefusal(error) ? error.message : Promise.reject(error),
     );
@@ -114,7 +120,9 @@ async function laterWalObstacles(server: Server): Promise<readonly string[]> {
   if (!(await server.holds(MAY_READ_WAL)))
     obstacles.push(`this user cannot copy the WAL that the standby ${node} has received: use a superuser, ${WITHOUT_COPY}`);
   if (!(await server.holds('full_page_writes FROM pg_control_checkpoint()')))
-    obstacles.push(`the standby ${node} allows no base backup, because its primary had full_page_writes off: stop it, copy its folder, start it, and add --have-copy`);
+    obstacles.push(
+      `the standby ${node} allows no base backup, because its primary had full_page_writes off: stop it, copy its folder, start it, and add --have-copy`,
+    );
   return obstacles;
 }
 

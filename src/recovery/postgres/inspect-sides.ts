@@ -29,7 +29,8 @@ async function obstaclesIfLost({ graph, hasCopy, serverAt }: Inspected, side: Si
     ...(hasCopy ? [] : await copyObstacles(head, side.leads)),
     ...(await Promise.all(membersOf(side).map((node) => fileObstacles(serverAt(node))))).flat(),
     ...unsure.map(
-      ({ node }) => `${node} has stored WAL whose end it does not know: let it replay that, by pg_wal_replay_resume() or without recovery_min_apply_delay`,
+      ({ node }) =>
+        `${node} has stored WAL whose end it does not know: let it replay that, by pg_wal_replay_resume() or without recovery_min_apply_delay`,
     ),
   ];
 }
@@ -69,7 +70,7 @@ async function closedDatabases(server: Server): Promise<readonly string[]> {
   return notes;
 }
 
-/** A row is saved as JSON and as SQL. The WAL since the fork and the size of the data are both upper bounds of its size. */
+/** The saved rows are estimated as the WAL since the fork, and at most as all data. */
 async function bytesToSaveOf({ serverAt, hasCopy }: Inspected, side: Side): Promise<number> {
   const copy = await copyBytesOf(serverAt(side.node));
   return (hasCopy ? 0 : copy) + Math.min(copy, movedBy(side) ?? 0);
@@ -83,7 +84,9 @@ export async function inspectSides(inspected: Inspected): Promise<Findings> {
   const winners = sides.filter(({ leads }) => leads);
   const losers = sides.filter((side) => winners.some((winner) => winner !== side));
   const ifLost = await bySide((side) => obstaclesIfLost(inspected, side), losers);
-  const settings = new Map(await Promise.all(sides.flatMap(membersOf).map(async (node) => [node, await startSettingsOf(serverAt(node))] as const)));
+  const settings = new Map(
+    await Promise.all(sides.flatMap(membersOf).map(async (node) => [node, await startSettingsOf(serverAt(node))] as const)),
+  );
   const settingsAt = (node: string): StartSettings => settings.get(node) as StartSettings;
   const notes = [...(await bySide(({ node }) => closedDatabases(serverAt(node)), winners)).values()].flat();
   const obstaclesIfKept: { [node: string]: readonly string[] } = {};

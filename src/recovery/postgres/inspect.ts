@@ -1,14 +1,15 @@
 /** What a person should know of the servers before `--apply`, and what would make it fail. It only reads. */
 import { FENCE_DATABASE } from '../../monitor/index.ts';
-import { ServerError } from '../step.ts';
 import { installationOf } from './installation.ts';
 import type { Patroni } from './patroni.ts';
 import { IS_SUPERUSER, type Server } from './server.ts';
-import { withSession } from './session.ts';
+import { isRefusal, withSession } from './session.ts';
 
 export interface Findings {
   readonly obstacles: string[];
   readonly notes: string[];
+  /** False: its version or this user's rights allow no further inspection. */
+  readonly isReadable: boolean;
 }
 
 interface Facts {
@@ -19,7 +20,6 @@ interface Facts {
   readonly mayAlterSystem: boolean;
   readonly slots: string | null;
   readonly isSynchronous: boolean;
-  readonly subscriptions: string | null;
   readonly restores: boolean;
 }
 
@@ -28,17 +28,21 @@ const FACTS = `SELECT current_setting('server_version_num')::int AS version, ${I
   coalesce(current_setting('allow_alter_system', true), 'on') = 'on' AS "mayAlterSystem",
   (SELECT string_agg(slot_name || ' (' || slot_type || ')', ', ') FROM pg_replication_slots) AS slots,
   current_setting('synchronous_standby_names') <> '' AS "isSynchronous",
-  (SELECT string_agg(subname, ', ') FROM pg_subscription WHERE subenabled) AS subscriptions, current_setting('restore_command') <> '' AS restores`;
+  current_setting('restore_command') <> '' AS restores`;
 
 async function inspectLogin(server: Server, { isSuperuser, seesSessions }: Facts, { obstacles, notes }: Findings): Promise<void> {
   const { node } = server;
   if (!seesSessions)
     obstacles.push(`this user cannot see the sessions of ${node}: use a superuser, or grant it pg_monitor and pg_read_all_data`);
   else if (!isSuperuser)
-    notes.push(`this user is no superuser at ${node}, so you will be asked to run the fence, and probably to take a full copy`);
+    notes.push(
+      `this user is no superuser at ${node}, so you will be asked to run the fence, and without REPLICATION to take the full copy`,
+    );
+  if (seesSessions && !isSuperuser)
+    notes.push(`if ${node} is kept, this user cannot hold its WAL by wal_keep_size, and advances only the sequences that it may use`);
   if (!isSuperuser) return;
   await withSession(server.open(FENCE_DATABASE), async () => null).catch((error: unknown) => {
-    if (!(error instanceof ServerError)) throw error;
+    if (!isRefusal(error)) throw error;
     obstacles.push(
       `the fence leaves only ${FENCE_DATABASE} open, which this user cannot reach (${error.message}): allow that in pg_hba.conf`,
     );
@@ -48,31 +52,20 @@ async function inspectLogin(server: Server, { isSuperuser, seesSessions }: Facts
 /** Throws LC_RECOVERY for a pooler, and ServerError. */
 export async function inspect(server: Server, patroni: Patroni | null): Promise<Findings> {
   const { node } = server;
-  const findings: Findings = { obstacles: [], notes: [] };
   const facts = (await server.use((session) => session.objects<Facts>(FACTS)))[0] as Facts;
-  if (facts.version < 130_000) return { obstacles: [`${node} is older than PostgreSQL 13: recover it by hand`], notes: [] };
+  if (facts.version < 130_000)
+    return { obstacles: [`${node} is older than PostgreSQL 13: recover it by hand`], notes: [], isReadable: false };
+  const findings: Findings = { obstacles: [], notes: [], isReadable: facts.seesSessions };
   if (!facts.mayAlterSystem) findings.obstacles.push(`the fence needs ALTER SYSTEM: turn allow_alter_system on at ${node}`);
   await inspectLogin(server, facts, findings);
   if (facts.hasPatroni && (await patroni?.memberOf(server)) === undefined)
     findings.obstacles.push(`Patroni manages ${node}, and would discard its writes: add the address of its API, as patroni://HOST:8008`);
+  await patroni?.checkRights(server);
   if (!(await installationOf(server)).canRewind)
     findings.notes.push(`if ${node} loses, it is copied anew, because pg_rewind needs wal_log_hints or data checksums`);
   if (facts.slots !== null) findings.notes.push(`if ${node} loses, its replication slots are gone: ${facts.slots}`);
   if (facts.isSynchronous) findings.notes.push(`if ${node} loses, its synchronous_standby_names is replaced by the winner's`);
-  if (facts.subscriptions !== null)
-    findings.notes.push(`if ${node} loses, first disable its subscriptions, which write behind a fence: ${facts.subscriptions}`);
   if (facts.restores)
     findings.notes.push(`${node} reads a WAL archive: if the higher timeline loses, move its .history file out of the archive first`);
   return findings;
-}
-
-/** A standby does not start with a lower value of one of these than its primary has. */
-const LIMITS = `SELECT name, setting FROM pg_settings
-  WHERE name IN ('max_connections', 'max_worker_processes', 'max_wal_senders', 'max_prepared_transactions', 'max_locks_per_transaction')`;
-
-export async function unequalLimits(servers: readonly Server[]): Promise<readonly string[]> {
-  const all = await Promise.all(servers.map((server) => server.use((session) => session.rows(LIMITS))));
-  const values = [...new Set(all.flat().map((row) => row.join()))];
-  const unequal = (all[0] ?? []).filter(([name]) => values.filter((value) => value.startsWith(`${name},`)).length > 1);
-  return unequal.map(([name]) => `the servers differ in ${name}: a standby with a lower value than the winner's will not start`);
 }

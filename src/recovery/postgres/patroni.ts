@@ -34,7 +34,7 @@ export class Patroni {
           'Patroni refuses this login or address: write patroni://USER@HOST:PORT, and set PATRONI_RESTAPI_PASSWORD',
         );
       if (answer.status !== 200 && path !== '/patroni')
-        throw new ServerError(node, 'STATUS', `Patroni answers ${method} ${path} with ${answer.status}`);
+        throw new ServerError(node, `HTTP_${answer.status}`, `Patroni answers ${method} ${path} with ${answer.status}`);
       return object(JSON.parse(answer.body));
     } catch (error) {
       if (error instanceof SyntaxError) throw new ServerError(node, 'NOT_JSON', 'this is not the REST API of Patroni');
@@ -68,13 +68,22 @@ export class Patroni {
     return this.#members.find((_, i) => Math.abs(startOf(statuses[i] as Json) - startedMs) <= 1);
   }
 
-  /** `/leader` answers with 200 only at the member that has the lock. */
+  /** An empty change is checked for the login, and then refused as a bad request. Throws ServerError if the pause would be denied. */
+  async checkRights(server: Server): Promise<void> {
+    const member = await this.memberOf(server);
+    if (member === undefined) return;
+    await this.#ask(member, 'PATCH', '/config', '{}').catch((error: unknown) => {
+      if (!(error instanceof ServerError) || error.reason !== 'HTTP_400') throw error;
+    });
+  }
+
+  /** `/leader` answers with 200 at the member that has the lock, and with 503 at the others. */
   async holdsLock(server: Server): Promise<boolean> {
     const member = await this.memberOf(server);
     if (member === undefined) return false;
     return await this.#ask(member, 'GET', '/leader').then(
       () => true,
-      (error: unknown) => (error instanceof ServerError && error.reason === 'STATUS' ? false : Promise.reject(error)),
+      (error: unknown) => (error instanceof ServerError && error.reason === 'HTTP_503' ? false : Promise.reject(error)),
     );
   }
 

@@ -8,6 +8,8 @@ export const SLOT = 'primary_slot_name';
 /** The winner keeps this much WAL more than it has written since the fork. More could fill its disk while a person is away. */
 const SPARE_WAL_MB = 2048;
 
+const IDLE_SLOTS = "SELECT slot_type, string_agg(slot_name, ', ') FROM pg_replication_slots WHERE NOT active GROUP BY 1 ORDER BY 1 DESC";
+
 async function restore(context: StepContext, winner: Server): Promise<void> {
   const statements = restoring(context, winner.node);
   if (statements.length > 0) await winner.run([...statements, 'SELECT pg_reload_conf()']);
@@ -35,10 +37,12 @@ export const restoreWinnerStep = (winner: Server): Step => ({
   undo: 'unneeded',
   async run(context) {
     await restore(context, winner);
-    const idle = await winner.use((session) =>
-      session.value("SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE NOT active"),
-    );
-    if (idle !== null)
-      context.say(`Nobody uses these slots of ${winner.node}, which keep its WAL: ${idle}. Set ${SLOT} on their standbys, or drop them.`);
+    for (const [type, names] of await winner.use((session) => session.rows(IDLE_SLOTS))) {
+      const advice =
+        type === 'physical'
+          ? `Set ${SLOT} on their standbys, or drop them`
+          : 'Point their consumers at this server. To drop one loses the changes that its consumer has not read';
+      context.say(`Nobody uses these ${type} slots of ${winner.node}, which keep its WAL: ${names}. ${advice}.`);
+    }
   },
 });
