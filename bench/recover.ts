@@ -43,6 +43,8 @@ async function million(changed: number): Promise<readonly Figure[]> {
     await winner.sql("UPDATE users SET note = 'winner' WHERE id % 1000 = 0");
     const dump = (port: number): string => `<(${postgresTool('pg_dump')} -h 127.0.0.1 -p ${port} -U postgres -a -t users | LC_ALL=C sort)`;
     const peerMs = wallMs(() => execFileSync('bash', ['-c', `LC_ALL=C comm -3 ${dump(loser.port)} ${dump(winner.port)} >/dev/null`]));
+    const backup = ['-h', '127.0.0.1', '-p', `${loser.port}`, '-U', 'postgres', '-c', 'fast', '-F', 'tar', '-D', stage.path('backup')];
+    const backupMs = wallMs(() => execFileSync(postgresTool('pg_basebackup'), backup));
     const hosts = stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: commandsFor(stage, loser.port, loser.data) }));
     const peakMb = await recover(stage, [
       loser.address('postgres'),
@@ -56,13 +58,23 @@ async function million(changed: number): Promise<readonly Figure[]> {
     const folder = stage.path('lightcone-recovery/1');
     if (savedLines(folder, '.rows.jsonl').length !== changed) throw new Error('the saved rows are not the changed ones');
     const journal = readFileSync(join(folder, 'journal.jsonl'), 'utf8').trim().split('\n');
-    const times = journal
-      .map((line) => JSON.parse(line))
-      .flatMap(({ step, at }) => (step === `save ${loser.node}` ? [Date.parse(at)] : []));
-    const ms = Math.max(...times) - Math.min(...times);
+    const msOf = (verb: string): number => {
+      const times = journal
+        .map((line) => JSON.parse(line))
+        .flatMap(({ step, at }) => (step === `${verb} ${loser.node}` ? [Date.parse(at)] : []));
+      return Math.max(...times) - Math.min(...times);
+    };
+    const [ms, copyMs] = [msOf('save'), msOf('copy')];
     const what = `a million rows, ${changed.toLocaleString('en')} changed`;
     return [
       { metric: `${what}: save`, value: ms / 1000, unit: 's', bar: '<= 60', note: 'one run; both servers on the same machine' },
+      {
+        metric: `${what}: copy`,
+        value: copyMs / 1000,
+        unit: 's',
+        note: 'taken, verified against its manifest, and its checksums recorded',
+      },
+      { metric: `${what}: copy beside pg_basebackup`, value: copyMs / backupMs, unit: 'x', note: 'which does not read its copy again' },
       { metric: `${what}: memory`, value: peakMb, unit: 'MB', bar: '<= 300', note: 'peak of the whole command' },
       {
         metric: `${what}: beside pg_dump`,

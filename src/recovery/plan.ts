@@ -1,6 +1,6 @@
 /** A situation with the side that is kept. It is plain data: the journal stores it, and the steps are a function of it. */
 import { isAnswering, listed, type ReplicationGraph } from '../monitor/index.ts';
-import { historyOf, refusal, type Side, type Situation } from './situation.ts';
+import { hiddenBy, historyOf, refusal, type Side, type Situation } from './situation.ts';
 
 export interface RecoveryPlan extends Situation {
   /** `postgres`, `redis` or `etcd`. */
@@ -28,6 +28,7 @@ export function planOf(system: string, nodes: readonly string[], { sides, eviden
 function changeOfLoser({ node, history, position }: Side, { servers }: ReplicationGraph): string | null {
   const loser = servers.filter(isAnswering).find((server) => server.node === node);
   if (loser === undefined) return null;
+  if (hiddenBy(loser) !== null) return hiddenBy(loser);
   const isIntact = historyOf(loser) === history && loser.view.position >= position && loser.upstream?.state !== 'live';
   return isIntact ? null : `${node} was resynced or restarted before its writes were saved, so they may be lost`;
 }
@@ -40,6 +41,7 @@ export function changeAmongPrimaries(plan: RecoveryPlan, graph: ReplicationGraph
   const { servers } = graph;
   const winner = servers.find(({ node }) => node === plan.keep);
   if (winner === undefined || !isAnswering(winner)) return `${plan.keep}, which is to be kept, does not answer`;
+  if (hiddenBy(winner) !== null) return hiddenBy(winner);
   if (winner.role !== 'primary') return `${plan.keep}, which is to be kept, is no longer a primary`;
   if (historyOf(winner) !== winnerOf(plan).history || winner.view.position < winnerOf(plan).position)
     return `${plan.keep}, which is to be kept, is on another history`;

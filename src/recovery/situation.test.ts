@@ -50,6 +50,12 @@ describe('the sides of a split brain', () => {
     ]);
   });
 
+  it('a server that refuses to show its position is not taken for one without writes', () => {
+    expect(() => situation(server('a', 1, 0, { unknown: ['position'] }), server('b', 2, 400))).toThrow(
+      'a does not show this user its position',
+    );
+  });
+
   it('two servers that were promoted to the same timeline forked where the first of them was', () => {
     const later = server('b', 2, 300, { history: { kind: 'log', id: '2', ancestors: [{ id: '1', endsAt: 120 }] } });
     expect(situation(server('a', 2, 150), later).sides[0]?.forks).toEqual({ b: { history: '1', position: 100 } });

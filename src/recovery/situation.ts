@@ -38,12 +38,21 @@ export interface Situation {
 
 export const refusal = (message: string): LightconeError => new LightconeError('LC_RECOVERY', message);
 
+/** A server that refuses a function answers with placeholders, from which nothing may be concluded. Null: it has shown everything. */
+export const hiddenBy = ({ node, view }: AnsweringServer): string | null =>
+  view.unknown === undefined || view.unknown.length === 0 ? null : `${node} does not show this user its ${listed(view.unknown)}`;
+
 /** The servers that hold data. Throws LC_RECOVERY unless all answer and belong to one cluster of one shard. */
 export function membersOf({ servers, shards }: ReplicationGraph): readonly AnsweringServer[] {
   for (const { node, view } of servers)
     if ('silence' in view) throw refusal(`${node} ${view.silence}, so its role is unknown: correct that, or leave the address out`);
   if (shards.length > 1) throw refusal(`these servers belong to ${shards.length} shards: sharded clusters cannot be recovered`);
   const members = servers.filter(isAnswering).filter(holdsData);
+  for (const member of members) {
+    const hidden = hiddenBy(member);
+    if (hidden !== null)
+      throw refusal(`${hidden}: \`lightcone watch --once\` names what it refuses, so grant that or use an administrator`);
+  }
   if (members.some(({ view }) => view.cluster !== members[0]?.view.cluster)) {
     const named = listed(members.map(({ node, view }) => `${node} (${view.cluster})`));
     throw refusal(`these are servers of unrelated clusters, by their identifiers: ${named}; name the servers of one cluster`);

@@ -14,6 +14,12 @@ const EMPTY = new FileHistory();
 
 export const databaseOf = (file: string): string => file.slice(0, file.indexOf('/'));
 
+/** Another loser has the same WAL up to a position. Its transactions must not be put back twice. */
+export interface SharedHistory {
+  readonly node: string;
+  readonly until: number;
+}
+
 /** The writes of several subtransactions in the order of the log. */
 function inOrder(lists: readonly (readonly number[])[]): readonly number[] {
   if (lists.length === 1) return lists[0] as readonly number[];
@@ -27,6 +33,7 @@ export class SinceFork implements WalListener {
   readonly transactions = new Transactions();
   readonly #fork: number;
   readonly #horizon: number | null;
+  readonly #shared: readonly SharedHistory[];
   readonly #waiting = new Map<number, number[]>();
   readonly #fileNames: string[] = [];
   readonly #fileNumbers = new Map<string, number>();
@@ -37,7 +44,8 @@ export class SinceFork implements WalListener {
   #writes = 0;
 
   /** Transactions before `horizon` may have written before the first record that this gets. */
-  constructor(fork: number, horizon: number | null) {
+  constructor(fork: number, horizon: number | null, shared: readonly SharedHistory[] = []) {
+    this.#shared = shared;
     this.#fork = fork;
     this.#horizon = horizon;
   }
@@ -77,6 +85,7 @@ export class SinceFork implements WalListener {
     const transaction = this.transactions.add(database, xids, timeMs);
     if (this.#horizon !== null && precedes(xid, this.#horizon))
       this.transactions.hold(transaction, 'it may have begun before the oldest WAL that is left');
+    for (const { node, until } of this.#shared) if (position < until) this.transactions.hold(transaction, `it is saved from ${node} too`);
     if (dropped.length > 0) this.#dropped.set(transaction, dropped);
     for (let at = 0; at < writes.length; at += WRITE_FIELDS)
       this.#commit(transaction, fileAt(at), writes[at + 2] as number, writes[at + 3] as number);
