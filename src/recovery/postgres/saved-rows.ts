@@ -9,16 +9,24 @@ import { GroupSql, type NamedRow, type SavedGroup, type SavedRow } from './reapp
 import { commentSql } from './reapply/sql-file.ts';
 import type { Row } from './session.ts';
 import type { Spool, SpooledChange } from './spool.ts';
-import { labelOf, type Table } from './tables.ts';
+import { type Column, labelOf, type Table } from './tables.ts';
 import type { Transactions } from './transactions.ts';
 
 const NAMED_TRANSACTIONS = 5;
 const PROGRESS_ROWS = 5000;
 const HELD_WITH_OTHERS = 'its transaction is held back';
 
-/** `Object.fromEntries` also takes a column that is named `__proto__`. */
-const named = ({ columns }: Table, values: Row | null): NamedRow | null =>
-  values && Object.fromEntries(columns.map(({ name }, i) => [name, values[i] ?? null]));
+/** A row of nulls for each table. Copying it is fast, and keeps a column that is named `__proto__`. */
+const blankRows = new WeakMap<Table, NamedRow>();
+
+function named(table: Table, values: Row | null): NamedRow | null {
+  if (values === null) return null;
+  const { columns } = table;
+  if (!blankRows.has(table)) blankRows.set(table, Object.fromEntries(columns.map(({ name }) => [name, null])));
+  const row = { ...blankRows.get(table) };
+  for (let i = 0; i < columns.length; i++) row[(columns[i] as Column).name] = values[i] ?? null;
+  return row;
+}
 
 function keyText(table: Table, values: Row | null): string {
   const shown = table.columns.flatMap(({ name }, i) =>
@@ -135,7 +143,7 @@ export class GroupWriter {
       group,
       row: named(table, row),
       winner: named(table, winnerRow ?? change.collidesWith),
-      ...(winnerPlace === null ? {} : { winnerPlace }),
+      winnerPlace: winnerPlace ?? undefined,
     };
     rows.write(`${JSON.stringify(line)}\n`);
     tally.count(`${database}: ${labelOf(table)}`, kind, line.conflict, () => keyText(table, row ?? winnerRow));

@@ -2,10 +2,12 @@
 
 /** The control characters of ASCII. An escape of any other character fails in a database without an encoding. */
 const HIDDEN = /[^ -~\u0080-\uffff]/g;
+const NEEDS_ESCAPE = /[^ -&(-[\]-~\u0080-\uffff]/;
 const hex = (sign: string): string => sign.charCodeAt(0).toString(16).padStart(4, '0');
 
 export function literal(value: string | null): string {
   if (value === null) return 'NULL';
+  if (!NEEDS_ESCAPE.test(value)) return `'${value}'`;
   const escaped = value.replaceAll('\\', '\\\\').replace(HIDDEN, (sign) => (sign === '\n' ? '\\n' : `\\u${hex(sign)}`));
   return `${escaped === value ? '' : 'E'}'${escaped.replaceAll("'", "''")}'`;
 }

@@ -4,7 +4,7 @@ import { isRefusal, type Session } from './session.ts';
 import { positionOf } from './sql-text.ts';
 import { UnreadableWal, type WalLayout, type WalReader } from './wal-records.ts';
 
-const CHUNK_BYTES = 2 << 20;
+const CHUNK_BYTES = 1 << 19;
 const NO_PRIVILEGE = '42501';
 
 const LAYOUT = `SELECT current_setting('server_version_num')::int AS version, current_setting('wal_block_size')::int AS "pageBytes",

@@ -49,7 +49,7 @@ export interface SavedRow {
   /** The winner's row with the same key. An insert has none, and shows the row that it collides with. */
   readonly winner: NamedRow | null;
   /** The `ctid` of the winner's row, in a table without a key. */
-  readonly winnerPlace?: string;
+  readonly winnerPlace?: string | undefined;
 }
 
 const STATEMENT_ROWS = 500;
