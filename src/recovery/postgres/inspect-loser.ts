@@ -5,10 +5,10 @@ import { MAY_READ_WAL, MAY_REPLICATE } from './copy/obtain-backup.ts';
 import { UNLOGGED_RELATIONS } from './copy/unlogged.ts';
 import { HAS_TARGET } from './replay.ts';
 import { IS_SUPERUSER, type Server } from './server.ts';
-import { isRefusal, withSession } from './session.ts';
+import { isRefusal, TOO_MANY_CONNECTIONS, withSession } from './session.ts';
 import { literal } from './sql-text.ts';
 
-const [TOO_MANY_CONNECTIONS, PROGRAM_FAILED] = ['53300', '38000'];
+const PROGRAM_FAILED = '38000';
 const WITHOUT_COPY = 'or copy it yourself and add --have-copy';
 
 const texts = async (server: Server, query: string): Promise<readonly string[]> =>

@@ -6,7 +6,7 @@ import { copyBytesOf, MAY_READ_WAL } from './copy/obtain-backup.ts';
 import { copyObstacles, fenceObstacles, fileObstacles, replayObstacles } from './inspect-loser.ts';
 import { type StartSettings, startProblems, startSettingsOf, winnerObstacles } from './inspect-winner.ts';
 import type { Server } from './server.ts';
-import { isRefusal, withSession } from './session.ts';
+import { isRefusal, TOO_MANY_CONNECTIONS, withSession } from './session.ts';
 import { WalFiles } from './wal-files.ts';
 import { UnreadableWal } from './wal-records.ts';
 
@@ -18,6 +18,9 @@ export interface Inspected {
   readonly hasCopy: boolean;
   serverAt(node: string): Server;
 }
+
+/** The fence waits for the plan, but the winner's clients need its connections too. */
+const LOGINS_AT_ONCE = 4;
 
 const membersOf = ({ node, followers }: Side): readonly string[] => [node, ...followers];
 
@@ -60,13 +63,17 @@ async function walNotes({ serverAt, hasCopy }: Inspected, a: Side, b: Side): Pro
 
 /** The winner is read as the given user, whom `pg_hba.conf` may not admit to every database. */
 async function closedDatabases(server: Server): Promise<readonly string[]> {
-  const notes: string[] = [];
   const query = 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname <> current_database() ORDER BY 1';
-  for (const [name] of await server.use((session) => session.rows(query)))
-    await withSession(server.plain({ database: name as string }), async () => null).catch((error: unknown) => {
+  const names = (await server.use((session) => session.rows(query))).map(([name]) => name as string);
+  const tryLogin = (database: string): Promise<readonly string[]> =>
+    withSession(server.plain({ database }), async () => []).catch((error: unknown) => {
       if (!isRefusal(error)) throw error;
-      notes.push(`if ${server.node} is kept, the loser's writes in ${name} stay only in the full copy (${error.message})`);
+      if (error.reason === TOO_MANY_CONNECTIONS) return [`${server.node} has no free connection to ${database}, which the save needs`];
+      return [`if ${server.node} is kept, the loser's writes in ${database} stay only in the full copy (${error.message})`];
     });
+  const notes: string[] = [];
+  for (let at = 0; at < names.length; at += LOGINS_AT_ONCE)
+    notes.push(...(await Promise.all(names.slice(at, at + LOGINS_AT_ONCE).map(tryLogin))).flat());
   return notes;
 }
 

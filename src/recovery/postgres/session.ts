@@ -20,6 +20,7 @@ export interface CopyListener {
 export const APPLICATION = 'lightcone recover';
 /** No line of pg_hba.conf admits the connection. */
 export const NOT_ADMITTED = '28000';
+export const TOO_MANY_CONNECTIONS = '53300';
 const FETCHED_ROWS = 2000;
 
 /** A version that lacks one of these ignores it. The first two let this session work behind the fence. */

@@ -4,14 +4,16 @@
  * read unlogged tables, so they become logged ones in the scratch copy.
  */
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
 import { FENCE_DATABASE } from '../../../monitor/index.ts';
 import { shellWord } from '../../../report/index.ts';
 import { lackOfSpace } from '../../free-space.ts';
+import { LOOPBACK, listenOnLoopback } from '../../local-server.ts';
 import { OWNER_ONLY, onDisk } from '../../saved-files.ts';
 import type { OpenedCopy, OpenRequest } from '../../saved-recovery.ts';
 import { refusal } from '../../situation.ts';
@@ -21,16 +23,15 @@ import { literal, TEXT_SETTINGS } from '../sql-text.ts';
 import { BadCopy } from './bad-copy.ts';
 import { CONTENTS, type Contents, type UnloggedData } from './contents.ts';
 import { findServer, serverOwner } from './local-programs.ts';
-import { LocalServer } from './local-server.ts';
-import { Scratch } from './unpack.ts';
+import { PostgresProcess } from './postgres-process.ts';
+import { UnpackedCopy } from './unpack.ts';
 
-const HOST = '127.0.0.1';
 const READER = 'lightcone_reader';
 
 /** A login trigger is the only code of the original that would run unasked. */
 function configuration({ version, limits }: Contents): string {
   const settings = {
-    listen_addresses: HOST,
+    listen_addresses: LOOPBACK,
     unix_socket_directories: '',
     fsync: 'off',
     autovacuum: 'off',
@@ -69,24 +70,19 @@ function loading({ encoding, tables, sequences }: UnloggedData, root: string): r
 }
 
 /** Throws LC_ENVIRONMENT if the port is taken. */
-function freePort(wanted: number | undefined): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const probe = createServer().once('error', ({ code }: NodeJS.ErrnoException) =>
-      reject(new LightconeError('LC_ENVIRONMENT', `the port ${wanted} of ${HOST} cannot be used (${code}): choose another --port`)),
-    );
-    probe.listen(wanted ?? 0, HOST, () => {
-      const { port } = probe.address() as AddressInfo;
-      probe.close(() => resolve(port));
-    });
-  });
+async function freePort(wanted: number | undefined): Promise<number> {
+  const probe = createServer();
+  const port = await listenOnLoopback(probe, wanted);
+  await once(probe.close(), 'close');
+  return port;
 }
 
 class Opening {
   readonly #program: string;
   readonly #owner = serverOwner();
-  readonly #scratch: Scratch;
+  readonly #scratch: UnpackedCopy;
   readonly #progress: OpenRequest['progress'];
-  #server: LocalServer | null = null;
+  #server: PostgresProcess | null = null;
 
   constructor(program: string, progress: OpenRequest['progress']) {
     this.#program = program;
@@ -94,11 +90,11 @@ class Opening {
     const root = onDisk(tmpdir(), () => mkdtempSync(join(tmpdir(), 'lightcone-copy-')));
     // The server's user must pass through it.
     if (this.#owner !== null) chmodSync(root, 0o711);
-    this.#scratch = new Scratch(root, this.#owner);
+    this.#scratch = new UnpackedCopy(root, this.#owner);
   }
 
-  #start(args: readonly string[], input?: string): LocalServer {
-    this.#server = new LocalServer(this.#program, args, this.#scratch.root, this.#owner, input);
+  #start(args: readonly string[], input?: string): PostgresProcess {
+    this.#server = new PostgresProcess(this.#program, args, this.#scratch.root, this.#owner, input);
     return this.#server;
   }
 
@@ -120,7 +116,7 @@ class Opening {
     const password = randomBytes(24).toString('base64url');
     await scratch.unpack(save, () => this.#progress('unpacking the copy'));
     scratch.write('postgresql.conf', configuration(contents));
-    scratch.write('pg_hba.conf', `host all ${READER} ${HOST}/32 scram-sha-256\n`);
+    scratch.write('pg_hba.conf', `host all ${READER} ${LOOPBACK}/32 scram-sha-256\n`);
     scratch.write('pg_ident.conf', '');
     const [error] = await this.#runAlone(FENCE_DATABASE, unfencing(password), "replaying the copy's WAL");
     if (error !== undefined) throw new LightconeError('LC_ENVIRONMENT', printable(`the copy's user cannot be created: ${error}`));
@@ -141,9 +137,9 @@ class Opening {
     const failure = (): string => printable(`PostgreSQL has ended: ${server.failure}`);
     if (!server.isRunning) throw new LightconeError('LC_ENVIRONMENT', failure());
     const passwordFile = join(scratch.root, 'pgpass');
-    onDisk(passwordFile, () => writeFileSync(passwordFile, `${HOST}:${port}:*:${READER}:${password}\n`, { mode: OWNER_ONLY }));
+    onDisk(passwordFile, () => writeFileSync(passwordFile, `${LOOPBACK}:${port}:*:${READER}:${password}\n`, { mode: OWNER_ONLY }));
     const lines = [
-      `PGPASSFILE=${shellWord(passwordFile)} psql postgres://${READER}@${HOST}:${port}/postgres`,
+      `PGPASSFILE=${shellWord(passwordFile)} psql postgres://${READER}@${LOOPBACK}:${port}/postgres`,
       'That file has the password, and only you can read it. The variable PGPASSWORD must not be set.',
       ...(contents.unlogged.length === 0 ? [] : ['Unlogged tables have their rows, and appear as logged ones.']),
     ];

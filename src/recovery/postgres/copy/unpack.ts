@@ -12,7 +12,7 @@ const LEFT_OUT = /^(.*\.conf|(standby|recovery)\.signal|tablespace_map|postmaste
 const TABLESPACE = /^pg_tblspc\/(\d+)(?:\/|$)/;
 
 /** The folders of a server on a copy. Only its user can enter them. */
-export class Scratch {
+export class UnpackedCopy {
   readonly root: string;
   readonly data: string;
   /** The paths of the init forks. */

@@ -6,7 +6,7 @@ import type { Owner } from './local-programs.ts';
 const POLL_MS = 50;
 const KEPT_LOG_CHARACTERS = 64 * 1024;
 
-export class LocalServer {
+export class PostgresProcess {
   /** Null: a signal has ended it, or it could not be started. */
   readonly ended: Promise<number | null>;
   readonly #child: ChildProcess;
