@@ -40,6 +40,7 @@ export const savedRecoveryActions: { readonly [system: string]: SavedRecoveryAct
   },
 
   redis: {
+    reapply: async (request) => (await import('./redis/reapply.ts')).reapplyRedis(request),
     openCopy: async (request) => (await import('./redis/open-copy.ts')).openRedisCopy(request),
   },
 

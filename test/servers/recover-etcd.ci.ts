@@ -7,6 +7,7 @@ import { commandsFor, forceNewCluster, nodeOf } from '../../tools/drills/recover
 import { savedFiles, savedLines } from '../../tools/drills/recover/scene.ts';
 import { EtcdServer, etcdProgram, leaderAmong, PASSWORD } from '../../tools/drills/table/etcd-servers.ts';
 import { stageOfTest } from '../support/split-postgres.ts';
+import { savedSummary } from '../support/split-redis.ts';
 
 /** The loser has taken the write `early`. */
 async function splitCluster({ hasLogins = false } = {}) {
@@ -54,11 +55,33 @@ describe.skipIf(etcdProgram === null)('recover on etcd (needs etcd)', { timeout:
     expect(savedKeys()).toEqual(['early']);
   });
 
-  it('a damaged snapshot stops the removal; a whole one opens read-only, with the keys of leases that have run out', async () => {
-    const { stage, kept, loser, commands, apply } = await splitCluster();
+  it('a second learner is found by the plan, a damaged snapshot stops the removal, and a whole one opens read-only', async () => {
+    const { stage, kept, loser, commands, recover, apply } = await splitCluster();
     const { ID: lease } = await loser.call('lease/grant', { TTL: 3600 });
     await loser.call('kv/put', { key: btoa('leased'), value: btoa('x'), lease });
+    const puts = ['alone', 'other'].map((key) => ({ requestPut: { key: btoa(key), value: btoa('of the loser') } }));
+    await loser.call('kv/txn', { success: puts });
+    const addLearner = () => kept.call('cluster/member/add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
+    let learner: unknown;
+    await stage.until('the kept side has a learner', async () => {
+      learner = ((await addLearner()).member as { ID: string }).ID;
+      return true;
+    });
+    expect((await recover(`--keep ${nodeOf(kept)}`).ended).out.replace(/\s+/g, ' ')).toContain('etcd allows no second one beside');
+    await kept.call('cluster/member/remove', { ID: learner });
     expect((await apply({ ...commands, stop: ['false'] }).ended).err).toContain('the command `stop`');
+    expect(savedSummary(stage.path('lightcone-recovery/1'))).toMatchObject({
+      transactions: { all: 3, held: 1 },
+      held: [
+        {
+          writeCount: 2,
+          writes: [
+            { key: 'other', loser: { value: 'of the loser' }, winner: { value: 'x' } },
+            { key: 'alone', winner: null },
+          ],
+        },
+      ],
+    });
     const [snapshot] = savedFiles(stage.path('lightcone-recovery/1'), 'snapshot.db') as [string];
     const whole = readFileSync(snapshot);
     writeFileSync(snapshot, whole.subarray(0, 1000));

@@ -1,14 +1,14 @@
 /** The copy of a Redis loser: how it is verified before the discard, and how it is opened. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { commandIn } from '../../src/cli/testing.ts';
+import { commandIn, runInProcess } from '../../src/cli/testing.ts';
 import { savedFiles } from '../../tools/drills/recover/scene.ts';
 import { redisProgram } from '../../tools/drills/table/redis-servers.ts';
 import { catchUp, clientOf, nodeOf, redisPair } from '../support/split-redis.ts';
 
 describe.skipIf(redisProgram === null)('the copy of a Redis loser (needs redis-server)', { timeout: 120_000 }, () => {
   it('is verified again when the discard is resumed, and opens read-only with keys that have expired since', async () => {
-    const { stage, loser, folder, own, fork, recover } = await redisPair('enable-debug-command yes');
+    const { stage, loser, folder, own, fork, recover } = await redisPair('enable-debug-command yes', 'repl-diskless-sync yes');
     await own.hset('session', 'token', 'x');
     // Valkey 9 cannot write this deadline in its old format.
     if ((await own.call('COMMAND', 'INFO', 'HEXPIRE').then(String)) !== '')
@@ -27,9 +27,10 @@ describe.skipIf(redisProgram === null)('the copy of a Redis loser (needs redis-s
     await stage.until('the key has expired', () => Date.now() > deadline);
     const [port, scratch] = [await stage.ports.take(), stage.path('scratch')];
     mkdirSync(scratch);
-    const open = (environment = {}) =>
-      commandIn(stage.folder).started(`recover open lightcone-recovery --port ${port}`, { TMPDIR: scratch, ...environment });
-    const opened = open();
+    expect((await runInProcess(`recover open ${folder} --port ${loser.port}`)).err).toContain(
+      'cannot be used (EADDRINUSE): choose another --port',
+    );
+    const opened = commandIn(stage.folder).started(`recover open lightcone-recovery --port ${port}`, { TMPDIR: scratch });
     stage.atEnd(() => opened.child.kill('SIGINT'));
     await stage.until('the copy is open', () => opened.out().includes('is open') || opened.child.exitCode !== null);
     expect(opened.child.exitCode === null ? '' : (await opened.ended).err).toBe('');

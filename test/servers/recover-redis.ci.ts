@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { commandIn } from '../../src/cli/testing.ts';
+import { commandIn, runInProcess } from '../../src/cli/testing.ts';
 import { savedFiles, savedLines } from '../../tools/drills/recover/scene.ts';
 import { RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
 import { stageOfTest } from '../support/split-postgres.ts';
@@ -67,7 +67,11 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
       input,
       encoding: 'utf8',
     });
-    expect(replay.stdout).toContain('errors: 2');
+    expect(replay.stdout).toContain('errors: 3');
+    expect(replay.stderr).toContain('1 of the transactions need `lightcone recover reapply`');
+    expect((await runInProcess(`recover reapply ${folder} --apply`)).out).toContain(
+      '1 transaction put back, 5 put back earlier, 7 skipped',
+    );
     expect(replay.stderr).toContain('skipped, because it has changed since it was saved: "raced"');
     expect(await other.mget('session', 'raced', 'moved')).toEqual(['kept', 'winner', null]);
     expect([await other.hget('large', 'f0'), await other.get('lock')]).toEqual(['loser', '1']);

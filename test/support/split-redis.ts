@@ -18,8 +18,10 @@ export function clientOf(stage: Stage, { port }: { port: number }, db = 0) {
 }
 
 /** `fork` promotes the replica, which is the side to keep. The commands run in this process. */
-export async function redisPair(...settings: string[]) {
+export async function redisPair(...extra: string[]) {
   const stage = stageOfTest();
+  // A copy from a file does not wait for an acknowledgement.
+  const settings = ['repl-diskless-sync no', 'hz 100', ...extra];
   const loser = await RedisServer.primary(stage, ...settings);
   const winner = await loser.replica(...settings);
   const [root, folder] = [stage.path('lightcone-recovery'), stage.path('lightcone-recovery/1')];
@@ -43,10 +45,15 @@ export async function redisPair(...settings: string[]) {
   };
 }
 
-/** After a diskless copy, a primary streams only once its replica has acknowledged, which may take a second. */
 export async function catchUp(stage: Stage, replica: RedisServer, primary: RedisServer) {
   const offset = Number((await primary.info()).master_repl_offset);
   await stage.until('the replica has caught up', async () => Number((await replica.info()).slave_repl_offset) >= offset);
+}
+
+/** What the journal says of the latest save. */
+export function savedSummary(folder: string): unknown {
+  const lines = readFileSync(join(folder, 'journal.jsonl'), 'utf8').split('\n');
+  return JSON.parse(lines.findLast((line) => line.includes('"type":"saved"')) ?? '{}').saved;
 }
 
 /** Gives the saved file to `redis-cli --pipe`. */

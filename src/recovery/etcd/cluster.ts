@@ -19,6 +19,7 @@ import { fenceStep, unfence } from './fence.ts';
 import { forkOf } from './hashes.ts';
 import { lockAt } from './lock.ts';
 import { LONG_MS, Member } from './member.ts';
+import { checkRights, findObstacles, statusOfSide } from './obstacles.ts';
 import { entryOf, identifyStep, promoteStep, type Replacement, rejoinStep, removeStep, stopStep } from './replace.ts';
 import { saveStep } from './save.ts';
 import { etcdSides, sharesLog } from './sides.ts';
@@ -72,12 +73,16 @@ class EtcdCluster implements RecoverableCluster {
   }
 
   async assess(graph: ReplicationGraph): Promise<Assessment> {
+    for (const { node, role } of graph.servers.filter(isAnswering)) if (role === 'primary') await checkRights(this.#member(node));
     const needsHashes = graph.servers.every(isAnswering) && graph.shards[0]?.claimants.length === 1;
     const sides = await this.#withForks(etcdSides(needsHashes ? await this.#graph(LONG_MS, LONG_MS) : graph));
     const isOneLog = sides.every((side) => sharesLog(side, sides[0] as Side));
     const isFenced = graph.servers.some(({ commit }) => commit.can === 'no' && commit.reason === FENCED);
     const apart = 'keep the sides apart until the loser is stopped: a member that reaches one started with --force-new-cluster shuts down';
+    const statuses = await Promise.all(sides.map((side) => statusOfSide(side, (node) => this.#member(node))));
+    const found = findObstacles(statuses, this.#options.hasCopy);
     return {
+      ...found,
       sides,
       evidence: [
         ...bestBy(sides, ({ followers }) => followers.length, `has the most members ${isOneLog ? 'with equal data' : 'on its side'}`),
@@ -92,6 +97,7 @@ class EtcdCluster implements RecoverableCluster {
       notes: [
         isOneLog ? 'the members follow one leader, but have different data' : apart,
         ...(isFenced ? ['a side is fenced by an earlier recovery'] : []),
+        ...found.notes,
       ],
     };
   }

@@ -100,9 +100,10 @@ export class Member {
     return listOf<Listed>((await this.call('cluster/member/list')).members);
   }
 
-  async header(): Promise<{ readonly id: string; readonly revision: number }> {
-    const { member_id, revision } = object((await this.call('maintenance/status')).header);
-    return { id: String(member_id), revision: Number(revision) };
+  async header(): Promise<{ readonly id: string; readonly revision: number; readonly version: string; readonly databaseBytes: number }> {
+    const { header, version, dbSize = 0 } = await this.call('maintenance/status');
+    const { member_id, revision } = object(header);
+    return { id: String(member_id), revision: Number(revision), version: String(version), databaseBytes: Number(dbSize) };
   }
 
   /** Hashes are comparable only at equal compactions. Null: the revision is compacted or in the future. */

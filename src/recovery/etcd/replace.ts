@@ -33,10 +33,13 @@ export const identifyStep = (replacements: readonly Replacement[], heads: readon
   undo: 'unneeded',
   async run(context) {
     const listed = (await Promise.all(heads.map((head) => head.members()))).flat();
-    for (const { member } of replacements) {
+    for (const { member, winner } of replacements) {
       const { id } = await member.header();
       const { ID, name = '', peerURLs = [], isLearner = false } = listed.find((one) => one.ID === id) ?? { ID: id };
       if (peerURLs.length === 0) throw refusal(`${member.node} is in no member list: stop it, and leave its address out`);
+      if (context.hasHostCommand(member.node, 'replace'))
+        for (const one of [{ name, peerURLs }, ...(await winner.members())])
+          checkedValues({ name: one.name ?? '', peerUrls: one.peerURLs.join() });
       context.remember(keyOf(member), { ID, name, peerURLs, isLearner });
     }
   },
@@ -173,8 +176,13 @@ const DIVERGES =
 
 /** A learner may show only its status. At equal indexes, the revisions must be equal. */
 async function checkRevision(learner: Member, winner: Member): Promise<void> {
+  // With logins, newer versions show a status only after one, which a learner does not offer. It is then compared only as a voter.
+  const unlessRefused = (error: unknown): null | Promise<never> =>
+    error instanceof ServerError && /not supported for learner|user name is empty|auth token/.test(error.reason)
+      ? null
+      : Promise.reject(error);
   const state = async (): Promise<readonly string[]> => {
-    const statuses = await Promise.all([learner, winner].map((member) => member.call('maintenance/status').catch(() => null)));
+    const statuses = await Promise.all([learner.call('maintenance/status').catch(unlessRefused), winner.call('maintenance/status')]);
     return statuses.flatMap((status) => [String(status?.raftAppliedIndex), String(object(status?.header).revision)]);
   };
   const first = await state();

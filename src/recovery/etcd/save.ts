@@ -8,6 +8,7 @@ import { Tally } from '../tally.ts';
 import { adoptCopy, copySide, isCopied } from './copy.ts';
 import { refusesWrites } from './fence.ts';
 import { type Listed, LONG_MS, listOf, type Member, TOO_LARGE } from './member.ts';
+import { Revisions, type SavedKey, type Version } from './revisions.ts';
 
 const PAGE_BYTES = 4 << 20;
 const [FIRST_PAGE, LARGEST_PAGE] = [32, 20_000];
@@ -67,7 +68,7 @@ function shown(text = ''): string | { readonly base64: string } {
   return isUtf8(bytes) ? bytes.toString() : { base64: text };
 }
 
-const versionOf = (entry: Entry | null): object | null =>
+const versionOf = (entry: Entry | null): Version | null =>
   entry && { value: shown(entry.value), revision: entry.mod_revision, lease: entry.lease ?? null };
 
 async function writeKeys(
@@ -75,8 +76,8 @@ async function writeKeys(
   [loser, winner]: readonly [Member, Member],
   fork: number | null,
   file: FileWriter,
-): Promise<Tally> {
-  const tally = new Tally();
+): Promise<readonly [Tally, Revisions]> {
+  const [tally, revisions] = [new Tally(), new Revisions()];
   let count = 0;
   for await (const pairs of merged(entriesOf(loser), entriesOf(winner))) {
     count += pairs.length;
@@ -86,11 +87,13 @@ async function writeKeys(
       const [change, conflict = null] = differenceOf(own, other, fork) ?? [];
       if (change === undefined) continue;
       const key = (own ?? other)?.key ?? '';
-      file.write(`${JSON.stringify({ key: shown(key), change, conflict, loser: versionOf(own), winner: versionOf(other) })}\n`);
+      const saved: SavedKey = { key: shown(key), change, conflict, loser: versionOf(own), winner: versionOf(other) };
+      file.write(`${JSON.stringify(saved)}\n`);
+      revisions.add(saved);
       tally.count('keys', change, conflict, () => Buffer.from(key, 'base64').toString());
     }
   }
-  return tally;
+  return [tally, revisions];
 }
 
 /** Throws Redo if the loser has taken a write since it was saved, or could. */
@@ -123,7 +126,8 @@ async function save(context: StepContext, { side, winner, fork, hasCopy, hasStop
   const folder = context.folderToSave(loser.node);
   const keys = `${folder}/keys.jsonl`;
   const snapshots = hasCopy ? [] : await copySide(context, side, folder, revision);
-  const tally = await context.files.write(keys, (file) => writeKeys(context, [loser, winner], fork, file));
+  const [tally, revisions] = await context.files.write(keys, (file) => writeKeys(context, [loser, winner], fork, file));
+  await revisions.count(context.files.path(keys), tally);
   context.remember(`save of ${loser.node}`, revision);
   const files = [
     { path: keys, use: 'every key that differs, with both values; put back those that you want with etcdctl' },

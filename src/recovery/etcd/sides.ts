@@ -48,7 +48,11 @@ export function etcdSides(graph: ReplicationGraph): readonly Side[] {
     leads: true,
     epoch: view.epoch,
     position: view.committed ?? 0,
-    followers: (groups[i] ?? []).map((member) => member.node).filter((other) => other !== node),
+    // A learner comes last, because no other member can be added while it is one.
+    followers: (groups[i] ?? [])
+      .toSorted((a, b) => Number(a.membership !== 'voter') - Number(b.membership !== 'voter'))
+      .map((member) => member.node)
+      .filter((other) => other !== node),
     history: logs.length > 1 ? `${view.cluster} ${node}` : view.cluster,
     forks: Object.fromEntries(heads.filter((other) => other.node !== node).map((other) => [other.node, null])),
   }));

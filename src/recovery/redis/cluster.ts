@@ -1,9 +1,7 @@
 /** A Redis primary with its replicas, with or without Sentinels: its assessment, and the order of its steps. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   FENCED,
   isAnswering,
-  listed,
   lookAtRedis,
   type ReplicationGraph,
   redisServersAt,
@@ -17,14 +15,12 @@ import { changeAmongPrimaries, losersOf, type RecoveryPlan, serversIn, winnerOf 
 import { type Evidence, evidenceIn, refusal, type Side, sidesOf } from '../situation.ts';
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
 import { fenceStep, replicasNeeded } from './fence.ts';
+import { lockAt } from './lock.ts';
+import { findObstacles } from './obstacles.ts';
 import { compareStep, loginStep, type Resync, reopenStep, resyncStep, settleStep } from './resync.ts';
 import { saveStep } from './save.ts';
 import { Sentinels } from './sentinels.ts';
-import { listOf, Server } from './server.ts';
-
-/** The lock is a connection with this name. */
-const HOLDER = 'lightcone-recover';
-const LOCK_ATTEMPTS = 10;
+import { Server } from './server.ts';
 
 class RedisCluster implements RecoverableCluster {
   readonly system = watchedSystem(['redis:']);
@@ -66,30 +62,6 @@ class RedisCluster implements RecoverableCluster {
     }
   }
 
-  async #obstacles(sides: readonly Side[]): Promise<readonly string[]> {
-    const obstacles: string[] = [];
-    const unnamed = (await this.#sentinels?.unnamed()) ?? [];
-    if (unnamed.length > 0) obstacles.push(`the Sentinels at ${listed(unnamed)} would erase one side: add their addresses`);
-    for (const node of serversIn({ sides, evidence: [] })) {
-      const server = this.#server(node);
-      const { slave_read_only, role } = await server.info();
-      if (slave_read_only === '0')
-        obstacles.push(
-          `the replica ${node} accepts writes that no other server has: copy it with redis-cli --rdb, then set replica-read-only yes`,
-        );
-      if (role !== 'master' && sides.some((side) => side.node === node))
-        obstacles.push(`the replica ${node} cannot be read without its primary: run REPLICAOF NO ONE there, and plan again`);
-      const [, listeners = 0] = listOf(await server.tryCall('PUBSUB', 'NUMSUB', '__sentinel__:hello'));
-      if (this.#sentinels === null && Number(listeners) > 0)
-        obstacles.push(`Sentinels manage these servers, and would erase one side: add each as redis-sentinel://HOST:PORT/NAME`);
-      if (this.#sentinels !== null && listOf(await server.tryCall('COMMAND', 'INFO', 'SLAVEOF'))[0] === null)
-        obstacles.push(
-          `${node} has renamed SLAVEOF, and a pause would lose that name in the Sentinels: stop them, and leave their addresses out`,
-        );
-    }
-    return [...new Set(obstacles)];
-  }
-
   async assess(graph: ReplicationGraph): Promise<Assessment> {
     const misnamed = graph.servers.find(
       ({ node, membership }) => membership === 'monitor' && this.#server(node).address.isSentinel !== true,
@@ -113,7 +85,13 @@ class RedisCluster implements RecoverableCluster {
         : ['Sentinel erases a second primary about ten seconds after it reaches it, so apply before the network heals']),
       ...graph.unconfigured.map(({ name, namedBy }) => `${namedBy} knows the server ${name}, which was not named and is left alone`),
     ];
-    return { sides, evidence: [...chosen, ...evidenceIn(graph, sides, null)], obstacles: await this.#obstacles(sides), notes };
+    const found = await findObstacles({
+      sides,
+      sentinels: this.#sentinels,
+      hasCopy: this.#options.hasCopy,
+      serverOf: (node) => this.#server(node),
+    });
+    return { sides, evidence: [...chosen, ...evidenceIn(graph, sides, null)], ...found, notes: [...notes, ...found.notes] };
   }
 
   steps(plan: RecoveryPlan): readonly Step[] {
@@ -145,21 +123,9 @@ class RedisCluster implements RecoverableCluster {
     ];
   }
 
-  async #lockAt(server: Server): Promise<void> {
-    await server.tryCall('CLIENT', 'SETNAME', HOLDER);
-    for (
-      let attempt = 1;
-      String(await server.tryCall('CLIENT', 'LIST', 'TYPE', 'normal')).split(` name=${HOLDER} `).length > 2;
-      attempt++
-    ) {
-      if (attempt === LOCK_ATTEMPTS) throw refusal(`another recovery is working on ${server.node}: wait for it, or stop it`);
-      await sleep(100);
-    }
-  }
-
   async lock(plan: RecoveryPlan): Promise<void> {
     for (const { node } of plan.sides)
-      await this.#lockAt(this.#server(node)).catch((error: unknown) =>
+      await lockAt(this.#server(node), 'recover').catch((error: unknown) =>
         error instanceof ServerError && node !== plan.keep ? null : Promise.reject(error),
       );
     const [winner] = replicationGraph(await lookAtRedis([this.#server(plan.keep).address], this.#options.timeoutMs)).servers.filter(

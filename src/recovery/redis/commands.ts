@@ -4,9 +4,20 @@ export type Command = readonly Buffer[];
 
 export class NotCommands extends Error {}
 
-export function encoded(words: readonly (Buffer | string)[]): Buffer {
-  const parts = words.flatMap((word) => [Buffer.from(`$${Buffer.byteLength(word)}\r\n`), Buffer.from(word), Buffer.from('\r\n')]);
-  return Buffer.concat([Buffer.from(`*${words.length}\r\n`), ...parts]);
+export type Word = Buffer | string | number;
+
+export function encoded(words: readonly Word[]): Buffer {
+  const parts = words.map((word) => (typeof word === 'number' ? String(word) : word));
+  const lengths = parts.map((part) => Buffer.byteLength(part));
+  const head = `*${parts.length}\r\n`;
+  const bytes = Buffer.allocUnsafe(lengths.reduce((sum, length) => sum + String(length).length + length + 5, head.length));
+  let at = bytes.write(head);
+  for (const [i, part] of parts.entries()) {
+    at += bytes.write(`$${lengths[i]}\r\n`, at, 'latin1');
+    at += typeof part === 'string' ? bytes.write(part, at) : part.copy(bytes, at);
+    at = bytes.writeUInt16BE(0x0d0a, at);
+  }
+  return bytes;
 }
 
 export const nameOf = ([name]: Command): string => name?.toString('latin1').toUpperCase() ?? '';
@@ -66,15 +77,21 @@ export type Transaction = readonly { readonly database: number | null; readonly 
 const NO_WRITES = /^(PING|REPLCONF|S?PUBLISH)$/;
 
 /** Groups a stream's writes. `database` is the one selected at its start; null: that is unknown. */
-export async function* transactionsIn(pieces: AsyncIterable<Buffer>, database: number | null): AsyncGenerator<Transaction> {
+export async function* transactionsIn(
+  pieces: AsyncIterable<Buffer>,
+  database: number | null,
+  onSelect: (database: number) => void = () => undefined,
+): AsyncGenerator<Transaction> {
   const parser = new CommandParser();
   let [selected, isOpen] = [database, false];
   let writes: Transaction[number][] = [];
   for await (const piece of pieces)
     for (const command of parser.push(piece)) {
       const name = nameOf(command);
-      if (name === 'SELECT') selected = Number(command[1]);
-      else if (name === 'MULTI' || name === 'EXEC') isOpen = name === 'MULTI';
+      if (name === 'SELECT') {
+        selected = Number(command[1]);
+        onSelect(selected);
+      } else if (name === 'MULTI' || name === 'EXEC') isOpen = name === 'MULTI';
       else if (!NO_WRITES.test(name)) writes.push({ database: selected, command });
       if (isOpen || writes.length === 0) continue;
       yield writes;

@@ -1,94 +1,65 @@
 /**
- * Sorts the loser's commands into those whose result the winner can take and those in conflict. A command conflicts if the winner has
- * also written one of its keys since the fork. The conflict spreads to the rest of its transaction, and to all commands on those keys.
+ * Decides which groups can be put back, and reads what both sides hold in their keys. A group is held back if the winner has written
+ * one of its keys since the fork, or if putting it back would block the winner.
  */
-import { isUtf8 } from 'node:buffer';
-import { createHash } from 'node:crypto';
-import { type Fact, factOf, Implications } from '../implications.ts';
-import type { FileWriter } from '../saved-files.ts';
-import type { Tally } from '../tally.ts';
-import { nameOf, type Transaction } from './commands.ts';
-import type { KeyFinder } from './keys.ts';
+import { actionOf, type SavedKey } from './group-file.ts';
+import { type Group, type GroupKey, reasonOf } from './groups.ts';
+import { statesOf } from './key-state.ts';
+import { canBeBuilt } from './large-values.ts';
+import { Link } from './link.ts';
+import type { Server } from './server.ts';
+import { MOST_KEYS } from './staged-group.ts';
+import type { WinnerWrites } from './winner-writes.ts';
 
-/** These have no keys, and leave the others' alone. */
-const CODE = /^(SCRIPT|FUNCTION)$/;
+const TOO_LARGE = 'its value is too large to be put back without blocking the winner';
 
-/** The database is left out, because that of the winner's first commands may be unknown. */
-const keyFact = (key: Buffer): Fact => factOf(createHash('sha1').update(key).digest('hex'));
-
-const namesIn = (transaction: Transaction): string => [...new Set(transaction.map(({ command }) => nameOf(command)))].join(' and ');
-
-export class Conflicts {
-  readonly #keys: KeyFinder;
-  readonly #implications = new Implications();
-  readonly #ofWinner = new Set<Fact>();
-  /** A reason why every command is in conflict. */
-  #general: string | null = null;
-  #holds: ((fact: Fact) => boolean) | null = null;
-
-  constructor(keys: KeyFinder) {
-    this.#keys = keys;
-  }
-
-  async #factsOf(transaction: Transaction): Promise<readonly Fact[] | null> {
-    const facts: Fact[] = [];
-    for (const { command } of transaction) {
-      const keys = CODE.test(nameOf(command)) ? [Buffer.from('\0code')] : await this.#keys.keysOf(command);
-      if (keys === null) return null;
-      for (const key of keys) facts.push(keyFact(key));
-    }
-    return facts;
-  }
-
-  doubtAll(reason: string): void {
-    this.#general ??= reason;
-  }
-
-  async addOfWinner(transaction: Transaction): Promise<void> {
-    const facts = await this.#factsOf(transaction);
-    if (facts === null) this.doubtAll(`the winner ran ${namesIn(transaction)}, which may touch any key`);
-    for (const fact of facts ?? []) {
-      this.#ofWinner.add(fact);
-      this.#implications.assert(fact);
-    }
-  }
-
-  async addOfLoser(transaction: Transaction): Promise<void> {
-    const facts = await this.#factsOf(transaction);
-    if (facts === null) this.doubtAll(`the loser ran ${namesIn(transaction)}, which may touch any key`);
-    if (transaction.some(({ command }) => nameOf(command) === 'FUNCTION')) for (const fact of facts ?? []) this.#implications.assert(fact);
-    // A ring makes each key imply all others.
-    if (facts !== null && facts.length > 1)
-      for (const [i, fact] of facts.entries()) this.#implications.implies(fact, facts[(i + 1) % facts.length] as Fact);
-  }
-
-  /** Null: none. It may be asked once all commands of both sides are added. */
-  async of(transaction: Transaction): Promise<string | null> {
-    this.#holds ??= this.#implications.settle();
-    const facts = (await this.#factsOf(transaction)) ?? [];
-    if (transaction.some(({ command }) => nameOf(command) === 'FUNCTION')) return 'functions are not reapplied: load them yourself';
-    if (facts.some((fact) => this.#ofWinner.has(fact))) return 'both sides wrote this key';
-    return facts.some(this.#holds) ? 'it shares a key with a command that is in conflict' : this.#general;
+function holdWritten(groups: readonly Group[], writes: WinnerWrites): void {
+  let doubt = writes.sweeping === null ? null : `the winner ran ${writes.sweeping}, which may touch any key`;
+  if (writes.hasGap) doubt = "not checked, because the winner's commands since the fork cannot be read from its backlog";
+  for (const group of groups) {
+    group.reason ??= doubt;
+    for (const key of group.keys) if (writes.has(key)) key.conflict = 'both sides wrote this key';
   }
 }
 
-const shown = (word: Buffer): string | { readonly base64: string } =>
-  isUtf8(word) ? word.toString() : { base64: word.toString('base64') };
-
-/** Writes every command as a line of JSON. */
-export async function writeCommands(
-  transactions: AsyncIterable<Transaction>,
-  conflicts: Conflicts,
-  file: FileWriter,
-  tally: Tally,
+async function readStates(
+  server: Server,
+  side: 'winner' | 'loser',
+  groups: readonly Group[],
+  progress: () => void | Promise<void>,
 ): Promise<void> {
-  let number = 0;
-  for await (const transaction of transactions) {
-    const conflict = await conflicts.of(transaction);
-    number++;
-    for (const { database, command } of transaction) {
-      file.write(`${JSON.stringify({ transaction: number, database, command: command.map(shown), conflict })}\n`);
-      tally.count(`database ${database ?? 'unknown'}`, 'commands', conflict, () => command.slice(0, 2).join(' '));
-    }
+  const keys = groups.flatMap((group) => (reasonOf(group) === null ? group.keys : []));
+  const states = await Link.use(server, (link) => statesOf(link, keys, progress));
+  for (const [i, state] of states.entries()) (keys[i] as GroupKey)[side] = state;
+}
+
+function isTooLarge(key: SavedKey): boolean {
+  const { winner, loser } = key;
+  return winner.digest === null || loser.digest === null || (actionOf(key) === 'set' && loser.isLarge && !canBeBuilt(loser));
+}
+
+/** `writes` begins at the fork. It is read again after the winner's keys, so that a write in between is a conflict. */
+export async function findConflicts(
+  groups: readonly Group[],
+  [loser, winner]: readonly [Server, Server],
+  writes: WinnerWrites,
+  progress: () => void,
+): Promise<void> {
+  for (const group of groups) {
+    writes.track(group.keys);
+    if (group.keys.length > MOST_KEYS)
+      group.reason ??= `its ${group.keys.length} keys are too many to be put back at once without blocking the winner`;
   }
+  const followWinner = (): Promise<void> => {
+    progress();
+    return writes.catchUpIfDue(progress);
+  };
+  await writes.catchUp(progress);
+  holdWritten(groups, writes);
+  await readStates(winner, 'winner', groups, followWinner);
+  await readStates(loser, 'loser', groups, followWinner);
+  await writes.catchUp(progress);
+  holdWritten(groups, writes);
+  for (const group of groups.filter((one) => reasonOf(one) === null))
+    for (const key of group.keys) if (isTooLarge(key as SavedKey)) key.conflict = TOO_LARGE;
 }

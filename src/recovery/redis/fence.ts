@@ -1,5 +1,6 @@
 /** The fence of a Redis primary: it demands more replicas than there are. That stops scripts and transactions too, but not a restart. */
 import { FENCE_REPLICAS } from '../../monitor/index.ts';
+import { refusal } from '../situation.ts';
 import { ServerError, type Step, type StepContext } from '../step.ts';
 import type { Server } from './server.ts';
 
@@ -42,6 +43,9 @@ export const fenceStep = (server: Server): Step => ({
   async run(context) {
     if (context.recall(keyOf(server)) === undefined) {
       const [replicas = DEFAULTS[REPLICAS], lag = DEFAULTS[LAG]] = [await server.setting(REPLICAS), await server.setting(LAG)];
+      // INFO has this field only while writes need replicas. Without it, the defaults have the same effect as the real settings.
+      if ((await server.setting(REPLICAS)) === undefined && (await server.info()).min_slaves_good_slaves !== undefined)
+        throw refusal(`this user cannot read min-replicas-to-write of ${server.node}, to restore it later: allow it CONFIG GET`);
       context.remember(keyOf(server), { [REPLICAS]: replicas === String(FENCE_REPLICAS) ? '0' : replicas, [LAG]: lag });
     }
     context.remember(`fences of ${server.node}`, (context.recall<number>(`fences of ${server.node}`) ?? 0) + 1);

@@ -3,7 +3,8 @@ import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { tlsOptions } from '../../systems/index.ts';
 import { ServerError } from '../step.ts';
-import { encoded } from './commands.ts';
+import { encoded, type Word } from './commands.ts';
+import { NotReplies, type Reply, ReplyError, ReplyParser } from './replies.ts';
 import type { Server } from './server.ts';
 
 /** While a server prepares a copy, it sends an empty line every second. */
@@ -13,27 +14,40 @@ export class Link {
   readonly #node: string;
   readonly #socket: Socket;
   readonly #pieces: AsyncIterator<Buffer>;
+  readonly #parser = new ReplyParser();
+  #isWaiting = false;
   #unread: Buffer = Buffer.alloc(0);
 
   private constructor({ address: { node, host, port, tls } }: Server) {
     this.#node = node;
     this.#socket = tls === undefined ? connect({ host, port }) : connectTls({ host, port, ...tlsOptions(host, tls) });
-    this.#socket.setTimeout(SILENT_MS, () => this.#socket.destroy(new Error('it sends nothing')));
+    // An error shows in the next read. A link may be idle for long while another one works.
+    this.#socket.setNoDelay().on('error', () => undefined);
+    this.#socket.setTimeout(SILENT_MS).on('timeout', () => this.#isWaiting && this.#socket.destroy(new Error('it sends nothing')));
     this.#pieces = this.#socket[Symbol.asyncIterator]();
   }
 
   static async open(server: Server): Promise<Link> {
     const { user, password } = server.address;
     const link = new Link(server);
-    // A server without a password answers ERR. Any other refusal shows in the next command.
-    if (password !== undefined) await link.ask(['AUTH', ...(user === undefined ? [] : [user]), password]).catch(() => undefined);
-    return link;
+    if (password === undefined) return link;
+    const [reply] = await link.send([['AUTH', ...(user === undefined ? [] : [user]), password]]);
+    if (!(reply instanceof ReplyError) || /without any password configured|no password is set/.test(reply.text)) return link;
+    link.close();
+    throw link.errorOf('AUTH', reply);
+  }
+
+  static async use<T>(server: Server, work: (link: Link) => Promise<T>): Promise<T> {
+    const link = await Link.open(server);
+    return await work(link).finally(() => link.close());
   }
 
   /** The next bytes, at most `limit`. */
   async piece(limit = Number.POSITIVE_INFINITY): Promise<Buffer> {
     if (this.#unread.length === 0) {
+      this.#isWaiting = true;
       const next = await this.#pieces.next().catch(() => null);
+      this.#isWaiting = false;
       if (next === null || next.done === true) throw new ServerError(this.#node, 'CONNECTION_LOST', 'the connection was lost');
       this.#unread = next.value;
     }
@@ -70,12 +84,32 @@ export class Link {
     return reply;
   }
 
-  /** For a command that answers with a binary string, or with none. */
-  async askBytes(words: readonly (string | Buffer)[]): Promise<Buffer | null> {
-    const length = Number((await this.ask(words)).slice(1));
-    const pieces: Buffer[] = [];
-    for await (const piece of this.bytes(length)) pieces.push(piece);
-    return length < 0 ? null : Buffer.concat(pieces);
+  /** The text of an error may hold data, so only its code is shown. */
+  errorOf(what: string, { code }: ReplyError): ServerError {
+    return new ServerError(this.#node, code, `${what} failed with ${code}`);
+  }
+
+  /** Sends the commands together, and returns their replies, also those that are errors. */
+  async send(commands: readonly (readonly Word[])[]): Promise<readonly Reply[]> {
+    const replies: Reply[] = [];
+    this.#socket.write(Buffer.concat(commands.map(encoded)));
+    try {
+      while (replies.length < commands.length) replies.push(...this.#parser.push(await this.piece()));
+    } catch (error) {
+      throw error instanceof NotReplies ? new ServerError(this.#node, 'NOT_RESP', 'its answer is not that of Redis') : error;
+    }
+    return replies;
+  }
+
+  /** The same, but it throws ServerError for the first error. */
+  async callAll(commands: readonly (readonly Word[])[]): Promise<readonly Reply[]> {
+    const replies = await this.send(commands);
+    for (const [i, reply] of replies.entries()) if (reply instanceof ReplyError) throw this.errorOf(String(commands[i]?.[0]), reply);
+    return replies;
+  }
+
+  async call(command: readonly Word[]): Promise<Reply> {
+    return (await this.callAll([command]))[0] ?? null;
   }
 
   close(): void {

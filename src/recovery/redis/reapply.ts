@@ -1,128 +1,139 @@
-/**
- * The file that gives the winner the loser's keys without a conflict. It holds each key's last value, and not the commands: a deadline
- * in them may have passed by the time of a replay, and would delete a key that a later command had kept alive.
- */
-import { createHash } from 'node:crypto';
-import type { FileWriter } from '../saved-files.ts';
-import type { StepContext } from '../step.ts';
-import { encoded, nameOf, type Transaction } from './commands.ts';
-import type { Conflicts } from './conflicts.ts';
-import { type KeyFinder, targetOf } from './keys.ts';
+/** `lightcone recover reapply` for Redis: puts back each saved group whose keys the winner has not written since the save. */
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { redisServersAt } from '../../monitor/index.ts';
+import { OWNER_ONLY, onDisk } from '../saved-files.ts';
+import type { ReapplyRequest } from '../saved-recovery.ts';
+import { refusal } from '../situation.ts';
+import { GROUP_FILE, GroupReader, type SavedGroup, type SaveHeader } from './group-file.ts';
+import { CHANGED, fitsScript, markerOf, SCRIPT, SKIPPED, scriptCall } from './group-script.ts';
 import { Link } from './link.ts';
-import type { Server } from './server.ts';
+import { lockAt } from './lock.ts';
+import { ReplyError } from './replies.ts';
+import { KEPT_HISTORY } from './resync.ts';
+import { grantFor, missingRights, TO_COMPARE, TO_REAPPLY } from './rights.ts';
+import { type Point, passesThrough } from './saved-point.ts';
+import { Server } from './server.ts';
+import { hasExpiredOnBoth, quoted, StagedGroup, timeAt, type Verdict } from './staged-group.ts';
+import { WinnerWrites } from './winner-writes.ts';
 
-/** A hash of the key's value, and its deadline or 0. DUMP alone would not do: it follows the order of a hash table, which reads may change. */
-const STATE = `local key, kind = KEYS[1], redis.call('TYPE', KEYS[1]).ok
-local reads = { hash = { 'HGETALL', key }, set = { 'SMEMBERS', key }, list = { 'LRANGE', key, 0, -1 }, zset = { 'ZRANGE', key, 0, -1, 'WITHSCORES' } }
-local parts = reads[kind] and redis.call(unpack(reads[kind])) or { redis.call('DUMP', key) or '' }
-local hashes, step = {}, kind == 'hash' and 2 or 1
-for i = 1, #parts, step do hashes[#hashes + 1] = redis.sha1hex(parts[i]) .. redis.sha1hex(parts[i + step - 1]) end
-if kind == 'hash' or kind == 'set' then table.sort(hashes) end
-local hash, left, time = redis.sha1hex(kind .. table.concat(hashes)), redis.call('PTTL', key), redis.call('TIME')
-local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local deadline = left < 0 and 0 or now + left
-`;
-const READ = `${STATE}return hash .. string.format('%.0f', deadline)`;
-/** Arguments: the winner's hash and deadline at the save, and the loser's deadline and value. */
-const SCRIPT = `${STATE}local earlier = tonumber(ARGV[2])
-local hasExpired = kind == 'none' and earlier > 0 and earlier <= now + 100
-if not hasExpired and (hash ~= ARGV[1] or math.abs(deadline - earlier) > 100) then
-  return redis.error_reply('ERR skipped, because it has changed since it was saved: ' .. string.format('%q', key):gsub('%s', ' '))
-end
-if ARGV[4] == '' then return redis.call('DEL', key) end
-return redis.call('RESTORE', key, ARGV[3], ARGV[4], 'REPLACE', 'ABSTTL')`;
-const HASH_LENGTH = 40;
+/** Redis has no cluster id. The kept process, a history that continues its own, and the marker of an earlier run stand for one. */
+async function checkCluster({ folder, options }: ReapplyRequest, server: Server, header: SaveHeader, hasMarker: boolean): Promise<void> {
+  const info = await server.info();
+  const settled = folder.journal.recall<Point>(KEPT_HISTORY);
+  if (info.master_replid === header.losingHistory && header.losingHistory !== header.position.id)
+    throw refusal(`${server.node} is of the losing side: name the primary that was kept, after the folder`);
+  const continues = [header.position, settled].some((point) => point !== undefined && passesThrough(info, point.id, point.offset));
+  if (info.run_id !== header.run && !continues && !hasMarker && !options.isSameCluster)
+    throw refusal(
+      `nothing shows that ${server.node} is the primary of the recovered cluster: name that after the folder, or add --same-cluster if a restart has erased its history`,
+    );
+}
 
-const sha1 = (data: Buffer | string): string => createHash('sha1').update(data).digest('hex');
+/** The numbers of the groups that were put back. The winner's marker may be evicted or deleted, so they are also kept in a file. */
+class AppliedGroups {
+  readonly #path: string;
+  readonly #marker: Buffer;
+  readonly #noted: ReadonlySet<string>;
 
-type Place = readonly [database: number, key: Buffer];
-const idOf = ([database, key]: Place): string => sha1(Buffer.concat([Buffer.from(`${database} `), key]));
-
-/** Reads the values of keys. */
-class Values {
-  readonly #link: Link;
-  #selected = 0;
-
-  constructor(link: Link) {
-    this.#link = link;
+  constructor(groupFile: string, marker: Buffer | null) {
+    const path = join(dirname(groupFile), 'reapplied.txt');
+    this.#path = path;
+    this.#marker = marker ?? Buffer.alloc(0);
+    this.#noted = new Set(existsSync(path) ? onDisk(path, () => readFileSync(path, 'utf8')).split('\n') : []);
   }
 
-  async #select(database: number): Promise<void> {
-    if (database !== this.#selected) await this.#link.ask(['SELECT', String(database)]);
-    this.#selected = database;
+  /** Null: it was not put back. */
+  verdictOn({ number }: SavedGroup): Verdict | null {
+    if (((this.#marker[number >> 3] ?? 0) & (0x80 >> (number & 7))) !== 0) return ['earlier', null];
+    return this.#noted.has(String(number))
+      ? ['skipped', 'it was put back earlier, but the winner has lost its marker, and perhaps these writes']
+      : null;
   }
 
-  /** The hash of the value, followed by the deadline. */
-  async stateOf([database, key]: Place): Promise<string> {
-    await this.#select(database);
-    return String(await this.#link.askBytes(['EVAL', READ, '1', key]));
-  }
-
-  /** The value as DUMP gives it, and the milliseconds that it has left; these are negative without a deadline. */
-  async of([database, key]: Place): Promise<readonly [value: Buffer | '', leftMs: number]> {
-    await this.#select(database);
-    const leftMs = Number((await this.#link.ask(['PTTL', key])).slice(1));
-    return [(await this.#link.askBytes(['DUMP', key])) ?? '', leftMs];
+  note({ number }: SavedGroup): void {
+    if (!this.#noted.has(String(number))) onDisk(this.#path, () => appendFileSync(this.#path, `${number}\n`, { mode: OWNER_ONLY }));
   }
 }
 
-async function withValues<T>(server: Server, work: (values: Values) => Promise<T>): Promise<T> {
-  const link = await Link.open(server);
-  return await work(new Values(link)).finally(() => link.close());
+async function runScript(link: Link, id: string, group: SavedGroup, reader: GroupReader, isDryRun: boolean): Promise<Verdict> {
+  const [reply] = await link.send([await scriptCall(id, group, reader, isDryRun ? 'check' : 'apply')]);
+  if (!(reply instanceof ReplyError)) return [String(reply) === 'earlier' ? 'earlier' : 'applied', null];
+  if (reply.text.startsWith(SKIPPED)) return ['skipped', reply.text.slice(SKIPPED.length)];
+  throw link.errorOf(`the script of group ${group.number}`, reply);
 }
 
-export class Reapply {
-  readonly #context: StepContext;
-  readonly #keys: KeyFinder;
-  /** By place, the state of the winner's key. */
-  readonly #ofWinner = new Map<string, string>();
+async function conflictSinceSave(link: Link, writes: WinnerWrites, { keys }: SavedGroup): Promise<Verdict | null> {
+  if (writes.sweeping !== null) return ['skipped', `the winner has run ${writes.sweeping} since the save, which may touch any key`];
+  const written = keys.filter((key) => writes.has(key));
+  const nowMs = written.length === 0 ? 0 : await timeAt(link);
+  const changed = written.find((key) => !hasExpiredOnBoth(key, nowMs));
+  return changed === undefined ? null : ['skipped', `${CHANGED}: ${quoted(changed)}`];
+}
 
-  constructor(context: StepContext, keys: KeyFinder) {
-    this.#context = context;
-    this.#keys = keys;
-  }
-
-  async *#placesIn(transaction: Transaction): AsyncGenerator<Place> {
-    this.#context.progress(`reading the values of ${this.#ofWinner.size.toLocaleString('en')} keys`);
-    for (const { database, command } of transaction) {
-      const [keys, target] = [(await this.#keys.keysOf(command)) ?? [], targetOf(command)];
-      if (database !== null)
-        for (const key of nameOf(command) === 'COPY' ? keys.slice(target === null ? 1 : 2) : keys) yield [database, key];
-      if (target !== null) yield [target, keys.at(-1) as Buffer];
+async function reapplySave(request: ReapplyRequest, server: Server, link: Link, node: string, path: string): Promise<void> {
+  const { isDryRun } = request;
+  let done = 0;
+  const progress = (): void => request.progress(`${isDryRun ? 'checking' : 'putting back'} the writes of ${node}: group ${done + 1}`);
+  const [writes, applied] = await GroupReader.read(path, async (header, reader) => {
+    const [, marker] = await link.callAll([
+      ['SELECT', 0],
+      ['GET', markerOf(header.id)],
+    ]);
+    await checkCluster(request, server, header, marker !== null);
+    const since = new WinnerWrites(server, header.position);
+    for await (const { keys } of reader.groups()) since.track(keys);
+    return [since, new AppliedGroups(path, marker as Buffer | null)] as const;
+  });
+  await link.call(['SCRIPT', 'LOAD', SCRIPT]);
+  await GroupReader.read(path, async ({ id }, reader) => {
+    for await (const group of reader.groups()) {
+      progress();
+      await writes.catchUpIfDue(progress);
+      const staged = fitsScript(group) ? null : new StagedGroup(link, id, group, progress);
+      const known: Verdict | null =
+        group.reason === null ? (applied.verdictOn(group) ?? (await conflictSinceSave(link, writes, group))) : ['skipped', group.reason];
+      if (known !== null && !isDryRun) await staged?.removeStaged();
+      const [state, reason] =
+        known ??
+        (await (staged === null ? runScript(link, id, group, reader, isDryRun) : isDryRun ? staged.check() : staged.apply(reader)));
+      if (!isDryRun && (state === 'applied' || state === 'earlier')) applied.note(group);
+      const { number, databases, transactions } = group;
+      request.report({
+        node,
+        database: `database ${databases.join(' and ') || 0}`,
+        group: number,
+        transactions,
+        writes: group.writes,
+        state,
+        reason,
+      });
+      done++;
     }
-  }
+  });
+}
 
-  /** This comes before the winner's commands are read, so that a write in between is a conflict or changes the hash. */
-  noteWinner(winner: Server, transactions: AsyncIterable<Transaction>): Promise<void> {
-    return withValues(winner, async (values) => {
-      for await (const transaction of transactions)
-        for await (const place of this.#placesIn(transaction)) {
-          if (!this.#ofWinner.has(idOf(place))) this.#ofWinner.set(idOf(place), await values.stateOf(place));
-        }
-    });
-  }
+async function checkPrimary(server: Server, isDryRun: boolean): Promise<void> {
+  const info = await server.info();
+  if (info.role !== 'master') throw refusal(`${server.node} is no primary: name the cluster's primary after the folder`);
+  const missing = (await missingRights(server, [...TO_COMPARE, ...(isDryRun ? [] : TO_REAPPLY), 'GETBIT k 0', 'SCRIPT LOAD x'])) ?? [];
+  if (missing.length > 0)
+    throw refusal(`nothing was changed, because this user lacks rights at ${server.node}: ${grantFor(server, missing)}`);
+}
 
-  /** Returns the number of keys in the file. */
-  write(loser: Server, transactions: AsyncIterable<Transaction>, conflicts: Conflicts, file: FileWriter): Promise<number> {
-    return withValues(loser, async (values) => {
-      let count = 0;
-      file.write(encoded(['SCRIPT', 'LOAD', SCRIPT]));
-      for await (const transaction of transactions) {
-        if ((await conflicts.of(transaction)) !== null) continue;
-        for await (const place of this.#placesIn(transaction)) {
-          const seen = this.#ofWinner.get(idOf(place));
-          if (seen === undefined) continue;
-          this.#ofWinner.delete(idOf(place));
-          const [value, leftMs] = await values.of(place);
-          const deadline = String(leftMs < 0 ? 0 : Date.now() + leftMs);
-          file.write(encoded(['SELECT', String(place[0])]));
-          file.write(
-            encoded(['EVALSHA', sha1(SCRIPT), '1', place[1], seen.slice(0, HASH_LENGTH), seen.slice(HASH_LENGTH), deadline, value]),
-          );
-          count++;
-        }
-      }
-      return count;
-    });
+export async function reapplyRedis(request: ReapplyRequest): Promise<void> {
+  const { folder, saves, address, options, isDryRun } = request;
+  if (!/^rediss?:/.test(address)) throw refusal('these writes are of Redis: name its primary as redis://HOST:PORT');
+  const [parsed] = redisServersAt([address], { ...options, password: options.environment.REDISCLI_AUTH });
+  const server = new Server(parsed as Server['address'], options.timeoutMs);
+  try {
+    await checkPrimary(server, isDryRun);
+    if (!isDryRun) await lockAt(server, 'reapply');
+    for (const { node, files } of saves) {
+      const file = files.find(({ path }) => path.endsWith(`/${GROUP_FILE}`));
+      if (file !== undefined) await Link.use(server, (link) => reapplySave(request, server, link, node, folder.files.path(file.path)));
+    }
+  } finally {
+    server.close();
   }
 }

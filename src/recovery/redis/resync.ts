@@ -3,12 +3,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { refusal } from '../situation.ts';
 import { ServerError, type Step, type StepContext } from '../step.ts';
 import { unfence } from './fence.ts';
-import { checkFollowers, checkSaved } from './saved-point.ts';
+import { checkFollowers, checkSaved, pointOf } from './saved-point.ts';
 import { restorePriority, type Sentinels } from './sentinels.ts';
 import { type Fields, Server } from './server.ts';
 
 /** A busy primary is rarely at the same offset as its replica. */
 const COMPARISONS = 20;
+
+/** The journal's key for the winner's history at the end. A first replica may have given it a new id since the save. */
+export const KEPT_HISTORY = 'kept history';
 
 export interface Resync {
   readonly server: Server;
@@ -29,21 +32,30 @@ async function follows(server: Server, winner: Server): Promise<true | string> {
   return copied === undefined ? 'its link is down: see its log' : `it has copied ${copied} bytes`;
 }
 
-/** A server that has always been the primary often lacks the password for replication. */
-async function askForPassword(context: StepContext, { server, winner }: Resync): Promise<void> {
+/** A server that has always been the primary often lacks the password for replication. Null: this user may not read that. */
+export async function lacksPasswordFor(server: Server, winner: Server): Promise<boolean | null> {
   const { user: _user, password: _password, ...anonymous } = winner.address;
   const stranger = new Server(anonymous, winner.timeoutMs);
-  const wantsPassword = await stranger.call('PING').then(
-    () => false,
-    (error: unknown) => error instanceof ServerError && error.reason === 'NOAUTH',
-  );
-  stranger.close();
-  const check = async (): Promise<true | string> => (await server.setting('masterauth')) !== '' || 'masterauth is empty';
-  if (wantsPassword && (await check()) !== true)
+  const wantsPassword = await stranger
+    .call('PING')
+    .then(
+      () => false,
+      (error: unknown) => (error instanceof ServerError && /^(NOAUTH|NOPERM)$/.test(error.reason)) || Promise.reject(error),
+    )
+    .finally(() => stranger.close());
+  if (!wantsPassword) return false;
+  const password = await server.setting('masterauth');
+  return password === undefined ? null : password === '';
+}
+
+async function askForPassword(context: StepContext, { server, winner }: Resync): Promise<void> {
+  const lacksPassword = await lacksPasswordFor(server, winner);
+  if (lacksPassword === null) context.say(`This user cannot see whether ${server.node} has the password of ${winner.node} in masterauth.`);
+  if (lacksPassword === true)
     await context.askOperator(
       `${server.node} needs the password of ${winner.node}`,
       [server.typed(['CONFIG', 'SET', 'masterauth', 'PASSWORD'])],
-      check,
+      async () => (await lacksPasswordFor(server, winner)) === false || 'masterauth is empty',
     );
 }
 
@@ -137,7 +149,8 @@ export const reopenStep = ({ server, isHead }: Resync): Step => ({
     await unfence(server, context);
     await restorePriority(context, server);
     await persistRole(context, server);
-    if (isHead) await server.tryCall('CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes');
+    if (isHead && (await server.tryCall('CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes')) === undefined)
+      context.say(`This user may not disconnect the clients of ${server.node}: their writes fail there until they connect again.`);
   },
 });
 
@@ -149,5 +162,6 @@ export const settleStep = (winner: Server, followers: readonly Server[]): Step =
   async run(context) {
     for (const server of followers) await restorePriority(context, server);
     await persistRole(context, winner);
+    context.remember(KEPT_HISTORY, pointOf(await winner.info()));
   },
 });

@@ -15,25 +15,25 @@ const PRIORITY = 'slave-priority';
 const has = ({ flags = '' }: Fields, flag: string): boolean => flags.split(',').includes(flag);
 
 export class Sentinels {
-  readonly #sentinels: readonly Server[];
+  readonly all: readonly Server[];
   readonly #servers: readonly Server[];
   #service: string | undefined;
 
   /** `servers` are those that hold data. */
   constructor(sentinels: readonly Server[], servers: readonly Server[]) {
-    this.#sentinels = sentinels;
+    this.all = sentinels;
     this.#servers = servers;
     this.#service = sentinels.map(({ address }) => address.service).find((name) => name !== undefined);
   }
 
-  get #first(): Server {
-    return this.#sentinels[0] as Server;
+  get first(): Server {
+    return this.all[0] as Server;
   }
 
   async #name(): Promise<string> {
     if (this.#service !== undefined) return this.#service;
-    const all = listOf(await this.#first.call('SENTINEL', 'MASTERS')).map(redisFields);
-    if (all.length !== 1) throw refusal(`${this.#first.node} monitors ${all.length} primaries: write redis-sentinel://HOST:PORT/NAME`);
+    const all = listOf(await this.first.call('SENTINEL', 'MASTERS')).map(redisFields);
+    if (all.length !== 1) throw refusal(`${this.first.node} monitors ${all.length} primaries: write redis-sentinel://HOST:PORT/NAME`);
     this.#service = all[0]?.name ?? '';
     return this.#service;
   }
@@ -47,14 +47,14 @@ export class Sentinels {
   }
 
   /** What a Sentinel knows of a server. Undefined: nothing. */
-  async entryOf(server: Server, sentinel = this.#first): Promise<Fields | undefined> {
+  async entryOf(server: Server, sentinel = this.first): Promise<Fields | undefined> {
     const { run_id: run } = await server.info();
     const known = [await this.#primaryAt(sentinel), ...(await this.#list(sentinel, 'SLAVES'))];
     return known.find(({ runid, ip, port }) => runid === run || nodeAt(ip, port) === server.node);
   }
 
   async areAllAt(server: Server): Promise<boolean> {
-    for (const sentinel of this.#sentinels) {
+    for (const sentinel of this.all) {
       const entry = await this.entryOf(server, sentinel);
       const address = listOf(await sentinel.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', await this.#name()));
       if (entry === undefined || address.join() !== `${entry.ip},${entry.port}`) return false;
@@ -66,9 +66,13 @@ export class Sentinels {
   async unnamed(): Promise<readonly string[]> {
     const others: Fields[] = [];
     const ids: unknown[] = [];
-    for (const sentinel of this.#sentinels) {
+    for (const sentinel of this.all) {
       others.push(...(await this.#list(sentinel, 'SENTINELS')));
-      ids.push(sentinel.node, await sentinel.call('SENTINEL', 'MYID').catch(() => null));
+      // Without its id, which old versions do not tell, a Sentinel is recognised only by its address.
+      const id = await sentinel
+        .tryCall('SENTINEL', 'MYID')
+        .catch((error: unknown) => (error instanceof ServerError && error.reason === 'ERR' ? null : Promise.reject(error)));
+      ids.push(sentinel.node, id ?? sentinel.node);
     }
     const missing = others.filter(
       (other) => !has(other, 's_down') && !ids.includes(other.runid) && !ids.includes(nodeAt(other.ip, other.port)),
@@ -78,7 +82,7 @@ export class Sentinels {
 
   async #rename(to: (command: string) => string): Promise<void> {
     const words = ROLE_COMMANDS.flatMap((command) => ['rename-command', command, to(command)]);
-    for (const sentinel of this.#sentinels) await sentinel.call('SENTINEL', 'SET', await this.#name(), ...words);
+    for (const sentinel of this.all) await sentinel.call('SENTINEL', 'SET', await this.#name(), ...words);
   }
 
   pauseStep(): Step {
@@ -90,24 +94,48 @@ export class Sentinels {
     };
   }
 
+  /** Why a fail-over would not pick the winner. */
+  async obstaclesToSwitch(winner: Server): Promise<readonly string[]> {
+    const own = await this.entryOf(winner);
+    if (own === undefined)
+      return [
+        `${this.first.node} does not know ${winner.node}, so no fail-over can name it: stop the Sentinels, and leave their addresses out`,
+      ];
+    const obstacles =
+      own[PRIORITY] === '0'
+        ? [
+            `${this.first.node} knows ${winner.node} with replica-priority 0, so no fail-over can name it: stop the Sentinels, and leave their addresses out`,
+          ]
+        : [];
+    const named: (string | undefined)[] = [];
+    for (const server of this.#servers) named.push((await this.entryOf(server))?.name);
+    const rivals = (await this.#list(this.first, 'SLAVES')).filter(
+      (one) => !named.includes(one.name) && one[PRIORITY] !== '0' && !has(one, 's_down') && !has(one, 'disconnected'),
+    );
+    return [
+      ...obstacles,
+      ...rivals.map(({ name }) => `a fail-over could promote the replica ${name}, which was not named: add its address`),
+    ];
+  }
+
   /** A fail-over picks the best replica. While paused, it can only succeed with one that is a primary already. */
   async #switchTo(context: StepContext, winner: Server): Promise<void> {
     if (await this.areAllAt(winner)) return;
     const others = this.#servers.filter((server) => server !== winner);
     for (const server of others) {
       const key = `priority of ${server.node}`;
-      if (context.recall(key) === undefined) context.remember(key, (await server.setting(PRIORITY)) ?? '100');
+      if (context.recall(key) === undefined) context.remember(key, redisFields(await server.call('CONFIG', 'GET', PRIORITY))[PRIORITY]);
       await server.call('CONFIG', 'SET', PRIORITY, '0');
     }
     await context.until(`the Sentinels name ${winner.node} as the primary`, async () => {
       if (await this.areAllAt(winner)) return true;
-      const [own, primary] = [await this.entryOf(winner), await this.#primaryAt(this.#first)];
+      const [own, primary] = [await this.entryOf(winner), await this.#primaryAt(this.first)];
       if (has(primary, 'failover_in_progress') || own?.runid === primary.runid) return 'a fail-over is under way';
-      const rival = (await this.#list(this.#first, 'SLAVES')).find(
+      const rival = (await this.#list(this.first, 'SLAVES')).find(
         (one) => one.name !== own?.name && one[PRIORITY] !== '0' && !has(one, 's_down'),
       );
-      if (rival !== undefined) return `${this.#first.node} could still promote ${rival.name}, whose replica-priority is not 0`;
-      await this.#first.call('SENTINEL', 'FAILOVER', await this.#name());
+      if (rival !== undefined) return `${this.first.node} could still promote ${rival.name}, whose replica-priority is not 0`;
+      await this.first.call('SENTINEL', 'FAILOVER', await this.#name());
       return 'a fail-over was asked for';
     });
   }
@@ -128,7 +156,7 @@ export class Sentinels {
       undo: 'unneeded',
       run: async (context) => {
         await context.until(`the Sentinels see ${winner.node} as a healthy primary`, async () => {
-          for (const sentinel of this.#sentinels) {
+          for (const sentinel of this.all) {
             const flags = (await this.entryOf(winner, sentinel))?.flags;
             if (flags !== 'master') throw new ServerError(sentinel.node, 'NOT_YET', `its flags are ${flags ?? 'unknown'}`);
           }

@@ -37,9 +37,9 @@ export class Server {
     return result.reply;
   }
 
-  /** Null if the command is denied. */
-  tryCall(...words: readonly string[]): Promise<RedisReply> {
-    return this.call(...words).catch((error: unknown) => (isDenied(error) ? null : Promise.reject(error)));
+  /** Undefined if the command is denied, which says nothing about its answer. */
+  tryCall(...words: readonly string[]): Promise<RedisReply | undefined> {
+    return this.call(...words).catch((error: unknown) => (isDenied(error) ? undefined : Promise.reject(error)));
   }
 
   async info(): Promise<Fields> {
@@ -48,7 +48,7 @@ export class Server {
 
   /** Undefined: this user may not read it. */
   async setting(name: string): Promise<string | undefined> {
-    return redisFields(await this.tryCall('CONFIG', 'GET', name))[name];
+    return redisFields((await this.tryCall('CONFIG', 'GET', name)) ?? null)[name];
   }
 
   /** The command as a person types it. */

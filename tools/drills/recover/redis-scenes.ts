@@ -25,14 +25,13 @@ async function sceneOf(
     hosts: {},
     writers: await Writers.start(stage, [writeAt(winner), writeAt(loser)]),
     async lost(acknowledged, folder) {
-      const found = new Set([
-        ...(await keysOf(winner)),
-        ...savedLines<{ command: string[] }>(folder, 'commands.jsonl').map(({ command }) => command[1]),
-      ]);
-      // Where there are commands, they alone must have every write.
-      for (const copy of savedFiles(folder, 'commands.jsonl').length === 0 ? savedFiles(folder, 'dump.rdb') : [])
-        for (const key of await keysOf(await RedisServer.primary(stage, `dir ${dirname(copy)}`))) found.add(key);
-      return acknowledged.filter((name) => !found.has(name));
+      const kept = await keysOf(winner);
+      const commands = savedLines<{ command: string[] }>(folder, 'commands.jsonl').map(({ command }) => command[1]);
+      const copied = new Set(kept);
+      for (const copy of savedFiles(folder, 'dump.rdb'))
+        for (const key of await keysOf(await RedisServer.primary(stage, `dir ${dirname(copy)}`))) copied.add(key);
+      // The copy must have every write that the winner lacks. Where there are commands, so must they.
+      return acknowledged.filter((name) => !copied.has(name) || (commands.length > 0 && !kept.includes(name) && !commands.includes(name)));
     },
   };
 }

@@ -1,0 +1,124 @@
+/** What would make etcd refuse to remove, add or promote a member, found before the first step (etcdserver/server.go, `mayAddMember`). */
+import { FENCE_MEMBER, listed } from '../../monitor/index.ts';
+import { movedBy, refusal, type Side } from '../situation.ts';
+import { type Assessment, ServerError } from '../step.ts';
+import { type Listed, listOf, type Member } from './member.ts';
+import { sharesLog } from './sides.ts';
+
+export interface MemberStatus {
+  readonly node: string;
+  readonly id: string;
+  readonly version: string;
+  readonly databaseBytes: number;
+}
+
+/** A side as its members report it. */
+export interface SideStatus {
+  readonly side: Side;
+  /** The head first. */
+  readonly members: readonly MemberStatus[];
+  readonly list: readonly Listed[];
+  readonly alarms: readonly { readonly memberID?: string; readonly alarm: string }[];
+}
+
+/** Only the role `root` may list the roles, as only it may take a snapshot or change the members. Throws LC_RECOVERY. */
+export async function checkRights(member: Member): Promise<void> {
+  try {
+    await member.call('auth/role/list');
+  } catch (error) {
+    if (!(error instanceof ServerError) || !/permission denied|user name is empty/.test(error.reason)) throw error;
+    throw refusal(`this user lacks the role root at ${member.node}: set ETCDCTL_USER and ETCDCTL_PASSWORD to one who has it`);
+  }
+}
+
+export async function statusOfSide(side: Side, memberOf: (node: string) => Member): Promise<SideStatus> {
+  const [head, members]: [Member, MemberStatus[]] = [memberOf(side.node), []];
+  for (const node of [side.node, ...side.followers]) members.push({ node, ...(await memberOf(node).header()) });
+  const { alarms } = await head.call('maintenance/alarm', { action: 'GET' });
+  return { side, members, list: await head.members(), alarms: listOf(alarms) };
+}
+
+const nameOf = ({ name, peerURLs }: Listed): string => name || peerURLs.join();
+/** 304 for 3.4.23. */
+const releaseOf = ({ version }: MemberStatus): number => Number(version.split('.')[0]) * 100 + Number(version.split('.')[1]);
+
+/** The members are added one after the other, each as a learner. etcd allows one learner, and does not tell if it was given more. */
+function learnerObstacles(staying: readonly Listed[], replaced: readonly Listed[]): readonly string[] {
+  const blocking = [...staying, ...replaced.slice(0, -1)].filter(({ isLearner }) => isLearner === true);
+  if (blocking.length === 0) return [];
+  const names = listed(blocking.map(nameOf));
+  return [`a losing member must rejoin as a learner, and etcd allows no second one beside ${names}: promote or remove that learner first`];
+}
+
+function alarmObstacles({ side, alarms }: SideStatus, isOneLog: boolean): readonly string[] {
+  // etcd's own check raises CORRUPT for an altered member, and the recovery disarms that.
+  const others = alarms.filter(({ memberID, alarm }) => memberID !== FENCE_MEMBER && !(isOneLog && alarm === 'CORRUPT'));
+  return [
+    ...new Set(
+      others.map(
+        ({ alarm }) => `${side.node} has the alarm ${alarm}, and would take no writes afterwards: remove its cause, and disarm it`,
+      ),
+    ),
+  ];
+}
+
+export function obstaclesIfKept(kept: SideStatus, losers: readonly SideStatus[]): readonly string[] {
+  const obstacles: string[] = [];
+  const replaced: Listed[] = [];
+  const oldest = Math.min(...kept.members.map(releaseOf));
+  for (const { members, list } of losers)
+    for (const member of members) {
+      const entry = list.find(({ ID }) => ID === member.id);
+      if (entry === undefined) obstacles.push(`${member.node} is in no member list: stop it, and leave its address out`);
+      else replaced.push(entry);
+      if (releaseOf(member) < oldest)
+        obstacles.push(
+          `${member.node} runs etcd ${member.version}, which cannot join the newer cluster of ${kept.side.node}: upgrade it first`,
+        );
+    }
+  if (oldest < 304) obstacles.push(`the cluster of ${kept.side.node} is older than etcd 3.4, and cannot add a learner: upgrade it first`);
+  const staying = kept.list.filter(({ ID }) => replaced.every((entry) => entry.ID !== ID));
+  for (const entry of staying) {
+    const url = entry.peerURLs.find((one) => replaced.some(({ peerURLs }) => peerURLs.includes(one)));
+    if (url !== undefined)
+      obstacles.push(`the member ${nameOf(entry)} of ${kept.side.node} has the peer address ${url} of a losing member: remove it first`);
+    else if (entry.isLearner !== true && kept.members.every(({ id }) => id !== entry.ID))
+      obstacles.push(
+        `etcd adds no member while the voter ${nameOf(entry)} is not connected to ${kept.side.node}: start it and name it, or remove it`,
+      );
+  }
+  const isOneLog = losers.some(({ side }) => sharesLog(side, kept.side));
+  return [...obstacles, ...learnerObstacles(staying, replaced), ...alarmObstacles(kept, isOneLog)];
+}
+
+/** The snapshot, and a share of it for the keys that differ, which are written with both values. */
+function bytesToSave({ side, members }: SideStatus, hasCopy: boolean): number {
+  const size = members[0]?.databaseBytes ?? 0;
+  return Math.ceil(size * (Number(!hasCopy) + Math.min(1, (2 * (movedBy(side) ?? side.position)) / Math.max(1, side.position))));
+}
+
+export function findObstacles(
+  all: readonly SideStatus[],
+  hasCopy: boolean,
+): Required<Pick<Assessment, 'obstaclesIfKept' | 'bytesToSave' | 'notes'>> {
+  const isHidden = all.some(({ side }) => all.some((other) => !sharesLog(side, other.side) && side.forks[other.side.node] === null));
+  const copy = hasCopy ? 'your own copy' : 'the snapshot';
+  return {
+    obstaclesIfKept: Object.fromEntries(
+      all.map((kept) => [
+        kept.side.node,
+        obstaclesIfKept(
+          kept,
+          all.filter((one) => one !== kept),
+        ),
+      ]),
+    ),
+    bytesToSave: Object.fromEntries(all.map((one) => [one.side.node, bytesToSave(one, hasCopy)])),
+    notes: [
+      ...(isHidden
+        ? ['a compaction hides the fork, so every key that differs is saved as undecided, and nothing shows which side wrote it']
+        : []),
+      `the loser's changes of users, roles and leases, and the earlier values of its keys, are kept only in ${copy}`,
+    ],
+  };
+}

@@ -1,0 +1,102 @@
+/**
+ * Sorts the loser's transactions into groups that share no key. Only a key's last value can be saved, so a group is put back whole or
+ * not at all. A command's source keys count too. What a script or a client only read is not in the stream, and links nothing.
+ */
+import { nameOf, type Transaction } from './commands.ts';
+import type { KeyState } from './key-state.ts';
+import type { KeyFinder, Place } from './keys.ts';
+
+export interface GroupKey extends Place {
+  /** The name of the loser's last command with this key. */
+  command: string;
+  conflict: string | null;
+  /** What the sides held at the save. They are read only if the group may be put back. */
+  winner?: KeyState;
+  loser?: KeyState;
+}
+
+export interface Group {
+  /** From 1, as are the transactions. */
+  readonly number: number;
+  readonly transactions: number[];
+  readonly keys: GroupKey[];
+  writes: number;
+  /** Why it is held back, if none of its keys is in conflict. */
+  reason: string | null;
+}
+
+export const reasonOf = ({ keys, reason }: Group): string | null => keys.find(({ conflict }) => conflict !== null)?.conflict ?? reason;
+
+export const namesIn = (transaction: Transaction): string => [...new Set(transaction.map(({ command }) => nameOf(command)))].join(' and ');
+
+export class Groups {
+  /** A reason why every group is held back. */
+  doubt: string | null = null;
+  readonly #finder: KeyFinder;
+  readonly #databases: readonly number[];
+  readonly #keys = new Map<string, { readonly key: GroupKey; readonly transaction: number }>();
+  /** By transaction, from 0. The parents form a union-find forest, whose roots are the first transactions of their groups. */
+  readonly #parents: number[] = [];
+  readonly #writes: number[] = [];
+  readonly #withFunctions = new Set<number>();
+
+  /** A command whose database is unknown counts for each of `databases`. Where it did not run, both sides are equal. */
+  constructor(finder: KeyFinder, databases: readonly number[]) {
+    this.#finder = finder;
+    this.#databases = databases;
+  }
+
+  #rootOf(transaction: number): number {
+    const parents = this.#parents;
+    let at = transaction;
+    while (parents[at] !== at) at = parents[at] = parents[parents[at] as number] as number;
+    return at;
+  }
+
+  #link(transaction: number, database: number, key: Buffer, command: string): void {
+    const id = `${database} ${key.toString('latin1')}`;
+    const known = this.#keys.get(id);
+    if (known === undefined) {
+      // The key is copied, because it is a part of a larger buffer.
+      this.#keys.set(id, { key: { database, key: Buffer.from(key), command, conflict: null }, transaction });
+      return;
+    }
+    known.key.command = command;
+    const [a, b] = [this.#rootOf(known.transaction), this.#rootOf(transaction)];
+    this.#parents[Math.max(a, b)] = Math.min(a, b);
+  }
+
+  async add(transaction: Transaction): Promise<void> {
+    const index = this.#parents.length;
+    this.#parents.push(index);
+    this.#writes.push(transaction.length);
+    for (const write of transaction) {
+      const [name, places] = [nameOf(write.command), await this.#finder.placesOf(write)];
+      if (name === 'FUNCTION') this.#withFunctions.add(index);
+      if (places === null) this.doubt ??= `the loser ran ${namesIn(transaction)}, which may touch any key`;
+      for (const { database, key } of places ?? [])
+        for (const one of database === null ? this.#databases : [database]) this.#link(index, one, key, name);
+    }
+  }
+
+  /** The groups in the order of their first transactions, and the group of each transaction. */
+  settle(): readonly [groups: readonly Group[], byTransaction: readonly Group[]] {
+    const [groups, byTransaction]: [Group[], Group[]] = [[], []];
+    for (const [index, writes] of this.#writes.entries()) {
+      const group = byTransaction[this.#rootOf(index)] ?? {
+        number: groups.length + 1,
+        transactions: [],
+        keys: [],
+        writes: 0,
+        reason: this.doubt,
+      };
+      if (group.transactions.push(index + 1) === 1) groups.push(group);
+      group.writes += writes;
+      if (this.#withFunctions.has(index)) group.reason = 'functions are not reapplied: load them yourself';
+      byTransaction.push(group);
+    }
+    for (const { key, transaction } of this.#keys.values()) byTransaction[transaction]?.keys.push(key);
+    this.#keys.clear();
+    return [groups, byTransaction];
+  }
+}

@@ -1,0 +1,150 @@
+/**
+ * Random transactions on both sides of a fork of Redis, a recovery, and a reapply, judged by a ledger that knows nothing of `recover`.
+ * Several seeds share a pair of servers, because each recovery leaves a healthy pair.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { runInProcess } from '../../src/cli/testing.ts';
+import { type RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
+import type { Stage } from '../../tools/drills/table/stage.ts';
+import { byLevel } from '../support/level.ts';
+import { type Contents, Dice, type Entry, Ledger, populate, randomPlan } from '../support/redis-ledger.ts';
+import { catchUp, clientOf, nodeOf, pipeReapplyFile, redisPair } from '../support/split-redis.ts';
+
+const SEEDS = byLevel({ test: 3, all: 300 });
+const SEEDS_PER_PAIR = byLevel({ test: 3, all: 20 });
+/** Without pings, only writes move the offset. */
+const SETTINGS = ['repl-ping-replica-period 3600', 'repl-timeout 7200', 'repl-backlog-size 32mb'];
+
+type Outcome = { transactions: number[]; state: string; reason: string | null };
+
+/** By transaction, from 0. */
+async function reapply(folder: string, isDryRun: boolean) {
+  const { code, out, err } = await runInProcess(`recover reapply ${folder}${isDryRun ? '' : ' --apply'}`);
+  expect(code, out + err).toBe(0);
+  const lines = readFileSync(join(folder, isDryRun ? 'reapply-dry-run.jsonl' : 'reapply.jsonl'), 'utf8').split('\n');
+  const outcomes = lines.slice(0, -1).map((line) => JSON.parse(line) as Outcome);
+  const all = outcomes.flatMap(({ transactions, state, reason }) => transactions.map((number) => ({ number, state, reason })));
+  return all.sort((a, b) => a.number - b.number);
+}
+
+const differing = (a: Contents, b: Contents) => [...new Set([...a.keys(), ...b.keys()])].filter((key) => a.get(key) !== b.get(key));
+
+/** The keys that are linked with one of the winner's by any chain of transactions. Nothing else has a reason to be held back. */
+function contested(lost: readonly Entry[], kept: readonly Entry[]) {
+  const keys = new Set(kept.flatMap((entry) => entry.keys));
+  for (const key of keys) for (const entry of lost) if (entry.keys.includes(key)) for (const other of entry.keys) keys.add(other);
+  return keys;
+}
+
+interface Evidence {
+  readonly lost: readonly Entry[];
+  readonly kept: readonly Entry[];
+  readonly outcomes: Awaited<ReturnType<typeof reapply>>;
+  /** The loser at its end, and the winner before and after the reapply. */
+  readonly contents: readonly [loser: Contents, before: Contents, after: Contents];
+  /** The keys that the winner has changed, and that must stay as they are. */
+  readonly guarded: readonly string[];
+}
+
+function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded }: Evidence) {
+  expect(outcomes.map(({ number }) => number)).toEqual(lost.map((_, i) => i + 1));
+  const [doubtful, putBack, leftOut] = [contested(lost, kept), new Set<string>(), new Set<string>()];
+  for (const [i, entry] of lost.entries()) {
+    const { state, reason } = outcomes[i] as Outcome & { number: number };
+    const label = `transaction ${i + 1}, ${state} (${reason}): ${JSON.stringify(entry)}`;
+    const isBack = state === 'applied' || state === 'earlier';
+    if (!isBack) expect(reason, label).toBeTypeOf('string');
+    // A stream cannot be built in pieces if entries that are pending in a group were trimmed away.
+    if (!isBack && !reason?.endsWith(' exactly'))
+      expect(
+        entry.keys.some((key) => doubtful.has(key)),
+        label,
+      ).toBe(true);
+    for (const key of entry.changed) expect(after.get(key) === (isBack ? loser : before).get(key), `${key} of ${label}`).toBe(true);
+    const foundations = entry.form === 'plain' && /STORE/.test(String(entry.commands)) ? entry.keys : entry.changed;
+    if (isBack)
+      expect(
+        foundations.filter((key) => leftOut.has(key)),
+        `the foundation of ${label}`,
+      ).toEqual([]);
+    for (const key of entry.changed) (isBack ? putBack : leftOut).add(key);
+  }
+  expect(differing(before, after).filter((key) => !putBack.has(key) || guarded.includes(key))).toEqual([]);
+}
+
+/** Returns the winner, the loser, and how many of how many transactions were put back. */
+async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica: RedisServer) {
+  const dice = new Dice(seed);
+  const [winner, loser] = dice.below(2) === 0 ? [primary, replica] : [replica, primary];
+  const clients = [clientOf(stage, loser), clientOf(stage, winner)] as const;
+  const hasFieldDeadlines = String(await primary.call('COMMAND INFO HPEXPIREAT')) !== '';
+  const [own, other] = [new Ledger(clients[0], hasFieldDeadlines), new Ledger(clients[1], hasFieldDeadlines)];
+  const write = async (ledger: Ledger, count: number) => {
+    for (let i = 0; i < count; i++) await ledger.run(randomPlan(dice, hasFieldDeadlines));
+  };
+  await primary.call('FLUSHALL');
+  await populate(clients[primary === loser ? 0 : 1], dice);
+  await catchUp(stage, replica, primary);
+  await replica.call('REPLICAOF NO ONE');
+  await write(own, 20 + dice.below(30));
+  await write(other, 1 + dice.below(6));
+  const ofLoser = await own.readAll();
+  const [root, folder] = [stage.path(`seed-${seed}`), stage.path(`seed-${seed}/1`)];
+  const recovery = runInProcess(
+    `recover redis://${nodeOf(loser)} redis://${nodeOf(winner)} --apply --keep ${nodeOf(winner)} --folder ${root}`,
+  );
+  for (const marker of ['"step":"save', '"type":"saved"']) {
+    await stage.until('the recovery goes on', () => readFileSync(join(folder, 'journal.jsonl'), 'utf8').includes(marker));
+    await write(other, 2);
+  }
+  const { code, out, err } = await recovery;
+  expect(code, out + err).toBe(0);
+  await write(other, dice.below(5));
+  // The winner creates and deletes a key that the loser has created, which leaves no trace in its values.
+  const usesFile = seed % 3 === 0;
+  const present = await other.readAll();
+  const [database, name] = ([...ofLoser.keys()].find((key) => !present.has(key)) ?? '0 none').split(' ') as [string, string];
+  for (const command of usesFile
+    ? []
+    : [
+        ['SET', name, 1],
+        ['DEL', name],
+      ])
+    await other.run({ database: Number(database), commands: [command], form: 'plain', keys: [`${database} ${name}`] });
+  const before = await other.readAll();
+  await reapply(folder, true);
+  expect(differing(before, await other.readAll()), 'a dry run').toEqual([]);
+  if (usesFile) expect(pipeReapplyFile(folder, winner).stderr.replace(/^ERR skipped, .*\n/gm, '')).toBe('');
+  const outcomes = await reapply(folder, false);
+  const after = await other.readAll();
+  // The file sees only values, so for it a key that is again as the loser found it counts as unchanged.
+  const changesOf = (key: string) => other.entries.filter(({ changed }) => changed.includes(key)).length;
+  const guarded = other.entries.flatMap(({ changed }) => changed).filter((key) => !usesFile || changesOf(key) === 1);
+  judge({ lost: own.entries, kept: other.entries, outcomes, contents: [ofLoser, before, after], guarded });
+  for (const [database, name] of differing(before, after).map((key) => key.split(' ') as [string, string]))
+    await clients[1].pipeline().select(database).del(name).exec();
+  const emptied = await other.readAll();
+  if (usesFile) pipeReapplyFile(folder, winner);
+  expect((await reapply(folder, false)).filter(({ state }) => state === 'applied')).toEqual([]);
+  expect(differing(emptied, await other.readAll()), 'a second reapply').toEqual([]);
+  for (const client of clients) client.disconnect();
+  return [winner, loser, outcomes.filter(({ reason }) => reason === null).length, outcomes.length] as const;
+}
+
+describe.skipIf(redisProgram === null)('random transactions on both sides of Redis (needs redis-server)', { timeout: 600_000 }, () => {
+  for (let first = 1; first <= SEEDS; first += SEEDS_PER_PAIR)
+    it(`seeds ${first} to ${first + SEEDS_PER_PAIR - 1}: each is put back whole or reported, and no deleted key returns`, async () => {
+      let { stage, loser: primary, winner: replica } = await redisPair(...SETTINGS);
+      let [putBack, all] = [0, 0];
+      for (let seed = first; seed < first + SEEDS_PER_PAIR; seed++) {
+        const result = await runSeed(stage, seed, primary, replica).catch((error: Error) => {
+          throw Object.assign(error, { message: `seed ${seed}: ${error.message}` });
+        });
+        [primary, replica, putBack, all] = [result[0], result[1], putBack + result[2], all + result[3]];
+      }
+      expect(putBack / all, `${putBack} of ${all} were put back`).toBeGreaterThan(0.4);
+      expect(all - putBack).toBeGreaterThan(0);
+    });
+});

@@ -1,0 +1,60 @@
+/** What `lightcone recover reapply` refuses and remembers on Redis, and what the plan finds beforehand. */
+import { describe, expect, it } from 'vitest';
+import { RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
+import { nodeOf, redisPair, savedSummary } from '../support/split-redis.ts';
+
+const unwrapped = ({ out, err }: { out: string; err: string }) => `${out}${err}`.replace(/\s+/g, ' ');
+
+describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs redis-server)', { timeout: 120_000 }, () => {
+  it('only the primary of this cluster is written to, and no key returns after its marker was lost', async () => {
+    const { stage, loser, winner, folder, own, other, fork, recover, reapply } = await redisPair();
+    await own.hset('account', 'balance', 10);
+    await fork();
+    await own.multi().hincrby('account', 'balance', -3).set('receipt', 3).exec();
+    await own.pipeline().set('order', 1).set('brief', 1).exec();
+    await other.hset('account', 'balance', 99);
+    expect((await recover('--apply')).code).toBe(0);
+    const writes = [
+      { key: 'account', loser: { 'field balance': '7' }, winner: { 'field balance': '99' } },
+      { key: 'receipt', conflict: null, winner: null },
+    ];
+    expect(savedSummary(folder)).toMatchObject({ transactions: { all: 3, held: 1 }, held: [{ title: 'Transaction 1', writes }] });
+    const stranger = await RedisServer.primary(stage);
+    expect((await reapply(`redis://${nodeOf(stranger)} --apply`)).err).toContain('nothing shows that');
+    expect((await reapply(`redis://${nodeOf(loser)} --apply`)).err).toContain('is no primary');
+    await other.call('ACL', 'SETUSER', 'reader', 'on', '>secret', '~*', '+@all', '-rename');
+    expect((await reapply(`redis://reader:secret@${nodeOf(winner)} --apply`)).err).toContain('ACL SETUSER reader ~* +rename');
+    await other.pipeline().set('brief', 2).del('brief').exec();
+    await stage.until(
+      'the replica has caught up',
+      async () => (await loser.info()).slave_repl_offset === (await winner.info()).master_repl_offset,
+    );
+    // The primary that follows the winner has its history and its backlog.
+    await loser.call('REPLICAOF NO ONE');
+    const successor = `redis://${nodeOf(loser)} --apply`;
+    expect((await reapply(successor)).out).toContain('1 transaction put back, 2 skipped');
+    expect(await own.mget('order', 'brief', 'receipt')).toEqual(['1', null, null]);
+    await own.del('order', ...(await own.keys('lightcone:*')));
+    expect(unwrapped(await reapply(successor))).toContain('the winner has lost its marker');
+    expect([await own.get('order'), await stranger.call('DBSIZE')]).toEqual([null, 0]);
+  });
+
+  it('the plan names missing rights and a short backlog, and a refused question is no answer', async () => {
+    const { loser, winner, own, other, fork, recover } = await redisPair('repl-backlog-size 16kb', 'user limited on >secret ~* &* +@all');
+    await fork();
+    for (let i = 0; i < 10; i++) await own.set('large', 'x'.repeat(30_000));
+    expect(unwrapped(await recover())).toContain('kept only in the copy: its backlog no longer reaches the fork');
+    const refusalWithout = async (...rules: string[]) => {
+      for (const server of [loser, winner]) await server.call(`ACL SETUSER limited +@all ${rules.join(' ')}`);
+      return unwrapped(await recover('--apply', 'limited:secret@'));
+    };
+    expect(await refusalWithout('-del')).toContain('cannot prove the fence');
+    expect(await refusalWithout('-del', '-acl')).toContain('cannot prove the fence');
+    expect(await refusalWithout('-client')).toContain('+client|setname +client|list');
+    await loser.call('CONFIG SET min-replicas-to-write 1');
+    expect(await refusalWithout('-config')).toContain('cannot read min-replicas-to-write');
+    await other.subscribe('__sentinel__:hello');
+    expect(await refusalWithout('-pubsub')).toContain('cannot see whether Sentinels manage');
+    expect(await loser.call('CONFIG GET min-replicas-to-write')).toEqual(['min-replicas-to-write', '1']);
+  });
+});
