@@ -61,14 +61,10 @@ describe.skipIf(etcdProgram === null)('recover on etcd (needs etcd)', { timeout:
     await loser.call('kv/put', { key: btoa('leased'), value: btoa('x'), lease });
     const puts = ['alone', 'other'].map((key) => ({ requestPut: { key: btoa(key), value: btoa('of the loser') } }));
     await loser.call('kv/txn', { success: puts });
-    const addLearner = () => kept.call('cluster/member/add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
-    let learner: unknown;
-    await stage.until('the kept side has a learner', async () => {
-      learner = ((await addLearner()).member as { ID: string }).ID;
-      return true;
-    });
-    expect((await recover(`--keep ${nodeOf(kept)}`).ended).out.replace(/\s+/g, ' ')).toContain('etcd allows no second one beside');
-    await kept.call('cluster/member/remove', { ID: learner });
+    // Only the forced member has all its peers, without which etcd adds no member.
+    const { member: learner } = await loser.call('cluster/member/add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
+    expect((await recover(`--keep ${nodeOf(loser)}`).ended).out.replace(/\s+/g, ' ')).toContain('etcd allows no second one beside');
+    await loser.call('cluster/member/remove', { ID: (learner as { ID: string }).ID });
     expect((await apply({ ...commands, stop: ['false'] }).ended).err).toContain('the command `stop`');
     expect(savedSummary(stage.path('lightcone-recovery/1'))).toMatchObject({
       transactions: { all: 3, held: 1 },

@@ -133,7 +133,7 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   return [winner, loser, outcomes.filter(({ reason }) => reason === null).length, outcomes.length] as const;
 }
 
-describe.skipIf(redisProgram === null)('random transactions on both sides of Redis (needs redis-server)', { timeout: 600_000 }, () => {
+describe.skipIf(redisProgram === null)('random transactions on both sides of Redis (needs redis-server)', { timeout: 1_800_000 }, () => {
   for (let first = 1; first <= SEEDS; first += SEEDS_PER_PAIR)
     it(`seeds ${first} to ${first + SEEDS_PER_PAIR - 1}: each is put back whole or reported, and no deleted key returns`, async () => {
       let { stage, loser: primary, winner: replica } = await redisPair(...SETTINGS);

@@ -39,6 +39,18 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
     expect([await own.get('order'), await stranger.call('DBSIZE')]).toEqual([null, 0]);
   });
 
+  it('a write that the loser takes after its save is saved again, and only the later value is put back', async () => {
+    const { stage, loser, own, other, fork, recover, reapply } = await redisPair();
+    await fork();
+    await own.set('counter', 1);
+    const hosts = stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: { [nodeOf(loser)]: { replace: ['false'] } } }));
+    expect((await recover(`--apply --hosts ${hosts}`)).err).toContain('the command `replace`');
+    await own.pipeline().config('SET', 'min-replicas-to-write', 0).incr('counter').exec();
+    expect((await recover('--apply')).code).toBe(0);
+    expect((await reapply('--apply')).out).toContain('2 transactions put back, 0 skipped');
+    expect(await other.get('counter')).toBe('2');
+  });
+
   it('the plan names missing rights and a short backlog, and a refused question is no answer', async () => {
     const { loser, winner, own, other, fork, recover } = await redisPair('repl-backlog-size 16kb', 'user limited on >secret ~* &* +@all');
     await fork();

@@ -1,6 +1,7 @@
 /** The steps that replace an etcd member: stop and remove it, add it again as a learner with an empty folder, compare, promote. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { object, type ReplicationGraph } from '../../monitor/index.ts';
+import { INTACT } from '../journal.ts';
 import { checkOnce, hasStopped, onHost } from '../on-host.ts';
 import { refusal } from '../situation.ts';
 import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
@@ -46,7 +47,9 @@ export const identifyStep = (replacements: readonly Replacement[], heads: readon
 });
 
 function checkCopied(context: StepContext, { member, isHead, hasCopy }: Replacement): void {
-  if (isHead && !hasCopy && !isCopied(context, member)) throw new Redo(`save ${member.node}`, `${member.node} has no verified copy yet`);
+  if (!isHead || hasCopy || isCopied(context, member)) return;
+  context.remember(INTACT, member.node);
+  throw new Redo(`save ${member.node}`, `${member.node} has no verified copy yet`);
 }
 
 async function checkSaved(context: StepContext, replacement: Replacement): Promise<void> {
@@ -91,7 +94,8 @@ async function remove(context: StepContext, replacement: Replacement): Promise<v
   if (isListed || !sharesLog) {
     checkCopied(context, replacement);
     await context.verifySaved();
-  }
+  } else if (replacement.isHead && !replacement.hasCopy && !isCopied(context, member))
+    context.say(`The snapshot of ${member.node} precedes its fence. Its later writes are in keys.jsonl and in its data folder: keep that.`);
   if (!sharesLog && (await hasStopped(look, member.node)) !== true)
     throw new Redo(`stop ${member.node}`, `${member.node} is running again`);
   if (sharesLog && isListed) {

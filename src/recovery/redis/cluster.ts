@@ -17,7 +17,7 @@ import { type Assessment, type Prevention, type RecoverableCluster, ServerError,
 import { fenceStep, replicasNeeded } from './fence.ts';
 import { lockAt } from './lock.ts';
 import { findObstacles } from './obstacles.ts';
-import { compareStep, loginStep, type Resync, reopenStep, resyncStep, settleStep } from './resync.ts';
+import { compareStep, prepareStep, type Resync, reopenStep, resyncStep, settleStep } from './resync.ts';
 import { saveStep } from './save.ts';
 import { Sentinels } from './sentinels.ts';
 import { Server } from './server.ts';
@@ -112,7 +112,7 @@ class RedisCluster implements RecoverableCluster {
       ...(sentinels === null ? [] : [sentinels.pauseStep()]),
       ...losers.filter(({ leads }) => leads).map(({ node }) => fenceStep(this.#server(node))),
       ...losers.map((side) => saveStep(this.#server(side.node), side, winner, this.#options.hasCopy)),
-      loginStep(resyncs, winner),
+      prepareStep(resyncs, winner),
       ...(sentinels === null ? [] : [sentinels.switchStep(winner)]),
       ...resyncs.flatMap((resync) => [resyncStep(resync), compareStep(resync), reopenStep(resync)]),
       settleStep(

@@ -148,6 +148,10 @@ const READERS: { readonly [type: string]: Reader } = {
 export const canBeBuilt = ({ type, length }: Shape): boolean =>
   Object.hasOwn(READERS, type) && (type !== 'string' || length <= LARGEST_BUILT_STRING);
 
+function xorInto(sum: Buffer, digest: Buffer): void {
+  for (let at = 0; at < sum.length; at += 4) sum.writeInt32LE(sum.readInt32LE(at) ^ digest.readInt32LE(at), at);
+}
+
 /** Null: a scan returned an element twice, as it may while a table shrinks, or the value changed meanwhile. */
 async function digestOf(
   pages: AsyncIterable<Page>,
@@ -160,12 +164,10 @@ async function digestOf(
   for await (const page of pages) {
     await take(page);
     count += page.elements.length;
-    if (!isUnordered) inOrder.update(encoded(page.elements.flat()).subarray(`*${page.elements.flat().length}\r\n`.length));
-    else
-      for (const element of page.elements) {
-        const digest = hash('sha1', encoded(element), 'buffer');
-        for (let at = 0; at < digest.length; at += 4) inAnyOrder.writeInt32LE(inAnyOrder.readInt32LE(at) ^ digest.readInt32LE(at), at);
-      }
+    for (const element of page.elements) {
+      if (isUnordered) xorInto(inAnyOrder, hash('sha1', encoded(element), 'buffer'));
+      else inOrder.update(encoded(element));
+    }
   }
   if (!isUnordered) return inOrder.digest('hex');
   return count === length ? inAnyOrder.toString('hex') : null;

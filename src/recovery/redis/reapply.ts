@@ -129,9 +129,15 @@ export async function reapplyRedis(request: ReapplyRequest): Promise<void> {
   try {
     await checkPrimary(server, isDryRun);
     if (!isDryRun) await lockAt(server, 'reapply');
-    for (const { node, files } of saves) {
+    const histories = new Set<string>();
+    for (const { node, files } of saves.toReversed()) {
       const file = files.find(({ path }) => path.endsWith(`/${GROUP_FILE}`));
-      if (file !== undefined) await Link.use(server, (link) => reapplySave(request, server, link, node, folder.files.path(file.path)));
+      if (file === undefined) continue;
+      const path = folder.files.path(file.path);
+      // A later save of the same history has all the transactions of an earlier one, and later values.
+      const history = await GroupReader.read(path, async ({ losingHistory }) => `${node} ${losingHistory}`);
+      if (!histories.has(history)) await Link.use(server, (link) => reapplySave(request, server, link, node, path));
+      histories.add(history);
     }
   } finally {
     server.close();

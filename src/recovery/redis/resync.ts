@@ -1,9 +1,10 @@
 /** The steps that make a server of the losing side a replica of the winner, compare it, and reopen it. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { INTACT } from '../journal.ts';
 import { refusal } from '../situation.ts';
-import { ServerError, type Step, type StepContext } from '../step.ts';
+import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { unfence } from './fence.ts';
-import { checkFollowers, checkSaved, pointOf } from './saved-point.ts';
+import { checkFollowers, checkSaved, type Point, pointOf } from './saved-point.ts';
 import { restorePriority, type Sentinels } from './sentinels.ts';
 import { type Fields, Server } from './server.ts';
 
@@ -69,7 +70,12 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   if (isHead) await context.verifySaved();
   if (isHead && !isUnderWay) {
     await checkFollowers(followers, [server, winner]);
-    await checkSaved(context, server, hasCopy);
+    await checkSaved(context, server, hasCopy).catch((error: unknown) => {
+      // A resync would have given it another id, so the next save has all that the last one has.
+      const { id } = context.recall<Point>(`save of ${server.node}`) as Point;
+      if (error instanceof Redo && id === info.master_replid) context.remember(INTACT, server.node);
+      throw error;
+    });
   }
   context.remember(`resync of ${server.node}`, true);
   if (context.hasHostCommand(server.node, 'replace')) await context.runHostCommand(server.node, 'replace');
@@ -82,12 +88,18 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   await context.until(`${server.node} follows ${winner.node}`, check);
 }
 
-/** It is a step of its own, so that no wait for a person lies between the verification of the copy and the discard. */
-export const loginStep = (resyncs: readonly Resync[], winner: Server): Step => ({
-  id: 'check the logins',
-  title: `Check that the losing servers have a password for ${winner.node}, if it wants one`,
+/**
+ * It is a step of its own, so that no wait for a person lies between the verification of the copy and the discard. A journal of release
+ * 0343bf1b lacks it, and so gets its copy here, while the steps can still be undone.
+ */
+export const prepareStep = (resyncs: readonly Resync[], winner: Server): Step => ({
+  id: 'prepare the resync',
+  title: `Check that each losing side is copied, and has a password for ${winner.node} if that wants one`,
   undo: 'unneeded',
   async run(context) {
+    for (const { server, isHead, hasCopy } of resyncs)
+      if (isHead && !hasCopy && !context.hasRecordedCopy(server.node))
+        throw new Redo(`save ${server.node}`, `${server.node} has no verified copy yet`);
     for (const resync of resyncs) await askForPassword(context, resync);
   },
 });
