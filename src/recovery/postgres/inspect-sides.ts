@@ -7,8 +7,8 @@ import { copyObstacles, fenceObstacles, fileObstacles, replayObstacles } from '.
 import { type StartSettings, startProblems, startSettingsOf, winnerObstacles } from './inspect-winner.ts';
 import type { Server } from './server.ts';
 import { isRefusal, TOO_MANY_CONNECTIONS, withSession } from './session.ts';
-import { WalFiles } from './wal-files.ts';
-import { UnreadableWal } from './wal-records.ts';
+import { WalFiles } from './wal/wal-files.ts';
+import { UnreadableWal } from './wal/wal-records.ts';
 
 type Findings = Required<Pick<Assessment, 'obstaclesIfKept' | 'bytesToSave' | 'notes'>>;
 

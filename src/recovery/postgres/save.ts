@@ -3,13 +3,13 @@
 import type { Side } from '../situation.ts';
 import { Redo, type Step, type StepContext } from '../step.ts';
 import { Tally } from '../tally.ts';
-import { HistoryReader } from './histories.ts';
-import { type Saving, saveDatabase, saveUnreadDatabases } from './save-database.ts';
+import { type Saving, saveDatabase, saveUnreadDatabases } from './rows/save-database.ts';
 import { advanceSequences } from './sequences.ts';
 import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
 import { isRefusal, withSession } from './session.ts';
 import { earlierValues } from './settings.ts';
 import { literal } from './sql-text.ts';
+import { HistoryReader } from './wal/histories.ts';
 
 export type Party = readonly [server: Server, side: Side];
 

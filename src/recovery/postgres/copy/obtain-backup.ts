@@ -9,7 +9,7 @@ import type { StepContext } from '../../step.ts';
 import { saveResultOf } from '../save.ts';
 import type { Server } from '../server.ts';
 import { withSession } from '../session.ts';
-import { WalFiles } from '../wal-files.ts';
+import { WalFiles } from '../wal/wal-files.ts';
 import { filesIn } from './backup-files.ts';
 import { BadCopy } from './bad-copy.ts';
 import { takeBaseBackup } from './base-backup.ts';

@@ -1,5 +1,5 @@
 /** The lines of a database's saved files, and the SQL that loads them into the temporary tables of a reapply. */
-import type { ChangeKind } from '../classify.ts';
+import type { ChangeKind } from '../rows/classify.ts';
 import type { Sequence } from '../sequences.ts';
 import type { Row } from '../session.ts';
 import { literal } from '../sql-text.ts';

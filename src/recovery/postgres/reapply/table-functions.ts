@@ -3,7 +3,7 @@
  * That also turns off foreign keys and deferrable constraints, which are triggers, so these are checked here, with the same locks.
  * Both functions take the new row and the old one as arrays of text, and return why the change does not fit, or NULL.
  */
-import { collisionOf, indexValuesOf } from '../constraints.ts';
+import { collisionOf, indexValuesOf } from '../rows/constraints.ts';
 import { dollarQuoted, literal, quoted } from '../sql-text.ts';
 import { type Column, type ForeignKey, labelOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
 

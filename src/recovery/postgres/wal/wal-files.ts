@@ -1,7 +1,7 @@
 /** Reads a server's WAL files over its SQL connection. */
-import type { Server } from './server.ts';
-import { isRefusal, type Session } from './session.ts';
-import { positionOf } from './sql-text.ts';
+import type { Server } from '../server.ts';
+import { isRefusal, type Session } from '../session.ts';
+import { positionOf } from '../sql-text.ts';
 import { UnreadableWal, type WalLayout, type WalReader } from './wal-records.ts';
 
 const CHUNK_BYTES = 1 << 19;

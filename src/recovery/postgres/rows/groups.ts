@@ -2,9 +2,10 @@
  * Divides the transactions of a database into groups, each of which is put back whole or not at all. Transactions are in one group if
  * they wrote the same row, or if they need each other. A group comes after those that it needs, and is held back if one of them is.
  */
+
+import { type Hold, stronger, type Transactions } from '../wal/transactions.ts';
 import type { ChangeGraph } from './change-graph.ts';
 import { adjacency, strongComponents } from './strong-components.ts';
-import { type Hold, stronger, type Transactions } from './transactions.ts';
 
 export interface Group {
   /** From 1, in the order of a reapply. */

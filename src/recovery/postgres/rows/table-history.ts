@@ -3,11 +3,12 @@
  * place on both, and the WAL says exactly who wrote which row. After a rewrite, only `xmin` is left for the copied rows, and a frozen
  * row may have any `xmin`. Then all transactions that wrote the table go together, and what is in doubt is a conflict.
  */
+
+import { type FileHistory, INSERTED } from '../wal/file-history.ts';
+import type { Histories } from '../wal/histories.ts';
+import type { SinceFork } from '../wal/since-fork.ts';
+import { tupleAt } from '../wal/wal-records.ts';
 import { classifyByPlace, classifyRewritten, type Verdict } from './classify.ts';
-import { type FileHistory, INSERTED } from './file-history.ts';
-import type { Histories } from './histories.ts';
-import type { SinceFork } from './since-fork.ts';
-import { tupleAt } from './wal-records.ts';
 
 export const UNEXPLAINED = 'its rows differ in a way that the WAL does not explain';
 

@@ -1,8 +1,8 @@
 /** A scratch file of changes. They are found table by table, and read again transaction by transaction. */
 import { closeSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { LightconeError } from '../../core/index.ts';
-import { makeFolder, OWNER_ONLY, onDisk } from '../saved-files.ts';
+import { LightconeError } from '../../../core/index.ts';
+import { makeFolder, OWNER_ONLY, onDisk } from '../../saved-files.ts';
 import type { Change } from './change.ts';
 
 export type SpooledChange = Pick<Change, 'table' | 'kind' | 'conflict' | 'row' | 'winnerRow' | 'collidesWith' | 'winnerPlace'>;

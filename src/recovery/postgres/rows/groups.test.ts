@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { Transactions } from '../wal/transactions.ts';
 import { ChangeGraph } from './change-graph.ts';
 import { groupsOf } from './groups.ts';
-import { Transactions } from './transactions.ts';
 
 const COUNT = 12;
 const pairs = fc.array(fc.tuple(fc.nat(COUNT - 1), fc.nat(COUNT - 1)), { maxLength: 10 });

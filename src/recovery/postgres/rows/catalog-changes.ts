@@ -1,9 +1,9 @@
 /** What the loser changed in the system catalogs: schemas, roles, privileges, large objects. These are named, and not saved as rows. */
 
-import { merged } from '../merge.ts';
+import { merged } from '../../merge.ts';
+import { RESCUER } from '../server.ts';
+import type { Row } from '../session.ts';
 import type { Comparison } from './change.ts';
-import { RESCUER } from './server.ts';
-import type { Row } from './session.ts';
 import { scanned, TableHistory } from './table-history.ts';
 
 const SHOWN_NAMES = 5;

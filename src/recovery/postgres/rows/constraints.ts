@@ -1,8 +1,7 @@
 /** Finds the changes that the winner's constraints would not allow. The winner evaluates its own indexes and operators, and only reads. */
-import { type Change, type Comparison, historyOf } from './change.ts';
-import type { Row } from './session.ts';
-import { quoted, recordText } from './sql-text.ts';
-import { scanned } from './table-history.ts';
+
+import type { Row } from '../session.ts';
+import { quoted, recordText } from '../sql-text.ts';
 import {
   columnsOf,
   type ForeignKey,
@@ -13,7 +12,9 @@ import {
   sqlNameOf,
   type Table,
   type Uniqueness,
-} from './tables.ts';
+} from '../tables.ts';
+import { type Change, type Comparison, historyOf } from './change.ts';
+import { scanned } from './table-history.ts';
 
 /** The rows of `$1` under the alias `c`, numbered from 1 by `lightcone_n`. */
 const candidates = (table: Table): string =>

@@ -1,16 +1,16 @@
 /** Writes groups of transactions to the three files of their database, and counts them for the review. */
 import { setImmediate as yieldToEvents } from 'node:timers/promises';
-import type { FileWriter } from '../saved-files.ts';
-import type { ShownWrite } from '../step.ts';
-import { SHOWN_WRITES, type Tally } from '../tally.ts';
+import type { FileWriter } from '../../saved-files.ts';
+import type { ShownWrite } from '../../step.ts';
+import { SHOWN_WRITES, type Tally } from '../../tally.ts';
+import { GroupSql, type NamedRow, type SavedGroup, type SavedRow } from '../reapply/saved-groups.ts';
+import { commentSql } from '../reapply/sql-file.ts';
+import type { Row } from '../session.ts';
+import { type Column, labelOf, type Table } from '../tables.ts';
+import type { Transactions } from '../wal/transactions.ts';
 import type { Comparison } from './change.ts';
 import type { Group } from './groups.ts';
-import { GroupSql, type NamedRow, type SavedGroup, type SavedRow } from './reapply/saved-groups.ts';
-import { commentSql } from './reapply/sql-file.ts';
-import type { Row } from './session.ts';
 import type { Spool, SpooledChange } from './spool.ts';
-import { type Column, labelOf, type Table } from './tables.ts';
-import type { Transactions } from './transactions.ts';
 
 const NAMED_TRANSACTIONS = 5;
 const PROGRESS_ROWS = 5000;

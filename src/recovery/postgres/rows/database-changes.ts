@@ -2,16 +2,17 @@
  * Compares one database on both sides, and spools the loser's changes. What cannot be compared is a gap. A transaction is held back
  * unless every file that it wrote is accounted for, so what the comparison does not understand is never put back in part.
  */
+
+import { GaveWay, givingWay } from '../give-way.ts';
+import { isRefusal, type Session } from '../session.ts';
+import { haveSameShape, labelOf, sourceOf, type Table } from '../tables.ts';
+import { databaseOf } from '../wal/since-fork.ts';
 import { CLASS_FILE, catalogChanges } from './catalog-changes.ts';
 import { type Change, type Comparison, historyOf } from './change.ts';
 import { UNDECIDED } from './classify.ts';
-import { GaveWay, givingWay } from './give-way.ts';
-import { isRefusal, type Session } from './session.ts';
-import { databaseOf } from './since-fork.ts';
 import type { Spool } from './spool.ts';
 import { NotComparable, TableChanges } from './table-changes.ts';
 import { type TableHistory, UNEXPLAINED } from './table-history.ts';
-import { haveSameShape, labelOf, sourceOf, type Table } from './tables.ts';
 
 /** The winner has changed a table during the comparison, or was about to. The comparison must begin again with a new snapshot. */
 export class Disturbed extends Error {}

@@ -1,7 +1,7 @@
 /** The histories of a loser and the winner since their fork, or the reason why they cannot be known. */
-import type { Side } from '../situation.ts';
-import type { StepContext } from '../step.ts';
-import type { Server } from './server.ts';
+import type { Side } from '../../situation.ts';
+import type { StepContext } from '../../step.ts';
+import type { Server } from '../server.ts';
 import { SinceFork } from './since-fork.ts';
 import { WalFiles } from './wal-files.ts';
 import { UnreadableWal, WalReader } from './wal-records.ts';

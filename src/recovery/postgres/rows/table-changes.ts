@@ -3,13 +3,13 @@
  * that the loser changed are then fetched whole.
  */
 
-import { merged, type Pair } from '../merge.ts';
+import { merged, type Pair } from '../../merge.ts';
+import type { Row, Session } from '../session.ts';
+import { columnsOf, hashOf, identityOf, labelOf, rowTextOf, sourceOf, type Table } from '../tables.ts';
 import type { Change, Comparison } from './change.ts';
 import { UNDECIDED, type Verdict } from './classify.ts';
 import { checkConstraints, joinOf } from './constraints.ts';
-import type { Row, Session } from './session.ts';
 import { type Scanned, scanned, type TableHistory } from './table-history.ts';
-import { columnsOf, hashOf, identityOf, labelOf, rowTextOf, sourceOf, type Table } from './tables.ts';
 
 const [IDENTITY, XMIN, HASH, CTID, BYTES, REFERENCED] = [0, 1, 2, 3, 4, 5];
 const FETCHED_BYTES = 2 << 20;

@@ -1,25 +1,25 @@
 /** Saves one database of a loser: compares it under one snapshot of each side, groups its transactions, and writes its three files. */
 import { randomUUID } from 'node:crypto';
-import { fileNameOf } from '../saved-files.ts';
-import { refusal } from '../situation.ts';
-import type { SavedWrites, StepContext } from '../step.ts';
-import type { Tally } from '../tally.ts';
+import { fileNameOf } from '../../saved-files.ts';
+import { refusal } from '../../situation.ts';
+import type { SavedWrites, StepContext } from '../../step.ts';
+import type { Tally } from '../../tally.ts';
+import { GaveWay, givingWay } from '../give-way.ts';
+import { GROUPS_FILE, ROWS_FILE, type SavedDatabase, SQL_FILE } from '../reapply/saved-groups.ts';
+import { beginningSql, endingSql } from '../reapply/sql-file.ts';
+import { sharedSequences } from '../sequences.ts';
+import type { Server } from '../server.ts';
+import { type Session, withSession } from '../session.ts';
+import { type Table, tablesOf } from '../tables.ts';
+import type { Histories } from '../wal/histories.ts';
+import { Transactions } from '../wal/transactions.ts';
 import { SHARED_CATALOG } from './catalog-changes.ts';
 import { type Comparison, historyOf } from './change.ts';
 import { ChangeGraph } from './change-graph.ts';
 import { DatabaseChanges, Disturbed, type Patience, type Spooled } from './database-changes.ts';
-import { GaveWay, givingWay } from './give-way.ts';
 import { groupsOf } from './groups.ts';
-import type { Histories } from './histories.ts';
-import { GROUPS_FILE, ROWS_FILE, type SavedDatabase, SQL_FILE } from './reapply/saved-groups.ts';
-import { beginningSql, endingSql } from './reapply/sql-file.ts';
 import { GroupWriter, savedGroupOf, titleOf } from './saved-rows.ts';
-import { sharedSequences } from './sequences.ts';
-import type { Server } from './server.ts';
-import { type Session, withSession } from './session.ts';
 import { Spool } from './spool.ts';
-import { type Table, tablesOf } from './tables.ts';
-import { Transactions } from './transactions.ts';
 
 /** How often a comparison begins again for a table that the winner changes, and how often at all. */
 const [PATIENT_ATTEMPTS, MOST_ATTEMPTS] = [2, 12];

@@ -1,13 +1,13 @@
 /** A row that the loser changed, and what its comparison works with. */
 
+import type { Server } from '../server.ts';
+import type { Row, Session } from '../session.ts';
+import type { Table } from '../tables.ts';
+import type { Histories } from '../wal/histories.ts';
+import type { Transactions } from '../wal/transactions.ts';
 import type { ChangeGraph } from './change-graph.ts';
 import type { ChangeKind } from './classify.ts';
-import type { Histories } from './histories.ts';
-import type { Server } from './server.ts';
-import type { Row, Session } from './session.ts';
 import { TableHistory } from './table-history.ts';
-import type { Table } from './tables.ts';
-import type { Transactions } from './transactions.ts';
 
 export interface Change {
   readonly table: number;
