@@ -8,6 +8,7 @@ import { applyPlan, undoPlan } from './executor.ts';
 import { parseHostCommands } from './host-commands.ts';
 import { isFailedCommand } from './host-process.ts';
 import { Journal } from './journal.ts';
+import { onHost } from './on-host.ts';
 import { recoveriesIn } from './recovery-folder.ts';
 import { fileNameOf } from './saved-files.ts';
 import { type RecoverableCluster, Redo, type Step, type StepContext } from './step.ts';
@@ -145,6 +146,17 @@ describe('a host command', () => {
       node("fs.writeFileSync(process.argv[1] + '/args', process.argv.slice(2).join('|'))", '$(id) *', '{host}:{port} to {keepHost}'),
     );
     expect(readFileSync(join(root, 'args'), 'utf8')).toBe('$(id) *|b:2 to a');
+  });
+
+  it('that stopped a server is run again if the server has come back', async () => {
+    const hosts = { 'b:2': { stop: node("fs.appendFileSync(process.argv[1] + '/stops', 'x')")['b:2'].rewind } };
+    const stops = () => (existsSync(join(root, 'stops')) ? readFileSync(join(root, 'stops'), 'utf8') : '');
+    const stop = [step('stop', {}, (context) => onHost(context, 'b:2', 'stop', [], async () => stops() === 'xx' || 'it still answers'))];
+    const impatiently = (...[cluster, folder, surroundings]: Parameters<typeof applyPlan>) =>
+      applyPlan(cluster, folder, { ...surroundings, waitMs: 1 });
+    await expect(run(impatiently, stop, hosts)).rejects.toThrow('it still answers');
+    await run(applyPlan, stop, hosts);
+    expect(stops()).toBe('xx');
   });
 
   it('goes on when the recovery is interrupted, and is awaited instead of being started again', async () => {

@@ -1,4 +1,5 @@
 /** What the steps on a server's host share, whatever the system. */
+import { LightconeError } from '../core/index.ts';
 import { isAnswering, lineageOf, type ReplicationGraph } from '../monitor/index.ts';
 import type { HostAction } from './host-commands.ts';
 import { ServerError, type StepContext } from './step.ts';
@@ -16,7 +17,11 @@ export async function onHost(
   if (!context.hasHostCommand(node, action))
     return await context.askOperator(`Run this on the host of ${node}, or what your service manager needs for it`, printed, check);
   await context.runHostCommand(node, action, values);
-  await context.until(`the command \`${action}\` has had its effect on ${node}`, check);
+  await context.until(`the command \`${action}\` has had its effect on ${node}`, check).catch((error: unknown) => {
+    // A service manager may have started the server again, so the next run must not take the command for done.
+    if (action === 'stop' && error instanceof LightconeError && error.code === 'LC_TIMEOUT') context.forgetHostCommand(node, action);
+    throw error;
+  });
 }
 
 /**
