@@ -90,8 +90,8 @@ const raftParts = { reads: ReadQueue, outbox: RaftOutbox, clock: RaftClock, grou
  * them, replaces a part that the node holds (log, group, reads, outbox, clock), or changes what goes into `step` and out of
  * it. The other methods are `private`, not `#`, because the engine checks the receiver of each call of a `#` method.
  *
- * The deprecated members are steps and state that the first release left open to subclasses. Their overrides are called and
- * take effect. New subclasses override the decisions instead.
+ * Subclassing is not recommended: the protected members follow the algorithm closely, and an override can break its safety.
+ * The deprecated members are kept for subclasses of the first release. Their overrides are called and take effect.
  */
 export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   readonly id: NodeId;
@@ -124,44 +124,39 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   /** The votes that a (pre-)candidate has received. */
   protected votes = new Map<NodeId, boolean>();
-  /** How the vote requests of this campaign are marked. @deprecated */
+  /** How the vote requests of this campaign are marked. */
   protected campaignContext = 0;
-  /** The number of terms entered since a leader was last known. @deprecated */
+  /** The number of terms entered since a leader was last known. */
   protected leaderlessTerms = 0;
-  /** The protocol version that the leader says the whole group speaks. 0: not heard yet. @deprecated */
+  /** The protocol version that the leader says the whole group speaks. 0: not heard yet. */
   protected groupVersion = 0;
 
   // State of a leadership.
 
-  /** @deprecated */
   protected uncommittedBytes = 0;
-  /** A membership change may be in the log, not applied, up to here. There is at most one at any time. @deprecated */
+  /** A membership change may be in the log, not applied, up to here. There is at most one at any time. */
   protected pendingChangeIndex = 0;
-  /** @deprecated */
   protected awaitedChange: AwaitedChange | null = null;
-  /** The entry that, once committed, shows that a quorum knows the newest configuration to be in force. 0: none. @deprecated */
+  /** The entry that, once committed, shows that a quorum knows the newest configuration to be in force. 0: none. */
   protected sealIndex = 0;
   /** The node to which leadership is being transferred. 0: none. */
   transferee: NodeId = 0;
-  /** @deprecated */
   protected awaitedTransfer: AwaitedTransfer | null = null;
-  /** TimeoutNow was sent in this term, so a node may start an election in spite of a lease. @deprecated */
+  /** TimeoutNow was sent in this term, so a node may start an election in spite of a lease. */
   protected orderedCampaign = false;
   /** The first entry that was committed, but not durable here, at the last quorum check. 0: none. */
   #unwrittenAtCheck = 0;
 
   // State of the storage.
 
-  /** What storage was last given. @deprecated */
+  /** What storage was last given. */
   protected storedTerm = 0;
-  /** @deprecated */
   protected storedVote: NodeId = 0;
-  /** @deprecated */
   protected checkpointDue = false;
-  /** A snapshot was installed, and the layer above has not been told. @deprecated */
+  /** A snapshot was installed, and the layer above has not been told. */
   protected restoreDue = false;
 
-  /** Not state: each step sets it. @deprecated */
+  /** Not state: each step sets it. */
   protected out!: RaftEffects;
 
   constructor(id: NodeId, peers: readonly NodeId[], config: RaftConfig) {
@@ -303,7 +298,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (m.type >= messageTypes.vote && m.type <= messageTypes.preVoteResp) this.learnCommit(m);
   }
 
-  /** Figure 2, "Rules for servers": first the terms are compared (5.1). @deprecated */
+  /** Figure 2, "Rules for servers": first the terms are compared (5.1). */
   protected receive(from: NodeId, m: RaftMessage): void {
     if (m.term > this.term) {
       if (!this.#meetNewerTerm(from, m)) return;
@@ -420,7 +415,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.forgetOwnAcknowledgements();
   }
 
-  /** @deprecated */
   protected becomeFollower(term: number, leader: NodeId): void {
     const led = this.role === 'leader';
     this.#reset(term);
@@ -433,7 +427,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  /** @deprecated */
   protected becomePreCandidate(): void {
     this.votes.clear();
     this.leader = 0;
@@ -441,14 +434,12 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.clock.timersDue = true;
   }
 
-  /** @deprecated */
   protected becomeCandidate(): void {
     this.#reset(this.electionTerm());
     this.vote = this.id;
     this.role = 'candidate';
   }
 
-  /** @deprecated */
   protected becomeLeader(): void {
     this.#reset(this.term);
     this.leader = this.id;
@@ -463,7 +454,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.appendEntry(makeEntry(this.term, entryKinds.normal, 0, 0, null, 0));
   }
 
-  /** @deprecated */
   protected get campaigns(): boolean {
     return this.role === 'candidate' || this.role === 'pre-candidate';
   }
@@ -504,7 +494,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.term > 0 || this.role !== 'pre-candidate';
   }
 
-  /** Stands for election, if that is possible now. `byOrder`: the leader wishes it (thesis 3.10). @deprecated */
+  /** Stands for election, if that is possible now. `byOrder`: the leader wishes it (thesis 3.10). */
   protected campaign(byOrder: boolean): void {
     if (this.role === 'leader' || !this.mayCampaign() || this.hasUnappliedChange()) return;
     if (!byOrder && this.mayOweLease()) return;
@@ -533,7 +523,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
    * Asks every voter that has not answered (Raft 5.5: a request that is lost is asked again; voting is idempotent). The
    * term and the log that a vote is asked for must be durable first: a candidate that forgets them could ask again in the
    * same term, and lead it twice (beyond etcd, which sends its requests at once).
-   * @deprecated
    */
   protected askForVotes(): void {
     const preVote = this.role === 'pre-candidate';
@@ -547,7 +536,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  /** @deprecated */
   protected handleVoteRequest(from: NodeId, m: RaftMessage): void {
     if (m.context !== BY_ORDER && this.mayOweLease()) return;
     const preVote = m.type === messageTypes.preVote;
@@ -568,7 +556,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.vote === from || (this.vote === 0 && this.leader === 0) || (preVote && term > this.term);
   }
 
-  /** @deprecated */
   protected handleVoteResponse(from: NodeId, m: RaftMessage): void {
     if (!this.votes.has(from)) this.votes.set(from, !m.reject);
     const result = this.electionResult();
@@ -604,7 +591,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.message(type, term, index, logTerm, committed, reject, committed === 0 ? 0 : this.log.term(committed), context);
   }
 
-  /** A node that votes or asks for votes knows `m.commit` to be committed, with term `m.hint`. @deprecated */
+  /** A node that votes or asks for votes knows `m.commit` to be committed, with term `m.hint`. */
   protected learnCommit(m: RaftMessage): void {
     const { log } = this;
     if (this.role === 'leader' || m.commit <= log.committed || !log.matches(m.commit, m.hint) || !this.sharesCommit()) return;
@@ -615,7 +602,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   // Log replication (Raft 5.3): the leader.
 
-  /** Appends an entry to the leader's own log. Returns false if too much is uncommitted. An empty entry always fits. @deprecated */
+  /** Appends an entry to the leader's own log. Returns false if too much is uncommitted. An empty entry always fits. */
   protected appendEntry(entry: Entry): boolean {
     const { size } = entry;
     if (this.uncommittedBytes > 0 && size > 0 && this.uncommittedBytes + size > this.config.maxUncommittedBytes) return false;
@@ -626,7 +613,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return true;
   }
 
-  /** @deprecated */
   protected broadcastAppend(): void {
     const { members } = this.group;
     for (let i = 0; i < members.length; i++) {
@@ -638,7 +624,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /**
    * Sends the entries that `member` lacks, within its limits. With `evenEmpty`, a message is sent even without entries,
    * to tell the commit index. Returns whether a message was sent.
-   * @deprecated
    */
   protected maybeSendAppend(member: Progress, evenEmpty: boolean): boolean {
     if (member.paused) return false;
@@ -661,7 +646,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return true;
   }
 
-  /** @deprecated */
   protected maybeSendSnapshot(member: Progress): boolean {
     if (!member.active) return false;
     const snapshot = this.snapshotToSend();
@@ -674,7 +658,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return true;
   }
 
-  /** @deprecated */
   protected broadcastHeartbeat(): void {
     const context = this.readContext();
     const sentAt = this.config.readMode === 'lease' ? Math.max(this.clock.now, 0) : 0;
@@ -689,7 +672,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  /** @deprecated */
   protected handleAppendResponse(member: Progress, m: RaftMessage): void {
     member.active = true;
     if (m.reject) this.#appendRejected(member, m);
@@ -704,7 +686,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.maybeSendAppend(member, true);
   }
 
-  /** `member` holds every entry up to `index` durably. @deprecated */
+  /** `member` holds every entry up to `index` durably. */
   protected acknowledged(member: Progress, index: number): void {
     // An answer that says nothing new may still show that a probed follower is in step.
     if (!member.update(index) && !(member.match === index && member.state === 'probe')) return;
@@ -733,14 +715,12 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (member.id === this.transferee && this.mayTakeOver(member)) this.sendTimeoutNow(member.id);
   }
 
-  /** @deprecated */
   protected ownAppendDurable(index: number): void {
     if (this.role !== 'leader') return;
     const self = this.group.member(this.id);
     if (self !== null) this.acknowledged(self, index);
   }
 
-  /** @deprecated */
   protected handleHeartbeatResponse(member: Progress, m: RaftMessage): void {
     member.heartbeatAnswered();
     if (m.hint > member.leaseAckUs && m.hint > this.clock.peakUs) member.leaseAckUs = m.hint;
@@ -753,7 +733,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   // Log replication: the follower.
 
-  /** @deprecated */
   protected handleAppend(from: NodeId, m: RaftMessage): void {
     const { log } = this;
     if (m.index < log.committed) {
@@ -796,13 +775,11 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return Math.min(append.commit, append.index + append.entries.length);
   }
 
-  /** @deprecated */
   protected handleHeartbeat(from: NodeId, m: RaftMessage): void {
     this.log.commitTo(m.commit);
     this.send(from, this.message(messageTypes.heartbeatResp, this.term, 0, 0, 0, false, m.hint, m.context));
   }
 
-  /** @deprecated */
   protected appResp(index: number): RaftMessage {
     return this.message(messageTypes.appResp, this.term, index, 0, 0, false, 0, 0);
   }
@@ -814,7 +791,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.log.isUpToDate(index, term);
   }
 
-  /** Commits the entries that a quorum holds. Returns true if the commit index grew. @deprecated */
+  /** Commits the entries that a quorum holds. Returns true if the commit index grew. */
   protected maybeCommit(): boolean {
     const index = this.quorumHolds();
     if (index <= this.log.committed || !this.mayCommit(index)) return false;
@@ -895,7 +872,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     log.handedOver();
   }
 
-  /** Everything up to `token` is durable. @deprecated */
+  /** Everything up to `token` is durable. */
   protected persisted(token: Token): void {
     const { log, outbox } = this;
     for (let write = outbox.written(token); write !== null; write = outbox.written(token)) {
@@ -909,7 +886,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   // Snapshots (Raft 7).
 
-  /** `snapshot` stands for everything up to its index from now on. @deprecated */
+  /** `snapshot` stands for everything up to its index from now on. */
   protected compact(snapshot: Snapshot): void {
     const { log } = this;
     log.snapshot = snapshot;
@@ -940,13 +917,12 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.latestSnapshot();
   }
 
-  /** @deprecated */
   protected handleSnapshot(from: NodeId, m: RaftMessage): void {
     const installed = m.snapshot !== null && this.installSnapshot(m.snapshot);
     this.sendDurable(from, this.appResp(installed ? this.log.last : this.log.committed));
   }
 
-  /** Replaces the log by `snapshot`. Returns false if the log stays. @deprecated */
+  /** Replaces the log by `snapshot`. Returns false if the log stays. */
   protected installSnapshot(snapshot: Snapshot): boolean {
     const { log } = this;
     const { configuration, index } = snapshot;
@@ -992,7 +968,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return !joint && leaves ? 'not in joint state; refusing empty conf change' : null;
   }
 
-  /** Appends a membership change. Returns the reason if it is refused. @deprecated */
+  /** Appends a membership change. Returns the reason if it is refused. */
   protected proposeChange(change: MembershipChange, kind: EntryKind, asker: Asker | null): string | null {
     if (asker !== null && this.awaitedChange !== null) return 'a change is under way';
     const refused = this.config.validateChanges ? (this.refusesChange(leavesJoint(change)) ?? this.impossibleChange(change)) : null;
@@ -1010,7 +986,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return null;
   }
 
-  /** What configuration arithmetic alone makes impossible; etcd finds out on applying. @deprecated */
+  /** What configuration arithmetic alone makes impossible; etcd finds out on applying. */
   protected impossibleChange(change: MembershipChange): string | null {
     if (change.changes.some(({ type }) => type === 'add-witness') && this.spokenByAll() < 2) {
       return 'a member speaks protocol version 1, which has no witnesses';
@@ -1074,7 +1050,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.#succeed(awaited, configurationValue(this.configuration));
   }
 
-  /** @deprecated */
   protected dropAwaitedChange(): void {
     const awaited = this.awaitedChange;
     this.awaitedChange = null;
@@ -1108,7 +1083,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.broadcastAppend();
   }
 
-  /** Applied up to `index`: what waited for the seal goes on. @deprecated */
+  /** Applied up to `index`: what waited for the seal goes on. */
   protected maybeSealed(index: number): void {
     if (this.sealIndex === 0 || index < this.sealIndex) return;
     this.sealIndex = 0;
@@ -1116,7 +1091,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (this.#leadsFromOutside() && this.leavesAfterRemoval()) this.becomeFollower(this.term, 0);
   }
 
-  /** Applied up to `index`: leaves a joint configuration that is to be left by itself. @deprecated */
+  /** Applied up to `index`: leaves a joint configuration that is to be left by itself. */
   protected maybeLeaveJoint(index: number): void {
     if (!this.configuration.autoLeave || this.role !== 'leader' || index < this.pendingChangeIndex || !this.mayPropose()) return;
     this.proposeChange({ transition: 'auto', changes: [] }, entryKinds.changeV2, null);
@@ -1124,7 +1099,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   // Leadership transfer (thesis 3.10).
 
-  /** Hands leadership to `to` as soon as its log is complete. Returns false if that is not possible. @deprecated */
+  /** Hands leadership to `to` as soon as its log is complete. Returns false if that is not possible. */
   protected startTransfer(to: NodeId): boolean {
     const member = this.group.member(to);
     if (member === null || !this.mayLead(member)) return false;
@@ -1144,13 +1119,11 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return member.match === this.log.last;
   }
 
-  /** @deprecated */
   protected sendTimeoutNow(to: NodeId): void {
     this.orderedCampaign = true;
     this.send(to, this.message(messageTypes.timeoutNow, this.term, 0, 0, 0, false, 0, 0));
   }
 
-  /** @deprecated */
   protected abortTransfer(): void {
     const awaited = this.awaitedTransfer;
     // The order to campaign may be on its way: whether it works is not known when time is up.
@@ -1161,7 +1134,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.transferee = 0;
   }
 
-  /** There is a new leader. This ends a requested transfer: it succeeded if the new leader is the requested one. @deprecated */
+  /** There is a new leader. This ends a requested transfer: it succeeded if the new leader is the requested one. */
   protected settleTransfer(): void {
     const awaited = this.awaitedTransfer;
     if (awaited === null || this.leader === 0) return;
@@ -1173,7 +1146,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   // Clients (Raft 8). A request that is impossible on this node is refused at once. The refusal names the leader if it is
   // known.
 
-  /** @deprecated */
   protected request(from: NodeId, request: Request): void {
     const asker: Asker = { from, session: request.session, id: request.id };
     switch (request.mode) {
@@ -1213,7 +1185,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.transferee === 0 && this.group.member(this.id) !== null;
   }
 
-  /** A proposal that a follower passed on; where it cannot be taken, its client will ask again. @deprecated */
+  /** A proposal that a follower passed on; where it cannot be taken, its client will ask again. */
   protected forwarded(m: RaftMessage): void {
     if (this.role === 'leader') {
       if (!this.mayPropose()) return;
@@ -1229,18 +1201,15 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  /** @deprecated */
   protected forwardedChange(entry: Entry): void {
     const change = entry.op === null ? changeOf(entry) : parseChange(entry.op as Order);
     if (change !== null) this.proposeChange(change, entry.kind, null);
   }
 
-  /** @deprecated */
   protected refuse(asker: Asker, code: string, outcome: 'fail' | 'info' = 'fail', value?: Value): void {
     this.out.reply(asker.from, refusal(asker, outcome, code, this.leader === this.id ? 0 : this.leader, value));
   }
 
-  /** @deprecated */
   protected refuseNoLeader(asker: Asker): void {
     // A leader that hands over, or was left out, sends nobody to itself.
     this.refuse(asker, this.leader === 0 || this.leader === this.id ? 'LC_NO_LEADER' : 'LC_NOT_LEADER');
@@ -1253,7 +1222,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   // Reads that see every write acknowledged before them (Raft 8; thesis 6.4), without writing to the log. The leader notes
   // its commit index and makes sure that it still leads, by a lease or by a round of heartbeats that a quorum answers.
 
-  /** @deprecated */
   protected read(asker: Asker): void {
     if (this.role === 'leader') {
       if (this.reads.length >= this.config.maxPendingReads) this.refuse(asker, 'LC_OVERLOADED');
@@ -1266,7 +1234,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     }
   }
 
-  /** A read passed on by a follower. @deprecated */
+  /** A read passed on by a follower. */
   protected handleReadIndex(node: NodeId, m: RaftMessage): void {
     const ask = m.entries[0];
     if (ask === undefined) return;
@@ -1278,7 +1246,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.leaderRead({ node, from: 0, session: ask.session, id: ask.id, index: 0 });
   }
 
-  /** @deprecated */
   protected leaderRead(read: PendingRead): void {
     const { reads } = this;
     const { committed } = this.log;
@@ -1327,7 +1294,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.broadcastHeartbeat();
   }
 
-  /** A commit in this term lets early reads go on. @deprecated */
+  /** A commit in this term lets early reads go on. */
   protected releaseReads(): void {
     if (!this.reads.hasEarly || !this.mayServeReads()) return;
     for (const read of this.reads.takeEarly()) this.leaderRead(read);
@@ -1338,7 +1305,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.#quorum(readAckOf);
   }
 
-  /** Answers the reads whose round a quorum has confirmed. @deprecated */
+  /** Answers the reads whose round a quorum has confirmed. */
   protected confirmReads(): void {
     const { reads } = this;
     if (reads.round === 0) return;
@@ -1348,7 +1315,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     if (this.config.batchReads && reads.round !== 0 && !reads.asking) this.#sendReadRound();
   }
 
-  /** @deprecated */
   protected answerRead(read: PendingRead, index: number): void {
     if (read.node === this.id) {
       this.#readReady(read, index);
@@ -1358,7 +1324,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.send(read.node, this.message(messageTypes.readIndexResp, this.term, index, 0, 0, false, 0, 0, [ask]));
   }
 
-  /** @deprecated */
   protected handleReadIndexResponse(m: RaftMessage): void {
     const ask = m.entries[0];
     if (ask !== undefined) this.#readReady(ask, m.index);
@@ -1368,14 +1333,13 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     this.out.indicate({ kind: 'readReady', session, id, index });
   }
 
-  /** A node that no longer leads cannot answer: its clients ask again elsewhere. @deprecated */
+  /** A node that no longer leads cannot answer: its clients ask again elsewhere. */
   protected dropReads(): void {
     for (const read of this.reads.clear()) if (read.node === this.id) this.refuseNoLeader(read);
   }
 
   // Operations on the group itself.
 
-  /** @deprecated */
   protected admin(asker: Asker, op: Value): void {
     if (op === null || typeof op !== 'object' || Array.isArray(op) || op instanceof Uint8Array) return this.refuse(asker, 'LC_USAGE');
     const order = op as Order;
@@ -1452,7 +1416,7 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   // Time: elections, heartbeats, and the check that a quorum still follows (thesis 6.2). Timers are lazy: a message from the
   // leader only writes a time, and a timer that fires too early sets itself again. The clock may jump.
 
-  /** Between one and two election time-outs (Raft 5.2), plus what a lower priority adds. @deprecated */
+  /** Between one and two election time-outs (Raft 5.2), plus what a lower priority adds. */
   protected randomTimeoutUs(): number {
     const { electionTimeoutUs, electionSlots } = this.config;
     const slot = this.out.choose(electionSlots);
@@ -1462,14 +1426,12 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
   /**
    * Election time-outs that a lower priority waits longer, so that others campaign first. One fewer for each term that
    * passed without a leader: the preferred node may be unable to win, and its campaigns put the others' off.
-   * @deprecated
    */
   protected deferrals(): number {
     const { priority, version } = this.config;
     return version < 2 ? 0 : Math.max(0, 3 - priority - Math.max(0, this.leaderlessTerms - 1));
   }
 
-  /** @deprecated */
   protected timerFired(timer: number): void {
     this.clock.timerFired(timer);
     if (timer === timers.heartbeat) this.#heartbeatTimerFired();
@@ -1543,7 +1505,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return this.config.readMode === 'lease' && this.clock.mayOweLease;
   }
 
-  /** @deprecated */
   protected clockWentBack(now: number): void {
     this.#forgetLeases();
     this.clock.wentBack(now);
@@ -1556,7 +1517,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
 
   // Outputs.
 
-  /** @deprecated */
   protected message(
     type: MessageType,
     term: number,
@@ -1573,12 +1533,11 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return { type, term, index, logTerm, commit, reject, hint, context, version, entries, snapshot };
   }
 
-  /** @deprecated */
   protected send(to: NodeId, message: RaftMessage): void {
     this.out.send(to, message, 0);
   }
 
-  /** Sends once everything that is now in memory is durable. @deprecated */
+  /** Sends once everything that is now in memory is durable. */
   protected sendDurable(to: NodeId, message: RaftMessage): void {
     if (this.mustWaitForStorage(message)) this.outbox.add(to, message);
     else this.send(to, message);
@@ -1755,7 +1714,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return m.context !== BY_ORDER && this.ignoresCampaigns();
   }
 
-  /** @deprecated */
   protected rejectPreVote(from: NodeId): void {
     this.sendDurable(from, this.#voteResponse(messageTypes.preVote, this.term, true));
   }
@@ -1765,13 +1723,12 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return true;
   }
 
-  /** @deprecated */
   protected askForVotesAgain(): void {
     // Unless the disk still holds the first requests back.
     if (this.role === 'pre-candidate' || this.votes.has(this.id)) this.askForVotes();
   }
 
-  /** Whether votes contain the commit index. @deprecated */
+  /** Whether votes contain the commit index. */
   protected sharesCommit(): boolean {
     return true;
   }
@@ -1801,7 +1758,6 @@ export class Raft implements Node<RaftMessage, RaftRecord, OrderingIndication> {
     return true;
   }
 
-  /** @deprecated */
   protected snapshotSeemsLost(member: Progress): boolean {
     return ++member.snapshotChecks >= Math.max(2, member.snapshotPatience);
   }

@@ -1,4 +1,5 @@
 /** Subclasses of Raft that were written against release 832b9c7. */
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { Writer } from '../../../src/api/core.ts';
 import {
@@ -320,4 +321,9 @@ describe('in a single node', () => {
       'Shadows declares the field timeoutUs, which is now kept in clock: assign this.timeoutUs in the constructor',
     );
   });
+});
+
+it('each deprecated member of Raft names its replacement', () => {
+  const source = readFileSync(new URL('../../../src/protocols/raft/raft.ts', import.meta.url), 'utf8');
+  expect(source.match(/@deprecated(?! (Use|Override|Change) .*`).*/g)).toBeNull();
 });
