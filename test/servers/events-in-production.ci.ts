@@ -64,7 +64,7 @@ async function expectShop(where: string, order: readonly number[]): Promise<void
   const events = await all(store.read({ tags: ['shop'] }));
   expect(cents(events)).toEqual(order);
   expect(events[0]).toMatchObject({ data: { note: '\ufeffZoë \ud83d', at: '1970-01-01T00:00:00.000Z' }, metadata: { agent: 'a\0b' } });
-  // Its old snapshot has a text for the Date.
+  // A snapshot of format 1 has a text for the Date.
   const card = { initial: () => ({ opened: new Date(0) }), evolve: <S>(state: S) => state, snapshot: { name: 'card', every: 1 } };
   expect((await store.state(card, { stream: 'ann' })).state).toEqual({ opened: new Date(0) });
   expect(await store.handle({ ...card, decide: (amount: number) => paid(amount) }, 2, 'ann', { id: 'second' })).toEqual([events[1]]);
@@ -93,6 +93,12 @@ describe('files that c06e937 wrote', () => {
   });
 });
 
+it('an export that 0343bf1b wrote opens whole in a file and continues', async () => {
+  const file = join(folder, 'from-export-2.db');
+  await importEvents(file, eachOf(sample('events-2-shop.jsonl').toString().split('\n')));
+  await expectShop(file, [1, 2, 4, 8, 16]);
+});
+
 describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone doctor)', () => {
   let server: OwnPostgres;
   let databases = 0;
@@ -110,6 +116,13 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
   describe('restores and upgrades', () => {
     it('a dump of c06e937 with higher transaction ids than the cluster has opens whole and continues', async () => {
       await expectShop(await database(sample('events-1-shop.sql').toString()), [1, 2, 4, 8, 16]);
+    });
+
+    it('a dump and an export of 0343bf1b open whole and continue', async () => {
+      await expectShop(await database(sample('events-2-shop.sql').toString()), [1, 2, 4, 8, 16]);
+      const address = await database();
+      await importEvents(address, eachOf(sample('events-2-shop.jsonl').toString().split('\n')));
+      await expectShop(address, [1, 2, 4, 8, 16]);
     });
 
     it('events that c06e937 appended after a restore move behind the older ones', async () => {
