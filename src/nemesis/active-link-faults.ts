@@ -1,7 +1,7 @@
 /**
  * Combines the active faults of each directed link. The link is cut while any partition cuts it. Otherwise it has the
  * newest delay, the highest loss and the lowest bandwidth. The simulator combines faults in the same way
- * (`simulation/link-faults.ts`).
+ * (`simulation/faults/link-faults.ts`).
  */
 import { cutLinks, type Fault, type Link, linkEnds, resolveLinks } from '../scenario/index.ts';
 import { type LinkCondition, type LinkFaultKind, linkFaults } from './contract.ts';

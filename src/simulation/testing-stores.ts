@@ -1,7 +1,7 @@
 /** For tests: small protocols of the kind that users write. */
 import { type Effects, type Input, type NodeId, type Request, StateNode } from '../core/index.ts';
-import { defineProtocol, type ProtocolSpec } from './define-protocol.ts';
-import type { Subject } from './subject.ts';
+import { defineProtocol, type ProtocolSpec } from './definition/define-protocol.ts';
+import type { Subject } from './definition/subject.ts';
 
 type Saved = { key: number; value: number };
 type Out = Effects<never, Saved, never>;

@@ -17,11 +17,11 @@ import { Client, KeyValue, Replica } from '../ordering/index.ts';
 
 export { drawToy, ToyAgreement, toyAgreement } from './adversaries/testing.ts';
 
-import { type CampaignResult, campaign } from './campaign.ts';
-import type { LinkPlan } from './network.ts';
-import type { Plan } from './plan.ts';
-import type { AnyNode, Subject } from './subject.ts';
-import { drawPlan } from './swarm.ts';
+import { type CampaignResult, campaign } from './search/campaign.ts';
+import type { LinkPlan } from './world/network.ts';
+import type { Plan } from './plans/plan.ts';
+import type { AnyNode, Subject } from './definition/subject.ts';
+import { drawPlan } from './plans/swarm.ts';
 
 export type ToyMessage =
   | { readonly type: 'append'; readonly first: number; readonly commands: readonly Command[]; readonly commit: number }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../core/index.ts';
-import { drawPlan } from '../swarm.ts';
+import { drawPlan } from '../plans/swarm.ts';
 import { checkedBehaviours } from './behaviour.ts';
 import { drawLiars } from './draw-liars.ts';
 import { toyAgreement } from './testing.ts';

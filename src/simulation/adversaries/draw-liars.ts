@@ -5,7 +5,7 @@
  */
 import type { Random } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
-import { nodeName } from '../names.ts';
+import { nodeName } from '../world/names.ts';
 import type { BehaviourName } from './behaviour.ts';
 
 export interface LiarDraw {

@@ -4,8 +4,8 @@
  * runs only every few steps, and only in runs with forgeries.
  */
 import { InvariantViolation, type NodeId, type Value } from '../../core/index.ts';
-import type { AnyNode, LyingSpeech } from '../subject.ts';
-import type { SymbolicCrypto } from '../symbolic-crypto.ts';
+import type { AnyNode, LyingSpeech } from '../definition/subject.ts';
+import type { SymbolicCrypto } from '../world/symbolic-crypto.ts';
 
 const EVERY_STEPS = 16;
 

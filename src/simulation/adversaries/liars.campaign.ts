@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { campaign } from '../campaign.ts';
+import { campaign } from '../search/campaign.ts';
 import { drawLiarPlan } from './liar-plan.ts';
 import { drawToy, toyAgreement } from './testing.ts';
 

@@ -18,9 +18,9 @@ import {
   type Writer,
 } from '../../core/index.ts';
 import { KeyValue } from '../../ordering/index.ts';
-import type { Plan } from '../plan.ts';
-import type { AnyNode, LyingSpeech, Subject } from '../subject.ts';
-import { drawPlan, type SwarmOptions } from '../swarm.ts';
+import type { Plan } from '../plans/plan.ts';
+import type { AnyNode, LyingSpeech, Subject } from '../definition/subject.ts';
+import { drawPlan, type SwarmOptions } from '../plans/swarm.ts';
 import { ToyVoter } from './testing-client.ts';
 
 export interface ToyWord {

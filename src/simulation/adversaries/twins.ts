@@ -4,7 +4,7 @@
  * side. Double votes, equivocation and amnesia follow without further code.
  */
 import type { NodeId } from '../../core/index.ts';
-import { nodeName } from '../names.ts';
+import { nodeName } from '../world/names.ts';
 import type { Behaviour } from './behaviour.ts';
 import type { Story } from './story.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Effects, type Input, StateNode } from '../../core/index.ts';
-import { defineProtocol } from '../define-protocol.ts';
+import { defineProtocol } from '../definition/define-protocol.ts';
 
 type Change = { readonly key: number; readonly value: number };
 

@@ -16,7 +16,7 @@ import {
   type Value,
   type VerifiedInput,
 } from '../../core/index.ts';
-import { nodeFailure } from '../node-failure.ts';
+import { nodeFailure } from '../world/node-failure.ts';
 import { type AnyNode, type Entry, type Held, INPUT, type LocalState, type Outcome, type Parcel, type Registry } from './local-state.ts';
 import { watchedStep } from './watched-step.ts';
 import type { WorldEvent, WorldOptions } from './world-options.ts';
