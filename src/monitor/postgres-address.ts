@@ -4,7 +4,7 @@
  */
 import { LightconeError } from '../core/index.ts';
 import type { Destination } from '../systems/index.ts';
-import { passwordFileText, passwordIn } from './postgres/password-file.ts';
+import { passwordFileText, passwordIn } from './systems/postgres/password-file.ts';
 import { postgresTls, sslParameters } from './postgres-tls.ts';
 import type { Encryption } from './tls-settings.ts';
 

@@ -1,10 +1,10 @@
 /** For tests: observations made by hand, of a cluster with a primary `a` and standbys. */
-import type { Observation } from './observation.ts';
-import { findTruth } from './one-truth.ts';
-import type { Answer, View } from './view.ts';
+import type { Observation } from './polling/observation.ts';
+import { findTruth } from './graph/one-truth.ts';
+import type { Answer, View } from './polling/view.ts';
 
-export type { Columns as PostgresColumns } from './postgres/status-reader.ts';
-export { etcdWords, mongodbWords, mysqlWords, postgresWords, redisWords } from './words.ts';
+export type { Columns as PostgresColumns } from './systems/postgres/status-reader.ts';
+export { etcdWords, mongodbWords, mysqlWords, postgresWords, redisWords } from './systems/words.ts';
 
 export const server = (node: string, role: Answer['role'], epoch = 1, more: Partial<Answer> = {}): Answer => ({
   node,

@@ -5,7 +5,7 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
-import { object } from '../ask-json.ts';
+import { object } from '../systems/ask-json.ts';
 import type { Alert } from './alert.ts';
 
 const FORMAT = 1;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Observation, Trouble } from '../observation.ts';
+import type { Observation, Trouble } from '../polling/observation.ts';
 import { healthy, observed, server, splitBrain } from '../testing.ts';
 import type { Alert } from './alert.ts';
 import { Alerting, type AlertingOptions } from './alerting.ts';

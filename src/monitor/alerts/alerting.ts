@@ -1,5 +1,5 @@
 /** From observations to everyone who is to be told. */
-import type { Observation } from '../observation.ts';
+import type { Observation } from '../polling/observation.ts';
 import { type Alert, keyOf } from './alert.ts';
 import { type AlertSilence, Delivery, isSilenced, type Receiver } from './delivery.ts';
 import { AlertJudge } from './judge.ts';

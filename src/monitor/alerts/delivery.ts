@@ -2,7 +2,7 @@
  * Brings alerts to one receiver: those of one cluster together, each change once, and again only where it failed. The
  * time comes from the observations. What somebody has silenced waits, and is told if it still holds after the silence.
  */
-import type { TroubleKind } from '../observation.ts';
+import type { TroubleKind } from '../polling/observation.ts';
 import { type Alert, keyOf } from './alert.ts';
 import type { AlertGroup } from './formats.ts';
 

@@ -3,7 +3,7 @@
  * has not applied for a while: what comes and goes is one alert. Time in which the watcher could not have seen it does not count.
  */
 import { measuresOf } from '../http/metrics.ts';
-import type { Observation } from '../observation.ts';
+import type { Observation } from '../polling/observation.ts';
 import { type Alert, keyOf } from './alert.ts';
 import { isHidden, isTooEarly, type Seen } from './doubt.ts';
 import { type AlertRule, type Match, matches } from './rule.ts';

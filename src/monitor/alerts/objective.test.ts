@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { CanaryOperation, Observation } from '../observation.ts';
+import type { CanaryOperation, Observation } from '../polling/observation.ts';
 import { healthy } from '../testing.ts';
 import { ObjectiveWatch, usualObjective } from './objective.ts';
 import { Visibility } from './visibility.ts';

@@ -3,7 +3,7 @@
  * missed writes are just as many as it allows. A pair of windows must agree, so that an alert comes fast, is not set off
  * by a moment, and ends soon (Google, The Site Reliability Workbook, chapter 5).
  */
-import type { CanaryOperation, Measure, Observation } from '../observation.ts';
+import type { CanaryOperation, Measure, Observation } from '../polling/observation.ts';
 import type { Alert, Severity } from './alert.ts';
 import { type AlertSilence, isSilenced } from './delivery.ts';
 import type { AlertRule, Runbook } from './rule.ts';

@@ -1,7 +1,7 @@
 /** When to alert. The same rules are judged by the watch itself and written for Prometheus. */
 
 import type { State } from '../graph/state.ts';
-import type { Measure, Observation, TroubleKind } from '../observation.ts';
+import type { Measure, Observation, TroubleKind } from '../polling/observation.ts';
 import type { Severity } from './alert.ts';
 
 /** A page for the operator on call. Each part is one or two sentences. */

@@ -1,5 +1,5 @@
 /** The rules that hold unless the configuration says otherwise, and what each alert means to whoever it wakes. */
-import type { TroubleKind } from '../observation.ts';
+import type { TroubleKind } from '../polling/observation.ts';
 import type { AlertRule, Runbook } from './rule.ts';
 
 const troubles: { readonly [kind in TroubleKind]: Runbook } = {

@@ -2,7 +2,7 @@
  * Were acknowledged writes visible everywhere in time? A write is missed if somebody who began to read later than that
  * still saw an older value. It is decided a few seconds after it was acknowledged, and only if somebody read by then.
  */
-import type { CanaryOperation } from '../observation.ts';
+import type { CanaryOperation } from '../polling/observation.ts';
 
 const DECIDED_MS = 5000;
 

@@ -1,7 +1,7 @@
 /** What the canaries' operations say in numbers: how late writes are visible, and which promises to a session were broken. */
 import { checkOperations } from '../../checkers/index.ts';
-import type { CanaryOperation, Measure } from '../observation.ts';
-import { Samples } from '../samples.ts';
+import type { CanaryOperation, Measure } from '../polling/observation.ts';
+import { Samples } from '../polling/samples.ts';
 
 /** So many writes and operations are remembered. */
 const WRITES = 600;

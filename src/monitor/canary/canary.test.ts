@@ -1,8 +1,8 @@
 /** A canary among servers in memory, with a look each second. */
 import { expect, it } from 'vitest';
-import { judged } from '../detector.ts';
+import { judged } from '../detectors/detector.ts';
 import { usualDetectors } from '../detectors/usual.ts';
-import type { Observation } from '../observation.ts';
+import type { Observation } from '../polling/observation.ts';
 import { observed, server } from '../testing.ts';
 import { Canary } from './canary.ts';
 import type { CanaryAccess } from './canary-access.ts';

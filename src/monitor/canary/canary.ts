@@ -5,8 +5,8 @@
  */
 import type { SystemClient } from '../../systems/index.ts';
 import { takesWrites } from '../graph/graph.ts';
-import type { CanaryOperation } from '../observation.ts';
-import { type Answer, hasAnswered, type View } from '../view.ts';
+import type { CanaryOperation } from '../polling/observation.ts';
+import { type Answer, hasAnswered, type View } from '../polling/view.ts';
 import type { CanaryAccess } from './canary-access.ts';
 
 /** So often the leader must show that a write is gone: detectors want to see it twice. */

@@ -1,7 +1,7 @@
 /** Converts a value (from YAML or JSON) to what is to be watched, or throws one sentence that shows no secret. */
 import { LightconeError } from '../../core/index.ts';
 import { Validator } from '../../scenario/index.ts';
-import { EVERY_MS, TIMEOUT_MS } from '../monitor.ts';
+import { EVERY_MS, TIMEOUT_MS } from '../polling/monitor.ts';
 import { type AlertsConfiguration, type AlertsInput, alertsOf } from './alerts.ts';
 import { type ClustersInput, clusterOf, type WatchedCluster } from './clusters.ts';
 import { type HttpConfiguration, type HttpInput, httpOf } from './http.ts';

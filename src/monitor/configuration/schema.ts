@@ -1,6 +1,6 @@
 /** The published JSON Schema of what `lightcone watch --config` reads. Each section has a file of its own, and a line here. */
 import type { JsonSchema } from '../../scenario/index.ts';
-import { EVERY_MS, TIMEOUT_MS } from '../monitor.ts';
+import { EVERY_MS, TIMEOUT_MS } from '../polling/monitor.ts';
 import { alertsSchema } from './alerts.ts';
 import { clustersSchema } from './clusters.ts';
 import { httpSchema } from './http.ts';

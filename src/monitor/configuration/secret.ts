@@ -1,6 +1,6 @@
 /** A secret that a configuration names but does not hold: the text of a file, or a variable of the environment. */
 import type { JsonSchema, Validator } from '../../scenario/index.ts';
-import type { Environment } from '../watched-system.ts';
+import type { Environment } from '../systems/watched-system.ts';
 
 /** Where secrets come from. */
 export interface Secrets {

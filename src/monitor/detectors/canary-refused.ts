@@ -1,7 +1,7 @@
 /** A canary that may not log in or write. That is the watcher's own problem, and says nothing about the cluster. */
-import type { Detector } from '../detector.ts';
-import type { CanaryOperation, Observation } from '../observation.ts';
-import { isWatchersOwn, silenceOf } from '../silence.ts';
+import type { Detector } from './detector.ts';
+import type { CanaryOperation, Observation } from '../polling/observation.ts';
+import { isWatchersOwn, silenceOf } from '../systems/silence.ts';
 import { SURE_LOOKS } from './evidence.ts';
 
 export const isRefused = ({ code = '', grant }: CanaryOperation): boolean => grant !== undefined || isWatchersOwn(code);

@@ -1,7 +1,7 @@
 /** What detectors have in common: how views are shown as evidence, and which servers lead. */
 import { takesWrites } from '../graph/graph.ts';
-import type { Observation } from '../observation.ts';
-import { type Answer, hasAnswered, isUnknown, type View } from '../view.ts';
+import type { Observation } from '../polling/observation.ts';
+import { type Answer, hasAnswered, isUnknown, type View } from '../polling/view.ts';
 
 export const shownView = (view: View): string =>
   hasAnswered(view)
@@ -10,7 +10,7 @@ export const shownView = (view: View): string =>
 
 export const nodesOf = ({ views }: Observation): readonly string[] => views.map(({ node }) => node);
 
-export { listed } from '../words.ts';
+export { listed } from '../systems/words.ts';
 
 /** The only one that takes itself for the leader and acknowledges writes, as far as it shows that. Quick: whole histories are searched. */
 export function leaderIn({ views }: Observation): Answer | undefined {

@@ -1,5 +1,5 @@
 /** The detectors that every monitor has. */
-import type { Detector } from '../detector.ts';
+import type { Detector } from './detector.ts';
 import { agreementFails } from './agreement-fails.ts';
 import { canaryRefused } from './canary-refused.ts';
 import { clockOffset } from './clock-offset.ts';

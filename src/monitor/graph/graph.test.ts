@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { findingOf, findTruth } from '../one-truth.ts';
-import { Staleness } from '../staleness.ts';
+import { findingOf, findTruth } from './one-truth.ts';
+import { Staleness } from './staleness.ts';
 import { server } from '../testing.ts';
-import type { Answer, Link, LogHistory, SetHistory, View } from '../view.ts';
-import { usualWords } from '../words.ts';
+import type { Answer, Link, LogHistory, SetHistory, View } from '../polling/view.ts';
+import { usualWords } from '../systems/words.ts';
 import { type ReplicationGraph, replicationGraph } from './graph.ts';
 import { lineageOf } from './lineage.ts';
 

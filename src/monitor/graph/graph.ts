@@ -16,7 +16,7 @@ import {
   type Silence,
   type SkippedComparison,
   type View,
-} from '../view.ts';
+} from '../polling/view.ts';
 import { hasGoneBack, type Lineage, lineageOf, trails } from './lineage.ts';
 
 /** A second primary counts as acting for this long after it last advanced. */

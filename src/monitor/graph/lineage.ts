@@ -1,5 +1,5 @@
 /** Compares the history of a server with that of its primary. Positions are compared only within one history. */
-import { type Answer, isComparable, type LogHistory, type SetHistory } from '../view.ts';
+import { type Answer, isComparable, type LogHistory, type SetHistory } from '../polling/view.ts';
 
 /** The last position that two histories share. */
 export interface Fork {

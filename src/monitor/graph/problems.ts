@@ -2,8 +2,8 @@
  * Everything in a replication graph that keeps the cluster from being healthy. Health needs evidence: what is unknown is a
  * problem too, although it never pages.
  */
-import type { Answer, Silence } from '../view.ts';
-import { listed, type Words } from '../words.ts';
+import type { Answer, Silence } from '../polling/view.ts';
+import { listed, type Words } from '../systems/words.ts';
 import { type AnsweringServer, type GraphServer, holdsData, isAnswering, isSilent, type ReplicationGraph, type Shard } from './graph.ts';
 import type { Lineage } from './lineage.ts';
 import { type Problem, type UnhealthyState, worstFirst } from './state.ts';

@@ -3,7 +3,7 @@
  * status and the exit code. Metrics and the status page show the state itself.
  */
 import { exitCodes } from '../../core/index.ts';
-import type { Trouble, TroubleKind } from '../observation.ts';
+import type { Trouble, TroubleKind } from '../polling/observation.ts';
 
 /** The state of a cluster. If several apply, it is the first of this list. */
 export type State =

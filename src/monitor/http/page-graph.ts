@@ -1,8 +1,8 @@
 /** The replication graph as the status page draws it: in the system's own words, with every name resolved. */
 import { type AnsweringServer, type GraphServer, holdsData, isAnswering, isSilent, type ReplicationGraph } from '../graph/graph.ts';
 import type { Lineage } from '../graph/lineage.ts';
-import { isUnknown, type Link } from '../view.ts';
-import { listed, type Words } from '../words.ts';
+import { isUnknown, type Link } from '../polling/view.ts';
+import { listed, type Words } from '../systems/words.ts';
 
 export interface PageNote {
   readonly kind: 'fault' | 'unknown' | 'info';

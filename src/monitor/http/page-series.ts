@@ -1,5 +1,5 @@
 /** The last hour of a cluster's numbers, for the charts of the status page. Each sample is the worst value of its interval. */
-import type { Observation } from '../observation.ts';
+import type { Observation } from '../polling/observation.ts';
 
 export const WINDOW_MS = 3_600_000;
 const SAMPLE_MS = 5000;

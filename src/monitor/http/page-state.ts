@@ -5,9 +5,9 @@
 import type { FiringAlert } from '../alerts/alerting.ts';
 import { replicationGraph } from '../graph/graph.ts';
 import type { State } from '../graph/state.ts';
-import type { Observation } from '../observation.ts';
-import { hasAnswered, type View } from '../view.ts';
-import { usualWords, type Words } from '../words.ts';
+import type { Observation } from '../polling/observation.ts';
+import { hasAnswered, type View } from '../polling/view.ts';
+import { usualWords, type Words } from '../systems/words.ts';
 import { type ClusterHealth, statusOf } from './health.ts';
 import { kindOf, type PageMember, type PageShard, pageShards, roleWord } from './page-graph.ts';
 import { agesOf, PageSeries, type Series, WINDOW_MS } from './page-series.ts';

@@ -3,8 +3,8 @@
  * and to keep it as a regression test. Times in which nothing changed are made short.
  */
 import type { Fault, Scenario } from '../../scenario/index.ts';
-import type { Observation } from '../observation.ts';
-import { hasAnswered, type View } from '../view.ts';
+import type { Observation } from '../polling/observation.ts';
+import { hasAnswered, type View } from '../polling/view.ts';
 
 /** So long at most between two changes. */
 const CALM_MS = 10_000;

@@ -3,8 +3,8 @@
  * what the canaries wrote and read at leaders. Followers may be late by design, so reads there prove nothing.
  */
 import type { BeliefRecord, NoteRecord, OperationRecord, TraceRecord } from '../../trace/index.ts';
-import type { CanaryOperation, Observation } from '../observation.ts';
-import { hasAnswered } from '../view.ts';
+import type { CanaryOperation, Observation } from '../polling/observation.ts';
+import { hasAnswered } from '../polling/view.ts';
 import type { Gap } from './read-recording.ts';
 
 type Unordered<R extends { readonly seq: number }> = Omit<R, 'seq' | 'timeNs'>;

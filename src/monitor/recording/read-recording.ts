@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { LightconeError } from '../../core/index.ts';
-import type { Observation } from '../observation.ts';
+import type { Observation } from '../polling/observation.ts';
 import { COMPRESSED, readSegment, reasons, type Segment, SHORTEST_GAP_MS, segmentNumber } from './segment.ts';
 
 /** A time in which nothing was recorded. */

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { LightconeError } from '../../core/index.ts';
-import type { Observation } from '../observation.ts';
+import type { Observation } from '../polling/observation.ts';
 import { FolderLock } from './folder-lock.ts';
 import {
   COMPRESSED,

@@ -2,7 +2,7 @@ import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync, utimesSync,
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import type { CanaryOperation, Observation } from '../observation.ts';
+import type { CanaryOperation, Observation } from '../polling/observation.ts';
 import { healthy, observed, server, splitBrain } from '../testing.ts';
 import { changed, difference, type Json } from './difference.ts';
 import { LOCK_FILE } from './folder-lock.ts';

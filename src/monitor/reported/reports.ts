@@ -1,7 +1,7 @@
 /** Judges what a service reports about its own cluster: who leads, and how many nodes answer. */
 import { inspect } from 'node:util';
 import { hiddenAddress, LightconeError } from '../../core/index.ts';
-import type { QuorumHealth } from '../quorum-health.ts';
+import type { QuorumHealth } from '../graph/quorum-health.ts';
 
 /** A node that acts as the leader: its name, or its name with the term, epoch or timeline that it leads. */
 export type ActiveLeader = string | number | { readonly node: string | number; readonly epoch?: number | bigint | string };

@@ -1,0 +1,26 @@
+/**
+ * The field `clientServers`. NATS is watched at its monitoring ports, but a canary needs the ports for clients. The servers
+ * announce them, yet only addresses from the configuration may be contacted.
+ */
+import { LightconeError } from '../../../core/index.ts';
+import type { JsonSchema } from '../../../scenario/index.ts';
+import { type AddressForm, serversAt } from '../../server-address.ts';
+import type { Access, Asking } from '../watched-system.ts';
+import { text } from '../../configuration/secret.ts';
+
+const form: AddressForm = { system: 'NATS', scheme: 'nats', tlsScheme: 'tls', port: 4222, login: true };
+
+export const clientServersSchema: JsonSchema = {
+  type: 'array',
+  description: 'nats, for the canary: the address for clients of each of `servers`, in the same order, as nats://USER@HOST:PORT',
+  items: text('an address'),
+};
+
+/** Each keeps the name under which it is watched. Throws LC_USAGE. */
+export function clientServersOf(addresses: readonly string[], watched: Asking['servers'], access: Access): Asking['servers'] {
+  if (addresses.length !== watched.length) {
+    const counts = `${watched.length}, not ${addresses.length}`;
+    throw new LightconeError('LC_USAGE', `a canary in NATS needs each server's address for clients, as nats://HOST:4222 (${counts})`);
+  }
+  return serversAt(addresses, form, access).map((server, i) => ({ ...server, node: watched[i]?.node ?? server.node }));
+}

@@ -1,0 +1,190 @@
+/** Asks PostgreSQL servers for their part of the replication graph, all at the same time. It only reads. */
+import { Deadline, identifier, openPostgres, postgresFailure } from '../../../systems/index.ts';
+import { FENCE_DATABASE, FENCE_STANDBY } from '../../graph/fences.ts';
+import { KeptSession } from '../kept-session.ts';
+import { commitVerdict, statisticsHidden } from './commit.ts';
+import { limitIn, silenceAfter } from './failures.ts';
+import { Links, type Reporter } from './links.ts';
+import { isUnread, type Status } from './status.ts';
+import { StatusReader } from './status-reader.ts';
+import { Subscribers } from './subscribers.ts';
+import { historyOf, receivedBy } from './timelines.ts';
+import type { PostgresAddress } from '../../postgres-address.ts';
+import type { Answer, Link, ReportedFault, Silence, View } from '../../polling/view.ts';
+import { listed } from '../words.ts';
+
+type Report = Silence | { readonly node: string; readonly status: Status };
+
+const archivingFaults = {
+  failing: 'fails to archive its WAL (see pg_stat_archiver and its log)',
+  stalled: 'has archived no WAL for a minute although files wait (see archive_command and its log)',
+} as const;
+
+function faultsOf({ isPaused, archiving, isFull }: Status): readonly ReportedFault[] {
+  const lesser = [...(isPaused ? ['has paused its replay of WAL'] : []), ...(archiving == null ? [] : [archivingFaults[archiving]])];
+  return [
+    ...(isFull === true ? [{ state: 'cannot-write', reason: 'takes no more connections, except reserved ones' } as const] : []),
+    ...(lesser.length === 0 ? [] : [{ state: 'degraded', reason: listed(lesser) } as const]),
+  ];
+}
+
+function unknownOf(status: Status): NonNullable<Answer['unknown']> {
+  const isUnknown = {
+    cluster: isUnread(status, 'cluster'),
+    instance: isUnread(status, 'cluster') || isUnread(status, 'started'),
+    position: isUnread(status, status.isStandby ? 'replayed' : 'written'),
+    history: !status.isStandby && status.timeline === null,
+    committed: isUnread(status, 'committed'),
+  };
+  return (['cluster', 'instance', 'position', 'history', 'committed'] as const).filter((field) => isUnknown[field]);
+}
+
+/** A server that hides its identifier is taken to belong to the cluster of the others. One that hides its start is told by its address. */
+function withIdentity(report: Report, all: readonly Report[]): Report {
+  if (!('status' in report) || (report.status.unread ?? []).length === 0) return report;
+  const { node, status } = report;
+  const shown = all.flatMap((other) => ('status' in other && !isUnread(other.status, 'cluster') ? [other.status.cluster] : []));
+  const cluster = isUnread(status, 'cluster') ? (shown[0] ?? '') : status.cluster;
+  return { node, status: { ...status, cluster, started: isUnread(status, 'started') ? node : status.started } };
+}
+
+const instanceOf = ({ cluster, started }: Status): string => `${cluster} ${started}`;
+
+/** Two promotions may have given two histories one timeline number. Only a live link or the history files rule that out. */
+function isTimelineAmbiguous({ status }: Reporter, link: Link, all: readonly Reporter[]): boolean {
+  if (status.timeline === 1 || link.state === 'live') return false;
+  return all.some(
+    ({ status: other }) =>
+      !other.isStandby && other.timeline === status.timeline && (status.historyFile === null || other.historyFile === null),
+  );
+}
+
+function standbyFields(reporter: Reporter, follows: Link, all: readonly Reporter[]): Partial<Answer> {
+  const { status } = reporter;
+  const reason = `equal timeline numbers prove nothing (GRANT EXECUTE ON FUNCTION pg_read_file(text) TO ${status.user})`;
+  const history = isTimelineAmbiguous(reporter, follows, all)
+    ? { notCompared: [{ what: 'history', reason }] }
+    : { history: historyOf(status) };
+  return {
+    follows,
+    receives: follows.state !== 'down',
+    received: receivedBy(status),
+    ...(status.timeline === null ? {} : history),
+    ...(status.seesStatistics ? {} : { access: [statisticsHidden(status)] }),
+    ...(status.delayMs === 0 ? {} : { delayMs: status.delayMs }),
+  };
+}
+
+function primaryFields({ status }: Reporter): Partial<Answer> {
+  const { access, ...verdict } = commitVerdict(status);
+  return {
+    ...verdict,
+    ...(isUnread(status, 'committed') ? {} : { committed: status.committed }),
+    ...(status.timeline === null ? {} : { history: historyOf(status) }),
+    ...(access.length === 0 ? {} : { access }),
+  };
+}
+
+/** `subscription`: undefined for a server of the cluster itself, and null for the standby of a subscriber. */
+function answerOf(reporter: Reporter, all: readonly Reporter[], links: Links, subscription: Link | null | undefined): Answer {
+  const { node, status } = reporter;
+  const members = links.unconfiguredAt(reporter);
+  const [faults, unknown] = [faultsOf(status), unknownOf(status)];
+  const common: Answer = {
+    node,
+    cluster: status.cluster,
+    instance: instanceOf(status),
+    role: status.isStandby ? 'standby' : 'primary',
+    epoch: status.timeline,
+    position: status.position,
+    heldBack: null,
+    receives: true,
+    ...(members.length === 0 ? {} : { members }),
+    ...(faults.length === 0 ? {} : { faults }),
+    ...(unknown.length === 0 ? {} : { unknown }),
+  };
+  // Applications do not write to a subscriber.
+  if (subscription != null) {
+    const lesser = faults.length === 0 ? {} : { faults: faults.map(({ reason }) => ({ state: 'degraded', reason }) as const) };
+    return { ...common, ...lesser, membership: 'subscriber', follows: subscription, receives: subscription.state === 'live' };
+  }
+  if (!status.isStandby) return { ...common, ...primaryFields(reporter) };
+  return { ...common, ...standbyFields(reporter, links.of(reporter), all), ...(subscription === null ? { membership: 'subscriber' } : {}) };
+}
+
+function withUnread(answer: Answer, { unread = [] }: Status): Answer {
+  if (unread.length === 0) return answer;
+  return { ...answer, notCompared: [...(answer.notCompared ?? []), ...unread.map(({ what, reason }) => ({ what, reason }))] };
+}
+
+/** Turns what each address reported into views, in the same order. */
+export function postgresViews(told: readonly Report[], subscribers = new Subscribers()): readonly View[] {
+  const reports = told.map((report) => withIdentity(report, told));
+  const instances = new Map<string, Reporter & { readonly addresses: string[] }>();
+  for (const report of reports) {
+    if (!('status' in report)) continue;
+    const reporter = instances.get(instanceOf(report.status)) ?? { ...report, addresses: [] };
+    reporter.addresses.push(report.node);
+    instances.set(instanceOf(report.status), reporter);
+  }
+  const reporters = [...instances.values()];
+  const links = new Links(
+    reporters,
+    reports.flatMap((report) => ('status' in report ? [] : [report.node])),
+  );
+  const subscriptions = subscribers.among(reporters);
+  return reports.map((report) => {
+    if (!('status' in report)) return report;
+    const reporter = instances.get(instanceOf(report.status)) as Reporter;
+    return { ...withUnread(answerOf(reporter, reporters, links, subscriptions.get(reporter.node)), reporter.status), node: report.node };
+  });
+}
+
+/** A fence closes the watcher's database too. It may outlast a resync, on what is then a standby. Null: neither is the case. */
+async function statusBehindFence(server: PostgresAddress, reader: StatusReader, timeoutMs: number): Promise<Status | null> {
+  const deadline = new Deadline(timeoutMs);
+  deadline.begin();
+  try {
+    const session = await openPostgres(server, { ...server.login, database: FENCE_DATABASE }, deadline.left);
+    const status = await reader.read(session.read).finally(session.close);
+    return status.synchronousNames === FENCE_STANDBY || status.isStandby ? status : null;
+  } catch (error) {
+    // The caller reports the refusal of the first login. Only a bug is thrown again.
+    postgresFailure(error);
+    return null;
+  }
+}
+
+/** Keeps a connection to each server until it is closed, and remembers which of them are logical subscribers. */
+export function postgresCollector(servers: readonly PostgresAddress[]): {
+  look(timeoutMs: number): Promise<readonly View[]>;
+  close(): Promise<void>;
+} {
+  const subscribers = new Subscribers();
+  const kept = servers.map((server) => ({
+    server,
+    reader: new StatusReader(identifier(server.login.user)),
+    session: new KeptSession({
+      open: (timeLeft) => openPostgres(server, server.login, timeLeft),
+      limitIn: (error) => limitIn(error, server.login.user),
+    }),
+  }));
+  const ask = async ({ server, reader, session }: (typeof kept)[number], timeoutMs: number): Promise<Report> => {
+    try {
+      return { node: server.node, status: await session.poll(timeoutMs, ({ read }) => reader.read(read)) };
+    } catch (error) {
+      const failure = postgresFailure(error);
+      const step = session.hasFailedAtLogin ? 'login' : reader.wasSearching ? 'search' : 'query';
+      const status = failure.code === 'SQL_28000' ? await statusBehindFence(server, reader, timeoutMs) : null;
+      return status === null ? silenceAfter(server, error, step) : { node: server.node, status };
+    }
+  };
+  return {
+    look: async (timeoutMs) => postgresViews(await Promise.all(kept.map((one) => ask(one, timeoutMs))), subscribers),
+    close: async () => void (await Promise.all(kept.map(({ session }) => session.close()))),
+  };
+}
+
+/** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
+export const lookAtPostgres = (servers: readonly PostgresAddress[], timeoutMs: number): Promise<readonly View[]> =>
+  postgresCollector(servers).look(timeoutMs);
