@@ -14,7 +14,7 @@
 #include <sys/resource.h>
 #include <sys/un.h>
 
-/* The same lists and layouts are in src/programs/lockstep/conductor.ts. */
+/* The same lists and layouts are in src/programs/databases/lockstep/conductor.ts. */
 enum { START, OPEN, SEND, END, CLOSE, TICK, SIGNAL, STOP };
 enum { DATA, CLOSED, BUSY, RESTING, FAILED };
 typedef struct { int64_t now_us; uint32_t kind, id, length, unused; } Order;

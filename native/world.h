@@ -26,7 +26,7 @@ enum { FIRST_PID = 5000000 };
 #define NEVER INT64_MAX
 
 enum State { UNUSED, ALIVE, EXITED };
-/* Why a run cannot go on. The same list is in src/programs/lockstep/conductor.ts. */
+/* Why a run cannot go on. The same list is in src/programs/databases/lockstep/conductor.ts. */
 enum Failure { NO_FAILURE, SERVER_ENDED, ENDLESS, CONNECTS_OUT, STARTS_PROGRAM };
 
 typedef struct {

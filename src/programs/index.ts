@@ -1,5 +1,5 @@
-export { type CheckProgramOptions, checkProgram } from './check-program.ts';
-export { databaseNames, diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases.ts';
+export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';
+export { databaseNames, diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases/databases.ts';
 export {
   type CheckedProgram,
   defineProgram,
@@ -8,9 +8,9 @@ export {
   type ProgramDefinition,
   programFaults,
   type ServiceDefinition,
-} from './definition.ts';
+} from './definition/definition.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition } from './operations/definition.ts';
-export { programSystem } from './real-nodes.ts';
+export { programSystem } from './real/real-nodes.ts';
 export {
   PROGRAM_SEEDS,
   type RunOptions,
@@ -19,9 +19,9 @@ export {
   searchProgram,
   seedsInThisThread,
   smallFailure,
-} from './search.ts';
-export { type SimulateProgramOptions, type Simulation, simulateProgram } from './simulate-program.ts';
-export { inTurn, type SearchedProgram, type SimulatedProgram, searchedProgram, simulatedProgram } from './simulation.ts';
-export type { HostRequest, HostStub } from './stubbed-host.ts';
-export { drawProgramPlan } from './subject.ts';
-export { hasStayedInUtc } from './time-zone.ts';
+} from './search/search.ts';
+export { type SimulateProgramOptions, type Simulation, simulateProgram } from './search/simulate-program.ts';
+export { inTurn, type SearchedProgram, type SimulatedProgram, searchedProgram, simulatedProgram } from './run/simulation.ts';
+export type { HostRequest, HostStub } from './network/stubbed-host.ts';
+export { drawProgramPlan } from './run/subject.ts';
+export { hasStayedInUtc } from './process/time-zone.ts';

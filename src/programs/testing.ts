@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { FaultKind } from '../scenario/index.ts';
 import { type Plan, type RunResult, simulate } from '../simulation/index.ts';
-import type { ProgramDefinition } from './definition.ts';
-import { TRIED } from './node-internals.ts';
-import { inTurn, simulatedProgram } from './simulation.ts';
-import { drawProgramPlan } from './subject.ts';
+import type { ProgramDefinition } from './definition/definition.ts';
+import { TRIED } from './process/node-internals.ts';
+import { inTurn, simulatedProgram } from './run/simulation.ts';
+import { drawProgramPlan } from './run/subject.ts';
 
 /** The folder of the current test file. Files that share a process must not share paths, because modules are cached by path. */
 export let folder: URL;

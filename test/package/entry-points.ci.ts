@@ -64,7 +64,7 @@ describe('in Node.js', () => {
       registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
       await import('${entry}');`;
     const { code, out, err } = command('node', ['--input-type=module', '-e', program], home);
-    expect([code, err, out]).toEqual([0, '', expect.stringContaining('/dist/programs/check-program.js')]);
+    expect([code, err, out]).toEqual([0, '', expect.stringContaining('/dist/programs/search/check-program.js')]);
     // The root entry has Membership, which runs the gossip protocol.
     const unwanted = entry === 'lightcone' ? /\/dist\/(catalog|.*verify\/|protocols\/(?!gossip))/ : /\/dist\/(catalog|protocols|crdt)\//;
     expect(out.split('\n').filter((url) => unwanted.test(url))).toEqual([]);

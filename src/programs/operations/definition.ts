@@ -1,10 +1,10 @@
 /** A program with the user's own operations and invariant. */
 import type { Random } from '../../core/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
-import { type CheckedService, checkedFaults, checkedService, type DeploymentDefinition, deploymentFields } from '../definition.ts';
-import { namedIn, refuseDefinition } from '../deployment.ts';
-import type { Queries } from '../queries.ts';
-import type { HostRequest } from '../stubbed-host.ts';
+import { type CheckedService, checkedFaults, checkedService, type DeploymentDefinition, deploymentFields } from '../definition/definition.ts';
+import { namedIn, refuseDefinition } from '../definition/deployment.ts';
+import type { Queries } from '../databases/queries.ts';
+import type { HostRequest } from '../network/stubbed-host.ts';
 
 interface Surroundings<State> extends Queries {
   /** The address of one instance of the first service. */

@@ -4,7 +4,7 @@
  */
 import { inspect } from 'node:util';
 import { LightconeError } from '../../core/index.ts';
-import { type Life, sleep, stopRun } from '../life.ts';
+import { type Life, sleep, stopRun } from '../process/life.ts';
 import { type CheckContext, LONGEST_MS } from './definition.ts';
 import { describeError, isLanguageError, isMistake } from './user-errors.ts';
 

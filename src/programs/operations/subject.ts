@@ -1,12 +1,12 @@
 /** A program with its own operations and `check` as a subject of the simulator, with the plans of its seeds. */
 import { LightconeError, type NodeId, type Value } from '../../core/index.ts';
 import { type Plan, type PlannedOperation, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
-import { takeComplaint } from '../complaints.ts';
-import { Kernel } from '../kernel.ts';
-import { type Life, refusal, stopRun } from '../life.ts';
-import { NodeOfProgram } from '../node-of-program.ts';
-import type { SearchedProgram } from '../simulation.ts';
-import { deployed, drawProgramPlan, faultTargetsOf } from '../subject.ts';
+import { takeComplaint } from '../run/complaints.ts';
+import { Kernel } from '../network/kernel.ts';
+import { type Life, refusal, stopRun } from '../process/life.ts';
+import { NodeOfProgram } from '../run/node-of-program.ts';
+import type { SearchedProgram } from '../run/simulation.ts';
+import { deployed, drawProgramPlan, faultTargetsOf } from '../run/subject.ts';
 import { acknowledgedGoal, Clients, usedGoal } from './clients.ts';
 import type { CheckedOperations } from './definition.ts';
 import { drawOperationsPlan, linksUpTo, SLOWEST_LINK_US } from './plan.ts';

@@ -1,0 +1,121 @@
+/** The databases that a program can ask for, and the choice of their engines. Each is a node that serves the others under its name. */
+import { LightconeError } from '../../core/index.ts';
+import type { Plan } from '../../simulation/index.ts';
+import type { Engine } from './engine.ts';
+import { realEngine } from './lockstep/engine.ts';
+import { RealServer } from './lockstep/real-server.ts';
+import { postgresServer, redisServer, type ServerKind } from './lockstep/servers.ts';
+import { postgresStandIn, redisStandIn } from './stand-ins.ts';
+
+interface Database {
+  readonly port: number;
+  /** What a client library is given to connect. */
+  url(host: string, port: number): string;
+  readonly server: ServerKind;
+  readonly standIn: Engine;
+}
+
+export type DatabaseName = 'redis' | 'postgres';
+
+export const databases: { readonly [name in DatabaseName]: Database } = {
+  redis: { port: redisServer.port, url: (host, port) => `redis://${host}:${port}`, server: redisServer, standIn: redisStandIn },
+  postgres: {
+    port: postgresServer.port,
+    url: (host, port) => `postgres://postgres@${host}:${port}/postgres`,
+    server: postgresServer,
+    standIn: postgresStandIn,
+  },
+};
+export const databaseNames = Object.keys(databases) as readonly DatabaseName[];
+
+const URL_VARIABLES = { postgres: 'DATABASE_URL', redis: 'REDIS_URL' };
+
+/** The environment variables by which services usually find their databases. */
+export const databaseVariables = (
+  names: readonly DatabaseName[],
+  addresses: { readonly [name in DatabaseName]: { readonly url: string } },
+): { readonly [name: string]: string } => Object.fromEntries(names.map((name) => [URL_VARIABLES[name], addresses[name].url]));
+
+type EngineName = 'real' | 'stand-in';
+/** For all databases, or for each. */
+export type EngineChoice = EngineName | { readonly [name in DatabaseName]?: EngineName };
+
+const VARIABLE = 'LIGHTCONE_ENGINE';
+const isEngineName = (value: unknown): value is EngineName => value === 'real' || value === 'stand-in';
+
+export const isEngineChoice = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null
+    ? Object.entries(value).every(([name, engine]) => Object.hasOwn(databases, name) && isEngineName(engine))
+    : isEngineName(value);
+
+function engineFromEnvironment(): EngineName | undefined {
+  const value = process.env[VARIABLE] || undefined;
+  if (value === undefined || isEngineName(value)) return value;
+  throw new LightconeError('LC_USAGE', `${VARIABLE} must be real or stand-in, not ${JSON.stringify(value)}`, { value });
+}
+
+/** The real server where it can run, unless one was chosen. Throws LC_USAGE or LC_ENVIRONMENT. */
+export function chooseEngine(name: DatabaseName, choice: EngineChoice | undefined): Engine {
+  const { server, standIn } = databases[name];
+  const chosen = (typeof choice === 'object' ? choice[name] : choice) ?? engineFromEnvironment();
+  if (chosen === 'stand-in') return standIn;
+  const real = realEngine(server);
+  if (!(real instanceof Error)) return real;
+  const reason = `the real ${server.title} cannot run here: ${real.message}`;
+  // Who names a binary wants that one.
+  if (chosen === 'real' || process.env[server.variable]) throw new LightconeError('LC_ENVIRONMENT', reason, { database: name });
+  const prepare = async (): Promise<void> => {
+    await standIn.prepare?.().catch((error: Error) => {
+      throw new LightconeError('LC_ENVIRONMENT', `${error.message}; ${reason}`, { database: name }, error);
+    });
+  };
+  return { ...standIn, prepare, notTested: `${standIn.notTested}; ${reason}` };
+}
+
+/** The settings of a plan name its real servers. Runs that were saved before there were any name none. */
+export const enginesOfPlan = ({ backends = [], settings }: Plan): EngineChoice =>
+  Object.fromEntries(databaseNames.filter((name) => backends.includes(name)).map((name) => [name, name in settings ? 'real' : 'stand-in']));
+
+export interface EngineDiagnosis {
+  readonly database: DatabaseName;
+  /** The real server if it can run, or else its stand-in. */
+  readonly engine: string;
+  /** Why the real server cannot run; null if it can. */
+  readonly lacks: string | null;
+}
+
+/** For `doctor`. Compiles the C code if that has not been done, and starts the server once. */
+export function diagnoseEngine(database: DatabaseName): EngineDiagnosis {
+  const { server, standIn } = databases[database];
+  try {
+    const real = new RealServer(server);
+    real.tryOut();
+    return { database, engine: real.label, lacks: null };
+  } catch (error) {
+    return { database, engine: standIn.label, lacks: (error as Error).message };
+  }
+}
+
+const needed = new Set<Engine>();
+
+/** The next runs need these. */
+export function needEngines(engines: Iterable<Engine>): void {
+  for (const engine of engines) needed.add(engine);
+}
+
+/** Rejects with LC_ENVIRONMENT where one cannot run. */
+export async function databasesReady(): Promise<void> {
+  for (const engine of needed) {
+    try {
+      await engine.prepare?.();
+    } catch (error) {
+      // Later programs of this process may not need it.
+      needed.delete(engine);
+      throw error;
+    }
+  }
+}
+
+export function stopDatabases(): void {
+  for (const engine of needed) engine.stop?.();
+}

@@ -1,0 +1,57 @@
+/** Compiles the C code in the package's folder `native`, on first use. */
+import { type SpawnSyncOptions, spawnSync } from 'node:child_process';
+import { chmodSync, readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { findBinary } from '../../../systems/index.ts';
+import { cached } from './cache.ts';
+
+export interface NativeCode {
+  readonly conductor: string;
+  readonly library: string;
+  /** For `initdb`, where the user has no name. */
+  readonly userNameLibrary: string;
+}
+
+/** Returns the output of a program. Throws an Error of one line if it fails. */
+export function runTool(path: string, args: readonly string[], options: SpawnSyncOptions = {}): string {
+  const { error, status, signal, stdout, stderr } = spawnSync(path, args, { ...options, encoding: 'utf8' });
+  if (status === 0) return stdout;
+  const lines = (stderr ?? '').trim().split('\n');
+  const reason = error?.message ?? lines.find((line) => /error|fatal/i.test(line)) ?? lines[0];
+  throw new Error(`${basename(path)} failed: ${reason || (signal ?? `exit code ${status}`)}`);
+}
+
+function compile(sources: string, folder: string): void {
+  const compiler = ['cc', 'gcc', 'clang'].map((binary) => findBinary({ binary, package: 'gcc' })).find((path) => path !== null);
+  if (compiler === undefined) throw new Error('no C compiler is installed (Debian: apt-get install gcc libc6-dev)');
+  const build = (source: string, output: string, ...flags: readonly string[]): void => {
+    runTool(compiler, ['-std=gnu11', '-O1', join(sources, source), '-o', join(folder, output), ...flags]);
+    // Whatever the umask is: under root, the server runs as another user.
+    chmodSync(join(folder, output), 0o755);
+  };
+  build('conductor.c', 'conductor');
+  build('preload.c', 'preload.so', '-shared', '-fPIC', '-ftls-model=initial-exec', '-ldl', '-pthread');
+  build('user-name.c', 'user-name.so', '-shared', '-fPIC');
+}
+
+/** Throws an Error that says what this machine lacks. */
+export function buildNativeCode(): NativeCode {
+  if (process.platform !== 'linux') throw new Error(`this needs Linux, not ${process.platform}`);
+  const sources = fileURLToPath(new URL('../../../../native/', import.meta.url));
+  const files = readdirSync(sources).filter((name) => /\.[ch]$/.test(name));
+  const texts = files.sort().map((name) => readFileSync(join(sources, name)));
+  const folder = cached('native', [process.arch, libcVersion(), ...texts], (draft) => compile(sources, draft));
+  const conductor = join(folder, 'conductor');
+  runTool(conductor, []);
+  return { conductor, library: join(folder, 'preload.so'), userNameLibrary: join(folder, 'user-name.so') };
+}
+
+/** A home folder may be shared by containers with different C libraries. */
+function libcVersion(): string {
+  try {
+    return runTool('getconf', ['GNU_LIBC_VERSION'], { env: { PATH: '/usr/bin:/bin' } });
+  } catch {
+    throw new Error('this needs the GNU C library, which Alpine Linux does not have');
+  }
+}

@@ -1,0 +1,148 @@
+/** A real server and its files. One instance serves all runs of a thread, one after the other; each run starts new processes. */
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { LightconeError } from '../../../core/index.ts';
+import { EPOCH_MS } from '../../process/life.ts';
+import { CacheIsFull } from './cache.ts';
+import { Conductor, type Order, type Outcome } from './conductor.ts';
+import { captureFolder, type FileTree, NO_FILES, restoreFolder } from './folders.ts';
+import { buildNativeCode, type NativeCode } from './native.ts';
+import { findServer, type InstalledServer, type ServerKind } from './servers.ts';
+
+const STUCK_SECONDS = 20;
+const SHUTDOWN_LIMIT_US = 600_000_000;
+const A_YEAR_SECONDS = 31_536_000;
+
+/** The CPU time that a server may use without any simulated time passing. As for the command, 0 turns the limit off. */
+export function stuckSeconds(): number {
+  const seconds = Number.parseFloat(process.env.LIGHTCONE_STUCK_SECONDS ?? '');
+  if (seconds === 0 || seconds > A_YEAR_SECONDS) return A_YEAR_SECONDS;
+  return seconds > 0 ? seconds : STUCK_SECONDS;
+}
+
+/** Its methods use real files and processes: simulated code calls them through `outside`. */
+export class RealServer {
+  readonly kind: ServerKind;
+  readonly installed: InstalledServer;
+  readonly #native: NativeCode;
+  #conductor: Conductor | null = null;
+  #empty = NO_FILES;
+  #restoredFrom = NO_FILES;
+  #isRunning = false;
+  #nowUs = 0;
+
+  /** Throws an Error that says what this machine lacks. */
+  constructor(kind: ServerKind) {
+    if (process.platform !== 'linux') throw new Error(`this needs Linux, not ${process.platform}`);
+    this.kind = kind;
+    this.installed = findServer(kind);
+    this.#native = buildNativeCode();
+  }
+
+  get label(): string {
+    return this.installed.label;
+  }
+
+  /** Throws LC_ENVIRONMENT. */
+  prepare(): void {
+    if (this.#conductor?.isClosed === false) return;
+    try {
+      this.#conductor = new Conductor(this.#native);
+      this.#empty = this.kind.createEmpty(this.installed.binary, this.#conductor, this.#native);
+    } catch (error) {
+      this.#conductor?.close();
+      throw this.cannotRun((error as Error).message, error instanceof CacheIsFull);
+    }
+  }
+
+  /** Kills the server, and replaces its files. The default is an empty database. */
+  reset(files: FileTree = this.#empty): void {
+    this.stop();
+    const origin = this.#restoredFrom;
+    // In case that it fails half way.
+    this.#restoredFrom = NO_FILES;
+    restoreFolder(this.#path('data'), files, origin);
+    this.#restoredFrom = files;
+  }
+
+  /** Starts on the files that are there. A server that still runs is killed first, so the new one recovers from a crash. */
+  start(seed: number, nowUs: number): Outcome {
+    this.stop();
+    const { socket, args, lockFiles } = this.kind;
+    for (const name of lockFiles) rmSync(this.#path('data', name), { force: true });
+    const words = [Math.ceil(stuckSeconds() * 1000), this.#path('data'), socket, this.#path('server.log'), this.installed.binary, ...args];
+    const outcome = this.carryOut({ kind: 'start', id: seed, data: Buffer.from(`${words.join('\0')}\0`) }, nowUs);
+    const objection = this.kind.objectionTo?.(this.#readLog()) ?? null;
+    if (objection !== null) throw this.cannotRun(objection);
+    return outcome;
+  }
+
+  /** `nowUs` is simulated time. Throws LC_ENVIRONMENT. */
+  carryOut(order: Order, nowUs: number): Outcome {
+    this.#nowUs = nowUs;
+    this.#isRunning = false;
+    try {
+      const outcome = (this.#conductor as Conductor).carryOut(order, EPOCH_MS * 1000 + nowUs);
+      this.#isRunning = order.kind !== 'stop' && outcome.failure === null;
+      return outcome;
+    } catch (error) {
+      throw this.cannotRun((error as Error).message);
+    }
+  }
+
+  stop(): void {
+    try {
+      if (this.#isRunning) this.carryOut({ kind: 'stop' }, this.#nowUs);
+    } catch {
+      // The server has ended with its conductor.
+    }
+  }
+
+  /** Shuts the server down in order, and returns its files for `reset`. */
+  shutDown(): FileTree {
+    const limitUs = this.#nowUs + SHUTDOWN_LIMIT_US;
+    let outcome = this.carryOut({ kind: 'signal', id: this.kind.shutdownSignal }, this.#nowUs);
+    while (outcome.wakeInUs !== null && this.#nowUs < limitUs) outcome = this.carryOut({ kind: 'tick' }, this.#nowUs + outcome.wakeInUs);
+    if (outcome.failure?.kind !== 'ended') throw this.cannotRun(`it does not shut down: ${this.lastLogLine()}`);
+    return captureFolder(this.#path('data'), this.#restoredFrom);
+  }
+
+  /** Starts the server once, connects to it, and leaves nothing behind. Throws an Error that says why it does not start. */
+  tryOut(): void {
+    try {
+      this.prepare();
+      this.reset();
+      const failure = this.start(1, 0).failure ?? this.carryOut({ kind: 'open', id: 1 }, 0).failure;
+      if (failure !== null) throw new Error(`it does not start: ${this.lastLogLine()}`);
+    } catch (error) {
+      throw error instanceof LightconeError ? new Error(String(error.data.reason)) : error;
+    } finally {
+      this.#conductor?.close();
+    }
+  }
+
+  lastLogLine(): string {
+    const lines = this.#readLog().trim().split('\n');
+    return lines.slice(-5).findLast((line) => /FATAL|PANIC/.test(line)) ?? lines.at(-1) ?? '';
+  }
+
+  cannotRun(reason: string, hasOwnAdvice = false): LightconeError {
+    const advice = `name another build in ${this.kind.variable}, or choose \`engine: 'stand-in'\``;
+    return new LightconeError(
+      'LC_ENVIRONMENT',
+      `${this.label} cannot run in the simulator${hasOwnAdvice ? `: ${reason}` : ` (${reason}): ${advice}`}`,
+      {
+        engine: this.label,
+        reason,
+      },
+    );
+  }
+
+  #readLog(): string {
+    return readFileSync(this.#path('server.log'), 'utf8');
+  }
+
+  #path(...names: readonly string[]): string {
+    return join((this.#conductor as Conductor).folder, ...names);
+  }
+}

@@ -1,0 +1,205 @@
+/** A program to be simulated, as its user describes it: a file's default export, or an argument in a test. */
+import { basename } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { FaultKind } from '../../scenario/index.ts';
+import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from '../databases/databases.ts';
+import {
+  type CheckedHost,
+  checkedHosts,
+  checkedInstances,
+  checkedStart,
+  type Instance,
+  type NamedService,
+  refuseDefinition as refuse,
+} from './deployment.ts';
+import type { OperationsDefinition } from '../operations/definition.ts';
+import { checkedSetup, type Setup } from './setup.ts';
+import type { HostStub } from '../network/stubbed-host.ts';
+
+/** Where a node of the program is reached by the others and by clients. */
+export interface NodeAddress {
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+  readonly url: string;
+  /** The node's data folder. It is empty at first and survives restarts. */
+  readonly folder: string;
+}
+
+type Environment = { readonly [name: string]: string };
+
+/** Where each database is reached, if the program has it. */
+export type DatabaseAddresses = { readonly [name in DatabaseName]: Omit<NodeAddress, 'folder'> };
+
+/** How a program is started. */
+export interface ServiceDefinition {
+  /** Default: the file name of the entry. */
+  readonly name?: string;
+  /** The module that `node` would be started with; a text is a path from the file that holds this definition. */
+  readonly entry: string | URL;
+  /** The number of instances. The default is 3. */
+  readonly nodes?: number;
+  /** The port that the service listens on. The default is 8080, which it also finds in `PORT`. */
+  readonly port?: number;
+  /** Built-in databases. Each is an additional node with the name that it has here. */
+  readonly databases?: readonly DatabaseName[];
+  /**
+   * What answers as the databases: the `real` servers or their `stand-in`s, for all or for each by name. The default is
+   * `LIGHTCONE_ENGINE`, or else the real server where it can run.
+   */
+  readonly engine?: EngineChoice;
+  /**
+   * Prepares the databases once; every run starts from the result. A `.sql` file, a folder of them, a script that gets the
+   * environment of the first node, or a function. A text is a path, like `entry`.
+   */
+  readonly setup?: string | URL | ((databases: DatabaseAddresses) => unknown);
+  /**
+   * Environment variables in addition to `PORT` (the port to listen on), `HOSTNAME`, `DATA_DIR` (the node's `folder`),
+   * and `DATABASE_URL` and `REDIS_URL` for its databases. A function receives the addresses of this node, of all nodes, and of the databases.
+   */
+  readonly env?: Environment | ((self: NodeAddress, all: readonly NodeAddress[], databases: DatabaseAddresses) => Environment);
+}
+
+/** One service (`entry`) or several (`services`), with the third-party APIs that they call. */
+export interface DeploymentDefinition<State = undefined> extends Omit<ServiceDefinition, 'entry'> {
+  readonly entry?: string | URL;
+  /** Different services by name, in place of `entry`. Clients ask the first. The program's `env` is for all of them. */
+  readonly services?: { readonly [name: string]: NamedService };
+  /** Makes what the stubs and the test's own code remember. It is called for each run, so that no run sees another's data. */
+  readonly state?: () => State;
+  /** Stubs of third-party APIs, by origin: `'https://payments.example': (request) => Response.json({})`. */
+  readonly hosts?: { readonly [origin: string]: HostStub<State> };
+}
+
+export interface ProgramDefinition extends ServiceDefinition {
+  /** The kinds of fault. The default is partition, kill and pause. */
+  readonly faults?: readonly FaultKind[];
+  /** What the service promises. `kv`: each key is a linearizable register. */
+  readonly model: 'kv';
+  /** Writes at the node that `url` names. The write is acknowledged if this resolves and the response is ok. */
+  write(url: string, key: string, value: number): Promise<unknown>;
+  /** Returns the value of the key, or null if it has none. Rejects if the service did not answer. */
+  read(url: string, key: string): Promise<unknown>;
+}
+
+/** The faults that programs support. */
+export const programFaults: readonly FaultKind[] = [
+  ...(['partition', 'loss', 'delay', 'duplicate', 'reorder', 'kill', 'restart', 'pause'] as const),
+  ...(['power-loss', 'disk-loss', 'disk-full', 'slow-disk'] as const),
+];
+
+/**
+ * Describes a Node.js service for `checkProgram` and `lightcone simulate`: how it starts, which faults it must survive, and how
+ * clients use it: with your own `operations` and `check`, or with `model`, `write` and `read`. The definition is validated when it is used.
+ *
+ * @example
+ * ```ts
+ * import { defineProgram } from 'lightcone';
+ *
+ * export default defineProgram({
+ *   entry: new URL('./server.js', import.meta.url),
+ *   nodes: 3,
+ *   faults: ['partition', 'kill'],
+ *   model: 'kv',
+ *   write: (url, key, value) => fetch(`${url}/kv/${key}`, { method: 'PUT', body: JSON.stringify(value) }),
+ *   read: async (url, key) => (await fetch(`${url}/kv/${key}`)).json(),
+ * });
+ * ```
+ */
+export function defineProgram<State = undefined>(definition: OperationsDefinition<State>): OperationsDefinition<State>;
+/** Describes a key-value service, whose keys must be linearizable. */
+export function defineProgram(definition: ProgramDefinition): ProgramDefinition;
+export function defineProgram(definition: object): object {
+  return definition;
+}
+
+export interface CheckedService extends ServiceDefinition {
+  readonly name: string;
+  readonly entry: URL;
+  readonly nodes: number;
+  readonly databases: readonly DatabaseName[];
+  /** Of a program with `services`. Its `entry` is that of the first. */
+  readonly instances?: readonly Instance[];
+  readonly checkedHosts?: readonly CheckedHost[];
+  readonly state?: () => unknown;
+  readonly checkedSetup?: Setup<DatabaseAddresses> | undefined;
+}
+
+export interface CheckedProgram extends ProgramDefinition, CheckedService {
+  readonly name: string;
+  readonly entry: URL;
+  readonly nodes: number;
+  readonly databases: readonly DatabaseName[];
+  readonly faults: readonly FaultKind[];
+}
+
+/** Returns whether a value, such as the default export of a module, is a program definition. */
+export const isProgram = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && ('entry' in value || 'services' in value);
+
+export const hasOwnOperations = (value: unknown): boolean =>
+  isProgram(value) && ['operations', 'check', 'services'].some((field) => field in (value as object));
+
+type Given = { readonly [field: string]: unknown };
+
+const ofService = ['name', 'entry', 'nodes', 'port', 'databases', 'engine', 'setup', 'env'];
+export const deploymentFields = [...ofService, 'services', 'hosts', 'state'];
+const ofProgram = [...ofService, 'faults', 'model', 'write', 'read'];
+
+function checkedProcesses(given: Given, source: string, base: URL): Pick<CheckedService, 'entry' | 'nodes' | 'instances'> {
+  if (given.services === undefined) return { entry: checkedStart(given, '', source, base), nodes: (given.nodes ?? 3) as number };
+  const both = ['entry', 'nodes', 'port'].find((field) => given[field] !== undefined);
+  if (both !== undefined) refuse(source, `a program with \`services\` has no \`${both}\` of its own: give it to each service`);
+  const instances = checkedInstances(given.services, source, base);
+  return { entry: checkedStart({ entry: instances[0]?.entry, env: given.env }, '', source, base), nodes: instances.length, instances };
+}
+
+/** Throws LC_USAGE or LC_FILE with what is wrong; `source` names what holds the definition, and relative paths begin at `base`. */
+export function checkedService(given: Given, source: string, base: URL, known = deploymentFields): CheckedService {
+  const { databases = [], name } = given;
+  const stray = Object.keys(given).find((field) => !known.includes(field));
+  if (stray !== undefined) return refuse(source, `a program has no \`${stray}\`; it has ${known.join(', ')}`);
+  if (name !== undefined && typeof name !== 'string') return refuse(source, `\`name\` must be text, not ${JSON.stringify(name)}`);
+  if (!Array.isArray(databases) || new Set(databases).size < databases.length)
+    return refuse(source, `\`databases\` must be a list that has each once, not ${JSON.stringify(databases)}`);
+  const unknown: unknown = databases.find((database) => !databaseNames.includes(database));
+  if (unknown !== undefined)
+    return refuse(source, `\`databases\` does not know ${JSON.stringify(unknown)}; there are: ${databaseNames.join(', ')}`);
+  if (given.engine !== undefined && !isEngineChoice(given.engine))
+    return refuse(source, `\`engine\` must be real or stand-in, for all databases or by name, not ${JSON.stringify(given.engine)}`);
+  if (given.state !== undefined && typeof given.state !== 'function')
+    return refuse(source, '`state` must be a function that makes the state of one run');
+  const processes = checkedProcesses(given, source, base);
+  const taken = [...databases, ...(processes.instances ?? []).flatMap(({ name, service }) => [name, service])];
+  return {
+    ...(given as unknown as ServiceDefinition),
+    ...processes,
+    ...(given.setup === undefined ? {} : { checkedSetup: checkedSetup<DatabaseAddresses>(given.setup, databases, source, base) }),
+    ...(given.hosts === undefined ? {} : { checkedHosts: checkedHosts(given.hosts, taken, source) }),
+    name: name ?? processes.instances?.[0]?.service ?? basename(fileURLToPath(processes.entry)),
+    databases,
+  };
+}
+
+export function checkedFaults(faults: unknown, source: string): readonly FaultKind[] {
+  if (!Array.isArray(faults)) return refuse(source, '`faults` must be a list');
+  const strange: unknown = faults.find((fault) => !programFaults.includes(fault));
+  if (strange === undefined) return faults;
+  return refuse(source, `\`faults\` does not know ${JSON.stringify(strange)}; there are: ${programFaults.join(', ')}`);
+}
+
+/** The same for a program with its clients. */
+export function checkedProgram(value: unknown, source: string, base: URL): CheckedProgram {
+  if (!isProgram(value)) return refuse(source, 'its default export must be a program made with defineProgram (lightcone/programs)');
+  if (hasOwnOperations(value))
+    return refuse(
+      source,
+      'a program with `operations` runs in `lightcone simulate` and `checkProgram`; here it needs `model`, `write` and `read`',
+    );
+  const given = value as Given;
+  const service = checkedService(given, source, base, ofProgram);
+  const { faults = ['partition', 'kill', 'pause'], model } = given;
+  for (const field of ['write', 'read']) if (typeof given[field] !== 'function') return refuse(source, `\`${field}\` must be a function`);
+  if (model !== 'kv') return refuse(source, `\`model\` must be kv, not ${JSON.stringify(model)}`);
+  return { ...(given as unknown as ProgramDefinition), ...service, faults: checkedFaults(faults, source) };
+}

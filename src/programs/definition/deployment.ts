@@ -1,0 +1,118 @@
+/** The processes of a program: its services with their instances, and the third-party hosts that it calls. */
+import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { resolve } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { LightconeError } from '../../core/index.ts';
+import { databaseNames } from '../databases/databases.ts';
+import type { ServiceDefinition } from './definition.ts';
+import type { HostStub } from '../network/stubbed-host.ts';
+
+/** One of several services of a program. Its instances are named `api-1`, `api-2` and so on. */
+export interface NamedService extends Pick<ServiceDefinition, 'entry' | 'env'> {
+  /** The number of instances. The default is 1. */
+  readonly nodes?: number;
+  /** The port that it listens on. The default is 8080, which it also finds in `PORT`. Null: it has none. */
+  readonly port?: number | null;
+}
+
+export interface Instance {
+  readonly name: string;
+  /** Null in a program with one `entry`. */
+  readonly service: string | null;
+  readonly entry: URL;
+  readonly port: number | null;
+  /** The definition names its port. A service with the default one may be a worker. */
+  readonly mustListen?: boolean;
+  readonly env: ServiceDefinition['env'];
+}
+
+export interface CheckedHost {
+  /** As the definition has it. */
+  readonly key: string;
+  /** The name of its node. */
+  readonly name: string;
+  readonly origin: string;
+  readonly hostname: string;
+  readonly port: number;
+  readonly stub: HostStub;
+}
+
+export const PORT = 8080;
+export const MOST_NODES = 15;
+
+export function refuseDefinition(source: string, what: string): never {
+  throw new LightconeError('LC_USAGE', `${source}: ${what}`, { source });
+}
+
+/** The fields of an option that maps names to values. Throws LC_USAGE unless it is such an object with at least one field. */
+export function namedIn(given: unknown, field: string, source: string): readonly (readonly [string, unknown])[] {
+  const entries = typeof given === 'object' && given !== null && !Array.isArray(given) ? Object.entries(given) : [];
+  return entries.length > 0 ? entries : refuseDefinition(source, `\`${field}\` must be an object with at least one field`);
+}
+
+/** Checks the fields that start a service. `path` is what stands before their names in a message. Returns the entry. */
+export function checkedStart(given: { readonly [field: string]: unknown }, path: string, source: string, base: URL): URL {
+  const { entry, nodes = 1, port, env } = given;
+  const refuse = (field: string, what: string): never => refuseDefinition(source, `\`${path}${field}\` must be ${what}`);
+  const isWithin = (value: unknown, most: number): boolean =>
+    Number.isInteger(value) && (value as number) >= 1 && (value as number) <= most;
+  if (typeof entry !== 'string' && !(entry instanceof URL)) return refuse('entry', 'the path of a module');
+  if (!isWithin(nodes, MOST_NODES)) refuse('nodes', `1 to ${MOST_NODES}, not ${JSON.stringify(nodes)}`);
+  if (port !== undefined && !(port === null && path !== '') && !isWithin(port, 65_535))
+    refuse('port', `1 to 65535, not ${JSON.stringify(port)}`);
+  if (env !== undefined && typeof env !== 'function' && (typeof env !== 'object' || env === null)) refuse('env', 'an object or a function');
+  const isPath = typeof entry === 'string' && !entry.startsWith('file:');
+  const url = isPath ? pathToFileURL(resolve(fileURLToPath(new URL('.', base)), entry)) : new URL(entry);
+  if (url.protocol === 'file:' && existsSync(url)) return url;
+  throw new LightconeError('LC_FILE', `${source}: \`${path}entry\` ${String(entry)} cannot be read: there is no such file`, { source });
+}
+
+const SERVICE_FIELDS = ['entry', 'nodes', 'port', 'env'];
+
+/** Throws LC_USAGE or LC_FILE. */
+export function checkedInstances(services: unknown, source: string, base: URL): readonly Instance[] {
+  const instances = namedIn(services, 'services', source).flatMap(([service, given]) => {
+    if (
+      !/^[a-z]([a-z0-9-]*[a-z0-9])?$/.test(service) ||
+      /-\d+$|^localhost$/.test(service) ||
+      databaseNames.some((name) => name === service)
+    )
+      refuseDefinition(
+        source,
+        `${JSON.stringify(service)} cannot name a service: use a host name in lower case, such as api or mail-worker`,
+      );
+    const fields = Object.fromEntries(namedIn(given, `services.${service}`, source));
+    const stray = Object.keys(fields).find((field) => !SERVICE_FIELDS.includes(field));
+    if (stray !== undefined) refuseDefinition(source, `\`services.${service}\` has no \`${stray}\`; it has ${SERVICE_FIELDS.join(', ')}`);
+    const entry = checkedStart(fields, `services.${service}.`, source, base);
+    const { nodes = 1, port = PORT, env } = given as NamedService;
+    return Array.from({ length: nodes }, (_, i) => ({
+      name: `${service}-${i + 1}`,
+      service,
+      entry,
+      port,
+      mustListen: typeof fields.port === 'number',
+      env,
+    }));
+  });
+  if (instances.length > MOST_NODES) refuseDefinition(source, `\`services\` has ${instances.length} instances; the limit is ${MOST_NODES}`);
+  return instances;
+}
+
+/** `taken`: the names of the program's other nodes. Throws LC_USAGE. */
+export function checkedHosts(hosts: unknown, taken: readonly string[], source: string): readonly CheckedHost[] {
+  const names = new Set(taken);
+  return namedIn(hosts, 'hosts', source).map(([key, stub]) => {
+    const url = URL.parse(key);
+    if (url === null || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/` || url.hostname.startsWith('['))
+      return refuseDefinition(source, 'each key of `hosts` must be an origin without path or password, such as https://payments.example');
+    if (typeof stub !== 'function') refuseDefinition(source, `the host ${key} must be a function from a Request to a Response`);
+    const port = Number(url.port || (url.protocol === 'https:' ? 443 : 80));
+    const hostname = url.hostname === 'localhost' ? '127.0.0.1' : url.hostname;
+    const name = isIP(hostname) === 0 ? hostname : `${hostname}-${port}`;
+    if (names.has(name)) refuseDefinition(source, `the host ${key} has the name of another node, ${name}`);
+    names.add(name);
+    return { key, name, origin: url.origin, hostname, port, stub: stub as HostStub };
+  });
+}

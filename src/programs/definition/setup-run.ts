@@ -1,0 +1,137 @@
+/**
+ * Runs the `setup` of a program once, as the only process of a simulation with a fixed seed and no faults, and takes a snapshot of
+ * each database. So every run, in any process, begins with the same bytes.
+ */
+import { realpathSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
+import { LightconeError, type NodeId } from '../../core/index.ts';
+import { Invariants, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
+import { type PendingSetup, takePendingSetups } from '../databases/backends.ts';
+import { withAdvice } from '../run/complaints.ts';
+import { type DatabaseName, databases } from '../databases/databases.ts';
+import type { DatabaseAddresses } from './definition.ts';
+import type { Snapshot } from '../databases/engine.ts';
+import { type Life, takeRefusal } from '../process/life.ts';
+import { NodeOfProgram } from '../run/node-of-program.ts';
+import { load } from '../run/run-of-program.ts';
+import type { Segment } from '../network/segment.ts';
+import type { Setup } from './setup.ts';
+import { runSqlFiles } from './setup-sql.ts';
+import { databaseAddresses, drawProgramPlan, environmentOf, namesOf, serviceSubject } from '../run/subject.ts';
+
+const LIMIT_MS = 600_000;
+/** A script that does not await its work has ended when it has sent nothing for this long, and waits for no answer. */
+const QUIET_US = 5_000_000;
+const CLEAN_EXIT = 'it ended itself with code 0';
+
+class Traffic extends Invariants {
+  readonly ports = new Set<number>();
+  readonly #unanswered = new Set<number>();
+  #messages = 0;
+
+  override sent(_from: NodeId, _to: NodeId, message: unknown): void {
+    const { kind, fromOpener, port, target } = message as Segment;
+    if (kind === 'ack') return;
+    this.#messages++;
+    this.ports.add(target);
+    if (kind === 'data' && fromOpener) this.#unanswered.add(port);
+    else this.#unanswered.delete(port);
+  }
+
+  async quiet(life: Life): Promise<void> {
+    for (let before = -1; before !== this.#messages || this.#unanswered.size > 0; ) {
+      before = this.#messages;
+      await new Promise<void>((resolve) => life.schedule(QUIET_US, resolve));
+    }
+  }
+}
+
+/** `pg` is the address of that package. */
+async function perform(setup: Setup<DatabaseAddresses>, life: Life, traffic: Traffic, pg: string): Promise<void> {
+  if (setup.kind === 'function') await setup.run(databaseAddresses);
+  else if (setup.kind === 'sql') {
+    const { default: library } = (await load(pg)) as { readonly default: typeof import('pg') };
+    await runSqlFiles(setup.files, databaseAddresses.postgres.url, library);
+  } else {
+    await load(setup.url.href);
+    await traffic.quiet(life);
+    if (process.exitCode) throw new Error(`it set the exit code ${process.exitCode}`);
+  }
+}
+
+/** Returns the traffic of a setup that succeeded. Throws LC_FILE otherwise. */
+function simulateSetup({ program, setup }: PendingSetup): Traffic {
+  const services = serviceSubject({ ...program, checkedSetup: undefined, checkedHosts: [] });
+  const traffic = new Traffic();
+  const main = setup.kind === 'module' ? realpathSync(setup.url) : null;
+  const pg = pathToFileURL(createRequire(import.meta.url).resolve('pg')).href;
+  let controls: RunControls | undefined;
+  let failure: string | null | undefined;
+  let printed = '';
+  const end = (reason: string | null): void => {
+    if (failure === undefined) failure = reason === null || reason === CLEAN_EXIT ? null : reason + printed;
+    controls?.stop();
+  };
+  const failed = (error: unknown): void => end(withAdvice((error instanceof Error && error.message) || String(error)));
+  const setupProcess = new NodeOfProgram({
+    id: 1,
+    name: 'the setup',
+    env: environmentOf(program, 1, program.nodes),
+    names: namesOf(1, program.databases),
+    listener: {
+      failed,
+      printed(method, text) {
+        if (/err/.test(method)) printed = `; it printed: ${text.split('\n')[0]}`;
+      },
+    },
+    start(life) {
+      life.main = main;
+      perform(setup, life, traffic, pg).then(() => end(null), failed);
+    },
+  });
+  const subject: Subject = {
+    ...services,
+    create: (id, ...rest) => (id === 1 ? setupProcess : services.create(id, ...rest)),
+    invariants(...args) {
+      services.invariants?.(...args);
+      return traffic;
+    },
+  };
+  const plan = drawProgramPlan(subject, 1, 1, []);
+  const alone = { ...plan, clients: 0, durationMs: LIMIT_MS, clockOffsetUs: 0, workload: { ...plan.workload, planned: [] } };
+  const control = (given: RunControls): void => {
+    controls = given;
+  };
+  const { violation } = simulate(subject, alone, { control });
+  if (failure === null && program.databases.some((name) => traffic.ports.has(databases[name].port))) return traffic;
+  if (failure === null) failure = 'it connected to no database; it has to run the migrations itself, which a file of settings does not do';
+  const reason = failure ?? violation?.message ?? `it did not end within ${LIMIT_MS / 1000} s of simulated time`;
+  throw new LightconeError('LC_FILE', `the \`setup\` of ${program.name} failed: ${reason}`);
+}
+
+function takeSnapshots(pending: PendingSetup): ReadonlyMap<DatabaseName, Snapshot> {
+  const { ports } = simulateSetup(pending);
+  const snapshots = new Map<DatabaseName, Snapshot>();
+  for (const [name, engine] of pending.engines) {
+    if (!ports.has(databases[name].port)) continue;
+    if (engine.snapshot === undefined) {
+      const what = `the \`setup\` of ${pending.program.name} uses ${name}, but ${engine.label} cannot keep what it wrote`;
+      throw new LightconeError('LC_NOT_SIMULATED', `${what}: use the real server (see \`npx lightcone doctor\`)`);
+    }
+    snapshots.set(name, engine.snapshot());
+  }
+  return snapshots;
+}
+
+/** Within a turn, before its runs. The error of a setup is thrown by the runs of its own program. */
+export function runPendingSetups(): void {
+  for (const pending of takePendingSetups()) {
+    try {
+      pending.result = takeSnapshots(pending);
+    } catch (error) {
+      pending.result = error instanceof LightconeError ? error : new LightconeError('LC_FILE', `the \`setup\` failed: ${error}`, {}, error);
+    }
+    takeRefusal();
+  }
+}

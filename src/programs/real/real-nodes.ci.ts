@@ -1,0 +1,71 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { judgeRun, runOnSystem, type SystemReport } from '../../runner/index.ts';
+import type { Scenario } from '../../scenario/index.ts';
+import type { ProgramDefinition } from '../definition/definition.ts';
+import { programSystem } from './real-nodes.ts';
+import { clients, createFolder, folder, store } from '../testing.ts';
+
+afterAll(createFolder());
+
+const root = mkdtempSync(join(tmpdir(), 'lightcone-real-nodes-'));
+afterAll(() => {
+  rmSync(root, { recursive: true, force: true });
+});
+
+/** One real run of the service whose text is `source`. */
+async function check(
+  file: string,
+  source: string,
+  more: Partial<ProgramDefinition> = {},
+  change: Partial<Scenario> = {},
+): Promise<SystemReport> {
+  writeFileSync(new URL(file, folder), source);
+  const system = programSystem({ ...clients, entry: file, nodes: 1, ...more }, file, folder);
+  const made = { ...(system.scenarios.default?.({ nodes: more.nodes ?? 1, durationMs: 3000, seed: 1 }) as Scenario), ...change };
+  const run = await runOnSystem(system, made, { root, signal: new AbortController().signal, settleMs: 0 });
+  return judgeRun(run, made, system, { rerun: '' });
+}
+
+/** Keeps what it has in its folder, which is also where it works. */
+const lasting = `import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+${store(
+  "const name = request.url.slice(1); if (request.method === 'PUT') writeFileSync(process.env.DATA_DIR + '/' + name, body);" +
+    " else return response.end(existsSync(name) ? readFileSync(name, 'utf8') : '');",
+)}`;
+
+describe('a program on real processes', () => {
+  it('loses what it kept in memory when it is killed, and is found out', async () => {
+    // It stays down until the final reads, so any one write that it acknowledged before is enough.
+    const killedAtTheEnd: Partial<Scenario> = { durationMs: 6000, faults: [{ fault: 'kill', node: 'n1', atMs: 5000 }] };
+    const { verdict, checks } = await check('memory.mjs', store(), { faults: ['kill'] }, killedAtTheEnd);
+    const [linearizability] = checks;
+    expect([verdict, linearizability?.check, linearizability?.result.verdict]).toEqual(['violation', 'linearizability', 'violation']);
+  });
+
+  it('keeps what is in its own folder, and passes', async () => {
+    expect((await check('lasting.mjs', lasting, { faults: ['kill'] })).verdict).toBe('pass');
+  });
+
+  it.each([
+    [
+      'whose clients read what nobody wrote',
+      'says.mjs',
+      store("if (request.method === 'GET') return response.end('NaN');"),
+      {},
+      '`read` gave NaN, which nobody wrote',
+    ],
+    [
+      'whose environment names simulated nodes',
+      'named.mjs',
+      store(),
+      { nodes: 2, env: { PEERS: 'n1,n2' } },
+      '`env` gives PEERS names that only simulated nodes have (n1,n2): let it be a function',
+    ],
+    ['that ends at once', 'ends.mjs', "throw new Error('no database');", {}, 'n1 ended while it started (exit code 1): Error: no database'],
+  ])('is refused in words: one %s', async (_, file, source, more, sentence) => {
+    await expect(check(file, source, more)).rejects.toThrow(sentence);
+  });
+});

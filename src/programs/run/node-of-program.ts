@@ -1,0 +1,123 @@
+/**
+ * A program as a node of the simulated world. The step contract is synchronous, and so is this: whatever an input sets
+ * off in JavaScript runs out within `step`.
+ */
+import {
+  type Effects,
+  type Input,
+  InvariantViolation,
+  type Node,
+  type NodeId,
+  type Reply,
+  type Request,
+  type Token,
+} from '../../core/index.ts';
+import type { Printed } from '../../simulation/index.ts';
+import { diskOf } from '../disk/disks.ts';
+import { mount } from '../disk/file-system.ts';
+import { Host, type HostOptions } from '../network/host.ts';
+import type { Addressed } from '../network/kernel.ts';
+import { Life, type Listener, refusal } from '../process/life.ts';
+import type { Segment } from '../network/segment.ts';
+import { placeOn } from '../network/tcp-handle.ts';
+
+type Out = Effects<Segment, null, Printed>;
+
+export interface Program extends HostOptions {
+  readonly id: NodeId;
+  readonly name: string;
+  readonly env: { readonly [name: string]: string };
+  /** Nodes by their names. */
+  readonly names: ReadonlyMap<string, NodeId>;
+  readonly listener?: Listener;
+  /** What the process does first. */
+  start(life: Life): void;
+  /** Of a client: what an operation does. Always answered, once. */
+  ask?(life: Life, request: Request, answer: (reply: Omit<Reply, 'id' | 'session'>) => void): void;
+}
+
+const WAKE = 0;
+
+export class NodeOfProgram implements Node<Segment, null, Printed> {
+  readonly #program: Program;
+  #life: Life | null = null;
+  #host: Host | null = null;
+  /** Valid while a step runs, and only then does any code of the program run. */
+  #out: Out | null = null;
+  /** What waits for an fsync: the simulator's own disk tells how long that takes. */
+  readonly #syncing = new Map<Token, () => void>();
+  #syncs: Token = 0;
+
+  constructor(program: Program) {
+    this.#program = program;
+  }
+
+  step(input: Input<Segment, null>, out: Out): void {
+    this.#out = out;
+    const life = this.#life ?? this.#begin(input.now, out);
+    life.nowUs = Math.max(life.nowUs, input.now);
+    if (input.kind === 'message') this.#receive(life, input.from, input.message);
+    else if (input.kind === 'request') this.#ask(life, input.request);
+    else if (input.kind === 'persisted') this.#synced(life, input.token);
+    const nextUs = life.runDue();
+    this.#noticeIdle(life);
+    diskOf(this.#program.id).settle();
+    const why = refusal();
+    if (why !== null) throw why;
+    if (life.ended !== null) throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${life.ended}`);
+    out.timer(WAKE, nextUs);
+  }
+
+  #begin(now: number, out: Out): Life {
+    const { id, name, env, names, listener } = this.#program;
+    const life = new Life(name, env, out.choose(2 ** 32), now, listener);
+    this.#life = life;
+    life.onLine = (text) => this.#out?.indicate({ kind: 'x-printed', text });
+    this.#host = new Host(id, names, life, (to, segment) => this.#out?.send(to, segment, 0), this.#program);
+    placeOn(life, this.#host);
+    mount(life, diskOf(id), (done) => this.#sync(done));
+    life.run(() => this.#program.start(life));
+    return life;
+  }
+
+  #noticeIdle(life: Life): void {
+    const { onIdle } = life;
+    if (onIdle === null || this.#host?.isIdle !== true || this.#syncing.size > 0 || life.hasScheduledWork) return;
+    life.onIdle = null;
+    life.run(onIdle);
+  }
+
+  #receive(life: Life, from: NodeId, segment: Segment): void {
+    // About half of all segments. No code of the program sees one, so its globals need not be put in place.
+    if (segment.kind === 'ack') this.#host?.receive(from, segment);
+    else life.run(() => this.#host?.receive(from, segment));
+  }
+
+  #sync(done: () => void): void {
+    this.#syncing.set(++this.#syncs, done);
+    this.#out?.checkpoint(this.#syncs, null);
+  }
+
+  #synced(life: Life, token: Token): void {
+    const done = this.#syncing.get(token);
+    this.#syncing.delete(token);
+    if (done !== undefined) life.run(done);
+  }
+
+  #ask(life: Life, request: Request): void {
+    const { id, session } = request;
+    life.run(() => this.#program.ask?.(life, request, (reply) => this.#out?.reply(0, { id, session, ...reply })));
+  }
+
+  /** Returns the resets of the killed process's connections. */
+  killed(): readonly Addressed[] {
+    return this.#host?.killed() ?? [];
+  }
+
+  clone(): never {
+    throw new InvariantViolation('host-contract', 'a running program cannot be copied');
+  }
+
+  /** Its memory is its own: no state to compare. */
+  encode(): void {}
+}

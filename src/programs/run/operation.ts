@@ -1,0 +1,98 @@
+/**
+ * One operation of a client: what `write` or `read` made of it, and what the service answered. Clients are written in a
+ * line or two and rarely look at the status of a response: this does, so that the text of an error is not taken for a value.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { LightconeError } from '../../core/index.ts';
+import type { ProgramDefinition } from '../definition/definition.ts';
+
+export interface Operation {
+  readonly f: 'read' | 'write';
+  readonly key: number | string;
+  readonly value: number;
+}
+
+export type Answer =
+  | { readonly outcome: 'ok'; readonly value?: number | null }
+  /** `code`: the status of the last response (`HTTP_503`), or else what was thrown. */
+  | { readonly outcome: 'info' | 'fail'; readonly code: string };
+
+export interface Requests {
+  /** The statuses of the responses. */
+  readonly seen: number[];
+  /** If present, it gets each request as it begins. */
+  readonly started?: Promise<unknown>[];
+  /** Ends requests that nobody waits for any more. */
+  readonly signal: AbortSignal | null;
+}
+
+/** What `fetch` does for the operation whose code runs. */
+const requests = new AsyncLocalStorage<Requests>();
+/** Runs `work`, whose calls of `fetch` note their statuses and get the signal. */
+export const withRequests = <T>(own: Requests, work: () => T): T => requests.run(own, work);
+
+const NOT_FOUND = 404;
+const isOk = (status: number): boolean => status >= 200 && status < 300;
+
+/** `fetch` names the cause, such as ECONNREFUSED, one level below. */
+export function codeOf(error: unknown): string {
+  const { cause, code } = (error ?? {}) as { readonly cause?: { readonly code?: unknown }; readonly code?: unknown };
+  const named = [cause?.code, code].find((one) => typeof one === 'string');
+  return (named as string | undefined) ?? String(error);
+}
+
+let noted = false;
+
+/** Once in a process, before the first operation. */
+export function noteRequests(): void {
+  if (noted) return;
+  noted = true;
+  const { fetch } = globalThis;
+  globalThis.fetch = (input, init) => {
+    const own = requests.getStore();
+    if (own === undefined) return fetch(input, init);
+    const request = fetch(input, own.signal === null ? init : { signal: own.signal, ...init }).then((response) => {
+      own.seen.push(response.status);
+      return response;
+    });
+    own.started?.push(request);
+    return request;
+  };
+}
+
+/**
+ * Nothing that the service refused counts as certain: it may have done a part. Throws LC_USAGE where `read` gives what no
+ * client can have written.
+ */
+export async function carriedOut(
+  { read, write }: Pick<ProgramDefinition, 'read' | 'write'>,
+  { f, key, value }: Operation,
+  url: string,
+  signal: AbortSignal | null = null,
+): Promise<Answer> {
+  const seen: number[] = [];
+  const own = { seen, signal };
+  const refused = (): boolean => seen.length > 0 && !seen.some(isOk);
+  const status = (): string => `HTTP_${seen.at(-1)}`;
+  if (f === 'write') {
+    try {
+      const taken = (await requests.run(own, () => write(url, String(key), value))) as { readonly ok?: unknown } | null | undefined;
+      if (refused()) return { outcome: 'info', code: status() };
+      return taken?.ok === false ? { outcome: 'info', code: 'NOT_OK' } : { outcome: 'ok' };
+    } catch (error) {
+      return { outcome: 'info', code: refused() ? status() : codeOf(error) };
+    }
+  }
+  let found: unknown;
+  let code: string | null = null;
+  try {
+    found = (await requests.run(own, () => read(url, String(key)))) ?? null;
+  } catch (error) {
+    code = codeOf(error);
+  }
+  if (refused()) return seen.at(-1) === NOT_FOUND ? { outcome: 'ok', value: null } : { outcome: 'fail', code: status() };
+  if (code !== null) return { outcome: 'fail', code };
+  if (found === null || Number.isSafeInteger(found)) return { outcome: 'ok', value: found as number | null };
+  const what = typeof found === 'object' ? JSON.stringify(found) : String(found);
+  throw new LightconeError('LC_USAGE', `\`read\` gave ${what}, which nobody wrote: give the value, and null where there is none`);
+}

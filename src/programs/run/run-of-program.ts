@@ -1,0 +1,191 @@
+/** What the nodes of a program share during one run, and what outlives their processes: names, kernels, stubbed hosts, start-up. */
+import { realpathSync } from 'node:fs';
+import vm from 'node:vm';
+import { LightconeError, type NodeId, synchronous } from '../../core/index.ts';
+import { withAdvice } from './complaints.ts';
+import type { CheckedService } from '../definition/definition.ts';
+import { type Instance, PORT } from '../definition/deployment.ts';
+import { doubtfulExit, failedExit } from '../process/endings.ts';
+import { Kernel } from '../network/kernel.ts';
+import { type Life, outside, stopRun } from '../process/life.ts';
+import type { Program } from './node-of-program.ts';
+import { type HostRequest, StubbedHost } from '../network/stubbed-host.ts';
+import { hostOf } from '../network/tcp-handle.ts';
+
+const POLL_US = 5000;
+/** A worker may never listen, and its module may never finish loading. */
+const WORKER_START_US = 500_000;
+
+/** By the loader of Node.js itself, also where a test runner has its own `import`. */
+export function load(url: string): Promise<unknown> {
+  const importModuleDynamically = vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER;
+  return vm.compileFunction('return import(url)', ['url'], { importModuleDynamically })(url);
+}
+
+/** The first `count` instances of a program. */
+export const instancesOf = ({ instances, entry, port = PORT }: CheckedService, count: number): readonly Instance[] =>
+  instances?.slice(0, count) ??
+  Array.from({ length: count }, (_, i) => ({ name: `n${i + 1}`, service: null, entry, port, env: undefined }));
+
+export const urlOfInstance = ({ name, port }: Instance): string => `http://${name}:${port ?? PORT}`;
+
+const inWords = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
+
+export class RunOfProgram {
+  /** What the definition's `state` made. */
+  readonly state: unknown;
+  readonly #program: CheckedService;
+  #instances: readonly Instance[] = [];
+  readonly #hosts: ReadonlyMap<string, StubbedHost>;
+  readonly #kernels = new Map<NodeId, Kernel>();
+  readonly #started = new Set<NodeId>();
+  readonly #up = new Set<NodeId>();
+  /** The latest process of each instance. */
+  readonly #processes = new Map<Instance, Life>();
+  /** Why the latest process of an instance seems to have died, although its exit code is 0. */
+  readonly #doubts = new Map<Instance, string>();
+
+  constructor(program: CheckedService) {
+    this.#program = program;
+    this.state = synchronous(program.state?.(), '`state` of a program');
+    this.#hosts = new Map(program.checkedHosts?.map((host) => [host.name, new StubbedHost(host, this.state)]));
+  }
+
+  /** Sets the number of servers, which only the plan knows, and returns the instances among them. */
+  resize(servers: number): readonly Instance[] {
+    const count = servers - this.#program.databases.length - this.#hosts.size;
+    if (count !== this.#instances.length) this.#instances = instancesOf(this.#program, count);
+    return this.#instances;
+  }
+
+  /** The names of all servers, in the order of their ids. */
+  get servers(): readonly string[] {
+    return [...this.#instances.map(({ name }) => name), ...this.#program.databases, ...this.#hosts.keys()];
+  }
+
+  get serverCount(): number {
+    return this.#instances.length + this.#program.databases.length + this.#hosts.size;
+  }
+
+  isInstance(id: NodeId): boolean {
+    return id <= this.#instances.length;
+  }
+
+  /** How a process finds the others. The name of a service leads to its first instance. */
+  get network(): Pick<Program, 'names' | 'stubs'> {
+    const names = new Map(this.servers.map((name, i) => [name, i + 1]));
+    for (const [i, { service }] of this.#instances.entries()) if (service !== null && !names.has(service)) names.set(service, i + 1);
+    const stubs = new Map(
+      this.#program.checkedHosts?.map(({ name, hostname, port }) => [`${hostname}:${port}`, names.get(name) as NodeId]),
+    );
+    return { names, stubs };
+  }
+
+  /** The instances that clients ask: those of the first service with a port. */
+  get #front(): readonly Instance[] {
+    const first = this.#instances.find(({ port }) => port !== null);
+    return this.#instances.filter(({ service }) => service === first?.service);
+  }
+
+  get frontUrls(): readonly string[] {
+    return this.#front.length === 0 ? [''] : this.#front.map(urlOfInstance);
+  }
+
+  get urls(): { readonly [service: string]: readonly string[] } {
+    const urls: { [service: string]: string[] } = {};
+    for (const instance of this.#instances) {
+      const service = instance.service ?? 'default';
+      urls[service] = [...(urls[service] ?? []), urlOfInstance(instance)];
+    }
+    return urls;
+  }
+
+  get hostRequests(): { readonly [origin: string]: readonly HostRequest[] } {
+    return Object.fromEntries((this.#program.checkedHosts ?? []).map(({ key, name }) => [key, this.#hosts.get(name)?.requests ?? []]));
+  }
+
+  /** The name of `to`, if it is a database or a host and `from` is an instance. */
+  backendBetween(from: NodeId, to: NodeId): string | undefined {
+    const { length } = this.#instances;
+    return from <= length && to > length ? this.servers[to - 1] : undefined;
+  }
+
+  hostAt(id: NodeId): StubbedHost | undefined {
+    return this.#hosts.get(this.servers[id - 1] ?? '');
+  }
+
+  /** `create`: the node gets one if it has none yet. */
+  kernelOf(id: NodeId, create = false): Kernel | undefined {
+    if (create && !this.#kernels.has(id)) this.#kernels.set(id, new Kernel());
+    return this.#kernels.get(id);
+  }
+
+  /** Notes a start of the node, and returns whether it has started before. */
+  startsAgain(id: NodeId): boolean {
+    const before = this.#started.has(id);
+    this.#started.add(id);
+    return before;
+  }
+
+  /** In a rolling start: what is missing until all instances have been up, or null. */
+  starting(): string | null {
+    const late = this.#instances.find((_, i) => !this.#up.has(i + 1));
+    return late === undefined
+      ? null
+      : `${late.name} does not listen on port ${late.port} (process.env.PORT); set \`port\` if it uses another`;
+  }
+
+  /** After the faults: what is missing until clients can ask all instances again, or null. */
+  restarting(): string | null {
+    const [late] =
+      [...this.#processes].find(([one, life]) => one.port !== null && this.#front.includes(one) && !hostOf(life).listensOn(one.port)) ?? [];
+    if (late !== undefined) return `${late.name} does not listen again after the faults have healed`;
+    const [deaf] =
+      [...this.#processes].find(([{ port, mustListen }, life]) => mustListen && !hostOf(life).hasListenedOn(port ?? PORT)) ?? [];
+    return deaf === undefined ? null : `${deaf.name} does not listen on port ${deaf.port} (a worker has \`port: null\`)`;
+  }
+
+  /** Why one of the services seems to be dead, or null. */
+  deadService(): string | null {
+    return this.#doubts.values().next().value ?? null;
+  }
+
+  /** With `rolling`, an instance first starts when the one before it is up, as in a deployment. Their migrations then do not collide. */
+  startInstance(life: Life, id: NodeId, rolling: boolean): void {
+    if (rolling && id > 1 && !this.#up.has(id - 1)) return void life.schedule(POLL_US, () => this.startInstance(life, id, rolling));
+    const instance = this.#instances[id - 1] as Instance;
+    const isFirst = !this.startsAgain(id);
+    const [isFront, startUs] = [this.#front.includes(instance), life.nowUs];
+    this.#processes.set(instance, life);
+    this.#doubts.delete(instance);
+    let loaded = false;
+    life.onIdle = () => {
+      // Clients ask each instance of a program with one `entry`, so only its exit code is needed to tell that it is dead.
+      const isNamed = instance.service !== null;
+      const ending = { isLoaded: loaded || !isNamed, hasWorked: !isFirst || hostOf(life).wasUsed };
+      const [failure, doubt] = [failedExit(life, ending), isNamed ? doubtfulExit(life, ending) : null];
+      if (failure !== null) life.fails(failure);
+      else if (doubt !== null) this.#doubts.set(instance, doubt);
+    };
+    life.main = outside(() => realpathSync(instance.entry));
+    load(instance.entry.href).then(
+      () => {
+        loaded = true;
+      },
+      (error: unknown) => {
+        // After a restart it is no mistake of the definition if a program does not come up.
+        if (!isFirst) return life.fails(error);
+        stopRun(
+          new LightconeError('LC_FILE', `${instance.service ?? this.#program.name} cannot be started: ${withAdvice(inWords(error))}`),
+        );
+      },
+    );
+    const poll = (): void => {
+      const waitedUs = life.nowUs - startUs;
+      if (hostOf(life).listensOn(instance.port) || (!isFront && waitedUs >= (loaded ? WORKER_START_US / 10 : WORKER_START_US)))
+        this.#up.add(id);
+      else life.schedule(POLL_US, poll);
+    };
+    if (rolling && !this.#up.has(id)) poll();
+  }
+}

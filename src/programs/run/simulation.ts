@@ -1,0 +1,161 @@
+/** The way into a simulation of programs: installs what they see of Node.js, once, and gives each run a turn of the event loop. */
+
+import nodeModule, { syncBuiltinESMExports } from 'node:module';
+import { LightconeError } from '../../core/index.ts';
+import type { FaultKind } from '../../scenario/index.ts';
+import type { Plan, Subject } from '../../simulation/index.ts';
+import { confineCallbacks } from '../modules/callbacks.ts';
+import { simulateClock } from '../process/clock.ts';
+import { databasesReady, stopDatabases } from '../databases/databases.ts';
+import { type CheckedProgram, type CheckedService, checkedProgram, hasOwnOperations } from '../definition/definition.ts';
+import { removeDisks } from '../disk/disks.ts';
+import { simulateFiles } from '../disk/file-system.ts';
+import { simulateGlobals, takeOffGlobals } from '../process/globals.ts';
+import { simulateHttpClients } from '../network/http-clients.ts';
+import { simulateHttpServers } from '../network/http-servers.ts';
+import { current, onSwitch, takeRefusal } from '../process/life.ts';
+import { simulateLocale } from '../process/locale.ts';
+import { simulateMachine } from '../process/machine.ts';
+import { forgetTexts, simulateModules } from '../modules/modules.ts';
+import { refuseOtherNode } from '../process/node-internals.ts';
+import { noteRequests } from './operation.ts';
+import { checkedOperations } from '../operations/definition.ts';
+import { operationsProgram } from '../operations/subject.ts';
+import { undoingPatches } from '../process/patches.ts';
+import { simulateProcess } from '../process/process.ts';
+import { simulateRandomness } from '../process/randomness.ts';
+import { refuseTheRest, watched } from '../process/refusals.ts';
+import { runPendingSetups } from '../definition/setup-run.ts';
+import { simulateSqlite } from '../disk/sqlite/simulate-sqlite.ts';
+import { simulateStackTraces } from '../process/stack-traces.ts';
+import { programSubject } from './subject.ts';
+import { simulateTcp } from '../network/tcp-handle.ts';
+import { simulateThreadPool } from '../process/thread-pool.ts';
+import { inOwnTimeZone, placeTimeZone } from '../process/time-zone.ts';
+
+let installed = false;
+
+/** Jest loads modules itself and allows no hooks. This check comes before any patch, so the process stays usable. */
+function refuseWithoutModuleHooks(): void {
+  try {
+    nodeModule.registerHooks({}).deregister();
+  } catch (error) {
+    const advice = 'run this test with node:test or Vitest, or use `npx lightcone simulate`';
+    throw new LightconeError(
+      'LC_RUNTIME',
+      `simulating a program needs module hooks, which this test runner (Jest?) forbids: ${advice}`,
+      {},
+      error,
+    );
+  }
+}
+
+function install(): void {
+  if (installed) return;
+  refuseWithoutModuleHooks();
+  installed = true;
+  simulateTcp();
+  simulateClock();
+  simulateLocale();
+  simulateRandomness();
+  simulateFiles();
+  simulateHttpClients();
+  simulateHttpServers();
+  noteRequests();
+  confineCallbacks();
+  simulateGlobals();
+  simulateProcess();
+  simulateMachine();
+  simulateStackTraces();
+  simulateModules();
+  simulateSqlite();
+  simulateThreadPool();
+  onSwitch((life) => {
+    if (life !== null) placeTimeZone(life);
+  });
+  refuseTheRest();
+  syncBuiltinESMExports();
+}
+
+export interface SimulatedProgram {
+  readonly program: CheckedProgram;
+  readonly subject: Subject;
+}
+
+/** A program of either form: with `model`, `write` and `read`, or with its own `operations`. */
+export interface SearchedProgram {
+  readonly program: CheckedService & { readonly faults: readonly FaultKind[] };
+  readonly subject: Subject;
+  /** Draws the plan of a seed, within a turn. Absent: `drawProgramPlan`. */
+  plan?(seed: number, nodes: number, faults: readonly FaultKind[]): Plan;
+}
+
+/** `check` refuses what is wrong with the definition, before anything is installed. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */
+export function prepared<T>(check: () => T): T {
+  refuseOtherNode();
+  const checked = check();
+  install();
+  forgetTexts();
+  return checked;
+}
+
+/** `source`: the name of the file that exports `definition`, `base`: its address. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */
+export function simulatedProgram(definition: unknown, source: string, base: URL): SimulatedProgram {
+  const program = prepared(() => checkedProgram(definition, source, base));
+  return { program, subject: programSubject(program) };
+}
+
+/** The same for a program of either form. */
+export function searchedProgram(definition: unknown, source: string, base: URL): SearchedProgram {
+  if (!hasOwnOperations(definition)) return simulatedProgram(definition, source, base);
+  return operationsProgram(prepared(() => checkedOperations(definition as { readonly [field: string]: unknown }, source, base)));
+}
+
+/** Errors that no code of a process caught come to Node.js as a whole: they are the process's whose code runs. */
+function listening<T>(work: () => T): T {
+  const names = ['unhandledRejection', 'uncaughtException'] as const;
+  const others = names.map((name) => process.rawListeners(name));
+  const fails = (error: unknown): void => {
+    const life = current();
+    if (life === null) throw error;
+    life.fails(error);
+  };
+  for (const name of names) process.removeAllListeners(name).on(name, fails);
+  try {
+    return work();
+  } finally {
+    takeOffGlobals();
+    names.forEach((name, i) => {
+      process.removeAllListeners(name);
+      for (const listener of others[i] ?? []) process.on(name, listener as () => void);
+    });
+  }
+}
+
+/**
+ * Runs `work`, which simulates programs, in a macrotask: only there can a step drain the microtasks of a program.
+ * Rejects with LC_NOT_SIMULATED or a related code if a program used an API that is not simulated.
+ */
+export async function inTurn<T>(work: () => T): Promise<T> {
+  await databasesReady();
+  return new Promise((resolve, reject) => {
+    setImmediate(() => {
+      try {
+        takeRefusal();
+        const afterSetups = (): T => {
+          runPendingSetups();
+          return work();
+        };
+        const result = undoingPatches(() => watched(() => listening(() => inOwnTimeZone(afterSetups))));
+        const why = takeRefusal();
+        if (why !== null) throw why;
+        resolve(result);
+      } catch (error) {
+        reject(error);
+      } finally {
+        stopDatabases();
+        removeDisks();
+      }
+    });
+  });
+}

@@ -1,0 +1,213 @@
+/** A program as a subject of the simulator: the same world, faults, workload, judge and shrinking as for any protocol. */
+import { type NodeId, Random, type Reply, type Request, schema, synchronous } from '../../core/index.ts';
+import { type Fault, type FaultKind, resolveFault, targetResolver } from '../../scenario/index.ts';
+import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../../simulation/index.ts';
+import { backendsOf } from '../databases/backends.ts';
+import { type DatabaseName, databaseNames, databases, databaseVariables } from '../databases/databases.ts';
+import { type CheckedProgram, type CheckedService, type DatabaseAddresses, type NodeAddress, programFaults } from '../definition/definition.ts';
+import { type Instance, PORT } from '../definition/deployment.ts';
+import { DATA_FOLDER } from '../disk/disk.ts';
+import { diskOf, removeDisks } from '../disk/disks.ts';
+import type { FaultTargets } from '../search/drawn-faults.ts';
+import { Kernel } from '../network/kernel.ts';
+import { type Life, stopRun } from '../process/life.ts';
+import { NodeOfProgram } from './node-of-program.ts';
+import { carriedOut, type Operation } from './operation.ts';
+import { instancesOf, RunOfProgram, urlOfInstance } from './run-of-program.ts';
+import { type Segment, segments } from '../network/segment.ts';
+import { LOSE_ANSWER } from '../network/stubbed-host.ts';
+
+/** How long a client waits for an answer. */
+const PATIENCE_US = 3_000_000;
+/** The time scale of services over HTTP: faults last some of these, runs some more. */
+const TIMEOUT_MS = 500;
+/** Operations of one run, about. */
+const OPERATIONS = 100;
+
+function ask(
+  program: CheckedProgram,
+  url: string,
+  life: Life,
+  { op }: Request,
+  answer: (reply: Omit<Reply, 'id' | 'session'>) => void,
+): void {
+  const operation = op as unknown as Operation;
+  let open = true;
+  const end = (reply: Omit<Reply, 'id' | 'session'>): void => {
+    if (open) answer(reply);
+    open = false;
+    patience.run = null;
+  };
+  const patience = life.schedule(PATIENCE_US, () => end({ outcome: operation.f === 'write' ? 'info' : 'fail', code: 'LC_TIMEOUT' }));
+  carriedOut(program, operation, url).then((reply) => end({ ...reply, mode: 'linearizable' }), stopRun);
+}
+
+const service = { port: PORT, url: (host: string, port: number) => `http://${host}:${port}` };
+const isDatabase = (name: string): name is DatabaseName => Object.hasOwn(databases, name);
+
+/** How the node of that name is reached. */
+function addressOf(name: string): DatabaseAddresses[DatabaseName] {
+  const { port, url } = isDatabase(name) ? databases[name] : service;
+  return { name, host: name, port, url: url(name, port) };
+}
+
+export const urlOf = (name: string): string => addressOf(name).url;
+
+export const databaseAddresses = Object.fromEntries(databaseNames.map((name) => [name, addressOf(name)])) as DatabaseAddresses;
+
+/** Nodes by their names: the services, and behind them the databases. */
+export const namesOf = (services: number, backends: readonly string[] = []): ReadonlyMap<string, NodeId> =>
+  new Map([...Array.from({ length: services }, (_, i) => `n${i + 1}`), ...backends].map((name, i) => [name, i + 1]));
+
+/** The environment of one of `services` instances. */
+export function environmentOf(program: CheckedService, id: NodeId, services: number): { readonly [name: string]: string } {
+  const instances = instancesOf(program, services);
+  const all = instances.map((one) => ({
+    name: one.name,
+    host: one.name,
+    port: one.port ?? PORT,
+    url: urlOfInstance(one),
+    folder: DATA_FOLDER,
+  }));
+  const self = all[id - 1] as NodeAddress;
+  const [shared, own] = [program.env, instances[id - 1]?.env].map((env) =>
+    typeof env === 'function' ? synchronous(env(self, all, databaseAddresses), '`env` of a program') : env,
+  );
+  const usual = { HOSTNAME: self.name, PORT: String(self.port), DATA_DIR: self.folder };
+  return { ...usual, ...databaseVariables(program.databases, databaseAddresses), ...shared, ...own };
+}
+
+export const faultTargetsOf = (program: CheckedService, nodes: number): FaultTargets => ({
+  services: instancesOf(program, nodes).map(({ name }) => name),
+  databases: program.databases,
+  hosts: program.checkedHosts?.map(({ name }) => name) ?? [],
+});
+
+/** The nodes alone, without clients, and what they share in the current run. */
+export function deployed(program: CheckedService): { readonly subject: Subject; currentRun(): RunOfProgram } {
+  let run: RunOfProgram;
+  const backends = backendsOf(program);
+  const subject: Subject = {
+    name: program.name,
+    version: 1,
+    message: segments,
+    record: schema.value,
+    timers: ['wake'],
+    model: null,
+    withoutCas: true,
+    goals: [],
+    tolerates: () => programFaults,
+    drawSettings: () => ({ timeoutMs: TIMEOUT_MS, tcpResets: true, ...backends.settings }),
+    mustConverge: () => false,
+    invariants() {
+      run = new RunOfProgram(program);
+      removeDisks();
+      return new Invariants();
+    },
+    operatorActions: [LOSE_ANSWER],
+    faulted(id, fault, phase) {
+      const disk = diskOf(id);
+      if (fault === 'action' && phase === 'start') run.hostAt(id)?.loseNextAnswer();
+      if (fault === 'power-loss' || fault === 'disk-loss') run.kernelOf(id)?.[phase === 'start' ? 'powerOff' : 'powerOn']();
+      if (fault === 'disk-full') disk.full += phase === 'start' ? 1 : -1;
+      else if (fault === 'power-loss' && phase === 'start') disk.losePower();
+      else if (fault === 'disk-loss' && phase === 'start') disk.lose();
+    },
+    afterKill: (node) => (node instanceof NodeOfProgram ? node.killed() : []),
+    answerWhileDown: (id, segment) => run.kernelOf(id)?.answer(segment as Segment) ?? null,
+    ...backends.ofSubject,
+    backends: [...program.databases, ...faultTargetsOf(program, 0).hosts],
+    create(id, { length }, { tcpResets, rollingStart }) {
+      const services = run.resize(length).length;
+      const name = run.servers[id - 1] as string;
+      const start = (life: Life): void => {
+        if (id <= services) run.startInstance(life, id, rollingStart === true);
+        else if (isDatabase(name)) backends.start(name, life, run.startsAgain(id));
+        else run.hostAt(id)?.start(life);
+      };
+      const env = id <= services ? environmentOf(program, id, services) : { HOSTNAME: name };
+      return new NodeOfProgram({ id, name, env, ...run.network, kernel: run.kernelOf(id, tcpResets === true), start });
+    },
+    client: () => null,
+  };
+  return { subject: { ...subject, beyond: goalsOf(subject).map(({ name }) => name) }, currentRun: () => run };
+}
+
+export const serviceSubject = (program: CheckedService): Subject => deployed(program).subject;
+
+export const programSubject = (program: CheckedProgram): Subject => ({
+  ...serviceSubject(program),
+  model: program.model,
+  client(id, [server = 1], { tcpResets }) {
+    const url = urlOfInstance(instancesOf(program, server).at(-1) as Instance);
+    return new NodeOfProgram({
+      id,
+      name: `the client of n${server}`,
+      env: {},
+      kernel: tcpResets === true ? new Kernel() : undefined,
+      names: new Map([[`n${server}`, server]]),
+      start: () => undefined,
+      ask: (life, request, answer) => ask(program, url, life, request, answer),
+    });
+  },
+});
+
+/** Links that are only slow: what else happens to messages is a fault, and has to be asked for. */
+const calm = (links: Plan['links']): Plan['links'] => ({ ...links, tailPpm: 0, lossPpm: 0, duplicatePpm: 0 });
+
+/**
+ * Nobody knows which node of a program leads, if any does: a fault that would hit the leader or a follower hits any. Where
+ * power may fail (`cuts`), that ends some of the processes, and not only those of one machine.
+ */
+function aimed(fault: Fault, nodes: number, cuts: 'never' | 'sometimes' | 'always', random: Random): Fault {
+  const anybody = `n${random.between(1, nodes)}`;
+  const known = JSON.parse(JSON.stringify(fault), (_, value: unknown) =>
+    value === 'leader' || value === 'follower' ? anybody : value,
+  ) as Fault;
+  if (known.fault !== 'kill' || cuts === 'never' || (cuts === 'sometimes' && random.below(2) === 0)) return known;
+  return { ...known, fault: 'power-loss', node: random.pick([known.node, known.node, 'majority', 'all']) };
+}
+
+/** Databases are cut off from services, but neither stopped nor killed. */
+function among(fault: Fault, services: readonly string[], backends: readonly string[]): readonly Fault[] {
+  if (backends.length === 0) return [fault];
+  const nodes = 'node' in fault && fault.fault !== 'partition' ? services : [...services, ...backends];
+  return resolveFault(fault, nodes, targetResolver(nodes, null));
+}
+
+/** The plan of a seed: the simulator's own, with the load of a small service and one client or more for each node. */
+export function drawProgramPlan(subject: Subject, seed: number, nodes: number, faults: readonly FaultKind[]): Plan {
+  const cuts = !faults.includes('power-loss') ? 'never' : faults.includes('kill') ? 'sometimes' : 'always';
+  const kinds = cuts === 'always' ? [...faults, 'kill' as const] : faults;
+  const drawn = drawPlan(subject, seed, { nodes, faults: kinds });
+  const random = new Random(seed, 'program');
+  const clients = nodes * random.between(1, 2);
+  const thinkMaxUs = Math.floor((2000 * drawn.durationMs * clients) / OPERATIONS);
+  const { backends = [] } = subject;
+  const services = [...namesOf(nodes).keys()];
+  return {
+    ...drawn,
+    nodes: nodes + backends.length,
+    backends,
+    clients,
+    links: calm(drawn.links),
+    clientLinks: calm(drawn.clientLinks),
+    clockDriftPpm: 0,
+    workload: {
+      keys: random.pick([1, 2, 5]),
+      thinkMinUs: 0,
+      thinkMaxUs,
+      readPpm: random.pick([300_000, 500_000, 800_000]),
+      casPpm: 0,
+      staleReads: false,
+      adminPpm: 0,
+      operations: 2 * OPERATIONS,
+      placement: 'pinned',
+      keyOrder: 'uniform',
+    },
+    faults: drawn.faults.flatMap((fault) => among(aimed(fault, nodes, cuts, random), services, backends)),
+    // All that is sent becomes part of the run's hash.
+    encoded: true,
+    liveness: null,
+  };
+}

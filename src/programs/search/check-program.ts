@@ -1,0 +1,65 @@
+/**
+ * `checkProgram`: searches for a bug of a program within a test. It works with any test runner: any verdict but a pass throws,
+ * with what happened and the line that repeats it.
+ */
+import { pathToFileURL } from 'node:url';
+import { callersOf } from '../../runner/index.ts';
+import type { Failure, JudgedCampaign } from '../../simulation/index.ts';
+import { failureStory } from '../../simulation/index.ts';
+import type { ProgramDefinition } from '../definition/definition.ts';
+import type { OperationsDefinition } from '../operations/definition.ts';
+import { PROGRAM_SEEDS, searchProgram, smallFailure } from './search.ts';
+import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
+import { inTurn, type SearchedProgram, searchedProgram } from '../run/simulation.ts';
+import { takeTime } from './time-in-vitest.ts';
+
+// While the file of the test is being loaded: once the test is defined, its time stands.
+takeTime();
+
+/** A relative `entry` is a path from the working directory. Each of the `seeds` (200) draws its own faults and workload. */
+export interface CheckProgramOptions extends ProgramDefinition, SeedsOfTest {}
+
+/** The size of the diagram in a message. */
+const DIAGRAM = { rows: 14, width: 100 };
+const LOG_LINES = 8;
+
+/**
+ * Simulates a Node.js service under the faults of many seeds, and resolves if it kept its promise. Throws an Error with a small
+ * failing run if it did not, another Error if nothing was tested, and LC_NOT_SIMULATED if the program uses an API that is not
+ * simulated. Needs Node.js 24.
+ *
+ * @example
+ * ```ts
+ * import { checkProgram } from 'lightcone';
+ * import type { ProgramDefinition } from 'lightcone/programs';
+ *
+ * declare const program: ProgramDefinition; // from defineProgram
+ * await checkProgram({ ...program, seeds: 100 });
+ * ```
+ */
+export function checkProgram<State = undefined>(options: OperationsDefinition<State> & SeedsOfTest): Promise<JudgedCampaign>;
+/** The same for a key-value service. */
+export function checkProgram(options: CheckProgramOptions): Promise<JudgedCampaign>;
+export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest): Promise<JudgedCampaign> {
+  const frames = callersOf(checkProgram);
+  const range = seedsOfTest({ seed, seeds }, PROGRAM_SEEDS);
+  const simulated = searchedProgram(definition, 'checkProgram', pathToFileURL(`${process.cwd()}/`));
+  const searched = await searchProgram(simulated, range);
+  const { engines } = simulated.subject;
+  warnNotTested(simulated.subject.model === null && searched.verdict === 'pass' ? searched.result : simulated.subject);
+  if (searched.verdict === 'pass') {
+    printPass(searched.result.runs, simulated.subject);
+    return engines === undefined ? searched.result : { ...searched.result, engines };
+  }
+  const told =
+    searched.verdict === 'unknown' ? `Nothing was tested: ${searched.reason}` : await failureInWords(simulated, searched.failure);
+  throw errorAt(frames, `${told}\n\n${againInWords(searched.seed, frames, simulated.subject)}`);
+}
+
+async function failureInWords(simulated: SearchedProgram, failure: Failure): Promise<string> {
+  const { replay } = await smallFailure(simulated, failure);
+  const { faults, diagram, logs = [] } = await inTurn(() => failureStory(simulated.subject, replay, DIAGRAM));
+  const why = faults.length === 0 ? ['No fault is needed.'] : ['Faults that are enough:', ...faults.map((line) => `  ${line}`)];
+  const printed = logs.length === 0 ? [] : ['The last lines of the logs:', ...logs.slice(-LOG_LINES).map((line) => `  ${line}`)];
+  return [replay.violation?.message, '', ...why, ...printed, 'The last messages:', ...diagram.map((line) => `  ${line}`)].join('\n');
+}

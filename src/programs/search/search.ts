@@ -1,0 +1,201 @@
+/**
+ * The search for a seed at which a program breaks its promise, for the command and for tests. Nothing that happens only
+ * sometimes is a verdict: one seed is run again after all others, and has to give the same bytes.
+ */
+import { makeSmall, type SearchOptions, type SmallFailure, search } from '../../runner/index.ts';
+import type { FaultKind } from '../../scenario/index.ts';
+import {
+  type CampaignResult,
+  concludeCampaign,
+  evidenceIn,
+  type Failure,
+  failsAlike,
+  type JudgedCampaign,
+  namesFaults,
+  type Plan,
+  type RunResult,
+  type Subject,
+  simulate,
+} from '../../simulation/index.ts';
+import { NONE, OK } from '../../trace/index.ts';
+import { takeComplaint } from '../run/complaints.ts';
+import { disturbed } from './disturbance.ts';
+import { takeRefusal } from '../process/life.ts';
+import { uncheckedSeed } from '../operations/clients.ts';
+import { signatureOf } from '../operations/final-check.ts';
+import { inTurn, type SearchedProgram, type SimulatedProgram } from '../run/simulation.ts';
+import { drawProgramPlan } from '../run/subject.ts';
+
+/** The default number of seeds. One seed takes some hundred milliseconds. */
+export const PROGRAM_SEEDS = 200;
+/** The limit for shrinking a failure, about half a minute. */
+const SHRINK_STEPS = 60_000;
+
+export interface SeedRange extends Pick<SearchOptions, 'onSeed'> {
+  readonly firstSeed: number;
+  readonly seeds: number;
+}
+
+/** How each seed is run. */
+export interface RunOptions {
+  /** The number of instances. The default is that of the definition. */
+  readonly nodes?: number | undefined;
+  readonly faults?: readonly FaultKind[] | undefined;
+  /** Each seed is run again under real delays and garbage collections, and has to give the same bytes. */
+  readonly jitter?: boolean;
+}
+
+export interface SeedsResult extends CampaignResult {
+  /** The seed whose repetition differed, which ended the search. */
+  readonly unsteady?: number;
+}
+
+/** Runs seeds in order, up to the first violation. */
+export type RunSeeds = (range: SeedRange) => Promise<SeedsResult>;
+
+export interface ProgramSearch extends SeedRange, RunOptions {
+  /** Default: one after the other in this thread. */
+  readonly runSeeds?: RunSeeds;
+}
+
+export type ProgramVerdict = { readonly result: CampaignResult } & (
+  | { readonly verdict: 'pass' }
+  | { readonly verdict: 'violation'; readonly seed: number; readonly failure: Failure }
+  | { readonly verdict: 'unknown'; readonly seed: number; readonly reason: string }
+);
+
+/** Its `result` also lists what was not tested. */
+type JudgedProgram = { readonly result: JudgedCampaign } & ProgramVerdict;
+
+const planner =
+  ({ program, subject, plan }: SearchedProgram, { nodes = program.nodes, faults = program.faults }: RunOptions) =>
+  (seed: number): Plan =>
+    plan?.(seed, nodes, faults) ?? drawProgramPlan(subject, seed, nodes, faults);
+
+export function seedsInThisThread(simulated: SimulatedProgram | SearchedProgram, options: RunOptions): RunSeeds {
+  const { subject } = simulated;
+  const plan = planner(simulated, options);
+  return async ({ firstSeed, seeds, onSeed }) => {
+    let hash = '';
+    let unsteady: number | undefined;
+    const repeats = async (seed: number): Promise<boolean> =>
+      options.jitter !== true || (await inTurn(() => disturbed(() => simulate(subject, plan(seed))))).hash === hash;
+    const result = await search({
+      subject,
+      firstSeed,
+      seeds,
+      faults: options.faults ?? simulated.program.faults,
+      turn: inTurn,
+      draw: (_, seed) => plan(seed),
+      onRun: (_, run) => {
+        hash = run.hash;
+        return undefined;
+      },
+      async onSeed(sofar) {
+        const seed = firstSeed + sofar.runs - 1;
+        if (await repeats(seed)) return onSeed?.(sofar);
+        unsteady = seed;
+        return false;
+      },
+    });
+    return unsteady === undefined ? result : { ...result, unsteady };
+  };
+}
+
+/** Why a run in which nothing happens to the nodes shows that its clients get nowhere; null where they do. */
+function whyNothing({ model }: Subject, { violation, history }: RunResult): string | null {
+  const { f, functions, status, code, codes } = history;
+  const isOwn = model === null;
+  const tries = [...f.keys()].filter((row) => isOwn || functions[f[row] as number] === 'write');
+  // A check that fails although nothing was acknowledged says nothing about the service.
+  if ((violation !== null && violation.invariant !== 'check') || tries.length === 0 || tries.some((row) => status[row] === OK)) return null;
+  const [first = 0] = tries;
+  const got = codes?.[code?.[first] ?? NONE] ?? 'no answer';
+  const name = functions[f[first] as number];
+  const what =
+    got.startsWith('HTTP_') || isOwn ? `does \`${name}\` ask for what the service offers?` : 'does the service listen on process.env.PORT?';
+  const complaint = takeComplaint();
+  const none = isOwn ? `no operation was acknowledged; ${name} ended` : 'no write was acknowledged, but ended';
+  return `${none} with ${got}: ${what}${complaint === null ? '' : ` It printed: ${complaint}`}`;
+}
+
+/** For a verdict that has a better reason than theirs. */
+const withoutEmptyRuns = (result: CampaignResult): CampaignResult => ({ ...result, evidence: { ...evidenceIn(result), empty: new Map() } });
+
+const isSameRun = (a: RunResult, b: RunResult): boolean => a.hash === b.hash && a.violation?.invariant === b.violation?.invariant;
+
+/** Before hundreds of seeds run: what is wrong with the definition itself shows in one. `judged` is null where nothing is. */
+async function tryOnce(subject: Subject, seed: number, draw: () => Plan): Promise<{ run: RunResult; judged: JudgedProgram | null }> {
+  const runs: RunResult[] = [];
+  takeComplaint();
+  const result = await search({ subject, firstSeed: seed, seeds: 1, turn: inTurn, draw, onRun: (_, run) => void runs.push(run) });
+  const run = runs[0] as RunResult;
+  const reason = whyNothing(subject, run);
+  return {
+    run,
+    judged: reason === null ? null : verdictOf(withoutEmptyRuns(result), seed, [reason], false),
+  };
+}
+
+/** `seed` is the one to run again. */
+function verdictOf(results: CampaignResult, seed: number, gaps: readonly string[], needsFaults: boolean): JudgedProgram {
+  const { runs, steps, acknowledged, simulatedUs, coverage, stalled } = results;
+  // A violation that does not repeat is none.
+  const failures = gaps.length > 0 ? [] : results.failures;
+  const plain = { runs, steps, acknowledged, simulatedUs, coverage, stalled, evidence: evidenceIn(results), failures };
+  const result = { ...plain, ...concludeCampaign(plain, { needsFaults, gaps }) };
+  const [failure] = failures;
+  if (failure !== undefined) return { result, verdict: 'violation', seed, failure };
+  return result.reason === undefined ? { result, verdict: 'pass' } : { result, verdict: 'unknown', seed, reason: result.reason };
+}
+
+/** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */
+export async function searchProgram(simulated: SimulatedProgram | SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
+  const { subject } = simulated;
+  const { runSeeds = seedsInThisThread(simulated, asked), ...range } = asked;
+  const plan = planner(simulated, asked);
+  const calm = (): Plan => ({ ...plan(range.firstSeed), faults: [] });
+  const tried = await tryOnce(subject, range.firstSeed, calm);
+  if (tried.judged !== null) return tried.judged;
+  const result = withUnreached(subject, await runSeeds(range));
+  const needsFaults = namesFaults({ faults: asked.faults ?? [] });
+  const { unsteady } = result;
+  if (unsteady !== undefined) return verdictOf(result, unsteady, [notRepeated(unsteady, ' in a process that is slow')], needsFaults);
+  const [failure] = result.failures;
+  // A service that keeps `check` from ending may be broken, so other seeds do not make up for such a run.
+  const unchecked = failure === undefined ? [...evidenceIn(result).empty.keys()].find((reason) => uncheckedSeed(reason)) : undefined;
+  if (unchecked !== undefined) return verdictOf(withoutEmptyRuns(result), Number(uncheckedSeed(unchecked)), [unchecked], needsFaults);
+  const seed = failure?.seed ?? range.firstSeed;
+  const repeats = await inTurn(() => isSameRun(failure?.result ?? simulate(subject, plan(seed)), simulate(subject, plan(seed))));
+  if (!repeats) return verdictOf(result, seed, [notRepeated(seed)], needsFaults);
+  // Only the very first run cannot have seen what the definition's own code kept from another run.
+  const isClean = failure === undefined || subject.model !== null || (await inTurn(() => isSameRun(tried.run, simulate(subject, calm()))));
+  return verdictOf(result, seed, isClean ? [] : [`seed ${range.firstSeed} does not repeat: ${KEEP_STATE}`], needsFaults);
+}
+
+const KEEP_STATE = 'if `hosts`, `operations` or `check` keep data in variables of their module, move it into `state`';
+
+/** An operation that was never acknowledged, and a database or host that no service used, was not tested. */
+function withUnreached({ goals, model }: Subject, result: SeedsResult): SeedsResult {
+  const { reads, ...withoutReads } = evidenceIn(result);
+  // One of the user's own operations may be named `read`, but has no written value to find.
+  const evidence = model === null ? withoutReads : evidenceIn(result);
+  const never = result.failures.length > 0 ? [] : goals.filter(({ name }) => result.coverage.get(name) === 0);
+  return { ...result, evidence: { ...evidence, limits: [...evidence.limits, ...never.map(({ about }) => `runs in which ${about}`)] } };
+}
+
+const notRepeated = (seed: number, where = ''): string =>
+  `seed ${seed} does not repeat${where}: something in the program leaves the simulation`;
+
+/** Shrinks a failing run. A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
+export const smallFailure = ({ subject }: SimulatedProgram | SearchedProgram, failure: Failure): Promise<SmallFailure> => {
+  const { violation, acknowledged } = failure.result;
+  const alike = failsAlike(violation?.invariant ?? '');
+  // Another assertion of `check` is another failure, and with no operation left many a check fails.
+  const isSameCheck = (result: RunResult): boolean =>
+    subject.model !== null ||
+    (signatureOf(result.violation?.message ?? '') === signatureOf(violation?.message ?? '') &&
+      result.acknowledged >= Math.min(1, acknowledged));
+  const fails = (result: RunResult): boolean => takeRefusal() === null && alike(result) && isSameCheck(result);
+  return inTurn(() => makeSmall(subject, failure, { maxSteps: SHRINK_STEPS }, fails));
+};
