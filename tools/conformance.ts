@@ -24,16 +24,16 @@ interface Results {
 }
 
 const NAMES = [
-  'node-internals',
-  'simulation',
-  'process',
-  'machine',
-  'files',
-  'http-servers',
-  'thread-pool',
-  'simulate-program',
-  'check-program',
-  'other-process',
+  'process/node-internals',
+  'run/simulation',
+  'process/process',
+  'process/machine',
+  'disk/files',
+  'network/http-servers',
+  'process/thread-pool',
+  'search/simulate-program',
+  'search/check-program',
+  'run/other-process',
 ];
 /** Filters for Vitest, which match the files of every level. */
 const TESTS = [...NAMES.map((name) => `src/programs/${name}.`), 'test/examples/frameworks.'];

@@ -4,8 +4,8 @@
  */
 import { LightconeError } from '../core/index.ts';
 import type { Destination } from '../systems/index.ts';
-import { passwordFileText, passwordIn } from './systems/postgres/password-file.ts';
 import { postgresTls, sslParameters } from './postgres-tls.ts';
+import { passwordFileText, passwordIn } from './systems/postgres/password-file.ts';
 import type { Encryption } from './tls-settings.ts';
 
 export interface PostgresAddress extends Destination {

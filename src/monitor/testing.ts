@@ -1,6 +1,7 @@
 /** For tests: observations made by hand, of a cluster with a primary `a` and standbys. */
-import type { Observation } from './polling/observation.ts';
+
 import { findTruth } from './graph/one-truth.ts';
+import type { Observation } from './polling/observation.ts';
 import type { Answer, View } from './polling/view.ts';
 
 export type { Columns as PostgresColumns } from './systems/postgres/status-reader.ts';

@@ -1,4 +1,3 @@
-export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';
 export { databaseNames, diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases/databases.ts';
 export {
   type CheckedProgram,
@@ -9,8 +8,13 @@ export {
   programFaults,
   type ServiceDefinition,
 } from './definition/definition.ts';
+export type { HostRequest, HostStub } from './network/stubbed-host.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition } from './operations/definition.ts';
+export { hasStayedInUtc } from './process/time-zone.ts';
 export { programSystem } from './real/real-nodes.ts';
+export { inTurn, type SearchedProgram, type SimulatedProgram, searchedProgram, simulatedProgram } from './run/simulation.ts';
+export { drawProgramPlan } from './run/subject.ts';
+export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';
 export {
   PROGRAM_SEEDS,
   type RunOptions,
@@ -21,7 +25,3 @@ export {
   smallFailure,
 } from './search/search.ts';
 export { type SimulateProgramOptions, type Simulation, simulateProgram } from './search/simulate-program.ts';
-export { inTurn, type SearchedProgram, type SimulatedProgram, searchedProgram, simulatedProgram } from './run/simulation.ts';
-export type { HostRequest, HostStub } from './network/stubbed-host.ts';
-export { drawProgramPlan } from './run/subject.ts';
-export { hasStayedInUtc } from './process/time-zone.ts';

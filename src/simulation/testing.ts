@@ -17,11 +17,11 @@ import { Client, KeyValue, Replica } from '../ordering/index.ts';
 
 export { drawToy, ToyAgreement, toyAgreement } from './adversaries/testing.ts';
 
+import type { AnyNode, Subject } from './definition/subject.ts';
+import type { Plan } from './plans/plan.ts';
+import { drawPlan } from './plans/swarm.ts';
 import { type CampaignResult, campaign } from './search/campaign.ts';
 import type { LinkPlan } from './world/network.ts';
-import type { Plan } from './plans/plan.ts';
-import type { AnyNode, Subject } from './definition/subject.ts';
-import { drawPlan } from './plans/swarm.ts';
 
 export type ToyMessage =
   | { readonly type: 'append'; readonly first: number; readonly commands: readonly Command[]; readonly commit: number }

@@ -1,6 +1,7 @@
 /** When the absence of a trouble does not show that it is over: the watcher cannot see the servers, or has just been restarted. */
-import type { Observation } from '../polling/observation.ts';
+
 import { STALE_MS } from '../graph/staleness.ts';
+import type { Observation } from '../polling/observation.ts';
 import { hasAnswered } from '../polling/view.ts';
 import type { Alert } from './alert.ts';
 import { keepsBurning } from './objective.ts';

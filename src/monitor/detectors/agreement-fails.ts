@@ -1,9 +1,10 @@
 /** Servers that do not come to an agreement: writes are not decided, the lead changes all the time, or it takes long. */
-import type { Detector, Suspicion } from './detector.ts';
+
 import { isUnwritable } from '../graph/state.ts';
 import type { CanaryOperation, Observation } from '../polling/observation.ts';
 import { type Answer, isUnknown } from '../polling/view.ts';
 import { failedWrites, isRefused } from './canary-refused.ts';
+import type { Detector, Suspicion } from './detector.ts';
 import { leaderIn, nodesOf, SURE_LOOKS } from './evidence.ts';
 
 /** Within the history, which is five minutes. */

@@ -1,7 +1,8 @@
 /** A canary that may not log in or write. That is the watcher's own problem, and says nothing about the cluster. */
-import type { Detector } from './detector.ts';
+
 import type { CanaryOperation, Observation } from '../polling/observation.ts';
 import { isWatchersOwn, silenceOf } from '../systems/silence.ts';
+import type { Detector } from './detector.ts';
 import { SURE_LOOKS } from './evidence.ts';
 
 export const isRefused = ({ code = '', grant }: CanaryOperation): boolean => grant !== undefined || isWatchersOwn(code);

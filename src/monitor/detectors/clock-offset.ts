@@ -1,7 +1,8 @@
 /** A clock that is wrong by more than most others, this observer's included. With two clocks nobody knows which one is wrong. */
-import type { Detector } from './detector.ts';
+
 import type { Observation } from '../polling/observation.ts';
 import { type Answer, hasAnswered } from '../polling/view.ts';
+import type { Detector } from './detector.ts';
 import { latestWhere, SURE_LOOKS } from './evidence.ts';
 
 const MOST_MS = 500;

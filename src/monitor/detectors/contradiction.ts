@@ -2,9 +2,10 @@
  * A server whose data differ from those of the others at the same revision. It is named only if more than half of all
  * servers have equal data. A server that was not compared may be wrong too, and is named in the evidence.
  */
-import type { Detector, Suspicion } from './detector.ts';
+
 import type { Observation } from '../polling/observation.ts';
 import { type Answer, hasAnswered } from '../polling/view.ts';
+import type { Detector, Suspicion } from './detector.ts';
 import { listed } from './evidence.ts';
 
 type Compared = Answer & { readonly digest: NonNullable<Answer['digest']> };

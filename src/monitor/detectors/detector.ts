@@ -1,6 +1,7 @@
 /** Finds trouble in what was observed. A detector is a pure function, so that a recorded or simulated run shows what it would say. */
-import type { Observation, Trouble } from '../polling/observation.ts';
+
 import { withTroubles } from '../graph/one-truth.ts';
+import type { Observation, Trouble } from '../polling/observation.ts';
 
 /** A trouble as a detector reports it. Without a start time, it starts when it was first found. */
 export type Suspicion = Omit<Trouble, 'sinceMs'> & { readonly sinceMs?: number };

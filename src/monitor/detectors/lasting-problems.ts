@@ -1,7 +1,8 @@
 /** Turns the problems of the replication graph into troubles, once they have lasted as long as their state requires. */
-import type { Detector, Suspicion } from './detector.ts';
+
 import { consequences, type Problem } from '../graph/state.ts';
 import type { Observation } from '../polling/observation.ts';
+import type { Detector, Suspicion } from './detector.ts';
 import { latestWhere, shownView } from './evidence.ts';
 
 const hasSameNodes = (a: Problem, b: Problem): boolean =>

@@ -2,9 +2,10 @@
  * An acknowledged write of a canary that vanished: the server that leads shows an older value although nothing was written
  * since. A follower that shows one may only be late.
  */
-import type { Detector } from './detector.ts';
+
 import type { CanaryOperation, Observation } from '../polling/observation.ts';
 import { isUnknown } from '../polling/view.ts';
+import type { Detector } from './detector.ts';
 import { leaderIn } from './evidence.ts';
 
 interface Loss {

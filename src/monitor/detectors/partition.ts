@@ -3,9 +3,10 @@
  * others. That this observer gets no answer is not enough to call a server cut off: two others must say so, or one and the
  * observer.
  */
-import type { Detector, Suspicion } from './detector.ts';
+
 import type { Observation } from '../polling/observation.ts';
 import { hasAnswered } from '../polling/view.ts';
+import type { Detector, Suspicion } from './detector.ts';
 import { latestWhere, listed, nodesOf, SURE_LOOKS } from './evidence.ts';
 
 interface Opinions {

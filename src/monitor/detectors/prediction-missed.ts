@@ -1,6 +1,7 @@
 /** Writes that take longer than the plan of the cluster predicts. */
-import type { Detector } from './detector.ts';
+
 import type { Observation } from '../polling/observation.ts';
+import type { Detector } from './detector.ts';
 import { latestWhere } from './evidence.ts';
 
 /** Above this the plan is wrong about something, not only about the weather in the network. */

@@ -2,9 +2,10 @@
  * Two servers of one cluster that lead at the same time. Answers of one look come one after the other, so the lead may
  * pass on in between; who says the same in two looks in a row has led all the while.
  */
-import type { Detector } from './detector.ts';
+
 import type { Observation } from '../polling/observation.ts';
 import { hasAnswered } from '../polling/view.ts';
+import type { Detector } from './detector.ts';
 import { shownView } from './evidence.ts';
 
 /** By server and epoch; none if there is no split brain. */

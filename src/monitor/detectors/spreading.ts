@@ -1,6 +1,7 @@
 /** Wrong or lost data that reach one server after the other. It reads the troubles of the looks before, so it comes one look late. */
-import type { Detector } from './detector.ts';
+
 import type { Trouble, TroubleKind } from '../polling/observation.ts';
+import type { Detector } from './detector.ts';
 import { latestWhere } from './evidence.ts';
 
 const aboutData: readonly TroubleKind[] = ['contradiction', 'lost-write'];

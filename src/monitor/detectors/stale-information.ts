@@ -1,8 +1,9 @@
 /** A server that shows old data. */
-import type { Detector } from './detector.ts';
-import type { Observation } from '../polling/observation.ts';
+
 import { STALE_MS } from '../graph/staleness.ts';
+import type { Observation } from '../polling/observation.ts';
 import { hasAnswered } from '../polling/view.ts';
+import type { Detector } from './detector.ts';
 
 /** By the positions of the servers, and by what a canary read there. */
 const NAMES = ['staleness_seconds', 'canary_staleness_seconds'];

@@ -1,9 +1,9 @@
 /** Each detector in simulated time: a run with the fault, in which only it speaks, and a control without the fault. */
 import { expect, it } from 'vitest';
-import { type About, judged } from './detector.ts';
 import type { CanaryOperation, Observation, Trouble } from '../polling/observation.ts';
-import { observed, server } from '../testing.ts';
 import type { Answer, View } from '../polling/view.ts';
+import { observed, server } from '../testing.ts';
+import { type About, judged } from './detector.ts';
 import { usualDetectors } from './usual.ts';
 
 const silent = (node: string): View => ({ node, silence: 'did not answer in time' });

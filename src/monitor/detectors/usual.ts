@@ -1,9 +1,10 @@
 /** The detectors that every monitor has. */
-import type { Detector } from './detector.ts';
+
 import { agreementFails } from './agreement-fails.ts';
 import { canaryRefused } from './canary-refused.ts';
 import { clockOffset } from './clock-offset.ts';
 import { contradiction } from './contradiction.ts';
+import type { Detector } from './detector.ts';
 import { lastingProblems } from './lasting-problems.ts';
 import { lostWrite } from './lost-write.ts';
 import { partition } from './partition.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { findingOf, findTruth } from './one-truth.ts';
-import { Staleness } from './staleness.ts';
-import { server } from '../testing.ts';
 import type { Answer, Link, LogHistory, SetHistory, View } from '../polling/view.ts';
 import { usualWords } from '../systems/words.ts';
+import { server } from '../testing.ts';
 import { type ReplicationGraph, replicationGraph } from './graph.ts';
 import { lineageOf } from './lineage.ts';
+import { findingOf, findTruth } from './one-truth.ts';
+import { Staleness } from './staleness.ts';
 
 const primary = (node: string, more: Partial<Answer> = {}): Answer => server(node, 'primary', 1, more);
 const replica = (node: string, more: Partial<Answer> = {}): Answer => server(node, 'standby', 1, more);

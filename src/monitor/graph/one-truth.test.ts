@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { findTruth } from './one-truth.ts';
 import type { Answer, View } from '../polling/view.ts';
 import { etcdWords } from '../systems/words.ts';
+import { findTruth } from './one-truth.ts';
 
 const primary = (node: string, epoch: number, more: Partial<Answer> = {}): Answer => ({
   node,

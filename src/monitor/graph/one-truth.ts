@@ -1,10 +1,11 @@
 /** The verdict on a cluster: its worst problem, or the evidence that it is healthy. */
-import { holdsData, isAnswering, type ReplicationGraph, replicationGraph } from './graph.ts';
-import { problemsOf, withEpoch } from './problems.ts';
-import { type Problem, type State, stateOfTrouble, worstFirst } from './state.ts';
+
 import type { Trouble } from '../polling/observation.ts';
 import type { View } from '../polling/view.ts';
 import { listed, postgresWords, type Words } from '../systems/words.ts';
+import { holdsData, isAnswering, type ReplicationGraph, replicationGraph } from './graph.ts';
+import { problemsOf, withEpoch } from './problems.ts';
+import { type Problem, type State, stateOfTrouble, worstFirst } from './state.ts';
 
 export interface Finding {
   readonly state: State;

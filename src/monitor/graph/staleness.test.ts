@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { Staleness } from './staleness.ts';
-import { server as inRole } from '../testing.ts';
 import type { Answer } from '../polling/view.ts';
+import { server as inRole } from '../testing.ts';
+import { Staleness } from './staleness.ts';
 
 const answer = (role: Answer['role'], position: number): Answer => ({
   node: role,

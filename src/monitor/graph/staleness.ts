@@ -3,8 +3,9 @@
  * measured by the observer's clock alone, and it is right when nobody writes and when a standby is cut off. The answer is
  * late by up to two looks.
  */
-import { type AnsweringServer, isAnswering, type ReplicationGraph, replicationGraph } from './graph.ts';
+
 import { type Answer, isComparable, type View } from '../polling/view.ts';
+import { type AnsweringServer, isAnswering, type ReplicationGraph, replicationGraph } from './graph.ts';
 
 /** A standby that lags by more than this causes a warning. */
 export const STALE_MS = 10_000;

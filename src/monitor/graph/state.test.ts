@@ -1,14 +1,14 @@
 /** For every state: a cluster in it, and the agreement of alert, health check, metrics, page data and exit code. */
 import { expect, it } from 'vitest';
 import { Alerting, rulesWith } from '../alerts/alerting.ts';
-import { lookingAt } from '../polling/collector.ts';
 import { consensusHealth } from '../http/health.ts';
 import { metricsText } from '../http/metrics.ts';
 import { PageHistory } from '../http/page-state.ts';
+import { lookingAt } from '../polling/collector.ts';
 import { createMonitor } from '../polling/monitor.ts';
 import type { Observation } from '../polling/observation.ts';
-import { server } from '../testing.ts';
 import type { Answer, View } from '../polling/view.ts';
+import { server } from '../testing.ts';
 import { consequences, exitCodeOf, type State, states } from './state.ts';
 
 const LIMIT_SECONDS = 15;

@@ -2,10 +2,10 @@
 
 import type { Alert } from '../alerts/alert.ts';
 import { replicationGraph } from '../graph/graph.ts';
-import { healthOf, isUnwritable, type State } from '../graph/state.ts';
-import type { Observation } from '../polling/observation.ts';
 import { withTroubles } from '../graph/one-truth.ts';
 import { quorumHealthOf } from '../graph/quorum-health.ts';
+import { healthOf, isUnwritable, type State } from '../graph/state.ts';
+import type { Observation } from '../polling/observation.ts';
 
 /** An observation that is older says nothing about the present. */
 export const FRESH_MS = 10_000;

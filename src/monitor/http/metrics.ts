@@ -5,9 +5,9 @@
 
 import { replicationGraph } from '../graph/graph.ts';
 import { states } from '../graph/state.ts';
-import { familiesText, type MetricFamily } from './metric-families.ts';
 import type { Measure, Observation } from '../polling/observation.ts';
 import { hasAnswered } from '../polling/view.ts';
+import { familiesText, type MetricFamily } from './metric-families.ts';
 
 export const PREFIX = 'lightcone_';
 

@@ -1,8 +1,8 @@
 /** The collector of a cluster that a configuration or the command line names: its servers, and the canary if it may write. */
 import { Canary } from '../canary/canary.ts';
 import { CanaryMeasures } from '../canary/canary-measures.ts';
-import { type Collector, lookingAt } from './collector.ts';
 import type { WatchedCluster } from '../configuration/clusters.ts';
+import { type Collector, lookingAt } from './collector.ts';
 import { steadyUnixTime } from './steady-time.ts';
 
 export function clusterCollector({ name, look, close, canary: access, plannedWriteMs }: WatchedCluster): Collector {

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
 import { judged } from '../detectors/detector.ts';
 import { usualDetectors } from '../detectors/usual.ts';
+import { observed, server } from '../testing.ts';
 import { History } from './history.ts';
 import type { Observation } from './observation.ts';
-import { observed, server } from '../testing.ts';
 import type { View } from './view.ts';
 
 const NODES = ['a', 'b', 'c'];

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { server } from '../testing.ts';
 import { lookingAt } from './collector.ts';
 import { createMonitor, type MonitorOptions } from './monitor.ts';
 import type { Observation, Trouble } from './observation.ts';
-import { server } from '../testing.ts';
 import type { View } from './view.ts';
 
 const silent = (node: string): View => ({ node, silence: 'did not answer in time' });

@@ -5,21 +5,21 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../core/index.ts';
 import type { Plan } from '../../planner/index.ts';
-import { type Collector, collected } from './collector.ts';
 import { type Detector, judged } from '../detectors/detector.ts';
 import { usualDetectors } from '../detectors/usual.ts';
 import { replicationGraph } from '../graph/graph.ts';
+import { findingOf } from '../graph/one-truth.ts';
+import { type QuorumHealth, quorumHealthOf } from '../graph/quorum-health.ts';
+import { Staleness } from '../graph/staleness.ts';
+import { type ActiveLeader, checkedClusterSize, judgeLeaders, judgeQuorum, splitBrainSentence } from '../reported/reports.ts';
+import { usualWords, type Words } from '../systems/words.ts';
+import { type Collector, collected } from './collector.ts';
 import { History } from './history.ts';
 import { type Limits, limitsOf } from './limits.ts';
 import type { Observation, Trouble } from './observation.ts';
-import { findingOf } from '../graph/one-truth.ts';
 import { OwnMeasures, stalenessMeasures } from './own-measures.ts';
-import { type QuorumHealth, quorumHealthOf } from '../graph/quorum-health.ts';
-import { type ActiveLeader, checkedClusterSize, judgeLeaders, judgeQuorum, splitBrainSentence } from '../reported/reports.ts';
-import { Staleness } from '../graph/staleness.ts';
 import { steadyUnixTime } from './steady-time.ts';
 import type { View } from './view.ts';
-import { usualWords, type Words } from '../systems/words.ts';
 
 export interface MonitorOptions {
   /** The name of the cluster. */

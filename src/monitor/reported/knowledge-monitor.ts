@@ -1,8 +1,8 @@
 /** A monitor that a service feeds from its own code. It contacts nothing and starts no timer. */
 import { agreementCosts, type Plan } from '../../planner/index.ts';
-import { limitsOf } from '../polling/limits.ts';
-import { familiesText } from '../http/metric-families.ts';
 import type { QuorumHealth } from '../graph/quorum-health.ts';
+import { familiesText } from '../http/metric-families.ts';
+import { limitsOf } from '../polling/limits.ts';
 import { steadyUnixTime } from '../polling/steady-time.ts';
 import { type KnowledgeAlert, OpenAlerts } from './open-alerts.ts';
 import { Durations, familiesOf, type Reported } from './reported-metrics.ts';

@@ -1,6 +1,7 @@
 /** What a service has reported to its `DistributedKnowledgeMonitor`, as metrics. */
-import type { Labels, MetricFamily } from '../http/metric-families.ts';
+
 import type { QuorumHealth } from '../graph/quorum-health.ts';
+import type { Labels, MetricFamily } from '../http/metric-families.ts';
 import { Samples } from '../polling/samples.ts';
 import type { KnowledgeAlert } from './open-alerts.ts';
 import type { Leadership } from './reports.ts';

@@ -2,21 +2,20 @@
 import { LightconeError } from '../../core/index.ts';
 import type { CanaryServer } from '../../systems/index.ts';
 import { mongodbForm, mysqlForm, serversIn } from '../connection-string.ts';
+import type { View } from '../polling/view.ts';
+import { parsePostgresAddresses } from '../postgres-address.ts';
+import { type AddressForm, distinctServers, type ServerAddress, serversAt } from '../server-address.ts';
+import type { Encryption } from '../tls-settings.ts';
 import { etcdCollector, etcdMembersAt } from './etcd/look-at-etcd.ts';
 import { type JsonFields, lookAtJson } from './json/look-at-json.ts';
+import { mongodbCollector } from './mongodb/collector.ts';
+import { mysqlCollector } from './mysql/collector.ts';
 import { lookAtNats } from './nats/look-at-nats.ts';
 import { lookAtPatroni } from './patroni/look-at-patroni.ts';
 import { postgresCollector } from './postgres/look-at-postgres.ts';
 import { lookAtRabbitmq } from './rabbitmq/look-at-rabbitmq.ts';
-import { RedisCollector } from './redis/look-at-redis.ts';
-import { zookeeperCollector } from './zookeeper/look-at-zookeeper.ts';
-import { mongodbCollector } from './mongodb/collector.ts';
-import { mysqlCollector } from './mysql/collector.ts';
-import { parsePostgresAddresses } from '../postgres-address.ts';
 import { redisServersAt } from './redis/address.ts';
-import { type AddressForm, distinctServers, type ServerAddress, serversAt } from '../server-address.ts';
-import type { Encryption } from '../tls-settings.ts';
-import type { View } from '../polling/view.ts';
+import { RedisCollector } from './redis/look-at-redis.ts';
 import {
   etcdWords,
   mongodbWords,
@@ -29,6 +28,7 @@ import {
   type Words,
   walPosition,
 } from './words.ts';
+import { zookeeperCollector } from './zookeeper/look-at-zookeeper.ts';
 
 export type Environment = { readonly [name: string]: string | undefined };
 export type Look = (timeoutMs: number) => Promise<readonly View[]>;

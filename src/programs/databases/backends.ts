@@ -1,11 +1,11 @@
 /** The databases of one program, each with its engine. */
 import type { LightconeError } from '../../core/index.ts';
 import type { Settings, Subject } from '../../simulation/index.ts';
-import { chooseEngine, type DatabaseName, needEngines } from './databases.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
-import type { Engine, Snapshot } from './engine.ts';
-import { type Life, stopRun } from '../process/life.ts';
 import type { Setup } from '../definition/setup.ts';
+import { type Life, stopRun } from '../process/life.ts';
+import { chooseEngine, type DatabaseName, needEngines } from './databases.ts';
+import type { Engine, Snapshot } from './engine.ts';
 
 export interface Backends {
   readonly ofSubject: Pick<Subject, 'backends' | 'engines' | 'notTested'>;

@@ -11,8 +11,8 @@ import { findBinary } from '../../systems/index.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
 import { realDatabases } from '../real/real-databases.ts';
 import { programSystem } from '../real/real-nodes.ts';
-import { searchProgram } from '../search/search.ts';
 import { simulatedProgram } from '../run/simulation.ts';
+import { searchProgram } from '../search/search.ts';
 
 describe('the same programs with real databases', () => {
   const root = mkdtempSync(join(tmpdir(), 'lightcone-databases-'));
@@ -32,7 +32,7 @@ describe('the same programs with real databases', () => {
   for (const [database, program, folder] of programs) {
     const absent = realDatabases[database].requires.some((requirement) => findBinary(requirement) === null);
     it.skipIf(absent)(`keep their promise: ${database}${absent ? ' (not tested: its server is not installed)' : ''}`, async () => {
-      const system = programSystem(program, 'program.ts', new URL(`../../examples/${folder}/`, import.meta.url));
+      const system = programSystem(program, 'program.ts', new URL(`../../../examples/${folder}/`, import.meta.url));
       const timed = system.scenarios.calm?.({ nodes: 3, durationMs: 240_000, seed: 1 }) as Scenario;
       // The run ends after these operations, however long they take.
       const calm = { ...timed, workload: { ...timed.workload, operations: 150, timeoutMs: 30_000 } };

@@ -4,8 +4,8 @@ import { connect } from 'node:net';
 import { inspect } from 'node:util';
 import type { Client } from 'pg';
 import { LightconeError } from '../../core/index.ts';
-import { type DatabaseName, databases } from './databases.ts';
 import { outside, stopRun } from '../process/life.ts';
+import { type DatabaseName, databases } from './databases.ts';
 
 type Word = string | number;
 

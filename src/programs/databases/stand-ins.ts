@@ -1,14 +1,14 @@
 /** The engines for machines on which the real servers cannot run. They are frozen, because saved runs depend on their answers. */
 import type { Socket } from 'node:net';
-import type { Engine } from './engine.ts';
 import { addressOf } from '../network/host.ts';
+import { hostOf } from '../network/tcp-handle.ts';
 import { current, type Life, refuse } from '../process/life.ts';
-import { pgliteVersion, prepareEngine, readyEngine } from './postgres/stand-in/engine.ts';
+import type { Engine } from './engine.ts';
 import { POSTGRES_PORT } from './postgres/in-words.ts';
+import { pgliteVersion, prepareEngine, readyEngine } from './postgres/stand-in/engine.ts';
 import { createPostgres } from './postgres/stand-in/server.ts';
 import { REDIS_PORT } from './redis/in-words.ts';
 import { createRedis } from './redis/stand-in/server.ts';
-import { hostOf } from '../network/tcp-handle.ts';
 
 /** The node at the other end of a connection. */
 function nodeBehind({ remoteAddress }: Socket): string {

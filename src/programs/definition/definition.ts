@@ -3,6 +3,8 @@ import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { FaultKind } from '../../scenario/index.ts';
 import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from '../databases/databases.ts';
+import type { HostStub } from '../network/stubbed-host.ts';
+import type { OperationsDefinition } from '../operations/definition.ts';
 import {
   type CheckedHost,
   checkedHosts,
@@ -12,9 +14,7 @@ import {
   type NamedService,
   refuseDefinition as refuse,
 } from './deployment.ts';
-import type { OperationsDefinition } from '../operations/definition.ts';
 import { checkedSetup, type Setup } from './setup.ts';
-import type { HostStub } from '../network/stubbed-host.ts';
 
 /** Where a node of the program is reached by the others and by clients. */
 export interface NodeAddress {

@@ -5,8 +5,8 @@ import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
 import { databaseNames } from '../databases/databases.ts';
-import type { ServiceDefinition } from './definition.ts';
 import type { HostStub } from '../network/stubbed-host.ts';
+import type { ServiceDefinition } from './definition.ts';
 
 /** One of several services of a program. Its instances are named `api-1`, `api-2` and so on. */
 export interface NamedService extends Pick<ServiceDefinition, 'entry' | 'env'> {

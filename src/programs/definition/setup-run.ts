@@ -8,17 +8,17 @@ import { pathToFileURL } from 'node:url';
 import { LightconeError, type NodeId } from '../../core/index.ts';
 import { Invariants, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
 import { type PendingSetup, takePendingSetups } from '../databases/backends.ts';
-import { withAdvice } from '../run/complaints.ts';
 import { type DatabaseName, databases } from '../databases/databases.ts';
-import type { DatabaseAddresses } from './definition.ts';
 import type { Snapshot } from '../databases/engine.ts';
+import type { Segment } from '../network/segment.ts';
 import { type Life, takeRefusal } from '../process/life.ts';
+import { withAdvice } from '../run/complaints.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
 import { load } from '../run/run-of-program.ts';
-import type { Segment } from '../network/segment.ts';
+import { databaseAddresses, drawProgramPlan, environmentOf, namesOf, serviceSubject } from '../run/subject.ts';
+import type { DatabaseAddresses } from './definition.ts';
 import type { Setup } from './setup.ts';
 import { runSqlFiles } from './setup-sql.ts';
-import { databaseAddresses, drawProgramPlan, environmentOf, namesOf, serviceSubject } from '../run/subject.ts';
 
 const LIMIT_MS = 600_000;
 /** A script that does not await its work has ended when it has sent nothing for this long, and waits for no answer. */

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
 import type { Fault, FaultKind } from '../../scenario/index.ts';
-import { Disk } from './disk.ts';
-import { Files } from './files.ts';
 import { Life } from '../process/life.ts';
 import { simulatedProgram } from '../run/simulation.ts';
 import { drawProgramPlan } from '../run/subject.ts';
 import { clients, createFolder, folder, run } from '../testing.ts';
+import { Disk } from './disk.ts';
+import { Files } from './files.ts';
 
 afterAll(createFolder());
 

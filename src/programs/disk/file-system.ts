@@ -4,11 +4,11 @@
  */
 import fs from 'node:fs';
 import os from 'node:os';
-import { type Disk, TEMPORARY_FOLDER } from './disk.ts';
-import { Files } from './files.ts';
 import { type Life, outside, refuse } from '../process/life.ts';
 import { binding } from '../process/node-internals.ts';
 import { refuseWhileSimulated, whileSimulated } from '../process/replace.ts';
+import { type Disk, TEMPORARY_FOLDER } from './disk.ts';
+import { Files } from './files.ts';
 
 /** Calls `done` when an fsync that begins now is over. */
 type Sync = (done: () => void) => void;

@@ -7,10 +7,10 @@ import * as fs from 'node:fs';
 import { constants as system } from 'node:os';
 import { resolve } from 'node:path';
 import * as util from 'node:util';
-import type { Disk, Inode } from './disk.ts';
 import type { Life } from '../process/life.ts';
-import { type Device, describe, describesMachine, deviceAt } from './machine-files.ts';
 import { binding } from '../process/node-internals.ts';
+import type { Disk, Inode } from './disk.ts';
+import { type Device, describe, describesMachine, deviceAt } from './machine-files.ts';
 
 type Path = string | Uint8Array;
 type Stats = Float64Array | BigInt64Array;

@@ -1,8 +1,8 @@
 /** What a process reads about itself and its machine in `/proc` and a few files of `/etc`, and the devices that services open. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { MACHINE_PATHS } from './disk.ts';
 import type { Life } from '../process/life.ts';
+import { MACHINE_PATHS } from './disk.ts';
 
 export const GIB = 2 ** 30;
 export const PROCESSORS = 2;

@@ -7,7 +7,7 @@ import { createFolder, folder, ownEnvironment } from '../testing.ts';
 
 afterAll(createFolder());
 
-const addons = fileURLToPath(new URL('../../node_modules/@rolldown/binding-*/*.node', import.meta.url));
+const addons = fileURLToPath(new URL('../../../node_modules/@rolldown/binding-*/*.node', import.meta.url));
 
 /** What the service does, and the verdict of its run. */
 const routes: { readonly [name: string]: readonly [string, string] } = {

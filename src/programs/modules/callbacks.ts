@@ -5,9 +5,9 @@
  */
 import asyncHooks from 'node:async_hooks';
 import diagnostics from 'node:diagnostics_channel';
-import { callAddon } from './addon-work.ts';
 import { current, isSimulating } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
+import { callAddon } from './addon-work.ts';
 
 type Callable = (...args: unknown[]) => unknown;
 

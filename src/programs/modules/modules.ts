@@ -9,8 +9,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'amaro';
 import { fileSystemOf } from '../disk/file-system.ts';
 import { current, onSwitch, outside, perLife } from '../process/life.ts';
-import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { keepingPatches } from '../process/patches.ts';
+import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { isolateRequiredModules } from './required-modules.ts';
 import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
 

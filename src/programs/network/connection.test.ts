@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
+import { Life } from '../process/life.ts';
 import { Connection, type End } from './connection.ts';
 import { Host } from './host.ts';
-import { Life } from '../process/life.ts';
 import { NOTHING, type Segment, segments } from './segment.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

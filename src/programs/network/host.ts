@@ -3,9 +3,9 @@
  * that nothing which ever slipped through to the real network could leave the machine.
  */
 import type { NodeId } from '../../core/index.ts';
+import type { Life } from '../process/life.ts';
 import { Connection, type End, type Name } from './connection.ts';
 import { type Addressed, answerTo, answerToStranger, type Kernel, ORPHANED } from './kernel.ts';
-import type { Life } from '../process/life.ts';
 import type { Segment } from './segment.ts';
 
 /** Takes a connection, and sets its `end`. */

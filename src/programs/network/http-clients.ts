@@ -9,10 +9,10 @@ import { createRequire } from 'node:module';
 import net from 'node:net';
 import vm from 'node:vm';
 import { giveGlobal } from '../process/globals.ts';
-import { addressOf } from './host.ts';
 import { current, type Life, perLife, refuse } from '../process/life.ts';
 import { binding } from '../process/node-internals.ts';
 import { whileSimulated } from '../process/replace.ts';
+import { addressOf } from './host.ts';
 import { hostOf } from './tcp-handle.ts';
 import { simulateTls } from './tls.ts';
 

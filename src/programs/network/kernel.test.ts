@@ -3,8 +3,8 @@ import { connect, type NetConnectOpts } from 'node:net';
 import { afterAll, expect, it } from 'vitest';
 import { type Simulation, simulateProgram } from '../index.ts';
 import { binding } from '../process/node-internals.ts';
-import { TcpHandle } from './tcp-handle.ts';
 import { createFolder, folder } from '../testing.ts';
+import { TcpHandle } from './tcp-handle.ts';
 
 afterAll(createFolder());
 

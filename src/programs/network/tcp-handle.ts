@@ -3,11 +3,11 @@
  * the real code and does not notice. Nothing here is ever full: there is no back-pressure.
  */
 import net from 'node:net';
+import { current, type Life, perLife, refuse } from '../process/life.ts';
+import { binding, hiddenSymbol, type StreamWrap, type Uv } from '../process/node-internals.ts';
 import type { Connection, End } from './connection.ts';
 import { currentFlow, inFlow, leftBehind, writtenTo } from './flows.ts';
 import { addressOf, type Host, isLocal } from './host.ts';
-import { current, type Life, perLife, refuse } from '../process/life.ts';
-import { binding, hiddenSymbol, type StreamWrap, type Uv } from '../process/node-internals.ts';
 
 /** Node's own objects for one request to a handle. */
 interface HandleRequest {

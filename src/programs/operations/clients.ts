@@ -1,11 +1,11 @@
 /** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
 import { InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../core/index.ts';
 import { type Goal, Invariants, type PlannedOperation } from '../../simulation/index.ts';
+import { createQueries } from '../databases/queries.ts';
+import { parseBody } from '../network/stubbed-host.ts';
 import { type Life, perLife, sleep, stopRun } from '../process/life.ts';
 import { codeOf, type Requests, withRequests } from '../run/operation.ts';
-import { createQueries } from '../databases/queries.ts';
 import type { RunOfProgram } from '../run/run-of-program.ts';
-import { parseBody } from '../network/stubbed-host.ts';
 import type { CheckedOperations, OperationResult } from './definition.ts';
 import { CHECK_LIMIT_MS, FinalCheck } from './final-check.ts';
 import { describeError, isAssertion, isMistake } from './user-errors.ts';

@@ -1,9 +1,9 @@
 /** A program with its own operations and `check` as a subject of the simulator, with the plans of its seeds. */
 import { LightconeError, type NodeId, type Value } from '../../core/index.ts';
 import { type Plan, type PlannedOperation, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
-import { takeComplaint } from '../run/complaints.ts';
 import { Kernel } from '../network/kernel.ts';
 import { type Life, refusal, stopRun } from '../process/life.ts';
+import { takeComplaint } from '../run/complaints.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
 import type { SearchedProgram } from '../run/simulation.ts';
 import { deployed, drawProgramPlan, faultTargetsOf } from '../run/subject.ts';

@@ -11,13 +11,15 @@ export const isMistake = (error: unknown): boolean =>
 export const isLanguageError = (error: unknown): boolean =>
   error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined);
 
-const OWN_FRAME = /^ +at .*programs[\\/](?:operations[\\/](?:clients|final-check)|node-internals|life)\.[jt]s/m;
+const OWN_FRAME = /^ +at .*programs[\\/](?:operations[\\/](?:clients|final-check)|process[\\/](?:node-internals|life))\.[jt]s/m;
 
 /** The error's text, and the place in the user's code that threw it. */
 export function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const [above = ''] = (error.stack ?? '').split(OWN_FRAME, 1);
-  const frames = above.split('\n').filter((line) => /^ +at /.test(line) && !/node_modules|node:|programs[\\/]queries\./.test(line));
+  const frames = above
+    .split('\n')
+    .filter((line) => /^ +at /.test(line) && !/node_modules|node:|programs[\\/]databases[\\/]queries\./.test(line));
   const [, file, line] = /([^/\\(]+\.[cm]?[jt]sx?)(?:\?[^:]*)?:(\d+):\d+\)?$/m.exec(frames.join('\n')) ?? [];
   const text = isAssertion(error) || error.name === 'Error' ? error.message : String(error);
   return `${text.trim()}${file === undefined ? '' : ` (${file}:${line})`}`;

@@ -10,7 +10,7 @@ export function callingPackages(): readonly string[] {
   for (const { scriptName } of util.getCallSites(FRAMES)) {
     const name = PACKAGE.exec(scriptName)?.[1];
     // The frames below the simulator are those of the test runner.
-    if (/[\\/]programs[\\/]node-of-program\.[jt]s$/.test(scriptName)) break;
+    if (/[\\/]programs[\\/]run[\\/]node-of-program\.[jt]s$/.test(scriptName)) break;
     if (name !== undefined && name !== 'lightcone') names.push(name);
   }
   return [...new Set([...names.slice(0, 1), ...names.slice(-1)])];

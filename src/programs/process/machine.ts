@@ -7,10 +7,10 @@ import perfHooks from 'node:perf_hooks';
 import v8 from 'node:v8';
 import workerThreads from 'node:worker_threads';
 import { HOME_FOLDER } from '../disk/disk.ts';
-import type { Life } from './life.ts';
 import { FREE, GIB, MEMORY, PROCESSORS, RESIDENT } from '../disk/machine-files.ts';
-import { refuseWhileSimulated, simulateValue, whileSimulated } from './replace.ts';
 import { hostOf } from '../network/tcp-handle.ts';
+import type { Life } from './life.ts';
+import { refuseWhileSimulated, simulateValue, whileSimulated } from './replace.ts';
 
 const USER = 1000;
 const memoryUsage = { rss: RESIDENT, heapTotal: GIB / 32, heapUsed: GIB / 64, external: 0, arrayBuffers: 0 };

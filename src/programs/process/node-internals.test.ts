@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { describe, expect, it } from 'vitest';
 import { Files } from '../disk/files.ts';
-import { binding, drain } from './node-internals.ts';
 import { TcpHandle } from '../network/tcp-handle.ts';
+import { binding, drain } from './node-internals.ts';
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 

@@ -8,7 +8,7 @@ import { type Life, onSwitch, perLife } from './life.ts';
 
 type Manner = Pick<ErrorConstructor, 'stackTraceLimit' | 'prepareStackTrace'>;
 
-const OWN_FOLDER = fileURLToPath(new URL('.', import.meta.url));
+const OWN_FOLDER = fileURLToPath(new URL('..', import.meta.url));
 
 function tell(error: Error, sites: readonly NodeJS.CallSite[]): string {
   const lines = sites.map(String);

@@ -8,8 +8,8 @@ import { LightconeError } from '../../core/index.ts';
 import { type Requirement, type StartContext, systemNamed } from '../../systems/index.ts';
 import { type DatabaseName, databases } from '../databases/databases.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
-import { HOST, listens } from './listening.ts';
 import { runSqlFiles } from '../definition/setup-sql.ts';
+import { HOST, listens } from './listening.ts';
 
 /** How long a database has to start. */
 const START_MS = 10_000;

@@ -5,8 +5,8 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { judgeRun, runOnSystem, type SystemReport } from '../../runner/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
-import { programSystem } from './real-nodes.ts';
 import { clients, createFolder, folder, store } from '../testing.ts';
+import { programSystem } from './real-nodes.ts';
 
 afterAll(createFolder());
 

@@ -19,8 +19,8 @@ import type {
 } from '../../systems/index.ts';
 import { databaseVariables } from '../databases/databases.ts';
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from '../definition/definition.ts';
-import { accepts, HOST, listens } from './listening.ts';
 import { carriedOut, noteRequests } from '../run/operation.ts';
+import { accepts, HOST, listens } from './listening.ts';
 import { realDatabases, setUpDatabases, startDatabases } from './real-databases.ts';
 
 const STOP_MS = 1000;

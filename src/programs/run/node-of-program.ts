@@ -17,9 +17,9 @@ import { diskOf } from '../disk/disks.ts';
 import { mount } from '../disk/file-system.ts';
 import { Host, type HostOptions } from '../network/host.ts';
 import type { Addressed } from '../network/kernel.ts';
-import { Life, type Listener, refusal } from '../process/life.ts';
 import type { Segment } from '../network/segment.ts';
 import { placeOn } from '../network/tcp-handle.ts';
+import { Life, type Listener, refusal } from '../process/life.ts';
 
 type Out = Effects<Segment, null, Printed>;
 

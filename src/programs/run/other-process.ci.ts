@@ -39,7 +39,7 @@ it('a service finds the same machine, place and language, whoever runs it', () =
   writeFileSync(entry, curious);
   writeFileSync(
     main,
-    `import { simulateProgram } from ${JSON.stringify(new URL('index.ts', import.meta.url).href)};
+    `import { simulateProgram } from ${JSON.stringify(new URL('../index.ts', import.meta.url).href)};
     console.log(await simulateProgram({ entry: ${JSON.stringify(entry)} }, async (sim) => (await fetch(sim.url('n1'))).text()));`,
   );
   const toldOn = (env: { readonly [name: string]: string }, ...options: readonly string[]): string =>
@@ -55,7 +55,7 @@ it('a run is the same in Vitest and in a process of its own, to the byte', async
     new Intl.DateTimeFormat('en', { timeStyle: 'full' }).format(), JSON.stringify(os.networkInterfaces()), new Error('why').stack.replaceAll(import.meta.url, '')`;
   const source = `import os from 'node:os';${store(`response.setHeader('x', encodeURIComponent([${what}].join()));`)}`;
   const { hash } = await run('same.mjs', source, { nodes: 2, seed: 11, faults: ['partition'] });
-  const program = `import { createFolder, run } from ${JSON.stringify(new URL('testing.ts', import.meta.url).href)};
+  const program = `import { createFolder, run } from ${JSON.stringify(new URL('../testing.ts', import.meta.url).href)};
     const removeFolder = createFolder();
     console.log((await run('same.mjs', ${JSON.stringify(source)}, { nodes: 2, seed: 11, faults: ['partition'] })).hash);
     removeFolder();`;

@@ -2,15 +2,15 @@
 import { realpathSync } from 'node:fs';
 import vm from 'node:vm';
 import { LightconeError, type NodeId, synchronous } from '../../core/index.ts';
-import { withAdvice } from './complaints.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
-import { doubtfulExit, failedExit } from '../process/endings.ts';
 import { Kernel } from '../network/kernel.ts';
-import { type Life, outside, stopRun } from '../process/life.ts';
-import type { Program } from './node-of-program.ts';
 import { type HostRequest, StubbedHost } from '../network/stubbed-host.ts';
 import { hostOf } from '../network/tcp-handle.ts';
+import { doubtfulExit, failedExit } from '../process/endings.ts';
+import { type Life, outside, stopRun } from '../process/life.ts';
+import { withAdvice } from './complaints.ts';
+import type { Program } from './node-of-program.ts';
 
 const POLL_US = 5000;
 /** A worker may never listen, and its module may never finish loading. */

@@ -4,18 +4,24 @@ import { type Fault, type FaultKind, resolveFault, targetResolver } from '../../
 import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../../simulation/index.ts';
 import { backendsOf } from '../databases/backends.ts';
 import { type DatabaseName, databaseNames, databases, databaseVariables } from '../databases/databases.ts';
-import { type CheckedProgram, type CheckedService, type DatabaseAddresses, type NodeAddress, programFaults } from '../definition/definition.ts';
+import {
+  type CheckedProgram,
+  type CheckedService,
+  type DatabaseAddresses,
+  type NodeAddress,
+  programFaults,
+} from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
 import { DATA_FOLDER } from '../disk/disk.ts';
 import { diskOf, removeDisks } from '../disk/disks.ts';
-import type { FaultTargets } from '../search/drawn-faults.ts';
 import { Kernel } from '../network/kernel.ts';
+import { type Segment, segments } from '../network/segment.ts';
+import { LOSE_ANSWER } from '../network/stubbed-host.ts';
 import { type Life, stopRun } from '../process/life.ts';
+import type { FaultTargets } from '../search/drawn-faults.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { carriedOut, type Operation } from './operation.ts';
 import { instancesOf, RunOfProgram, urlOfInstance } from './run-of-program.ts';
-import { type Segment, segments } from '../network/segment.ts';
-import { LOSE_ANSWER } from '../network/stubbed-host.ts';
 
 /** How long a client waits for an answer. */
 const PATIENCE_US = 3_000_000;

@@ -26,9 +26,10 @@ describe('checkProgram', () => {
     expect(message).toMatch(/^linearizability: n1 read \d=null at .* after write \d=\d+ was acknowledged to p\d/);
     expect(message).toMatch(/^Faults that are enough:\n {2}\d+\.\d ms {2}n1: killed/m);
     expect(message).toMatch(/● PUT \/\d \d+/);
-    const [, seed] = /Seed (\d+), Node\.js v24\.\S+; again: LIGHTCONE_SEED=\d+ npx vitest run src\/programs\/check-program\.test\.ts$/.exec(
-      message,
-    ) ?? ['none'];
+    const [, seed] =
+      /Seed (\d+), Node\.js v24\.\S+; again: LIGHTCONE_SEED=\d+ npx vitest run src\/programs\/search\/check-program\.test\.ts$/.exec(
+        message,
+      ) ?? ['none'];
     expect(stack).toMatch(/^ *at .*check-program\.test\.ts/m);
 
     process.env.LIGHTCONE_SEED = seed;

@@ -8,9 +8,9 @@ import type { Failure, JudgedCampaign } from '../../simulation/index.ts';
 import { failureStory } from '../../simulation/index.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
 import type { OperationsDefinition } from '../operations/definition.ts';
+import { inTurn, type SearchedProgram, searchedProgram } from '../run/simulation.ts';
 import { PROGRAM_SEEDS, searchProgram, smallFailure } from './search.ts';
 import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
-import { inTurn, type SearchedProgram, searchedProgram } from '../run/simulation.ts';
 import { takeTime } from './time-in-vitest.ts';
 
 // While the file of the test is being loaded: once the test is defined, its time stands.

@@ -18,13 +18,13 @@ import {
   simulate,
 } from '../../simulation/index.ts';
 import { NONE, OK } from '../../trace/index.ts';
-import { takeComplaint } from '../run/complaints.ts';
-import { disturbed } from './disturbance.ts';
-import { takeRefusal } from '../process/life.ts';
 import { uncheckedSeed } from '../operations/clients.ts';
 import { signatureOf } from '../operations/final-check.ts';
+import { takeRefusal } from '../process/life.ts';
+import { takeComplaint } from '../run/complaints.ts';
 import { inTurn, type SearchedProgram, type SimulatedProgram } from '../run/simulation.ts';
 import { drawProgramPlan } from '../run/subject.ts';
+import { disturbed } from './disturbance.ts';
 
 /** The default number of seeds. One seed takes some hundred milliseconds. */
 export const PROGRAM_SEEDS = 200;

@@ -77,7 +77,7 @@ describe('what a scenario throws', () => {
     }).catch((error: unknown) => error);
     expect(thrown).toBeInstanceOf(Odd);
     expect((thrown as Odd).message).toMatch(
-      /^it is odd\n\nSeed 3, Node\.js v\d+\.\S+; again: LIGHTCONE_SEED=3 npx vitest run src\/programs\/simulate-program\.test\.ts$/,
+      /^it is odd\n\nSeed 3, Node\.js v\d+\.\S+; again: LIGHTCONE_SEED=3 npx vitest run src\/programs\/search\/simulate-program\.test\.ts$/,
     );
     expect((thrown as Odd).stack).toContain('simulate-program.test.ts');
   });
@@ -138,7 +138,7 @@ it('runs without a test runner, and prints what the scenario printed when its ru
   const script = new URL('alone.mjs', folder);
   writeFileSync(
     script,
-    `import { simulateProgram } from ${JSON.stringify(new URL('index.ts', import.meta.url).href)};
+    `import { simulateProgram } from ${JSON.stringify(new URL('../index.ts', import.meta.url).href)};
     const run = simulateProgram({ entry: new URL('store.mjs', import.meta.url), nodes: 1 }, async (sim) => {
       console.log('%s at %i ms', (await fetch(sim.url('n1'))).status, performance.now());
       await sim.sleep(5000);

@@ -8,6 +8,7 @@ import { faultInWords } from '../../report/index.ts';
 import { callersOf } from '../../runner/index.ts';
 import type { FaultAction, FaultKind } from '../../scenario/index.ts';
 import { type AnyNode, type Plan, type RunControls, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
+import { createQueries, type Queries } from '../databases/queries.ts';
 import {
   type CheckedService,
   checkedFaults,
@@ -17,17 +18,16 @@ import {
   programFaults,
   type ServiceDefinition,
 } from '../definition/definition.ts';
-import { drawFault, type FaultTargets } from './drawn-faults.ts';
 import { Kernel } from '../network/kernel.ts';
+import { type HostRequest, LOSE_ANSWER } from '../network/stubbed-host.ts';
+import { LINGER_MS } from '../operations/final-check.ts';
 import { type Life, sleep } from '../process/life.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
-import { LINGER_MS } from '../operations/final-check.ts';
-import { createQueries, type Queries } from '../databases/queries.ts';
 import { instancesOf, type RunOfProgram, urlOfInstance } from '../run/run-of-program.ts';
-import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
 import { inTurn, prepared } from '../run/simulation.ts';
-import { type HostRequest, LOSE_ANSWER } from '../network/stubbed-host.ts';
 import { deployed, drawProgramPlan, faultTargetsOf, serviceSubject, urlOf } from '../run/subject.ts';
+import { drawFault, type FaultTargets } from './drawn-faults.ts';
+import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
 import { Tape } from './tape.ts';
 
 interface ScenarioOptions extends SeedsOfTest {

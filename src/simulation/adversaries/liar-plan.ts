@@ -5,10 +5,10 @@
  */
 import { Random } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
-import { nodeName } from '../world/names.ts';
-import type { Plan } from '../plans/plan.ts';
 import type { Subject } from '../definition/subject.ts';
+import type { Plan } from '../plans/plan.ts';
 import { drawnSettings, drawPlan } from '../plans/swarm.ts';
+import { nodeName } from '../world/names.ts';
 import { renamedReceivers } from './behaviour.ts';
 
 /** The number of steps of one run. It is enough for several changes of leader. */

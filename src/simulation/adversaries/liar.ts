@@ -5,10 +5,10 @@
  * (forgery-watch.ts).
  */
 import { digest, type NodeId, Random, type Reply, type Value, Writer } from '../../core/index.ts';
+import type { AnyNode, LyingSpeech, Subject } from '../definition/subject.ts';
 import type { Beliefs } from '../judging/beliefs.ts';
 import { MESSAGE, REPLY } from '../world/event-kinds.ts';
 import { nodeName } from '../world/names.ts';
-import type { AnyNode, LyingSpeech, Subject } from '../definition/subject.ts';
 import type { SymbolicCrypto } from '../world/symbolic-crypto.ts';
 import type { Behaviour, BehaviourName } from './behaviour.ts';
 import type { Story } from './story.ts';

@@ -4,10 +4,10 @@
  * twice.
  */
 import type { Fault } from '../../scenario/index.ts';
+import type { AnyNode } from '../definition/subject.ts';
 import type { Beliefs } from '../judging/beliefs.ts';
 import type { Disk } from '../world/disk.ts';
 import { nodeName } from '../world/names.ts';
-import type { AnyNode } from '../definition/subject.ts';
 import type { World } from '../world/world.ts';
 import { type Behaviour, type BehaviourName, checkedBehaviours } from './behaviour.ts';
 import { Liar, type LiarContext } from './liar.ts';

@@ -18,8 +18,8 @@ import {
   type Writer,
 } from '../../core/index.ts';
 import { KeyValue } from '../../ordering/index.ts';
-import type { Plan } from '../plans/plan.ts';
 import type { AnyNode, LyingSpeech, Subject } from '../definition/subject.ts';
+import type { Plan } from '../plans/plan.ts';
 import { drawPlan, type SwarmOptions } from '../plans/swarm.ts';
 import { ToyVoter } from './testing-client.ts';
 

@@ -8,8 +8,8 @@ import type { MessageLook, NodeState } from '../../report/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
 import type { TraceView } from '../../trace/index.ts';
 import type { Beliefs } from '../judging/beliefs.ts';
-import type { WatchedWorld } from '../world/observer.ts';
 import type { PlannedOperation } from '../plans/plan.ts';
+import type { WatchedWorld } from '../world/observer.ts';
 import type { World } from '../world/world.ts';
 
 /** The protocol settings of one run. They are part of the plan and of the replay file. */

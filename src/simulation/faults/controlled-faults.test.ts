@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
 import { Random } from '../../core/index.ts';
 import type { FaultAction } from '../../scenario/index.ts';
-import type { Observer } from '../world/observer.ts';
 import { parseReplay, replayOf } from '../plans/replay-file.ts';
 import { type RunControls, simulate } from '../run/simulate.ts';
 import { calmLinks, toyPlan, toySubject } from '../testing.ts';
+import type { Observer } from '../world/observer.ts';
 
 const actions: readonly FaultAction[] = [
   { fault: 'kill', node: 'n2' },

@@ -4,8 +4,8 @@
  * and the replay is the same run.
  */
 import type { Fault, FaultAction } from '../../scenario/index.ts';
-import { type FaultDriver, isNodeFault } from './fault-driver.ts';
 import type { World } from '../world/world.ts';
+import { type FaultDriver, isNodeFault } from './fault-driver.ts';
 
 /** The director's code for `due`. */
 export const CONTROLLED_FAULTS_DUE = 8;

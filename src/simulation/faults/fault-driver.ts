@@ -6,15 +6,15 @@
 import { hashText, LightconeError, type NodeId, Random, type Value } from '../../core/index.ts';
 import { type Fault, momentaryFaults, resolveFault, type Target, targetResolver } from '../../scenario/index.ts';
 import { Liars } from '../adversaries/liars.ts';
+import type { Reach } from '../definition/subject.ts';
 import type { Beliefs } from '../judging/beliefs.ts';
 import type { CrashMode, Disk } from '../world/disk.ts';
 import { MESSAGE } from '../world/event-kinds.ts';
-import { faultUs, LinkFaults } from './link-faults.ts';
 import type { LocalClock } from '../world/local-clock.ts';
 import { namesOf } from '../world/names.ts';
 import type { Observer } from '../world/observer.ts';
-import type { Reach } from '../definition/subject.ts';
 import type { World } from '../world/world.ts';
+import { faultUs, LinkFaults } from './link-faults.ts';
 
 /** Receives reports of faults. */
 export interface FaultListener {

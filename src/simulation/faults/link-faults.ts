@@ -5,10 +5,10 @@
  */
 import type { NodeId } from '../../core/index.ts';
 import { cutLinks, type Fault } from '../../scenario/index.ts';
+import type { Distances, Plan } from '../plans/plan.ts';
+import { homeOf } from '../run/placement.ts';
 import { namesOf } from '../world/names.ts';
 import type { LinkPlan, Network } from '../world/network.ts';
-import { homeOf } from '../run/placement.ts';
-import type { Distances, Plan } from '../plans/plan.ts';
 
 export const faultUs = (ms: number): number => Math.round(ms * 1000);
 const ppm = (rate: number): number => Math.round(rate * 1_000_000);

@@ -4,8 +4,8 @@
  */
 import { type NodeId, Random } from '../../core/index.ts';
 import type { JsonSchema } from '../../scenario/index.ts';
-import { namesOf } from '../world/names.ts';
 import type { MessageFault } from '../plans/plan.ts';
+import { namesOf } from '../world/names.ts';
 import type { World } from '../world/world.ts';
 
 const common = {

@@ -3,10 +3,10 @@
  * state of the server that applied most must be the result of the agreed order, with each command applied once.
  */
 import { ComparisonWriter, hashText, InvariantViolation, type NodeId } from '../../core/index.ts';
-import type { AgreedOrder } from './agreed-order.ts';
-import type { Disk } from '../world/disk.ts';
 import type { AnyNode } from '../definition/subject.ts';
+import type { Disk } from '../world/disk.ts';
 import type { World } from '../world/world.ts';
+import type { AgreedOrder } from './agreed-order.ts';
 
 /** Throws InvariantViolation if states differ. If all messages were encoded, the rolling hash includes the bytes of all nodes. */
 export function compareStates(world: World, order: AgreedOrder): void {

@@ -4,8 +4,8 @@ import { type CheckerName, checkers, decideLinearizability, defaultBudget, untes
 import { synchronous } from '../../core/index.ts';
 import { FAIL, type History, TRACE_VERSION, type TraceView } from '../../trace/index.ts';
 import { type WorkloadKind, workloads } from '../../workloads/index.ts';
-import { judgeStaleReads, type StaleRead } from './stale-reads.ts';
 import type { Settings, Subject } from '../definition/subject.ts';
+import { judgeStaleReads, type StaleRead } from './stale-reads.ts';
 
 /** A trace view that contains only a history. */
 export function viewOf(history: History, model: string): TraceView {

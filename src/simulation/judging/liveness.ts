@@ -4,10 +4,10 @@
  */
 import { type NodeId, Random } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
-import type { Beliefs } from './beliefs.ts';
 import type { LivenessPlan, Plan } from '../plans/plan.ts';
 import { timeoutMs } from '../plans/swarm.ts';
 import type { World } from '../world/world.ts';
+import type { Beliefs } from './beliefs.ts';
 
 /**
  * The time that a group may need to process its earlier requests. In the worst case each request is an entry that

@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { type Effects, type Input, StateNode } from '../../core/index.ts';
 import { defineWorkload } from '../../workloads/index.ts';
-import { campaign, joinResults, runSeed } from '../search/campaign.ts';
-import { concludeCampaign } from '../search/campaign-evidence.ts';
 import { defineProtocol } from '../definition/define-protocol.ts';
 import { Invariants } from '../definition/subject.ts';
 import { drawPlan } from '../plans/swarm.ts';
+import { campaign, joinResults, runSeed } from '../search/campaign.ts';
+import { concludeCampaign } from '../search/campaign-evidence.ts';
 
 class WriteOnly extends StateNode<object, never> {
   step(input: Input<never, never>, out: Effects<never, never, never>): void {

@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { generalsSubject, raftSubject } from '../../catalog/index.ts';
 import { budgetOf } from '../../checkers/index.ts';
 import { defineScenario, type ScenarioInput } from '../../scenario/index.ts';
-import { campaign } from '../search/campaign.ts';
-import { hunt } from '../search/hunt.ts';
-import { judgeHistory } from './judge.ts';
+import type { Subject } from '../definition/subject.ts';
 import { judgeScenario } from '../node/index.ts';
 import { simulate } from '../run/simulate.ts';
-import type { Subject } from '../definition/subject.ts';
+import { campaign } from '../search/campaign.ts';
+import { hunt } from '../search/hunt.ts';
 import { toyPlan, toySubject } from '../testing.ts';
 import { primaryStore } from '../testing-stores.ts';
+import { judgeHistory } from './judge.ts';
 
 const mayStall = (): string => 'it needs every node';
 const short = toyPlan({ durationMs: 200 });

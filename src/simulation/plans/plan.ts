@@ -4,9 +4,9 @@
  */
 import type { NodeId, Value } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
+import type { Settings } from '../definition/subject.ts';
 import type { DiskPlan } from '../world/disk.ts';
 import type { LinkPlan } from '../world/network.ts';
-import type { Settings } from '../definition/subject.ts';
 
 /** An operation and its time, as recorded in a run. Shrinking removes such operations. */
 export interface PlannedOperation {

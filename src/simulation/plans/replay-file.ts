@@ -5,9 +5,9 @@
 import { LightconeError } from '../../core/index.ts';
 import { defineScenario, Validator } from '../../scenario/index.ts';
 import { messageFaultsSchema } from '../faults/message-faults.ts';
+import type { RunResult, Violation } from '../run/simulate.ts';
 import { namesOf } from '../world/names.ts';
 import type { Plan } from './plan.ts';
-import type { RunResult, Violation } from '../run/simulate.ts';
 
 export const REPLAY_VERSION = 1;
 

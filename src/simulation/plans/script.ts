@@ -1,10 +1,10 @@
 /** Scripted operations: each has a name, a time and the server that its client asks. */
 import { LightconeError, type NodeId, type Value } from '../../core/index.ts';
 import type { ScriptedOperation } from '../../scenario/index.ts';
+import type { Action, Subject } from '../definition/subject.ts';
 import { faultUs } from '../faults/link-faults.ts';
 import { namesOf } from '../world/names.ts';
 import type { Plan, PlannedOperation } from './plan.ts';
-import type { Action, Subject } from '../definition/subject.ts';
 
 /** The number of operations that can be open at one server. Further ones wait. */
 const CLIENTS_PER_SERVER = 3;

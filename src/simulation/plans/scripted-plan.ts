@@ -1,8 +1,8 @@
 /** The plan of a run that is meant to be looked at: only scripted faults and operations, exact clocks, and slow, reliable links. */
 import type { Fault, ScriptedOperation } from '../../scenario/index.ts';
+import type { Settings, Subject } from '../definition/subject.ts';
 import type { MessageFault, Plan } from './plan.ts';
 import { withScript } from './script.ts';
-import type { Settings, Subject } from '../definition/subject.ts';
 
 export interface Script {
   readonly seed: number;

@@ -6,9 +6,9 @@
  */
 import { Random } from '../../core/index.ts';
 import { type Fault, type FaultContext, type FaultKind, rotatingMinorities, writersFall } from '../../scenario/index.ts';
+import type { Subject } from '../definition/subject.ts';
 import { namesOf } from '../world/names.ts';
 import type { Plan, WorkloadPlan } from './plan.ts';
-import type { Subject } from '../definition/subject.ts';
 
 /** The limits for changes to a plan. */
 export interface Latitude {

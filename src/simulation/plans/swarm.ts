@@ -15,11 +15,11 @@ import {
   uniform,
 } from '../../scenario/index.ts';
 import { drawLiars } from '../adversaries/draw-liars.ts';
+import type { Settings, Subject } from '../definition/subject.ts';
 import { namesOf } from '../world/names.ts';
 import type { LinkPlan } from '../world/network.ts';
 import type { LivenessPlan, Plan, WorkloadPlan } from './plan.ts';
 import { withSituation } from './situations.ts';
-import type { Settings, Subject } from '../definition/subject.ts';
 
 export interface SwarmOptions {
   /** The number of servers. The default is a random number. */

@@ -5,8 +5,8 @@
 import { LightconeError, type Reply, type Value } from '../../core/index.ts';
 import type { Service } from '../../ordering/index.ts';
 import { type Completion, type Generator, type Operation, onlyReads, type WorkloadKind, workloadNamed } from '../../workloads/index.ts';
-import type { Plan } from '../plans/plan.ts';
 import type { Subject } from '../definition/subject.ts';
+import type { Plan } from '../plans/plan.ts';
 
 /** Null: the plan names no kind of workload. Throws LC_SCENARIO if the protocol's service does not answer that kind. */
 export function generatedOperations({ name, service }: Subject, plan: Plan): GeneratedOperations | null {

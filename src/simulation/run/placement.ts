@@ -1,8 +1,8 @@
 /** Which servers a client asks. */
 import type { NodeId } from '../../core/index.ts';
-import { nodeName } from '../world/names.ts';
-import type { Plan } from '../plans/plan.ts';
 import type { Subject } from '../definition/subject.ts';
+import type { Plan } from '../plans/plan.ts';
+import { nodeName } from '../world/names.ts';
 
 /**
  * The only server of `servers` that client number `index` asks, or null if it asks all. A protocol that tolerates liars

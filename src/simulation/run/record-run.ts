@@ -1,10 +1,10 @@
 /** Runs a plan and keeps it as a recording, for the lab and for reports. */
 import { type Recording, RecordingBuilder } from '../../report/index.ts';
 import { descriptions } from '../definition/descriptions.ts';
+import type { Subject } from '../definition/subject.ts';
 import type { Plan } from '../plans/plan.ts';
 import { Recorder } from './recorder.ts';
 import { type JudgedRun, type RunOptions, simulate } from './simulate.ts';
-import type { Subject } from '../definition/subject.ts';
 
 export interface RecordedRun {
   readonly recording: Recording;

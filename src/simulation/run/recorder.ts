@@ -6,13 +6,13 @@ import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from 
 import type { MessageChange, NodeState, TraceDetails } from '../../report/index.ts';
 import { type Header, TRACE_VERSION, type TraceRecord } from '../../trace/index.ts';
 import type { Descriptions } from '../definition/descriptions.ts';
+import type { AnyNode, Subject } from '../definition/subject.ts';
 import { faultUs } from '../faults/link-faults.ts';
+import type { Plan } from '../plans/plan.ts';
+import { actionOf } from '../plans/script.ts';
 import { namesOf } from '../world/names.ts';
 import type { Observer, OperationHalf, Payload, Route, WatchedWorld } from '../world/observer.ts';
 import { homeOf } from './placement.ts';
-import type { Plan } from '../plans/plan.ts';
-import { actionOf } from '../plans/script.ts';
-import type { AnyNode, Subject } from '../definition/subject.ts';
 
 type Phase = 'send' | 'deliver' | 'drop';
 

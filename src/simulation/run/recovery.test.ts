@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
 import { makeSmall } from '../../runner/index.ts';
-import { campaign, type Failure } from '../search/campaign.ts';
-import { failureStory } from '../search/failure-story.ts';
 import type { Subject } from '../definition/subject.ts';
 import { drawPlan } from '../plans/swarm.ts';
+import { campaign, type Failure } from '../search/campaign.ts';
+import { failureStory } from '../search/failure-story.ts';
 import { toyPlan } from '../testing.ts';
 import { primaryStore } from '../testing-stores.ts';
 

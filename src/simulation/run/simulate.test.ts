@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
 import type { Fault } from '../../scenario/index.ts';
 import { OK } from '../../trace/index.ts';
-import { type RunControls, simulate } from './simulate.ts';
 import { ToySequencer, toyPlan, toySubject } from '../testing.ts';
+import { type RunControls, simulate } from './simulate.ts';
 
 test('a calm run commits, converges and repeats to the same hash', () => {
   const first = simulate(toySubject(), toyPlan());

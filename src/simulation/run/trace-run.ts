@@ -2,10 +2,10 @@
 import type { CheckedRun, CheckOutcome, TraceDetails } from '../../report/index.ts';
 import { buildView, type TraceRecord } from '../../trace/index.ts';
 import { descriptions } from '../definition/descriptions.ts';
+import type { Subject } from '../definition/subject.ts';
 import type { Plan } from '../plans/plan.ts';
 import { Recorder } from './recorder.ts';
 import { type JudgedRun, type RunOptions, simulate } from './simulate.ts';
-import type { Subject } from '../definition/subject.ts';
 
 export interface TracedRun extends Required<CheckedRun> {
   readonly result: JudgedRun;

@@ -6,16 +6,16 @@
 import { type NodeId, type Outcome, Random, type Reply, type Value } from '../../core/index.ts';
 import { type History, HistoryBuilder, NONE, type OperationRecord } from '../../trace/index.ts';
 import { type Completion, type Operation, onlyReads, type WorkloadKind } from '../../workloads/index.ts';
+import type { Action } from '../definition/subject.ts';
 import type { Beliefs } from '../judging/beliefs.ts';
-import { type GeneratedOperations, generatedOperations } from './generated-operations.ts';
-import { namesOf } from '../world/names.ts';
-import type { Observer, OperationHalf } from '../world/observer.ts';
-import { pinnedServer } from './placement.ts';
+import type { StaleRead } from '../judging/stale-reads.ts';
 import type { PlannedOperation, WorkloadPlan } from '../plans/plan.ts';
 import { actionOf } from '../plans/script.ts';
-import type { StaleRead } from '../judging/stale-reads.ts';
-import type { Action } from '../definition/subject.ts';
+import { namesOf } from '../world/names.ts';
+import type { Observer, OperationHalf } from '../world/observer.ts';
 import type { World } from '../world/world.ts';
+import { type GeneratedOperations, generatedOperations } from './generated-operations.ts';
+import { pinnedServer } from './placement.ts';
 
 /** Values of client c are c * OWN + 1, c * OWN + 2, ... */
 const OWN = 1_000_000;

@@ -8,12 +8,12 @@ import { type CheckOutcome, evidenceOf, overall, skippedChecks } from '../../rep
 import type { CheckSpec, Scenario } from '../../scenario/index.ts';
 import type { TraceView } from '../../trace/index.ts';
 import { workloads } from '../../workloads/index.ts';
-import { validateSpec } from '../judging/check-spec.ts';
-import { checkFit, withoutImpossible } from './scenario-fit.ts';
-import type { RunResult } from '../run/simulate.ts';
-import { runScenario, type ScenarioRun, type SimulatedScenario } from './simulated-scenario.ts';
 import type { Subject } from '../definition/subject.ts';
+import { validateSpec } from '../judging/check-spec.ts';
 import { decided, promisedChecks, runChecks } from '../judging/workload-checks.ts';
+import type { RunResult } from '../run/simulate.ts';
+import { checkFit, withoutImpossible } from './scenario-fit.ts';
+import { runScenario, type ScenarioRun, type SimulatedScenario } from './simulated-scenario.ts';
 
 export interface JudgedScenario extends SimulatedScenario {
   readonly checks: readonly CheckOutcome[];

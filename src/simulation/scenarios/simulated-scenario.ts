@@ -9,13 +9,13 @@ import { cutLinks, type Fault, type Scenario } from '../../scenario/index.ts';
 import { FINAL_QUESTIONS, type Header, TRACE_VERSION, type TraceView, ViewBuilder } from '../../trace/index.ts';
 import { workloads } from '../../workloads/index.ts';
 import { renamedReceivers } from '../adversaries/behaviour.ts';
-import type { Observer, OperationHalf, WatchedWorld } from '../world/observer.ts';
+import type { Settings, Subject } from '../definition/subject.ts';
 import type { Distances, Plan } from '../plans/plan.ts';
-import { Recorder } from '../run/recorder.ts';
 import { withScript } from '../plans/script.ts';
+import { Recorder } from '../run/recorder.ts';
 import type { JudgedRun, RunResult } from '../run/simulate.ts';
 import { simulate } from '../run/simulate.ts';
-import type { Settings, Subject } from '../definition/subject.ts';
+import type { Observer, OperationHalf, WatchedWorld } from '../world/observer.ts';
 
 /** One-way delay inside the cluster, in milliseconds. */
 export const delayMs = { min: 0.2, max: 5 } as const;

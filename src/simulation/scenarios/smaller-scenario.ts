@@ -1,8 +1,8 @@
 /** Reduces the faults of a simulated scenario that breaks a check. Equal scenarios give equal runs, so one run decides each. */
 import { defaultLimits } from '../../checkers/index.ts';
 import { type Scenario, smallerSchedules } from '../../scenario/index.ts';
-import { judgeScenario } from './scenario-checks.ts';
 import type { Subject } from '../definition/subject.ts';
+import { judgeScenario } from './scenario-checks.ts';
 
 /** Returns the smallest scenario so far when `mayRun` returns false. */
 export function smallerScenario(failing: Scenario, subject: Subject, check: string, mayRun: () => boolean, nowMs: () => number): Scenario {

@@ -5,11 +5,11 @@
 import { type Conclusion, conclude, type ReadCounts } from '../../checkers/index.ts';
 import { plural } from '../../report/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
-import type { CampaignResult } from './campaign.ts';
-import type { Plan } from '../plans/plan.ts';
-import type { JudgedRun } from '../run/simulate.ts';
 import type { Subject } from '../definition/subject.ts';
+import type { Plan } from '../plans/plan.ts';
 import type { SwarmOptions } from '../plans/swarm.ts';
+import type { JudgedRun } from '../run/simulate.ts';
+import type { CampaignResult } from './campaign.ts';
 
 type Counts = ReadonlyMap<string, number>;
 

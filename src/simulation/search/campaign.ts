@@ -1,5 +1,10 @@
 /** Runs many seeds. It returns the first violation with the data that repeats it, and the goals that the runs reached. */
 import type { Conclusion } from '../../checkers/index.ts';
+import type { Goal, Subject } from '../definition/subject.ts';
+import type { Plan } from '../plans/plan.ts';
+import { type ReplayFile, replayOf } from '../plans/replay-file.ts';
+import { drawPlan, type SwarmOptions } from '../plans/swarm.ts';
+import { type RunResult, simulate } from '../run/simulate.ts';
 import {
   type CampaignEvidence,
   concludeCampaign,
@@ -11,11 +16,6 @@ import {
   sumCounts,
 } from './campaign-evidence.ts';
 import { generalGoals, liarGoals } from './coverage.ts';
-import type { Plan } from '../plans/plan.ts';
-import { type ReplayFile, replayOf } from '../plans/replay-file.ts';
-import { type RunResult, simulate } from '../run/simulate.ts';
-import type { Goal, Subject } from '../definition/subject.ts';
-import { drawPlan, type SwarmOptions } from '../plans/swarm.ts';
 
 export interface CampaignOptions extends SwarmOptions {
   readonly subject: Subject;

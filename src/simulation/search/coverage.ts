@@ -4,8 +4,8 @@
  */
 import type { NodeId } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
-import { nodeName } from '../world/names.ts';
 import type { Goal, Reach } from '../definition/subject.ts';
+import { nodeName } from '../world/names.ts';
 
 /** The goals that need a leader. */
 export const leaderGoals: readonly Goal[] = [

@@ -6,12 +6,19 @@
 import type { Value } from '../../core/index.ts';
 import { type DiagramEvent, faultInWords, messageDiagram } from '../../report/index.ts';
 import type { Fault } from '../../scenario/index.ts';
-import { epochInWords, type FaultRecord, type Header, type MessageRecord, type OperationRecord, type TraceRecord } from '../../trace/index.ts';
-import type { Plan } from '../plans/plan.ts';
-import { printedBy, Recorder } from '../run/recorder.ts';
-import type { ReplayFile } from '../plans/replay-file.ts';
-import { type JudgedRun, simulate } from '../run/simulate.ts';
+import {
+  epochInWords,
+  type FaultRecord,
+  type Header,
+  type MessageRecord,
+  type OperationRecord,
+  type TraceRecord,
+} from '../../trace/index.ts';
 import type { Subject } from '../definition/subject.ts';
+import type { Plan } from '../plans/plan.ts';
+import type { ReplayFile } from '../plans/replay-file.ts';
+import { printedBy, Recorder } from '../run/recorder.ts';
+import { type JudgedRun, simulate } from '../run/simulate.ts';
 
 export interface FailureStory {
   /** One line for each fault, in order. */

@@ -5,10 +5,10 @@
  * bugs. A mutant that none of them finds passes.
  */
 import { type Conclusion, conclude } from '../../checkers/index.ts';
-import { campaign, type Failure } from './campaign.ts';
+import type { Subject } from '../definition/subject.ts';
 import type { Finding } from '../explorer/exploration.ts';
 import { type ExploreProtocolOptions, exploreProtocol } from '../explorer/explore-protocol.ts';
-import type { Subject } from '../definition/subject.ts';
+import { campaign, type Failure } from './campaign.ts';
 
 /** The protocol, or a mutant of it, for the simulator and for the explorer. */
 export interface Quarry {

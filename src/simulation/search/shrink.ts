@@ -8,12 +8,12 @@
 import type { AddedField } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
 import { simplerBehaviours } from '../adversaries/behaviour.ts';
+import type { Subject } from '../definition/subject.ts';
 import { historyInvariants } from '../judging/judge.ts';
-import type { LinkPlan } from '../world/network.ts';
 import type { Plan, PlannedOperation } from '../plans/plan.ts';
 import { type ReplayFile, replayOf } from '../plans/replay-file.ts';
 import { type RunResult, simulate } from '../run/simulate.ts';
-import type { Subject } from '../definition/subject.ts';
+import type { LinkPlan } from '../world/network.ts';
 
 /** Returns whether this result shows the failure that is being reduced. */
 export type Fails = (result: RunResult) => boolean;

@@ -20,6 +20,7 @@ import {
   type Value,
 } from '../../core/index.ts';
 import type { ForgeryWatch } from '../adversaries/forgery-watch.ts';
+import type { AnyNode, Invariants } from '../definition/subject.ts';
 import type { ByteWire } from './byte-wire.ts';
 import type { Director } from './director.ts';
 import { type CrashMode, Disk } from './disk.ts';
@@ -27,7 +28,6 @@ import { MESSAGE, REPLY, REQUEST, SYNC, TIMER, WORK } from './event-kinds.ts';
 import type { EventQueue } from './event-queue.ts';
 import { LocalClock } from './local-clock.ts';
 import type { Observer } from './observer.ts';
-import type { AnyNode, Invariants } from '../definition/subject.ts';
 import type { World } from './world.ts';
 
 const SIGN_US = 40;

@@ -3,8 +3,8 @@
  * hash with and without one.
  */
 import type { NodeId, Outcome, Unchecked, Value } from '../../core/index.ts';
-import type { MessageFault } from '../plans/plan.ts';
 import type { AnyNode } from '../definition/subject.ts';
+import type { MessageFault } from '../plans/plan.ts';
 
 export type Payload = 'message' | 'request' | 'reply';
 

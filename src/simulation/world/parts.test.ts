@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { type NodeId, Random, type Value } from '../../core/index.ts';
 import { parseBehaviours } from '../adversaries/behaviour.ts';
+import { calmLinks } from '../testing.ts';
 import { Disk } from './disk.ts';
 import { LocalClock } from './local-clock.ts';
 import { Network } from './network.ts';
 import { SymbolicCrypto } from './symbolic-crypto.ts';
-import { calmLinks } from '../testing.ts';
 
 describe('a local clock', () => {
   test('shows a time for the first time exactly when `world` says, whatever its rate, jumps and offset', () => {

@@ -5,15 +5,15 @@
 import { InvariantViolation, type NodeId, type Reply, synchronous } from '../../core/index.ts';
 import type { Liar } from '../adversaries/liar.ts';
 import type { Copy, TwinRouter } from '../adversaries/twins.ts';
+import type { Invariants, Subject } from '../definition/subject.ts';
+import { faultUs } from '../faults/link-faults.ts';
+import type { MessageFaults } from '../faults/message-faults.ts';
+import type { Plan } from '../plans/plan.ts';
 import type { ByteWire } from './byte-wire.ts';
 import { MESSAGE, REPLY, REQUEST } from './event-kinds.ts';
 import type { EventQueue } from './event-queue.ts';
-import { faultUs } from '../faults/link-faults.ts';
-import type { MessageFaults } from '../faults/message-faults.ts';
 import type { Network } from './network.ts';
 import type { Observer, Payload } from './observer.ts';
-import type { Plan } from '../plans/plan.ts';
-import type { Invariants, Subject } from '../definition/subject.ts';
 
 const payloadNames: readonly Payload[] = ['message', 'request', 'reply'];
 

@@ -18,6 +18,10 @@ import {
   type Value,
 } from '../../core/index.ts';
 import { ForgeryWatch } from '../adversaries/forgery-watch.ts';
+import type { AnyNode, Invariants, Subject } from '../definition/subject.ts';
+import { MessageFaults } from '../faults/message-faults.ts';
+import type { Plan } from '../plans/plan.ts';
+import { pinnedServer } from '../run/placement.ts';
 import { ByteWire } from './byte-wire.ts';
 import type { Director } from './director.ts';
 import type { CrashMode, Disk } from './disk.ts';
@@ -25,13 +29,9 @@ import { CONTROL, REPLY, TIMER } from './event-kinds.ts';
 import { EventQueue } from './event-queue.ts';
 import type { LocalClock } from './local-clock.ts';
 import { Machine } from './machine.ts';
-import { MessageFaults } from '../faults/message-faults.ts';
 import { Network } from './network.ts';
 import type { Observer } from './observer.ts';
-import { pinnedServer } from '../run/placement.ts';
-import type { Plan } from '../plans/plan.ts';
 import { Post } from './post.ts';
-import type { AnyNode, Invariants, Subject } from '../definition/subject.ts';
 import { SymbolicCrypto } from './symbolic-crypto.ts';
 
 interface Held {

@@ -3,8 +3,8 @@
  * it is done only if configured, and goes on in the background if it takes longer than a look.
  */
 import type { EtcdMember } from '../../../systems/index.ts';
-import { isWatchersOwn } from '../silence.ts';
 import type { Answer } from '../../polling/view.ts';
+import { isWatchersOwn } from '../silence.ts';
 import type { Status } from './status.ts';
 
 const HASH_TIMEOUT_MS = 60_000;

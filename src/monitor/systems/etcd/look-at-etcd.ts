@@ -1,14 +1,14 @@
 /** Asks the members of an etcd cluster for their status and member list, all at the same time. It only reads. */
 import { askEtcd, EtcdMember } from '../../../systems/index.ts';
+import type { Answer, Silence, View } from '../../polling/view.ts';
+import { type AddressForm, parseServerAddress, type ServerAddress, serversAt } from '../../server-address.ts';
+import type { Encryption } from '../../tls-settings.ts';
+import { Renewal } from '../renewal.ts';
+import { isOutage, silenceOf } from '../silence.ts';
 import { type Comparison, EtcdDigests } from './digests.ts';
 import { EtcdPeers } from './peers.ts';
 import { type Member, membersOf, type Status, statusOf } from './status.ts';
 import { etcdViews, isStatus } from './views.ts';
-import { Renewal } from '../renewal.ts';
-import { type AddressForm, parseServerAddress, type ServerAddress, serversAt } from '../../server-address.ts';
-import { isOutage, silenceOf } from '../silence.ts';
-import type { Encryption } from '../../tls-settings.ts';
-import type { Answer, Silence, View } from '../../polling/view.ts';
 
 export type EtcdAddress = ServerAddress;
 

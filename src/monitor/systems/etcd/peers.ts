@@ -3,8 +3,8 @@
  * 5 s: they are asked for as often only while something is wrong.
  */
 import { HttpExchange } from '../../../systems/index.ts';
-import type { ServerAddress } from '../../server-address.ts';
 import { type Answer, hasAnswered, type View } from '../../polling/view.ts';
+import type { ServerAddress } from '../../server-address.ts';
 
 const EVERY_MS = 20_000;
 const ALARMED_MS = 5000;

@@ -1,6 +1,7 @@
 /** The fields of etcd's `StatusResponse` and `MemberListResponse` (rpc.proto). The gateway leaves out zeros and `false`. */
-import { type Json, object } from '../ask-json.ts';
+
 import { FENCE_MEMBER } from '../../graph/fences.ts';
+import { type Json, object } from '../ask-json.ts';
 
 export interface Member {
   /** In decimal digits, like every id here. */

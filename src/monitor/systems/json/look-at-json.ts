@@ -2,10 +2,11 @@
  * Asks servers that say in JSON over HTTP whether they lead, all at the same time. Where their answer has what, a list of
  * fields says; that of Patroni's REST API comes along.
  */
-import { askJsonWithStatus, isUnavailable, type Json, object } from '../ask-json.ts';
-import type { ServerAddress } from '../../server-address.ts';
-import { silenceOf } from '../silence.ts';
+
 import type { View } from '../../polling/view.ts';
+import type { ServerAddress } from '../../server-address.ts';
+import { askJsonWithStatus, isUnavailable, type Json, object } from '../ask-json.ts';
+import { silenceOf } from '../silence.ts';
 
 /** Each field as a path with dots: `xlog.location`. */
 export interface JsonFields {

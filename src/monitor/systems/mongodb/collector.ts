@@ -1,8 +1,8 @@
 /** Asks the members of a MongoDB replica set for their part of the replication graph, all at the same time. It only reads. */
 import { Broken, type CanaryServer, Deadline, loadMongodb, MongoSession, mongodbGrant, Refused } from '../../../systems/index.ts';
-import { silenceOf } from '../silence.ts';
 import { steadyUnixTime } from '../../polling/steady-time.ts';
 import type { Silence, View } from '../../polling/view.ts';
+import { silenceOf } from '../silence.ts';
 import { type AdminCommand, type Hello, readClientWrites, readHello, readMongoStatus } from './status.ts';
 import { type MongoReport, MongoViews } from './views.ts';
 

@@ -1,10 +1,10 @@
 /** Asks MySQL or MariaDB servers for their part of the replication graph, all at the same time. It only reads. */
 import { Broken, loadMysql, MysqlSession, Refused } from '../../../systems/index.ts';
-import { KeptSession } from '../kept-session.ts';
-import type { ServerAddress } from '../../server-address.ts';
-import { silenceOf, turnsClientsAway, unexpectedError } from '../silence.ts';
 import { steadyUnixTime } from '../../polling/steady-time.ts';
 import type { Silence, View } from '../../polling/view.ts';
+import type { ServerAddress } from '../../server-address.ts';
+import { KeptSession } from '../kept-session.ts';
+import { silenceOf, turnsClientsAway, unexpectedError } from '../silence.ts';
 import { type MysqlStatus, readMysqlStatus } from './status.ts';
 import type { MysqlReport } from './topology.ts';
 import { MysqlViews } from './views.ts';

@@ -4,9 +4,9 @@
  */
 import { LightconeError } from '../../../core/index.ts';
 import type { JsonSchema } from '../../../scenario/index.ts';
+import { text } from '../../configuration/secret.ts';
 import { type AddressForm, serversAt } from '../../server-address.ts';
 import type { Access, Asking } from '../watched-system.ts';
-import { text } from '../../configuration/secret.ts';
 
 const form: AddressForm = { system: 'NATS', scheme: 'nats', tlsScheme: 'tls', port: 4222, login: true };
 

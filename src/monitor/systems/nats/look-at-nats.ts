@@ -2,11 +2,12 @@
  * Asks the monitoring ports of NATS servers who leads JetStream's cluster, all at the same time. It only reads. A leader that
  * hears no majority commits nothing, although it may not know yet.
  */
+
+import type { Answer, Link, ReportedFault, View } from '../../polling/view.ts';
+import type { ServerAddress } from '../../server-address.ts';
 import { askResource, type Json, object } from '../ask-json.ts';
 import { clockReading } from '../clock-reading.ts';
-import type { ServerAddress } from '../../server-address.ts';
 import { isOutage, silenceOf } from '../silence.ts';
-import type { Answer, Link, ReportedFault, View } from '../../polling/view.ts';
 
 /** Followers are heard every second, and elect another leader after 4 s at the earliest. */
 const HEARD_NS = 3e9;

@@ -2,11 +2,12 @@
  * Asks the REST API of Patroni's members, all at the same time. It only reads. If Patroni cannot ask its PostgreSQL, it
  * answers with the role that it remembers, and without `xlog` (api.py, get_postgresql_status). That role proves nothing.
  */
+
+import { type Answer, hasAnswered, type Link, type ReportedFault, type View } from '../../polling/view.ts';
+import type { ServerAddress } from '../../server-address.ts';
 import { askJson, askResource, type Json, object } from '../ask-json.ts';
 import { jsonView, patroniFields } from '../json/look-at-json.ts';
-import type { ServerAddress } from '../../server-address.ts';
 import { silenceOf } from '../silence.ts';
-import { type Answer, hasAnswered, type Link, type ReportedFault, type View } from '../../polling/view.ts';
 
 /** A standby calls its link streaming until `wal_receiver_timeout`, so that is no proof that the other end runs. */
 const LINK_IDLE_MS = 60_000;

@@ -1,7 +1,10 @@
 /** Asks PostgreSQL servers for their part of the replication graph, all at the same time. It only reads. */
 import { Deadline, identifier, openPostgres, postgresFailure } from '../../../systems/index.ts';
 import { FENCE_DATABASE, FENCE_STANDBY } from '../../graph/fences.ts';
+import type { Answer, Link, ReportedFault, Silence, View } from '../../polling/view.ts';
+import type { PostgresAddress } from '../../postgres-address.ts';
 import { KeptSession } from '../kept-session.ts';
+import { listed } from '../words.ts';
 import { commitVerdict, statisticsHidden } from './commit.ts';
 import { limitIn, silenceAfter } from './failures.ts';
 import { Links, type Reporter } from './links.ts';
@@ -9,9 +12,6 @@ import { isUnread, type Status } from './status.ts';
 import { StatusReader } from './status-reader.ts';
 import { Subscribers } from './subscribers.ts';
 import { historyOf, receivedBy } from './timelines.ts';
-import type { PostgresAddress } from '../../postgres-address.ts';
-import type { Answer, Link, ReportedFault, Silence, View } from '../../polling/view.ts';
-import { listed } from '../words.ts';
 
 type Report = Silence | { readonly node: string; readonly status: Status };
 

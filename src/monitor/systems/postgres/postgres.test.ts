@@ -1,8 +1,8 @@
 /** What becomes of the status of PostgreSQL servers in set-ups that the drills on real servers do not have. */
 import { expect, it } from 'vitest';
-import { postgresViews } from './look-at-postgres.ts';
 import { findTruth } from '../../graph/one-truth.ts';
 import { commitVerdict, standbysNeeded } from './commit.ts';
+import { postgresViews } from './look-at-postgres.ts';
 import type { Sender, Status } from './status.ts';
 import { historyOf, receivedBy } from './timelines.ts';
 

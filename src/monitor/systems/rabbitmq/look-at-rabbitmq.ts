@@ -2,10 +2,11 @@
  * Asks the management ports of RabbitMQ's nodes which other nodes they see running, and whether an alarm blocks publishers, all at
  * the same time. It only reads. No node leads all the others: the question is whether they see one cluster.
  */
-import { askJson, askResource, type Json, object } from '../ask-json.ts';
-import type { ServerAddress } from '../../server-address.ts';
-import { isOutage, silenceOf } from '../silence.ts';
+
 import type { AccessProblem, Answer, Commit, ReportedFault, Silence, View } from '../../polling/view.ts';
+import type { ServerAddress } from '../../server-address.ts';
+import { askJson, askResource, type Json, object } from '../ask-json.ts';
+import { isOutage, silenceOf } from '../silence.ts';
 import { listed } from '../words.ts';
 
 interface Told {

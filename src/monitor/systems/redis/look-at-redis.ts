@@ -1,4 +1,7 @@
 /** Asks Redis servers, Sentinels and the nodes of a Redis Cluster for their state, all at the same time. It only reads. */
+
+import type { View } from '../../polling/view.ts';
+import type { ServerAddress } from '../../server-address.ts';
 import type { RedisAddress } from './address.ts';
 import { ClusterShards, myselfIn } from './cluster.ts';
 import type { Fields } from './commit.ts';
@@ -6,8 +9,6 @@ import { namedServers } from './discovery.ts';
 import { addressIn, isReading, type Reading, RedisReader } from './reader.ts';
 import { isPrimary, replicationView, sourceOf } from './replication.ts';
 import { sentinelView, withSentinels } from './sentinel.ts';
-import type { ServerAddress } from '../../server-address.ts';
-import type { View } from '../../polling/view.ts';
 
 /** As many as a configuration may name. */
 const MAX_SERVERS = 1000;

@@ -1,8 +1,8 @@
 /** Asks ZooKeeper servers for their mode and last transaction (`srvr`), all at the same time. It only reads. */
 import { askZooKeeper } from '../../../systems/index.ts';
+import { type Answer, hasAnswered, type Silence, type View } from '../../polling/view.ts';
 import type { ServerAddress } from '../../server-address.ts';
 import { silenceOf } from '../silence.ts';
-import { type Answer, hasAnswered, type Silence, type View } from '../../polling/view.ts';
 
 /** The upper half of a zxid is the epoch. A standalone server has epoch 0. */
 const EPOCH = 2 ** 32;

@@ -2,9 +2,9 @@
 import { createServer, type Socket } from 'node:net';
 import { LightconeError, runningSeed } from '../../../core/index.ts';
 import { type Life, outside, refuse, type Scheduled, stopRun } from '../../process/life.ts';
+import type { InfoFilter } from '../redis/redis-info.ts';
 import type { Order, Outcome } from './conductor.ts';
 import { type RealServer, stuckSeconds } from './real-server.ts';
-import type { InfoFilter } from '../redis/redis-info.ts';
 
 const SHOWN_CHARACTERS = 200;
 

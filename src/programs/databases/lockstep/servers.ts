@@ -5,11 +5,11 @@ import { basename, dirname, join } from 'node:path';
 import { findBinary, type Requirement } from '../../../systems/index.ts';
 import { POSTGRES_PORT, postgresInWords } from '../postgres/in-words.ts';
 import { REDIS_PORT, redisInWords } from '../redis/in-words.ts';
+import { InfoFilter } from '../redis/redis-info.ts';
 import { cached } from './cache.ts';
 import type { Conductor } from './conductor.ts';
 import { createServerFolder, type FileTree, isRoot, listFolder, NO_FILES, NOBODY } from './folders.ts';
 import { type NativeCode, runTool } from './native.ts';
-import { InfoFilter } from '../redis/redis-info.ts';
 
 export interface ServerKind {
   readonly title: string;

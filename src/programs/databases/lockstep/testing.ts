@@ -1,9 +1,9 @@
 /** For tests: scenarios that talk to a real server themselves. */
 import { writeFileSync } from 'node:fs';
 import pg from 'pg';
-import type { DatabaseName } from '../databases.ts';
 import { type SimulateProgramOptions, type Simulation, simulateProgram } from '../../search/simulate-program.ts';
 import { folder } from '../../testing.ts';
+import type { DatabaseName } from '../databases.ts';
 
 /** Runs a scenario beside one real database and a service that does nothing. */
 export function withServer<T>(

@@ -4,8 +4,8 @@
  * has forced that to the disk (sqlite.org/pragma.html#pragma_synchronous). What it has is kept for power cuts.
  */
 import { closeSync, openSync, readFileSync, readSync, rmSync, writeFileSync } from 'node:fs';
-import type { Disk, Inode, NativeFile } from '../disk.ts';
 import { refuse } from '../../process/life.ts';
+import type { Disk, Inode, NativeFile } from '../disk.ts';
 
 /** One that a program has opened. */
 export interface Connection {

@@ -8,9 +8,9 @@ import { basename, dirname, resolve } from 'node:path';
 import type { DatabaseSync, DatabaseSyncOptions } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
 import { guardAddon } from '../../modules/callbacks.ts';
-import { fileSystemOf, onHost } from '../file-system.ts';
 import { current, type Life, markSimulated, outside, perLife, refuse } from '../../process/life.ts';
 import { refuseWhileSimulated, whileSimulated } from '../../process/replace.ts';
+import { fileSystemOf, onHost } from '../file-system.ts';
 import { type Connection, DatabaseFile } from './database-file.ts';
 import { type Define, simulateFunctions } from './functions.ts';
 

@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { LightconeError } from '../../../../core/index.ts';
-import { firstState, type Machine } from './first-state.ts';
 import { query, startup } from '../messages.ts';
+import { firstState, type Machine } from './first-state.ts';
 
 export interface Engine {
   /** What it answers to whole messages of a client. */

@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { byLevel } from '../../../../../test/support/level.ts';
 import { type Simulation, simulateProgram } from '../../../search/simulate-program.ts';
 import { createFolder, run, store, type Trial } from '../../../testing.ts';
-import { prepareEngine, readyEngine } from './engine.ts';
 import { postgresInWords } from '../in-words.ts';
+import { prepareEngine, readyEngine } from './engine.ts';
 import { refusedIn } from './one-session.ts';
 import { createPostgres } from './server.ts';
 

@@ -4,8 +4,8 @@
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import { wentOnTo } from '../../../network/flows.ts';
-import type { Engine } from './engine.ts';
 import { fatal, type Message, Messages, messagesIn, query, textsIn, VERSION } from '../messages.ts';
+import type { Engine } from './engine.ts';
 import { isSetting, refusedIn } from './one-session.ts';
 
 /** How long a transaction may stand still (`idle_in_transaction_session_timeout`): nobody else gets on meanwhile. */
