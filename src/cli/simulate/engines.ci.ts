@@ -50,6 +50,20 @@ it('a run that release c06e937 saved repeats on the stand-in', async () => {
   ]);
 });
 
+it.each([
+  ['write-ahead-log', 'write-ahead-log/hasty.ts'],
+  ['locked-notes', 'locked-notes/program.ts'],
+  ['write-skew', 'races/write-skew/program.ts'],
+])('the run of %s that release 0343bf1b saved repeats its violation', async (name, example) => {
+  const file = `test/released/program-runs-1/${name}.json`;
+  const saved = JSON.parse(readFileSync(join(root, file), 'utf8'));
+  const { code, out } = await lightcone(`simulate ./examples/${example} --scenario ${file} --json`);
+  const { violation, hash, engines = {} } = JSON.parse(out);
+  expect([code, violation.invariant]).toEqual([1, saved.violation.invariant]);
+  // The hash covers every byte that a server sent, and these differ between its versions.
+  if (Object.entries(engines).every(([database, label]) => saved.plan.settings[database] === label)) expect(hash).toBe(saved.hash);
+});
+
 it('without a server or a compiler, a pass and doctor say that a stand-in answered and why, unless the real server was asked for', async () => {
   const bare = { XDG_CACHE_HOME: join(folder, 'cache'), PATH: folder, LIGHTCONE_REDIS: '' };
   const why = 'redis-server is not installed \\(Debian: apt-get install';
