@@ -24,7 +24,8 @@ function showEngines(io: Io, engines: readonly EngineDiagnosis[]): void {
   if (engines.length > 0) io.out('Databases of simulated services:');
   const width = Math.max(...databaseNames.map((name) => name.length)) + 2;
   for (const { database, engine, lacks } of engines) {
-    const what = lacks === null ? `the real server, ${engine}` : `only ${engine}; the real server cannot run: ${lacks}`;
+    const standIn = engine === null ? '' : `only ${engine}; `;
+    const what = lacks === null ? `the real server, ${engine}` : `${standIn}the real server cannot run: ${lacks}`;
     io.out(`  ${database.padEnd(width)}${wrapped(what, ' '.repeat(width + 2), io.width).trimStart()}`);
   }
 }

@@ -2,6 +2,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
 import { createFolder, run, type Trial } from '../testing.ts';
+import { chooseEngine, databases } from './databases.ts';
 
 afterAll(createFolder());
 
@@ -60,4 +61,12 @@ describe('services with the stand-in for Redis', () => {
       message: expect.stringContaining(`n1 uses ${what} of Redis, which is not simulated: `),
     });
   });
+});
+
+it('a database without a stand-in needs its real server, and says what is missing', () => {
+  const { standIn: _none, server, ...rest } = databases.redis;
+  const requirements = [{ binary: 'absent-server', package: 'absent' }] as const;
+  const database = { ...rest, server: { ...server, title: 'Absent', variable: 'LIGHTCONE_ABSENT', requirements } };
+  expect(() => chooseEngine('redis', {}, database)).toThrow('the real Absent cannot run here: absent-server is not installed');
+  expect(() => chooseEngine('redis', 'stand-in', database)).toThrow("redis has no stand-in: choose `engine: { redis: 'real' }`");
 });

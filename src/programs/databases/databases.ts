@@ -1,40 +1,36 @@
 /** The databases that a program can ask for, and the choice of their engines. Each is a node that serves the others under its name. */
 import { LightconeError } from '../../core/index.ts';
 import type { Plan } from '../../simulation/index.ts';
+import type { Database, SqlSetup } from './database.ts';
 import type { Engine } from './engine.ts';
 import { realEngine } from './lockstep/engine.ts';
 import { RealServer } from './lockstep/real-server.ts';
-import { postgresServer, redisServer, type ServerKind } from './lockstep/servers.ts';
-import { postgresStandIn, redisStandIn } from './stand-ins.ts';
+import { postgres } from './postgres/database.ts';
+import { redis } from './redis/database.ts';
 
-interface Database {
-  readonly port: number;
-  /** What a client library is given to connect. */
-  url(host: string, port: number): string;
-  readonly server: ServerKind;
-  readonly standIn: Engine;
-}
-
-export type DatabaseName = 'redis' | 'postgres';
-
-export const databases: { readonly [name in DatabaseName]: Database } = {
-  redis: { port: redisServer.port, url: (host, port) => `redis://${host}:${port}`, server: redisServer, standIn: redisStandIn },
-  postgres: {
-    port: postgresServer.port,
-    url: (host, port) => `postgres://postgres@${host}:${port}/postgres`,
-    server: postgresServer,
-    standIn: postgresStandIn,
-  },
+/** The order is that of lists in messages. */
+export const databases = {
+  redis,
+  postgres,
 };
+
+export type DatabaseName = keyof typeof databases;
 export const databaseNames = Object.keys(databases) as readonly DatabaseName[];
 
-const URL_VARIABLES = { postgres: 'DATABASE_URL', redis: 'REDIS_URL' };
+/** Those that take a `setup` of SQL files. */
+export const sqlDatabases = databaseNames.filter((name) => databases[name].sqlSetup !== undefined);
+
+/** The first of a program's databases that takes SQL files. `checkedSetup` has made sure that there is one. */
+export function sqlTargetOf(names: readonly DatabaseName[]): SqlSetup & { readonly name: DatabaseName } {
+  const name = names.find((each) => sqlDatabases.includes(each)) as DatabaseName;
+  return { ...(databases[name].sqlSetup as SqlSetup), name };
+}
 
 /** The environment variables by which services usually find their databases. */
 export const databaseVariables = (
   names: readonly DatabaseName[],
   addresses: { readonly [name in DatabaseName]: { readonly url: string } },
-): { readonly [name: string]: string } => Object.fromEntries(names.map((name) => [URL_VARIABLES[name], addresses[name].url]));
+): { readonly [name: string]: string } => Object.fromEntries(names.map((name) => [databases[name].urlVariable, addresses[name].url]));
 
 type EngineName = 'real' | 'stand-in';
 /** For all databases, or for each. */
@@ -55,15 +51,22 @@ function engineFromEnvironment(): EngineName | undefined {
 }
 
 /** The real server where it can run, unless one was chosen. Throws LC_USAGE or LC_ENVIRONMENT. */
-export function chooseEngine(name: DatabaseName, choice: EngineChoice | undefined): Engine {
-  const { server, standIn } = databases[name];
+export function chooseEngine(
+  name: DatabaseName,
+  choice: EngineChoice | undefined,
+  { server, standIn }: Database = databases[name],
+): Engine {
   const chosen = (typeof choice === 'object' ? choice[name] : choice) ?? engineFromEnvironment();
-  if (chosen === 'stand-in') return standIn;
+  if (chosen === 'stand-in') {
+    if (standIn !== undefined) return standIn;
+    throw new LightconeError('LC_USAGE', `${name} has no stand-in: choose \`engine: { ${name}: 'real' }\``, { database: name });
+  }
   const real = realEngine(server);
   if (!(real instanceof Error)) return real;
   const reason = `the real ${server.title} cannot run here: ${real.message}`;
   // Who names a binary wants that one.
-  if (chosen === 'real' || process.env[server.variable]) throw new LightconeError('LC_ENVIRONMENT', reason, { database: name });
+  if (standIn === undefined || chosen === 'real' || process.env[server.variable])
+    throw new LightconeError('LC_ENVIRONMENT', reason, { database: name });
   const prepare = async (): Promise<void> => {
     await standIn.prepare?.().catch((error: Error) => {
       throw new LightconeError('LC_ENVIRONMENT', `${error.message}; ${reason}`, { database: name }, error);
@@ -78,8 +81,8 @@ export const enginesOfPlan = ({ backends = [], settings }: Plan): EngineChoice =
 
 export interface EngineDiagnosis {
   readonly database: DatabaseName;
-  /** The real server if it can run, or else its stand-in. */
-  readonly engine: string;
+  /** The real server if it can run, or else its stand-in, or null. */
+  readonly engine: string | null;
   /** Why the real server cannot run; null if it can. */
   readonly lacks: string | null;
 }
@@ -92,7 +95,7 @@ export function diagnoseEngine(database: DatabaseName): EngineDiagnosis {
     real.tryOut();
     return { database, engine: real.label, lacks: null };
   } catch (error) {
-    return { database, engine: standIn.label, lacks: (error as Error).message };
+    return { database, engine: standIn?.label ?? null, lacks: (error as Error).message };
   }
 }
 

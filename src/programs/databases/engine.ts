@@ -1,4 +1,4 @@
-/** What answers as a program's database: the real server (`lockstep`), or a stand-in (`stand-ins.ts`). */
+/** What answers as a program's database: the real server (`lockstep`), or a stand-in (`NAME/stand-in`). */
 import type { Life } from '../process/life.ts';
 
 /** Puts a database back to the state in which this was taken. */

@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { LightconeError, type NodeId } from '../../core/index.ts';
 import { Invariants, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
 import { type PendingSetup, takePendingSetups } from '../databases/backends.ts';
-import { type DatabaseName, databases } from '../databases/databases.ts';
+import { type DatabaseName, databases, sqlTargetOf } from '../databases/databases.ts';
 import type { Snapshot } from '../databases/engine.ts';
 import type { Segment } from '../network/segment.ts';
 import { type Life, takeRefusal } from '../process/life.ts';
@@ -16,9 +16,6 @@ import { withAdvice } from '../run/complaints.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
 import { load } from '../run/run-of-program.ts';
 import { databaseAddresses, drawProgramPlan, environmentOf, namesOf, serviceSubject } from '../run/subject.ts';
-import type { DatabaseAddresses } from './definition.ts';
-import type { Setup } from './setup.ts';
-import { runSqlFiles } from './setup-sql.ts';
 
 const LIMIT_MS = 600_000;
 /** A script that does not await its work has ended when it has sent nothing for this long, and waits for no answer. */
@@ -47,12 +44,13 @@ class Traffic extends Invariants {
   }
 }
 
-/** `pg` is the address of that package. */
-async function perform(setup: Setup<DatabaseAddresses>, life: Life, traffic: Traffic, pg: string): Promise<void> {
+/** `client` is the address of the package that sends SQL files. */
+async function perform({ program, setup }: PendingSetup, life: Life, traffic: Traffic, client: string): Promise<void> {
   if (setup.kind === 'function') await setup.run(databaseAddresses);
   else if (setup.kind === 'sql') {
-    const { default: library } = (await load(pg)) as { readonly default: typeof import('pg') };
-    await runSqlFiles(setup.files, databaseAddresses.postgres.url, library);
+    const { default: library } = (await load(client)) as { readonly default: unknown };
+    const target = sqlTargetOf(program.databases);
+    await target.run(setup.files, databaseAddresses[target.name].url, library);
   } else {
     await load(setup.url.href);
     await traffic.quiet(life);
@@ -61,11 +59,13 @@ async function perform(setup: Setup<DatabaseAddresses>, life: Life, traffic: Tra
 }
 
 /** Returns the traffic of a setup that succeeded. Throws LC_FILE otherwise. */
-function simulateSetup({ program, setup }: PendingSetup): Traffic {
+function simulateSetup(pending: PendingSetup): Traffic {
+  const { program, setup } = pending;
   const services = serviceSubject({ ...program, checkedSetup: undefined, checkedHosts: [] });
   const traffic = new Traffic();
   const main = setup.kind === 'module' ? realpathSync(setup.url) : null;
-  const pg = pathToFileURL(createRequire(import.meta.url).resolve('pg')).href;
+  const client =
+    setup.kind === 'sql' ? pathToFileURL(createRequire(import.meta.url).resolve(sqlTargetOf(program.databases).library)).href : '';
   let controls: RunControls | undefined;
   let failure: string | null | undefined;
   let printed = '';
@@ -87,7 +87,7 @@ function simulateSetup({ program, setup }: PendingSetup): Traffic {
     },
     start(life) {
       life.main = main;
-      perform(setup, life, traffic, pg).then(() => end(null), failed);
+      perform(pending, life, traffic, client).then(() => end(null), failed);
     },
   });
   const subject: Subject = {

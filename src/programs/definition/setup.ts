@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
-import type { DatabaseName } from '../databases/databases.ts';
+import { type DatabaseName, sqlDatabases } from '../databases/databases.ts';
 import { migrationsIn, readSqlFile, type SqlFile } from './migrations.ts';
 
 export type Setup<Addresses> =
@@ -23,7 +23,8 @@ export function checkedSetup<Addresses>(given: unknown, databases: readonly Data
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined) throw invalid('LC_FILE', `${String(given)} cannot be read: there is no such file`);
   if (!found.isDirectory() && !path.endsWith('.sql')) return { kind: 'module', url: pathToFileURL(path) };
-  if (!databases.includes('postgres')) throw invalid('LC_USAGE', `${String(given)} is SQL, but \`databases\` does not have postgres`);
+  if (!databases.some((name) => sqlDatabases.includes(name)))
+    throw invalid('LC_USAGE', `${String(given)} is SQL, but \`databases\` does not have ${sqlDatabases.join(' or ')}`);
   const paths = found.isDirectory() ? migrationsIn(path) : [path];
   if (paths.length === 0) throw invalid('LC_FILE', `${String(given)} has no .sql files: name a module that runs your migrations`);
   return { kind: 'sql', files: paths.map(readSqlFile) };

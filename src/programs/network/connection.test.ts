@@ -3,7 +3,8 @@ import { Random } from '../../core/index.ts';
 import { Life } from '../process/life.ts';
 import { Connection, type End } from './connection.ts';
 import { Host } from './host.ts';
-import { NOTHING, type Segment, segments } from './segment.ts';
+import { NOTHING, type Segment } from './segment.ts';
+import { segments } from './segment-words.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const piece = (data: string): Segment => ({

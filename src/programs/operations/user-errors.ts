@@ -19,7 +19,7 @@ export function describeError(error: unknown): string {
   const [above = ''] = (error.stack ?? '').split(OWN_FRAME, 1);
   const frames = above
     .split('\n')
-    .filter((line) => /^ +at /.test(line) && !/node_modules|node:|programs[\\/]databases[\\/]queries\./.test(line));
+    .filter((line) => /^ +at /.test(line) && !/node_modules|node:|programs[\\/]databases[\\/](?:\w+[\\/])?queries\./.test(line));
   const [, file, line] = /([^/\\(]+\.[cm]?[jt]sx?)(?:\?[^:]*)?:(\d+):\d+\)?$/m.exec(frames.join('\n')) ?? [];
   const text = isAssertion(error) || error.name === 'Error' ? error.message : String(error);
   return `${text.trim()}${file === undefined ? '' : ` (${file}:${line})`}`;

@@ -17,11 +17,11 @@ import type {
   System,
   SystemClient,
 } from '../../systems/index.ts';
-import { databaseVariables } from '../databases/databases.ts';
+import { databases, databaseVariables } from '../databases/databases.ts';
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from '../definition/definition.ts';
 import { carriedOut, noteRequests } from '../run/operation.ts';
 import { accepts, HOST, listens } from './listening.ts';
-import { realDatabases, setUpDatabases, startDatabases } from './real-databases.ts';
+import { setUpDatabases, startDatabases } from './real-databases.ts';
 
 const STOP_MS = 1000;
 /** How long a client waits for an answer, unless a scenario says otherwise. */
@@ -77,7 +77,7 @@ export function programSystem(definition: unknown, source: string, base: URL): S
   return {
     name,
     about: `${nodes} processes of ${fileURLToPath(program.entry)}`,
-    requires: program.databases.flatMap((database) => realDatabases[database].requires),
+    requires: program.databases.flatMap((database) => databases[database].realTime.requires),
     capabilities: { workloads: { register: 'linearizable' }, faults: possible, nodes: [nodes, nodes] },
     scenarios: {
       default: scenario('One fault of each kind that the program names, one after the other.', program.faults),

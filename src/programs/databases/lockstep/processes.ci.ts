@@ -29,7 +29,7 @@ const address = (file: string): string => JSON.stringify(new URL(file, import.me
 
 /** A process that starts a server, prints `started`, and then does `rest`. */
 function start(kind: 'postgresServer' | 'redisServer', rest: string, env: NodeJS.ProcessEnv = {}): ChildProcess {
-  const code = `import { RealServer } from ${address('real-server.ts')}; import { ${kind} } from ${address('servers.ts')};
+  const code = `import { RealServer } from ${address('real-server.ts')}; import { ${kind} } from ${address(kind === 'postgresServer' ? '../postgres/server.ts' : '../redis/server.ts')};
     const server = new RealServer(${kind}); server.prepare(); server.reset();
     if (server.start(1, 0).failure !== null) throw new Error(server.lastLogLine());
     console.log('started'); ${rest}`;

@@ -2,15 +2,15 @@
 import { createServer, type Socket } from 'node:net';
 import { LightconeError, runningSeed } from '../../../core/index.ts';
 import { type Life, outside, refuse, type Scheduled, stopRun } from '../../process/life.ts';
-import type { InfoFilter } from '../redis/redis-info.ts';
 import type { Order, Outcome } from './conductor.ts';
 import { type RealServer, stuckSeconds } from './real-server.ts';
+import type { ConnectionFilter } from './servers.ts';
 
 const SHOWN_CHARACTERS = 200;
 
 interface Client {
   readonly socket: Socket;
-  readonly filter: Pick<InfoFilter, 'request' | 'reply'> | undefined;
+  readonly filter: ConnectionFilter | undefined;
   /** The latest last. A statement and its parameters may come separately. */
   requests: readonly Buffer[];
 }

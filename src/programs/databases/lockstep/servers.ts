@@ -1,15 +1,16 @@
-/** How PostgreSQL and Redis are found, created and started. Their settings are the defaults, except where a comment says why not. */
-import { cpSync, realpathSync, rmSync, statSync } from 'node:fs';
-import { constants, userInfo } from 'node:os';
+/** What lock-step needs to know of a real server, and how its binary is found. */
+import { realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { findBinary, type Requirement } from '../../../systems/index.ts';
-import { POSTGRES_PORT, postgresInWords } from '../postgres/in-words.ts';
-import { REDIS_PORT, redisInWords } from '../redis/in-words.ts';
-import { InfoFilter } from '../redis/redis-info.ts';
-import { cached } from './cache.ts';
 import type { Conductor } from './conductor.ts';
-import { createServerFolder, type FileTree, isRoot, listFolder, NO_FILES, NOBODY } from './folders.ts';
+import { type FileTree, isRoot, NOBODY } from './folders.ts';
 import { type NativeCode, runTool } from './native.ts';
+
+/** Sees the requests of one connection, and may change its replies. */
+export interface ConnectionFilter {
+  request(data: Buffer): void;
+  reply(data: Buffer): Buffer;
+}
 
 export interface ServerKind {
   readonly title: string;
@@ -34,7 +35,7 @@ export interface ServerKind {
   describeRequest(data: Buffer): string;
   /** From the log of a server that has started: why its runs would not repeat, or null. */
   objectionTo?(log: string): string | null;
-  createFilter?(): Pick<InfoFilter, 'request' | 'reply'>;
+  createFilter?(): ConnectionFilter;
 }
 
 export interface InstalledServer {
@@ -43,7 +44,7 @@ export interface InstalledServer {
   readonly label: string;
 }
 
-const serverUser = (): { readonly uid?: number; readonly gid?: number } => (isRoot() ? { uid: NOBODY, gid: NOBODY } : {});
+export const serverUser = (): { readonly uid?: number; readonly gid?: number } => (isRoot() ? { uid: NOBODY, gid: NOBODY } : {});
 
 /** Throws an Error that says what is missing. */
 export function findServer({ title, requirements, variable, version: pattern, oldestMajor }: ServerKind): InstalledServer {
@@ -58,94 +59,3 @@ export function findServer({ title, requirements, variable, version: pattern, ol
   if (Number.parseInt(version, 10) < oldestMajor) throw new Error(`${name} ${version} is older than ${oldestMajor}`);
   return { binary, label: `${name} ${version}` };
 }
-
-/** Small WAL segments, because each run copies one. */
-const INITDB = ['--username=postgres', '--auth=trust', '--encoding=UTF8', '--no-sync', '--wal-segsize=1'];
-
-function hasUserName(): boolean {
-  try {
-    return userInfo().username !== '';
-  } catch {
-    return false;
-  }
-}
-
-function createCluster(binary: string, conductor: Conductor, native: NativeCode): string {
-  const real = realpathSync(binary);
-  const { size, mtimeMs } = statSync(real);
-  return cached('postgres', [real, `${size} ${mtimeMs}`, ...INITDB], (draft) => {
-    const folder = join(conductor.folder, 'initdb');
-    createServerFolder(folder);
-    const initdb = (locale: string): string =>
-      runTool(join(dirname(real), 'initdb'), [...INITDB, `--locale=${locale}`, folder], {
-        ...serverUser(),
-        cwd: '/',
-        env: { TZ: 'UTC', PATH: '/usr/bin:/bin', ...(hasUserName() ? {} : { LD_PRELOAD: native.userNameLibrary }) },
-        stdio: ['ignore', 'pipe', 'pipe', conductor.input],
-      });
-    try {
-      initdb('C.UTF-8');
-    } catch {
-      initdb('C');
-    }
-    cpSync(folder, draft, { recursive: true });
-    rmSync(folder, { recursive: true });
-  });
-}
-
-const POSTGRES_SETTINGS = [
-  // Only the conductor can connect.
-  ...['listen_addresses=', 'unix_socket_directories=.', `port=${POSTGRES_PORT}`],
-  // Everything stays in the data folder. Names in /dev/shm would collide between equal seeds.
-  ...['dynamic_shared_memory_type=mmap', 'logging_collector=off'],
-  // The simulation gives this call its duration.
-  'wal_sync_method=fdatasync',
-  // Its runs do not repeat.
-  'autovacuum=off',
-  // Each run starts a server, so that has to be cheap.
-  ...['shared_buffers=16MB', 'huge_pages=off', 'wal_init_zero=off', 'jit=off', 'max_files_per_process=100'],
-  ...['max_logical_replication_workers=0', 'update_process_title=off'],
-];
-
-export const postgresServer: ServerKind = {
-  title: 'PostgreSQL',
-  port: POSTGRES_PORT,
-  requirements: [{ binary: 'postgres', paths: ['/usr/lib/postgresql/*/bin'], package: 'postgresql' }],
-  variable: 'LIGHTCONE_POSTGRES',
-  version: /\((PostgreSQL)\) (\S+)/,
-  oldestMajor: 13,
-  socket: `.s.PGSQL.${POSTGRES_PORT}`,
-  // The name of the folder differs between processes, and SQL can see it.
-  args: ['-D', '/proc/self/cwd', ...POSTGRES_SETTINGS.flatMap((setting) => ['-c', setting])],
-  lockFiles: ['postmaster.pid', `.s.PGSQL.${POSTGRES_PORT}.lock`],
-  keepAliveMs: 7_200_000,
-  shutdownSignal: constants.signals.SIGINT,
-  createEmpty: (binary, conductor, native) => listFolder(createCluster(binary, conductor, native)),
-  describeRequest: (data) => postgresInWords(data, true),
-};
-
-export const redisServer: ServerKind = {
-  title: 'Redis',
-  port: REDIS_PORT,
-  requirements: [
-    { binary: 'redis-server', package: 'redis-server' },
-    { binary: 'valkey-server', package: 'valkey-server' },
-  ],
-  variable: 'LIGHTCONE_REDIS',
-  version: /^(Redis|Valkey) server v=(\S+)/m,
-  oldestMajor: 6,
-  socket: 'redis.sock',
-  args: [
-    ...['--port', '0', '--unixsocket', 'redis.sock'],
-    // Each write is in the log before it is answered, so it survives a kill. No background thread has a part in that.
-    ...['--save', '', '--appendonly', 'yes', '--appendfsync', 'no', '--jemalloc-bg-thread', 'no'],
-  ],
-  lockFiles: [],
-  keepAliveMs: 300_000,
-  shutdownSignal: constants.signals.SIGTERM,
-  createEmpty: () => NO_FILES,
-  describeRequest: (data) => redisInWords(data.toString('latin1')),
-  objectionTo: (log) =>
-    /monotonic clock: (?!POSIX)/.test(log) ? "it was built to read the processor's clock, which is not simulated" : null,
-  createFilter: () => new InfoFilter(),
-};

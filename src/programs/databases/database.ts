@@ -1,0 +1,38 @@
+/** All that the module knows of one kind of database. Each has a folder here, and a line in the table of `databases.ts`. */
+import type { Requirement, StartContext } from '../../systems/index.ts';
+import type { SqlFile } from '../definition/migrations.ts';
+import type { Engine } from './engine.ts';
+import type { ServerKind } from './lockstep/servers.ts';
+
+/** How long a database has to start. */
+export const START_MS = 10_000;
+
+export interface RealDatabase {
+  readonly requires: readonly Requirement[];
+  /** Resolves when it serves on `port`. */
+  start(port: number, context: StartContext): Promise<void>;
+}
+
+export interface SqlSetup {
+  /** The package of the client. The caller loads it, because a simulated process needs its own instance. */
+  readonly library: string;
+  run(files: readonly SqlFile[], url: string, library: unknown): Promise<void>;
+}
+
+export interface Database {
+  readonly port: number;
+  /** What a client library is given to connect. */
+  url(host: string, port: number): string;
+  /** The environment variable in which services usually find that URL. */
+  readonly urlVariable: string;
+  /** The label of these bytes in a diagram. */
+  describe(data: Uint8Array, fromClient: boolean): string;
+  /** The real server in simulated time. */
+  readonly server: ServerKind;
+  /** Answers where the real server cannot run. */
+  readonly standIn?: Engine;
+  /** The real server in real time, for `lightcone check FILE`. */
+  readonly realTime: RealDatabase;
+  /** Present if a `setup` of SQL files is meant for this database. */
+  readonly sqlSetup?: SqlSetup;
+}
