@@ -4,8 +4,12 @@ import { findTruth } from './graph/one-truth.ts';
 import type { Observation } from './polling/observation.ts';
 import type { Answer, View } from './polling/view.ts';
 
+export { etcdWords } from './systems/etcd/words.ts';
+export { mongodbWords } from './systems/mongodb/words.ts';
+export { mysqlWords } from './systems/mysql/words.ts';
 export type { Columns as PostgresColumns } from './systems/postgres/status-reader.ts';
-export { etcdWords, mongodbWords, mysqlWords, postgresWords, redisWords } from './systems/words.ts';
+export { postgresWords } from './systems/postgres/words.ts';
+export { redisWords } from './systems/redis/words.ts';
 
 export const server = (node: string, role: Answer['role'], epoch = 1, more: Partial<Answer> = {}): Answer => ({
   node,

@@ -5,9 +5,10 @@ import type { JsonSchema, Validator } from '../../scenario/index.ts';
 import { canarySystems } from '../../systems/index.ts';
 import { type CanaryAccess, canaryAccess } from '../canary/canary-access.ts';
 import type { JsonFields } from '../systems/json/look-at-json.ts';
-import { clientServersOf, clientServersSchema } from '../systems/nats/client-servers.ts';
-import { StatusTable } from '../systems/postgres/status-table.ts';
-import { type Look, type WatchedSystem, watchedSystem } from '../systems/watched-system.ts';
+import { clientServersSchema } from '../systems/nats/client-servers.ts';
+import type { StatusTable } from '../systems/postgres/status-table.ts';
+import { systemAt, watchedSystems } from '../systems/table.ts';
+import type { Look, SystemDefinition, WatchedSystem } from '../systems/watched-system.ts';
 import { placed } from './placed.ts';
 import { type Secrets, secretFields, secretOf, text } from './secret.ts';
 import { type TlsInput, tlsSchema, tlsSettingsOf } from './tls.ts';
@@ -126,6 +127,10 @@ interface Context {
   readonly validator: Validator;
 }
 
+/** The systems that have a feature, for messages. */
+const systemsWith = (feature: keyof SystemDefinition): string =>
+  watchedSystems.flatMap((system) => (system[feature] === undefined ? [] : [system.title])).join(' and ');
+
 /** Throws LC_USAGE for an address, and the validator's error for anything else. */
 export function clusterOf(name: string, input: ClusterInput, { source, secrets, timeoutMs, validator }: Context): WatchedCluster {
   const access = {
@@ -139,22 +144,27 @@ export function clusterOf(name: string, input: ClusterInput, { source, secrets, 
     compareEveryMs: input.compareEveryMs,
     answer: input.answer,
   };
-  const system = watchedSystem(input.servers);
+  const system = systemAt(input.servers);
   for (const field of ['sentinelPasswordFile', 'sentinelPasswordVariable', 'discover', 'discoverAs'] as const)
-    if (system.name !== 'redis' && (input[field] ?? false) !== false)
-      validator.refuse(`clusters.${name}.${field}`, 'must be absent: it is for Redis only', input[field]);
-  const hasClientPorts = system.name === 'nats' && input.canary === true;
+    if (system.discovers !== true && (input[field] ?? false) !== false)
+      validator.refuse(`clusters.${name}.${field}`, `must be absent: it is for ${systemsWith('discovers')} only`, input[field]);
+  const hasClientPorts = system.clientServers !== undefined && input.canary === true;
+  const forCanary = `it is for a canary in ${systemsWith('clientServers')} only`;
   const isPlain = input.tls?.plainMonitoring === true;
   if (!hasClientPorts && input.clientServers !== undefined)
-    validator.refuse(`clusters.${name}.clientServers`, 'must be absent: it is for a canary in NATS only', input.clientServers);
-  if (!hasClientPorts && isPlain)
-    validator.refuse(`clusters.${name}.tls.plainMonitoring`, 'must be false: it is for a canary in NATS only', true);
+    validator.refuse(`clusters.${name}.clientServers`, `must be absent: ${forCanary}`, input.clientServers);
+  if (!hasClientPorts && isPlain) validator.refuse(`clusters.${name}.tls.plainMonitoring`, `must be false: ${forCanary}`, true);
   const { servers, ...asking } = system.asking(input.servers, isPlain ? { ...access, tls: undefined } : access);
-  if (input.compareEveryMs !== undefined && system.name !== 'etcd')
-    validator.refuse(`clusters.${name}.compareEveryMs`, 'must be absent: only the data of etcd can be compared', input.compareEveryMs);
-  if (input.statusTable === true && system.name !== 'postgres')
-    validator.refuse(`clusters.${name}.statusTable`, 'must be false: it is for PostgreSQL only', true);
-  const statusTable = input.statusTable === true ? { statusTable: new StatusTable(servers, timeoutMs) } : {};
+  if (input.compareEveryMs !== undefined && system.comparesData !== true)
+    validator.refuse(
+      `clusters.${name}.compareEveryMs`,
+      `must be absent: only the data of ${systemsWith('comparesData')} can be compared`,
+      input.compareEveryMs,
+    );
+  if (input.statusTable === true && system.statusTable === undefined)
+    validator.refuse(`clusters.${name}.statusTable`, `must be false: it is for ${systemsWith('statusTable')} only`, true);
+  const statusTable =
+    input.statusTable === true && system.statusTable !== undefined ? { statusTable: system.statusTable(servers, timeoutMs) } : {};
   if (input.canary !== true) {
     if (input.plan !== undefined) validator.refuse(`clusters.${name}.plan`, 'needs `canary: true`, which measures writes', input.plan);
     return { name, system, ...asking, canary: null, ...statusTable };
@@ -162,8 +172,7 @@ export function clusterOf(name: string, input: ClusterInput, { source, secrets, 
   if (!canarySystems.includes(system.name))
     validator.refuse(`clusters.${name}.canary`, `must be false: there are canaries for ${canarySystems.join(', ')} only`, input.canary);
   const planned = input.plan === undefined ? {} : { plannedWriteMs: plannedWriteMs(input.plan, secrets) };
-  const written = hasClientPorts
-    ? placed(source, `clusters.${name}.clientServers`, () => clientServersOf(input.clientServers ?? [], servers, access))
-    : servers;
+  const written =
+    placed(source, `clusters.${name}.clientServers`, () => system.clientServers?.(input.clientServers ?? [], servers, access)) ?? servers;
   return { name, system, ...asking, canary: canaryAccess(system.name, written, timeoutMs), ...statusTable, ...planned };
 }

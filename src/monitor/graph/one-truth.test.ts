@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Answer, View } from '../polling/view.ts';
-import { etcdWords } from '../systems/words.ts';
+import { etcdWords } from '../systems/etcd/words.ts';
 import { findTruth } from './one-truth.ts';
 
 const primary = (node: string, epoch: number, more: Partial<Answer> = {}): Answer => ({

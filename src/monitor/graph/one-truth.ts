@@ -2,7 +2,8 @@
 
 import type { Trouble } from '../polling/observation.ts';
 import type { View } from '../polling/view.ts';
-import { listed, postgresWords, type Words } from '../systems/words.ts';
+import { postgresWords } from '../systems/postgres/words.ts';
+import { listed, type Words } from '../systems/words.ts';
 import { holdsData, isAnswering, type ReplicationGraph, replicationGraph } from './graph.ts';
 import { problemsOf, withEpoch } from './problems.ts';
 import { type Problem, type State, stateOfTrouble, worstFirst } from './state.ts';

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { findTruth } from '../graph/one-truth.ts';
 import { silenceOf } from './silence.ts';
-import { watchedSystem } from './watched-system.ts';
+import { watchedSystem } from './table.ts';
 
 async function portOf(server: Server): Promise<number> {
   onTestFinished(() => void server.close());

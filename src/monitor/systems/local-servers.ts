@@ -4,6 +4,7 @@
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { watchedSystems } from './table.ts';
 
 export interface LocalServer {
   /** As in `watchedSystem`. */
@@ -11,25 +12,9 @@ export interface LocalServer {
   readonly address: string;
 }
 
-interface Kind {
-  readonly system: string;
-  /** The program's own name: the first word of its command line, without folders. */
-  readonly program: RegExp;
-  /** Tells it from others of the same program. */
-  readonly argument?: RegExp;
-  readonly usualPort: number;
-  readonly scheme: string;
-  /** Says the port on the command line, where a server listens on several. */
-  readonly option?: RegExp;
-}
-
-const kinds: readonly Kind[] = [
-  { system: 'postgres', program: /^(postgres|postmaster)$/, usualPort: 5432, scheme: 'postgres' },
-  { system: 'etcd', program: /^etcd$/, usualPort: 2379, scheme: 'http', option: /--listen-client-urls[=\s]https?:\/\/[^\s,]*:(\d+)/ },
-  { system: 'redis', program: /^redis-server/, usualPort: 6379, scheme: 'redis' },
-  { system: 'zookeeper', program: /^java$/, argument: /QuorumPeerMain/, usualPort: 2181, scheme: 'zookeeper' },
-  { system: 'nats', program: /^nats-server$/, usualPort: 8222, scheme: 'nats', option: /\s(?:-m|--http_port)[=\s](\d+)/ },
-];
+const kinds = watchedSystems.flatMap(({ name, schemes: [scheme], process }) =>
+  process === undefined ? [] : [{ ...process, system: name, scheme }],
+);
 
 const LISTENING = '0A';
 

@@ -4,8 +4,9 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterEach, expect, it, vi } from 'vitest';
 import { findTruth } from '../graph/one-truth.ts';
 import type { View } from '../polling/view.ts';
-import { type Access, watchedSystem } from './watched-system.ts';
-import { rabbitmqWords } from './words.ts';
+import { rabbitmqWords } from './rabbitmq/words.ts';
+import { watchedSystem } from './table.ts';
+import type { Access } from './watched-system.ts';
 
 const servers: Server[] = [];
 afterEach(() => {

@@ -1,4 +1,4 @@
-/** What each system calls its roles, epochs and positions. */
+/** What a system calls its roles, epochs and positions. Each system's own words are in its folder. */
 
 /** A system's names for its roles and epochs. */
 export interface Words {
@@ -15,35 +15,8 @@ export interface Words {
   readonly position?: (position: number) => string;
 }
 
-const WORD = 2 ** 32;
-
-/** `0/3000148` */
-export const walPosition = (bytes: number): string =>
-  [Math.floor(bytes / WORD), bytes % WORD].map((part) => part.toString(16).toUpperCase()).join('/');
-
-export const postgresWords: Words = {
-  epoch: 'timeline',
-  positionName: 'LSN',
-  primary: 'primary',
-  standby: 'standby',
-  position: walPosition,
-};
 /** For a service of one's own. */
 export const usualWords: Words = { epoch: 'epoch', primary: 'leader', standby: 'follower' };
-export const rabbitmqWords: Words = { epoch: 'epoch', primary: 'leader', standby: 'node', leaderless: true };
-export const redisWords: Words = { epoch: 'promotion offset', positionName: 'offset', primary: 'primary', standby: 'replica' };
-export const etcdWords: Words = { epoch: 'term', positionName: 'applied index', primary: 'leader', standby: 'follower' };
-export const mysqlWords: Words = { epoch: 'epoch', positionName: 'GTIDs', primary: 'source', standby: 'replica' };
-/** The time of an entry in MongoDB's oplog. */
-export const oplogTime = (seconds: number): string => (seconds === 0 ? '' : new Date(1000 * seconds).toISOString().replace('.000', ''));
-export const mongodbWords: Words = {
-  epoch: 'term',
-  positionName: 'optime',
-  primary: 'primary',
-  standby: 'secondary',
-  standbys: 'secondaries',
-  position: oplogTime,
-};
 
 /** `a, b and c` */
 export const listed = (parts: readonly string[]): string =>

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { findTruth } from '../../graph/one-truth.ts';
 import type { Silence } from '../../polling/view.ts';
-import { etcdWords } from '../words.ts';
 import { comparisonsOf } from './digests.ts';
 import type { Status } from './status.ts';
 import { etcdViews } from './views.ts';
+import { etcdWords } from './words.ts';
 
 /** The member with the id 4 is a learner. */
 const member = (id: number, leader: number, term: number, members: readonly number[]): Status => ({

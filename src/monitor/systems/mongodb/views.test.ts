@@ -1,8 +1,8 @@
 import { Timestamp } from 'mongodb';
 import { expect, it } from 'vitest';
 import { findTruth } from '../../graph/one-truth.ts';
-import { mongodbWords } from '../words.ts';
 import { type MongoReport, MongoViews } from './views.ts';
+import { mongodbWords } from './words.ts';
 
 const NOW = new Date(1_800_000_000_000);
 /** Release 8 of the driver has no fields `high` and `low`. */

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../core/index.ts';
 import { findTruth } from '../../graph/one-truth.ts';
-import { mysqlWords } from '../words.ts';
 import { parseGtidSet } from './gtid.ts';
 import type { Channel, MysqlStatus } from './status.ts';
 import { MysqlViews } from './views.ts';
+import { mysqlWords } from './words.ts';
 
 type Server = Partial<MysqlStatus> | null;
 

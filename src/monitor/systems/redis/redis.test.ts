@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { findTruth } from '../../graph/one-truth.ts';
-import { redisWords } from '../words.ts';
 import { redisServersAt } from './address.ts';
 import { ClusterShards, clusterNodesOf } from './cluster.ts';
 import { type Fields, writabilityOf } from './commit.ts';
@@ -8,6 +7,7 @@ import type { Reading } from './reader.ts';
 import { replicationView } from './replication.ts';
 import { sentinelView, withSentinels } from './sentinel.ts';
 import { storedOf } from './stored.ts';
+import { redisWords } from './words.ts';
 
 const full = { maxmemory: '100', used_memory: '120', db0: 'keys=3,expires=0' };
 const failedSave = { rdb_last_bgsave_status: 'err' };
