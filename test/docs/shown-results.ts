@@ -20,10 +20,11 @@ export interface ShownResult {
 
 /**
  * Commands with an IP address need somebody's cluster, and an incident has to be recorded first (src/cli/watch tests that).
+ * So does the folder of a recovery (test/servers/recover-*).
  * `events tail`, `gossip join`, `lab` and `up` run until Ctrl-C (their folders in src/cli and test/servers/store-up.ci.ts test them).
  */
 export const isRunnable = (words: readonly string[]): boolean =>
-  !words.some((word) => /\d+\.\d+\.\d+\.\d+|^incident/.test(word)) &&
+  !words.some((word) => /\d+\.\d+\.\d+\.\d+|^incident|^lightcone-recovery/.test(word)) &&
   words[1] !== 'tail' &&
   words[1] !== 'join' &&
   words[0] !== 'up' &&
