@@ -6,6 +6,7 @@
 import { fstatSync } from 'node:fs';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
 import { errorKinds, exitCodes } from '../../core/index.ts';
+import { heapLimitsOf } from './heap-limits.ts';
 import { run } from './main.ts';
 import { watchRuns } from './stuck-runs.ts';
 import type { WorkerMessage, WorkerStart } from './worker-io.ts';
@@ -138,9 +139,6 @@ function endedEarly(code: number): readonly [text: string, exit: number] {
   ];
 }
 
-/** Commands that run for days or read millions of rows collect garbage early, and so need less memory: the young generation in MB. */
-const youngGenerationMb: { readonly [command: string]: number } = { watch: 12, recover: 24 };
-
 /** Commands that take SIGTERM as Ctrl-C: those that run as services, and those that act on the user's cluster. */
 const services: ReadonlySet<string> = new Set(['watch', 'up', 'gossip', 'validate', 'recover']);
 
@@ -209,7 +207,7 @@ export function main(args: readonly string[], entry: URL = entryPoint()): Promis
     workerData: start,
     stdin: true,
     env: SHARE_ENV,
-    resourceLimits: Object.hasOwn(youngGenerationMb, args[0] ?? '') ? { maxYoungGenerationSizeMb: youngGenerationMb[args[0] ?? ''] } : {},
+    resourceLimits: heapLimitsOf(args[0] ?? ''),
   });
   const write = (stream: NodeJS.WriteStream, text: string): void => {
     line.clear();

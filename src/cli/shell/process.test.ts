@@ -13,7 +13,7 @@ const here = (file: string): string => JSON.stringify(new URL(file, import.meta.
 const command = fileURLToPath(new URL('../../../bin/lightcone.js', import.meta.url));
 
 /** A process whose only verb works for ever, a round every few milliseconds, and never gives the event loop a turn. */
-function slowProcess(body: string, stdout: 'pipe' | number = 'pipe', env: NodeJS.ProcessEnv = {}): ChildProcess {
+function slowProcess(body: string, stdout: 'pipe' | number = 'pipe', flags: readonly string[] = []): ChildProcess {
   const name = String(process.hrtime.bigint());
   const entry = join(folder, `${name}.mjs`);
   writeFileSync(
@@ -31,7 +31,7 @@ await work([verb]);`,
   const program = join(folder, `${name}-main.mjs`);
   const url = JSON.stringify(pathToFileURL(entry).href);
   writeFileSync(program, `import { main } from ${here('./process-io.ts')}; await main(['slow'], new URL(${url}));`);
-  return spawn(process.execPath, [program], { stdio: ['ignore', stdout, 'pipe'], env: { ...process.env, ...env } });
+  return spawn(process.execPath, [...flags, program], { stdio: ['ignore', stdout, 'pipe'] });
 }
 
 const breathes = "io.breathe(() => i + ' rounds done');";
@@ -64,9 +64,11 @@ describe('the process', () => {
   });
 
   it('memory that runs out is one sentence, exit 3', async () => {
-    const child = slowProcess('(globalThis.kept ??= []).push(Array.from({ length: 100000 }, (_, at) => ({ at })));', 'pipe', {
-      NODE_OPTIONS: '--max-old-space-size=60',
-    });
+    // V8 grows the young generation by the timing of its collections. The second flag forces the largest, which is the worst case.
+    const child = slowProcess('(globalThis.kept ??= []).push(Array.from({ length: 100000 }, (_, at) => ({ at })));', 'pipe', [
+      '--max-old-space-size=60',
+      '--min-semi-space-size=64',
+    ]);
     expect(await ended(child)).toMatchObject({ code: 3, out: '', err: expect.stringMatching(/^LC_MEMORY: memory ran out .*\n$/) });
   });
 
