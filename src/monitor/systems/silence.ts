@@ -23,6 +23,7 @@ const reasons: { readonly [code: string]: string } = {
   HTTP_401: 'refuses this user and password',
   HTTP_403: 'refuses this user',
   NOAUTH: 'wants a password: set REDISCLI_AUTH',
+  SERVER_UNPROVEN: 'did not prove that it knows the password, so it may be another server than the one that was meant',
   WRONGPASS: 'refuses this user and password',
   MAX_CLIENTS: 'takes no more connections',
   UNKNOWN_COMMAND: 'has renamed or disabled a command that the watcher needs',
@@ -60,7 +61,7 @@ const reasons: { readonly [code: string]: string } = {
 
 /** A login, a privilege, a certificate or the address is wrong. A failed handshake is not listed: a dying server causes it too. */
 const WATCHERS_OWN =
-  /^(NOT_(JSON|ETCD|POSTGRES|REDIS|RESP|NATS|RABBITMQ)|HTTP_40[134]|NOAUTH|WRONGPASS|NOPERM|NO_AUTH|UNKNOWN_COMMAND|DENIED|USER_NAME_IS_EMPTY|AUTHENTICATION_FAILED\w*|INVALID_AUTH_TOKEN|RPC_NOT_SUPPORTED_FOR_LEARNER|PERMISSION_DENIED|PASSWORD_WANTED|LOGIN_UNSUPPORTED|SQL_(28P01|28000|3D000|42501)|TLS_(?!FAILED)\w+)$/;
+  /^(NOT_(JSON|ETCD|POSTGRES|REDIS|RESP|NATS|RABBITMQ)|HTTP_40[134]|NOAUTH|WRONGPASS|NOPERM|NO_AUTH|UNKNOWN_COMMAND|DENIED|USER_NAME_IS_EMPTY|AUTHENTICATION_FAILED\w*|INVALID_AUTH_TOKEN|RPC_NOT_SUPPORTED_FOR_LEARNER|PERMISSION_DENIED|PASSWORD_WANTED|SERVER_UNPROVEN|LOGIN_UNSUPPORTED|SQL_(28P01|28000|3D000|42501)|TLS_(?!FAILED)\w+)$/;
 
 /** Whether an error code shows a problem of the watcher, and none of the server. */
 export const isWatchersOwn = (code: string): boolean => WATCHERS_OWN.test(code);

@@ -1,8 +1,9 @@
 /**
  * The user for a connection, and the answers to a server's authentication requests: the password itself, its MD5, or a
- * proof (SCRAM-SHA-256, RFC 5802 and 7677; PostgreSQL's manual, 55.2.1 and 55.3). The server's own proof is not checked.
+ * proof (SCRAM-SHA-256, RFC 5802 and 7677; PostgreSQL's manual, 55.2.1 and 55.3). With SCRAM the server must prove that it
+ * knows the password too.
  */
-import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
+import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from 'node:crypto';
 import { Broken, Refused } from '../completion.ts';
 
 export interface Login {
@@ -21,7 +22,7 @@ export interface Challenge {
   readonly data: Buffer;
 }
 
-const ASKS = { password: 3, md5: 5, sasl: 10, saslContinue: 11 } as const;
+const ASKS = { password: 3, md5: 5, sasl: 10, saslContinue: 11, saslFinal: 12 } as const;
 const MECHANISM = 'SCRAM-SHA-256';
 const MAX_ITERATIONS = 1_000_000;
 
@@ -59,10 +60,10 @@ function saltedPassword(password: string, salt: string, iterations: number): Buf
 }
 
 /**
- * The proof that the client knows the password, in answer to the server's message. Throws Broken if that message is
- * malformed.
+ * The proof that the client knows the password, in answer to the server's message, and the signature that the server owes in
+ * return. Throws Broken if that message is malformed.
  */
-function proof(password: string, clientNonce: string, serverFirst: string): string {
+function proof(password: string, clientNonce: string, serverFirst: string): { readonly text: string; readonly serverFinal: Buffer } {
   const fields = new Map(serverFirst.split(',').map((field) => [field.slice(0, 1), field.slice(2)]));
   const [nonce = '', salt = '', iterations] = [fields.get('r'), fields.get('s'), Number(fields.get('i'))];
   if (!nonce.startsWith(clientNonce) || salt === '' || !(iterations >= 1 && iterations <= MAX_ITERATIONS))
@@ -71,19 +72,33 @@ function proof(password: string, clientNonce: string, serverFirst: string): stri
   const clientKey = hmac(salted, 'Client Key');
   const stored = createHash('sha256').update(clientKey).digest();
   const withoutProof = `c=biws,r=${nonce}`;
-  const signature = hmac(stored, `n=,r=${clientNonce},${serverFirst},${withoutProof}`);
+  const exchange = `n=,r=${clientNonce},${serverFirst},${withoutProof}`;
+  const signature = hmac(stored, exchange);
   const proven = Buffer.from(clientKey.map((byte, i) => byte ^ (signature[i] as number)));
-  return `${withoutProof},p=${proven.toString('base64')}`;
+  const serverSignature = hmac(hmac(salted, 'Server Key'), exchange);
+  return { text: `${withoutProof},p=${proven.toString('base64')}`, serverFinal: Buffer.from(`v=${serverSignature.toString('base64')}`) };
 }
 
-/**
- * The function that answers the challenges of one connection. Throws Refused if a password is required and none was
- * given.
- */
-export function passwordReply({ user, password }: Login): (challenge: Challenge) => Buffer {
-  const clientNonce = randomBytes(18).toString('base64');
-  return ({ kind, data }) => {
+const unproven = (): Refused => new Refused('SERVER_UNPROVEN', true, 'the server did not prove that it knows the password');
+
+/** The authentication of one connection. */
+export class Authentication {
+  readonly #login: Login;
+  readonly #clientNonce = randomBytes(18).toString('base64');
+  /** Once SCRAM has begun, only its next message is accepted. Null: it has not begun. */
+  #awaited: typeof ASKS.saslContinue | typeof ASKS.saslFinal | 'nothing' | null = null;
+  #serverFinal: Buffer = Buffer.alloc(0);
+
+  constructor(login: Login) {
+    this.#login = login;
+  }
+
+  /** The bytes to send, if any. Throws Refused if a password is required and none was given, or the server's proof is wrong. */
+  reply({ kind, data }: Challenge): Buffer {
+    const { user, password } = this.#login;
     if (password === undefined) throw new Refused('PASSWORD_WANTED', true);
+    const isScram = kind === ASKS.saslContinue || kind === ASKS.saslFinal;
+    if ((isScram || this.#awaited !== null) && kind !== this.#awaited) throw unproven();
     switch (kind) {
       case ASKS.password:
         return passwordMessage(Buffer.from(`${password}\0`));
@@ -91,15 +106,31 @@ export function passwordReply({ user, password }: Login): (challenge: Challenge)
         return passwordMessage(Buffer.from(`md5${md5(md5(password, user), data.subarray(0, 4))}\0`));
       case ASKS.sasl: {
         if (!data.toString('latin1').split('\0').includes(MECHANISM)) throw new Refused('LOGIN_UNSUPPORTED', true);
-        const first = Buffer.from(`n,,n=,r=${clientNonce}`);
+        const first = Buffer.from(`n,,n=,r=${this.#clientNonce}`);
         const length = Buffer.alloc(4);
         length.writeInt32BE(first.length);
+        this.#awaited = ASKS.saslContinue;
         return passwordMessage(Buffer.concat([Buffer.from(`${MECHANISM}\0`), length, first]));
       }
-      case ASKS.saslContinue:
-        return passwordMessage(Buffer.from(proof(password, clientNonce, data.toString('utf8'))));
+      case ASKS.saslContinue: {
+        const { text, serverFinal } = proof(password, this.#clientNonce, data.toString('utf8'));
+        [this.#awaited, this.#serverFinal] = [ASKS.saslFinal, serverFinal];
+        return passwordMessage(Buffer.from(text));
+      }
+      case ASKS.saslFinal: {
+        // Extensions may follow the signature.
+        const given = data.includes(',') ? data.subarray(0, data.indexOf(',')) : data;
+        if (given.length !== this.#serverFinal.length || !timingSafeEqual(given, this.#serverFinal)) throw unproven();
+        this.#awaited = 'nothing';
+        return Buffer.alloc(0);
+      }
       default:
         throw new Refused('LOGIN_UNSUPPORTED', true);
     }
-  };
+  }
+
+  /** For when the server admits the client. Throws Refused if it began SCRAM and has not sent its proof. */
+  finish(): void {
+    if (this.#awaited !== null && this.#awaited !== 'nothing') throw unproven();
+  }
 }

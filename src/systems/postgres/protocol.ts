@@ -9,12 +9,11 @@ import type { Patience } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 import type { Parsed, Wire } from '../wire.ts';
 import { admitted, noProcess } from './encryption.ts';
-import { type Challenge, type Login, OURS, parametersOf, passwordReply } from './login.ts';
+import { Authentication, type Challenge, type Login, OURS, parametersOf } from './login.ts';
 
 const PROTOCOL = 196_608;
 const HEADER = 5;
 const MAX_MESSAGE = 16 << 20;
-const SERVER_PROOF = 12;
 /** The error of a standby, and of a server that is set to accept no writes (`default_transaction_read_only`). */
 const READ_ONLY = 'SQL_25006';
 const POOLER_ERROR = '08P01';
@@ -120,18 +119,17 @@ function welcome(bytes: Buffer): Parsed<Challenge | Answer | Refused> | null {
   if (first === null) return null;
   const { type, body } = first.value;
   const kind = type === 'R' ? body.readInt32BE(0) : 0;
-  // The server's own proof comes with its consent.
-  if (kind !== 0 && kind !== SERVER_PROOF) return { value: { kind, data: body.subarray(4) }, used: first.used };
+  if (kind !== 0) return { value: { kind, data: body.subarray(4) }, used: first.used };
   return answer(bytes);
 }
 
 async function logIn(wire: Wire, start: Buffer, login: Login, patience: Patience): Promise<void> {
-  const reply = passwordReply(login);
+  const authentication = new Authentication(login);
   for (let question = start; ; ) {
     const said = await wire.ask(question, welcome, patience());
     if (said instanceof Refused) throw said;
-    if (!('kind' in said)) return;
-    question = reply(said);
+    if (!('kind' in said)) return authentication.finish();
+    question = authentication.reply(said);
   }
 }
 
