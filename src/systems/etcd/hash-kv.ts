@@ -1,6 +1,8 @@
 /** etcd's `Maintenance.HashKV` over gRPC. The JSON gateway of 3.4 and 3.5 does not offer it: its path there belongs to `Hash`. */
 import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { isIPv6 } from 'node:net';
+import { decode, encodeFrame } from '../../store/etcd/index.ts';
+import { HashKvRequest, HashKvResponse } from '../../store/messages/index.ts';
 import { codeOf } from '../completion.ts';
 import { type Destination, tlsFailure, tlsOptions } from '../tls.ts';
 
@@ -15,42 +17,10 @@ export interface KeyValueHash {
 const FRAME_BYTES = 5;
 const MAX_BYTES = 4096;
 
-function requestOf(revision: number): Buffer {
-  const message = [0x08];
-  let rest = BigInt(revision);
-  for (; rest > 0x7fn; rest >>= 7n) message.push(Number(rest & 0x7fn) | 0x80);
-  message.push(Number(rest));
-  return Buffer.from([0, 0, 0, 0, message.length, ...message]);
-}
-
-/** The fields of a protobuf message that has only integers and nested messages. Throws RangeError. */
-function fieldsOf(bytes: Buffer): ReadonlyMap<number, number | Buffer> {
-  const fields = new Map<number, number | Buffer>();
-  let at = 0;
-  const varint = (): number => {
-    let value = 0n;
-    for (let shift = 0n; ; shift += 7n) {
-      const byte = bytes.readUInt8(at++);
-      value |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80) return Number(BigInt.asIntN(64, value));
-    }
-  };
-  while (at < bytes.length) {
-    const [tag, value] = [varint(), varint()];
-    const isNested = (tag & 7) === 2 && value >= 0;
-    fields.set(tag >> 3, isNested ? bytes.subarray(at, at + value) : value);
-    if (isNested) at += value;
-  }
-  return fields;
-}
-
 function hashIn(frame: Buffer, revision: number): KeyValueHash | string {
   try {
-    const fields = fieldsOf(frame.subarray(FRAME_BYTES));
-    const header = fields.get(1);
-    if (!Buffer.isBuffer(header)) return 'NOT_ETCD';
-    const newest = Number(fieldsOf(header).get(3));
-    return { hash: Number(fields.get(2) ?? 0), revision: revision || newest, compactRevision: Number(fields.get(3) ?? 0) };
+    const { header, hash = 0, compact_revision: compactRevision = 0 } = decode(HashKvResponse, frame.subarray(FRAME_BYTES));
+    return header?.revision === undefined ? 'NOT_ETCD' : { hash, revision: revision || header.revision, compactRevision };
   } catch {
     return 'NOT_ETCD';
   }
@@ -88,6 +58,6 @@ export function hashKv(
       if (frame.length > MAX_BYTES) end('NOT_ETCD');
     });
     stream.on('close', () => end(hashIn(frame, revision)));
-    stream.end(requestOf(revision));
+    stream.end(encodeFrame(HashKvRequest, { revision }));
   });
 }
