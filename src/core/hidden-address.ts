@@ -1,5 +1,5 @@
 /**
- * Hides the passwords of node addresses. An address may be a URL, with or without escapes, or a connection string of `key=value`
+ * Hides secrets in texts, and the passwords of node addresses. An address may be a URL, with or without escapes, or a connection string of `key=value`
  * pairs. Where it is unclear how far a password reaches, more is hidden.
  */
 type Span = readonly [from: number, until: number];
@@ -37,9 +37,37 @@ export function merged(spans: readonly Span[]): Span[] {
   return result;
 }
 
+const HIDDEN = '***';
+
 /** The address with `***` for its login and for the values of keys such as `password`. */
 export const hiddenAddress = (address: string): string =>
-  merged(secretSpans(address)).reduceRight((text, [from, until]) => `${text.slice(0, from)}***${text.slice(until)}`, address);
+  merged(secretSpans(address)).reduceRight((text, [from, until]) => `${text.slice(0, from)}${HIDDEN}${text.slice(until)}`, address);
 
-/** Hides what looks like a login or a password in any text. */
-export const withoutLogin = (text: string): string => text.replace(textPairs, '$1***').replace(/:\/\/\S*@/g, '://***@');
+export interface HideOptions {
+  /** Secrets that are hidden wherever they stand. */
+  readonly known?: readonly string[];
+  /**
+   * What the text is, which decides what else is taken for a secret.
+   * - `foreign` (default): anybody's text. The login of each URL, and the values of keys such as `password`.
+   * - `own`: a message of ours, which may show forms such as `postgres://USER@HOST`. Only logins that have a password.
+   * - `url`: one URL, possibly malformed or without its scheme. Everything before the last `@`.
+   */
+  readonly kind?: 'foreign' | 'own' | 'url';
+}
+
+function withoutKnown(text: string, known: readonly string[]): string {
+  const patterns = known
+    .filter((secret) => secret !== '')
+    .sort((a, b) => b.length - a.length)
+    // A very short secret would match inside most words.
+    .map((secret) => (/^\w{1,3}$/.test(secret) ? `\\b${secret}\\b` : secret.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')));
+  return patterns.length === 0 ? text : text.replace(new RegExp(patterns.join('|'), 'g'), HIDDEN);
+}
+
+/** The text with `***` in place of its secrets. */
+export function hideSecrets(text: string, { known = [], kind = 'foreign' }: HideOptions = {}): string {
+  const rest = withoutKnown(text, known);
+  if (kind === 'url') return rest.replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@/is, `$1${HIDDEN}@`);
+  if (kind === 'own') return rest.replace(/:\/\/[^\s"]*:[^\s"]*@/g, `://${HIDDEN}@`);
+  return rest.replace(textPairs, `$1${HIDDEN}`).replace(/:\/\/\S*@/g, `://${HIDDEN}@`);
+}

@@ -20,7 +20,7 @@ export {
 } from './errors.ts';
 export { Fifo } from './fifo.ts';
 export { digest, hash32, RollingHash } from './hash.ts';
-export { hiddenAddress, merged, secretSpans, withoutLogin } from './hidden-address.ts';
+export { hiddenAddress, hideSecrets, merged, secretSpans } from './hidden-address.ts';
 export type { Module, Modules } from './module.ts';
 export { nearest } from './nearest.ts';
 export type { RunningNode } from './node-host.ts';

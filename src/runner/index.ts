@@ -47,6 +47,7 @@ export {
   groupsOfSizes,
   hiddenAddress,
   hiddenAddresses,
+  hideSecrets,
   linearizabilityViolations,
   networkPartitionByzantine,
   networkPartitionConvergence,
@@ -65,6 +66,5 @@ export {
   validationDocument,
   validationExit,
   validationJson,
-  withoutLogin,
   worst as worstTestVerdict,
 } from './validate/index.ts';

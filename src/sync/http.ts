@@ -1,5 +1,5 @@
 /** Exchanges over HTTP: a device asks when it wants to, and the server needs nothing but this one address. */
-import { LightconeError } from '../core/index.ts';
+import { hideSecrets, LightconeError } from '../core/index.ts';
 import type { Connects } from './connects.ts';
 import { describeError, redactUrls } from './errors.ts';
 import { exchange } from './exchange.ts';
@@ -77,6 +77,5 @@ const withoutLogin = (address: URL): string => Object.assign(new URL(address), {
 function redactor({ username, password, search, searchParams }: URL, headerValues: readonly string[]): (text: string) => string {
   const parts = [username, password, search, ...search.slice(1).split(/[&=]/), ...headerValues.flatMap((value) => value.split(/\s+/))];
   const secrets = [...parts, ...parts.map(decode), ...searchParams.values()].filter(({ length }) => length >= 4);
-  secrets.sort((a, b) => b.length - a.length);
-  return (text) => secrets.reduce((rest, secret) => rest.replaceAll(secret, '***'), redactUrls(text));
+  return (text) => hideSecrets(redactUrls(text), { known: secrets });
 }

@@ -1,13 +1,13 @@
 /** Checks the arguments of the tests. Every function throws LC_USAGE with the name of the argument and its value. */
 import { inspect } from 'node:util';
 import { LightconeError } from '../core/index.ts';
-import { groupsOfSizes, hiddenAddresses, type OpenTarget, withoutLogin } from '../runner/index.ts';
+import { groupsOfSizes, hiddenAddresses, hideSecrets, type OpenTarget } from '../runner/index.ts';
 
 /** The sides of a partition: the nodes of each, or the size of each. Nodes that are left out form one more side. */
 export type PartitionGroups = readonly (readonly string[])[] | readonly number[];
 
 export function refuse(name: string, wanted: string, value: unknown): never {
-  const given = withoutLogin(inspect(hiddenAddresses(value), { breakLength: Number.POSITIVE_INFINITY, compact: true })).slice(0, 200);
+  const given = hideSecrets(inspect(hiddenAddresses(value), { breakLength: Number.POSITIVE_INFINITY, compact: true })).slice(0, 200);
   throw new LightconeError('LC_USAGE', `\`${name}\` must be ${wanted}, not ${given}`, { name });
 }
 

@@ -3,7 +3,7 @@
  * nobody longer than it was told to, reads no more than a message can be, and believes nothing that is not signed.
  */
 import { randomUUID } from 'node:crypto';
-import { copyValue, LightconeError, NodeHost, type NodeId } from '../core/index.ts';
+import { copyValue, hideSecrets, LightconeError, NodeHost, type NodeId } from '../core/index.ts';
 import { generateNodeKey, Keyring, NodeEngine } from '../crypto/index.ts';
 import { engineKeys, SystemClock } from '../host/index.ts';
 import {
@@ -86,10 +86,7 @@ function checked(options: DecideOptions): Required<Omit<DecideOptions, 'clock'>>
 }
 
 /** Also for a text that is no valid URL. */
-const withoutSecrets = (url: string): string =>
-  String(url)
-    .replace(/^(\w+:\/\/)?.*@/s, '$1***@')
-    .replace(/\?.*/s, '');
+const withoutSecrets = (url: string): string => hideSecrets(String(url), { kind: 'url' }).replace(/\?.*/s, '');
 
 class AskingOverHttp {
   readonly #options: ReturnType<typeof checked>;

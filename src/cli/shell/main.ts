@@ -3,7 +3,7 @@
  * an exit code.
  */
 import { readFileSync } from 'node:fs';
-import { errorKinds, exitCodes, InvariantViolation, LightconeError } from '../../core/index.ts';
+import { errorKinds, exitCodes, hideSecrets, InvariantViolation, LightconeError } from '../../core/index.ts';
 import { parseArguments, suggestion, usageError } from './arguments.ts';
 import { generalHelp, nextCommands, verbHelp } from './help.ts';
 import { fileError } from './output-file.ts';
@@ -46,7 +46,7 @@ async function dispatch(args: readonly string[], io: Io, verbs: Verbs): Promise<
 }
 
 /** Whatever a user typed at the wrong place: no password of an address is repeated. */
-const withoutLogins = (text: string): string => text.replace(/:\/\/[^\s"]*:[^\s"]*@/g, '://***@');
+const withoutLogins = (text: string): string => hideSecrets(text, { kind: 'own' });
 
 /** Prints an error as one sentence and returns the exit code. Stack traces appear only with LIGHTCONE_DEBUG=1. */
 export function explain(thrown: unknown, io: Io): number {

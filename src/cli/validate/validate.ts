@@ -5,6 +5,7 @@ import { LightconeError } from '../../core/index.ts';
 import { renderJunit } from '../../report/index.ts';
 import { htmlReport } from '../../report/node/index.ts';
 import {
+  hideSecrets,
   type OpenTarget,
   type TestResult,
   type ValidationReport,
@@ -12,7 +13,6 @@ import {
   validationDocument,
   validationExit,
   validationJson,
-  withoutLogin,
 } from '../../runner/index.ts';
 import { systems } from '../../systems/index.ts';
 import { isSystem, openTarget } from '../../validator/index.ts';
@@ -99,7 +99,7 @@ async function surviving<T>(name: string, target: OpenTarget, stop: AbortControl
     return await work();
   } catch (error) {
     if (!stop.signal.aborted || !(error instanceof LightconeError) || error.code !== 'LC_INTERRUPTED') throw error;
-    const said = (target.withoutSecrets ?? withoutLogin)(String(stop.signal.reason)).split('\n')[0];
+    const said = (target.withoutSecrets ?? hideSecrets)(String(stop.signal.reason)).split('\n')[0];
     throw new LightconeError('LC_ENVIRONMENT', `${name} left an error uncaught, so the tests were stopped: ${said}`);
   } finally {
     if (!stop.signal.aborted) process.removeListener('uncaughtException', caught);

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { LightconeError } from '../../core/index.ts';
+import { hideSecrets, LightconeError } from '../../core/index.ts';
 
 export interface QueueAddress {
   readonly servers: readonly string[];
@@ -69,9 +69,7 @@ function readCredentials(file: string): string {
 
 /** The message of an error, with all secrets removed. */
 export function withoutSecrets(error: unknown, { password, token }: QueueAddress): string {
-  let text = error instanceof Error ? error.message : String(error);
-  for (const secret of [password, token]) if (secret !== undefined && secret !== '') text = text.replaceAll(secret, '***');
-  return text.replaceAll(/\/\/[^/@\s]*@/g, '//');
+  return hideSecrets(error instanceof Error ? error.message : String(error), { known: [password ?? '', token ?? ''] });
 }
 
 /** After the first connection, reconnects without a limit. Throws LC_ENVIRONMENT if the queue cannot be reached. */

@@ -44,7 +44,7 @@ describe('the address of a queue', () => {
 
   it('takes secrets out of what others say', () => {
     const address = queueAddress('nats://me:s3cret@h');
-    expect(withoutSecrets(new Error('s3cret of nats://me:other@h'), address)).toBe('*** of nats://h');
+    expect(withoutSecrets(new Error('s3cret of nats://me:other@h'), address)).toBe('*** of nats://***@h');
   });
 });
 

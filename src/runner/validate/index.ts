@@ -53,7 +53,7 @@ export { type LinearizabilitySize, linearizabilityViolations } from './lineariza
 export type { OpenTarget } from './live-target.ts';
 export { type NetworkPartition, networkPartitionConvergence, networkPartitionSplitBrain } from './network-partition.ts';
 export { type TestResult, type TestVerdict, type ValidationReport, validationExit, validationJson, worst } from './result.ts';
-export { hiddenAddress, hiddenAddresses, withoutLogin } from './secrets.ts';
+export { hiddenAddress, hiddenAddresses, hideSecrets } from './secrets.ts';
 export { type SimulatedTargetOptions, simulatedTarget } from './simulated-target.ts';
 export { splitBrainPrevention } from './split-brain.ts';
 export type { ScenarioDetail } from './split-verdict.ts';

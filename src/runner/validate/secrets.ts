@@ -1,9 +1,9 @@
 /** Keeps the passwords of node addresses out of reports, also where a client's error repeats them. */
 import { escape as escaped, unescape as unescaped } from 'node:querystring';
 import { inspect } from 'node:util';
-import { hiddenAddress, merged, secretSpans, withoutLogin } from '../../core/index.ts';
+import { hiddenAddress, hideSecrets, merged, secretSpans } from '../../core/index.ts';
 
-export { hiddenAddress, withoutLogin };
+export { hiddenAddress, hideSecrets };
 
 /** Hides the secrets in a string, or in a list of them, that may be an address. */
 export function hiddenAddresses(value: unknown, depth = 3): unknown {
@@ -28,13 +28,7 @@ export function secretHider(addresses: readonly string[]): (text: string) => str
     [...secretSpans(address), ...merged(secretSpans(address))].map((span) => address.slice(...span)),
   );
   const secrets = [...new Set(found.flatMap((secret) => [secret, secret.slice(secret.indexOf(':') + 1)]).flatMap(spellings))];
-  const patterns = secrets
-    .filter((secret) => secret !== '')
-    .sort((a, b) => b.length - a.length)
-    // A very short secret would match inside most words.
-    .map((secret) => (/^\w{1,3}$/.test(secret) ? `\\b${secret}\\b` : secret.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')));
-  const known = new RegExp(patterns.join('|'), 'g');
-  return (text) => withoutLogin(patterns.length === 0 ? text : text.replace(known, '***'));
+  return (text) => hideSecrets(text, { known: secrets });
 }
 
 /** The names of nodes in reports. Addresses that look alike without their secrets are numbered. */

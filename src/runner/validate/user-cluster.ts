@@ -12,7 +12,7 @@ import { pause, within } from '../system/pause.ts';
 import type { LiveCluster, LiveOperation } from './live-cluster.ts';
 import { freshKeyPrefix, liveTarget, type OpenTarget } from './live-target.ts';
 import { ReadValues } from './read-values.ts';
-import { hiddenAddress, hiddenAddresses, reportNames, secretHider, withoutLogin } from './secrets.ts';
+import { hiddenAddress, hiddenAddresses, hideSecrets, reportNames, secretHider } from './secrets.ts';
 import type { TargetProfile } from './target.ts';
 
 /** A running cluster, described by the functions that reach it. Each of them may be asynchronous. */
@@ -187,7 +187,7 @@ function check(cluster: ClusterUnderTest, source: string): void {
   const refuse = (field: keyof ClusterUnderTest, wanted: string): never => {
     throw new LightconeError(
       'LC_USAGE',
-      `${source}: \`${field}\` must be ${wanted}, not ${shown(hiddenAddresses(cluster[field]), withoutLogin)}`,
+      `${source}: \`${field}\` must be ${wanted}, not ${shown(hiddenAddresses(cluster[field]), hideSecrets)}`,
       { field },
     );
   };
