@@ -93,16 +93,19 @@ function parseHolder(text: string): Holder | null {
   }
 }
 
-async function changesWithin(path: string, text: string, polls: number): Promise<boolean> {
+/** Work that yields whenever it has to wait for POLL_MS. So it can be run with or without blocking. */
+type Polling<T> = Generator<void, T, void>;
+
+function* changesWithin(path: string, text: string, polls: number): Polling<boolean> {
   for (let i = 0; i < polls; i++) {
-    await sleep(POLL_MS);
+    yield;
     if (readLock(path) !== text) return true;
   }
   return false;
 }
 
 /** The pid of the live holder of a lock with this content, or null if there is none. */
-async function liveHolder(dataPath: string, lockPath: string, text: string): Promise<number | null> {
+function* liveHolder(dataPath: string, lockPath: string, text: string): Polling<number | null> {
   // Earlier releases wrote only the pid, and kept the data file open.
   if (/^[1-9]\d*$/.test(text)) {
     const pid = Number(text);
@@ -111,14 +114,14 @@ async function liveHolder(dataPath: string, lockPath: string, text: string): Pro
   const holder = parseHolder(text);
   if (holder === null) {
     // Its creator may be about to write it.
-    await changesWithin(lockPath, text, 1);
+    yield* changesWithin(lockPath, text, 1);
     return null;
   }
   if (holder.scope === pidScope().scope) {
     const isOpen = isAlive(holder.pid) && hasOpen(holder.pid, lockPath, [holder.fd]);
     if (isOpen !== null) return isOpen ? holder.pid : null;
   }
-  const isBeating = (await changesWithin(lockPath, text, STALE_POLLS)) && readLock(lockPath)?.includes(holder.token) === true;
+  const isBeating = (yield* changesWithin(lockPath, text, STALE_POLLS)) && readLock(lockPath)?.includes(holder.token) === true;
   return isBeating ? holder.pid : null;
 }
 
@@ -159,6 +162,23 @@ export class FileLock {
 
   /** Throws LC_FILE if the file is open elsewhere. A stale lock is taken over. `inBackground`: heartbeats never block. */
   static async acquire(dataPath: string, { inBackground = false } = {}): Promise<FileLock> {
+    const polling = FileLock.#acquire(dataPath, inBackground);
+    for (let step = polling.next(); ; step = polling.next()) {
+      if (step.done) return step.value;
+      await sleep(POLL_MS);
+    }
+  }
+
+  /** Like `acquire`. It blocks for some seconds where only the holder's heartbeat can decide. */
+  static acquireSync(dataPath: string): FileLock {
+    const polling = FileLock.#acquire(dataPath, false);
+    for (let step = polling.next(); ; step = polling.next()) {
+      if (step.done) return step.value;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
+    }
+  }
+
+  static *#acquire(dataPath: string, inBackground: boolean): Polling<FileLock> {
     const path = `${dataPath}.lock`;
     for (let isRetry = false; ; isRetry = true) {
       try {
@@ -167,7 +187,7 @@ export class FileLock {
         if (codeOf(error) !== 'EEXIST') throw error;
       }
       const text = readLock(path);
-      const pid = text === null ? null : await liveHolder(dataPath, path, text);
+      const pid = text === null ? null : yield* liveHolder(dataPath, path, text);
       if (pid !== null)
         throw new LightconeError('LC_FILE', `${dataPath} is open in process ${pid}: a replica has one process at a time`, {
           path: dataPath,

@@ -184,17 +184,23 @@ describe('a folder of a campaign', () => {
     const path = CampaignState.begin(folder(), planOf(1)).folder;
     const unlock = lockCampaign(path);
     expect(() => lockCampaign(path)).toThrow(`the campaign in ${path} is under way in process ${process.pid}`);
+    const held = JSON.parse(readFileSync(join(path, 'campaign.lock'), 'utf8'));
     unlock();
     // A process of this number lives, but it is another one; and one that is gone.
-    for (const holder of [
-      { pid: process.pid, startTime: '1' },
-      { pid: 2 ** 22 + 1, startTime: null },
-    ]) {
-      writeFileSync(join(path, 'lock'), JSON.stringify(holder));
-      if (holder.startTime === null || process.platform === 'linux') lockCampaign(path)();
-      expect(existsSync(join(path, 'lock'))).toBe(process.platform !== 'linux' && holder.startTime !== null);
-      rmSync(join(path, 'lock'), { force: true });
+    for (const pid of [process.pid, 2 ** 22 + 1]) {
+      writeFileSync(join(path, 'campaign.lock'), JSON.stringify({ ...held, pid, fd: 0 }));
+      const release = lockCampaign(path);
+      release();
+      release();
+      expect(existsSync(join(path, 'campaign.lock'))).toBe(false);
     }
+  });
+
+  it('opens with the lock that an earlier release left, whoever has its pid now', () => {
+    const path = CampaignState.begin(folder(), planOf(1)).folder;
+    writeFileSync(join(path, 'lock'), JSON.stringify({ pid: process.pid, startTime: null }));
+    lockCampaign(path)();
+    expect(CampaignState.open(path).left).toEqual([0]);
   });
 
   it('that is none, or of another version, is one sentence', () => {
