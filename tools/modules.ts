@@ -19,6 +19,7 @@ export const layers: { readonly [module: string]: number } = {
   trace: 1,
   scenario: 1,
   ordering: 1,
+  'durable-write': 1,
   'file-lock': 1,
   'store/messages': 1,
   'store/etcd': 2,

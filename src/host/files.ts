@@ -2,6 +2,7 @@
 import fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { syncDirectory } from '../durable-write/index.ts';
 
 export interface OpenFile {
   /** Returns `length` bytes, or fewer at the end of the file. */
@@ -43,38 +44,11 @@ export async function readWholeFile(files: Files, path: string): Promise<Buffer>
   }
 }
 
-/** Files with this suffix are unfinished. Whoever opens their directory removes them. */
-export const TEMPORARY = '.tmp';
-
-/** Creates or replaces `path` durably. After a crash or an error, it has either all that `fill` wrote or its old content. */
-export async function writeAtomically(
-  files: Files,
-  path: string,
-  fill: (file: OpenFile) => Promise<void>,
-  temporary = path + TEMPORARY,
-): Promise<void> {
-  try {
-    const file = await files.open(temporary, 'create');
-    try {
-      await fill(file);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await files.rename(temporary, path);
-  } catch (error) {
-    await files.remove(temporary).catch(() => {});
-    throw error;
-  }
-  await files.syncDirectory(dirname(path));
-}
-
 // The callback API costs less CPU for each call than a FileHandle.
 const open = promisify(fs.open);
 const read = promisify(fs.read);
 const write = promisify(fs.write);
 const fdatasync = promisify(fs.fdatasync);
-const fsync = promisify(fs.fsync);
 const close = promisify(fs.close);
 
 const FLAGS = { read: 'r', update: 'r+', create: 'w' } as const;
@@ -97,17 +71,6 @@ function systemFile(fd: number): OpenFile {
     sync: () => fdatasync(fd),
     close: () => close(fd),
   };
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  // Windows cannot sync a directory.
-  if (process.platform === 'win32') return;
-  const fd = await open(path, 'r');
-  try {
-    await fsync(fd);
-  } finally {
-    await close(fd);
-  }
 }
 
 export const systemFiles: Files = {

@@ -14,13 +14,13 @@ import {
   openSync,
   readFileSync,
   realpathSync,
-  renameSync,
   rmSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { type HostJournal, LightconeError, Reader, type Schema, Writer } from '../core/index.ts';
+import { syncDirectorySync, writeAtomicallySync } from '../durable-write/index.ts';
 import { headerOf, type JournalDamage, lineOf, parseJournal } from './journal-format.ts';
 import { EarlierLength, isNoted, noteHeader } from './live-copies.ts';
 
@@ -93,7 +93,7 @@ export class JournalFile {
       if (isNew) this.#upgrade();
       // What a process wrote before it was killed may not have reached the disk.
       fsyncSync(this.#file);
-      syncFolder(this.#path);
+      syncDirectorySync(dirname(this.#path));
     } catch (error) {
       this.#closeFile();
       throw this.#unusable(error);
@@ -267,32 +267,28 @@ export class JournalFile {
   /** Replaces the file at one instant by a header and these lines. */
   #replace(lines: readonly Buffer[]): void {
     const path = realpathSync(this.#path);
-    const temporary = `${path}.new`;
     const bytes = lines.reduce((sum, { length }) => sum + length, headerOf(0).length);
     const { mode } = fstatSync(this.#file);
-    try {
-      const file = openSync(temporary, 'w', 0o600);
-      try {
-        fchmodSync(file, mode & 0o777);
-        writeFileSync(file, Buffer.concat([Buffer.from(headerOf(bytes)), ...lines]));
-        fsyncSync(file);
-      } finally {
-        closeSync(file);
-      }
-      // Windows cannot replace an open file.
-      if (process.platform === 'win32') this.#closeDescriptors();
-      renameSync(temporary, path);
-    } catch (error) {
-      if (existsSync(temporary)) rmSync(temporary);
-      throw error;
-    }
-    this.#closeDescriptors();
-    this.#bytes = bytes;
-    this.#durableBytes = bytes;
-    this.#earlier = new EarlierLength(bytes);
-    this.#file = openSync(path, 'a+');
-    this.#header = openSync(path, 'r+');
-    syncFolder(path);
+    const fill = (file: number): void => {
+      fchmodSync(file, mode & 0o777);
+      writeFileSync(file, Buffer.concat([Buffer.from(headerOf(bytes)), ...lines]));
+    };
+    writeAtomicallySync(path, fill, {
+      temporary: `${path}.new`,
+      mode: 0o600,
+      beforeRename: () => {
+        // Windows cannot replace an open file.
+        if (process.platform === 'win32') this.#closeDescriptors();
+      },
+      afterRename: () => {
+        this.#closeDescriptors();
+        this.#bytes = bytes;
+        this.#durableBytes = bytes;
+        this.#earlier = new EarlierLength(bytes);
+        this.#file = openSync(path, 'a+');
+        this.#header = openSync(path, 'r+');
+      },
+    });
   }
 
   /** Closes the file. Records that are not durable yet may be lost, as in a crash. */
@@ -321,16 +317,5 @@ export class JournalFile {
     this.#header = -1;
     this.#file = -1;
     this.#syncing = false;
-  }
-}
-
-/** Makes the name of a file survive a crash. Windows has no such call. */
-function syncFolder(path: string): void {
-  if (process.platform === 'win32') return;
-  const folder = openSync(dirname(path), 'r');
-  try {
-    fsyncSync(folder);
-  } finally {
-    closeSync(folder);
   }
 }

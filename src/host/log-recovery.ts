@@ -1,7 +1,8 @@
 /** Reads the segments of a log, checks that they form one unbroken chain, and repairs a torn tail. A damaged log is not changed. */
 import { join } from 'node:path';
 import { LightconeError } from '../core/index.ts';
-import { type Files, readWholeFile, TEMPORARY } from './files.ts';
+import { TEMPORARY } from '../durable-write/index.ts';
+import { type Files, readWholeFile } from './files.ts';
 import {
   damagedFile,
   FRAME_HEADER_BYTES,

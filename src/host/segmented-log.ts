@@ -5,7 +5,8 @@
  */
 import { join } from 'node:path';
 import { LightconeError } from '../core/index.ts';
-import { type Files, isDiskFull, type OpenFile, systemFiles, writeAtomically } from './files.ts';
+import { writeAtomically } from '../durable-write/index.ts';
+import { type Files, isDiskFull, type OpenFile, systemFiles } from './files.ts';
 import { END_FILE, type RecordPlace, type RecoveredLog, recoverLog } from './log-recovery.ts';
 import {
   encodeFrame,

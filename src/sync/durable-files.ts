@@ -1,8 +1,9 @@
-/** Writes of whole files that leave either the old or the new content, also after a crash or on a full disk. */
+/** Replaces the file of a replica, and keeps its links, permissions and owner. */
 import { lstatSync, readlinkSync, realpathSync } from 'node:fs';
-import { open, rename, rm, stat } from 'node:fs/promises';
+import { type FileHandle, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, sep } from 'node:path';
 import { digest } from '../core/index.ts';
+import { nodeFiles, writeAtomically } from '../durable-write/index.ts';
 
 /** The path without symbolic links, also if the file that a link names does not exist yet. Its folder must exist. */
 export function resolveLinks(path: string): string {
@@ -18,13 +19,26 @@ export function resolveLinks(path: string): string {
   return resolveLinks(isAbsolute(target) ? target : folder + sep + target);
 }
 
-/** Writes a new file with the permissions and owner of `model`, if that exists. */
-async function writeLike(model: string, path: string, bytes: Uint8Array): Promise<void> {
-  const like = await stat(model).catch(() => null);
-  // A crash may have left one with other permissions.
-  await rm(path, { force: true });
-  const file = await open(path, 'wx', like === null ? 0o666 : like.mode & 0o700);
-  try {
+export interface Replacement {
+  /** The file whose permissions and owner the new one gets, if it exists. Default: the one that is replaced. */
+  readonly model?: string;
+  /** Default: only where the file system can, because a shared folder may be of any kind. */
+  readonly directorySync?: 'required';
+  /** May throw to keep the old file. */
+  beforeRename?(): Promise<void>;
+  afterRename?(): void;
+}
+
+/** Writes `temporary`, and renames it to `path`. */
+export async function replaceFile(path: string, temporary: string, bytes: Uint8Array, options: Replacement = {}): Promise<void> {
+  const like = await stat(options.model ?? path).catch(() => null);
+  const files = nodeFiles({ mode: like === null ? 0o666 : like.mode & 0o700, directorySync: options.directorySync ?? 'if possible' });
+  const rename = async (from: string, to: string): Promise<void> => {
+    await options.beforeRename?.();
+    await files.rename(from, to);
+    options.afterRename?.();
+  };
+  const fill = async (file: FileHandle): Promise<void> => {
     if (like !== null) {
       // Only root may give a file away, and some file systems have neither owners nor modes.
       await file
@@ -34,40 +48,13 @@ async function writeLike(model: string, path: string, bytes: Uint8Array): Promis
       await file.chmod(like.mode & 0o777).catch(() => {});
     }
     await file.writeFile(bytes);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-}
-
-/** Writes `temporary`, and renames it to `path`. `beforeRename` may throw to keep the old file. `model` gives the permissions. */
-export async function replaceFile(
-  path: string,
-  temporary: string,
-  bytes: Uint8Array,
-  beforeRename?: () => Promise<void>,
-  model = path,
-): Promise<void> {
-  try {
-    await writeLike(model, temporary, bytes);
-    await beforeRename?.();
-    await rename(temporary, path);
-  } catch (error) {
-    await rm(temporary, { force: true }).catch(() => {});
-    throw error;
-  }
-}
-
-export async function syncFolderOf(path: string): Promise<void> {
-  // Windows opens no folders.
-  if (process.platform === 'win32') return;
-  const folder = await open(dirname(path));
-  await folder.sync().finally(() => folder.close());
+  };
+  await writeAtomically({ ...files, rename }, path, fill, temporary);
 }
 
 /** Keeps the content of a damaged file beside it, before the file is replaced. Returns the path of the copy. */
 export async function keepDamaged(path: string, bytes: Uint8Array): Promise<string> {
   const copy = `${path}.damaged-${digest(bytes)}`;
-  await replaceFile(copy, `${copy}.new`, bytes, undefined, path);
+  await replaceFile(copy, `${copy}.new`, bytes, { model: path });
   return copy;
 }

@@ -7,7 +7,7 @@ import { type FileHandle, open, readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { LightconeError } from '../core/index.ts';
 import { FileLock } from '../file-lock/index.ts';
-import { keepDamaged, replaceFile, resolveLinks, syncFolderOf } from './durable-files.ts';
+import { keepDamaged, replaceFile, resolveLinks } from './durable-files.ts';
 import { isDiskFull, logError, storageError } from './errors.ts';
 import { frame, HEADER, header, parseFile } from './file-format.ts';
 import type { Storage } from './saved-replica.ts';
@@ -128,12 +128,16 @@ class FileStorage implements Storage {
   async #rewrite(records: readonly Uint8Array[]): Promise<void> {
     const frames = records.map(frame);
     const length = frames.reduce((sum, bytes) => sum + bytes.length, HEADER);
-    await replaceFile(this.#path, `${this.#path}.new`, Buffer.concat([header(length, length), ...frames]), async () => {
-      await this.#closeFile();
-      this.#lock?.check();
+    await replaceFile(this.#path, `${this.#path}.new`, Buffer.concat([header(length, length), ...frames]), {
+      directorySync: 'required',
+      beforeRename: async () => {
+        await this.#closeFile();
+        this.#lock?.check();
+      },
+      afterRename: () => {
+        this.#isChanged = true;
+      },
     });
-    this.#isChanged = true;
-    await syncFolderOf(this.#path);
     this.#file = await open(this.#path, 'r+');
     this.#length = length;
   }

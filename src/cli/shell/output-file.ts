@@ -2,10 +2,11 @@
  * Writes output files completely or not at all. Each is written under a temporary name in the same folder, then linked
  * to its final name. An existing file is never overwritten (LC_FILE_EXISTS).
  */
-import { accessSync, constants, existsSync, linkSync, renameSync, unlinkSync, writeFileSync } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { accessSync, constants, existsSync, writeFileSync } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
+import { nodeFiles, writeAtomically, writeAtomicallySync } from '../../durable-write/index.ts';
 
 const exists = (path: string): LightconeError =>
   new LightconeError('LC_FILE_EXISTS', `${path} is there already, and nothing is overwritten: choose another name`, { path });
@@ -28,50 +29,31 @@ export function refuseUnwritable(path: string | undefined): void {
 
 const temporaryFor = (path: string): string => join(dirname(path), `.${basename(path)}.${process.pid}.partial`);
 
+const NEW_FILE = { exclusive: true, directorySync: 'if possible' } as const;
+
+const writeError = (error: unknown, path: string): unknown =>
+  (error as NodeJS.ErrnoException).code === 'EEXIST' ? exists(path) : fileError(error, path);
+
 export function writeOutput(path: string, content: string | Uint8Array): void {
   refuseExisting(path);
-  const temporary = temporaryFor(path);
   try {
-    writeFileSync(temporary, content, { flag: 'wx' });
-    place(temporary, path);
+    writeAtomicallySync(path, (fd) => writeFileSync(fd, content), { ...NEW_FILE, temporary: temporaryFor(path) });
   } catch (error) {
-    throw fileError(error, path);
-  } finally {
-    if (existsSync(temporary)) unlinkSync(temporary);
+    throw writeError(error, path);
   }
 }
 
 /** Writes what comes piece by piece, for output that is larger than the memory. */
 export async function writeOutputPieces(path: string, pieces: AsyncIterable<string | Uint8Array>, mode = 0o666): Promise<void> {
   refuseExisting(path);
-  const temporary = temporaryFor(path);
+  const fill = async (file: FileHandle): Promise<void> => {
+    // Unlike `write`, this fails if the disk takes only a part.
+    for await (const piece of pieces) await file.appendFile(piece);
+  };
   try {
-    const file = await open(temporary, 'wx', mode);
-    try {
-      // Unlike `write`, this fails if the disk takes only a part.
-      for await (const piece of pieces) await file.appendFile(piece);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    place(temporary, path);
+    await writeAtomically(nodeFiles({ ...NEW_FILE, mode }), path, fill, temporaryFor(path));
   } catch (error) {
-    throw fileError(error, path);
-  } finally {
-    if (existsSync(temporary)) unlinkSync(temporary);
-  }
-}
-
-/** A link never replaces an existing file, but a rename does. Some file systems have no links. */
-function place(temporary: string, path: string): void {
-  try {
-    linkSync(temporary, path);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'EEXIST') throw exists(path);
-    if (code !== 'EPERM' && code !== 'ENOTSUP' && code !== 'ENOSYS') throw error;
-    refuseExisting(path);
-    renameSync(temporary, path);
+    throw writeError(error, path);
   }
 }
 

@@ -2,9 +2,10 @@
  * The alerts that receivers believe to fire, in a file, so that the next process can resolve them. The file is replaced as a whole,
  * and exists only while there are such alerts.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
+import { writeAtomicallySync } from '../../durable-write/index.ts';
 import { object } from '../systems/ask-json.ts';
 import type { Alert } from './alert.ts';
 
@@ -43,14 +44,12 @@ export function readAlerts(path: string): readonly Alert[] {
 
 /** Throws the errors of the disk. */
 export function writeAlerts(path: string, alerts: readonly Alert[]): void {
+  if (alerts.length === 0) {
+    rmSync(path, { force: true });
+    return;
+  }
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  const text = `${JSON.stringify({ openAlerts: FORMAT, alerts })}\n`;
   const temporary = `${path}.${process.pid}.tmp`;
-  if (alerts.length === 0) rmSync(path, { force: true });
-  else
-    try {
-      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-      writeFileSync(temporary, `${JSON.stringify({ openAlerts: FORMAT, alerts })}\n`, { mode: 0o600, flush: true });
-      renameSync(temporary, path);
-    } finally {
-      rmSync(temporary, { force: true });
-    }
+  writeAtomicallySync(path, (fd) => writeFileSync(fd, text), { temporary, mode: 0o600, directorySync: 'if possible' });
 }

@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
-import { crc32, type Files, readWholeFile, writeAtomically } from '../../host/index.ts';
+import { writeAtomically } from '../../durable-write/index.ts';
+import { crc32, type Files, readWholeFile } from '../../host/index.ts';
 
 export const IDENTITY_FILE = 'member.json';
 const FORMAT = 1;

@@ -3,7 +3,8 @@
  * continues the one before it, so a slice that is missing, repeated or out of place shows like a damaged one.
  */
 import { LightconeError } from '../../core/index.ts';
-import { crc32, damagedFile, type Files, type OpenFile, systemFiles, writeAtomically } from '../../host/index.ts';
+import { writeAtomically } from '../../durable-write/index.ts';
+import { crc32, damagedFile, type Files, type OpenFile, systemFiles } from '../../host/index.ts';
 import type { MemberMachine } from './contract.ts';
 
 const MAGIC = Buffer.from('LCSNP\n');

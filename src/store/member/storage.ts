@@ -5,7 +5,8 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { type HostJournal, LightconeError, Writer } from '../../core/index.ts';
-import { type Files, readWholeFile, SegmentedLog, TEMPORARY, writeAtomically } from '../../host/index.ts';
+import { TEMPORARY, writeAtomically } from '../../durable-write/index.ts';
+import { type Files, readWholeFile, SegmentedLog } from '../../host/index.ts';
 import type { RaftRecord } from '../../protocols/raft/index.ts';
 import type { MemberBootstrap, MemberMachine } from './contract.ts';
 import { IDENTITY_FILE, type Identity, readIdentity, writeIdentity } from './identity.ts';

@@ -3,9 +3,10 @@
  * stay the same from one start to the next.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
+import { writeAtomicallySync } from '../../durable-write/index.ts';
 import { FileLock } from '../../file-lock/index.ts';
 import { hasMember } from '../member/index.ts';
 import { addressOf, findFreePorts, isLoopback, urlOf } from './addresses.ts';
@@ -85,8 +86,7 @@ function writeLayout(dir: string, layout: Layout): void {
   const text = `${JSON.stringify(layout, null, 2)}\n`;
   // A start must not need free space.
   if (existsSync(path) && readFileSync(path, 'utf8') === text) return;
-  writeFileSync(`${path}.new`, text, { flush: true });
-  renameSync(`${path}.new`, path);
+  writeAtomicallySync(path, (fd) => writeFileSync(fd, text), { temporary: `${path}.new` });
 }
 
 function checkHost(host: string, hasTls: boolean): void {
