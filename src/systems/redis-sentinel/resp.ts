@@ -3,64 +3,38 @@
 import { Broken, Refused } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
 import type { Patience } from '../patience.ts';
+import { encodeCommand, RespDepthError, RespError, RespParser, type RespValue } from '../resp-parser.ts';
 import type { Destination } from '../tls.ts';
-import { type Parsed, Wire } from '../wire.ts';
+import { type Parser, Wire } from '../wire.ts';
 
 export type Reply = string | number | null | readonly Reply[];
 
-const MAX_DEPTH = 8;
-const MAX_LINE = 1 << 16;
-
-function encode(words: readonly (string | number)[]): string {
-  const parts = words.map((word) => `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`);
-  return `*${words.length}\r\n${parts.join('')}`;
-}
-
-/** Parses a length or count of at least -1 (none), or a plain number. Throws Broken. */
-function integer(text: string, least = Number.NEGATIVE_INFINITY): number {
-  const number = Number(text);
-  if (!/^-?\d+$/.test(text) || number < least) throw new Broken('NOT_RESP', true);
-  return number;
-}
+const MAX_DEPTH = 9;
 
 /** An error inside a list stays a text. Only an answer that is itself an error is thrown, by the caller. */
-function parse(bytes: Buffer, at = 0, depth = 0): Parsed<Reply | Refused> | null {
-  const end = bytes.indexOf('\r\n', at);
-  if (end < 0) {
-    // Only a line is waited for, and none is that long.
-    if (bytes.length - at > MAX_LINE) throw new Broken('NOT_RESP', true);
-    return null;
-  }
-  const text = bytes.toString('utf8', at + 1, end);
-  const next = end + 2;
-  switch (bytes[at]) {
-    case 0x2b: // +
-      return { value: text, used: next };
-    case 0x2d: // -
-      return { value: refusal('redis-sentinel', text.split(' ', 1)[0] ?? 'ERR', text), used: next };
-    case 0x3a: // :
-      return { value: integer(text), used: next };
-    case 0x24: {
-      const length = integer(text, -1);
-      if (length < 0) return { value: null, used: next };
-      if (bytes.length < next + length + 2) return null;
-      return { value: bytes.toString('utf8', next, next + length), used: next + length + 2 };
+function replyOf(value: RespValue): Reply {
+  if (value instanceof RespError) return value.text;
+  if (Buffer.isBuffer(value)) return value.toString('utf8');
+  return value === null || typeof value === 'number' ? value : value.map(replyOf);
+}
+
+/** Reads one answer. The wire passes all of its bytes each time, so only the new ones go to the parser. */
+function answerParser(): Parser<Reply | Refused> {
+  const parser = new RespParser({ maxDepth: MAX_DEPTH });
+  let seen = 0;
+  return (bytes) => {
+    parser.push(bytes.subarray(seen));
+    seen = bytes.length;
+    let value: RespValue | undefined;
+    try {
+      value = parser.next();
+    } catch (error) {
+      throw new Broken(error instanceof RespDepthError ? 'ANSWER_TOO_DEEP' : 'NOT_RESP', true);
     }
-    case 0x2a: {
-      if (depth > MAX_DEPTH) throw new Broken('ANSWER_TOO_DEEP', true);
-      const items: Reply[] = [];
-      let used = next;
-      for (let left = integer(text, -1); left > 0; left--) {
-        const item = parse(bytes, used, depth + 1);
-        if (item === null) return null;
-        items.push(item.value instanceof Refused ? item.value.message : item.value);
-        used = item.used;
-      }
-      return { value: items, used };
-    }
-    default:
-      throw new Broken('NOT_RESP', true);
-  }
+    if (value === undefined) return null;
+    const reply = value instanceof RespError ? refusal('redis-sentinel', value.text.split(' ', 1)[0] ?? 'ERR', value.text) : replyOf(value);
+    return { value: reply, used: seen - parser.unread };
+  };
 }
 
 export interface Login {
@@ -95,7 +69,7 @@ export class Redis {
 
   /** Throws Refused for an error reply, and Broken if there is no reply. */
   async command(...words: readonly (string | number)[]): Promise<Reply> {
-    const reply = await this.#wire.ask(encode(words), (bytes) => (bytes.length === 0 ? null : parse(bytes)), this.#patience());
+    const reply = await this.#wire.ask(encodeCommand(words), answerParser(), this.#patience());
     if (reply instanceof Refused) throw reply;
     return reply;
   }

@@ -21,7 +21,7 @@ export function createRedis(refuse: (client: Socket, what: string) => never): Se
     socket.on('data', (data) => {
       socket.cork();
       try {
-        for (const words of requests.read(data.toString('latin1'))) session.receive(words);
+        for (const words of requests.read(data)) session.receive(words);
       } catch (error) {
         if (error instanceof Unsupported) refuse(socket, error.message);
         if (!(error instanceof Failure)) throw error;
