@@ -1,3 +1,19 @@
+export type { TlsSettings } from '../systems/index.ts';
+export {
+  distinctServers,
+  type EtcdAddress,
+  etcdMembersAt,
+  nodeAt,
+  type PostgresAddress,
+  parseEtcdAddress,
+  parsePostgresAddress,
+  parsePostgresAddresses,
+  parseServerAddress,
+  type RedisAddress,
+  redisServersAt,
+  type ServerAddress,
+  serversAt,
+} from '../systems/index.ts';
 export type { Alert, Severity } from './alerts/alert.ts';
 export { readAlerts, writeAlerts } from './alerts/alert-file.ts';
 export { Alerting, type AlertingOptions, type FiringAlert, linkFrom, rulesWith } from './alerts/alerting.ts';
@@ -31,16 +47,14 @@ export type { Limits } from './polling/limits.ts';
 export { createMonitor, EVERY_MS, type Listener, type Monitor, type MonitorOptions, TIMEOUT_MS } from './polling/monitor.ts';
 export type { CanaryOperation, Measure, Observation, Trouble, TroubleKind } from './polling/observation.ts';
 export { type Answer, hasAnswered, type Silence, type View } from './polling/view.ts';
-export { type PostgresAddress, parsePostgresAddress, parsePostgresAddresses } from './postgres-address.ts';
 export { incidentScenario } from './recording/incident-scenario.ts';
 export { incidentTrace } from './recording/incident-trace.ts';
 export { type Extract, type Gap, type Recording, readRecording } from './recording/read-recording.ts';
 export { Recorder, type RecorderOptions } from './recording/recorder.ts';
 export { DistributedKnowledgeMonitor, type KnowledgeMonitorOptions, type TheoreticalLimits } from './reported/knowledge-monitor.ts';
 export type { KnowledgeAlert } from './reported/open-alerts.ts';
-export { distinctServers, parseServerAddress, type ServerAddress, serversAt } from './server-address.ts';
 export { type Json, object } from './systems/ask-json.ts';
-export { type EtcdAddress, etcdMembersAt, lookAtEtcd, parseEtcdAddress } from './systems/etcd/look-at-etcd.ts';
+export { lookAtEtcd } from './systems/etcd/look-at-etcd.ts';
 export { etcdWords } from './systems/etcd/words.ts';
 export { type JsonFields, lookAtJson, patroniFields } from './systems/json/look-at-json.ts';
 export { type LocalServer, localServers } from './systems/local-servers.ts';
@@ -51,10 +65,8 @@ export { lookAtPostgres } from './systems/postgres/look-at-postgres.ts';
 export { StatusTable, statusStatements } from './systems/postgres/status-table.ts';
 export { postgresWords, walPosition } from './systems/postgres/words.ts';
 export { lookAtRabbitmq } from './systems/rabbitmq/look-at-rabbitmq.ts';
-export { nodeAt, type RedisAddress, redisServersAt } from './systems/redis/address.ts';
 export { lookAtRedis } from './systems/redis/look-at-redis.ts';
 export { addressForms, watchedSystem, watchedSystems } from './systems/table.ts';
 export type { Access, WatchedSystem } from './systems/watched-system.ts';
 export { listed, type Words } from './systems/words.ts';
 export { lookAtZooKeeper } from './systems/zookeeper/look-at-zookeeper.ts';
-export type { TlsSettings } from './tls-settings.ts';

@@ -1,3 +1,10 @@
+export { mongodbForm, mysqlForm, serversIn } from './addresses/connection-string.ts';
+export { type EtcdAddress, etcdMembersAt, parseEtcdAddress } from './addresses/etcd-address.ts';
+export { natsClientForm, zookeeperForm } from './addresses/forms.ts';
+export { type PostgresAddress, parsePostgresAddress, parsePostgresAddresses } from './addresses/postgres-address.ts';
+export { nodeAt, type RedisAddress, redisServersAt } from './addresses/redis-address.ts';
+export { type AddressForm, distinctServers, parseServerAddress, type ServerAddress, serversAt } from './addresses/server-address.ts';
+export { type Encryption, type TlsSettings, tlsOf } from './addresses/tls-settings.ts';
 export { binariesOf, type Diagnosis, doctor, findBinary } from './binaries.ts';
 export { type CanaryServer, canaryClient, canaryGrant, canarySystems, prepareCanary } from './canary.ts';
 export { Broken, Refused } from './completion.ts';

@@ -1,6 +1,6 @@
 /** The section `tls` of a cluster: whom the watch trusts, and how it proves its own identity. */
 import type { JsonSchema, Validator } from '../../scenario/index.ts';
-import { type TlsSettings, tlsOf } from '../tls-settings.ts';
+import { type TlsSettings, tlsOf } from '../../systems/index.ts';
 import { placed } from './placed.ts';
 import { type Secrets, secretFields, secretOf, text } from './secret.ts';
 

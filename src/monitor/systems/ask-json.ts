@@ -1,6 +1,7 @@
 /** One question to one server that answers in JSON over HTTP, for observers. */
+
+import type { ServerAddress } from '../../systems/index.ts';
 import { Broken, HttpExchange } from '../../systems/index.ts';
-import type { ServerAddress } from '../server-address.ts';
 
 export type Json = { readonly [field: string]: unknown };
 

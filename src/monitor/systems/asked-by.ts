@@ -1,6 +1,7 @@
 /** The address form and the questions of a system that keeps no connection between polls. */
+
+import { type AddressForm, type ServerAddress, serversAt } from '../../systems/index.ts';
 import type { View } from '../polling/view.ts';
-import { type AddressForm, type ServerAddress, serversAt } from '../server-address.ts';
 import type { Access, Asking } from './watched-system.ts';
 
 /** Servers whose addresses have the same form. `variable`: where the system's own tools look for a password. */

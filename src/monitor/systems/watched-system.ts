@@ -1,8 +1,7 @@
 /** A system that can be watched: how its servers are written and asked, and what things are called there. */
 
-import type { CanaryServer } from '../../systems/index.ts';
+import type { CanaryServer, Encryption } from '../../systems/index.ts';
 import type { View } from '../polling/view.ts';
-import type { Encryption } from '../tls-settings.ts';
 import type { JsonFields } from './json/look-at-json.ts';
 import type { StatusTable } from './postgres/status-table.ts';
 import type { Words } from './words.ts';

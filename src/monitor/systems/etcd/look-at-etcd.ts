@@ -1,8 +1,6 @@
 /** Asks the members of an etcd cluster for their status and member list, all at the same time. It only reads. */
-import { askEtcd, EtcdMember } from '../../../systems/index.ts';
+import { askEtcd, type EtcdAddress, EtcdMember } from '../../../systems/index.ts';
 import type { Answer, Silence, View } from '../../polling/view.ts';
-import { type AddressForm, parseServerAddress, type ServerAddress, serversAt } from '../../server-address.ts';
-import type { Encryption } from '../../tls-settings.ts';
 import { Renewal } from '../renewal.ts';
 import { isOutage, silenceOf } from '../silence.ts';
 import { type Comparison, EtcdDigests } from './digests.ts';
@@ -10,9 +8,6 @@ import { EtcdPeers } from './peers.ts';
 import { type Member, membersOf, type Status, statusOf } from './status.ts';
 import { etcdViews, isStatus } from './views.ts';
 
-export type EtcdAddress = ServerAddress;
-
-const etcdForm: AddressForm = { system: 'etcd', scheme: 'http', tlsScheme: 'https', port: 2379, login: 'optional' };
 /** The leader's member list is read again after one to two such intervals, and every member's after an election. */
 const LIST_MS = 15_000;
 /** A log entry that is no write may have changed the members. The leader's list is then read again at this interval. */
@@ -28,21 +23,6 @@ interface MemberList {
   readonly members: readonly Member[];
   /** The error with which the member refused the list. */
   readonly refusal: string | null;
-}
-
-/** `place` counts from 1 and names the address in errors. Throws LC_USAGE. */
-export const parseEtcdAddress = (text: string, place: number): EtcdAddress => parseServerAddress(text, place, etcdForm);
-
-/** Takes a missing login from etcdctl's variables: `ETCDCTL_USER` (`NAME` or `NAME:PASSWORD`) and `ETCDCTL_PASSWORD`. Throws LC_USAGE. */
-export function etcdMembersAt(
-  addresses: readonly string[],
-  { ETCDCTL_USER = '', ETCDCTL_PASSWORD }: { readonly [name: string]: string | undefined },
-  password: string | undefined,
-  encryption: Encryption,
-): readonly EtcdAddress[] {
-  const [, user = '', inline] = /^([^:]*)(?::(.*))?$/s.exec(ETCDCTL_USER) ?? [];
-  const members = serversAt(addresses, etcdForm, { ...encryption, password: password ?? ETCDCTL_PASSWORD ?? inline });
-  return user === '' ? members : members.map((member) => ({ user, ...member }));
 }
 
 type Ask = (member: EtcdAddress, timeoutMs: number) => ReturnType<typeof askEtcd>;

@@ -2,9 +2,10 @@
  * Which members of an etcd cluster hear each other, as their metrics say. These are long, and etcd itself notices a cut after
  * 5 s: they are asked for as often only while something is wrong.
  */
+
+import type { ServerAddress } from '../../../systems/index.ts';
 import { HttpExchange } from '../../../systems/index.ts';
 import { type Answer, hasAnswered, type View } from '../../polling/view.ts';
-import type { ServerAddress } from '../../server-address.ts';
 
 const EVERY_MS = 20_000;
 const ALARMED_MS = 5000;

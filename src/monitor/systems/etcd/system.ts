@@ -1,6 +1,8 @@
 /** etcd as a system that can be watched. */
+
+import { etcdMembersAt } from '../../../systems/index.ts';
 import type { SystemDefinition } from '../watched-system.ts';
-import { etcdCollector, etcdMembersAt } from './look-at-etcd.ts';
+import { etcdCollector } from './look-at-etcd.ts';
 import { etcdWords } from './words.ts';
 
 export const etcd: SystemDefinition = {

@@ -3,8 +3,8 @@
  * fields says; that of Patroni's REST API comes along.
  */
 
+import type { ServerAddress } from '../../../systems/index.ts';
 import type { View } from '../../polling/view.ts';
-import type { ServerAddress } from '../../server-address.ts';
 import { askJsonWithStatus, isUnavailable, type Json, object } from '../ask-json.ts';
 import { silenceOf } from '../silence.ts';
 

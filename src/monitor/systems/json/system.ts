@@ -1,6 +1,6 @@
 /** JSON over HTTP as a system that can be watched. */
 import { LightconeError } from '../../../core/index.ts';
-import { type AddressForm, serversAt } from '../../server-address.ts';
+import { type AddressForm, serversAt } from '../../../systems/index.ts';
 import type { SystemDefinition } from '../watched-system.ts';
 import { usualWords } from '../words.ts';
 import { lookAtJson } from './look-at-json.ts';

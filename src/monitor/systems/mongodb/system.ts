@@ -1,5 +1,5 @@
 /** MongoDB as a system that can be watched. */
-import { mongodbForm, serversIn } from '../../connection-string.ts';
+import { mongodbForm, serversIn } from '../../../systems/index.ts';
 import type { SystemDefinition } from '../watched-system.ts';
 import { mongodbCollector } from './collector.ts';
 import { mongodbWords, oplogTime } from './words.ts';

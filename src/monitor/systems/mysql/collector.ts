@@ -1,8 +1,9 @@
 /** Asks MySQL or MariaDB servers for their part of the replication graph, all at the same time. It only reads. */
+
+import type { ServerAddress } from '../../../systems/index.ts';
 import { Broken, loadMysql, MysqlSession, Refused } from '../../../systems/index.ts';
 import { steadyUnixTime } from '../../polling/steady-time.ts';
 import type { Silence, View } from '../../polling/view.ts';
-import type { ServerAddress } from '../../server-address.ts';
 import { KeptSession } from '../kept-session.ts';
 import { silenceOf, turnsClientsAway, unexpectedError } from '../silence.ts';
 import { type MysqlStatus, readMysqlStatus } from './status.ts';

@@ -1,5 +1,5 @@
 /** MySQL as a system that can be watched. */
-import { mysqlForm, serversIn } from '../../connection-string.ts';
+import { mysqlForm, serversIn } from '../../../systems/index.ts';
 import type { SystemDefinition } from '../watched-system.ts';
 import { mysqlCollector } from './collector.ts';
 import { mysqlWords } from './words.ts';

@@ -4,11 +4,9 @@
  */
 import { LightconeError } from '../../../core/index.ts';
 import type { JsonSchema } from '../../../scenario/index.ts';
+import { natsClientForm, serversAt } from '../../../systems/index.ts';
 import { text } from '../../configuration/secret.ts';
-import { type AddressForm, serversAt } from '../../server-address.ts';
 import type { Access, Asking } from '../watched-system.ts';
-
-const form: AddressForm = { system: 'NATS', scheme: 'nats', tlsScheme: 'tls', port: 4222, login: true };
 
 export const clientServersSchema: JsonSchema = {
   type: 'array',
@@ -22,5 +20,5 @@ export function clientServersOf(addresses: readonly string[], watched: Asking['s
     const counts = `${watched.length}, not ${addresses.length}`;
     throw new LightconeError('LC_USAGE', `a canary in NATS needs each server's address for clients, as nats://HOST:4222 (${counts})`);
   }
-  return serversAt(addresses, form, access).map((server, i) => ({ ...server, node: watched[i]?.node ?? server.node }));
+  return serversAt(addresses, natsClientForm, access).map((server, i) => ({ ...server, node: watched[i]?.node ?? server.node }));
 }

@@ -3,8 +3,8 @@
  * hears no majority commits nothing, although it may not know yet.
  */
 
+import type { ServerAddress } from '../../../systems/index.ts';
 import type { Answer, Link, ReportedFault, View } from '../../polling/view.ts';
-import type { ServerAddress } from '../../server-address.ts';
 import { askResource, type Json, object } from '../ask-json.ts';
 import { clockReading } from '../clock-reading.ts';
 import { isOutage, silenceOf } from '../silence.ts';

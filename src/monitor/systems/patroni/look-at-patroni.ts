@@ -3,8 +3,8 @@
  * answers with the role that it remembers, and without `xlog` (api.py, get_postgresql_status). That role proves nothing.
  */
 
+import type { ServerAddress } from '../../../systems/index.ts';
 import { type Answer, hasAnswered, type Link, type ReportedFault, type View } from '../../polling/view.ts';
-import type { ServerAddress } from '../../server-address.ts';
 import { askJson, askResource, type Json, object } from '../ask-json.ts';
 import { jsonView, patroniFields } from '../json/look-at-json.ts';
 import { silenceOf } from '../silence.ts';

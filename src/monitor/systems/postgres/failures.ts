@@ -1,7 +1,8 @@
 /** What a failed poll of a PostgreSQL server means: it is out of reach, it turns every client away, or only the watcher has a problem. */
+
+import type { PostgresAddress } from '../../../systems/index.ts';
 import { Broken, identifier, type PostgresFailure, postgresFailure, StatementError } from '../../../systems/index.ts';
 import type { Silence } from '../../polling/view.ts';
-import type { PostgresAddress } from '../../postgres-address.ts';
 import { isWatchersOwn, silenceOf, turnsClientsAway, unexpectedError } from '../silence.ts';
 import { grantFor } from './status-reader.ts';
 

@@ -1,8 +1,9 @@
 /** Asks PostgreSQL servers for their part of the replication graph, all at the same time. It only reads. */
+
+import type { PostgresAddress } from '../../../systems/index.ts';
 import { Deadline, identifier, openPostgres, postgresFailure } from '../../../systems/index.ts';
 import { FENCE_DATABASE, FENCE_STANDBY } from '../../graph/fences.ts';
 import type { Answer, Link, ReportedFault, Silence, View } from '../../polling/view.ts';
-import type { PostgresAddress } from '../../postgres-address.ts';
 import { KeptSession } from '../kept-session.ts';
 import { listed } from '../words.ts';
 import { commitVerdict, statisticsHidden } from './commit.ts';

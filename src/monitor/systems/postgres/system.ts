@@ -1,6 +1,5 @@
 /** PostgreSQL as a system that can be watched. */
-import { parsePostgresAddresses } from '../../postgres-address.ts';
-import { distinctServers } from '../../server-address.ts';
+import { distinctServers, parsePostgresAddresses } from '../../../systems/index.ts';
 import type { SystemDefinition } from '../watched-system.ts';
 import { postgresCollector } from './look-at-postgres.ts';
 import { StatusTable } from './status-table.ts';

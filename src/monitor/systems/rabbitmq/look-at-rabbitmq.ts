@@ -3,8 +3,8 @@
  * the same time. It only reads. No node leads all the others: the question is whether they see one cluster.
  */
 
+import type { ServerAddress } from '../../../systems/index.ts';
 import type { AccessProblem, Answer, Commit, ReportedFault, Silence, View } from '../../polling/view.ts';
-import type { ServerAddress } from '../../server-address.ts';
 import { askJson, askResource, type Json, object } from '../ask-json.ts';
 import { isOutage, silenceOf } from '../silence.ts';
 import { listed } from '../words.ts';

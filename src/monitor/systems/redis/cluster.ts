@@ -1,7 +1,8 @@
 /** Redis Cluster: which servers form a shard, and whether every hash slot is served. */
+
+import { nodeAt } from '../../../systems/index.ts';
 import { type Answer, hasAnswered, type ReportedFault, type Silence, type View } from '../../polling/view.ts';
 import { listed } from '../words.ts';
-import { nodeAt } from './address.ts';
 import type { Reading } from './reader.ts';
 
 const SLOTS = 16_384;

@@ -1,8 +1,7 @@
 /** Asks Redis servers, Sentinels and the nodes of a Redis Cluster for their state, all at the same time. It only reads. */
 
+import type { RedisAddress, ServerAddress } from '../../../systems/index.ts';
 import type { View } from '../../polling/view.ts';
-import type { ServerAddress } from '../../server-address.ts';
-import type { RedisAddress } from './address.ts';
 import { ClusterShards, myselfIn } from './cluster.ts';
 import type { Fields } from './commit.ts';
 import { namedServers } from './discovery.ts';

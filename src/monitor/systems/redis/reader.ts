@@ -1,10 +1,9 @@
 /** Reads what one Redis server or Sentinel says, and remembers what the next reading is compared with. */
-import { RedisConnection, type RedisReply, redisFields } from '../../../systems/index.ts';
+import { nodeAt, type RedisAddress, RedisConnection, type RedisReply, redisFields } from '../../../systems/index.ts';
 import type { AccessProblem, Answer, Silence, StoredData, View } from '../../polling/view.ts';
 import { clockReading } from '../clock-reading.ts';
 import { Renewal } from '../renewal.ts';
 import { isOutage, silenceOf, turnsClientsAway } from '../silence.ts';
-import { nodeAt, type RedisAddress } from './address.ts';
 import { type ClusterNode, clusterNodesOf } from './cluster.ts';
 import { countOf, type Fields, isNearlyFull, type Writability, writabilityOf } from './commit.ts';
 import { roleView } from './role.ts';

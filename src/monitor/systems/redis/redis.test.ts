@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { redisServersAt } from '../../../systems/index.ts';
 import { findTruth } from '../../graph/one-truth.ts';
-import { redisServersAt } from './address.ts';
 import { ClusterShards, clusterNodesOf } from './cluster.ts';
 import { type Fields, writabilityOf } from './commit.ts';
 import type { Reading } from './reader.ts';

@@ -1,6 +1,7 @@
 /** The view of a Redis server from the section `replication` of `INFO`. */
+
+import { nodeAt } from '../../../systems/index.ts';
 import type { Answer, Link, LogHistory, NamedMember, ReportedFault } from '../../polling/view.ts';
-import { nodeAt } from './address.ts';
 import { connectionShare, type Fields, isNearlyFull } from './commit.ts';
 import { addressIn, type Reading } from './reader.ts';
 

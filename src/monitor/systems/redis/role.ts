@@ -1,7 +1,7 @@
 /** What is left of a Redis server's view if it refuses `INFO`: its role, offset and link, from `ROLE`. */
 import type { RedisReply } from '../../../systems/index.ts';
+import { nodeAt } from '../../../systems/index.ts';
 import type { AccessProblem, Answer, Link } from '../../polling/view.ts';
-import { nodeAt } from './address.ts';
 
 /** `ROLE` calls a link connected until `repl-timeout`, so that is no proof that the other end runs. */
 const LINK_IDLE_MS = 60_000;

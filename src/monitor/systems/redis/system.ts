@@ -1,6 +1,7 @@
 /** Redis as a system that can be watched. */
+
+import { redisServersAt } from '../../../systems/index.ts';
 import type { SystemDefinition } from '../watched-system.ts';
-import { redisServersAt } from './address.ts';
 import { RedisCollector } from './look-at-redis.ts';
 import { redisWords } from './words.ts';
 

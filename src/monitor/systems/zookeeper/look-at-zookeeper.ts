@@ -1,7 +1,8 @@
 /** Asks ZooKeeper servers for their mode and last transaction (`srvr`), all at the same time. It only reads. */
+
+import type { ServerAddress } from '../../../systems/index.ts';
 import { askZooKeeper } from '../../../systems/index.ts';
 import { type Answer, hasAnswered, type Silence, type View } from '../../polling/view.ts';
-import type { ServerAddress } from '../../server-address.ts';
 import { silenceOf } from '../silence.ts';
 
 /** The upper half of a zxid is the epoch. A standalone server has epoch 0. */

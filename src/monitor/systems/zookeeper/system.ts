@@ -1,5 +1,5 @@
 /** ZooKeeper as a system that can be watched. */
-import { serversAt } from '../../server-address.ts';
+import { serversAt, zookeeperForm } from '../../../systems/index.ts';
 import type { SystemDefinition } from '../watched-system.ts';
 import { usualWords } from '../words.ts';
 import { zookeeperCollector } from './look-at-zookeeper.ts';
@@ -15,7 +15,7 @@ export const zookeeper: SystemDefinition = {
   position: (zxid) => `0x${zxid.toString(16)}`,
   form: 'zookeeper://HOST:PORT',
   asking(addresses, access) {
-    const servers = serversAt(addresses, { system: 'ZooKeeper', scheme: 'zookeeper', port: 2181 }, access);
+    const servers = serversAt(addresses, zookeeperForm, access);
     return { look: zookeeperCollector(servers), servers };
   },
 };

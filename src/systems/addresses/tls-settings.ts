@@ -2,8 +2,8 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import { LightconeError } from '../core/index.ts';
-import type { Tls } from '../systems/index.ts';
+import { LightconeError } from '../../core/index.ts';
+import type { Tls } from '../tls.ts';
 
 /** Files are in PEM format. */
 export interface TlsSettings {

@@ -4,7 +4,7 @@
  * the user says so. A cluster's own settings replace the environment, and make encryption mandatory.
  */
 import { resolve } from 'node:path';
-import type { Tls } from '../systems/index.ts';
+import type { Tls } from '../tls.ts';
 import { type Encryption, tlsOf } from './tls-settings.ts';
 
 export const sslParameters: readonly string[] = ['sslmode', 'sslrootcert', 'sslcert', 'sslkey'];

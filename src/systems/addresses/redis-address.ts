@@ -1,6 +1,6 @@
 /** Addresses of Redis servers, and of Sentinels: `redis-sentinel://USER@HOST:PORT/NAME`. */
-import { type AddressForm, distinctServers, parseServerAddress, type ServerAddress } from '../../server-address.ts';
-import { type Encryption, tlsOf } from '../../tls-settings.ts';
+import { type AddressForm, distinctServers, parseServerAddress, type ServerAddress } from './server-address.ts';
+import { type Encryption, tlsOf } from './tls-settings.ts';
 
 export interface RedisAddress extends ServerAddress {
   readonly isSentinel?: true;

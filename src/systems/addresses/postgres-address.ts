@@ -2,10 +2,10 @@
  * Addresses of PostgreSQL servers as libpq writes them. No error message repeats the address, because a part of it that
  * looks harmless may belong to a password with a `/` or `#` in it.
  */
-import { LightconeError } from '../core/index.ts';
-import type { Destination } from '../systems/index.ts';
+import { LightconeError } from '../../core/index.ts';
+import type { Destination } from '../tls.ts';
+import { passwordFileText, passwordIn } from './password-file.ts';
 import { postgresTls, sslParameters } from './postgres-tls.ts';
-import { passwordFileText, passwordIn } from './systems/postgres/password-file.ts';
 import type { Encryption } from './tls-settings.ts';
 
 export interface PostgresAddress extends Destination {

@@ -1,5 +1,5 @@
 /** Connection strings of MySQL and MongoDB: `SCHEME://USER:PASSWORD@HOST:PORT,HOST:PORT/DATABASE?NAME=VALUE`. No error repeats one. */
-import { LightconeError } from '../core/index.ts';
+import { LightconeError } from '../../core/index.ts';
 import { type AddressForm, distinctServers, parseServerAddress, type ServerAddress } from './server-address.ts';
 import { type Encryption, type TlsSettings, tlsOf } from './tls-settings.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Random } from '../core/index.ts';
+import { Random } from '../../core/index.ts';
 import { mongodbForm, mysqlForm, serversIn } from './connection-string.ts';
 
 it("an application's MongoDB string names each member, and the database of the user", () => {

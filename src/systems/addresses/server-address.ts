@@ -1,6 +1,6 @@
 /** Addresses of servers as `SCHEME://USER:PASSWORD@HOST:PORT`. No error repeats one: any part of it may belong to a password. */
-import { LightconeError } from '../core/index.ts';
-import type { Destination } from '../systems/index.ts';
+import { LightconeError } from '../../core/index.ts';
+import type { Destination } from '../tls.ts';
 import { type Encryption, tlsOf } from './tls-settings.ts';
 
 export interface ServerAddress extends Destination {

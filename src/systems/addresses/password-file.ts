@@ -1,7 +1,7 @@
 /** libpq's password file (manual, "The Password File"): lines of `host:port:database:user:password`, in which `*` matches anything. */
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { LightconeError } from '../../../core/index.ts';
+import { LightconeError } from '../../core/index.ts';
 
 type Environment = { readonly [name: string]: string | undefined };
 
