@@ -3,10 +3,10 @@
  * all of them answer.
  */
 import { LightconeError } from '../core/index.ts';
-import type { Address } from '../nemesis/index.ts';
 import { hostPort, LinkBook } from './link-book.ts';
 import { waitUntil } from './readiness.ts';
 import type { AttachContext, ClientOptions, Endpoint } from './system.ts';
+import type { Destination } from './tls.ts';
 
 export class AttachedNodes {
   readonly #system: string;
@@ -33,9 +33,11 @@ export class AttachedNodes {
   }
 
   /** The client's own link to its node, or to the address that the node refers to (`target`). */
-  way({ name, node }: Pick<ClientOptions, 'name' | 'node'>, target: Address = this.endpoint(node)): Promise<Address> {
-    const { host, port } = target;
-    return this.#book.address(name, node, { host, port }, `client of ${hostPort(target)}`);
+  async way({ name, node }: Pick<ClientOptions, 'name' | 'node'>, target: Destination = this.endpoint(node)): Promise<Destination> {
+    const { host, port, tls } = target;
+    const link = await this.#book.address(name, node, { host, port }, `client of ${hostPort(target)}`);
+    // The link has an address of its own, but the certificate is that of the server behind it.
+    return tls === undefined ? link : { ...link, tls: { ...tls, serverName: tls.serverName ?? host } };
   }
 
   /** Rejects with LC_ENVIRONMENT and the address of a node that does not answer. */

@@ -1,4 +1,5 @@
 export { mongodbForm, mysqlForm, serversIn } from './addresses/connection-string.ts';
+export { parseEndpoints, splitAddresses } from './addresses/endpoints.ts';
 export { type EtcdAddress, etcdMembersAt, parseEtcdAddress } from './addresses/etcd-address.ts';
 export { natsClientForm, zookeeperForm } from './addresses/forms.ts';
 export { type PostgresAddress, parsePostgresAddress, parsePostgresAddresses } from './addresses/postgres-address.ts';
@@ -9,7 +10,6 @@ export { binariesOf, type Diagnosis, doctor, findBinary } from './binaries.ts';
 export { type CanaryServer, canaryClient, canaryGrant, canarySystems, prepareCanary } from './canary.ts';
 export { Broken, Refused } from './completion.ts';
 export { definiteCodes } from './definite-codes.ts';
-export { parseEndpoints } from './endpoints.ts';
 export { askEtcd, askEtcdDigest, EtcdMember } from './etcd/ask.ts';
 export { type Answer, HttpExchange } from './http-exchange.ts';
 export { causeInLog } from './log-cause.ts';

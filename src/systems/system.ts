@@ -3,9 +3,10 @@
  * interface. The built-in systems use the same interface as your own.
  */
 import type { BeliefKind, Value } from '../core/index.ts';
-import type { Address, Links, Ports, Processes } from '../nemesis/index.ts';
+import type { Links, Ports, Processes } from '../nemesis/index.ts';
 import type { FaultKind, Scenario } from '../scenario/index.ts';
 import type { Completion, Operation, WorkloadKind } from '../workloads/index.ts';
+import type { Destination } from './tls.ts';
 
 /** A required binary, and the package that contains it. */
 export interface Requirement {
@@ -96,9 +97,13 @@ export interface RunningSystem {
 }
 
 /** The address of a node of a running cluster, as the user gave it. Print only `host` and `port`. */
-export interface Endpoint extends Address {
+export interface Endpoint extends Destination {
   readonly user?: string;
   readonly password?: string;
+  /** PostgreSQL: the database that the address names. */
+  readonly database?: string;
+  /** Redis: the name under which the sentinels monitor the primary, if the address has one. */
+  readonly service?: string;
 }
 
 export interface AttachContext {

@@ -30,20 +30,14 @@ it.each([
   expect(said.split('\n')).toHaveLength(1);
 });
 
-it.each(['--allow', '--pids'])('%s without --attach is refused', async (option) => {
+it.each(['--allow', '--pids', '--tls-ca'])('%s without --attach is refused', async (option) => {
   expect(await told([option, 'n1=5000'])).toBe(`LC_USAGE: ${option} is about a cluster that runs already: say --attach ADDRESSES too`);
 });
 
 it.each([
-  [
-    'https://me:hidden@db:2379',
-    '"https://***@db:2379" wants an encrypted connection, which is not supported; attach through a local tunnel',
-  ],
-  ['http://me:hid/den@db:1', '"http://***@db:1" is not an address; write it as http://HOST:PORT or HOST:PORT'],
-  ['http://me:hid%den@db:1', '"http://***@db:1" has a % in its user or password that stands for itself: write it as %25'],
-  ['me:hidden@db', '"***@db" needs a host and a port, such as 127.0.0.1:2379'],
-  ['http://me:hidden@db:1/x', '"http://***@db:1/x" has more than a host and a port; leave out what follows the port'],
-  ['me:hid den@:', '"***@:" is not an address; write it as http://HOST:PORT or HOST:PORT'],
+  ['db:1,http://me:hidden@db:1/x', 'address 2 is not one of etcd: write http://HOST:PORT'],
+  ['me:hid den@:', 'address 1 is not one of etcd: write http://HOST:PORT'],
+  ['tcp://me:hidden@db', 'address 1 is not one of a server: write tcp://HOST:PORT'],
   ['db:1,db:1', 'db:1 is named twice; every node has an address of its own'],
   [' , ', 'it names no address'],
 ])('a wrong address is told without its secret: %s', async (addresses, message) => {

@@ -2,11 +2,14 @@
  * `--attach`, `--allow` and `--pids`: checks a cluster that the user operates. Only faults that the user allows by name
  * are carried out.
  */
+
+import { hideSecrets } from '../../core/index.ts';
 import { type Attachment, attachableFaults } from '../../runner/index.ts';
 import type { Fault, FaultAction, FaultKind, Scenario } from '../../scenario/index.ts';
-import { type Endpoint, parseEndpoints } from '../../systems/index.ts';
+import { type Endpoint, parseEndpoints, type System, splitAddresses, systems } from '../../systems/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
-import type { Option } from '../shell/verb.ts';
+import { fileText, tlsOptions, tlsSettings } from '../shell/tls-options.ts';
+import type { Io, Option } from '../shell/verb.ts';
 
 const startsOurs = ['nodes', 'keep', 'links', 'runs', 'parallel', 'campaign', 'history'];
 
@@ -32,6 +35,7 @@ export const attachOptions: readonly Option[] = [
     summary: 'process ids of the running nodes on this machine, for pause and kill',
     excludes: startsOurs,
   },
+  ...tlsOptions.map((option) => ({ ...option, excludes: startsOurs })),
 ];
 
 const parts = (text: string | undefined): string[] =>
@@ -64,21 +68,35 @@ function pidsOf(args: Arguments): Map<string, number> {
 }
 
 /** undefined without --attach. Throws LC_USAGE. */
-export function attachmentOf(args: Arguments): Attachment | undefined {
+export function attachmentOf(system: System, args: Arguments, environment: Io['environment']): Attachment | undefined {
   const text = args.text('attach');
   if (text === undefined) {
-    const [lost] = ['allow', 'pids'].filter((name) => args.has(name));
+    const [lost] = attachOptions.map(({ name }) => name).filter((name) => args.has(name));
     if (lost !== undefined) throw usageError(`--${lost} is about a cluster that runs already: say --attach ADDRESSES too`);
     return undefined;
   }
-  return { endpoints: parseEndpoints(text), allow: allowed(args), pids: pidsOf(args) };
+  const builtIn = Object.values(systems).includes(system) ? system.name : undefined;
+  const endpoints = parseEndpoints(text, { system: builtIn, environment, tls: tlsSettings(args), textOf: fileText });
+  return { endpoints, allow: allowed(args), pids: pidsOf(args) };
 }
 
-/** The endpoints without secrets. */
-export function shownEndpoints(endpoints: readonly Endpoint[]): string {
-  return endpoints
-    .map(({ host, port, user }) => `${user === undefined ? '' : '***@'}${host.includes(':') ? `[${host}]` : host}:${port}`)
-    .join(',');
+/** The options that attach to the same cluster again, without secrets. */
+export function rerunOptions(
+  system: string,
+  args: Arguments,
+  endpoints: readonly Endpoint[],
+): { readonly [name: string]: string | boolean | undefined } {
+  const needsAddresses = endpoints.some(({ tls, database, service }) => (tls ?? database ?? service) !== undefined);
+  const given = args.text('attach') ?? '';
+  // A login from the environment needs no place in the command.
+  const loginOf = (user: string | undefined): string => (user !== undefined && given.includes('@') ? '@' : '');
+  const addresses = needsAddresses
+    ? splitAddresses(given, system)
+    : endpoints.map(({ host, port, user }) => `${loginOf(user)}${host.includes(':') ? `[${host}]` : host}:${port}`);
+  return {
+    ...Object.fromEntries(attachOptions.map(({ name, kind }) => [name, kind === 'flag' ? args.has(name) : args.text(name)])),
+    attach: addresses.map((address) => hideSecrets(address, { kind: 'url' })).join(','),
+  };
 }
 
 const actions: { readonly [kind: string]: FaultAction } = {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { parseBudget } from '../../checkers/index.ts';
 import { exitCodeOf, renderJunit } from '../../report/index.ts';
 import {
+  type Attachment,
   checksFor,
   dropData,
   judgeRun,
@@ -24,7 +25,7 @@ import { annotate, fitted, inColumns, summarise, verbatim, wrapped } from '../sh
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 import { protocolNames } from '../simulate/protocols.ts';
-import { attachmentOf, calmScenario, shownEndpoints } from './attach.ts';
+import { attachmentOf, calmScenario, rerunOptions } from './attach.ts';
 import { nemesisOf } from './own-network.ts';
 
 const DEFAULT_TIME_MS = 20_000;
@@ -49,7 +50,7 @@ export async function scenarioOf(system: System, args: Arguments, seed: number):
   let scenario: Scenario;
   if (make !== undefined) {
     const [least, most] = system.capabilities.nodes;
-    const attachment = attachmentOf(args);
+    const attachment = attachmentOf(system, args, {});
     const nodes = attachment?.endpoints.length ?? args.integer('nodes') ?? Math.min(most, Math.max(least, DEFAULT_NODES));
     scenario = make({ nodes, durationMs: durationMs ?? DEFAULT_TIME_MS, seed });
     if (attachment !== undefined && !args.has('scenario')) scenario = calmScenario(scenario, attachment.allow);
@@ -109,9 +110,8 @@ export function stageInWords({ stage, leftMs, operations }: Stage): string {
   }
 }
 
-export function rerunOf(name: string, args: Arguments, seed: number): string {
+export function rerunOf(name: string, args: Arguments, seed: number, attachment: Attachment | undefined): string {
   const given = (option: string): string | undefined => args.text(option);
-  const attachment = attachmentOf(args);
   return rerunCommand(['check', name], {
     scenario: given('scenario'),
     time: given('time'),
@@ -122,7 +122,7 @@ export function rerunOf(name: string, args: Arguments, seed: number): string {
     workload: given('workload'),
     budget: given('budget'),
     seed,
-    ...(attachment === undefined ? {} : { attach: shownEndpoints(attachment.endpoints), allow: given('allow'), pids: given('pids') }),
+    ...(attachment === undefined ? {} : rerunOptions(name, args, attachment.endpoints)),
   });
 }
 
@@ -139,7 +139,7 @@ export async function runAndJudge(
   const budget = args.text('budget');
   const limits = budget === undefined ? undefined : parseBudget(budget);
   const signal = io.interruption;
-  const attach = attachmentOf(args);
+  const attach = attachmentOf(system, args, io.environment);
   const run = await runOnSystem(system, scenario, {
     root: process.cwd(),
     signal,
@@ -150,7 +150,7 @@ export async function runAndJudge(
   tell({ stage: 'check', leftMs: 0, operations: run.trace.history.count });
   const chosen = signal.aborted ? HASTE : limits;
   const report = judgeRun(run, scenario, system, {
-    rerun: rerunOf(name, args, scenario.seed),
+    rerun: rerunOf(name, args, scenario.seed, attach),
     nowMs: () => io.nowMs(),
     ...(chosen === undefined ? {} : { limits: chosen }),
   });

@@ -1,36 +1,13 @@
 /** What `lightcone watch` is to watch: servers on the command line, or the clusters of a configuration. */
-import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { type DocumentKind, readDocument, textOf } from '../../documents/index.ts';
-import { EVERY_MS, parseWatch, TIMEOUT_MS, type TlsSettings, type WatchConfiguration, watchedSystem } from '../../monitor/index.ts';
+import { EVERY_MS, parseWatch, TIMEOUT_MS, type WatchConfiguration, watchedSystem } from '../../monitor/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
-import { fileError } from '../shell/output-file.ts';
-import type { Io, Option } from '../shell/verb.ts';
+import { fileText, tlsSettings } from '../shell/tls-options.ts';
+import type { Io } from '../shell/verb.ts';
 
 const watchDocument: DocumentKind = { code: 'LC_WATCH', name: 'configuration' };
-
-const tlsFile = (name: string, summary: string): Option => ({ name, kind: 'text', value: 'FILE', summary, excludes: ['config'] });
-
-export const tlsOptions: readonly Option[] = [
-  { name: 'tls', kind: 'flag', summary: "encrypt every connection, and verify the servers' certificates", excludes: ['config'] },
-  tlsFile('tls-ca', 'like --tls, but trust the authorities in this PEM file'),
-  tlsFile('tls-cert', 'like --tls, with this client certificate'),
-  tlsFile('tls-key', 'the private key of --tls-cert'),
-];
-
-export function tlsSettings(args: Arguments): TlsSettings | undefined {
-  if (!tlsOptions.some(({ name }) => args.has(name))) return undefined;
-  return { caFile: args.text('tls-ca'), certificateFile: args.text('tls-cert'), keyFile: args.text('tls-key') };
-}
-
-export function fileText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    throw fileError(error, path);
-  }
-}
 
 /** Throws LC_WATCH and LC_FILE. */
 export async function configurationIn(path: string, environment: Io['environment']): Promise<WatchConfiguration> {

@@ -11,9 +11,10 @@ import {
 } from '../../monitor/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
+import { tlsOptions } from '../shell/tls-options.ts';
 import type { Io, Verb } from '../shell/verb.ts';
 import { recoverCommand, recoverHint } from './recover-hint.ts';
-import { clustersOf, tlsOptions } from './watch-clusters.ts';
+import { clustersOf } from './watch-clusters.ts';
 import { exportOptions } from './watch-export-options.ts';
 import { watchFiles } from './watch-files.ts';
 import { initWatch } from './watch-init.ts';

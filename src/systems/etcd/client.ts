@@ -3,13 +3,13 @@
  * `serializable`: then the node answers from its local state. Revisions are those of etcd.
  */
 import type { Value } from '../../core/index.ts';
-import type { Address } from '../../nemesis/index.ts';
 import type { Operation } from '../../workloads/index.ts';
 import { Broken, beforehand, failed, ok, type Perform, perform, unknown } from '../completion.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import { Deadline } from '../patience.ts';
 import { choiceSetting, type Settings } from '../settings.ts';
 import type { ClientOptions, SystemClient } from '../system.ts';
+import type { Destination } from '../tls.ts';
 import { type Access, Gateway, type KeyValue } from './gateway.ts';
 import { guardedCounter } from './guarded-counter.ts';
 import { locks } from './locks.ts';
@@ -100,7 +100,7 @@ function watches(gateway: Gateway, watch: Watch, deadline: Deadline): Functions 
   };
 }
 
-export function etcdClient(address: Address, options: ClientOptions, settings: Settings, access: Access = {}): SystemClient {
+export function etcdClient(address: Destination, options: ClientOptions, settings: Settings, access: Access = {}): SystemClient {
   const deadline = new Deadline(options.timeoutMs);
   const gateway = new Gateway(address, deadline.left, access);
   const watch = new Watch(address, access);

@@ -4,10 +4,11 @@
  * current state. etcd's own clients do the same, and the checker judges the combined result.
  */
 import { type ClientRequest, request } from 'node:http';
+import { request as encryptedRequest } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Value } from '../../core/index.ts';
-import type { Address } from '../../nemesis/index.ts';
 import { jsonAnswer } from '../json-answer.ts';
+import { type Destination, tlsOptions } from '../tls.ts';
 import type { Access, Found } from './gateway.ts';
 
 const MAX_LINE = 1 << 20;
@@ -22,7 +23,7 @@ interface Told {
 }
 
 export class Watch {
-  readonly #address: Address;
+  readonly #address: Destination;
   readonly #access: Access;
   #key: string | null = null;
   #request: ClientRequest | null = null;
@@ -33,7 +34,7 @@ export class Watch {
   #compacted = false;
   #closed = false;
 
-  constructor(address: Address, access: Access = {}) {
+  constructor(address: Destination, access: Access = {}) {
     this.#address = address;
     this.#access = access;
   }
@@ -92,11 +93,12 @@ export class Watch {
   }
 
   #ask(): void {
-    const { host, port } = this.#address;
+    const { host, port, tls } = this.#address;
     const { prefix = '', login } = this.#access;
     const headers = login === undefined ? {} : { authorization: login.token };
     const key = Buffer.from(prefix + (this.#key ?? '')).toString('base64');
-    const asked = request({ host, port, method: 'POST', path: '/v3/watch', headers }, (response) => {
+    const options = { host, port, method: 'POST', path: '/v3/watch', headers, ...(tls && tlsOptions(host, tls)) };
+    const asked = (tls === undefined ? request : encryptedRequest)(options, (response) => {
       let rest = '';
       response.setEncoding('utf8');
       response.on('data', (piece: string) => {

@@ -3,12 +3,12 @@
  * of each subject.
  */
 import type { Value } from '../../core/index.ts';
-import type { Address } from '../../nemesis/index.ts';
 import type { Operation } from '../../workloads/index.ts';
 import { beforehand, failed, ok, type Perform, perform, Refused } from '../completion.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import { Deadline, type Patience } from '../patience.ts';
 import type { ClientOptions, SystemClient } from '../system.ts';
+import type { Destination } from '../tls.ts';
 import { JetStream } from './jetstream.ts';
 import { type Login, Nats } from './protocol.ts';
 
@@ -38,12 +38,12 @@ type Functions = { readonly [f: string]: Perform };
 const json = (value: Value | undefined): string => JSON.stringify(value ?? null);
 
 class Connection {
-  readonly #address: Address;
+  readonly #address: Destination;
   readonly #patience: Patience;
   readonly #login: Login;
   #nats: Nats | null = null;
 
-  constructor(address: Address, patience: Patience, login: Login) {
+  constructor(address: Destination, patience: Patience, login: Login) {
     this.#login = login;
     this.#address = address;
     this.#patience = patience;
@@ -95,7 +95,7 @@ function registers(connection: Connection, { name, prefix }: Stream): Functions 
 }
 
 export function natsClient(
-  address: Address,
+  address: Destination,
   { workload, timeoutMs }: ClientOptions,
   stream: Stream = STREAM,
   login: Login = {},

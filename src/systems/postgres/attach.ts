@@ -59,7 +59,8 @@ export async function attachPostgres(context: AttachContext): Promise<AttachedSy
   const nodes = new AttachedNodes('postgres', context);
   const schema = context.prefix;
   const { user = 'postgres', password } = context.endpoints.find((one) => one.user !== undefined) ?? ({} as Partial<Endpoint>);
-  const database = typeof context.settings.database === 'string' ? context.settings.database : 'postgres';
+  const named = context.endpoints.find((one) => one.database !== undefined)?.database;
+  const database = named ?? (typeof context.settings.database === 'string' ? context.settings.database : 'postgres');
   const login: Login = { user, database, schema, ...(password === undefined ? {} : { password }) };
   const observers = new Observers(nodes, login);
   const primary = await observers.primary();

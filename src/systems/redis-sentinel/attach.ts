@@ -1,23 +1,23 @@
 /**
  * Attaches to Redis with running sentinels. The given addresses are those of the sentinels, and the login is for the
- * servers. All keys begin with the run's prefix and are deleted after the run. Servers are reached at the addresses that
+ * servers, and for sentinels that want one. All keys begin with the run's prefix and are deleted after the run. Servers are reached at the addresses that
  * the sentinels report.
  */
 import { LightconeError } from '../../core/index.ts';
-import type { Address } from '../../nemesis/index.ts';
 import { AttachedNodes } from '../attached-nodes.ts';
 import { Broken, Refused } from '../completion.ts';
 import { hostPort } from '../link-book.ts';
 import { always } from '../patience.ts';
 import type { AttachContext, AttachedSystem, ObservedBelief } from '../system.ts';
+import type { Destination } from '../tls.ts';
 import { redisClient } from './client.ts';
-import { fieldsOf, Redis, type Reply, scan } from './resp.ts';
+import { fieldsOf, type Login, Redis, type Reply, scan } from './resp.ts';
 
 const OBSERVE_MS = 2000;
 
 /** Sends one command on a connection of its own. Throws Broken and Refused. */
-async function asked(address: Address, ...words: readonly string[]): Promise<Reply> {
-  const redis = await Redis.connect(address, always(OBSERVE_MS));
+async function asked(address: Destination, login: Login, ...words: readonly string[]): Promise<Reply> {
+  const redis = await Redis.connect(address, always(OBSERVE_MS), login);
   try {
     return await redis.command(...words);
   } finally {
@@ -25,13 +25,20 @@ async function asked(address: Address, ...words: readonly string[]): Promise<Rep
   }
 }
 
+/** A sentinel without a password refuses a login. Other errors are left to the first real question. */
+const wantsLogin = (sentinel: Destination): Promise<boolean> =>
+  asked(sentinel, {}, 'PING').then(
+    () => false,
+    (error: unknown) => error instanceof Refused && error.code === 'NOAUTH',
+  );
+
 /** The primary that the sentinels watch if there is only one, or the one in `settings.primaryName`. */
-async function primaryName(nodes: AttachedNodes, wanted: unknown): Promise<string> {
+async function primaryName(nodes: AttachedNodes, login: Login, wanted: unknown): Promise<string> {
   const [node = 'n1'] = nodes.names;
   const at = hostPort(nodes.endpoint(node));
   let names: string[];
   try {
-    const masters = await asked(nodes.endpoint(node), 'SENTINEL', 'MASTERS');
+    const masters = await asked(nodes.endpoint(node), login, 'SENTINEL', 'MASTERS');
     names = (Array.isArray(masters) ? masters : []).map((master: Reply) => fieldsOf(master).name ?? '');
   } catch (error) {
     if (!(error instanceof Broken || error instanceof Refused)) throw error;
@@ -50,19 +57,24 @@ async function primaryName(nodes: AttachedNodes, wanted: unknown): Promise<strin
 
 export async function attachRedisSentinel(context: AttachContext): Promise<AttachedSystem> {
   const nodes = new AttachedNodes('redis-sentinel', context);
-  const primary = await primaryName(nodes, context.settings.primaryName);
   const prefix = `${context.prefix}:`;
   const { user, password } = context.endpoints.find((one) => one.password !== undefined) ?? {};
   const login = { ...(user === undefined ? {} : { user }), ...(password === undefined ? {} : { password }) };
-  const seen = async (node: string) => fieldsOf(await asked(nodes.endpoint(node), 'SENTINEL', 'MASTER', primary));
   const first = nodes.names[0] as string;
+  const sentinelLogin = (await wantsLogin(nodes.endpoint(first))) ? login : {};
+  const named = context.endpoints.find((one) => one.service !== undefined)?.service;
+  const primary = await primaryName(nodes, sentinelLogin, named ?? context.settings.primaryName);
+  // Sentinels that use TLS reach their servers by TLS too.
+  const { tls } = nodes.endpoint(first);
+  const encryption = tls === undefined ? {} : { tls };
+  const seen = async (node: string) => fieldsOf(await asked(nodes.endpoint(node), sentinelLogin, 'SENTINEL', 'MASTER', primary));
   return {
-    version: fieldsOf(await asked(nodes.endpoint(first), 'INFO', 'server')).redis_version ?? 'unknown',
+    version: fieldsOf(await asked(nodes.endpoint(first), sentinelLogin, 'INFO', 'server')).redis_version ?? 'unknown',
     async client(options) {
       const sentinel = await nodes.way(options);
-      const server = (announced: Address): Promise<Address> => nodes.way(options, announced);
+      const server = (announced: Destination): Promise<Destination> => nodes.way(options, { ...announced, ...encryption });
       // Which server stands beside which sentinel nobody says: reads of replicas go to the primary.
-      return redisClient({ sentinel, replica: sentinel, server, primary, login, prefix }, options, {
+      return redisClient({ sentinel, replica: sentinel, server, primary, login, sentinelLogin, prefix }, options, {
         ...context.settings,
         readMode: 'primary',
       });
@@ -82,7 +94,7 @@ export async function attachRedisSentinel(context: AttachContext): Promise<Attac
     },
     async detach() {
       const { ip = '', port = '' } = await seen(first);
-      const redis = await Redis.connect({ host: ip, port: Number(port) }, always(OBSERVE_MS), login);
+      const redis = await Redis.connect({ host: ip, port: Number(port), ...encryption }, always(OBSERVE_MS), login);
       try {
         for await (const keys of scan(redis, ['SCAN'], 'MATCH', `${prefix}*`))
           if (keys.length > 0) await redis.command('UNLINK', ...keys.map(String));

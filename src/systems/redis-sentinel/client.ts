@@ -24,6 +24,8 @@ export interface Routes {
   readonly server: (announced: Address) => Promise<Address | null>;
   /** The sentinels' name for the primary; default: `primary`. */
   readonly primary?: string;
+  /** For sentinels that want one. */
+  readonly sentinelLogin?: Login;
   /** The login for the servers, not for the sentinels. */
   readonly login?: Login;
   /** The prefix of all keys. */
@@ -93,7 +95,7 @@ class Discovery {
   }
 
   async #discover(): Promise<Address> {
-    const sentinel = await Redis.connect(this.#routes.sentinel, this.#patience);
+    const sentinel = await Redis.connect(this.#routes.sentinel, this.#patience, this.#routes.sentinelLogin);
     try {
       const named = await sentinel.command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', this.#routes.primary ?? PRIMARY);
       const address = Array.isArray(named) ? await this.#routes.server({ host: String(named[0]), port: Number(named[1]) }) : null;
