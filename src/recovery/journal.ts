@@ -5,8 +5,9 @@
 import { closeSync, existsSync, fsyncSync, ftruncateSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { LightconeError } from '../core/index.ts';
+import { syncDirectorySync } from '../durable-write/index.ts';
 import type { RecoveryPlan } from './plan.ts';
-import { makeFolder, OWNER_ONLY, onDisk, syncFolder } from './saved-files.ts';
+import { makeFolder, OWNER_ONLY, onDisk } from './saved-files.ts';
 import type { SavedCopy, SavedWrites } from './step.ts';
 
 const VERSION = 1;
@@ -85,7 +86,7 @@ export class Journal {
       } finally {
         closeSync(fd);
       }
-      if (this.#bytes === 0) syncFolder(dirname(this.#path));
+      if (this.#bytes === 0) syncDirectorySync(dirname(this.#path));
     });
     this.#bytes += Buffer.byteLength(line);
     this.#records.push(JSON.parse(line) as JournalRecord);

@@ -1,8 +1,10 @@
 /** The files of one recovery. Only their owner may read them, and a file has its name only once it is whole and on the disk. */
 import { createHash } from 'node:crypto';
-import { closeSync, createReadStream, existsSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createReadStream, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { LightconeError } from '../core/index.ts';
+import { nodeFiles, syncDirectorySync, writeAtomically } from '../durable-write/index.ts';
 
 export const OWNER_ONLY = 0o600;
 const BUFFER_BYTES = 1 << 20;
@@ -25,22 +27,11 @@ export function onDisk<T>(path: string, work: () => T): T {
   }
 }
 
-/** Makes new names in a folder survive a power loss. Windows cannot open a folder, and needs no such call. */
-export function syncFolder(path: string): void {
-  if (process.platform === 'win32') return;
-  const fd = openSync(path, 'r');
-  try {
-    fsyncSync(fd);
-  } finally {
-    closeSync(fd);
-  }
-}
-
 export function makeFolder(path: string): void {
   if (existsSync(path)) return;
   makeFolder(dirname(path));
   mkdirSync(path, { mode: 0o700, recursive: true });
-  syncFolder(dirname(path));
+  syncDirectorySync(dirname(path));
 }
 
 /** A name from a server as a part of a file name. Different names stay different, also where case is ignored. */
@@ -90,26 +81,25 @@ export class SavedFiles {
   /** Writes a file. If `fill` or the disk fails, nothing is left of it. Throws LC_DISK_FULL, LC_FILE and what `fill` throws. */
   async write<T>(relative: string, fill: (file: FileWriter) => T | Promise<T>): Promise<T> {
     const path = this.path(relative);
-    const partial = `${path}.partial`;
-    const fd = onDisk(path, () => {
-      makeFolder(dirname(path));
-      rmSync(partial, { force: true });
-      return openSync(partial, 'wx', OWNER_ONLY);
-    });
-    try {
+    // An error of `fill` may be one of the network, and must not be blamed on the disk.
+    let outcome = null as { readonly result: T } | { readonly error: unknown } | null;
+    const fillFile = async ({ fd }: FileHandle): Promise<void> => {
       const file = new FileWriter(path, fd);
-      const result = await fill(file);
+      try {
+        outcome = { result: await fill(file) };
+      } catch (error) {
+        outcome = { error };
+        throw error;
+      }
       file.flush();
-      onDisk(path, () => {
-        fsyncSync(fd);
-        renameSync(partial, path);
-        syncFolder(dirname(path));
-      });
-      return result;
-    } finally {
-      closeSync(fd);
-      rmSync(partial, { force: true });
+    };
+    try {
+      makeFolder(dirname(path));
+      await writeAtomically(nodeFiles({ mode: OWNER_ONLY }), path, fillFile, `${path}.partial`);
+    } catch (error) {
+      throw outcome !== null && 'error' in outcome ? outcome.error : diskError(error, path);
     }
+    return (outcome as { readonly result: T }).result;
   }
 
   writeText(relative: string, text: string): Promise<void> {

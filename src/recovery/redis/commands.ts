@@ -1,4 +1,5 @@
 /** Commands as Redis sends them to a replica: arrays of binary strings. */
+import { encodeCommand, RespParser, RespSyntaxError } from '../../systems/index.ts';
 
 export type Command = readonly Buffer[];
 
@@ -6,67 +7,28 @@ export class NotCommands extends Error {}
 
 export type Word = Buffer | string | number;
 
-export function encoded(words: readonly Word[]): Buffer {
-  const parts = words.map((word) => (typeof word === 'number' ? String(word) : word));
-  const lengths = parts.map((part) => Buffer.byteLength(part));
-  const head = `*${parts.length}\r\n`;
-  const bytes = Buffer.allocUnsafe(lengths.reduce((sum, length) => sum + String(length).length + length + 5, head.length));
-  let at = bytes.write(head);
-  for (const [i, part] of parts.entries()) {
-    at += bytes.write(`$${lengths[i]}\r\n`, at, 'latin1');
-    at += typeof part === 'string' ? bytes.write(part, at) : part.copy(bytes, at);
-    at = bytes.writeUInt16BE(0x0d0a, at);
-  }
-  return bytes;
-}
+export const encoded: (words: readonly Word[]) => Buffer = encodeCommand;
 
 export const nameOf = ([name]: Command): string => name?.toString('latin1').toUpperCase() ?? '';
 
-/** A count takes at most this many bytes, with its marker and line end. */
-const LONGEST_COUNT = 24;
-
 /** Parses a stream in pieces of any size. Its time is linear also for a value that spans many pieces. */
 export class CommandParser {
-  #pieces: Buffer[] = [];
-  #length = 0;
-  #needed = 1;
-  #words: Buffer[] = [];
-  #missingWords = 0;
+  readonly #parser = new RespParser({ commandsOnly: true });
 
   /** Whether the stream so far ends with a whole command. */
   get isAtBoundary(): boolean {
-    return this.#length === 0 && this.#missingWords === 0;
+    return this.#parser.isAtBoundary;
   }
 
   /** The commands that this piece completes. Throws NotCommands. */
   push(piece: Buffer): readonly Command[] {
-    this.#pieces.push(piece);
-    this.#length += piece.length;
-    if (this.#length < this.#needed) return [];
-    const bytes = Buffer.concat(this.#pieces);
-    const commands: Command[] = [];
-    let at = 0;
-    for (this.#needed = 1; at < bytes.length; ) {
-      const end = bytes.subarray(at, at + LONGEST_COUNT).indexOf('\r\n');
-      if (end < 0 && bytes.length - at < LONGEST_COUNT) break;
-      const header = bytes.toString('latin1', at, at + Math.max(0, end));
-      if (!(this.#missingWords === 0 ? /^\*[1-9]\d*$/ : /^\$\d+$/).test(header)) throw new NotCommands('the stream holds no command here');
-      const [count, start] = [Number(header.slice(1)), at + end + 2];
-      if (this.#missingWords === 0) {
-        [this.#missingWords, this.#words, at] = [count, [], start];
-        continue;
-      }
-      if (start + count + 2 > bytes.length) {
-        this.#needed = start + count + 2 - at;
-        break;
-      }
-      this.#words.push(bytes.subarray(start, start + count));
-      at = start + count + 2;
-      if (--this.#missingWords === 0) commands.push(this.#words);
+    try {
+      const commands = this.#parser.read(piece) as readonly Command[];
+      if (commands.every((words) => words.length > 0)) return commands;
+    } catch (error) {
+      if (!(error instanceof RespSyntaxError)) throw error;
     }
-    this.#pieces = [bytes.subarray(at)];
-    this.#length = bytes.length - at;
-    return commands;
+    throw new NotCommands('the stream holds no command here');
   }
 }
 

@@ -4,7 +4,8 @@
  */
 import { closeSync, fsyncSync, openSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { FileWriter, makeFolder, OWNER_ONLY, onDisk, syncFolder } from '../../saved-files.ts';
+import { syncDirectorySync } from '../../../durable-write/index.ts';
+import { FileWriter, makeFolder, OWNER_ONLY, onDisk } from '../../saved-files.ts';
 import { ServerError, type StepContext } from '../../step.ts';
 import type { CopyListener, Session } from '../session.ts';
 import { MANIFEST } from './manifest.ts';
@@ -103,9 +104,9 @@ export async function takeBaseBackup(context: StepContext, session: Session, fol
     await session.copyOut(isOld ? COMMAND_BEFORE_15 : COMMAND, { ...listener, data }, context.signal);
     output.end();
     onDisk(folder, () => {
-      syncFolder(partial);
+      syncDirectorySync(partial);
       renameSync(partial, folder);
-      syncFolder(dirname(folder));
+      syncDirectorySync(dirname(folder));
     });
   } finally {
     output.close();
