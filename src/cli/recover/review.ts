@@ -76,9 +76,14 @@ function sideBySide({ place, key, change, conflict, loser, winner }: ShownWrite)
 }
 
 function heldSection({ title, reason, writes, writeCount }: HeldTransaction, loser: string, winner: string): Section {
-  const table = { head: ['row', 'change', 'field', `lost: ${loser}`, `kept: ${winner}`], rows: writes.flatMap(sideBySide) };
+  const table = { head: ['row', 'change', 'field', `loser ${loser}`, `winner ${winner}`], rows: writes.flatMap(sideBySide) };
   const more = writeCount > writes.length ? [`The saved files have ${counted(writeCount - writes.length, 'more write')} of it.`] : [];
-  return { title: shown(title), ...(writes.length === 0 ? {} : { table }), lines: [`Held back: ${shown(reason)}.`, ...more] };
+  return {
+    title: shown(title),
+    isDetail: true,
+    ...(writes.length === 0 ? {} : { table }),
+    lines: [`Held back: ${shown(reason)}.`, ...more],
+  };
 }
 
 function detailSections(saved: SavedWrites, winner: string): readonly Section[] {
@@ -91,7 +96,7 @@ function detailSections(saved: SavedWrites, winner: string): readonly Section[] 
   const sections: readonly Section[] = [
     { title: `Writes of ${node}`, table: { head: ['place', ...kinds], rows: counts } },
     held.length > 0
-      ? { title: `Conflicts of ${node}`, lines: [summary, `The first ${counted(held.length, 'group')} follow. The saved files have all.`] }
+      ? { title: `Conflicts of ${node}`, lines: [summary, `Groups shown below: ${held.length}. The saved files have all.`] }
       : {
           title: `Conflicts of ${node}`,
           table: { head: ['place', 'key', 'reason'], rows: conflicts },

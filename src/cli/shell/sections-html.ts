@@ -20,7 +20,9 @@ function sectionHtml({ title, table, lines = [] }: Section, index: number): stri
 /** `command` stands beside the brand. `picture` is HTML. */
 export function sectionsAsHtml(command: string, headline: string, sections: readonly Section[], picture: string): string {
   const title = escapeXml(headline);
-  const links = sections.map((section, index) => `<li><a href="#part-${index}">${escapeXml(section.title)}</a></li>`);
+  const links = sections.map((section, index) =>
+    section.isDetail === true ? '' : `<li><a href="#part-${index}">${escapeXml(section.title)}</a></li>`,
+  );
   const navigation = `<nav aria-label="Parts of the page"><ul>${links.join('')}</ul></nav>`;
   const content = [
     `<section class="card"><h1 class="headline">${title}</h1>${picture}</section>`,

@@ -8,6 +8,8 @@ export interface Table {
 
 export interface Section {
   readonly title: string;
+  /** It belongs to the section before it, and gets no link in a page's navigation. */
+  readonly isDetail?: boolean;
   readonly table?: Table;
   readonly lines?: readonly string[];
 }
