@@ -93,6 +93,15 @@ describe('the executor', () => {
     expect(statSync(join(root, '1/saved/b+2/rows')).mode & 0o777).toBe(0o600);
   });
 
+  it('does not keep the save of a side that a later plan makes the winner', async () => {
+    await run(applyPlan, [saving]);
+    const { journal } = recoveriesIn(root).current;
+    journal.begin(plan);
+    expect(journal.kept).toHaveLength(1);
+    journal.begin({ ...plan, keep: 'b:2' });
+    expect(journal.kept).toEqual([]);
+  });
+
   it('gives up on a loser that keeps writing', async () => {
     const stop = step('stop', {}, () => Promise.reject(new Redo('save', 'it wrote')));
     await expect(run(applyPlan, [saving, stop, step('resync')])).rejects.toThrow('it wrote, again and again');

@@ -156,10 +156,16 @@ export class Journal {
     // By node: how often it may have lost its data, and whether that has happened since it was last saved or copied.
     const generations = new Map<string, number>();
     const discarded = new Set<string>();
+    let keep = '';
     for (const record of this.#records)
       if (record.type === 'begin' && record.undo === 'irreversible') for (const node of generations.keys()) discarded.add(node);
       else if (record.type === 'fact' && record.key === INTACT) discarded.delete(record.value as string);
-      else if (record.type === 'saved' || record.type === 'copied') {
+      else if (record.type === 'plan') {
+        // With another winner, a side that still has its data is saved anew, or is itself the winner.
+        const intact = keep === record.plan.keep ? [] : [...generations].filter(([node]) => !discarded.has(node));
+        for (const [node, generation] of intact) for (const type of ['saved', 'copied']) kept.delete(`${generation} ${type} ${node}`);
+        keep = record.plan.keep;
+      } else if (record.type === 'saved' || record.type === 'copied') {
         const { node } = record.type === 'saved' ? record.saved : record.copy;
         generations.set(node, (generations.get(node) ?? 0) + Number(discarded.delete(node)));
         kept.set(`${generations.get(node)} ${record.type} ${node}`, record);

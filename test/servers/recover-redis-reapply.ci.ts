@@ -51,6 +51,24 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
     expect(await other.get('counter')).toBe('2');
   });
 
+  it('a key that the loser evicted stays on the winner', async () => {
+    const { own, other, fork, recover, reapply } = await redisPair();
+    await own.set('cached', 1, 'EX', 3600);
+    await fork();
+    await own.set('order', 1);
+    await own
+      .pipeline()
+      .config('SET', 'maxmemory-policy', 'volatile-random')
+      .config('SET', 'maxmemory', 1)
+      .ping()
+      .config('SET', 'maxmemory', 0)
+      .exec();
+    expect(await own.get('cached')).toBe(null);
+    expect((await recover('--apply')).code).toBe(0);
+    expect(unwrapped(await reapply('--apply'))).toMatch(/1 transaction put back, 1 skipped.* the loser has evicted keys/);
+    expect(await other.mget('cached', 'order')).toEqual(['1', '1']);
+  });
+
   it('the plan names missing rights and a short backlog, and a refused question is no answer', async () => {
     const { loser, winner, own, other, fork, recover } = await redisPair('repl-backlog-size 16kb', 'user limited on >secret ~* &* +@all');
     await fork();

@@ -9,7 +9,7 @@ import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
 import { isRefusal, withSession } from './session.ts';
 import { earlierValues } from './settings.ts';
 import { literal } from './sql-text.ts';
-import { HistoryReader } from './wal/histories.ts';
+import { type Histories, HistoryReader } from './wal/histories.ts';
 
 export type Party = readonly [server: Server, side: Side];
 
@@ -71,6 +71,14 @@ async function saveConfiguration({ context, folder, files }: Saving, server: Ser
   files.push({ path: `${folder}/settings.conf`, use: "its own settings, which a resync replaces with the winner's" });
 }
 
+/** A transaction that was prepared before the fork is on the winner too, which may still commit it. */
+async function holdUndecided(winner: Server, histories: Histories | null): Promise<void> {
+  for (const [xid, name] of await winner.use((session) => session.rows('SELECT transaction, gid FROM pg_prepared_xacts'))) {
+    const number = histories?.loser.transactions.numberOf(Number(xid)) ?? null;
+    if (number !== null) histories?.loser.transactions.hold(number, `the winner has it as the prepared transaction ${literal(name ?? '')}`);
+  }
+}
+
 async function save(context: StepContext, loser: Party, winner: Party): Promise<void> {
   const [server] = loser;
   if (!(await server.holds(`${IS_FENCED} OR pg_is_in_recovery()`)))
@@ -90,11 +98,12 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
     folder: context.folderToSave(server.node),
     tally: new Tally(),
     compared: new Set(),
+    hasSharedCatalogs: false,
     gaps: [],
     files: [],
   };
   // Most of the WAL is read before any snapshot holds back the winner's vacuum.
-  await saving.histories();
+  await holdUndecided(winner[0], await saving.histories());
   const unread = await eachDatabase(server, (database) => saveDatabase(saving, database));
   await saveUnreadDatabases(saving);
   await saveConfiguration(saving, server);

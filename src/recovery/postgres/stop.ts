@@ -12,9 +12,13 @@ import { checkUnchanged, saveResultOf } from './save.ts';
 const LOGICAL_SLOTS = "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE slot_type = 'logical'";
 
 /** A follower is neither saved nor copied, so it must have no WAL that the loser lacks. The loser is asked last, because it moves on. */
-async function checkFollowers({ server, side, look }: Resync): Promise<void> {
+async function checkFollowers(context: StepContext, { server, side, look }: Resync): Promise<void> {
   if (side.followers.length === 0) return;
   const followers = (await look()).servers.filter(isAnswering).filter(({ node }) => side.followers.includes(node));
+  const isKnown = (node: string): boolean => followers.some((one) => one.node === node && one.view.received !== null);
+  const unknown = side.followers.find((node) => !isKnown(node) && context.recall(`stop of ${node}`) === undefined);
+  if (unknown !== undefined)
+    throw refusal(`${unknown} does not show how much WAL it has: let it start and replay, and run the same command again`);
   const stored = `CASE WHEN pg_is_in_recovery() THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
     ELSE pg_current_wal_insert_lsn() END - '0/0'`;
   const end = Number(await server.use((session) => session.value(`SELECT ${stored}`)));
@@ -46,7 +50,7 @@ async function checkBeforeStop(context: StepContext, resync: Resync): Promise<vo
     await checkLoser(context, resync);
     checkSaveFormat(context, node);
     if (!hasCopy && !hasCurrentCopy(context, node)) throw new Redo(`copy ${node}`, `${node} has no verified copy`);
-    await checkFollowers(resync);
+    await checkFollowers(context, resync);
   }
   context.remember(installationKey(node), await installationOf(server));
   const slots = await server.use((session) => session.value(LOGICAL_SLOTS));

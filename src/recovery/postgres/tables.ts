@@ -31,7 +31,8 @@ export interface ForeignKey {
   /** Its last column is a PERIOD. */
   readonly isTemporal: boolean;
   readonly parent: number;
-  readonly columns: readonly { readonly own: string; readonly parent: string; readonly operator: string }[];
+  /** `collation` is a COLLATE clause for the comparison, or is empty. */
+  readonly columns: readonly { readonly own: string; readonly parent: string; readonly operator: string; readonly collation: string }[];
 }
 
 export interface Table {
@@ -89,11 +90,17 @@ const UNIQUE = list(
   'pg_index i WHERE indrelid = c.oid AND indisvalid AND (indisunique OR indisexclusion)',
 );
 
+/** The parent's collation decides if it treats different bytes as equal. Otherwise any will do, and the child's can use its index. */
+const KEY_COLLATION = `coalesce((SELECT ' COLLATE ' || CASE WHEN collisdeterministic THEN a.attcollation ELSE b.attcollation END::regcollation
+  FROM pg_attribute a, pg_attribute b JOIN pg_collation ON pg_collation.oid = b.attcollation
+  WHERE (a.attrelid, a.attnum, b.attrelid, b.attnum) = (conrelid, own, confrelid, parent) AND a.attcollation NOT IN (0, b.attcollation)), '')`;
+
 /** A key that refers to a partitioned table is repeated for each of its partitions. Those copies are left out. */
 const FOREIGN_KEYS = list(
   `json_build_object('name', conname, 'isInherited', conparentid <> 0, 'isFull', confmatchtype = 'f',
     'isTemporal', coalesce(to_jsonb(f) -> 'conperiod', 'false'), 'parent', confrelid::bigint, 'columns', ${list(
-      `json_build_object('own', ${column('conrelid', 'own')}, 'parent', ${column('confrelid', 'parent')}, 'operator', ${operator('equals')})`,
+      `json_build_object('own', ${column('conrelid', 'own')}, 'parent', ${column('confrelid', 'parent')}, 'operator', ${operator('equals')},
+      'collation', ${KEY_COLLATION})`,
       'unnest(conkey, confkey, conpfeqop) k(own, parent, equals)',
     )})`,
   `pg_constraint f WHERE conrelid = c.oid AND contype = 'f' AND coalesce(to_jsonb(f) ->> 'conenforced', 'true')::boolean

@@ -9,6 +9,8 @@ import type { KeyFinder, Place } from './keys.ts';
 export interface GroupKey extends Place {
   /** The name of the loser's last command with this key. */
   command: string;
+  /** Whether any of the loser's commands was DEL or UNLINK. */
+  wasDeleted: boolean;
   conflict: string | null;
   /** What the sides held at the save. They are read only if the group may be put back. */
   winner?: KeyState;
@@ -56,12 +58,14 @@ export class Groups {
   #link(transaction: number, database: number, key: Buffer, command: string): void {
     const id = `${database} ${key.toString('latin1')}`;
     const known = this.#keys.get(id);
+    const wasDeleted = command === 'DEL' || command === 'UNLINK';
     if (known === undefined) {
       // The key is copied, because it is a part of a larger buffer.
-      this.#keys.set(id, { key: { database, key: Buffer.from(key), command, conflict: null }, transaction });
+      this.#keys.set(id, { key: { database, key: Buffer.from(key), command, wasDeleted, conflict: null }, transaction });
       return;
     }
     known.key.command = command;
+    known.key.wasDeleted ||= wasDeleted;
     const [a, b] = [this.#rootOf(known.transaction), this.#rootOf(transaction)];
     this.#parents[Math.max(a, b)] = Math.min(a, b);
   }

@@ -10,7 +10,7 @@ import { selectedAfter, type Transaction, transactionsIn } from './commands.ts';
 import { findConflicts } from './conflicts.ts';
 import { actionOf, GROUP_FILE, type SavedKey, type SaveHeader, writeGroup, writeHeader, writeValue } from './group-file.ts';
 import { writeReapplyFile } from './group-script.ts';
-import { type Group, Groups, reasonOf } from './groups.ts';
+import { type Group, type GroupKey, Groups, reasonOf } from './groups.ts';
 import { heldGroup } from './held-groups.ts';
 import { KeyFinder } from './keys.ts';
 import { readLargeValue } from './large-values.ts';
@@ -22,6 +22,7 @@ import { WinnerWrites } from './winner-writes.ts';
 
 /** How far before the fork the last SELECT is looked for. */
 const LOOK_BACK_BYTES = 16 << 20;
+const EVICTED = 'the loser has evicted keys, and its backlog shows an eviction as a deletion';
 
 export interface Saving {
   readonly context: StepContext;
@@ -111,7 +112,8 @@ async function saveGroups(saving: Saving, groups: readonly Group[], fork: Fork, 
   await findConflicts(groups, [loser, winner], writes, progress);
   // An evicted key would look like one that a transaction has deleted.
   const doubt = (await loser.info()).evicted_keys === info.evicted_keys ? null : 'the loser evicted keys while they were read';
-  for (const group of groups) group.reason = reasonOf(group) ?? doubt;
+  const mayBeEvicted = (one: GroupKey): boolean => info.evicted_keys !== '0' && one.wasDeleted;
+  for (const group of groups) group.reason = reasonOf(group) ?? doubt ?? (group.keys.some(mayBeEvicted) ? EVICTED : null);
   const run = (await winner.info()).run_id ?? '';
   const header: SaveHeader = {
     id: randomBytes(8).toString('hex'),

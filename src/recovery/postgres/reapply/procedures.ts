@@ -34,7 +34,8 @@ DO $$ BEGIN PERFORM pg_catalog.set_config(name, value, false) FROM pg_catalog.js
 const TABLES = `CREATE TEMP TABLE lightcone_tables (id int PRIMARY KEY, name text, obstacle text, relation text, trigger_state text,
   is_deferrable boolean, triggers_off text, triggers_on text);
 CREATE TEMP TABLE lightcone_groups (id int PRIMARY KEY, family int, writes bigint, needs int[], state text, reason text);
-CREATE TEMP TABLE lightcone_changes (group_id int, table_id int, new_row text[], old_row text[], old_place tid, id bigserial);
+CREATE TEMP TABLE lightcone_changes (group_id int, table_id int, new_row text[], old_row text[], old_version xid, old_place tid,
+  id bigserial);
 CREATE INDEX ON lightcone_changes (group_id, id);
 `;
 
@@ -79,7 +80,7 @@ END $$;
 
 const eachChange = (verb: string): string => `FOR change IN SELECT * FROM pg_temp.lightcone_changes WHERE group_id = number ORDER BY id LOOP
     table_number := change.table_id;
-    problem := pg_temp.lightcone_${verb}(table_number, change.new_row, change.old_row, change.old_place);
+    problem := pg_temp.lightcone_${verb}(table_number, change.new_row, change.old_row, change.old_version, change.old_place);
     IF problem IS NOT NULL THEN RAISE SQLSTATE '${UNFIT}' USING MESSAGE = problem; END IF;
     IF clock_timestamp() > next_look THEN next_look := pg_temp.lightcone_give_way(); END IF;
   END LOOP;`;
@@ -118,7 +119,8 @@ EXCEPTION
   WHEN insufficient_privilege OR lock_not_available THEN RAISE;
   WHEN SQLSTATE '${UNFIT}' OR integrity_constraint_violation OR data_exception OR syntax_error_or_access_rule_violation OR plpgsql_error
       OR invalid_schema_name OR feature_not_supported OR program_limit_exceeded OR object_not_in_prerequisite_state THEN
-    RETURN (SELECT name FROM pg_temp.lightcone_tables WHERE id = table_number) || ': ' || SQLERRM;
+    RETURN (SELECT name FROM pg_temp.lightcone_tables WHERE id = table_number) || ': ' || SQLERRM
+      || CASE WHEN SQLSTATE IN ('42883', '42P01', '42704') THEN ' (if a function needs its schema, use ALTER FUNCTION ... SET search_path)' ELSE '' END;
 END $$;
 `;
 
@@ -173,7 +175,7 @@ export const GAVE_WAY = 'it gave way to the clients of the winner each time';
 
 /**
  * Decides the undecided groups. Its commits wait for neither the disk nor a standby, because the rows are locked
- * meanwhile. Only the last one waits for the disk. A crash before that loses a group together with its entry in the ledger.
+ * meanwhile. Only the last one waits, as a client's would. A crash before that loses a group together with its entry in the ledger.
  */
 const REAPPLY = `CREATE PROCEDURE pg_temp.lightcone_reapply(save uuid, is_dry boolean) LANGUAGE plpgsql AS $$
 DECLARE
@@ -195,7 +197,8 @@ BEGIN
   END LOOP;
   RESET session_replication_role;
   RESET lock_timeout;
-  SET synchronous_commit = local;
+  RESET synchronous_commit;
+  IF current_setting('synchronous_commit') = 'off' THEN SET synchronous_commit = local; END IF;
   IF NOT is_dry THEN PERFORM lo_put(ledger, 0, uuid_send(save)); END IF;
 END $$;
 `;

@@ -70,11 +70,12 @@ class DatabaseReapply {
       this.#batch.push(group);
       if (group.isTried) loading.group(group);
       for (let i = 0; i < group.writes; i++) {
-        const { schema, table: name, change, row, winner, winnerPlace = null } = (await rows.next()).value as SavedRow;
+        const line = (await rows.next()).value as SavedRow;
+        const { schema, table: name, change, row, winner } = line;
         if (!group.isTried) continue;
         const number = numbers.get(sqlNameOf({ schema, name })) as number;
         const values = (named: NamedRow | null) => named && (tables[number]?.columns ?? []).map((column) => named[column] ?? null);
-        loading.change(group.group, number + 1, values(row), change === 'inserted' ? null : values(winner), winnerPlace);
+        loading.change(group.group, number + 1, values(row), change === 'inserted' ? null : values(winner), line);
         if (this.#sql.length >= SENT_CHARACTERS) await this.#send();
       }
       loading.flush();

@@ -48,6 +48,8 @@ export interface SavedRow {
   readonly row: NamedRow | null;
   /** The winner's row with the same key. An insert has none, and shows the row that it collides with. */
   readonly winner: NamedRow | null;
+  /** The `xmin` of the winner's row with the same key. */
+  readonly winnerVersion?: string | undefined;
   /** The `ctid` of the winner's row, in a table without a key. */
   readonly winnerPlace?: string | undefined;
 }
@@ -72,8 +74,8 @@ export class GroupSql {
     this.#write(`INSERT INTO lightcone_groups VALUES (${group}, ${family}, ${writes}, '{${needs.join(',')}}');\n`);
   }
 
-  change(group: number, table: number, newRow: Row | null, oldRow: Row | null, place: string | null): void {
-    const values = `(${group}, ${table}, ${arraySql(newRow)}, ${arraySql(oldRow)}, ${literal(place)})`;
+  change(group: number, table: number, newRow: Row | null, oldRow: Row | null, { winnerVersion, winnerPlace }: SavedRow): void {
+    const values = `(${group}, ${table}, ${arraySql(newRow)}, ${arraySql(oldRow)}, ${literal(winnerVersion ?? null)}, ${literal(winnerPlace ?? null)})`;
     this.#characters += values.length;
     if (this.#values.push(values) === STATEMENT_ROWS || this.#characters > STATEMENT_CHARACTERS) this.flush();
   }

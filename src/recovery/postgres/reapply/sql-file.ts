@@ -23,7 +23,7 @@ export function beginningSql({ database, id, tables }: SavedDatabase, all: Reado
     HEADER,
     ...setUpSql(database, id),
     tableFunctions(tables, all),
-    '\n-- The saved transactions. A change is: group, table, the new row, the row that it replaces, and its place if there is no key.\n',
+    '\n-- The saved transactions. A change is: group, table, the new row, and the row that it replaces, with its xmin and, without a key, its ctid.\n',
     ...tables.map(({ schema, name, columns }, i) => commentSql(`Table ${i + 1}: ${schema}.${name} (${columns.join(', ')})`)),
   ].join('');
 }

@@ -1,7 +1,7 @@
 /**
  * The SQL functions that write one table's rows and check them. Triggers must not fire, because the rows that they wrote are saved too.
  * That also turns off foreign keys and deferrable constraints, which are triggers, so these are checked here, with the same locks.
- * Both functions take the new row and the old one as arrays of text, and return why the change does not fit, or NULL.
+ * Both functions take the new row and the old one as arrays of text, and the old one's `xmin` and `ctid`. They return why the change does not fit, or NULL.
  */
 import { collisionOf, indexValuesOf } from '../rows/constraints.ts';
 import { dollarQuoted, literal, quoted } from '../sql-text.ts';
@@ -60,8 +60,8 @@ class TableSql {
     const operators = new Map(
       unique.flatMap(({ parts, isExclusion }) => (isExclusion ? [] : parts.map((part) => [part.column, part.operator]))),
     );
-    const found = key?.map((name) => `t.${quoted(name)} ${operators.get(name) ?? '='} ${this.#typed(OLD, name)}`) ?? ['t.ctid = $3'];
-    return [...found, this.#equals(OLD)].join(' AND ');
+    const found = key?.map((name) => `t.${quoted(name)} ${operators.get(name) ?? '='} ${this.#typed(OLD, name)}`) ?? ['t.ctid = $4'];
+    return [...found, 't.xmin = $3', this.#equals(OLD)].join(' AND ');
   }
 
   write(): string {
@@ -108,8 +108,10 @@ class TableSql {
   /** The deletion has waited for every client that was adding a child, so a plain query sees them all. No action cascades. */
   #checkChildren(child: Table, key: ForeignKey): string {
     const referenced = key.columns.map((column) => column.parent);
-    const children = key.columns.map((column) => `${this.#typed(OLD, column.parent)} ${column.operator} c.${quoted(column.own)}`);
-    const parents = key.columns.map((column) => `p.${quoted(column.parent)} ${column.operator} c.${quoted(column.own)}`);
+    const children = key.columns.map(
+      (column) => `${this.#typed(OLD, column.parent)} ${column.operator} c.${quoted(column.own)}${column.collation}`,
+    );
+    const parents = key.columns.map((column) => `p.${quoted(column.parent)} ${column.operator} c.${quoted(column.own)}${column.collation}`);
     return `IF ${OLD} IS NOT NULL AND ${this.#differs(referenced)} THEN
     IF EXISTS (SELECT FROM ${sourceOf(child)} c WHERE ${children.join(' AND ')}
         AND NOT EXISTS (SELECT FROM ${sourceOf(this.#parentOf(key))} p WHERE ${parents.join(' AND ')} OFFSET 0))
@@ -141,7 +143,7 @@ class TableSql {
 }
 
 const functionSql = (name: string, body: string): string =>
-  `CREATE FUNCTION pg_temp.${name}(text[], text[], tid) RETURNS text LANGUAGE plpgsql AS ${dollarQuoted(
+  `CREATE FUNCTION pg_temp.${name}(text[], text[], xid, tid) RETURNS text LANGUAGE plpgsql AS ${dollarQuoted(
     `\n#variable_conflict use_column\nDECLARE lightcone_is_exact boolean;\nBEGIN\n  ${body}\nEND`,
   )};\n`;
 
@@ -174,8 +176,8 @@ function definitionOf(saved: SavedTable, number: number, all: ReadonlyMap<number
 }
 
 const dispatcher = (verb: string, numbers: readonly number[]): string =>
-  `CREATE FUNCTION pg_temp.lightcone_${verb}(int, text[], text[], tid) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
-${numbers.map((number) => `  IF $1 = ${number} THEN RETURN pg_temp.lightcone_${verb}_${number}($2, $3, $4); END IF;\n`).join('')}END $$;\n`;
+  `CREATE FUNCTION pg_temp.lightcone_${verb}(int, text[], text[], xid, tid) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
+${numbers.map((number) => `  IF $1 = ${number} THEN RETURN pg_temp.lightcone_${verb}_${number}($2, $3, $4, $5); END IF;\n`).join('')}END $$;\n`;
 
 /** The functions of the saved tables, which are numbered from 1. `all` are the winner's tables. */
 export function tableFunctions(saved: readonly SavedTable[], all: ReadonlyMap<number, Table>): string {

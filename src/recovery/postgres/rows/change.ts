@@ -24,6 +24,8 @@ export interface Change {
   collidesWith: Row | null;
   /** The `ctid` of `winnerRow`, if the table has no key. */
   readonly winnerPlace: string | null;
+  /** The `xmin` of `winnerRow`, which changes with every write of the row. */
+  readonly winnerVersion: string | null;
   /** The number of the loser's transaction that wrote the row last. Null: it is not known. */
   readonly writer: number | null;
   /** Whether the loser has given the key of `winnerRow` to another row. */

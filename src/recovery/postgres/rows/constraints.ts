@@ -21,7 +21,9 @@ const candidates = (table: Table): string =>
   `unnest($1::${sqlNameOf(table)}[]) WITH ORDINALITY AS c(${[...table.columns.map(({ name }) => quoted(name)), 'lightcone_n'].join(', ')})`;
 
 export const joinOf = ({ columns }: ForeignKey, child: string, parent: string): string =>
-  columns.map((column) => `${parent}.${quoted(column.parent)} ${column.operator} ${child}.${quoted(column.own)}`).join(' AND ');
+  columns
+    .map((column) => `${parent}.${quoted(column.parent)} ${column.operator} ${child}.${quoted(column.own)}${column.collation}`)
+    .join(' AND ');
 
 const differs = ({ columns }: Table, { row, winnerRow }: Change, name: string): boolean =>
   columns.some((column, i) => column.name === name && row?.[i] !== winnerRow?.[i]);

@@ -31,6 +31,8 @@ export interface Patience {
 
 export interface Spooled {
   readonly gaps: readonly string[];
+  /** Whether the catalogs could be compared. */
+  readonly hasCatalogs: boolean;
   /** The transactions that wrote to the applications' tables, or are held back. */
   readonly members: readonly number[];
   /** The loser's tables that have changes. */
@@ -70,11 +72,12 @@ export class DatabaseChanges {
       if (gap !== null) gaps.push(`${labelOf(table)} (${gap})`);
     }
     await this.#holdWritersOfUnknownFiles();
+    await this.#holdRefreshes();
     const isMember = (number: number): boolean =>
       number === this.#unknown ||
       this.#isMember[number] === 1 ||
       (transactions.holdOf(number) !== null && transactions.xidOf(number) !== null);
-    return { gaps, members: transactions.inDatabase(database).filter(isMember), tables: [...this.#changed] };
+    return { gaps, hasCatalogs: failure === null, members: transactions.inDatabase(database).filter(isMember), tables: [...this.#changed] };
   }
 
   #hold(numbers: Iterable<number>, reason: string): void {
@@ -183,6 +186,19 @@ export class DatabaseChanges {
           historyOf(this.#comparison, table.oid)?.writers ?? [],
           `${labelOf(table)}: it refers to ${labelOf(parent)}, which is held back`,
         );
+  }
+
+  /** A materialized view follows from the tables, so it holds back no rows. A transaction that only refreshed one is still reported. */
+  async #holdRefreshes(): Promise<void> {
+    const { loser, histories, transactions, database } = this.#comparison;
+    if (histories === null) return;
+    const views = await loser.session.rows(`SELECT ${CLASS_FILE} FROM pg_class WHERE relkind = 'm'`);
+    if (views.length === 0) return;
+    const members = transactions.inDatabase(database).filter((one) => this.#isMember[one] === 1);
+    const withRows = new Set(members.map((one) => transactions.rootOf(one)));
+    for (const file of views.flatMap(([current]) => histories.loser.ancestorsOf(current as string)))
+      for (const writer of histories.loser.historyOf(file).transactions)
+        if (!withRows.has(transactions.rootOf(writer))) transactions.hold(writer, 'it only refreshed a materialized view');
   }
 
   async #holdWritersOfUnknownFiles(): Promise<void> {

@@ -35,6 +35,8 @@ export interface Saving {
   readonly tally: Tally;
   /** The oids of the databases that are done. */
   readonly compared: Set<string>;
+  /** Whether the catalogs of the whole server have been compared. */
+  hasSharedCatalogs: boolean;
   readonly gaps: string[];
   readonly files: SavedWrites['files'][number][];
 }
@@ -97,11 +99,12 @@ async function attemptSave(saving: Saving, name: string, own: Session, other: Se
   const spool = new Spool(saving.context.files.path(`${saving.folder}/${fileNameOf(name)}.spool`));
   try {
     const comparison = await begin(saving, oid, own, other);
-    const spooled = await new DatabaseChanges(comparison, spool, patience).compare(saving.compared.size === 0);
+    const spooled = await new DatabaseChanges(comparison, spool, patience).compare(!saving.hasSharedCatalogs);
     for (const session of [own, other]) await session.rows('ROLLBACK');
     await writeFiles(saving, name, comparison, spool, spooled);
     saving.gaps.push(...spooled.gaps.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${name}: ${gap}`)));
     saving.compared.add(oid);
+    saving.hasSharedCatalogs ||= spooled.hasCatalogs;
   } finally {
     spool.remove();
   }

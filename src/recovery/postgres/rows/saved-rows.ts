@@ -131,7 +131,7 @@ export class GroupWriter {
 
   #writeChange({ group, conflict: reason, isTried }: SavedGroup, change: SpooledChange, writer: number): void {
     const { database, rows, tally } = this.#files;
-    const { kind, row, winnerRow, winnerPlace } = change;
+    const { kind, row, winnerRow, winnerPlace, winnerVersion } = change;
     const table = this.#tableOf(change);
     const line: SavedRow = {
       number: ++this.#rows,
@@ -143,10 +143,11 @@ export class GroupWriter {
       group,
       row: named(table, row),
       winner: named(table, winnerRow ?? change.collidesWith),
+      winnerVersion: winnerVersion ?? undefined,
       winnerPlace: winnerPlace ?? undefined,
     };
     rows.write(`${JSON.stringify(line)}\n`);
     tally.count(`${database}: ${labelOf(table)}`, kind, line.conflict, () => keyText(table, row ?? winnerRow));
-    if (isTried) this.#sql.change(group, this.#numbers.get(table.oid) as number, row, winnerRow, winnerPlace);
+    if (isTried) this.#sql.change(group, this.#numbers.get(table.oid) as number, row, winnerRow, line);
   }
 }

@@ -5,7 +5,10 @@ import { LightconeError } from '../../../core/index.ts';
 import { makeFolder, OWNER_ONLY, onDisk } from '../../saved-files.ts';
 import type { Change } from './change.ts';
 
-export type SpooledChange = Pick<Change, 'table' | 'kind' | 'conflict' | 'row' | 'winnerRow' | 'collidesWith' | 'winnerPlace'>;
+export type SpooledChange = Pick<
+  Change,
+  'table' | 'kind' | 'conflict' | 'row' | 'winnerRow' | 'collidesWith' | 'winnerPlace' | 'winnerVersion'
+>;
 
 /** Changes that follow each other are mostly read in that order. */
 const READ_AHEAD_BYTES = 4000;
@@ -27,8 +30,8 @@ export class Spool {
   }
 
   append(changes: readonly SpooledChange[]): void {
-    const texts = changes.map(({ table, kind, conflict, row, winnerRow, collidesWith, winnerPlace }) =>
-      JSON.stringify([table, kind, conflict, row, winnerRow, collidesWith, winnerPlace]),
+    const texts = changes.map(({ table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion }) =>
+      JSON.stringify([table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion]),
     );
     onDisk(this.#path, () => writeFileSync(this.#fd, texts.join('')));
     for (const text of texts) this.#offsets.push((this.#offsets.at(-1) as number) + Buffer.byteLength(text));
@@ -44,8 +47,8 @@ export class Spool {
       this.#window = { from, bytes: bytes.subarray(0, length) };
     }
     const text = this.#window.bytes.toString('utf8', from - this.#window.from, to - this.#window.from);
-    const [table, kind, conflict, row, winnerRow, collidesWith, winnerPlace] = JSON.parse(text);
-    return { table, kind, conflict, row, winnerRow, collidesWith, winnerPlace };
+    const [table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion] = JSON.parse(text);
+    return { table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion };
   }
 
   remove(): void {

@@ -144,6 +144,7 @@ export class TableChanges {
         winnerRow: otherRows.get(other?.[CTID]) ?? null,
         collidesWith: null,
         winnerPlace: table.key === null ? (other?.[CTID] ?? null) : null,
+        winnerVersion: other?.[XMIN] ?? null,
         writer,
         replacesRow: own !== null && other !== null && !isSameRow,
         providesReference: own !== null && !keepsReference([own, other], isSameRow),

@@ -87,11 +87,11 @@ export class TableHistory {
     return (this.isRewritten ? undefined : this.loser.current.replacers.get(origin)) ?? null;
   }
 
-  /** Whether two versions are one row, and not two that have the same key. */
+  /** Whether two versions are known to be one row, and not two that have the same key. */
   isSameRow(own: Scanned, other: Scanned): boolean {
-    const [a, b] = [this.loser.current.origins.get(own.tuple), this.winner.current.origins.get(other.tuple)];
-    if (a === INSERTED || b === INSERTED) return this.loser.writerOf(own) === null && own.hash === other.hash;
-    return this.isRewritten ? a !== undefined || this.loser.writerOf(own) === null : (a ?? own.tuple) === (b ?? other.tuple);
+    if (this.isRewritten) return this.loser.writerOf(own) === null && this.winner.writerOf(other) === null;
+    const origin = this.loser.current.origins.get(own.tuple) ?? own.tuple;
+    return origin !== INSERTED && origin === (this.winner.current.origins.get(other.tuple) ?? other.tuple);
   }
 
   /** It must be called once for each key. Null: the loser has not changed the row. */
