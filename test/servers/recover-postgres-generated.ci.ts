@@ -140,7 +140,7 @@ describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs Postg
       }
       // Holding everything back would pass the checks above.
       const all = ledgers.flatMap(({ lost }) => lost);
-      expect([...lone].filter((one) => !isBack(one))).toEqual([]);
+      expect([...lone].filter((one) => !isBack(one)).map((one) => outcomes.get(one?.xid ?? 0))).toEqual([]);
       expect(all.filter(isBack).length / all.length).toBeGreaterThan(0.1);
       expect(all.filter(isBack).length).toBeLessThan(all.length);
     },

@@ -45,6 +45,13 @@ describe.skipIf(missingPrograms().length > 0)('the plan for PostgreSQL (needs Po
     expect(await loser.sql('SHOW synchronous_standby_names')).toBe('');
   });
 
+  it('names a login trigger of the loser', async ({ skip }) => {
+    const split = await splitPostgres(["CREATE FUNCTION greet() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END'"]);
+    skip((await split.loser.sql("SELECT current_setting('event_triggers', true)")) === null, 'needs PostgreSQL 17: LIGHTCONE_POSTGRES_BIN');
+    await split.loser.sql('CREATE EVENT TRIGGER greet ON login EXECUTE FUNCTION greet()');
+    expect((await planOf(split, split.winner)).obstacles).toEqual(containing('has login triggers in postgres'));
+  });
+
   it('lists what keeps the loser from following the winner, and the rights that a user lacks', async () => {
     const split = await splitPostgres(['CREATE UNLOGGED TABLE cache (v text)']);
     const { stage, loser, winner } = split;

@@ -19,6 +19,9 @@ const keyed = [
   'with_dropped',
   'dropped',
   'restored',
+  'revived',
+  'undone',
+  'ruled',
 ];
 const SCHEMA = `${keyed.map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY, v numeric); INSERT INTO ${name} VALUES (1, 0);`).join(' ')}
   CREATE TABLE names (id int PRIMARY KEY, name text UNIQUE); CREATE TABLE seats (id int PRIMARY KEY, seat text UNIQUE DEFERRABLE);
@@ -26,6 +29,9 @@ const SCHEMA = `${keyed.map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY,
   CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
   CREATE TABLE logins (name text COLLATE any_case PRIMARY KEY); INSERT INTO logins VALUES ('bob');
   CREATE TABLE posts (author text COLLATE "C" REFERENCES logins); CREATE TABLE notes (v text);
+  CREATE TABLE files (content oid); CREATE TABLE twins (v text); INSERT INTO twins VALUES ('a'), ('a');
+  CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+  CREATE CONSTRAINT TRIGGER rule AFTER UPDATE ON ruled FOR EACH ROW EXECUTE FUNCTION pass();
   CREATE SEQUENCE small MAXVALUE 100; CREATE SEQUENCE far; CREATE MATERIALIZED VIEW summary AS SELECT 1;
   CREATE UNLOGGED TABLE cache (id int); CREATE PUBLICATION everything FOR ALL TABLES WITH (publish = 'insert')`;
 
@@ -44,10 +50,18 @@ const LOSER = [
   'DELETE FROM logins',
   'REFRESH MATERIALIZED VIEW summary',
   "ALTER SEQUENCE small MAXVALUE 1000; SELECT setval('small', 500), setval('far', 20000000)",
+  'DELETE FROM revived',
+  'INSERT INTO revived VALUES (1, 0)',
+  'UPDATE undone SET v = 1; UPDATE undone SET v = 0',
+  'UPDATE ruled SET v = 1',
+  'SELECT lo_create(777)',
+  'INSERT INTO files VALUES (777)',
+  "DELETE FROM twins WHERE ctid = '(0,1)'",
 ];
 
 const expected = (locked: string, seats: string, applied: string) => [
   "the winner has it as the prepared transaction 'p'",
+  'the winner has committed it too',
   'public.jobs: both sides changed or deleted the same row',
   locked,
   applied,
@@ -65,6 +79,13 @@ const expected = (locked: string, seats: string, applied: string) => [
   'public.logins: a row of public.posts refers to a row that it would remove (posts_author_fkey)',
   'it only refreshed a materialized view',
   'it also changed the schema, roles or large objects',
+  'public.revived: both sides changed or deleted the same row',
+  'public.revived: both sides had deleted a row of this table, which may have had this key',
+  'public.undone: the winner has changed or deleted a row since it was saved',
+  'public.ruled: its constraint trigger rule cannot be checked: disable it to do without it',
+  'it also changed the schema, roles or large objects',
+  'public.files: it may refer to a large object that the loser changed',
+  'public.twins: the winner has changed or deleted a row since it was saved',
 ];
 
 /** The state or the reason of each of these transactions, in the order of their ids. */
@@ -83,36 +104,37 @@ async function createSchema(server: PostgresServer) {
   await server.sql(SCHEMA);
 }
 
+async function recovered() {
+  const xids = new Set<number>();
+  const split = await splitPostgres(createSchema, async (old) => {
+    for (const name of ['p', 'q']) {
+      const prepare = `BEGIN; INSERT INTO notes VALUES ('${name}'); PREPARE TRANSACTION '${name}'`;
+      xids.add(Number(await old.sql(prepare, `SELECT transaction FROM pg_prepared_xacts WHERE gid = '${name}'`)));
+    }
+  });
+  const { loser, winner } = split;
+  await loser.sql("COMMIT PREPARED 'p'", "COMMIT PREPARED 'q'");
+  for (const statements of LOSER) xids.add(Number(await loser.sql(`${statements}; SELECT txid_current()`)));
+  await winner.sql("COMMIT PREPARED 'q'", "DELETE FROM notes; DELETE FROM jobs; DELETE FROM revived; INSERT INTO names VALUES (2, 'ann')");
+  const { code, out, err } = await split.lightcone(`${split.applying} --hosts hosts.json`);
+  expect(code, out + err).toBe(0);
+  await winner.sql(
+    'DELETE FROM names; ALTER TABLE grown ADD more int DEFAULT 7; ALTER TABLE narrowed DROP v; DROP TABLE gone',
+    "UPDATE restored SET v = 5; UPDATE restored SET v = 0; UPDATE undone SET v = 5; INSERT INTO posts VALUES ('BOB')",
+    "DELETE FROM twins WHERE ctid = '(0,1)'",
+    'VACUUM FULL twins',
+  );
+  return { ...split, xids };
+}
+
 describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs PostgreSQL)', { timeout: 180_000 }, () => {
   it('a transaction is put back only if all of it fits the winner as it is now', async () => {
-    const xids = new Set<number>();
-    const { loser, winner, lightcone, applying, folder } = await splitPostgres(createSchema, async (old) => {
-      xids.add(
-        Number(
-          await old.sql(
-            "BEGIN; INSERT INTO notes VALUES ('prepared')",
-            "PREPARE TRANSACTION 'p'",
-            'SELECT transaction FROM pg_prepared_xacts',
-          ),
-        ),
-      );
-    });
-    await loser.sql("COMMIT PREPARED 'p'");
-    for (const statements of LOSER) xids.add(Number(await loser.sql(`${statements}; SELECT txid_current()`)));
-    await winner.sql('DELETE FROM jobs', "INSERT INTO names VALUES (2, 'ann')");
-    const recovered = await lightcone(`${applying} --hosts hosts.json`);
-    expect(recovered.code, recovered.out + recovered.err).toBe(0);
-    await winner.sql(
-      'DELETE FROM names; ALTER TABLE grown ADD more int DEFAULT 7; ALTER TABLE narrowed DROP v; DROP TABLE gone',
-      'UPDATE restored SET v = 5',
-      'UPDATE restored SET v = 0',
-      "INSERT INTO posts VALUES ('BOB')",
-    );
+    const { loser, winner, lightcone, folder, xids } = await recovered();
     const outcomes = (file: string) => outcomesIn(`${folder}/${file}`, xids);
 
     const dry = await lightcone('recover reapply lightcone-recovery');
     expect(dry.out).toMatch(
-      /^Dry run, nothing was changed: 6 transactions would be put back, 12 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
+      /^Dry run, nothing was changed: 6 transactions would be put back, 20 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
     );
     expect(outcomes('reapply-dry-run.jsonl')).toEqual(expected('applied', 'applied', 'applied'));
     expect(await winner.sql('SELECT concat(count(*), (SELECT count(*) FROM pg_largeobject_metadata)) FROM names')).toBe('00');
@@ -125,7 +147,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
     expect(outcomes('reapply.jsonl')).toEqual(expected(busy, busy, 'applied'));
     await client.query('COMMIT; DELETE FROM names');
     const again = await lightcone(`recover reapply ${folder} --apply --json`);
-    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 4, skipped: 13, busy: 0 }]);
+    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 4, skipped: 21, busy: 0 }]);
     expect(outcomes('reapply.jsonl')).toEqual(
       expected('applied', 'public.seats: another row of the winner has this value of seats_seat_key', 'earlier'),
     );

@@ -51,11 +51,10 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
     expect(await other.get('counter')).toBe('2');
   });
 
-  it('a key that the loser evicted stays on the winner', async () => {
+  it('a key that the loser evicted stays on the winner, and one with the latest possible deadline is put back', async () => {
     const { own, other, fork, recover, reapply } = await redisPair();
     await own.set('cached', 1, 'EX', 3600);
     await fork();
-    await own.set('order', 1);
     await own
       .pipeline()
       .config('SET', 'maxmemory-policy', 'volatile-random')
@@ -64,6 +63,7 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
       .config('SET', 'maxmemory', 0)
       .exec();
     expect(await own.get('cached')).toBe(null);
+    await own.set('order', 1, 'PXAT', '9223372036854775807');
     expect((await recover('--apply')).code).toBe(0);
     expect(unwrapped(await reapply('--apply'))).toMatch(/1 transaction put back, 1 skipped.* the loser has evicted keys/);
     expect(await other.mget('cached', 'order')).toEqual(['1', '1']);

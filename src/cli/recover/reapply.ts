@@ -1,6 +1,7 @@
 /** `lightcone recover reapply FOLDER` puts the saved transactions back that fit the winner as it is now. */
 import { exitCodes } from '../../core/index.ts';
 import {
+  lockFolder,
   printable,
   type ReapplyOutcome,
   type ReapplyState,
@@ -93,7 +94,8 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
   if (address === undefined) throw usageError(`the folder does not have the address of ${keep}: write it after the folder`);
   const [totals, isDryRun] = [new Totals(), !args.has('apply')];
   const report = isDryRun ? 'reapply-dry-run.jsonl' : 'reapply.jsonl';
-  await folder.files.write(report, (file) =>
+  const lock = await lockFolder(folder.files.folder);
+  const writing = folder.files.write(report, (file) =>
     action({
       folder,
       saves,
@@ -107,6 +109,7 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
       },
     }),
   );
+  await writing.finally(() => lock.release());
   const gaps = saves.flatMap((saved) => saved.gaps);
   if (args.has('json'))
     io.out(JSON.stringify({ isDryRun, transactions: totals.transactions, gaps, report: folder.files.path(report) }, null, 2));

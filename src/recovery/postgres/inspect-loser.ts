@@ -50,6 +50,9 @@ const FIXED_SETTINGS = `SELECT name || ' on its command line' FROM pg_settings W
         WHERE datname = CASE WHEN ${IS_SUPERUSER} THEN '${FENCE_DATABASE}' ELSE current_database() END))`;
 const SUBSCRIPTIONS = `SELECT string_agg(format('%s in %s', subname, datname), ', ') FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
   WHERE subenabled HAVING count(*) > 0`;
+/** Since PostgreSQL 17. Such a trigger may write at each login, which fails behind the fence. */
+const LOGIN_TRIGGERS = `SELECT string_agg(datname, ', ') FROM pg_database d
+  WHERE to_jsonb(d) ->> 'dathasloginevt' = 'true' AND current_setting('event_triggers', true) = 'on' HAVING count(*) > 0`;
 /** A session of the recovery sets the read-only default itself, which hides where that came from. */
 const IS_WRITABLE_BY_COMMAND = "source = 'command line' AND setting = 'off' FROM pg_settings WHERE name = 'default_transaction_read_only'";
 
@@ -60,6 +63,9 @@ export async function fenceObstacles(server: Server): Promise<readonly string[]>
     fixed.push('default_transaction_read_only on its command line');
   return [
     ...fixed.map((what) => `${node} has ${what}, which the fence cannot override: remove that`),
+    ...(await texts(server, LOGIN_TRIGGERS)).map(
+      (names) => `${node} has login triggers in ${names}: run ALTER SYSTEM SET event_triggers = off and SELECT pg_reload_conf() there`,
+    ),
     ...(await texts(server, SUBSCRIPTIONS)).map(
       (names) => `the subscriptions of ${node} would write behind its fence: run ALTER SUBSCRIPTION ... DISABLE for ${names}`,
     ),

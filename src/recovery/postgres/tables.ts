@@ -58,6 +58,8 @@ export interface Table {
   readonly stubbornTriggers: readonly { readonly name: string; readonly mode: string }[];
   /** The same for rules. */
   readonly hasStubbornRules: boolean;
+  /** The name of an enabled trigger of CREATE CONSTRAINT TRIGGER, if it has any. */
+  readonly constraintTrigger: string | null;
   /** It changes with the table's triggers, and so with its foreign keys and deferrable constraints. */
   readonly triggerState: string;
   /** Set for a table without a key whose rows from before the fork have the same places on both sides. */
@@ -131,6 +133,7 @@ const TABLES = `SELECT c.oid::bigint, nspname AS schema, relname AS name, relkin
   )} AS columns,
   coalesce(${keyOf('pg_partition_root(c.oid)')}, ${keyOf('c.oid')}) AS key, ${UNIQUE} AS unique, ${FOREIGN_KEYS} AS "foreignKeys",
   ${RULES} AS rules, ${TRIGGERS} AS "stubbornTriggers", ${triggerStateOf('c.oid')} AS "triggerState",
+  (SELECT min(tgname) FROM pg_trigger WHERE tgrelid = c.oid AND tgconstraint <> 0 AND NOT tgisinternal AND tgenabled IN ('O', 'A')) AS "constraintTrigger",
   EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_enabled IN ('A', 'R')) AS "hasStubbornRules"
 FROM pg_class c JOIN pg_namespace ON pg_namespace.oid = relnamespace
 WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY nspname, relname`;

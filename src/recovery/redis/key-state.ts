@@ -17,6 +17,9 @@ const [KEY_COST, BYTES_PER_UNIT] = [25, 200];
 /** Before Redis 7, a deadline is known only as the time that is left. */
 export const DEADLINE_TOLERANCE_MS = 20;
 
+/** About the year 287,000. A later deadline is taken for this one, because Lua and JavaScript cannot hold it exactly. */
+const LAST_DEADLINE_MS = 9e15;
+
 export interface KeyState extends Shape {
   /** In milliseconds since 1970. 0: it has none. */
   readonly deadline: number;
@@ -45,7 +48,7 @@ local function bytesOf(key, length)
 end
 local function deadlineOf(key)
   local left = redis.call('PTTL', key)
-  return left < 0 and 0 or callIfKnown('PEXPIRETIME', key) or now + left
+  return left < 0 and 0 or math.min(callIfKnown('PEXPIRETIME', key) or now + left, ${LAST_DEADLINE_MS})
 end
 local function hashOf(value) return redis.sha1hex(cmsgpack.pack(value)) end
 local readers = {}

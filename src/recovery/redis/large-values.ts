@@ -112,7 +112,9 @@ async function* streamPages(link: Link, key: Buffer, count: number): AsyncGenera
   const [last, added] = [fieldOf(info, 'last-generated-id') as Buffer, fieldOf(info, 'entries-added')];
   const counters =
     typeof added === 'number' ? ['ENTRIESADDED', added, 'MAXDELETEDID', fieldOf(info, 'max-deleted-entry-id') as Buffer] : [];
-  yield { elements: [[last]], pieces: [['XSETID', last, ...counters]] };
+  // No command restores what a stream of Redis 8.6 remembers for idempotent producers, so a stream that differs in it is skipped.
+  const idempotence = ['idmp-duration', 'idmp-maxsize', 'iids-tracked'].map((name) => String(fieldOf(info, name) ?? ''));
+  yield { elements: [[last, ...idempotence]], pieces: [['XSETID', last, ...counters]] };
   for (const group of itemsOf(await link.call(['XINFO', 'GROUPS', key]))) yield* groupPages(link, key, group);
 }
 

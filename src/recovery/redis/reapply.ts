@@ -47,7 +47,10 @@ class AppliedGroups {
   verdictOn({ number }: SavedGroup): Verdict | null {
     if (((this.#marker[number >> 3] ?? 0) & (0x80 >> (number & 7))) !== 0) return ['earlier', null];
     return this.#noted.has(String(number))
-      ? ['skipped', 'it was put back earlier, but the winner has lost its marker, and perhaps these writes']
+      ? [
+          'skipped',
+          'it was put back earlier, but the winner has lost its marker, and perhaps these writes; if a failover has lost them, remove reapplied.txt',
+        ]
       : null;
   }
 

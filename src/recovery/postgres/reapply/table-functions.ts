@@ -12,6 +12,8 @@ export interface SavedTable {
   readonly schema: string;
   readonly name: string;
   readonly columns: readonly string[];
+  /** The winner's `relfilenode`, in which the places of rows without a key are valid. */
+  readonly file: number;
 }
 
 const [NEW, OLD] = ['$1', '$2'] as const;
@@ -60,13 +62,17 @@ class TableSql {
     const operators = new Map(
       unique.flatMap(({ parts, isExclusion }) => (isExclusion ? [] : parts.map((part) => [part.column, part.operator]))),
     );
-    const found = key?.map((name) => `t.${quoted(name)} ${operators.get(name) ?? '='} ${this.#typed(OLD, name)}`) ?? ['t.ctid = $4'];
+    const found = key?.map((name) => `t.${quoted(name)} ${operators.get(name) ?? '='} ${this.#typed(OLD, name)}`) ?? [
+      `t.ctid = $4 AND pg_relation_filenode(t.tableoid) = ${Number(this.#saved.file)}`,
+    ];
     return [...found, 't.xmin = $3', this.#equals(OLD)].join(' AND ');
   }
 
   write(): string {
     const table = this.#table;
     if (table.hasStubbornRules) throw new Unusable('it has a rule that cannot be turned off');
+    if (table.constraintTrigger !== null)
+      throw new Unusable(`its constraint trigger ${table.constraintTrigger} cannot be checked: disable it to do without it`);
     const written = this.#saved.columns.filter((name) => !this.#column(name).isGenerated);
     const set = written.filter((name) => !this.#column(name).isFixed).map((name) => `${quoted(name)} = ${this.#typed(NEW, name)}`);
     const values = `(${written.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${written.map((name) => this.#typed(NEW, name)).join(', ')})`;

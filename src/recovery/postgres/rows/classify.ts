@@ -46,6 +46,8 @@ export function classifyByPlace(loser: PlacedVersion | null, winner: PlacedVersi
   const isUnexplained = (version: PlacedVersion | null, other: PlacedVersion | null): boolean =>
     version?.isNew === false && !version.isContested && other?.isNew !== false;
   if (isUnexplained(loser, winner) || isUnexplained(winner, loser)) return UNDECIDED;
+  // Also a row that has its old values again must not have been written by the winner by the time of a reapply.
+  if (loser?.isNew === true && winner?.isNew === false) return UPDATED;
   if (loser !== null && winner !== null) return onBothSides(loser, winner);
   if (loser?.isNew === true)
     return loser.isContested ? { kind: 'updated', conflict: 'the winner deleted this row, or changed its key' } : INSERTED;

@@ -65,6 +65,7 @@ export class DatabaseChanges {
       gaps.push(`the catalogs (${failure})`);
       this.#hold(transactions.inDatabase(database), 'the catalogs could not be compared');
     }
+    if (gaps.some((gap) => /: pg_largeobject/.test(gap))) this.#holdOwnersOfLargeObjects();
     // A standby has no rows in unlogged tables, and refuses to read them.
     const isStandby = await loser.session.holds('pg_is_in_recovery()');
     for (const table of loser.tables.values()) {
@@ -185,6 +186,16 @@ export class DatabaseChanges {
         this.#hold(
           historyOf(this.#comparison, table.oid)?.writers ?? [],
           `${labelOf(table)}: it refers to ${labelOf(parent)}, which is held back`,
+        );
+  }
+
+  /** The winner lacks the loser's large objects, or has others under their oids. */
+  #holdOwnersOfLargeObjects(): void {
+    for (const table of this.#comparison.loser.tables.values())
+      if (table.columns.some(({ type }) => /^(oid|.*\.lo)(\[\])?$/.test(type)))
+        this.#hold(
+          historyOf(this.#comparison, table.oid)?.writers ?? [],
+          `${labelOf(table)}: it may refer to a large object that the loser changed`,
         );
   }
 

@@ -70,7 +70,12 @@ async function writeFiles(saving: Saving, name: string, comparison: Comparison, 
   const shared = await givingWay(winner.server, winner.session, () => sharedSequences(loser.session, winner.session));
   const sequences = shared.flatMap(({ behind, ...sequence }) => (behind > 0n ? [sequence] : []));
   if (members.length + sequences.length === 0) return;
-  const savedTables = tables.map((table) => ({ schema: table.schema, name: table.name, columns: table.columns.map((one) => one.name) }));
+  const savedTables = tables.map((table) => ({
+    schema: table.schema,
+    name: table.name,
+    columns: table.columns.map((one) => one.name),
+    file: Number(winner.tables.get(table.oid)?.file.split('/')[1] ?? 0),
+  }));
   const saved: SavedDatabase = { format: 1, id: randomUUID(), database: name, tables: savedTables, sequences };
   const base = `${saving.folder}/${fileNameOf(name)}`;
   const tried = await files.write(`${base}${GROUPS_FILE}`, (groups) =>

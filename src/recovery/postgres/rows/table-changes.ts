@@ -16,6 +16,9 @@ const FETCHED_BYTES = 2 << 20;
 const FETCHED_ROWS = 2000;
 const LARGEST_ROW = 64 << 20;
 
+const MAY_REVIVE: Verdict = { kind: 'inserted', conflict: 'both sides had deleted a row of this table, which may have had this key' };
+const NOT_EXACT = "a value would change on its way through UTF-8, from the database's encoding";
+
 /** A table cannot be compared row by row. */
 export class NotComparable extends Error {}
 
@@ -26,6 +29,10 @@ const scanOf = (
 ): string => `SELECT identity, xid, md5(text), place, octet_length(text), referenced
   FROM (SELECT ${identityOf(table, 't')}, t.xmin, t.ctid, ${rowTextOf(table, 't')}, ${referenced.length === 0 ? "''" : hashOf('t', referenced)}
   FROM ${sourceOf(table)} t OFFSET 0) s(identity, xid, place, text, referenced) ORDER BY identity COLLATE "C"`;
+
+/** Some encodings have two spellings of one character. */
+const survivesEncoding = (table: Table): string => `CASE WHEN getdatabaseencoding() IN ('UTF8', 'SQL_ASCII') THEN true
+  ELSE convert_from(convert_to(${rowTextOf(table, 't')}, 'UTF8'), 'UTF8') = ${rowTextOf(table, 't')} END`;
 
 const NOTHING = "SELECT '' WHERE false";
 
@@ -68,6 +75,8 @@ export class TableChanges {
   readonly #obstacle: string | null;
   /** Null: the WAL cannot be read. */
   readonly #history: TableHistory | null;
+  /** From this transaction on, an insert may take the key of a row that the winner deleted. */
+  readonly #mayReviveFrom: number;
   readonly #isReferenced: boolean;
   readonly #referenced: readonly string[];
 
@@ -76,6 +85,7 @@ export class TableChanges {
     this.#own = own;
     this.#other = other;
     this.#history = history;
+    this.#mayReviveFrom = own.key === null || history === null ? Number.POSITIVE_INFINITY : history.firstSharedDeletion();
     this.#obstacle = obstacle;
     const keys = [...comparison.loser.tables.values()].flatMap(({ foreignKeys }) =>
       foreignKeys.filter(({ parent }) => own.within.includes(parent)),
@@ -112,6 +122,8 @@ export class TableChanges {
     // One transaction has freed the key, and another has taken it.
     if (writer !== null && replacer !== null) transactions.join(writer, replacer);
     const isSameRow = own !== null && other !== null && history.isSameRow(own, other);
+    if (verdict !== null && verdict.conflict === null && other === null && (writer ?? 0) >= this.#mayReviveFrom)
+      return [[pair, MAY_REVIVE, writer, false]];
     if (verdict !== null) return [[pair, verdict, writer ?? replacer, isSameRow]];
     if (this.#isReferenced && own !== null && own.hash !== other?.hash && !keepsReference(pair, isSameRow))
       this.#comparison.graph.lacks(pair[0]?.[IDENTITY] as string);
@@ -126,19 +138,22 @@ export class TableChanges {
       return `(SELECT ${identityOf(parent, 'p')} FROM ${sourceOf(parent)} p WHERE ${joinOf(key, 't', 'p')} LIMIT 1)`;
     });
     const rowsAt = (side: 0 | 1): Row[] => group.flatMap(([pair]) => (pair[side] === null ? [] : [pair[side]]));
-    const fetching = [fetched(loser.session, table, rowsAt(0), parents), fetched(winner.session, table, rowsAt(1), [])] as const;
+    const fetching = [
+      fetched(loser.session, table, rowsAt(0), [survivesEncoding(table), ...parents]),
+      fetched(winner.session, table, rowsAt(1), []),
+    ] as const;
     // Neither session may still be busy when an error is handled.
     await Promise.allSettled(fetching);
     const [ownRows, otherRows] = await Promise.all(fetching);
     const changes = group.map(([[own, other], { kind, conflict }, writer, isSameRow]): Change => {
       const identity = (own ?? other)?.[IDENTITY] as string;
       const values = ownRows.get(own?.[CTID]);
-      for (const parent of values?.slice(table.columns.length) ?? []) if (parent !== null) graph.refersTo(identity, parent);
+      for (const parent of values?.slice(table.columns.length + 1) ?? []) if (parent !== null) graph.refersTo(identity, parent);
       return {
         table: table.oid,
         identity,
         kind,
-        conflict: this.#obstacle ?? conflict,
+        conflict: this.#obstacle ?? conflict ?? (values?.[table.columns.length] === 'f' ? NOT_EXACT : null),
         mayFitLater: false,
         row: values?.slice(0, table.columns.length) ?? null,
         winnerRow: otherRows.get(other?.[CTID]) ?? null,

@@ -46,7 +46,13 @@ class Lineage {
 
   /** Null: the version is from before the fork. */
   writerOf({ tuple, xmin }: Scanned): number | null {
-    return this.current.writers.get(tuple) ?? (this.isRewritten ? this.#since.transactions.numberOf(xmin) : null);
+    const recorded = this.current.writers.get(tuple);
+    if (recorded !== undefined || !this.isRewritten) return recorded ?? null;
+    const number = this.#since.transactions.numberOf(xmin);
+    // Without the transaction that rewrote it, the table's earlier files are not known.
+    const mayHaveWritten = (file: string): boolean =>
+      this.#since.historyOf(file).wasWrittenBy(number ?? -1) || this.#since.creatorOf(file) === null || this.files.length === 1;
+    return this.files.some(mayHaveWritten) ? number : null;
   }
 }
 
@@ -125,6 +131,16 @@ export class TableHistory {
       version(own, this.loser, this.winner.isRewritten || this.winner.replacedOldRows > 0),
       version(other, this.winner, this.loser.isRewritten || this.loser.deletedOldRows > 0),
     );
+  }
+
+  /** The loser's first transaction that deleted a row which the winner deleted too. Neither side still shows that row's key. */
+  firstSharedDeletion(): number {
+    let first = Number.POSITIVE_INFINITY;
+    if (this.isRewritten) return first;
+    this.loser.current.deleters.forEach((tuple, transaction) => {
+      if (this.winner.current.deleters.get(tuple) !== undefined) first = Math.min(first, transaction);
+    });
+    return first;
   }
 
   /** Holds the loser's transactions that changed a row which the winner changed too. Returns how many rows only the loser changed. */

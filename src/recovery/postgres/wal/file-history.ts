@@ -29,7 +29,7 @@ class TupleMap {
 
 /** An *old* version is one without a record: it is from before the fork, or a rewrite of the table has copied it into this file. */
 export class FileHistory {
-  /** The transactions that wrote to it. */
+  /** The transactions that wrote to it, in ascending order. */
   readonly transactions: number[] = [];
   /** For each new version, the old one that it descends from, or `INSERTED`. */
   readonly origins = new TupleMap();
@@ -37,10 +37,22 @@ export class FileHistory {
   readonly writers = new TupleMap();
   /** For each old version that was updated or deleted, the transaction that did it. */
   readonly replacers = new TupleMap();
+  /** For each old version whose row is gone, the transaction that deleted it. */
+  readonly deleters = new TupleMap();
   replacedOldRows = 0;
   deletedOldRows = 0;
   /** The new versions that have not been updated or deleted. */
   liveVersions = 0;
+
+  wasWrittenBy(transaction: number): boolean {
+    let [low, high] = [0, this.transactions.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.transactions[middle] as number) < transaction) low = middle + 1;
+      else high = middle;
+    }
+    return this.transactions[low] === transaction;
+  }
 
   /** Transactions must come in the order of their commits. Returns the one that wrote the replaced version, if that is new. */
   write(transaction: number, replaced: number, tuple: number): number | undefined {
@@ -56,7 +68,10 @@ export class FileHistory {
       this.origins.set(tuple, origin);
       this.writers.set(tuple, transaction);
       this.liveVersions++;
-    } else if (origin !== INSERTED) this.deletedOldRows++;
+    } else if (origin !== INSERTED) {
+      this.deleters.set(origin, transaction);
+      this.deletedOldRows++;
+    }
     return earlier;
   }
 }

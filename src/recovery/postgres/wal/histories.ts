@@ -17,6 +17,7 @@ interface Followed {
   readonly files: WalFiles;
   readonly reader: WalReader;
   readonly since: SinceFork;
+  readonly openAtFork: readonly number[];
 }
 
 export class HistoryReader {
@@ -59,7 +60,7 @@ export class HistoryReader {
       const since = new SinceFork(fork, source.start.horizon, shared);
       const reader = new WalReader(files.layout, source.start.position, since);
       await source.files.feed(reader, fork, progress);
-      return { server, files, since, reader };
+      return { server, files, since, reader, openAtFork: since.open };
     };
     histories.#sides = await histories.#reading(source.server, async () => [await follow(lost), await follow(kept)] as const);
     return histories;
@@ -85,6 +86,13 @@ export class HistoryReader {
         this.#context.progress(`reading the WAL of ${server.node}: ${Math.ceil(left / 2 ** 20)} MB left`);
       await this.#reading(server, () => files.feed(reader, end, progress));
     }
-    return this.#sides === null ? null : { loser: this.#sides[0].since, winner: this.#sides[1].since };
+    if (this.#sides === null) return null;
+    const [{ since: loser, openAtFork }, { since: winner }] = this.#sides;
+    // A prepared transaction survives the fork on both sides.
+    for (const xid of openAtFork) {
+      const number = loser.transactions.numberOf(xid);
+      if (number !== null && winner.transactions.numberOf(xid) !== null) loser.transactions.hold(number, 'the winner has committed it too');
+    }
+    return { loser, winner };
   }
 }

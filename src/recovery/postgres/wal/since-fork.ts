@@ -101,6 +101,11 @@ export class SinceFork implements WalListener {
     if (earlier !== undefined && earlier !== transaction) this.transactions.join(earlier, transaction);
   }
 
+  /** The transactions and subtransactions that have written, and have not ended yet. */
+  get open(): readonly number[] {
+    return [...this.#waiting.keys()];
+  }
+
   historyOf(file: string): FileHistory {
     return this.#histories.get(file) ?? EMPTY;
   }
