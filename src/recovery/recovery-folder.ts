@@ -1,6 +1,6 @@
 /** The folder of `--folder`. Each recovery has a numbered folder in it, so a later one never overwrites what an earlier one saved. */
 import { existsSync, readdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { LightconeError } from '../core/index.ts';
 import { FileLock } from '../file-lock/index.ts';
 import { Journal } from './journal.ts';
@@ -13,6 +13,7 @@ export interface RecoveryFolder {
 }
 
 const JOURNAL = 'journal.jsonl';
+const NUMBERED = /^[1-9]\d{0,8}$/;
 
 const recoveryAt = (folder: string): RecoveryFolder => ({ journal: new Journal(join(folder, JOURNAL)), files: new SavedFiles(folder) });
 const numbered = (root: string, number: number): RecoveryFolder => recoveryAt(resolve(root, String(number)));
@@ -20,7 +21,7 @@ const numbered = (root: string, number: number): RecoveryFolder => recoveryAt(re
 /** The recovery that is under way, or else a new one, and the last one if it is closed. It writes nothing. Throws LC_FILE. */
 export function recoveriesIn(root: string): { readonly current: RecoveryFolder; readonly closed: RecoveryFolder | null } {
   const names = existsSync(root) ? onDisk(root, () => readdirSync(root)) : [];
-  const last = Math.max(1, ...names.filter((name) => /^[1-9]\d{0,8}$/.test(name)).map(Number));
+  const last = Math.max(1, ...names.filter((name) => NUMBERED.test(name)).map(Number));
   const latest = numbered(root, last);
   return latest.journal.isClosed ? { current: numbered(root, last + 1), closed: latest } : { current: latest, closed: null };
 }
@@ -35,6 +36,12 @@ export function savedRecoveryIn(path: string): RecoveryFolder {
   if (folder.journal.plan === null)
     throw new LightconeError('LC_FILE', `${path} holds no recovery: name the folder that \`recover --apply\` has written`, { path });
   return folder;
+}
+
+/** The other numbered folders beside that of a recovery. */
+export function siblingsOf({ files: { folder } }: RecoveryFolder): readonly string[] {
+  const names = onDisk(folder, () => readdirSync(dirname(folder))).filter((name) => NUMBERED.test(name));
+  return names.map((name) => join(dirname(folder), name)).filter((other) => other !== folder && existsSync(join(other, 'saved')));
 }
 
 /** Throws LC_RECOVERY if another process uses the folder. */

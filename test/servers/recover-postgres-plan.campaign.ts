@@ -45,6 +45,13 @@ describe.skipIf(missingPrograms().length > 0)('the plan for PostgreSQL (needs Po
     expect(await loser.sql('SHOW synchronous_standby_names')).toBe('');
   });
 
+  it('names a prepared transaction that locks a table', async () => {
+    const split = await splitPostgres(['SELECT']);
+    await split.loser.sql("BEGIN; INSERT INTO t VALUES ('x'); PREPARE TRANSACTION 'harmless'");
+    await split.loser.sql('CREATE TABLE u ()', "BEGIN; LOCK u; PREPARE TRANSACTION 'locking'");
+    expect((await planOf(split, split.winner)).obstacles).toEqual(containing("roll back 'locking' in postgres"));
+  });
+
   it('names a login trigger of the loser', async ({ skip }) => {
     const split = await splitPostgres(["CREATE FUNCTION greet() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END'"]);
     skip((await split.loser.sql("SELECT current_setting('event_triggers', true)")) === null, 'needs PostgreSQL 17: LIGHTCONE_POSTGRES_BIN');

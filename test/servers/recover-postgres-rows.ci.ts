@@ -251,6 +251,8 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
       const client = await connect(server);
       // By key: the value, and whether the row descends from the one before the fork.
       const model = new Map(Array.from({ length: KEYS / 2 }, (_, id) => [id, { value: 'old', isOld: true }]));
+      // By key, when its row from before the fork was deleted.
+      const deletedAt = new Map<number, number>();
       for (const [n, { id, kind, chore }] of fc.sample(operation, { seed, numRuns: 400, unbiased: true }).entries()) {
         const value = `${seed}-${n}`;
         const padding = kind === 'large' ? "(SELECT string_agg(md5(g::text), '') FROM generate_series(1, 900) g)" : 'NULL';
@@ -258,16 +260,18 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
         await client.query(
           kind === 'delete' ? `DELETE FROM kv WHERE id = ${id}` : `BEGIN; SAVEPOINT s; ${put}; ${kind === 'abort' ? 'ROLLBACK' : 'COMMIT'}`,
         );
+        if (kind === 'delete' && model.get(id)?.isOld === true) deletedAt.set(id, n);
         if (kind === 'delete') model.delete(id);
         else if (kind !== 'abort') model.set(id, { value, isOld: model.get(id)?.isOld ?? false });
         if (chore < chores.length) await client.query(chores[chore] as string);
       }
-      return model;
+      return [model, deletedAt] as const;
     };
-    const [own, other] = [await play(loser, 1), await play(winner, 2)];
+    const [[own, ownDeletions], [other, otherDeletions]] = [await play(loser, 1), await play(winner, 2)];
+    const firstShared = Math.min(...[...ownDeletions].flatMap(([id, n]) => (otherDeletions.has(id) ? [n] : [])));
     const expected = Array.from({ length: KEYS }, (_, id) => [id, own.get(id), other.get(id)] as const).flatMap(([id, a, b]) => {
       if (a === undefined) return b?.isOld === true ? [`${id} deleted undefined ${b.value !== 'old'}`] : [];
-      const isConflict = b === undefined ? a.isOld : b.value !== 'old';
+      const isConflict = b === undefined ? a.isOld || Number(a.value.split('-')[1]) > firstShared : b.value !== 'old';
       return a.value === 'old' ? [] : [`${id} ${a.isOld || b?.value === 'old' ? 'updated' : 'inserted'} ${a.value} ${isConflict}`];
     });
     const { code, out, err } = await lightcone(`${applying} --hosts hosts.json`);

@@ -69,6 +69,18 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
     expect(await other.mget('cached', 'order')).toEqual(['1', '1']);
   });
 
+  it('the winner evicts none of its keys to make room for a reapply', async () => {
+    const { winner, own, other, fork, recover, reapply } = await redisPair('repl-backlog-size 8mb');
+    await own.set('live', 1);
+    await fork();
+    await own.set('large', 'x'.repeat(3 << 20));
+    expect((await recover('--apply')).code).toBe(0);
+    await other.config('SET', 'maxmemory-policy', 'allkeys-lru');
+    await other.config('SET', 'maxmemory', Number((await winner.info()).used_memory) + (2 << 20));
+    expect(unwrapped(await reapply('--apply'))).toContain('would take the winner beyond maxmemory');
+    expect(await other.mget('live', 'large')).toEqual(['1', null]);
+  });
+
   it('the plan names missing rights and a short backlog, and a refused question is no answer', async () => {
     const { loser, winner, own, other, fork, recover } = await redisPair('repl-backlog-size 16kb', 'user limited on >secret ~* &* +@all');
     await fork();

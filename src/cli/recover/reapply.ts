@@ -1,4 +1,5 @@
 /** `lightcone recover reapply FOLDER` puts the saved transactions back that fit the winner as it is now. */
+import { resolve } from 'node:path';
 import { exitCodes } from '../../core/index.ts';
 import {
   lockFolder,
@@ -11,6 +12,7 @@ import {
   type SavedWrites,
   savedRecoveryActions,
   savedRecoveryIn,
+  siblingsOf,
 } from '../../recovery/index.ts';
 import { shellWord } from '../../report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -89,6 +91,8 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
   };
   const isFinal = folder.journal.records.some((record) => record.type === 'begin' && record.undo === 'irreversible');
   if (args.has('apply') && !isFinal) throw refusal(`the recovery in ${folder.files.folder} can still be undone: finish it first`);
+  if (resolve(path) !== folder.files.folder)
+    for (const other of siblingsOf(folder)) io.err(`This takes the last recovery, ${folder.files.folder}. To reapply ${other}, name it.`);
   const saves = await verifiedSaves(folder, progress);
   const address = given ?? folder.journal.recall<{ readonly [node: string]: string }>(ADDRESSES)?.[keep];
   if (address === undefined) throw usageError(`the folder does not have the address of ${keep}: write it after the folder`);

@@ -94,7 +94,6 @@ function detailSections(saved: SavedWrites, winner: string): readonly Section[] 
   const more = saved.conflicts - conflicts.length;
   const summary = `${transactions?.held} of ${counted(transactions?.all ?? 0, 'transaction')} are held back. Those that wrote the same row form a group.`;
   const sections: readonly Section[] = [
-    { title: `Writes of ${node}`, table: { head: ['place', ...kinds], rows: counts } },
     held.length > 0
       ? { title: `Conflicts of ${node}`, lines: [summary, `Groups shown below: ${held.length}. The saved files have all.`] }
       : {
@@ -103,6 +102,7 @@ function detailSections(saved: SavedWrites, winner: string): readonly Section[] 
           lines: more > 0 ? [`The saved files have ${more} more.`] : [],
         },
     ...held.map((one) => heldSection(one, node, winner)),
+    { title: `Writes of ${node}`, table: { head: ['place', ...kinds], rows: counts } },
   ];
   return sections.filter(({ table }) => table?.rows.length !== 0);
 }
@@ -166,7 +166,11 @@ export async function writeReview(cluster: RecoverableCluster, folder: RecoveryF
   const saved = journal.kept.flatMap((record) => (record.type === 'saved' ? [record.saved] : []));
   const prevention = cluster.prevention(plan, (key) => journal.recall(key));
   const total = (count: (one: SavedWrites) => number): number => saved.map(count).reduce((a, b) => a + b, 0);
-  const outcome = `${counted(total(writesIn), 'write')} saved, ${total(({ conflicts }) => conflicts)} of them held back`;
+  const transactions = total((one) => one.transactions?.all ?? 0);
+  const outcome =
+    transactions === 0
+      ? `${counted(total(writesIn), 'write')} saved, ${total(({ conflicts }) => conflicts)} of them in conflict`
+      : `${counted(transactions, 'transaction')} saved, ${total((one) => one.transactions?.held ?? 0)} of them held back`;
   const headline = `Split brain ended: ${plan.keep} was kept; ${outcome}${total(({ gaps }) => gaps.length) === 0 ? '' : '; more may be only in a full copy'}.`;
   const sides = sidesSection(plan, cluster.system);
   const sections = [

@@ -21,6 +21,7 @@ interface Facts {
   readonly slots: string | null;
   readonly isSynchronous: boolean;
   readonly restores: boolean;
+  readonly blockingPrepared: string | null;
 }
 
 const FACTS = `SELECT current_setting('server_version_num')::int AS version, ${IS_SUPERUSER} AS "isSuperuser",
@@ -28,7 +29,10 @@ const FACTS = `SELECT current_setting('server_version_num')::int AS version, ${I
   coalesce(current_setting('allow_alter_system', true), 'on') = 'on' AS "mayAlterSystem",
   (SELECT string_agg(slot_name || ' (' || slot_type || ')', ', ') FROM pg_replication_slots) AS slots,
   current_setting('synchronous_standby_names') <> '' AS "isSynchronous",
-  current_setting('restore_command') <> '' AS restores`;
+  current_setting('restore_command') <> '' AS restores,
+  (SELECT string_agg(format('%L in %I', gid, database), ', ') FROM pg_prepared_xacts WHERE EXISTS (SELECT FROM pg_locks own, pg_locks other
+    WHERE own.transactionid = transaction AND other.virtualtransaction = own.virtualtransaction AND own.granted
+      AND other.locktype = 'relation' AND other.mode = 'AccessExclusiveLock')) AS "blockingPrepared"`;
 
 async function inspectLogin(server: Server, { isSuperuser, seesSessions }: Facts, { obstacles, notes }: Findings): Promise<void> {
   const { node } = server;
@@ -57,6 +61,8 @@ export async function inspect(server: Server, patroni: Patroni | null): Promise<
     return { obstacles: [`${node} is older than PostgreSQL 13: recover it by hand`], notes: [], isReadable: false };
   const findings: Findings = { obstacles: [], notes: [], isReadable: facts.seesSessions };
   if (!facts.mayAlterSystem) findings.obstacles.push(`the fence needs ALTER SYSTEM: turn allow_alter_system on at ${node}`);
+  if (facts.blockingPrepared !== null)
+    findings.obstacles.push(`prepared transactions keep tables of ${node} from being read: commit or roll back ${facts.blockingPrepared}`);
   await inspectLogin(server, facts, findings);
   if (facts.hasPatroni && (await patroni?.memberOf(server)) === undefined)
     findings.obstacles.push(`Patroni manages ${node}, and would discard its writes: add the address of its API, as patroni://HOST:8008`);

@@ -74,6 +74,33 @@ async function conflictSinceSave(link: Link, writes: WinnerWrites, { keys }: Sav
   return changed === undefined ? null : ['skipped', `${CHANGED}: ${quoted(changed)}`];
 }
 
+/** An estimate of memory may be low, and a client's commands take some too. */
+const MEMORY_MARGIN = 1.5;
+
+/** A value is built beside the old one. Beyond `maxmemory`, the winner would evict its own keys for it. */
+class Room {
+  readonly #server: Server;
+  /** What a dry run would have added by now. */
+  #promised = 0;
+  #isUnlimited = false;
+
+  constructor(server: Server) {
+    this.#server = server;
+  }
+
+  /** Null: the group has room. */
+  async verdictOn({ keys }: SavedGroup, isDryRun: boolean): Promise<Verdict | null> {
+    const needed = keys.reduce((sum, { loser }) => sum + loser.bytes, 0);
+    if (this.#isUnlimited || needed === 0) return null;
+    const { maxmemory = '0', used_memory: used, mem_not_counted_for_evict: uncounted = '0' } = await this.#server.info();
+    this.#isUnlimited = maxmemory === '0';
+    if (!this.#isUnlimited && Number(used) - Number(uncounted) + this.#promised + MEMORY_MARGIN * needed > Number(maxmemory))
+      return ['skipped', `its ${needed} bytes would take the winner beyond maxmemory: raise that, and run the command again`];
+    if (isDryRun) this.#promised += Math.max(0, needed - keys.reduce((sum, { winner }) => sum + winner.bytes, 0));
+    return null;
+  }
+}
+
 async function reapplySave(request: ReapplyRequest, server: Server, link: Link, node: string, path: string): Promise<void> {
   const { isDryRun } = request;
   let done = 0;
@@ -89,13 +116,16 @@ async function reapplySave(request: ReapplyRequest, server: Server, link: Link, 
     return [since, new AppliedGroups(path, marker as Buffer | null)] as const;
   });
   await link.call(['SCRIPT', 'LOAD', SCRIPT]);
+  const room = new Room(server);
   await GroupReader.read(path, async ({ id }, reader) => {
     for await (const group of reader.groups()) {
       progress();
       await writes.catchUpIfDue(progress);
       const staged = fitsScript(group) ? null : new StagedGroup(link, id, group, progress);
       const known: Verdict | null =
-        group.reason === null ? (applied.verdictOn(group) ?? (await conflictSinceSave(link, writes, group))) : ['skipped', group.reason];
+        group.reason === null
+          ? (applied.verdictOn(group) ?? (await conflictSinceSave(link, writes, group)) ?? (await room.verdictOn(group, isDryRun)))
+          : ['skipped', group.reason];
       if (known !== null && !isDryRun) await staged?.removeStaged();
       const [state, reason] =
         known ??
