@@ -1,5 +1,6 @@
 /** What the plan of a PostgreSQL recovery finds before its first step, and that the comparison does not hold up the winner. */
-import { appendFileSync, chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { appendFileSync, chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { missingPrograms, PASSWORD } from '../../tools/drills/table/postgres-servers.ts';
 import { connect, splitPostgres } from '../support/split-postgres.ts';
@@ -50,6 +51,20 @@ describe.skipIf(missingPrograms().length > 0)('the plan for PostgreSQL (needs Po
     await split.loser.sql("BEGIN; INSERT INTO t VALUES ('x'); PREPARE TRANSACTION 'harmless'");
     await split.loser.sql('CREATE TABLE u ()', "BEGIN; LOCK u; PREPARE TRANSACTION 'locking'");
     expect((await planOf(split, split.winner)).obstacles).toEqual(containing("roll back 'locking' in postgres"));
+  });
+
+  it('names a loser that has no space for its WAL', async ({ skip }) => {
+    const split = await splitPostgres(['SELECT']);
+    const { stage, loser } = split;
+    const [wal, disk] = [`${loser.data}/pg_wal`, stage.path('disk')];
+    mkdirSync(disk);
+    skip(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=80m', 'tmpfs', disk]).status !== 0, 'needs the right to mount');
+    stage.atEnd(() => spawnSync('umount', ['--lazy', disk]));
+    await loser.stop();
+    execFileSync('mv', [wal, disk]);
+    symlinkSync(`${disk}/pg_wal`, wal);
+    await loser.start();
+    expect((await planOf(split, split.winner)).obstacles).toEqual(containing('has less than 48 MB free for its WAL'));
   });
 
   it('names a login trigger of the loser', async ({ skip }) => {

@@ -22,6 +22,8 @@ const keyed = [
   'revived',
   'undone',
   'ruled',
+  'migrated',
+  'swapped',
 ];
 const SCHEMA = `${keyed.map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY, v numeric); INSERT INTO ${name} VALUES (1, 0);`).join(' ')}
   CREATE TABLE names (id int PRIMARY KEY, name text UNIQUE); CREATE TABLE seats (id int PRIMARY KEY, seat text UNIQUE DEFERRABLE);
@@ -32,6 +34,8 @@ const SCHEMA = `${keyed.map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY,
   CREATE TABLE files (content oid); CREATE TABLE twins (v text); INSERT INTO twins VALUES ('a'), ('a');
   CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
   CREATE CONSTRAINT TRIGGER rule AFTER UPDATE ON ruled FOR EACH ROW EXECUTE FUNCTION pass();
+  CREATE TABLE months (id int) PARTITION BY LIST (id); CREATE TABLE may PARTITION OF months DEFAULT; INSERT INTO months VALUES (5);
+  CREATE TABLE numbered (id serial);
   CREATE SEQUENCE small MAXVALUE 100; CREATE SEQUENCE far; CREATE MATERIALIZED VIEW summary AS SELECT 1;
   CREATE UNLOGGED TABLE cache (id int); CREATE PUBLICATION everything FOR ALL TABLES WITH (publish = 'insert')`;
 
@@ -57,7 +61,14 @@ const LOSER = [
   'SELECT lo_create(777)',
   'INSERT INTO files VALUES (777)',
   "DELETE FROM twins WHERE ctid = '(0,1)'",
+  'ALTER TABLE migrated DROP v, ADD v numeric; ALTER TABLE months DETACH PARTITION may; ALTER SEQUENCE numbered_id_seq RENAME TO numbers',
+  'UPDATE migrated SET v = 100',
+  'DELETE FROM may',
+  'INSERT INTO swapped VALUES (2, 20)',
+  'INSERT INTO numbered DEFAULT VALUES',
 ];
+
+const REDEFINED = 'the winner has replaced or moved the table, or dropped, renamed or retyped a column';
 
 const expected = (locked: string, seats: string, applied: string) => [
   "the winner has it as the prepared transaction 'p'",
@@ -65,7 +76,7 @@ const expected = (locked: string, seats: string, applied: string) => [
   'public.jobs: both sides changed or deleted the same row',
   locked,
   applied,
-  'public.narrowed: the winner has dropped the column v',
+  `public.narrowed: ${REDEFINED}`,
   'public.gone: the winner has no such table',
   applied,
   seats,
@@ -86,6 +97,11 @@ const expected = (locked: string, seats: string, applied: string) => [
   'it also changed the schema, roles or large objects',
   'public.files: it may refer to a large object that the loser changed',
   'public.twins: the winner has changed or deleted a row since it was saved',
+  'it also changed the schema, roles or large objects',
+  'public.migrated: the table has another definition on the winner',
+  'public.may: the table has another definition on the winner',
+  `public.swapped: ${REDEFINED}`,
+  applied,
 ];
 
 /** The state or the reason of each of these transactions, in the order of their ids. */
@@ -123,6 +139,7 @@ async function recovered() {
     "UPDATE restored SET v = 5; UPDATE restored SET v = 0; UPDATE undone SET v = 5; INSERT INTO posts VALUES ('BOB')",
     "DELETE FROM twins WHERE ctid = '(0,1)'",
     'VACUUM FULL twins',
+    'ALTER TABLE swapped RENAME id TO x; ALTER TABLE swapped RENAME v TO id; ALTER TABLE swapped RENAME x TO v; ALTER SEQUENCE numbered_id_seq RESTART',
   );
   return { ...split, xids };
 }
@@ -134,7 +151,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
 
     const dry = await lightcone('recover reapply lightcone-recovery');
     expect(dry.out).toMatch(
-      /^Dry run, nothing was changed: 6 transactions would be put back, 20 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
+      /^Dry run, nothing was changed: 7 transactions would be put back, 24 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
     );
     expect(outcomes('reapply-dry-run.jsonl')).toEqual(expected('applied', 'applied', 'applied'));
     expect(await winner.sql('SELECT concat(count(*), (SELECT count(*) FROM pg_largeobject_metadata)) FROM names')).toBe('00');
@@ -147,7 +164,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
     expect(outcomes('reapply.jsonl')).toEqual(expected(busy, busy, 'applied'));
     await client.query('COMMIT; DELETE FROM names');
     const again = await lightcone(`recover reapply ${folder} --apply --json`);
-    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 4, skipped: 21, busy: 0 }]);
+    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 5, skipped: 25, busy: 0 }]);
     expect(outcomes('reapply.jsonl')).toEqual(
       expected('applied', 'public.seats: another row of the winner has this value of seats_seat_key', 'earlier'),
     );
@@ -156,7 +173,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
       '- (1,0) (1,1.25,7) (2,12A) (1,0)',
     );
 
-    expect(await winner.sql("SELECT concat(nextval('small'), ' ', nextval('far'))")).toBe('1 20000001');
+    expect(await winner.sql("SELECT concat(nextval('small'), ' ', nextval('far'), ' ', nextval('numbered_id_seq'))")).toBe('1 20000001 2');
 
     const refusal = async (more: string) => {
       const { code, err } = await lightcone(`recover reapply ${more}`);

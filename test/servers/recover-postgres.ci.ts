@@ -1,6 +1,6 @@
 /** `lightcone recover` on two PostgreSQL primaries: its plan, its refusals, its undo, and the steps that a person runs. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Started } from '../../src/cli/testing.ts';
@@ -109,6 +109,7 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
     await loser.until("to_regrole('lightcone_recover') IS NULL");
     await loser.sql("INSERT INTO users (name) VALUES ('bob')");
     expect(files()).toEqual(before);
+    expect(statSync(`${loser.data}/pg_hba.conf.lightcone`).mode & 0o777).toBe(0o600);
   });
 
   it('the printed commands work, and a server that comes back as a primary is fenced and saved again', async () => {

@@ -86,6 +86,8 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
     await fork();
     for (let i = 0; i < 10; i++) await own.set('large', 'x'.repeat(30_000));
     expect(unwrapped(await recover())).toContain('kept only in the copy: its backlog no longer reaches the fork');
+    await own.config('SET', 'masterauth', 'outdated');
+    expect(unwrapped(await recover())).toContain(`${nodeOf(loser)} needs its password in masterauth`);
     const refusalWithout = async (...rules: string[]) => {
       for (const server of [loser, winner]) await server.call(`ACL SETUSER limited +@all ${rules.join(' ')}`);
       return unwrapped(await recover('--apply', 'limited:secret@'));

@@ -13,6 +13,11 @@ const write = (text: string, path: string): string =>
   `EXECUTE format('COPY (SELECT nullif(line, '''') FROM unnest(string_to_array(%L, chr(10))) line) TO %L (FORMAT csv, DELIMITER %L, QUOTE %L)',
     ${text}, ${path}, chr(1), chr(2));`;
 
+/** COPY makes a new file readable by everyone. A server without a shell, such as one on Windows, cannot change that. */
+const KEEP_PRIVATE = `BEGIN
+    EXECUTE format('COPY (SELECT WHERE false) TO PROGRAM %L', 'chmod 600 ' || chr(39) || replace(path, chr(39), concat(chr(39), chr(92), chr(39), chr(39))) || '.lightcone' || chr(39));
+  EXCEPTION WHEN external_routine_exception THEN NULL; END;`;
+
 /** `lines` is a query for the rules. The copy is written first, so that a full disk leaves the file itself alone. */
 export const withRules = (lines: string): readonly string[] => [
   `DO $rules$ DECLARE
@@ -23,6 +28,7 @@ BEGIN
   IF own = '' THEN RAISE EXCEPTION '% is empty: restore it from %.lightcone', path, path; END IF;
   IF rules IS NULL AND strpos(pg_read_file(path), '${BEGIN}') = 0 THEN RETURN; END IF;
   ${write('own', "path || '.lightcone'")}
+  ${KEEP_PRIVATE}
   ${write(`concat_ws(chr(10), '${BEGIN}' || chr(10) || rules || chr(10) || '${END}', own)`, 'path')}
 END $rules$`,
   'SELECT pg_reload_conf()',

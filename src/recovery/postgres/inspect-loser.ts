@@ -19,13 +19,26 @@ const FILE_ERRORS = `SELECT format('line %s of %s', line_number, current_setting
   UNION ALL SELECT format('line %s of %s', sourceline, sourcefile) FROM pg_file_settings
     WHERE error IS NOT NULL AND error <> 'setting could not be applied' AND error NOT LIKE '%without restarting%'`;
 
+const succeedsAt = (server: Server, command: string): Promise<boolean> =>
+  server.run([`COPY (SELECT WHERE false) TO PROGRAM ${literal(command)}`]).then(
+    () => true,
+    (error: unknown) => (error instanceof ServerError && error.reason === PROGRAM_FAILED ? false : Promise.reject(error)),
+  );
+
+/** The fence keeps all WAL, and a copy begins and ends with a new segment. A server that cannot write its WAL shuts down. */
+const SPARE_SEGMENTS = 3;
+
+/** A shell without `df` shows no obstacle. */
+async function spaceObstacles(server: Server): Promise<readonly string[]> {
+  const [size] = await texts(server, "SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'");
+  const kilobytes = (SPARE_SEGMENTS * Number(size)) / 1024;
+  const isFull = await succeedsAt(server, `df -Pk pg_wal/. | awk 'NR == 2 && $4 < ${kilobytes} { full = 1 } END { exit !full }'`);
+  return isFull ? [`${server.node} has less than ${kilobytes / 1024} MB free for its WAL, and would shut down: free some space there`] : [];
+}
+
 /** No function of SQL shows the permissions of a file, so the server's shell is asked. Null: it has none that answers. */
 async function canWriteRules(server: Server): Promise<boolean | null> {
-  const succeeds = (command: string): Promise<boolean> =>
-    server.run([`COPY (SELECT WHERE false) TO PROGRAM ${literal(command)}`]).then(
-      () => true,
-      (error: unknown) => (error instanceof ServerError && error.reason === PROGRAM_FAILED ? false : Promise.reject(error)),
-    );
+  const succeeds = (command: string): Promise<boolean> => succeedsAt(server, command);
   const [path = ''] = await texts(server, "SELECT current_setting('hba_file')");
   const file = `'${path.replaceAll("'", "'\\''")}'`;
   const backup = `${file}.lightcone`;
@@ -38,6 +51,7 @@ export async function fileObstacles(server: Server): Promise<readonly string[]> 
   const { node } = server;
   if (!(await server.holds(IS_SUPERUSER))) return [];
   const errors = (await texts(server, FILE_ERRORS)).map((place) => `${node} cannot load its configuration: correct ${place}`);
+  errors.push(...(await spaceObstacles(server)));
   if ((await canWriteRules(server)) !== false) return errors;
   return [...errors, `${node} cannot write its pg_hba.conf, or a copy beside it: let the server's own user write that file and its folder`];
 }

@@ -3,6 +3,8 @@ import type { Session } from './session.ts';
 import { quoted } from './sql-text.ts';
 
 export interface Column {
+  /** `attnum`. A column that was dropped and added again has another. */
+  readonly number: number;
   readonly name: string;
   readonly type: string;
   readonly isGenerated: boolean;
@@ -60,8 +62,8 @@ export interface Table {
   readonly hasStubbornRules: boolean;
   /** The name of an enabled trigger of CREATE CONSTRAINT TRIGGER, if it has any. */
   readonly constraintTrigger: string | null;
-  /** It changes with the table's triggers, and so with its foreign keys and deferrable constraints. */
-  readonly triggerState: string;
+  /** It changes with the table's columns, parents and triggers, and so with its foreign keys and deferrable constraints. */
+  readonly definitionState: string;
   /** Set for a table without a key whose rows from before the fork have the same places on both sides. */
   readonly isMatchedByPlace?: true;
 }
@@ -119,20 +121,22 @@ const TRIGGERS = list(
   "pg_trigger WHERE tgrelid = c.oid AND tgenabled IN ('A', 'R')",
 );
 
-export const triggerStateOf = (oid: string): string =>
-  `(SELECT md5(coalesce(string_agg(oid || tgenabled::text, ' ' ORDER BY oid), '')) FROM pg_trigger WHERE tgrelid = ${oid})`;
+export const definitionStateOf = (oid: string): string => `md5(concat(${oid}::oid,
+  ARRAY(SELECT oid || tgenabled::text FROM pg_trigger WHERE tgrelid = ${oid} ORDER BY oid),
+  ARRAY(SELECT (attname, atttypid, atttypmod)::text FROM pg_attribute WHERE attrelid = ${oid} AND attnum > 0 ORDER BY attnum),
+  ARRAY(SELECT inhparent FROM pg_inherits WHERE inhrelid = ${oid} ORDER BY inhseqno)))`;
 
 const TABLES = `SELECT c.oid::bigint, nspname AS schema, relname AS name, relkind = 'p' AS "isPartitioned", relpersistence = 'u' AS "isUnlogged",
   (SELECT oid FROM pg_database WHERE datname = current_database()) || '/' || relfilenode AS file,
-  ARRAY(SELECT c.oid::bigint UNION SELECT relid::oid::bigint FROM pg_partition_ancestors(c.oid)) AS within,
+  ARRAY(SELECT c.oid::bigint UNION SELECT relid::oid::bigint FROM pg_partition_ancestors(c.oid) ORDER BY 1) AS within,
   greatest(reltuples, 0)::bigint AS "estimatedRows",
   ${list(
-    `json_build_object('name', attname, 'type', format_type(atttypid, atttypmod), 'isGenerated', attgenerated <> '',
+    `json_build_object('number', attnum, 'name', attname, 'type', format_type(atttypid, atttypmod), 'isGenerated', attgenerated <> '',
       'isFixed', attidentity = 'a') ORDER BY attnum`,
     'pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped',
   )} AS columns,
   coalesce(${keyOf('pg_partition_root(c.oid)')}, ${keyOf('c.oid')}) AS key, ${UNIQUE} AS unique, ${FOREIGN_KEYS} AS "foreignKeys",
-  ${RULES} AS rules, ${TRIGGERS} AS "stubbornTriggers", ${triggerStateOf('c.oid')} AS "triggerState",
+  ${RULES} AS rules, ${TRIGGERS} AS "stubbornTriggers", ${definitionStateOf('c.oid')} AS "definitionState",
   (SELECT min(tgname) FROM pg_trigger WHERE tgrelid = c.oid AND tgconstraint <> 0 AND NOT tgisinternal AND tgenabled IN ('O', 'A')) AS "constraintTrigger",
   EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_enabled IN ('A', 'R')) AS "hasStubbornRules"
 FROM pg_class c JOIN pg_namespace ON pg_namespace.oid = relnamespace
@@ -147,8 +151,13 @@ export const sqlNameOf = ({ schema, name }: Pick<Table, 'schema' | 'name'>): str
 export const sourceOf = (table: Table): string => `${table.isPartitioned ? '' : 'ONLY '}${sqlNameOf(table)}`;
 export const labelOf = ({ schema, name }: Table): string => `${schema}.${name}`;
 
-export const haveSameShape = (a: Table, b: Table): boolean =>
-  JSON.stringify([a.schema, a.name, a.columns, a.key, a.isUnlogged]) === JSON.stringify([b.schema, b.name, b.columns, b.key, b.isUnlogged]);
+const shapeOf = ({ schema, name, columns, key, isUnlogged, within }: Table): string =>
+  JSON.stringify([schema, name, columns, key, isUnlogged, within]);
+export const haveSameShape = (a: Table, b: Table): boolean => shapeOf(a) === shapeOf(b);
+
+/** What a saved row means: which table it is in, and which columns its values belong to. Further columns do not change it. */
+export const layoutOf = ({ oid, within, columns }: Table, names: readonly string[]): string =>
+  JSON.stringify([oid, within, names.map((name) => columns.flatMap((one) => (one.name === name ? [one.number, one.type] : [])))]);
 
 /** Whether the winner's table may refuse a row that the loser's has accepted. */
 export const hasNewRules = (winner: Table, loser: Table | undefined): boolean =>

@@ -139,7 +139,7 @@ class Findings {
     const [own, other] = [await server.info(), await winner.info()];
     const [databases, highest] = [await server.setting('databases'), Math.max(0, ...databasesIn(other))];
     if ((await lacksPasswordFor(server, winner)) !== false)
-      this.notes.add(`if ${winner.node} is kept, ${server.node} needs its password in masterauth`);
+      this.notes.add(`if ${winner.node} is kept, ${server.node} needs its password in masterauth, and now has none or another`);
     return [
       ...(cannotLoad(own, other)
         ? [`${server.node} is too old to load the data of ${winner.node}: copy it with redis-cli --rdb, and upgrade it`]

@@ -33,20 +33,28 @@ async function follows(server: Server, winner: Server): Promise<true | string> {
   return copied === undefined ? 'its link is down: see its log' : `it has copied ${copied} bytes`;
 }
 
-/** A server that has always been the primary often lacks the password for replication. Null: this user may not read that. */
-export async function lacksPasswordFor(server: Server, winner: Server): Promise<boolean | null> {
+/** Whether the winner accepts this login. */
+async function admits(winner: Server, user: string, password: string): Promise<boolean> {
   const { user: _user, password: _password, ...anonymous } = winner.address;
   const stranger = new Server(anonymous, winner.timeoutMs);
-  const wantsPassword = await stranger
-    .call('PING')
-    .then(
-      () => false,
-      (error: unknown) => (error instanceof ServerError && /^(NOAUTH|NOPERM)$/.test(error.reason)) || Promise.reject(error),
-    )
-    .finally(() => stranger.close());
-  if (!wantsPassword) return false;
-  const password = await server.setting('masterauth');
-  return password === undefined ? null : password === '';
+  try {
+    if (password !== '') await stranger.call('AUTH', ...(user === '' ? [] : [user]), password);
+    // A user for replication need not have the right to PING.
+    else await stranger.call('PING');
+    return true;
+  } catch (error) {
+    if (error instanceof ServerError && /^(NOAUTH|NOPERM|WRONGPASS|ERR)$/.test(error.reason)) return false;
+    throw error;
+  } finally {
+    stranger.close();
+  }
+}
+
+/** A server that has always been the primary often has no password for replication, or an old one. Null: this user may not read that. */
+export async function lacksPasswordFor(server: Server, winner: Server): Promise<boolean | null> {
+  const [user = '', password] = [await server.setting('masteruser'), await server.setting('masterauth')];
+  if (password === undefined) return (await admits(winner, '', '')) ? false : null;
+  return !(await admits(winner, user, password));
 }
 
 async function askForPassword(context: StepContext, { server, winner }: Resync): Promise<void> {
@@ -54,9 +62,9 @@ async function askForPassword(context: StepContext, { server, winner }: Resync):
   if (lacksPassword === null) context.say(`This user cannot see whether ${server.node} has the password of ${winner.node} in masterauth.`);
   if (lacksPassword === true)
     await context.askOperator(
-      `${server.node} needs the password of ${winner.node}`,
+      `${server.node} needs a masteruser and masterauth that ${winner.node} accepts, or empty ones if it asks for none`,
       [server.typed(['CONFIG', 'SET', 'masterauth', 'PASSWORD'])],
-      async () => (await lacksPasswordFor(server, winner)) === false || 'masterauth is empty',
+      async () => (await lacksPasswordFor(server, winner)) === false || `${winner.node} does not accept its login`,
     );
 }
 

@@ -7,7 +7,7 @@
  */
 import { hasWaiters } from '../give-way.ts';
 import { dollarQuoted, literal, TEXT_SETTINGS } from '../sql-text.ts';
-import { triggerStateOf } from '../tables.ts';
+import { definitionStateOf } from '../tables.ts';
 
 /** The SQLSTATEs with which the procedures end a subtransaction. */
 const [UNFIT, BUSY, ROLLED_BACK] = ['LC001', 'LC002', 'LC003'];
@@ -31,7 +31,7 @@ DO $$ BEGIN PERFORM pg_catalog.set_config(name, value, false) FROM pg_catalog.js
   JOIN pg_catalog.pg_settings ON pg_catalog.lower(key) OPERATOR(pg_catalog.=) pg_catalog.lower(name); END $$;
 `;
 
-const TABLES = `CREATE TEMP TABLE lightcone_tables (id int PRIMARY KEY, name text, obstacle text, relation text, trigger_state text,
+const TABLES = `CREATE TEMP TABLE lightcone_tables (id int PRIMARY KEY, name text, obstacle text, relation text, definition_state text,
   is_deferrable boolean, triggers_off text, triggers_on text);
 CREATE TEMP TABLE lightcone_groups (id int PRIMARY KEY, family int, writes bigint, needs int[], state text, reason text);
 CREATE TEMP TABLE lightcone_changes (group_id int, table_id int, new_row text[], old_row text[], old_version xid, old_place tid,
@@ -101,8 +101,8 @@ BEGIN
     table_number := one.id;
     IF one.obstacle IS NOT NULL THEN RAISE SQLSTATE '${UNFIT}' USING MESSAGE = one.obstacle; END IF;
     EXECUTE format('LOCK ONLY %s IN ROW EXCLUSIVE MODE', one.relation);
-    IF ${triggerStateOf('one.relation::regclass')} <> one.trigger_state THEN
-      RAISE SQLSTATE '${UNFIT}' USING MESSAGE = 'its constraints or triggers have changed, so run lightcone recover reapply anew';
+    IF ${definitionStateOf('one.relation::regclass')} <> one.definition_state THEN
+      RAISE SQLSTATE '${UNFIT}' USING MESSAGE = 'its definition has changed, so run lightcone recover reapply anew';
     END IF;
     IF one.triggers_off IS NOT NULL THEN EXECUTE one.triggers_off; END IF;
     IF one.is_deferrable THEN with_deferrable := with_deferrable || one.relation::regclass::oid; END IF;

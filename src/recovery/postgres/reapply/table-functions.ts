@@ -5,13 +5,15 @@
  */
 import { collisionOf, indexValuesOf } from '../rows/constraints.ts';
 import { dollarQuoted, literal, quoted } from '../sql-text.ts';
-import { type Column, type ForeignKey, labelOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
+import { type Column, type ForeignKey, labelOf, layoutOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
 
 /** A table as the saved files name it. Its rows have their values in the order of `columns`. */
 export interface SavedTable {
   readonly schema: string;
   readonly name: string;
   readonly columns: readonly string[];
+  /** Of the loser's table, as `layoutOf` gives it. */
+  readonly layout: string;
   /** The winner's `relfilenode`, in which the places of rows without a key are valid. */
   readonly file: number;
 }
@@ -73,6 +75,8 @@ class TableSql {
     if (table.hasStubbornRules) throw new Unusable('it has a rule that cannot be turned off');
     if (table.constraintTrigger !== null)
       throw new Unusable(`its constraint trigger ${table.constraintTrigger} cannot be checked: disable it to do without it`);
+    if (layoutOf(table, this.#saved.columns) !== this.#saved.layout)
+      throw new Unusable('the winner has replaced or moved the table, or dropped, renamed or retyped a column');
     const written = this.#saved.columns.filter((name) => !this.#column(name).isGenerated);
     const set = written.filter((name) => !this.#column(name).isFixed).map((name) => `${quoted(name)} = ${this.#typed(NEW, name)}`);
     const values = `(${written.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${written.map((name) => this.#typed(NEW, name)).join(', ')})`;
@@ -168,9 +172,9 @@ function definitionOf(saved: SavedTable, number: number, all: ReadonlyMap<number
   try {
     const sql = new TableSql(saved, table, all);
     const functions = functionSql(`lightcone_write_${number}`, sql.write()) + functionSql(`lightcone_check_${number}`, sql.check());
-    return `${functions}${insert('relation, trigger_state, is_deferrable, triggers_off, triggers_on', [
+    return `${functions}${insert('relation, definition_state, is_deferrable, triggers_off, triggers_on', [
       `format('%I.%I', ${literal(table.schema)}, ${literal(table.name)})`,
-      literal(table.triggerState),
+      literal(table.definitionState),
       String(table.unique.some(({ isDeferrable }) => isDeferrable)),
       switchingTriggers(table, 'off'),
       switchingTriggers(table, 'on'),

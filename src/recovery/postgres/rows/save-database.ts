@@ -7,10 +7,11 @@ import type { Tally } from '../../tally.ts';
 import { GaveWay, givingWay } from '../give-way.ts';
 import { GROUPS_FILE, ROWS_FILE, type SavedDatabase, SQL_FILE } from '../reapply/saved-groups.ts';
 import { beginningSql, endingSql } from '../reapply/sql-file.ts';
-import { sharedSequences } from '../sequences.ts';
+import type { SavedTable } from '../reapply/table-functions.ts';
+import { type SharedSequence, sharedSequences } from '../sequences.ts';
 import type { Server } from '../server.ts';
 import { type Session, withSession } from '../session.ts';
-import { type Table, tablesOf } from '../tables.ts';
+import { layoutOf, type Table, tablesOf } from '../tables.ts';
 import type { Histories } from '../wal/histories.ts';
 import { Transactions } from '../wal/transactions.ts';
 import { SHARED_CATALOG } from './catalog-changes.ts';
@@ -64,18 +65,27 @@ async function begin(saving: Saving, database: string, own: Session, other: Sess
   return { database, loser, winner, histories, transactions, graph: new ChangeGraph(), progress: (text) => saving.context.progress(text) };
 }
 
+function savedTableOf(table: Table, other: Table | undefined): SavedTable {
+  const columns = table.columns.map(({ name }) => name);
+  return {
+    schema: table.schema,
+    name: table.name,
+    columns,
+    layout: layoutOf(table, columns),
+    file: Number(other?.file.split('/')[1] ?? 0),
+  };
+}
+
 async function writeFiles(saving: Saving, name: string, comparison: Comparison, spool: Spool, { members, tables }: Spooled): Promise<void> {
   const { files } = saving.context;
   const { loser, winner, transactions, graph } = comparison;
   const shared = await givingWay(winner.server, winner.session, () => sharedSequences(loser.session, winner.session));
-  const sequences = shared.flatMap(({ behind, ...sequence }) => (behind > 0n ? [sequence] : []));
+  // The winner may set a sequence back after the save.
+  const isNeeded = ({ behind, usedBy }: SharedSequence): boolean =>
+    behind > 0n || tables.some(({ within }) => within.some((oid) => usedBy.includes(oid)));
+  const sequences = shared.filter(isNeeded).map(({ oid, last, step }) => ({ oid, last, step }));
   if (members.length + sequences.length === 0) return;
-  const savedTables = tables.map((table) => ({
-    schema: table.schema,
-    name: table.name,
-    columns: table.columns.map((one) => one.name),
-    file: Number(winner.tables.get(table.oid)?.file.split('/')[1] ?? 0),
-  }));
+  const savedTables = tables.map((table) => savedTableOf(table, winner.tables.get(table.oid)));
   const saved: SavedDatabase = { format: 1, id: randomUUID(), database: name, tables: savedTables, sequences };
   const base = `${saving.folder}/${fileNameOf(name)}`;
   const tried = await files.write(`${base}${GROUPS_FILE}`, (groups) =>
