@@ -24,6 +24,7 @@ const keyed = [
   'ruled',
   'migrated',
   'swapped',
+  'converted',
 ];
 const SCHEMA = `${keyed.map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY, v numeric); INSERT INTO ${name} VALUES (1, 0);`).join(' ')}
   CREATE TABLE names (id int PRIMARY KEY, name text UNIQUE); CREATE TABLE seats (id int PRIMARY KEY, seat text UNIQUE DEFERRABLE);
@@ -64,6 +65,7 @@ const LOSER = [
   'ALTER TABLE migrated DROP v, ADD v numeric; ALTER TABLE months DETACH PARTITION may; ALTER SEQUENCE numbered_id_seq RENAME TO numbers',
   'UPDATE migrated SET v = 100',
   'DELETE FROM may',
+  'ALTER TABLE converted ALTER v TYPE numeric USING v + 100',
   'INSERT INTO swapped VALUES (2, 20)',
   'INSERT INTO numbered DEFAULT VALUES',
 ];
@@ -100,6 +102,7 @@ const expected = (locked: string, seats: string, applied: string) => [
   'it also changed the schema, roles or large objects',
   'public.migrated: the table has another definition on the winner',
   'public.may: the table has another definition on the winner',
+  'it also changed the schema, roles or large objects',
   `public.swapped: ${REDEFINED}`,
   applied,
 ];
@@ -151,7 +154,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
 
     const dry = await lightcone('recover reapply lightcone-recovery');
     expect(dry.out).toMatch(
-      /^Dry run, nothing was changed: 7 transactions would be put back, 24 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
+      /^Dry run, nothing was changed: 7 transactions would be put back, 25 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
     );
     expect(outcomes('reapply-dry-run.jsonl')).toEqual(expected('applied', 'applied', 'applied'));
     expect(await winner.sql('SELECT concat(count(*), (SELECT count(*) FROM pg_largeobject_metadata)) FROM names')).toBe('00');
@@ -164,7 +167,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
     expect(outcomes('reapply.jsonl')).toEqual(expected(busy, busy, 'applied'));
     await client.query('COMMIT; DELETE FROM names');
     const again = await lightcone(`recover reapply ${folder} --apply --json`);
-    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 5, skipped: 25, busy: 0 }]);
+    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 5, skipped: 26, busy: 0 }]);
     expect(outcomes('reapply.jsonl')).toEqual(
       expected('applied', 'public.seats: another row of the winner has this value of seats_seat_key', 'earlier'),
     );

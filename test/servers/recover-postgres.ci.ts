@@ -1,6 +1,6 @@
 /** `lightcone recover` on two PostgreSQL primaries: its plan, its refusals, its undo, and the steps that a person runs. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Started } from '../../src/cli/testing.ts';
@@ -78,7 +78,7 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
     expect(await state()).toEqual(before);
   });
 
-  it('a fence survives a restart, keeps a second recovery away, and is taken back exactly', async () => {
+  it('a fence survives a restart, keeps a second recovery away, and is taken back exactly, also from a file that was cut short', async () => {
     const { stage, loser, winner, lightcone, started, addresses, applying } = await withAlice("ALTER SYSTEM SET autovacuum = 'on'");
     const files = () =>
       [loser, winner].flatMap(({ data }) =>
@@ -105,6 +105,9 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
       (await lightcone(`watch --once ${addresses}`)).out.includes('is fenced by `lightcone recover`'),
     );
     await expect(loser.sql('SELECT 1')).rejects.toThrow('SQL_28000');
+    // As a full disk leaves it.
+    const rules = `${loser.data}/pg_hba.conf`;
+    truncateSync(rules, readFileSync(rules, 'utf8').indexOf('scram-sha-256\n# lightcone recover: last'));
     expect(await lightcone(`recover ${addresses} --undo`)).toMatchObject({ code: 0 });
     await loser.until("to_regrole('lightcone_recover') IS NULL");
     await loser.sql("INSERT INTO users (name) VALUES ('bob')");

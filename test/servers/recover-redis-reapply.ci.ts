@@ -1,4 +1,5 @@
 /** What `lightcone recover reapply` refuses and remembers on Redis, and what the plan finds beforehand. */
+import { mkdirSync, rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
 import { nodeOf, redisPair, savedSummary } from '../support/split-redis.ts';
@@ -82,12 +83,22 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
   });
 
   it('the plan names missing rights and a short backlog, and a refused question is no answer', async () => {
-    const { loser, winner, own, other, fork, recover } = await redisPair('repl-backlog-size 16kb', 'user limited on >secret ~* &* +@all');
+    const { stage, loser, winner, own, other, fork, recover } = await redisPair(
+      'repl-backlog-size 16kb',
+      'user limited on >secret ~* &* +@all',
+    );
     await fork();
     for (let i = 0; i < 10; i++) await own.set('large', 'x'.repeat(30_000));
     expect(unwrapped(await recover())).toContain('kept only in the copy: its backlog no longer reaches the fork');
     await own.config('SET', 'masterauth', 'outdated');
+    // A snapshot cannot be renamed onto a folder. After that failure, the server refuses even PING.
+    const [, directory] = (await own.config('GET', 'dir')) as string[];
+    rmSync(`${directory}/dump.rdb`, { force: true });
+    mkdirSync(`${directory}/dump.rdb`);
+    await own.pipeline().config('SET', 'save', '3600 1').bgsave().exec();
+    await stage.until('the snapshot has failed', async () => (await loser.info()).rdb_last_bgsave_status === 'err');
     expect(unwrapped(await recover())).toContain(`${nodeOf(loser)} needs its password in masterauth`);
+    await own.config('SET', 'save', '');
     const refusalWithout = async (...rules: string[]) => {
       for (const server of [loser, winner]) await server.call(`ACL SETUSER limited +@all ${rules.join(' ')}`);
       return unwrapped(await recover('--apply', 'limited:secret@'));

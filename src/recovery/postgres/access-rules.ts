@@ -7,6 +7,8 @@ import { RESCUER } from './server.ts';
 
 const BEGIN = '# lightcone recover: begin';
 const END = '# lightcone recover: end';
+/** It follows the server's own lines, and shows that they are complete. */
+const LAST = '# lightcone recover: last line';
 
 /** In this format, a line is written as it is. An empty one must be NULL, or it would be quoted. */
 const write = (text: string, path: string): string =>
@@ -18,18 +20,32 @@ const KEEP_PRIVATE = `BEGIN
     EXECUTE format('COPY (SELECT WHERE false) TO PROGRAM %L', 'chmod 600 ' || chr(39) || replace(path, chr(39), concat(chr(39), chr(92), chr(39), chr(39))) || '.lightcone' || chr(39));
   EXCEPTION WHEN external_routine_exception THEN NULL; END;`;
 
-/** `lines` is a query for the rules. The copy is written first, so that a full disk leaves the file itself alone. */
+/**
+ * `lines` is a query for the rules. COPY cannot replace a file atomically, so the copy is written first, and a failed write is taken
+ * back. If that fails too, the file lacks its last line and is a part of the copy, from which the next run restores it.
+ */
 export const withRules = (lines: string): readonly string[] => [
   `DO $rules$ DECLARE
   path text := current_setting('hba_file');
-  own text := rtrim(regexp_replace(replace(pg_read_file(path), chr(13), ''), '${BEGIN}.*${END}.?', ''), chr(10));
+  whole text := replace(pg_read_file(path), chr(13), '');
+  own text := rtrim(regexp_replace(regexp_replace(replace(whole, '${LAST}' || chr(10), ''), '${BEGIN}.*${END}.?', ''), '${BEGIN}.*', ''), chr(10));
+  kept text := rtrim(pg_read_file(path || '.lightcone', 0, 1 << 26, true), chr(10));
   rules text := (SELECT string_agg(line, chr(10)) FROM (${lines}) rules(line));
+  has_block boolean := strpos(whole, '${BEGIN}') > 0;
 BEGIN
-  IF own = '' THEN RAISE EXCEPTION '% is empty: restore it from %.lightcone', path, path; END IF;
-  IF rules IS NULL AND strpos(pg_read_file(path), '${BEGIN}') = 0 THEN RETURN; END IF;
-  ${write('own', "path || '.lightcone'")}
+  IF (whole = '' OR has_block AND strpos(whole, '${LAST}') = 0) AND starts_with(kept || chr(10) || '${LAST}', own) THEN
+    own := kept;
+  END IF;
+  IF own = '' THEN RAISE EXCEPTION '% is empty: restore it', path; END IF;
+  IF rules IS NULL AND NOT has_block AND whole <> '' THEN RETURN; END IF;
+  IF own IS DISTINCT FROM kept THEN ${write('own', "path || '.lightcone'")} END IF;
   ${KEEP_PRIVATE}
-  ${write(`concat_ws(chr(10), '${BEGIN}' || chr(10) || rules || chr(10) || '${END}', own)`, 'path')}
+  BEGIN
+    ${write(`coalesce('${BEGIN}' || chr(10) || rules || chr(10) || '${END}' || chr(10) || own || chr(10) || '${LAST}', own)`, 'path')}
+  EXCEPTION WHEN disk_full THEN
+    ${write('own', 'path')}
+    RAISE;
+  END;
 END $rules$`,
   'SELECT pg_reload_conf()',
 ];

@@ -151,7 +151,9 @@ async function checkPrimary(server: Server, isDryRun: boolean): Promise<void> {
   if (info.role !== 'master') throw refusal(`${server.node} is no primary: name the cluster's primary after the folder`);
   const missing = (await missingRights(server, [...TO_COMPARE, ...(isDryRun ? [] : TO_REAPPLY), 'GETBIT k 0', 'SCRIPT LOAD x'])) ?? [];
   if (missing.length > 0)
-    throw refusal(`nothing was changed, because this user lacks rights at ${server.node}: ${grantFor(server, missing)}`);
+    throw refusal(
+      `nothing was changed, because commands are denied or renamed at ${server.node}: restore their names, or ${grantFor(server, missing)}`,
+    );
 }
 
 export async function reapplyRedis(request: ReapplyRequest): Promise<void> {

@@ -43,6 +43,8 @@ async function admits(winner: Server, user: string, password: string): Promise<b
     else await stranger.call('PING');
     return true;
   } catch (error) {
+    // A server that cannot write its snapshot refuses PING, but only after the login.
+    if (error instanceof ServerError && error.reason === 'MISCONF') return true;
     if (error instanceof ServerError && /^(NOAUTH|NOPERM|WRONGPASS|ERR)$/.test(error.reason)) return false;
     throw error;
   } finally {

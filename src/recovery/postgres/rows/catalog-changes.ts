@@ -3,6 +3,7 @@
 import { merged } from '../../merge.ts';
 import { RESCUER } from '../server.ts';
 import type { Row } from '../session.ts';
+import { INSERTED } from '../wal/file-history.ts';
 import type { Comparison } from './change.ts';
 import { scanned, TableHistory } from './table-history.ts';
 
@@ -59,6 +60,11 @@ export async function catalogChanges(comparison: Comparison, withShared: boolean
   const catalogs = await loser.session.rows(CATALOGS, [withShared]);
   const histories = await catalogHistories(comparison, catalogs, withShared);
   for (const [name, history] of histories) history.holdContested(name as string);
+  // ALTER TYPE ... USING converts the values, and may leave the column's definition as it was.
+  const columns = histories.get('pg_attribute')?.loser.current;
+  columns?.origins.forEach((tuple, origin) => {
+    if (origin !== INSERTED) transactions.hold(columns.writers.get(tuple) as number, CHANGES_CATALOG);
+  });
   const named = (readable: string): string[] => catalogs.filter((row) => row[1] === readable).map(([name]) => name as string);
   const holdAll = (catalog: unknown, reason: string): void => {
     for (const writer of histories.get(catalog)?.writers ?? []) transactions.hold(writer, reason);
