@@ -30,7 +30,8 @@ async function buildSite(name: string, plugins: Plugin[] = [], rolldownOptions: 
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
     plugins,
     build: {
-      rolldownOptions,
+      // On a busy machine the bundler would warn of its own slowness.
+      rolldownOptions: { ...rolldownOptions, checks: { bundlerTimings: false } },
       outDir: temporary,
       emptyOutDir: true,
       target: 'es2023',

@@ -43,7 +43,11 @@ async function bundle(folder: string): Promise<{ script: string; style: string }
       target: 'es2023',
       modulePreload: false,
       cssCodeSplit: false,
-      rolldownOptions: { input: join(folder, 'main.tsx'), output: { format: 'es', codeSplitting: false } },
+      rolldownOptions: {
+        input: join(folder, 'main.tsx'),
+        checks: { bundlerTimings: false },
+        output: { format: 'es', codeSplitting: false },
+      },
     },
   });
   const { output } = (Array.isArray(result) ? result[0] : result) as Rolldown.RolldownOutput;
