@@ -164,7 +164,7 @@ async function run(args: Arguments, io: Io): Promise<number> {
   const foreign = recoverVerb.options.find(({ name }) => args.has(name) && subcommand?.options.includes(name) === false);
   if (foreign !== undefined) throw usageError(`\`recover ${first}\` has no option --${foreign.name}: leave it out`);
   // Rows pass through by the million. By default the heap would grow to four times what is alive.
-  setFlagsFromString('--heap-growing-percent=60');
+  setFlagsFromString('--heap-growing-percent=30');
   // The monitor's connections do not keep a process alive.
   const alive = setInterval(() => undefined, 60_000);
   try {

@@ -1,7 +1,8 @@
 /**
  * The changes of one database, and which of them need others. An order of the loser's user 7 must not be attached to the winner's
- * user 7, and a unique value can be taken only after it was freed. The rows themselves are in a file, and this needs about 40 bytes for each.
+ * user 7, and a unique value can be taken only after it was freed. The rows themselves are in a file, and this needs about 15 bytes for each.
  */
+import { NumberList } from '../number-list.ts';
 import type { ChangeKind } from './classify.ts';
 import { strongComponents } from './strong-components.ts';
 
@@ -22,15 +23,15 @@ export interface Resolved {
   /** The changes that refer to a row that the winner no longer has. */
   readonly orphans: readonly number[];
   /** Among changes that go together, the one with the lower rank is applied first. */
-  readonly ranks: Float64Array;
+  rankOf(change: number): number;
 }
 
 export class ChangeGraph {
   /** For each change, the number of its transaction. */
-  readonly writers: number[] = [];
-  readonly #rows: number[] = [];
+  readonly writers = new NumberList(Int32Array);
+  readonly #rows = new NumberList(Float64Array);
   /** Twice the place in `ORDER`, plus 1 if it provides a reference. */
-  readonly #flags: number[] = [];
+  readonly #flags = new NumberList(Uint8Array);
   readonly #references: Needs = { from: [], to: [] };
   readonly #successions: Needs = { from: [], to: [] };
   readonly #lacking = new Set<number>();
@@ -61,9 +62,9 @@ export class ChangeGraph {
 
   /** Returns the search for the change of a row. */
   #index(): (row: number) => number | null {
-    const rows = this.#rows;
+    const rows = this.#rows.view;
     const isNeeded = this.#references.from.length + this.#successions.from.length > 0;
-    const order = Uint32Array.from(isNeeded ? rows.keys() : []).sort((a, b) => (rows[a] as number) - (rows[b] as number));
+    const order = new Uint32Array(isNeeded ? rows.length : 0).map((_, i) => i).sort((a, b) => (rows[a] as number) - (rows[b] as number));
     return (row) => {
       let [low, high] = [0, order.length];
       while (low < high) {
@@ -88,13 +89,13 @@ export class ChangeGraph {
     };
     link(this.#successions, () => true);
     const count = this.#rows.length;
-    const sequence = strongComponents(count, needs.from, needs.to).of;
-    link(this.#references, (parent) => (this.#flags[parent] as number) % 2 === 1);
+    const sequence = needs.from.length === 0 ? null : strongComponents(count, needs.from, needs.to).of;
+    link(this.#references, (parent) => this.#flags.at(parent) % 2 === 1);
     const { from, to } = this.#references;
     return {
       needs,
       orphans: to.flatMap((parent, i) => (this.#lacking.has(parent) ? (changeOf(from[i] as number) ?? []) : [])),
-      ranks: Float64Array.from(this.#flags, (flags, change) => (flags >> 1) * count + (sequence[change] as number)),
+      rankOf: (change) => (this.#flags.at(change) >> 1) * count + (sequence?.[change] ?? change),
     };
   }
 }

@@ -21,20 +21,24 @@ export interface Group {
 }
 
 /** Returns the search for the items that belong to a group. */
-function bucketed(groups: number, items: readonly number[], groupOf: (item: number, i: number) => number): (group: number) => Int32Array {
+function bucketed(groups: number, items: Int32Array, groupOf: (item: number, i: number) => number): (group: number) => Int32Array {
   const { starts, targets } = adjacency(groups, items.map(groupOf), items);
   return (group) => targets.subarray(starts[group], starts[group + 1]);
 }
 
+/** Sorting copies the items twice, and most lists are in order already. */
+const sortedBy = (items: Int32Array, rankOf: (item: number) => number): Int32Array =>
+  items.every((item, i) => i === 0 || rankOf(items[i - 1] as number) < rankOf(item)) ? items : items.sort((a, b) => rankOf(a) - rankOf(b));
+
 /** `members`: the database's transactions that count, in ascending order. The writers of all changes are among them. */
 export function* groupsOf(transactions: Transactions, members: readonly number[], graph: ChangeGraph): Generator<Group> {
-  const { needs, orphans, ranks } = graph.resolve();
-  for (const change of orphans) transactions.hold(graph.writers[change] as number, 'it refers to a row that the winner no longer has');
+  const { needs, orphans, rankOf } = graph.resolve();
+  for (const change of orphans) transactions.hold(graph.writers.at(change), 'it refers to a row that the winner no longer has');
   const setOfRoot = new Int32Array(transactions.count).fill(-1);
   let sets = 0;
   for (const member of members) if (setOfRoot[transactions.rootOf(member)] === -1) setOfRoot[transactions.rootOf(member)] = sets++;
   const setOf = (transaction: number): number => setOfRoot[transactions.rootOf(transaction)] as number;
-  const [from, to] = [needs.from, needs.to].map((changes) => changes.map((change) => setOf(graph.writers[change] as number))) as [
+  const [from, to] = [needs.from, needs.to].map((changes) => changes.map((change) => setOf(graph.writers.at(change)))) as [
     number[],
     number[],
   ];
@@ -46,9 +50,13 @@ export function* groupsOf(transactions: Transactions, members: readonly number[]
   const groupOfComponent = new Int32Array(count);
   for (const [group, component] of order.entries()) groupOfComponent[component] = group;
   const groupOfSet = (set: number): number => groupOfComponent[componentOfSet[set] as number] as number;
-  const membersOf = bucketed(count, members, (member) => groupOfSet(setOf(member)));
-  const changesOf = bucketed(count, [...graph.writers.keys()], (change) => groupOfSet(setOf(graph.writers[change] as number)));
-  const neededBy = bucketed(count, to.map(groupOfSet), (_, edge) => groupOfSet(from[edge] as number));
+  const membersOf = bucketed(count, Int32Array.from(members), (member) => groupOfSet(setOf(member)));
+  const changesOf = bucketed(
+    count,
+    new Int32Array(graph.writers.length).map((_, i) => i),
+    (change) => groupOfSet(setOf(graph.writers.at(change))),
+  );
+  const neededBy = bucketed(count, Int32Array.from(to).map(groupOfSet), (_, edge) => groupOfSet(from[edge] as number));
   /** 0: not held, 1: held for now, 2: held for good. */
   const levels = new Uint8Array(count);
   for (let group = 0, family = 0; group < count; group++) {
@@ -64,7 +72,7 @@ export function* groupsOf(transactions: Transactions, members: readonly number[]
       number: group + 1,
       family: family + 1,
       transactions: membersOf(group),
-      changes: changesOf(group).sort((a, b) => (ranks[a] as number) - (ranks[b] as number)),
+      changes: sortedBy(changesOf(group), rankOf),
       needs: needed.map((other) => other + 1),
       hold,
     };

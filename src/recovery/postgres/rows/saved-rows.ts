@@ -111,7 +111,7 @@ export class GroupWriter {
       const change = spool.read(number);
       const examples = change.conflict === null ? others : conflicting;
       if (examples.length < SHOWN_WRITES) examples.push(change);
-      this.#writeChange(saved, change, this.#comparison.graph.writers[number] as number);
+      this.#writeChange(saved, change, this.#comparison.graph.writers.at(number));
       if (this.#rows % PROGRESS_ROWS !== 0) continue;
       // Ctrl-C arrives as an event.
       await yieldToEvents();

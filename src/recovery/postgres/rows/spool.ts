@@ -3,6 +3,7 @@ import { closeSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
 import { makeFolder, OWNER_ONLY, onDisk } from '../../saved-files.ts';
+import { NumberList } from '../number-list.ts';
 import type { Change } from './change.ts';
 
 export type SpooledChange = Pick<
@@ -17,12 +18,13 @@ export class Spool {
   readonly #path: string;
   readonly #fd: number;
   /** Where each change begins, and where the last one ends. */
-  readonly #offsets = [0];
+  readonly #offsets = new NumberList(Float64Array);
   #window = { from: 0, bytes: Buffer.alloc(0) };
 
   /** Throws LC_DISK_FULL and LC_FILE, as its methods do. */
   constructor(path: string) {
     this.#path = path;
+    this.#offsets.push(0);
     this.#fd = onDisk(path, () => {
       makeFolder(dirname(path));
       return openSync(path, 'w+', OWNER_ONLY);
@@ -34,12 +36,12 @@ export class Spool {
       JSON.stringify([table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion]),
     );
     onDisk(this.#path, () => writeFileSync(this.#fd, texts.join('')));
-    for (const text of texts) this.#offsets.push((this.#offsets.at(-1) as number) + Buffer.byteLength(text));
+    for (const text of texts) this.#offsets.push(this.#offsets.at(this.#offsets.length - 1) + Buffer.byteLength(text));
   }
 
   /** Changes are numbered from 0. */
   read(number: number): SpooledChange {
-    const [from, to] = [this.#offsets[number] as number, this.#offsets[number + 1] as number];
+    const [from, to] = [this.#offsets.at(number), this.#offsets.at(number + 1)];
     if (from < this.#window.from || to > this.#window.from + this.#window.bytes.length) {
       const bytes = Buffer.allocUnsafe(Math.max(READ_AHEAD_BYTES, to - from));
       const length = onDisk(this.#path, () => readSync(this.#fd, bytes, 0, bytes.length, from));

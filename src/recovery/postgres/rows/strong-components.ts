@@ -6,8 +6,10 @@ export interface Components {
   readonly count: number;
 }
 
+type Nodes = readonly number[] | Int32Array;
+
 /** The edges of node `n` lead to `targets[starts[n]]` up to before `targets[starts[n + 1]]`. */
-export function adjacency(nodes: number, from: readonly number[], to: readonly number[]): { starts: Int32Array; targets: Int32Array } {
+export function adjacency(nodes: number, from: Nodes, to: Nodes): { starts: Int32Array; targets: Int32Array } {
   const starts = new Int32Array(nodes + 1);
   for (const node of from) starts[node + 1] = (starts[node + 1] as number) + 1;
   for (let node = 0; node < nodes; node++) starts[node + 1] = (starts[node + 1] as number) + (starts[node] as number);
