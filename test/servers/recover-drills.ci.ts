@@ -5,13 +5,7 @@ import { disturbances, runScene } from '../../tools/drills/recover/run-scene.ts'
 import { byLevel } from '../support/level.ts';
 
 /** The drills under Patroni and Sentinel race against them, and so depend on the machine's speed. */
-const IN_CI = [
-  'recover-postgres killed',
-  'recover-redis full-disk',
-  'recover-redis-short-backlog undisturbed',
-  'recover-etcd undisturbed',
-  'recover-etcd-altered undisturbed',
-];
+const IN_CI = ['recover-postgres undisturbed', 'recover-redis full-disk', 'recover-etcd-altered undisturbed'];
 
 for (const drill of recoveryDrills)
   for (const disturbance of disturbances.filter((one) => byLevel({ test: IN_CI.includes(`${drill.name} ${one}`), all: true })))
