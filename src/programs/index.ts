@@ -5,9 +5,9 @@ export {
   isProgram,
   type NodeAddress,
   type ProgramDefinition,
-  programFaults,
   type ServiceDefinition,
 } from './definition/definition.ts';
+export { programFaults } from './faults/kinds.ts';
 export type { HostRequest, HostStub } from './network/stubbed-host.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition } from './operations/definition.ts';
 export { hasStayedInUtc } from './process/time-zone.ts';
@@ -22,6 +22,6 @@ export {
   type SeedsResult,
   searchProgram,
   seedsInThisThread,
-  smallFailure,
 } from './search/search.ts';
+export { smallFailure } from './search/shrinking.ts';
 export { type SimulateProgramOptions, type Simulation, simulateProgram } from './search/simulate-program.ts';

@@ -50,7 +50,7 @@ async function expectOldValues(definition: ProgramDefinition): Promise<void> {
 it('the guide names all packages that are tested here', () => {
   const read = (path: string): string => readFileSync(new URL(path, folder), 'utf8');
   const { dependencies } = JSON.parse(read('package.json')) as { readonly dependencies: object };
-  const guide = read('../../docs/guides/node-services.md');
+  const guide = read('../../docs/reference/simulated-node.md');
   expect(Object.keys(dependencies).filter((name) => !guide.includes(`\`${name}\``))).toEqual([]);
 });
 

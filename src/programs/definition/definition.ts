@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { FaultKind } from '../../scenario/index.ts';
 import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from '../databases/databases.ts';
+import { checkedFaults } from '../faults/kinds.ts';
 import type { HostStub } from '../network/stubbed-host.ts';
 import type { OperationsDefinition } from '../operations/definition.ts';
 import {
@@ -81,12 +82,6 @@ export interface ProgramDefinition extends ServiceDefinition {
   /** Returns the value of the key, or null if it has none. Rejects if the service did not answer. */
   read(url: string, key: string): Promise<unknown>;
 }
-
-/** The faults that programs support. */
-export const programFaults: readonly FaultKind[] = [
-  ...(['partition', 'loss', 'delay', 'duplicate', 'reorder', 'kill', 'restart', 'pause'] as const),
-  ...(['power-loss', 'disk-loss', 'disk-full', 'slow-disk'] as const),
-];
 
 /**
  * Describes a Node.js service for `checkProgram` and `lightcone simulate`: how it starts, which faults it must survive, and how
@@ -179,13 +174,6 @@ export function checkedService(given: Given, source: string, base: URL, known = 
     name: name ?? processes.instances?.[0]?.service ?? basename(fileURLToPath(processes.entry)),
     databases,
   };
-}
-
-export function checkedFaults(faults: unknown, source: string): readonly FaultKind[] {
-  if (!Array.isArray(faults)) return refuse(source, '`faults` must be a list');
-  const strange: unknown = faults.find((fault) => !programFaults.includes(fault));
-  if (strange === undefined) return faults;
-  return refuse(source, `\`faults\` does not know ${JSON.stringify(strange)}; there are: ${programFaults.join(', ')}`);
 }
 
 /** The same for a program with its clients. */

@@ -10,11 +10,11 @@ import { Invariants, type RunControls, type Subject, simulate } from '../../simu
 import { type PendingSetup, takePendingSetups } from '../databases/backends.ts';
 import { type DatabaseName, databases, sqlTargetOf } from '../databases/databases.ts';
 import type { Snapshot } from '../databases/engine.ts';
+import { load } from '../modules/load.ts';
 import type { Segment } from '../network/segment.ts';
 import { type Life, takeRefusal } from '../process/life.ts';
 import { withAdvice } from '../run/complaints.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
-import { load } from '../run/run-of-program.ts';
 import { databaseAddresses, drawProgramPlan, environmentOf, namesOf, serviceSubject } from '../run/subject.ts';
 
 const LIMIT_MS = 600_000;

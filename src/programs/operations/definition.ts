@@ -1,15 +1,11 @@
 /** A program with the user's own operations and invariant. */
+
 import type { Random } from '../../core/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
 import type { Queries } from '../databases/queries.ts';
-import {
-  type CheckedService,
-  checkedFaults,
-  checkedService,
-  type DeploymentDefinition,
-  deploymentFields,
-} from '../definition/definition.ts';
+import { type CheckedService, checkedService, type DeploymentDefinition, deploymentFields } from '../definition/definition.ts';
 import { namedIn, refuseDefinition } from '../definition/deployment.ts';
+import { checkedFaults } from '../faults/kinds.ts';
 import type { HostRequest } from '../network/stubbed-host.ts';
 
 interface Surroundings<State> extends Queries {

@@ -5,7 +5,7 @@
 import { Random } from '../../core/index.ts';
 import type { Fault, FaultKind } from '../../scenario/index.ts';
 import type { Plan, PlannedOperation } from '../../simulation/index.ts';
-import { drawFault, type FaultTargets } from '../search/drawn-faults.ts';
+import { drawFault, type FaultTargets } from '../faults/drawn-faults.ts';
 
 /** The first client runs `check`, and the others the operations. */
 const CLIENTS = 7;

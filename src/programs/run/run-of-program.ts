@@ -1,6 +1,4 @@
 /** What the nodes of a program share during one run, and what outlives their processes: names, kernels, stubbed hosts, start-up. */
-import { realpathSync } from 'node:fs';
-import vm from 'node:vm';
 import { LightconeError, type NodeId, synchronous } from '../../core/index.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
@@ -8,24 +6,14 @@ import { Kernel } from '../network/kernel.ts';
 import { type HostRequest, StubbedHost } from '../network/stubbed-host.ts';
 import { hostOf } from '../network/tcp-handle.ts';
 import { doubtfulExit, failedExit } from '../process/endings.ts';
-import { type Life, outside, stopRun } from '../process/life.ts';
+import { type Life, stopRun } from '../process/life.ts';
 import { withAdvice } from './complaints.ts';
 import type { Program } from './node-of-program.ts';
+import { instancesOf, runStartCommand } from './start-command.ts';
 
 const POLL_US = 5000;
 /** A worker may never listen, and its module may never finish loading. */
 const WORKER_START_US = 500_000;
-
-/** By the loader of Node.js itself, also where a test runner has its own `import`. */
-export function load(url: string): Promise<unknown> {
-  const importModuleDynamically = vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER;
-  return vm.compileFunction('return import(url)', ['url'], { importModuleDynamically })(url);
-}
-
-/** The first `count` instances of a program. */
-export const instancesOf = ({ instances, entry, port = PORT }: CheckedService, count: number): readonly Instance[] =>
-  instances?.slice(0, count) ??
-  Array.from({ length: count }, (_, i) => ({ name: `n${i + 1}`, service: null, entry, port, env: undefined }));
 
 export const urlOfInstance = ({ name, port }: Instance): string => `http://${name}:${port ?? PORT}`;
 
@@ -167,8 +155,7 @@ export class RunOfProgram {
       if (failure !== null) life.fails(failure);
       else if (doubt !== null) this.#doubts.set(instance, doubt);
     };
-    life.main = outside(() => realpathSync(instance.entry));
-    load(instance.entry.href).then(
+    runStartCommand(life, instance).then(
       () => {
         loaded = true;
       },

@@ -1,28 +1,25 @@
 /** A program as a subject of the simulator: the same world, faults, workload, judge and shrinking as for any protocol. */
+
 import { type NodeId, Random, type Reply, type Request, schema, synchronous } from '../../core/index.ts';
 import { type Fault, type FaultKind, resolveFault, targetResolver } from '../../scenario/index.ts';
 import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../../simulation/index.ts';
 import { backendsOf } from '../databases/backends.ts';
 import { type DatabaseName, databaseNames, databases, databaseVariables } from '../databases/databases.ts';
-import {
-  type CheckedProgram,
-  type CheckedService,
-  type DatabaseAddresses,
-  type NodeAddress,
-  programFaults,
-} from '../definition/definition.ts';
+import type { CheckedProgram, CheckedService, DatabaseAddresses, NodeAddress } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
 import { DATA_FOLDER } from '../disk/disk.ts';
 import { diskOf, removeDisks } from '../disk/disks.ts';
+import type { FaultTargets } from '../faults/drawn-faults.ts';
+import { programFaults } from '../faults/kinds.ts';
 import { Kernel } from '../network/kernel.ts';
 import type { Segment } from '../network/segment.ts';
 import { segments } from '../network/segment-words.ts';
 import { LOSE_ANSWER } from '../network/stubbed-host.ts';
 import { type Life, stopRun } from '../process/life.ts';
-import type { FaultTargets } from '../search/drawn-faults.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { carriedOut, type Operation } from './operation.ts';
-import { instancesOf, RunOfProgram, urlOfInstance } from './run-of-program.ts';
+import { RunOfProgram, urlOfInstance } from './run-of-program.ts';
+import { instancesOf } from './start-command.ts';
 
 /** How long a client waits for an answer. */
 const PATIENCE_US = 3_000_000;

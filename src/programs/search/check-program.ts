@@ -4,12 +4,12 @@
  */
 import { pathToFileURL } from 'node:url';
 import { callersOf } from '../../runner/index.ts';
-import type { Failure, JudgedCampaign } from '../../simulation/index.ts';
-import { failureStory } from '../../simulation/index.ts';
+import type { JudgedCampaign } from '../../simulation/index.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
 import type { OperationsDefinition } from '../operations/definition.ts';
-import { inTurn, type SearchedProgram, searchedProgram } from '../run/simulation.ts';
-import { PROGRAM_SEEDS, searchProgram, smallFailure } from './search.ts';
+import { searchedProgram } from '../run/simulation.ts';
+import { failureInWords } from './failure-message.ts';
+import { PROGRAM_SEEDS, searchProgram } from './search.ts';
 import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
 import { takeTime } from './time-in-vitest.ts';
 
@@ -18,10 +18,6 @@ takeTime();
 
 /** A relative `entry` is a path from the working directory. Each of the `seeds` (200) draws its own faults and workload. */
 export interface CheckProgramOptions extends ProgramDefinition, SeedsOfTest {}
-
-/** The size of the diagram in a message. */
-const DIAGRAM = { rows: 14, width: 100 };
-const LOG_LINES = 8;
 
 /**
  * Simulates a Node.js service under the faults of many seeds, and resolves if it kept its promise. Throws an Error with a small
@@ -54,12 +50,4 @@ export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest):
   const told =
     searched.verdict === 'unknown' ? `Nothing was tested: ${searched.reason}` : await failureInWords(simulated, searched.failure);
   throw errorAt(frames, `${told}\n\n${againInWords(searched.seed, frames, simulated.subject)}`);
-}
-
-async function failureInWords(simulated: SearchedProgram, failure: Failure): Promise<string> {
-  const { replay } = await smallFailure(simulated, failure);
-  const { faults, diagram, logs = [] } = await inTurn(() => failureStory(simulated.subject, replay, DIAGRAM));
-  const why = faults.length === 0 ? ['No fault is needed.'] : ['Faults that are enough:', ...faults.map((line) => `  ${line}`)];
-  const printed = logs.length === 0 ? [] : ['The last lines of the logs:', ...logs.slice(-LOG_LINES).map((line) => `  ${line}`)];
-  return [replay.violation?.message, '', ...why, ...printed, 'The last messages:', ...diagram.map((line) => `  ${line}`)].join('\n');
 }

@@ -2,14 +2,13 @@
  * The search for a seed at which a program breaks its promise, for the command and for tests. Nothing that happens only
  * sometimes is a verdict: one seed is run again after all others, and has to give the same bytes.
  */
-import { makeSmall, type SearchOptions, type SmallFailure, search } from '../../runner/index.ts';
+import { type SearchOptions, search } from '../../runner/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
 import {
   type CampaignResult,
   concludeCampaign,
   evidenceIn,
   type Failure,
-  failsAlike,
   type JudgedCampaign,
   namesFaults,
   type Plan,
@@ -17,19 +16,16 @@ import {
   type Subject,
   simulate,
 } from '../../simulation/index.ts';
-import { NONE, OK } from '../../trace/index.ts';
 import { uncheckedSeed } from '../operations/clients.ts';
-import { signatureOf } from '../operations/final-check.ts';
-import { takeRefusal } from '../process/life.ts';
 import { takeComplaint } from '../run/complaints.ts';
 import { inTurn, type SearchedProgram, type SimulatedProgram } from '../run/simulation.ts';
 import { drawProgramPlan } from '../run/subject.ts';
 import { disturbed } from './disturbance.ts';
+import { whyNothing } from './nothing-acknowledged.ts';
+import { notRepeated, whyNotRepeated, whyStateLeaks } from './repetition.ts';
 
 /** The default number of seeds. One seed takes some hundred milliseconds. */
 export const PROGRAM_SEEDS = 200;
-/** The limit for shrinking a failure, about half a minute. */
-const SHRINK_STEPS = 60_000;
 
 export interface SeedRange extends Pick<SearchOptions, 'onSeed'> {
   readonly firstSeed: number;
@@ -102,27 +98,8 @@ export function seedsInThisThread(simulated: SimulatedProgram | SearchedProgram,
   };
 }
 
-/** Why a run in which nothing happens to the nodes shows that its clients get nowhere; null where they do. */
-function whyNothing({ model }: Subject, { violation, history }: RunResult): string | null {
-  const { f, functions, status, code, codes } = history;
-  const isOwn = model === null;
-  const tries = [...f.keys()].filter((row) => isOwn || functions[f[row] as number] === 'write');
-  // A check that fails although nothing was acknowledged says nothing about the service.
-  if ((violation !== null && violation.invariant !== 'check') || tries.length === 0 || tries.some((row) => status[row] === OK)) return null;
-  const [first = 0] = tries;
-  const got = codes?.[code?.[first] ?? NONE] ?? 'no answer';
-  const name = functions[f[first] as number];
-  const what =
-    got.startsWith('HTTP_') || isOwn ? `does \`${name}\` ask for what the service offers?` : 'does the service listen on process.env.PORT?';
-  const complaint = takeComplaint();
-  const none = isOwn ? `no operation was acknowledged; ${name} ended` : 'no write was acknowledged, but ended';
-  return `${none} with ${got}: ${what}${complaint === null ? '' : ` It printed: ${complaint}`}`;
-}
-
 /** For a verdict that has a better reason than theirs. */
 const withoutEmptyRuns = (result: CampaignResult): CampaignResult => ({ ...result, evidence: { ...evidenceIn(result), empty: new Map() } });
-
-const isSameRun = (a: RunResult, b: RunResult): boolean => a.hash === b.hash && a.violation?.invariant === b.violation?.invariant;
 
 /** Before hundreds of seeds run: what is wrong with the definition itself shows in one. `judged` is null where nothing is. */
 async function tryOnce(subject: Subject, seed: number, draw: () => Plan): Promise<{ run: RunResult; judged: JudgedProgram | null }> {
@@ -166,14 +143,11 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
   const unchecked = failure === undefined ? [...evidenceIn(result).empty.keys()].find((reason) => uncheckedSeed(reason)) : undefined;
   if (unchecked !== undefined) return verdictOf(withoutEmptyRuns(result), Number(uncheckedSeed(unchecked)), [unchecked], needsFaults);
   const seed = failure?.seed ?? range.firstSeed;
-  const repeats = await inTurn(() => isSameRun(failure?.result ?? simulate(subject, plan(seed)), simulate(subject, plan(seed))));
-  if (!repeats) return verdictOf(result, seed, [notRepeated(seed)], needsFaults);
-  // Only the very first run cannot have seen what the definition's own code kept from another run.
-  const isClean = failure === undefined || subject.model !== null || (await inTurn(() => isSameRun(tried.run, simulate(subject, calm()))));
-  return verdictOf(result, seed, isClean ? [] : [`seed ${range.firstSeed} does not repeat: ${KEEP_STATE}`], needsFaults);
+  const unrepeated = await whyNotRepeated(subject, seed, () => plan(seed), failure?.result);
+  if (unrepeated !== null) return verdictOf(result, seed, [unrepeated], needsFaults);
+  const leak = failure === undefined || subject.model !== null ? null : await whyStateLeaks(subject, range.firstSeed, calm, tried.run);
+  return verdictOf(result, seed, leak === null ? [] : [leak], needsFaults);
 }
-
-const KEEP_STATE = 'if `hosts`, `operations` or `check` keep data in variables of their module, move it into `state`';
 
 /** An operation that was never acknowledged, and a database or host that no service used, was not tested. */
 function withUnreached({ goals, model }: Subject, result: SeedsResult): SeedsResult {
@@ -183,19 +157,3 @@ function withUnreached({ goals, model }: Subject, result: SeedsResult): SeedsRes
   const never = result.failures.length > 0 ? [] : goals.filter(({ name }) => result.coverage.get(name) === 0);
   return { ...result, evidence: { ...evidence, limits: [...evidence.limits, ...never.map(({ about }) => `runs in which ${about}`)] } };
 }
-
-const notRepeated = (seed: number, where = ''): string =>
-  `seed ${seed} does not repeat${where}: something in the program leaves the simulation`;
-
-/** Shrinks a failing run. A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
-export const smallFailure = ({ subject }: SimulatedProgram | SearchedProgram, failure: Failure): Promise<SmallFailure> => {
-  const { violation, acknowledged } = failure.result;
-  const alike = failsAlike(violation?.invariant ?? '');
-  // Another assertion of `check` is another failure, and with no operation left many a check fails.
-  const isSameCheck = (result: RunResult): boolean =>
-    subject.model !== null ||
-    (signatureOf(result.violation?.message ?? '') === signatureOf(violation?.message ?? '') &&
-      result.acknowledged >= Math.min(1, acknowledged));
-  const fails = (result: RunResult): boolean => takeRefusal() === null && alike(result) && isSameCheck(result);
-  return inTurn(() => makeSmall(subject, failure, { maxSteps: SHRINK_STEPS }, fails));
-};

@@ -2,6 +2,7 @@
  * `simulateProgram`: a scenario by hand. It is ordinary asynchronous code that runs as one more process of the simulated
  * world, so that `fetch`, timers and the clock are simulated for it, too. Faults begin and end where it says so.
  */
+
 import { pathToFileURL } from 'node:url';
 import { LightconeError, type NodeId, Random } from '../../core/index.ts';
 import { faultInWords } from '../../report/index.ts';
@@ -11,22 +12,22 @@ import { type AnyNode, type Plan, type RunControls, type RunResult, type Subject
 import { createQueries, type Queries } from '../databases/queries.ts';
 import {
   type CheckedService,
-  checkedFaults,
   checkedService,
   type DeploymentDefinition,
   deploymentFields,
-  programFaults,
   type ServiceDefinition,
 } from '../definition/definition.ts';
+import { drawFault, type FaultTargets } from '../faults/drawn-faults.ts';
+import { checkedFaults, programFaults } from '../faults/kinds.ts';
 import { Kernel } from '../network/kernel.ts';
 import { type HostRequest, LOSE_ANSWER } from '../network/stubbed-host.ts';
 import { LINGER_MS } from '../operations/final-check.ts';
 import { type Life, sleep } from '../process/life.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
-import { instancesOf, type RunOfProgram, urlOfInstance } from '../run/run-of-program.ts';
+import { type RunOfProgram, urlOfInstance } from '../run/run-of-program.ts';
 import { inTurn, prepared } from '../run/simulation.ts';
+import { instancesOf } from '../run/start-command.ts';
 import { deployed, drawProgramPlan, faultTargetsOf, serviceSubject, urlOf } from '../run/subject.ts';
-import { drawFault, type FaultTargets } from './drawn-faults.ts';
 import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
 import { Tape } from './tape.ts';
 
