@@ -73,6 +73,8 @@ function dropThrough<T>(list: T[], last: T | undefined): T[] {
   return last === undefined ? [] : list.splice(0, list.lastIndexOf(last) + 1);
 }
 
+const rootOf = (path: string): string => path.split('/', 2)[1] ?? '';
+
 const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 
 /** May something of that name be renamed to `target`, which is there? If not, the host says why. */
@@ -95,6 +97,8 @@ export class Disk {
   readonly #hidden = new Set<string>();
   /** Files of the host that this node has read. */
   readonly #read = new Set<string>();
+  /** The top-level folders below which the node may have files of its own. Elsewhere `find` need not ask the host. */
+  readonly #ownRoots = new Set<string>();
   #count = 0;
 
   constructor(folder: string) {
@@ -111,6 +115,7 @@ export class Disk {
 
   /** Where the host has the node's own version of `path`. */
   own(path: string): string {
+    this.#ownRoots.add(rootOf(path));
     return this.folder + path;
   }
 
@@ -127,8 +132,9 @@ export class Disk {
 
   /** Where the host has what the node finds at `path`. */
   find(path: string): string {
-    const own = this.own(path);
-    return existsSync(own) || this.#isHidden(path) ? own : path;
+    const own = this.folder + path;
+    const mayBeOwn = path === '/' || this.#ownRoots.has(rootOf(path));
+    return (mayBeOwn && existsSync(own)) || this.#isHidden(path) ? own : path;
   }
 
   /** The same for what is about to be read. */

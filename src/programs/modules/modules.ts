@@ -1,24 +1,18 @@
 /**
- * Each life of a process has module instances of its own: what a service keeps in a top-level `const` is its memory, and
- * dies with it. ES modules get a query on their address, which all that they import inherits; CommonJS gets another cache.
+ * How a simulated process finds and reads its modules. What a service keeps in a top-level `const` is its memory and dies with it, so
+ * each process has its own instances (`module-caches.ts`). Files are read and stripped of types once, for all processes.
  */
 import { readFileSync } from 'node:fs';
-import nodeModule, { createRequire } from 'node:module';
+import nodeModule from 'node:module';
 import * as nodeProcess from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'amaro';
 import { fileSystemOf } from '../disk/file-system.ts';
-import { current, onSwitch, outside, perLife } from '../process/life.ts';
+import { current, type Life, outside } from '../process/life.ts';
 import { keepingPatches } from '../process/patches.ts';
 import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
-import { isolateRequiredModules } from './required-modules.ts';
+import { forgetResolutions, separateModuleCaches } from './module-caches.ts';
 import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
-
-const LIFE = '?lightcone-life=';
-
-interface CommonJs {
-  _cache: { [path: string]: unknown };
-}
 
 interface Loaded {
   readonly format?: string | null | undefined;
@@ -36,36 +30,16 @@ const textOfProcess = `const { process } = globalThis; export default process; e
 /** Between two simulations a file may have changed. */
 export function forgetTexts(): void {
   texts.clear();
+  forgetResolutions();
   forgetProjects();
 }
 
-let lives = 0;
-const numberOf = perLife(() => ++lives);
-const cacheOf = perLife((): CommonJs['_cache'] => Object.create(null));
-
-const commonJs = nodeModule as unknown as CommonJs;
-
-/** The module of that path, once somebody has asked for it by `require`. */
-export const loadedByRequire = (path: string): unknown => commonJs._cache[path];
-
-/** `import.meta` names the file, not the life, and knows whether the process was started with it. */
-function withOwnMeta(source: string, url: string): string {
-  if (!source.includes('import.meta')) return source;
-  const line = `import.meta.url=${JSON.stringify(url)};import.meta.main=import.meta.filename===globalThis.process.argv[1];`;
-  return source.replace(/^(#!.*\n)?/, (first) => first + line);
-}
-
-/** The same for all lives: a file of the host, and not one that the node has written. */
-function isShared(path: string): boolean {
-  const life = current();
-  return life !== null && outside(() => fileSystemOf(life).disk.find(path)) === path;
-}
-
 /** A `require` is told no format, which an `import` needs. */
-function textOf(url: string, isRequired: boolean, read: () => Loaded): Loaded {
+function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded): Loaded {
   const key = isRequired ? `required ${url}` : url;
   const path = fileURLToPath(url);
-  const shared = isShared(path);
+  // A file of the host is the same for all lives, unlike one that the node has written.
+  const shared = outside(() => fileSystemOf(life).disk.read(path)) === path;
   const known = shared ? texts.get(key) : undefined;
   if (known !== undefined) return known;
   let loaded: Loaded;
@@ -75,8 +49,7 @@ function textOf(url: string, isRequired: boolean, read: () => Loaded): Loaded {
   else loaded = read();
   if (loaded.format === 'module-typescript')
     loaded = { format: 'module', source: transformSync(String(loaded.source), { mode: 'strip-only' }).code };
-  // Stack traces name the file, not the life.
-  if (loaded.format === 'module') loaded = { ...loaded, source: `${withOwnMeta(String(loaded.source), url)}\n//# sourceURL=${url}` };
+  if (loaded.format === 'module') loaded = { ...loaded, source: String(loaded.source) };
   if (shared) texts.set(key, loaded);
   return loaded;
 }
@@ -98,34 +71,21 @@ function resolveAsProject<Found>(
 }
 
 export function simulateModules(): void {
-  const require = createRequire(import.meta.url);
-  const real = commonJs._cache;
-  onSwitch((life) => {
-    commonJs._cache = life === null ? real : cacheOf(life);
-  });
-  isolateRequiredModules();
+  separateModuleCaches();
   nodeModule.registerHooks({
     resolve(specifier, context, next) {
       const found = resolveAsProject(specifier, context.parentURL, () => next(specifier, context));
-      const life = current();
-      if (life === null || found.url.includes(LIFE)) return found;
       // Node.js loads it once, and it patches EventEmitter as it does.
-      if (found.url === 'node:domain') keepingPatches(() => process.getBuiltinModule('domain'));
-      if (found.url === PROCESS && context.conditions.includes('import'))
-        return { url: `${PROCESS}${LIFE}${numberOf(life)}`, format: 'module', shortCircuit: true };
-      if (found.url.startsWith('data:')) return { ...found, url: `${found.url}#${numberOf(life)}` };
-      if (!found.url.startsWith('file:')) return found;
-      return { ...found, url: `${found.url}${LIFE}${numberOf(life)}` };
+      if (found.url === 'node:domain' && current() !== null) keepingPatches(() => process.getBuiltinModule('domain'));
+      return found;
     },
     load(url, context, next) {
-      const [file = '', life] = url.split(LIFE);
-      if (life === undefined) return next(url, context);
-      if (file === PROCESS) return { format: 'module', source: textOfProcess, shortCircuit: true };
-      const text = textOf(file, context.conditions.includes('require'), () => next(file, context));
-      // Node's short cut for a repeated `require` would take a module that is only being looked at: it is loaded first.
-      const path = fileURLToPath(file);
-      if (text.format === 'commonjs' && commonJs._cache[path] === undefined) require(path);
-      return { ...text, shortCircuit: true } as ReturnType<typeof next>;
+      const life = current();
+      if (life === null) return next(url, context);
+      const isRequired = context.conditions.includes('require');
+      if (url === PROCESS && !isRequired) return { format: 'module', source: textOfProcess, shortCircuit: true };
+      if (!url.startsWith('file:')) return next(url, context);
+      return { ...textOf(life, url, isRequired, () => next(url, context)), shortCircuit: true } as ReturnType<typeof next>;
     },
   });
 }

@@ -8,6 +8,7 @@ import net from 'node:net';
 import { current, type Life, outside } from '../process/life.ts';
 import { hiddenSymbol } from '../process/node-internals.ts';
 import { whileSimulated } from '../process/replace.ts';
+import { trackParser } from './open-parsers.ts';
 
 interface Parser {
   /** The request that it read last. */
@@ -65,6 +66,7 @@ export function simulateHttpServers(): void {
     const parser = self as Parser;
     parser[HTTPParser.kOnMessageBegin] = begins;
     begins.call(parser);
+    trackParser(parser);
     Reflect.apply(initialize, parser, args);
   });
   const { kConnectionsCheckingInterval } = require('node:_http_server') as { readonly kConnectionsCheckingInterval: symbol };

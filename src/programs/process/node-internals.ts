@@ -37,10 +37,6 @@ export const uncaught = (error: unknown): void => void internals._fatalException
 
 export const binding = <T>(name: string): T => internals.binding(name) as T;
 
-/** Whether Node.js takes a file without a declared type for an ES module. */
-export const hasModuleSyntax = (source: string, path: string): boolean =>
-  binding<{ containsModuleSyntax(source: string, path: string): boolean }>('contextify').containsModuleSyntax(source, path);
-
 /** How libuv's streams hand numbers to JavaScript. */
 export interface StreamWrap {
   readonly streamBaseState: Int32Array;

@@ -6,7 +6,7 @@ import 'node:process';
 import { Readable } from 'node:stream';
 import tty from 'node:tty';
 import { format, parseEnv } from 'node:util';
-import { loadedByRequire } from '../modules/modules.ts';
+import { loadedByRequire } from '../modules/module-caches.ts';
 import { notePrinted } from '../run/complaints.ts';
 import { current, type Life, onSwitch, perLife, StrayLife } from './life.ts';
 import { simulateProcessProperties } from './process-properties.ts';

@@ -14,6 +14,7 @@ import { confineCallbacks } from '../modules/callbacks.ts';
 import { forgetTexts, simulateModules } from '../modules/modules.ts';
 import { simulateHttpClients } from '../network/http-clients.ts';
 import { simulateHttpServers } from '../network/http-servers.ts';
+import { closeParsers } from '../network/open-parsers.ts';
 import { simulateTcp } from '../network/tcp-handle.ts';
 import { checkedOperations } from '../operations/definition.ts';
 import { operationsProgram } from '../operations/subject.ts';
@@ -155,6 +156,7 @@ export async function inTurn<T>(work: () => T): Promise<T> {
       } finally {
         stopDatabases();
         removeDisks();
+        closeParsers();
       }
     });
   });

@@ -12,6 +12,7 @@ import { diskOf, removeDisks } from '../disk/disks.ts';
 import type { FaultTargets } from '../faults/drawn-faults.ts';
 import { programFaults } from '../faults/kinds.ts';
 import { Kernel } from '../network/kernel.ts';
+import { closeParsers } from '../network/open-parsers.ts';
 import type { Segment } from '../network/segment.ts';
 import { segments } from '../network/segment-words.ts';
 import { LOSE_ANSWER } from '../network/stubbed-host.ts';
@@ -106,6 +107,7 @@ export function deployed(program: CheckedService): { readonly subject: Subject; 
     invariants() {
       run = new RunOfProgram(program);
       removeDisks();
+      closeParsers();
       return new Invariants();
     },
     operatorActions: [LOSE_ANSWER],

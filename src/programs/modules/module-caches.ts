@@ -1,0 +1,101 @@
+/**
+ * Gives each process its own caches in Node's module loaders, and so its own module instances, which are collected with it.
+ * Node.js itself still links and evaluates, so the semantics are its own. A module has the same URL and source in every process,
+ * so V8 compiles it once: all instances share the bytecode.
+ */
+import nodeModule from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { fileSystemOf } from '../disk/file-system.ts';
+import { current, type Life, onSwitch, outside, perLife } from '../process/life.ts';
+import { findNodeLoaders, type NodeLoaders, type Resolved } from './node-loader.ts';
+
+const commonJs = nodeModule as unknown as { _cache: { [path: string]: unknown } };
+
+/** The module of that path, once somebody has asked for it by `require`. */
+export const loadedByRequire = (path: string): unknown => commonJs._cache[path];
+
+const sharedPathsOf = perLife(() => new Map<string, boolean>());
+
+/** Whether the process finds the host's file at this URL, and not one that its node has written or removed. */
+function findsHostFile(life: Life, url: string): boolean {
+  const known = sharedPathsOf(life);
+  if (known.get(url) !== true) {
+    const path = fileURLToPath(url);
+    known.set(url, outside(() => fileSystemOf(life).disk.find(path)) === path);
+  }
+  return known.get(url) === true;
+}
+
+type Resolutions = Map<string | undefined, Map<string, Resolved>>;
+
+/** Imports that lead to files of the host, by importer. All processes use them. */
+const sharedResolutions: Resolutions = new Map();
+const ownResolutionsOf = perLife((): Resolutions => new Map());
+
+export const forgetResolutions = (): void => sharedResolutions.clear();
+
+function separateResolutions({ ResolveCache: { prototype } }: NodeLoaders): void {
+  const { get, set } = prototype;
+  const isShared = (life: Life, { url }: Resolved): boolean => !url.startsWith('file:') || findsHostFile(life, url);
+  prototype.get = function (request, parentUrl) {
+    const life = current();
+    if (life === null) return get.call(this, request, parentUrl);
+    const shared = sharedResolutions.get(parentUrl)?.get(request);
+    return shared !== undefined && isShared(life, shared) ? shared : ownResolutionsOf(life).get(parentUrl)?.get(request);
+  };
+  prototype.set = function (request, parentUrl, result) {
+    const life = current();
+    if (life === null) return set.call(this, request, parentUrl, result);
+    const resolutions = isShared(life, result) ? sharedResolutions : ownResolutionsOf(life);
+    resolutions.set(parentUrl, (resolutions.get(parentUrl) ?? new Map()).set(request, result));
+    return this;
+  };
+}
+
+function separateEsModules({ esm, LoadCache }: NodeLoaders): void {
+  const real = esm.loadCache;
+  const cacheOf = perLife(() => new LoadCache());
+  Object.defineProperty(esm, 'loadCache', {
+    get() {
+      const life = current();
+      return life === null ? real : cacheOf(life);
+    },
+  });
+  const { importMetaInitialize } = esm;
+  esm.importMetaInitialize = function (meta, context) {
+    const initialized = importMetaInitialize.call(this, meta, context);
+    const life = current();
+    if (life !== null) initialized.main = life.main !== null && initialized.filename === life.main;
+    return initialized;
+  };
+}
+
+function separateCommonJs({ relativeResolveCache }: NodeLoaders): void {
+  const newCaches = () => ({ modules: Object.create(null) as typeof commonJs._cache, requests: new Map<string | symbol, string>() });
+  const cachesOf = perLife(newCaches);
+  const real = { ...newCaches(), modules: commonJs._cache };
+  let placed = real;
+  onSwitch((life) => {
+    placed = life === null ? real : cachesOf(life);
+    commonJs._cache = placed.modules;
+  });
+  // With another process's entry, `require` would skip resolution, and take a module that an `import` has not yet evaluated.
+  // The object is a constant of Node.js, so it stays empty and its prototype answers.
+  for (const request of Object.keys(relativeResolveCache)) delete relativeResolveCache[request];
+  const requests: ProxyHandler<object> = {
+    get: (_, request) => {
+      const path = placed.requests.get(request);
+      if (path !== undefined && placed.modules[path] === undefined) placed.requests.delete(request);
+      return path;
+    },
+    set: (_, request, path: string) => Boolean(placed.requests.set(request, path)),
+  };
+  Object.setPrototypeOf(relativeResolveCache, new Proxy({}, requests));
+}
+
+export function separateModuleCaches(): void {
+  const loaders = findNodeLoaders();
+  separateEsModules(loaders);
+  separateResolutions(loaders);
+  separateCommonJs(loaders);
+}
