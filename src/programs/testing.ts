@@ -9,6 +9,7 @@ import type { ProgramDefinition } from './definition/definition.ts';
 import { TRIED } from './process/node-internals.ts';
 import { inTurn, simulatedProgram } from './run/simulation.ts';
 import { drawProgramPlan } from './run/subject.ts';
+import { type SimulateProgramOptions, simulateProgram } from './search/simulate-program.ts';
 
 /** The folder of the current test file. Files that share a process must not share paths, because modules are cached by path. */
 export let folder: URL;
@@ -63,4 +64,27 @@ export async function run(file: string, source: string, trial: Trial = {}): Prom
   writeFileSync(new URL(file, folder), source);
   const { subject } = simulatedProgram({ ...clients, entry: file, nodes, ...more }, file, folder);
   return inTurn(() => simulate(subject, { ...drawProgramPlan(subject, seed, nodes, faults), ...change }));
+}
+
+/** A service that runs `start` as it starts, and answers a request with the JSON of what `body` returns or the code of its error. */
+const answering = (start: string, body: string): string => `import { createServer as serve } from 'node:http';
+${start}
+const answer = async () => { ${body} };
+serve(async (_, response) => {
+  response.end(JSON.stringify(await answer().catch((error) => error.code ?? error.message)) ?? 'null');
+}).listen(process.env.PORT);`;
+
+let answered = 0;
+
+/** The answers of the nodes of such a service. The run has to repeat. */
+export function answersOf(start: string, body: string, more: Partial<SimulateProgramOptions> = {}): Promise<readonly unknown[]> {
+  const entry = new URL(`answering-${++answered}.mjs`, folder);
+  const { nodes = 1 } = more;
+  writeFileSync(entry, answering(start, body));
+  return simulateProgram({ entry, nodes, ...more }, async (sim) => {
+    await sim.sleep(100);
+    const answers: unknown[] = [];
+    for (let node = 1; node <= nodes; node++) answers.push(await (await fetch(sim.url(`n${node}`))).json());
+    return answers;
+  });
 }

@@ -92,6 +92,7 @@ export { type FailureStory, failureStory, type StoryOptions } from './search/fai
 export { type Catch, type Hunt, type HuntBudget, hunt, huntBudget, type Quarry } from './search/hunt.ts';
 export { failsAlike, type ShrinkOptions, type Shrunk, shrink } from './search/shrink.ts';
 export type { Director } from './world/director.ts';
+export { namesOf } from './world/names.ts';
 export type { Observer, OperationHalf, Payload, WatchedWorld } from './world/observer.ts';
 export { SymbolicCrypto } from './world/symbolic-crypto.ts';
 export { World } from './world/world.ts';

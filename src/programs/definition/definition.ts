@@ -16,6 +16,7 @@ import {
   refuseDefinition as refuse,
 } from './deployment.ts';
 import { checkedSetup, type Setup } from './setup.ts';
+import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
 /** Where a node of the program is reached by the others and by clients. */
 export interface NodeAddress {
@@ -33,7 +34,7 @@ type Environment = { readonly [name: string]: string };
 export type DatabaseAddresses = { readonly [name in DatabaseName]: Omit<NodeAddress, 'folder'> };
 
 /** How a program is started. */
-export interface ServiceDefinition {
+export interface ServiceDefinition extends StartFields {
   /** Default: the file name of the entry. */
   readonly name?: string;
   /** The module that `node` would be started with; a text is a path from the file that holds this definition. */
@@ -113,6 +114,8 @@ export interface CheckedService extends ServiceDefinition {
   readonly entry: URL;
   readonly nodes: number;
   readonly databases: readonly DatabaseName[];
+  /** Of a program with one `entry`. */
+  readonly command?: StartCommand;
   /** Of a program with `services`. Its `entry` is that of the first. */
   readonly instances?: readonly Instance[];
   readonly checkedHosts?: readonly CheckedHost[];
@@ -137,13 +140,18 @@ export const hasOwnOperations = (value: unknown): boolean =>
 
 type Given = { readonly [field: string]: unknown };
 
-const ofService = ['name', 'entry', 'nodes', 'port', 'databases', 'engine', 'setup', 'env'];
+const ofService = ['name', 'entry', 'nodes', 'port', 'databases', 'engine', 'setup', 'env', ...START_FIELDS];
 export const deploymentFields = [...ofService, 'services', 'hosts', 'state'];
 const ofProgram = [...ofService, 'faults', 'model', 'write', 'read'];
 
-function checkedProcesses(given: Given, source: string, base: URL): Pick<CheckedService, 'entry' | 'nodes' | 'instances'> {
-  if (given.services === undefined) return { entry: checkedStart(given, '', source, base), nodes: (given.nodes ?? 3) as number };
-  const both = ['entry', 'nodes', 'port'].find((field) => given[field] !== undefined);
+function checkedProcesses(given: Given, source: string, base: URL): Pick<CheckedService, 'entry' | 'command' | 'nodes' | 'instances'> {
+  if (given.services === undefined)
+    return {
+      entry: checkedStart(given, '', source, base),
+      command: checkedCommand(given, '', source, base),
+      nodes: (given.nodes ?? 3) as number,
+    };
+  const both = ['entry', 'nodes', 'port', ...START_FIELDS].find((field) => given[field] !== undefined);
   if (both !== undefined) refuse(source, `a program with \`services\` has no \`${both}\` of its own: give it to each service`);
   const instances = checkedInstances(given.services, source, base);
   return { entry: checkedStart({ entry: instances[0]?.entry, env: given.env }, '', source, base), nodes: instances.length, instances };

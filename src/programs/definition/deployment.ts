@@ -7,9 +7,10 @@ import { LightconeError } from '../../core/index.ts';
 import { databaseNames } from '../databases/databases.ts';
 import type { HostStub } from '../network/stubbed-host.ts';
 import type { ServiceDefinition } from './definition.ts';
+import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
 /** One of several services of a program. Its instances are named `api-1`, `api-2` and so on. */
-export interface NamedService extends Pick<ServiceDefinition, 'entry' | 'env'> {
+export interface NamedService extends Pick<ServiceDefinition, 'entry' | 'env'>, StartFields {
   /** The number of instances. The default is 1. */
   readonly nodes?: number;
   /** The port that it listens on. The default is 8080, which it also finds in `PORT`. Null: it has none. */
@@ -21,6 +22,7 @@ export interface Instance {
   /** Null in a program with one `entry`. */
   readonly service: string | null;
   readonly entry: URL;
+  readonly command?: StartCommand | undefined;
   readonly port: number | null;
   /** The definition names its port. A service with the default one may be a worker. */
   readonly mustListen?: boolean;
@@ -68,7 +70,7 @@ export function checkedStart(given: { readonly [field: string]: unknown }, path:
   throw new LightconeError('LC_FILE', `${source}: \`${path}entry\` ${String(entry)} cannot be read: there is no such file`, { source });
 }
 
-const SERVICE_FIELDS = ['entry', 'nodes', 'port', 'env'];
+const SERVICE_FIELDS = ['entry', 'nodes', 'port', 'env', ...START_FIELDS];
 
 /** Throws LC_USAGE or LC_FILE. */
 export function checkedInstances(services: unknown, source: string, base: URL): readonly Instance[] {
@@ -86,11 +88,13 @@ export function checkedInstances(services: unknown, source: string, base: URL): 
     const stray = Object.keys(fields).find((field) => !SERVICE_FIELDS.includes(field));
     if (stray !== undefined) refuseDefinition(source, `\`services.${service}\` has no \`${stray}\`; it has ${SERVICE_FIELDS.join(', ')}`);
     const entry = checkedStart(fields, `services.${service}.`, source, base);
+    const command = checkedCommand(fields, `services.${service}.`, source, base);
     const { nodes = 1, port = PORT, env } = given as NamedService;
     return Array.from({ length: nodes }, (_, i) => ({
       name: `${service}-${i + 1}`,
       service,
       entry,
+      command,
       port,
       mustListen: typeof fields.port === 'number',
       env,

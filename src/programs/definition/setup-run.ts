@@ -15,7 +15,9 @@ import type { Segment } from '../network/segment.ts';
 import { type Life, takeRefusal } from '../process/life.ts';
 import { withAdvice } from '../run/complaints.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
+import { instancesOf, prepareEnvironment } from '../run/start-command.ts';
 import { databaseAddresses, drawProgramPlan, environmentOf, namesOf, serviceSubject } from '../run/subject.ts';
+import type { Instance } from './deployment.ts';
 
 const LIMIT_MS = 600_000;
 /** A script that does not await its work has ended when it has sent nothing for this long, and waits for no answer. */
@@ -46,6 +48,7 @@ class Traffic extends Invariants {
 
 /** `client` is the address of the package that sends SQL files. */
 async function perform({ program, setup }: PendingSetup, life: Life, traffic: Traffic, client: string): Promise<void> {
+  prepareEnvironment(life, instancesOf(program, 1)[0] as Instance);
   if (setup.kind === 'function') await setup.run(databaseAddresses);
   else if (setup.kind === 'sql') {
     const { default: library } = (await load(client)) as { readonly default: unknown };

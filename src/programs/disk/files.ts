@@ -5,8 +5,10 @@
  */
 import * as fs from 'node:fs';
 import { constants as system } from 'node:os';
-import { resolve } from 'node:path';
+import { isAbsolute, resolve } from 'node:path';
 import * as util from 'node:util';
+import { notifyWatchers } from '../container/file-watchers.ts';
+import { workingDirectoryOf } from '../container/working-directory.ts';
 import type { Life } from '../process/life.ts';
 import { binding } from '../process/node-internals.ts';
 import type { Disk, Inode } from './disk.ts';
@@ -28,6 +30,8 @@ interface Natives {
 
 interface OpenFile {
   readonly fd: number;
+  /** Under which it was opened. */
+  readonly path: string;
   /** Null: a file of the host, which is only read. */
   readonly inode: Inode | null;
   readonly appends: boolean;
@@ -72,7 +76,8 @@ export class Files {
 
   /** The whole path. What describes the machine there is written first. */
   #path(given: Path): string {
-    const path = resolve(text(given));
+    const named = text(given);
+    const path = isAbsolute(named) ? resolve(named) : resolve(workingDirectoryOf(this.#life), named);
     return describesMachine(path) ? describe(this.#life, path, (place) => this.#disk.own(place)) : path;
   }
 
@@ -97,12 +102,12 @@ export class Files {
     // What is overwritten has to be read before.
     const access = changes ? O_RDWR : 0;
     const fd = fs.openSync(place, (flags & ~(O_WRONLY | O_TRUNC | O_APPEND | O_SYNC | O_DSYNC)) | access, mode);
-    if (isNew) disk.created(path);
+    if (isNew) this.#created(path);
     const inode = place === path ? null : this.#inode(fs.fstatSync(fd).ino, isNew);
     const syncs = (flags & (O_SYNC | O_DSYNC)) !== 0;
     let number = FIRST_FREE;
     while (this.#open[number] !== undefined) number++;
-    this.#open[number] = { fd, inode, appends: (flags & O_APPEND) !== 0, syncs, position: 0, device: deviceAt(path) };
+    this.#open[number] = { fd, path, inode, appends: (flags & O_APPEND) !== 0, syncs, position: 0, device: deviceAt(path) };
     if ((flags & O_TRUNC) !== 0) this.ftruncate(number, 0);
     return number;
   }
@@ -186,8 +191,9 @@ export class Files {
     return data.length;
   }
 
-  #changed({ inode, syncs }: OpenFile): void {
+  #changed({ path, inode, syncs }: OpenFile): void {
     if (inode === null) return;
+    notifyWatchers(this.#life, 'change', path);
     inode.modifiedMs = this.#life.dateMs;
     inode.changedMs = inode.modifiedMs;
     if (syncs) this.#disk.sync(inode)();
@@ -316,12 +322,22 @@ export class Files {
 
   // Names.
 
+  #created(path: string): void {
+    this.#disk.created(path);
+    notifyWatchers(this.#life, 'rename', path);
+  }
+
+  #remove(path: string): void {
+    this.#disk.remove(path);
+    notifyWatchers(this.#life, 'rename', path);
+  }
+
   mkdir(given: Path, mode: number, recursive: boolean): string | undefined {
     const path = this.#path(given);
     const made = fs.mkdirSync(this.#disk.change(path), { recursive, mode });
     if (recursive && made === undefined) return undefined;
     const first = made === undefined ? path : made.slice(this.#disk.folder.length);
-    this.#disk.created(first);
+    this.#created(first);
     return first;
   }
 
@@ -332,13 +348,15 @@ export class Files {
   }
 
   rename(path: Path, to: Path): void {
-    this.#disk.rename(this.#path(path), this.#path(to));
+    const paths = [this.#path(path), this.#path(to)] as const;
+    this.#disk.rename(...paths);
+    for (const changed of paths) notifyWatchers(this.#life, 'rename', changed);
   }
 
   link(path: Path, to: Path): void {
     const target = this.#path(to);
     fs.linkSync(this.#disk.change(this.#path(path)), this.#disk.change(target));
-    this.#disk.created(target);
+    this.#created(target);
   }
 
   copyFile(path: Path, to: Path, mode: number): void {
@@ -366,7 +384,7 @@ export class Files {
     const place = this.#disk.find(path);
     // The host says what is wrong.
     if (folderBy(place) || !fs.existsSync(place)) fs.unlinkSync(this.#disk.change(path));
-    this.#disk.remove(path);
+    this.#remove(path);
   }
 
   rmdir(given: Path): void {
@@ -374,11 +392,11 @@ export class Files {
     const place = this.#disk.change(path);
     if (!folderBy(place)) fs.rmdirSync(place);
     if ((this.readdir(path, undefined, false) as string[]).length > 0) throw failure('ENOTEMPTY', 'rmdir', path);
-    this.#disk.remove(path);
+    this.#remove(path);
   }
 
   rmSync(path: Path): void {
-    this.#disk.remove(this.#path(path));
+    this.#remove(this.#path(path));
   }
 
   // Rights and times.

@@ -13,7 +13,7 @@ const addons = fileURLToPath(new URL('../../../node_modules/@rolldown/binding-*/
 const routes: { readonly [name: string]: readonly [string, string] } = {
   'synchronous call of an addon': ["if (addon().parseSync('a.js', 'a').errors.length === 0) overwrite()", 'passed'],
   'promise of an addon': ["addon().parse('a.js', 'a').then(overwrite)", 'LC_NOT_SIMULATED'],
-  'thread pool': ["crypto.sign(null, Buffer.of(1), process.env.KEY, () => { overwrite(); throw new Error('late'); })", 'LC_NOT_SIMULATED'],
+  'thread pool': ["crypto.checkPrime(7n, () => { overwrite(); throw new Error('late'); })", 'LC_NOT_SIMULATED'],
   'Atomics.waitAsync': ['Atomics.waitAsync(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1).value.then(overwrite)', 'passed'],
   WebAssembly: [
     'WebAssembly.compile(Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0)).then(() => setTimeout(overwrite) && overwrite())',
@@ -25,7 +25,7 @@ const routes: { readonly [name: string]: readonly [string, string] } = {
   'wrapper of a stream': ['process.stdout.write = overwrite', 'passed'],
   'patched prototype': ['String.prototype.big = overwrite', 'passed'],
   'patched module': ['fs.statfsSync = overwrite', 'passed'],
-  'module hook': ['modules.registerHooks({ resolve: (name, context, next) => overwrite() ?? next(name, context) })', 'LC_NOT_SIMULATED'],
+  'module hook': ['modules.registerHooks({ resolve: (name, context, next) => overwrite() ?? next(name, context) })', 'passed'],
   'promise hook': ['v8.promiseHooks.onSettled(overwrite)', 'LC_NOT_SIMULATED'],
   'heap snapshot': ['v8.writeHeapSnapshot(file)', 'LC_NOT_SIMULATED'],
   'compile cache': ["modules.enableCompileCache(file + ' folder')", 'passed'],
@@ -57,19 +57,17 @@ createServer((_, response) => { routes[process.env.ROUTE](); response.end(); }).
 `;
 
 const runner = `
-import { generateKeyPairSync } from 'node:crypto';
 import diagnostics from 'node:diagnostics_channel';
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { simulateProgram } from ${JSON.stringify(new URL('../index.ts', import.meta.url).href)};
 const paths = fs.globSync(${JSON.stringify(addons)});
 const ADDON = paths.find((path) => !path.includes('musl')) ?? paths[0];
-const KEY = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' });
 const verdicts = {};
 for (const ROUTE of ${JSON.stringify(Object.keys(routes))}) {
   const FILE = process.cwd() + '/' + ROUTE;
   fs.writeFileSync(FILE, 'real');
-  const program = { entry: new URL('./service.mjs', import.meta.url), nodes: 1, seeds: 2, env: { ROUTE, FILE, ADDON, KEY } };
+  const program = { entry: new URL('./service.mjs', import.meta.url), nodes: 1, seeds: 2, env: { ROUTE, FILE, ADDON } };
   verdicts[ROUTE] = await simulateProgram(program, async (sim) => void (await fetch(sim.url('n1')))).then(() => 'passed', (error) => error.code ?? error.message);
 }
 fs.finished = true;

@@ -4,8 +4,7 @@
  * callback is wrapped, and is dropped unless a simulated process is running.
  */
 import asyncHooks from 'node:async_hooks';
-import diagnostics from 'node:diagnostics_channel';
-import { current, isSimulating } from '../process/life.ts';
+import { current, isSimulating, type Life } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { callAddon } from './addon-work.ts';
 
@@ -66,32 +65,16 @@ export function guardAddon(exported: unknown, file: string, names: readonly stri
   return copy;
 }
 
-/** A channel gets this prototype with its first subscriber. */
-function activeChannelPrototype(): object {
-  const channel = diagnostics.channel(Symbol('probe'));
-  const subscriber = (): void => undefined;
-  channel.subscribe(subscriber);
-  const prototype = Object.getPrototypeOf(channel) as object;
-  channel.unsubscribe(subscriber);
-  return prototype;
-}
-
-/** Node.js also takes the hooks that an object inherits, such as the methods of its class. */
-function confinedHooks(hooks: unknown): unknown {
+/** Async hooks hear only their own process. Node.js also takes those that an object inherits, such as the methods of its class. */
+function ownHooks(life: Life, hooks: unknown): unknown {
   if (typeof hooks !== 'object' || hooks === null) return hooks;
+  const own = (hook: unknown): unknown =>
+    typeof hook !== 'function' ? hook : (...args: unknown[]) => current() === life && Reflect.apply(hook, hooks, args);
   const names = ['init', 'before', 'after', 'destroy', 'promiseResolve'];
-  return Object.create(hooks, Object.fromEntries(names.map((name) => [name, { value: confined(Reflect.get(hooks, name)) }])));
+  return Object.create(hooks, Object.fromEntries(names.map((name) => [name, { value: own(Reflect.get(hooks, name)) }])));
 }
 
 export function confineCallbacks(): void {
-  whileSimulated(asyncHooks, 'createHook', (_life, [hooks], _self, original) => original(confinedHooks(hooks)));
-  const channels = activeChannelPrototype();
-  const takers: readonly (readonly [object, string])[] = [
-    [globalThis, 'FinalizationRegistry'],
-    [channels, 'bindStore'],
-    [channels, 'subscribe'],
-    [channels, 'unsubscribe'],
-  ];
-  for (const [owner, name] of takers)
-    whileSimulated(owner, name, (_life, args, _self, original) => original(...args.map(confinedArgument)));
+  whileSimulated(asyncHooks, 'createHook', (life, [hooks], _self, original) => original(ownHooks(life, hooks)));
+  whileSimulated(globalThis, 'FinalizationRegistry', (_life, args, _self, original) => original(...args.map(confinedArgument)));
 }

@@ -1,51 +1,16 @@
 /**
- * What clients of HTTP share in a process, each simulated process has for itself: names, pools of connections, `fetch`.
+ * What clients of HTTP share in a process, each simulated process has for itself: pools of connections, and `fetch`.
  * `fetch` is Node's own (undici), run once more so that it holds on to nothing that garbage collection would decide about.
  */
-import dns from 'node:dns';
 import http from 'node:http';
 import https from 'node:https';
 import { createRequire } from 'node:module';
-import net from 'node:net';
 import vm from 'node:vm';
 import { giveGlobal } from '../process/globals.ts';
-import { current, type Life, perLife, refuse } from '../process/life.ts';
+import { current, perLife } from '../process/life.ts';
 import { binding } from '../process/node-internals.ts';
 import { whileSimulated } from '../process/replace.ts';
-import { addressOf } from './host.ts';
-import { hostOf } from './tcp-handle.ts';
 import { simulateTls } from './tls.ts';
-
-type Lookup = (error: Error | null, address?: unknown, family?: number) => void;
-interface LookupOptions {
-  readonly all?: boolean;
-}
-
-function addressOfName(life: Life, name: string): string {
-  if (name === 'localhost' || name === '') return '127.0.0.1';
-  if (net.isIP(name) !== 0) return name;
-  const host = hostOf(life);
-  const id = host.names.get(name);
-  if (id !== undefined) return addressOf(id);
-  throw refuse(
-    life.name,
-    `the host ${name}`,
-    `only its nodes have names (${[...host.names.keys()].join(', ')}); stub a third party in \`hosts\``,
-  );
-}
-
-function simulateNames(): void {
-  whileSimulated(dns, 'lookup', (life, args) => {
-    const address = addressOfName(life, String(args[0]));
-    const options = args.length > 2 ? (args[1] as LookupOptions) : {};
-    const done = args.at(-1) as Lookup;
-    life.schedule(0, () => (options.all === true ? done(null, [{ address, family: 4 }]) : done(null, address, 4)));
-  });
-  whileSimulated(dns.promises, 'lookup', async (life, [name, options]) => {
-    const found = { address: addressOfName(life, String(name)), family: 4 };
-    return (options as LookupOptions | undefined)?.all === true ? [found] : found;
-  });
-}
 
 function simulateAgent(Agent: typeof http.Agent, owners: readonly { readonly globalAgent: http.Agent }[]): void {
   const agentOf = perLife(() => new Agent({ keepAlive: true, scheduling: 'lifo', timeout: 5000 }));
@@ -157,7 +122,6 @@ function simulateBlobs(): void {
 
 export function simulateHttpClients(): void {
   simulateBlobs();
-  simulateNames();
   // `http.request` looks its agent up in the module that defines it.
   simulateAgent(http.Agent, [createRequire(import.meta.url)('node:_http_agent') as typeof http, http]);
   simulateAgent(https.Agent, [https]);

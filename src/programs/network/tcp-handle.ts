@@ -3,9 +3,12 @@
  * the real code and does not notice. Nothing here is ever full: there is no back-pressure.
  */
 import net from 'node:net';
+import { deny, noteInput, noteOperation } from '../container/denials.ts';
+import { bindUnixSocket, portOfUnixSocket } from '../container/unix-sockets.ts';
 import { current, type Life, perLife, refuse } from '../process/life.ts';
 import { binding, hiddenSymbol, type StreamWrap, type Uv } from '../process/node-internals.ts';
 import type { Connection, End } from './connection.ts';
+import { adviceForPort, noteFailedConnection } from './failed-connections.ts';
 import { currentFlow, inFlow, leftBehind, writtenTo } from './flows.ts';
 import { addressOf, type Host, isLocal } from './host.ts';
 
@@ -39,6 +42,9 @@ export class TcpHandle implements End {
   /** The code that opened it, or wrote to it last: an answer goes on with it. */
   #flow: object | undefined;
   #listens = false;
+  /** `#bound` is then its path. */
+  #isUnixSocket = false;
+  #removeSocketFile: (() => void) | null = null;
   #closed = false;
   /** It has said that it has no more to say. */
   #ended = false;
@@ -67,7 +73,8 @@ export class TcpHandle implements End {
 
   bind(address: string, port: number): number {
     this.#bound = address;
-    this.#port = port === 0 ? this.#host.freePort() : port;
+    this.#port = port <= 0 ? this.#host.freePort() : port;
+    this.#isUnixSocket = port < 0;
     return 0;
   }
 
@@ -76,6 +83,11 @@ export class TcpHandle implements End {
   }
 
   listen(): number {
+    const bound = this.#isUnixSocket ? bindUnixSocket(this.#life, this.#bound, this.#port) : null;
+    if (typeof bound === 'number') return bound;
+    this.#removeSocketFile = bound;
+    // Without it, `server.address()` gives the path.
+    if (this.#isUnixSocket) Reflect.set(this, 'getsockname', undefined);
     const accept = (connection: Connection, peer: { readonly address: string; readonly port: number }): void => {
       const client = new TcpHandle(this.#life);
       client.#connection = connection;
@@ -85,15 +97,25 @@ export class TcpHandle implements End {
       // Node.js runs all requests of a connection as it ran this.
       inFlow(() => this.onconnection?.(0, client));
     };
-    this.#listens = this.#host.listen(this.#port, accept, ['127.0.0.1', '::1'].includes(this.#bound));
+    this.#listens = this.#host.listen(this.#port, accept, this.#isUnixSocket || ['127.0.0.1', '::1'].includes(this.#bound));
     return this.#listens ? 0 : uv(this.#life).UV_EADDRINUSE;
   }
 
   // Clients.
 
-  connect(request: HandleRequest, address: string, port: number): number {
+  /** Without a port, the address is the path of a Unix socket. */
+  connect(request: HandleRequest, address: string, port?: number): number {
+    if (port === undefined) {
+      const found = portOfUnixSocket(this.#life, address);
+      if (found < 0) noteFailedConnection(this.#life, address);
+      return found < 0 ? this.#failLater(request, found) : this.connect(request, '127.0.0.1', found);
+    }
     const to = this.#host.stubAt(address, port) ?? this.#host.nodeAt(address);
-    if (to === null) throw refuse(this.#life.name, `the address ${address}:${port}`, `only its nodes can be reached (${this.#nodes()})`);
+    if (to === null) {
+      const instead = adviceForPort(port) ?? `only its nodes can be reached (${this.#nodes()})`;
+      deny(this.#life, { what: `the address ${address}:${port}`, instead, errorText: `ENETUNREACH ${address}:${port}` });
+      return this.#failLater(request, uv(this.#life).UV_ENETUNREACH);
+    }
     this.#port = this.#host.freePort();
     this.#peer = { address: isLocal(address) ? '127.0.0.1' : address, port };
     this.#flow = currentFlow();
@@ -107,11 +129,20 @@ export class TcpHandle implements End {
     return this.connect(request, address, port);
   }
 
+  #failLater(request: HandleRequest, status: number): number {
+    this.#flow = currentFlow();
+    this.#connecting = request;
+    this.#life.schedule(0, () => this.#connected(status));
+    return 0;
+  }
+
   #nodes(): string {
     return [...this.#host.names.keys()].join(', ');
   }
 
   opened(): void {
+    // The clients of the test have no names.
+    if (![...this.#host.names.values()].includes(this.#host.id)) noteOperation();
     this.#connected(0);
   }
 
@@ -125,11 +156,13 @@ export class TcpHandle implements End {
     const { UV_ECONNREFUSED: refused, UV_ECONNRESET: reset, UV_ETIMEDOUT: timeout } = uv(this.#life);
     const status = { refused, reset, timeout }[why];
     this.#connection = null;
+    if (this.#connecting !== null && this.#peer?.address === '127.0.0.1') noteFailedConnection(this.#life, this.#peer.port);
     if (this.#connecting !== null) this.#connected(status);
     else this.#take(status);
   }
 
   arrived(data: Uint8Array | null): void {
+    noteInput(this.#life);
     this.#take(data ?? uv(this.#life).UV_EOF);
   }
 
@@ -250,6 +283,7 @@ export class TcpHandle implements End {
       this.#closed = true;
       if (this.#name !== null) leftBehind(this.#name);
       if (this.#listens) this.#host.unlisten(this.#port);
+      this.#removeSocketFile?.();
       // As Linux does: who closes without having read everything resets the connection.
       this.#connection?.close(
         this.#inbox.some((what) => typeof what !== 'number'),
@@ -307,6 +341,9 @@ export class TcpHandle implements End {
   getTypeOfService(): number {
     return 0;
   }
+  fchmod(): number {
+    return 0;
+  }
   setBlocking(): number {
     return 0;
   }
@@ -332,10 +369,6 @@ export function simulateTcp(): void {
   const connectAnywhere = function (this: SocketLike, ...args: readonly unknown[]): unknown {
     const life = current();
     if (life !== null && (this._handle === null || this.destroyed)) {
-      const [first] = args;
-      const options = (Array.isArray(first) ? first[0] : first) as { readonly path?: unknown } | string | number;
-      if ((typeof options === 'object' && options.path !== undefined && options.path !== null) || typeof options === 'string')
-        throw refuse(life.name, 'a Unix socket', 'listen on a port');
       if (this.destroyed) this._handle = null;
       (this[reinitialize] as (handle: TcpHandle) => void)(new TcpHandle(life));
     }
@@ -346,8 +379,9 @@ export function simulateTcp(): void {
   const listenAnywhere = function (this: ServerLike, address: string | null, port: number, ...rest: readonly unknown[]): void {
     const life = current();
     if (life !== null && !this._handle) {
-      if (typeof port !== 'number' || port < 0) throw refuse(life.name, 'a Unix socket', 'listen on a port');
       const handle = new TcpHandle(life);
+      if (typeof port !== 'number') handle.open();
+      // Node.js gives the path of a Unix socket as the address, with the port -1.
       handle.bind(address ?? '::', port);
       this._handle = handle;
     }

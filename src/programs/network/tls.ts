@@ -1,6 +1,7 @@
-/** TLS to a stubbed host is a plain connection that looks like a `TLSSocket` to its client. All other TLS is refused. */
+/** TLS to a stubbed host is a plain connection that looks like a `TLSSocket` to its client. TLS to any other node is refused. */
 import net from 'node:net';
 import tls from 'node:tls';
+import { addressOfName } from '../container/dns.ts';
 import { type Life, refuse } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { hostOf } from './tcp-handle.ts';
@@ -18,11 +19,10 @@ function connect(life: Life, args: readonly unknown[]): net.Socket {
     throw refuse(life.name, 'TLS', 'turn it off for this connection (`ssl: false`, no proxy)');
   if (hostOf(life).stubAt(host, Number(port)) === null) {
     const origin = `https://${host}${Number(port) === 443 ? '' : `:${port}`}`;
-    throw refuse(
-      life.name,
-      'TLS',
-      `use http:// between the nodes, and stub a third party: \`hosts: { '${origin}': (request) => response }\``,
-    );
+    const instead = `use http:// between the nodes, and stub a third party: \`hosts: { '${origin}': (request) => response }\``;
+    // A host outside the simulation may be denied. The connection then fails before any handshake.
+    const address = addressOfName(life, host, instead);
+    if (address !== null && hostOf(life).nodeAt(address) !== null) throw refuse(life.name, 'TLS', instead);
   }
   const socket = net.connect({ host, port: Number(port), ...(timeout ? { timeout } : {}) }, () => socket.emit('secureConnect'));
   const listener = args.at(-1);

@@ -56,6 +56,9 @@ export type Uv = {
     | 'UV_EADDRINUSE'
     | 'UV_EPIPE'
     | 'UV_ENOTCONN'
+    | 'UV_ENOENT'
+    | 'UV_EACCES'
+    | 'UV_ENETUNREACH'
     | 'UV_EINVAL']: number;
 };
 

@@ -73,10 +73,11 @@ function restore(owner: object, saved: Properties): boolean {
 }
 
 function restoreAll(): void {
-  if ([...originals].filter(([owner, properties]) => restore(owner, properties)).length === 0) return;
+  const wasPatched = [...originals].filter(([owner, properties]) => restore(owner, properties)).length > 0;
   // A note that stayed would keep the service from patching again in the next run.
-  for (const owner of stateful())
+  for (const owner of wasPatched ? stateful() : [])
     for (const key of ownKeys(owner)) if (originals.get(owner)?.has(key) === false) deleteProperty(owner, key);
+  // Also without a change here: an export may hold a patch that `own-patches.ts` has taken off.
   syncBuiltinESMExports();
 }
 

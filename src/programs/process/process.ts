@@ -6,6 +6,7 @@ import 'node:process';
 import { Readable } from 'node:stream';
 import tty from 'node:tty';
 import { format, parseEnv } from 'node:util';
+import { refuseFatalDenial } from '../container/denials.ts';
 import { loadedByRequire } from '../modules/module-caches.ts';
 import { notePrinted } from '../run/complaints.ts';
 import { current, type Life, onSwitch, perLife, StrayLife } from './life.ts';
@@ -20,6 +21,7 @@ class Exit extends Error {
 /** A process that ends itself runs no further. */
 function end(life: Life, how: string): never {
   const exit = new Exit(`it ended itself ${how}`);
+  refuseFatalDenial(life, life.lastPrinted);
   life.fails(exit);
   throw exit;
 }
@@ -48,15 +50,25 @@ function simulateEnvironment(): void {
   });
 }
 
+/** Without a main module, a process has the arguments of the real one. */
+const argumentsOf = perLife(({ main }) => ({ argv: main === null ? null : [process.execPath, main], execArgv: [] as string[] }));
+
+/** Call it once `life.main` is set. */
+export function setArguments(life: Life, { execArgv, args }: { readonly [field in 'execArgv' | 'args']: readonly string[] }): void {
+  argumentsOf(life).argv?.push(...args);
+  argumentsOf(life).execArgv.push(...execArgv);
+}
+
 /** Many services start only where they are the module that `node` was started with, and ask for it in several ways. */
 function simulateMain(): void {
   const { argv } = process;
   simulateValue(
     process,
     'argv',
-    perLife(({ main }) => (main === null ? argv : [process.execPath, main])),
+    (life) => argumentsOf(life).argv ?? argv,
+    (life, words) => Object.assign(argumentsOf(life), { argv: words }),
   );
-  simulateValue(process, 'execArgv', () => []);
+  simulateValue(process, 'execArgv', (life) => argumentsOf(life).execArgv);
   simulateValue(process, 'mainModule', ({ main }) => (main === null ? undefined : loadedByRequire(main)));
 }
 
@@ -77,7 +89,9 @@ function simulateEvents(): void {
     const [name] = args as [string];
     // Its refused calls must not end the real process.
     if (life instanceof StrayLife) return true;
-    return eventsOf(life).emit(...(args as [string])) || (FATAL.test(name) && original(...args));
+    if (eventsOf(life).emit(...(args as [string]))) return true;
+    if (name === 'uncaughtException' || name === 'unhandledRejection') refuseFatalDenial(life, args[1]);
+    return FATAL.test(name) && original(...args);
   });
 }
 

@@ -3,11 +3,7 @@
  * in spite of that, Node.js itself reports it (`async_hooks`), and the run ends.
  */
 import { AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
-import childProcess from 'node:child_process';
 import nodeCrypto from 'node:crypto';
-import dgram from 'node:dgram';
-import dns from 'node:dns';
-import fs from 'node:fs';
 import http2 from 'node:http2';
 import nodeModule from 'node:module';
 import tls from 'node:tls';
@@ -21,30 +17,15 @@ import { refuseWhileSimulated, whileSimulated } from './replace.ts';
 const SWITCH_OFF = 'switch it off by a variable in the `env` of the program';
 
 function refuseModules(): void {
-  const { spawn, exec, execFile, fork, spawnSync, execSync, execFileSync } = childProcess;
-  const processes = Object.keys({ spawn, exec, execFile, fork, spawnSync, execSync, execFileSync });
-  refuseWhileSimulated(childProcess, processes, 'a child process', SWITCH_OFF);
-  refuseWhileSimulated(process, ['chdir'], 'another working directory', 'use absolute paths');
   refuseWhileSimulated(workerThreads, ['Worker'], 'a worker thread', SWITCH_OFF);
-  for (const owner of [workerThreads, globalThis])
-    refuseWhileSimulated(owner, ['MessageChannel', 'BroadcastChannel'], 'a MessageChannel', 'use an EventEmitter');
   refuseWhileSimulated(globalThis, ['EventSource'], 'an EventSource', 'use `fetch` or a WebSocket');
-  refuseWhileSimulated(dgram, ['createSocket'], 'UDP', 'use TCP or HTTP');
   refuseWhileSimulated(tls, ['createServer'], 'TLS', 'use http:// between the nodes');
   refuseWhileSimulated(http2, ['connect', 'createServer', 'createSecureServer'], 'HTTP/2', 'use node:http');
-  for (const owner of [fs, fs.promises]) refuseWhileSimulated(owner, ['watch', 'watchFile'], 'watched files', SWITCH_OFF);
-  const records = Object.keys(dns).filter((name) => /^(resolve|reverse|lookupService)/.test(name));
-  for (const owner of [dns, dns.promises]) refuseWhileSimulated(owner, records, 'DNS records', 'use the names of the nodes');
-  const possible = ['constructor', 'digest', 'sign', 'verify', 'importKey'];
-  for (const name of Object.getOwnPropertyNames(SubtleCrypto.prototype).filter((other) => !possible.includes(other)))
-    refuseWhileSimulated(SubtleCrypto.prototype, [name], `WebCrypto (${name})`, 'use the synchronous functions of node:crypto');
-  const keys = Object.keys(nodeCrypto).filter((name) => /^(generate(Key|Prime)|checkPrime$|diffieHellman$)/.test(name));
-  refuseWhileSimulated(nodeCrypto, keys, 'new keys of node:crypto', 'use fixed keys');
+  refuseWhileSimulated(nodeCrypto, ['generatePrime', 'generatePrimeSync'], 'random primes of node:crypto', 'use fixed ones');
 }
 
 /** Hooks of the whole process would outlive the run, and V8 writes its files to the real disk. */
 function refuseEngineAccess(): void {
-  refuseWhileSimulated(nodeModule, ['register', 'registerHooks'], 'a module hook', 'register it in the test, before the simulation');
   // A copy, because node:async_hooks uses the original.
   const promiseHooks = { ...v8.promiseHooks };
   refuseWhileSimulated(promiseHooks, Object.keys(promiseHooks), 'a promise hook of node:v8', 'use AsyncLocalStorage');
@@ -60,6 +41,9 @@ function refuseEngineAccess(): void {
 const HARMLESS = new Set([
   'FSREQCALLBACK',
   'TCPCONNECTWRAP',
+  'PIPECONNECTWRAP',
+  'PROCESSWRAP',
+  'DNSCHANNEL',
   'WRITEWRAP',
   'SHUTDOWNWRAP',
   'HTTPINCOMINGMESSAGE',
@@ -68,7 +52,7 @@ const HARMLESS = new Set([
   'ZLIB',
   'PROMISE',
 ]);
-/** Synchronous functions of node:crypto make the same objects as the others, which are refused above. */
+/** Synchronous functions of node:crypto make the same objects as the others, which are simulated. */
 const CRYPTO = /^(PBKDF2|SCRYPT|DERIVEBITS|ARGON2)REQUEST$/;
 /** Timers of `node:http` for slow requests and for the text of its header `Date`. */
 const OWN_TIMERS = new Set(['bound checkConnections', 'resetCache']);

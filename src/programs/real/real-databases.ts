@@ -6,6 +6,7 @@ import { LightconeError } from '../../core/index.ts';
 import type { StartContext } from '../../systems/index.ts';
 import { type DatabaseName, databases, sqlTargetOf } from '../databases/databases.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
+import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { HOST } from './listening.ts';
 
 const SETUP_MS = 600_000;
@@ -25,7 +26,7 @@ export async function startDatabases(names: readonly DatabaseName[], context: St
 
 /** Runs the `setup` of a program, if it has one. A script gets `env`. Throws LC_FILE. */
 export async function setUpDatabases(
-  { name, databases: names, checkedSetup: setup }: CheckedService,
+  { name, databases: names, checkedSetup: setup, entry, command = PLAIN_START }: CheckedService,
   addresses: DatabaseAddresses,
   env: { readonly [name: string]: string },
   { directory, signal }: StartContext,
@@ -36,8 +37,10 @@ export async function setUpDatabases(
       const target = sqlTargetOf(names);
       await target.run(setup.files, addresses[target.name].url, (await import(target.library)).default);
     } else if (setup?.kind === 'module') {
-      const options = { cwd: directory, env: { ...process.env, ...env }, signal, timeout: SETUP_MS, maxBuffer: Number.POSITIVE_INFINITY };
-      await promisify(execFile)(process.execPath, [fileURLToPath(setup.url)], options);
+      const envFiles = nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') ? [`${name}=${value}`] : []));
+      const cwd = startFolderOf(entry, command, env.NODE_OPTIONS) ?? directory;
+      const options = { cwd, env: { ...process.env, ...env }, signal, timeout: SETUP_MS, maxBuffer: Number.POSITIVE_INFINITY };
+      await promisify(execFile)(process.execPath, [...envFiles, fileURLToPath(setup.url)], options);
     }
   } catch (error) {
     signal.throwIfAborted();

@@ -19,6 +19,7 @@ import type {
 } from '../../systems/index.ts';
 import { databases, databaseVariables } from '../databases/databases.ts';
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from '../definition/definition.ts';
+import { PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { carriedOut, noteRequests } from '../run/operation.ts';
 import { accepts, HOST, listens } from './listening.ts';
 import { setUpDatabases, startDatabases } from './real-databases.ts';
@@ -178,12 +179,14 @@ class RealNodes implements RunningSystem {
   async startNode(node: string): Promise<void> {
     const { address, logFile } = this.#place(node);
     await mkdir(address.folder, { recursive: true });
+    const { entry, command = PLAIN_START } = this.#program;
+    const env = this.#environmentOf(node);
     await this.#context.processes.spawn({
       owner: node,
       command: process.execPath,
-      args: [fileURLToPath(this.#program.entry)],
-      cwd: address.folder,
-      env: this.#environmentOf(node),
+      args: [...command.execArgv, fileURLToPath(entry), ...command.args],
+      cwd: startFolderOf(entry, command, env.NODE_OPTIONS) ?? address.folder,
+      env,
       logFile,
     });
   }

@@ -7,7 +7,7 @@ import { type HostRequest, StubbedHost } from '../network/stubbed-host.ts';
 import { hostOf } from '../network/tcp-handle.ts';
 import { doubtfulExit, failedExit } from '../process/endings.ts';
 import { type Life, stopRun } from '../process/life.ts';
-import { withAdvice } from './complaints.ts';
+import { whyNotListening, withAdvice } from './complaints.ts';
 import type { Program } from './node-of-program.ts';
 import { instancesOf, runStartCommand } from './start-command.ts';
 
@@ -118,9 +118,7 @@ export class RunOfProgram {
   /** In a rolling start: what is missing until all instances have been up, or null. */
   starting(): string | null {
     const late = this.#instances.find((_, i) => !this.#up.has(i + 1));
-    return late === undefined
-      ? null
-      : `${late.name} does not listen on port ${late.port} (process.env.PORT); set \`port\` if it uses another`;
+    return late === undefined ? null : whyNotListening(late);
   }
 
   /** After the faults: what is missing until clients can ask all instances again, or null. */

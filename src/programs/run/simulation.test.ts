@@ -1,5 +1,4 @@
 // This file needs its own process: once a program has escaped from the simulation, the process opens no real connection.
-import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { LightconeError } from '../../core/index.ts';
@@ -88,19 +87,14 @@ describe('what is not simulated says so, whatever the program makes of the error
   it.each([
     ['a child process', "(await import('node:child_process')).spawn(process.execPath, ['--version'])"],
     ['a worker thread', "new (await import('node:worker_threads')).Worker('', { eval: true })"],
-    ['a MessageChannel', 'new MessageChannel()'],
-    ['UDP', "(await import('node:dgram')).createSocket('udp4')"],
+    ['UDP between nodes', "(await import('node:dgram')).createSocket('udp4').bind(Number(process.env.PORT))"],
     ['TLS', "(await import('node:tls')).connect(1, '127.0.0.1')"],
     ['HTTP/2', "(await import('node:http2')).createServer()"],
-    ['a Unix socket', "(await import('node:net')).connect('nowhere.sock')"],
-    ['WebCrypto (generateKey)', "await crypto.subtle.generateKey({ name: 'HMAC', hash: 'SHA-256' }, true, ['sign'])"],
-    ['new keys of node:crypto', "(await import('node:crypto')).generateKeySync('hmac', { length: 64 })"],
+    ['random primes of node:crypto', "(await import('node:crypto')).generatePrimeSync(8)"],
     ['files (symlink)', "(await import('node:fs')).symlinkSync('a', 'b')"],
     ['files (cp, openAsBlob)', "(await import('node:fs')).cpSync('a', 'b')"],
-    ['another working directory', "process.chdir('..')"],
     ['the address 127.0.0.9:1', "(await import('node:net')).connect(1, '127.0.0.9')"],
     ['something of Node.js that works outside the simulation (FSEVENTWRAP)', "new (process.binding('fs_event_wrap').FSEvent)()"],
-    ['watched files', "(await import('node:fs')).watch('.')"],
     ['a child process', "(await import('node:child_process')).execFileSync(process.execPath, ['--version'])"],
   ])('%s', async (what, code) => {
     const error = run('leaks.mjs', store(`try { ${code}; } catch {}`));
@@ -127,12 +121,11 @@ describe('what is not simulated says so, whatever the program makes of the error
   });
 
   it('what escapes all the same opens no real port when it comes back', async () => {
-    const key = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' });
     const binds = "new (process.binding('tcp_wrap').TCP)(1).bind('127.0.0.1', 0)";
     const back = `() => { try { globalThis.cameBack('bound: ' + ${binds}); } catch (error) { globalThis.cameBack(error.message); } }`;
     const said = new Promise((resolve) => Reflect.set(globalThis, 'cameBack', resolve));
-    const signs = store(`(await import('node:crypto')).sign(null, Buffer.from('a'), ${JSON.stringify(key)}, ${back});`);
-    await expect(run('signs.mjs', signs)).rejects.toThrow('works outside the simulation (SIGNREQUEST)');
+    const escapes = store(`(await import('node:crypto')).checkPrime(7n, ${back});`);
+    await expect(run('escapes.mjs', escapes)).rejects.toThrow('works outside the simulation (CHECKPRIMEREQUEST)');
     expect(await said).toContain('what a simulated program left behind uses the real network');
   });
 
@@ -147,7 +140,7 @@ describe('a definition is checked', () => {
     [null, 'LC_USAGE: p.ts: its default export must be a program made with defineProgram (lightcone/programs)'],
     [
       { ...program, seed: 3 },
-      'LC_USAGE: p.ts: a program has no `seed`; it has name, entry, nodes, port, databases, engine, setup, env, faults, model, write, read',
+      'LC_USAGE: p.ts: a program has no `seed`; it has name, entry, nodes, port, databases, engine, setup, env, execArgv, args, cwd, faults, model, write, read',
     ],
     [{ ...program, entry: 3 }, 'LC_USAGE: p.ts: `entry` must be the path of a module'],
     [{ ...program, read: undefined }, 'LC_USAGE: p.ts: `read` must be a function'],

@@ -1,17 +1,55 @@
-/** What `node` does with the command that starts an instance. */
-import { realpathSync } from 'node:fs';
+/** What `node` does with the command that starts an instance: working directory, env files, preloads, and then the entry. */
+import { existsSync, realpathSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { refuseFatalDenial } from '../container/denials.ts';
+import { setWorkingDirectory, workingDirectoryOf } from '../container/working-directory.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
+import { canBeSimulated, type NodeOption } from '../definition/node-options.ts';
+import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { load } from '../modules/load.ts';
-import { type Life, outside } from '../process/life.ts';
+import { isTypeScriptLoader, registerAsyncHooks } from '../modules/module-hooks.ts';
+import { type Life, outside, refuse } from '../process/life.ts';
+import { setArguments } from '../process/process.ts';
 
 /** The first `count` instances of a program. */
-export const instancesOf = ({ instances, entry, port = PORT }: CheckedService, count: number): readonly Instance[] =>
+export const instancesOf = ({ instances, entry, command, port = PORT }: CheckedService, count: number): readonly Instance[] =>
   instances?.slice(0, count) ??
-  Array.from({ length: count }, (_, i) => ({ name: `n${i + 1}`, service: null, entry, port, env: undefined }));
+  Array.from({ length: count }, (_, i) => ({ name: `n${i + 1}`, service: null, entry, command, port, env: undefined }));
+
+/** Gives the running process the working directory and the env files of an instance. The `setup` gets them too. */
+export function prepareEnvironment(life: Life, { entry, command = PLAIN_START }: Instance): void {
+  const folder = outside(() => startFolderOf(entry, command, life.env.NODE_OPTIONS));
+  if (folder !== null) setWorkingDirectory(life, folder);
+  // A variable that is set stays, and a later file overrides an earlier one.
+  for (const { name, value } of nodeOptionsOf(command).toReversed())
+    if (value !== null && (name === '--env-file' || (name === '--env-file-if-exists' && existsSync(value)))) process.loadEnvFile(value);
+}
+
+const valuesOf = (options: readonly NodeOption[], wanted: string): readonly string[] =>
+  options.flatMap(({ name, value }) => (name === wanted && value !== null && !isTypeScriptLoader(value) ? [value] : []));
+
+async function start(life: Life, instance: Instance): Promise<unknown> {
+  const { entry, command = PLAIN_START } = instance;
+  setArguments(life, command);
+  prepareEnvironment(life, instance);
+  const options = nodeOptionsOf(command, life.env.NODE_OPTIONS);
+  const other = options.find((option) => !canBeSimulated(option));
+  if (other !== undefined) throw refuse(life.name, `the option ${other.name} of node`, 'leave it out of `execArgv` and NODE_OPTIONS');
+  const parentURL = pathToFileURL(join(workingDirectoryOf(life), '[start]')).href;
+  for (const specifier of valuesOf(options, '--require')) createRequire(parentURL)(specifier);
+  for (const specifier of valuesOf(options, '--loader')) registerAsyncHooks(life, specifier, { parentURL });
+  for (const specifier of valuesOf(options, '--import')) await load(specifier, parentURL);
+  return await load(entry.href);
+}
 
 /** Resolves when the entry has run to its end. */
-export function runStartCommand(life: Life, { entry }: Instance): Promise<unknown> {
-  life.main = outside(() => realpathSync(entry));
-  return load(entry.href);
+export function runStartCommand(life: Life, instance: Instance): Promise<unknown> {
+  life.main = outside(() => realpathSync(instance.entry));
+  return start(life, instance).catch((error: unknown) => {
+    refuseFatalDenial(life, error);
+    throw error;
+  });
 }

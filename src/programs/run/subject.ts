@@ -3,6 +3,7 @@
 import { type NodeId, Random, type Reply, type Request, schema, synchronous } from '../../core/index.ts';
 import { type Fault, type FaultKind, resolveFault, targetResolver } from '../../scenario/index.ts';
 import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../../simulation/index.ts';
+import { forgetDenials } from '../container/denials.ts';
 import { backendsOf } from '../databases/backends.ts';
 import { type DatabaseName, databaseNames, databases, databaseVariables } from '../databases/databases.ts';
 import type { CheckedProgram, CheckedService, DatabaseAddresses, NodeAddress } from '../definition/definition.ts';
@@ -11,6 +12,7 @@ import { DATA_FOLDER } from '../disk/disk.ts';
 import { diskOf, removeDisks } from '../disk/disks.ts';
 import type { FaultTargets } from '../faults/drawn-faults.ts';
 import { programFaults } from '../faults/kinds.ts';
+import { forgetFailedConnections } from '../network/failed-connections.ts';
 import { Kernel } from '../network/kernel.ts';
 import { closeParsers } from '../network/open-parsers.ts';
 import type { Segment } from '../network/segment.ts';
@@ -108,6 +110,8 @@ export function deployed(program: CheckedService): { readonly subject: Subject; 
       run = new RunOfProgram(program);
       removeDisks();
       closeParsers();
+      forgetDenials();
+      forgetFailedConnections();
       return new Invariants();
     },
     operatorActions: [LOSE_ANSWER],

@@ -1,6 +1,7 @@
 /** Explains a run without faults in which no operation succeeded. That is a mistake of the definition, not a bug of the service. */
 import type { RunResult, Subject } from '../../simulation/index.ts';
 import { NONE, OK } from '../../trace/index.ts';
+import { describeFailedConnections, missesKnownServer } from '../network/failed-connections.ts';
 import { takeComplaint } from '../run/complaints.ts';
 
 /** Why a run in which nothing happens to the nodes shows that its clients get nowhere; null where they do. */
@@ -13,8 +14,10 @@ export function whyNothing({ model }: Subject, { violation, history }: RunResult
   const [first = 0] = tries;
   const got = codes?.[code?.[first] ?? NONE] ?? 'no answer';
   const name = functions[f[first] as number];
-  const what =
-    got.startsWith('HTTP_') || isOwn ? `does \`${name}\` ask for what the service offers?` : 'does the service listen on process.env.PORT?';
+  const isAnswered = got.startsWith('HTTP_') || isOwn;
+  const question = isAnswered ? `does \`${name}\` ask for what the service offers?` : 'does the service listen on process.env.PORT?';
+  const failed = describeFailedConnections();
+  const what = failed === null ? question : missesKnownServer() ? `${failed}.` : `${failed}. If that does not matter, ${question}`;
   const complaint = takeComplaint();
   const none = isOwn ? `no operation was acknowledged; ${name} ended` : 'no write was acknowledged, but ended';
   return `${none} with ${got}: ${what}${complaint === null ? '' : ` It printed: ${complaint}`}`;

@@ -1,21 +1,55 @@
-/** A verdict needs a run that repeats. These functions run a seed again, and say why it differs. */
+/** A verdict needs a run that repeats. These functions run a seed again, and say where it differs. */
 import { type Plan, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
 import { inTurn } from '../run/simulation.ts';
+import { disturbed } from './disturbance.ts';
+import { describeFirstDifference, RunLog } from './first-difference.ts';
 
 const KEEP_STATE = 'if `hosts`, `operations` or `check` keep data in variables of their module, move it into `state`';
 
+interface LoggedRun {
+  readonly result: RunResult;
+  readonly log: RunLog;
+}
+
 const isSameRun = (a: RunResult, b: RunResult): boolean => a.hash === b.hash && a.violation?.invariant === b.violation?.invariant;
+
+function simulateLogged(subject: Subject, plan: Plan): LoggedRun {
+  const log = new RunLog(plan);
+  return { result: simulate(subject, plan, { observer: log }), log };
+}
 
 export const notRepeated = (seed: number, where = ''): string =>
   `seed ${seed} does not repeat${where}: something in the program leaves the simulation`;
 
+const outcomeOf = ({ violation, steps }: RunResult): string =>
+  `${violation === null ? 'passed' : `failed (${violation.message.split('\n', 1)[0]})`} after ${steps} steps`;
+
+/** Null if the seed repeats. `first` is an earlier run, which has no log: if it differs, a third run is compared with the second. */
+async function differenceOf(subject: Subject, plan: () => Plan, first?: RunResult): Promise<string | null> {
+  const run = (): Promise<LoggedRun> => inTurn(() => simulateLogged(subject, plan()));
+  const one = await run();
+  if (first !== undefined && isSameRun(first, one.result)) return null;
+  const other = await run();
+  if (first === undefined && isSameRun(one.result, other.result)) return null;
+  const outcomes = `. The first run ${outcomeOf(first ?? one.result)}, and the next ${outcomeOf((first ? one : other).result)}`;
+  return describeFirstDifference(one.log, other.log) || outcomes;
+}
+
 /** Null if the seed repeats. `first` is an earlier run of it, if there is one. */
 export async function whyNotRepeated(subject: Subject, seed: number, plan: () => Plan, first?: RunResult): Promise<string | null> {
-  const repeats = await inTurn(() => isSameRun(first ?? simulate(subject, plan()), simulate(subject, plan())));
-  return repeats ? null : notRepeated(seed);
+  const difference = await differenceOf(subject, plan, first);
+  return difference === null ? null : notRepeated(seed) + difference;
+}
+
+/** For a seed that differed when it was slowed down at random. */
+export async function whyUnsteady(subject: Subject, seed: number, plan: () => Plan): Promise<string> {
+  const calm = await inTurn(() => simulateLogged(subject, plan()));
+  const slow = await inTurn(() => disturbed(() => simulateLogged(subject, plan())));
+  return notRepeated(seed, ' in a process that is slow') + describeFirstDifference(calm.log, slow.log);
 }
 
 /** Only the very first run cannot have seen what the definition's own code kept from another run. Null if `first` still repeats. */
 export async function whyStateLeaks(subject: Subject, seed: number, plan: () => Plan, first: RunResult): Promise<string | null> {
-  return (await inTurn(() => isSameRun(first, simulate(subject, plan())))) ? null : `seed ${seed} does not repeat: ${KEEP_STATE}`;
+  const difference = await differenceOf(subject, plan, first);
+  return difference === null ? null : `seed ${seed} does not repeat: ${KEEP_STATE}${difference}`;
 }

@@ -16,13 +16,14 @@ import {
   type Subject,
   simulate,
 } from '../../simulation/index.ts';
+import { deniedCalls } from '../container/denials.ts';
 import { uncheckedSeed } from '../operations/clients.ts';
 import { takeComplaint } from '../run/complaints.ts';
 import { inTurn, type SearchedProgram, type SimulatedProgram } from '../run/simulation.ts';
 import { drawProgramPlan } from '../run/subject.ts';
 import { disturbed } from './disturbance.ts';
 import { whyNothing } from './nothing-acknowledged.ts';
-import { notRepeated, whyNotRepeated, whyStateLeaks } from './repetition.ts';
+import { whyNotRepeated, whyStateLeaks, whyUnsteady } from './repetition.ts';
 
 /** The default number of seeds. One seed takes some hundred milliseconds. */
 export const PROGRAM_SEEDS = 200;
@@ -137,7 +138,7 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
   const result = withUnreached(subject, await runSeeds(range));
   const needsFaults = namesFaults({ faults: asked.faults ?? [] });
   const { unsteady } = result;
-  if (unsteady !== undefined) return verdictOf(result, unsteady, [notRepeated(unsteady, ' in a process that is slow')], needsFaults);
+  if (unsteady !== undefined) return verdictOf(result, unsteady, [await whyUnsteady(subject, unsteady, () => plan(unsteady))], needsFaults);
   const [failure] = result.failures;
   // A service that keeps `check` from ending may be broken, so other seeds do not make up for such a run.
   const unchecked = failure === undefined ? [...evidenceIn(result).empty.keys()].find((reason) => uncheckedSeed(reason)) : undefined;
@@ -155,5 +156,8 @@ function withUnreached({ goals, model }: Subject, result: SeedsResult): SeedsRes
   // One of the user's own operations may be named `read`, but has no written value to find.
   const evidence = model === null ? withoutReads : evidenceIn(result);
   const never = result.failures.length > 0 ? [] : goals.filter(({ name }) => result.coverage.get(name) === 0);
-  return { ...result, evidence: { ...evidence, limits: [...evidence.limits, ...never.map(({ about }) => `runs in which ${about}`)] } };
+  return {
+    ...result,
+    evidence: { ...evidence, limits: [...evidence.limits, ...deniedCalls(), ...never.map(({ about }) => `runs in which ${about}`)] },
+  };
 }

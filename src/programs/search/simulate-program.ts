@@ -9,6 +9,7 @@ import { faultInWords } from '../../report/index.ts';
 import { callersOf } from '../../runner/index.ts';
 import type { FaultAction, FaultKind } from '../../scenario/index.ts';
 import { type AnyNode, type Plan, type RunControls, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
+import { deniedCalls } from '../container/denials.ts';
 import { createQueries, type Queries } from '../databases/queries.ts';
 import {
   type CheckedService,
@@ -28,6 +29,8 @@ import { type RunOfProgram, urlOfInstance } from '../run/run-of-program.ts';
 import { inTurn, prepared } from '../run/simulation.ts';
 import { instancesOf } from '../run/start-command.ts';
 import { deployed, drawProgramPlan, faultTargetsOf, serviceSubject, urlOf } from '../run/subject.ts';
+import { describeFirstDifference, RunLog } from './first-difference.ts';
+import { notRepeated } from './repetition.ts';
 import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
 import { Tape } from './tape.ts';
 
@@ -111,8 +114,8 @@ export async function simulateProgram<T, State = undefined>(
   const nothingTested = (why: string, at: number): Error =>
     errorAt(frames, `Nothing was tested: ${why}\n\n${againInWords(at, frames, subject)}`);
   const checkRepeat = async (run: Scenario<T>, found = ''): Promise<void> => {
-    if (repeat && !(await run.repeats()))
-      throw nothingTested(`seed ${run.seed} does not repeat: something in the program leaves the simulation${found}`, run.seed);
+    const difference = repeat ? await run.difference() : null;
+    if (difference !== null) throw nothingTested(`${notRepeated(run.seed)}${difference}${found}`, run.seed);
   };
   let first: Scenario<T> | undefined;
   let value: T | undefined;
@@ -121,6 +124,7 @@ export async function simulateProgram<T, State = undefined>(
     const run = new Scenario(service, next, settings, scenario as Script<T>);
     const ended = await run.run();
     first ??= run;
+    warnNotTested({ notTested: deniedCalls() });
     hadFaults ||= run.drawn.length > 0;
     if (typeof ended !== 'string' && 'value' in ended) {
       if (run.deadService !== null) throw nothingTested(run.deadService, next);
@@ -173,6 +177,8 @@ class Scenario<T> implements Simulation {
   #controls: RunControls | null = null;
   #life: Life | null = null;
   #ended: Ended<T> | null = null;
+  /** Of the latest run. */
+  #log: RunLog | null = null;
   #hash = '';
 
   constructor(service: CheckedService, seed: number, settings: { limitMs: number; faults: readonly FaultKind[] }, scenario: Script<T>) {
@@ -199,7 +205,8 @@ class Scenario<T> implements Simulation {
       create: (id, ...rest) => (id < firstHost ? create(id, ...rest) : testCode(id, () => create(id, ...rest))),
       client: (id) => testCode(id, () => this.#process(id)),
     };
-    return inTurn(() => simulate(subject, this.#plan, { control, linkFaultsAtOnce: true }));
+    this.#log = new RunLog(this.#plan);
+    return inTurn(() => simulate(subject, this.#plan, { observer: this.#log, control, linkFaultsAtOnce: true }));
   }
 
   /** How the scenario ended, or in words why it did not. */
@@ -211,16 +218,17 @@ class Scenario<T> implements Simulation {
       const { violation, hash } = await this.#simulate((id, create) => this.#tape.record(id, create()), control);
       this.#hash = hash;
       if (this.#ended !== null) return this.#ended;
-      return violation?.message ?? `the scenario did not end within ${this.#plan.durationMs / 1000} s of simulated time`;
+      return violation?.message ?? `the scenario did not end within ${this.#plan.durationMs / 1000} s of simulated time (\`limitMs\`)`;
     } finally {
       for (const { method, text } of this.#printed) (Reflect.get(console, method) as (text: string) => void)(text);
     }
   }
 
   /** Runs the services again against a recording of the test's code, which may have side effects and so runs only once. */
-  async repeats(): Promise<boolean> {
-    const player = this.#tape.play();
-    return (await this.#simulate(player.node, player.control)).hash === this.#hash;
+  async difference(): Promise<string | null> {
+    const [player, first] = [this.#tape.play(), this.#log as RunLog];
+    const { hash } = await this.#simulate(player.node, player.control);
+    return hash === this.#hash ? null : describeFirstDifference(first, this.#log as RunLog);
   }
 
   #process(id: NodeId): NodeOfProgram {

@@ -1,0 +1,81 @@
+/** The name server of the simulation. Each node has one IPv4 address and no other record. Any other name is denied. */
+import dns from 'node:dns';
+import net from 'node:net';
+import { addressOf } from '../network/host.ts';
+import { hostOf } from '../network/tcp-handle.ts';
+import type { Life } from '../process/life.ts';
+import { whileSimulated } from '../process/replace.ts';
+import { deny } from './denials.ts';
+
+type Callback = (error: Error | null, ...results: readonly unknown[]) => void;
+/** The results for a callback, or the error. */
+type Answer = readonly unknown[] | Error;
+
+/** EAI_NONAME of libuv. */
+const NO_NAME = -3008;
+
+const dnsError = (syscall: string, code: string, hostname: string): Error =>
+  Object.assign(new Error(`${syscall} ${code} ${hostname}`), {
+    errno: syscall === 'getaddrinfo' ? NO_NAME : undefined,
+    code,
+    syscall,
+    hostname,
+  });
+
+/** Null: there is no such name. Throws LC_NOT_SIMULATED unless it is harmless to say so. `instead` is the advice for that case. */
+export function addressOfName(life: Life, name: string, instead?: string): string | null {
+  if (name === 'localhost' || name === '') return '127.0.0.1';
+  if (net.isIP(name) !== 0) return name;
+  const { names } = hostOf(life);
+  const id = names.get(name);
+  if (id !== undefined) return addressOf(id);
+  deny(life, {
+    what: `the host ${name}`,
+    instead: instead ?? `only its nodes have names (${[...names.keys()].join(', ')}); stub a third party in \`hosts\``,
+    errorText: `ENOTFOUND ${name}`,
+  });
+  return null;
+}
+
+function lookUp(life: Life, [name, options]: readonly unknown[]): Answer {
+  const address = addressOfName(life, String(name));
+  if (address === null) return dnsError('getaddrinfo', 'ENOTFOUND', String(name));
+  return (options as dns.LookupOptions | undefined)?.all === true ? [[{ address, family: 4 }]] : [address, 4];
+}
+
+/** `method` is `resolve`, `resolve4`, `resolveTxt`, `reverse` or the like. */
+function query(life: Life, method: string, [given, options]: readonly unknown[]): Answer {
+  const name = String(given);
+  if (!method.startsWith('resolve')) return dnsError(method === 'reverse' ? 'getHostByAddr' : 'getnameinfo', 'ENOTFOUND', name);
+  const named = method.slice('resolve'.length) || (typeof options === 'string' ? options : 'A');
+  const type = { 4: 'A', 6: 'Aaaa' }[named] ?? named.charAt(0) + named.slice(1).toLowerCase();
+  const address = addressOfName(life, name);
+  if (address === null || type !== 'A') return dnsError(`query${type}`, address === null ? 'ENOTFOUND' : 'ENODATA', name);
+  return [[(options as dns.ResolveOptions | undefined)?.ttl === true ? { address, ttl: 30 } : address]];
+}
+
+function callBack(life: Life, answer: Answer, args: readonly unknown[]): void {
+  const done = args.at(-1) as Callback;
+  life.schedule(0, () => (answer instanceof Error ? done(answer) : done(null, ...answer)));
+}
+
+function settle(answer: Answer): unknown {
+  if (answer instanceof Error) throw answer;
+  return answer.length === 1 ? answer[0] : { address: answer[0], family: answer[1] };
+}
+
+const isQuery = (name: string): boolean => /^(resolve|reverse|lookupService)/.test(name);
+
+export function simulateDns(): void {
+  whileSimulated(dns, 'lookup', (life, args) => callBack(life, lookUp(life, args), args));
+  whileSimulated(dns.promises, 'lookup', async (life, args) => settle(lookUp(life, args)));
+  for (const owner of [dns, dns.Resolver.prototype])
+    for (const method of Object.getOwnPropertyNames(owner).filter(isQuery))
+      whileSimulated(owner, method, (life, args) => callBack(life, query(life, method, args), args));
+  for (const owner of [dns.promises, dns.promises.Resolver.prototype])
+    for (const method of Object.getOwnPropertyNames(owner).filter(isQuery))
+      whileSimulated(owner, method, async (life, args) => settle(query(life, method, args)));
+  // These would change the real process, and the first would bind the real functions again.
+  for (const owner of [dns, dns.promises])
+    for (const method of ['setServers', 'setDefaultResultOrder']) whileSimulated(owner, method, () => undefined);
+}
