@@ -25,7 +25,8 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
   const files = globSync(patterns, { cwd: root }).map((path) => path.replaceAll('\\', '/'));
   return defineConfig({
     test: {
-      env,
+      // How far a failure is shrunk must not depend on the machine's speed.
+      env: { LIGHTCONE_SHRINK_SECONDS: '3600', ...env },
       testTimeout: timeoutMinutes * 60_000,
       hookTimeout: timeoutMinutes * 60_000,
       // The default of one second is too short for a busy machine.
@@ -40,8 +41,8 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
         nodeLoader: false,
         diagnostics: false,
       },
-      // A passing test prints nothing, but a simulated program with databases names them when it passes.
-      onConsoleLog: (text) => !/^Lightcone: \d+ seeds? passed on /.test(text),
+      // A passing test prints nothing, but a simulated program with databases names them when it passes. One that fails says so at once.
+      onConsoleLog: (text) => !/^Lightcone(: \d+ seeds? passed on | found a violation)/.test(text),
       reporters: ['minimal', './tools/summary-reporter.ts', ...(suffixes.includes('campaign') ? ['./tools/progress-reporter.ts'] : [])],
       // Vitest starts projects in the order of their names: the files that wait come first, the short pure ones last.
       projects: [...new Set(files.map(workersOf))].map((name) => ({

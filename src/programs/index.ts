@@ -23,5 +23,5 @@ export {
   searchProgram,
   seedsInThisThread,
 } from './search/search.ts';
-export { smallFailure } from './search/shrinking.ts';
+export { shrinkInTime, shrinkLimitMs, smallFailure } from './search/shrinking.ts';
 export { type SimulateProgramOptions, type Simulation, simulateProgram } from './search/simulate-program.ts';

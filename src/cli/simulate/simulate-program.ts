@@ -10,7 +10,8 @@ import {
   type SearchedProgram,
   searchedProgram,
   searchProgram,
-  smallFailure,
+  shrinkInTime,
+  shrinkLimitMs,
 } from '../../programs/index.ts';
 import { htmlReport } from '../../report/node/index.ts';
 import { failureDocument, readReplayFile } from '../../runner/index.ts';
@@ -19,13 +20,13 @@ import type { Failure } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
 import { noteViolation } from '../shell/pulses.ts';
-import { annotate, counted } from '../shell/report.ts';
+import { annotate, counted, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 import { seedsInThreads } from './program-threads.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 import { runReplay } from './simulate-replay.ts';
-import { announceSearch, failureJson, reportSearched, saveFailure, showFailure } from './simulate-report.ts';
+import { announceSearch, failureJson, reportSearched, saveFailure, showViolation, shrunkInWords, tellSmall } from './simulate-report.ts';
 
 export interface ProgramSeeds extends SeedsAsked {
   /** undefined: the faults that the program itself names. */
@@ -48,6 +49,7 @@ export async function simulateProgram(file: string, exported: unknown, asked: Pr
   const strange = asked.faults?.find((kind) => !programFaults.includes(kind));
   if (strange !== undefined)
     throw usageError(`--faults ${strange} cannot be done to a program; there are: ${programFaults.join(', ')}`, { kind: strange });
+  shrinkLimitMs(io.environment);
   if (args.has('scenario')) return repeatSaved(file, exported as object, args, io);
   const simulated = searchedProgram(exported, file, pathToFileURL(resolve(file)));
   const same = { nodes: args.integer('nodes'), faults: args.text('faults'), jitter: args.has('jitter') };
@@ -83,16 +85,24 @@ async function searchSeeds(run: Search): Promise<number> {
 async function failed({ file, simulated, args, io, again }: Search, failure: Failure, seeds: number): Promise<number> {
   const { subject } = simulated;
   noteViolation(failure.seed);
-  io.progress(`shrinking the failure of seed ${failure.seed}`);
-  const startMs = io.nowMs();
-  const small = await smallFailure(simulated, failure);
-  const seconds = (io.nowMs() - startMs) / 1000;
   const repeat = again({ seed: failure.seed });
+  // A job may be stopped while it shrinks, so the verdict comes first.
+  const early = args.has('json') ? { ...io, out: (text: string) => io.err(text) } : io;
+  showViolation(early, subject, failure, seeds);
+  early.out(`  again: ${repeat}`);
+  annotate(io, `lightcone simulate ${file}`, failure.result.violation?.message ?? 'violation');
+  io.progress(`shrinking the failure of seed ${failure.seed}; Ctrl-C shows it as it is`);
+  const limits = { limitMs: shrinkLimitMs(io.environment), nowMs: () => io.nowMs(), signal: io.signal };
+  const { small, seconds, cutShort } = await shrinkInTime(simulated, failure, limits);
   const backends = subject.engines === undefined ? {} : { engines: subject.engines, not_tested: subject.notTested };
   const html = args.text('html');
   if (args.has('json')) io.out(JSON.stringify({ ...failureJson(failure, small, repeat, seeds), ...backends }, null, 2));
-  else await inTurn(() => showFailure(io, subject, { failure, small, again: repeat, seeds, seconds }));
-  annotate(io, `lightcone simulate ${file}`, failure.result.violation?.message ?? 'violation');
+  else {
+    io.out(`\n${wrapped(shrunkInWords(small, seconds), '', io.width)}`);
+    if (cutShort !== null) io.out(wrapped(cutShort, '', io.width));
+    await inTurn(() => tellSmall(io, subject, small));
+    io.out(`Seed ${failure.seed}; again: ${repeat}`);
+  }
   saveFailure(io, args, file, small);
   if (html !== undefined) writeOutput(html, await inTurn(() => htmlReport(failureDocument(subject, small, subject.name, repeat))));
   return exitCodes.violation;

@@ -115,7 +115,7 @@ function section(io: Io, title: string, lines: readonly string[], most: number):
   if (hidden > 0) io.out(`  (${hidden} earlier ones left out)`);
 }
 
-export function showFailure(io: Io, subject: Subject, { failure, small, again, seeds, seconds }: ShownFailure): void {
+export function showViolation(io: Io, subject: Subject, failure: Failure, seeds: number): void {
   const violation = failure.result.violation;
   io.out(
     `VIOLATION  ${violation?.invariant} at seed ${failure.seed}, step ${figure(violation?.step ?? 0)} (${counted(seeds, 'seed')} tried)`,
@@ -123,15 +123,26 @@ export function showFailure(io: Io, subject: Subject, { failure, small, again, s
   io.out(wrapped(violation?.message ?? '', '  ', io.width));
   showEngines(io, subject.engines, '  ');
   if (subject.engines !== undefined) showNotTested(io, subject.notTested, '  ');
-  io.out('');
-  const { before, after } = small;
+}
+
+/** A run with fewer faults may go on for longer. What has grown is left out. */
+export function shrunkInWords({ before, after }: Pick<SmallFailure, 'before' | 'after'>, seconds: number): string {
   const parts = [
-    `${after.nodes} of ${before.nodes} nodes`,
-    `${after.faults} of ${before.faults} faults`,
-    `${after.operations} of ${before.operations} operations`,
-    `${figure(after.steps)} of ${figure(before.steps)} steps`,
+    [after.nodes, before.nodes, 'nodes'],
+    [after.faults, before.faults, 'faults'],
+    [after.operations, before.operations, 'operations'],
+  ] as const;
+  const sizes = [
+    ...parts.flatMap(([now, was, what]) => (now > was ? [] : [`${now} of ${was} ${what}`])),
+    ...(after.steps > before.steps ? [] : [`${figure(after.steps)} of ${figure(before.steps)} steps`]),
   ];
-  io.out(wrapped(`Shrunk to ${parts.join(', ')}, in ${seconds.toFixed(1)} s`, '', io.width));
+  return `Shrunk to ${sizes.join(', ')}, in ${seconds.toFixed(1)} s`;
+}
+
+export function showFailure(io: Io, subject: Subject, { failure, small, again, seeds, seconds }: ShownFailure): void {
+  showViolation(io, subject, failure, seeds);
+  io.out('');
+  io.out(wrapped(shrunkInWords(small, seconds), '', io.width));
   tellSmall(io, subject, small);
   io.out(`Seed ${failure.seed}; again: ${again}`);
 }

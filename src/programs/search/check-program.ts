@@ -47,7 +47,8 @@ export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest):
     printPass(searched.result.runs, simulated.subject);
     return engines === undefined ? searched.result : { ...searched.result, engines };
   }
+  const again = againInWords(searched.seed, frames, simulated.subject);
   const told =
-    searched.verdict === 'unknown' ? `Nothing was tested: ${searched.reason}` : await failureInWords(simulated, searched.failure);
-  throw errorAt(frames, `${told}\n\n${againInWords(searched.seed, frames, simulated.subject)}`);
+    searched.verdict === 'unknown' ? `Nothing was tested: ${searched.reason}` : await failureInWords(simulated, searched.failure, again);
+  throw errorAt(frames, `${told}\n\n${again}`);
 }

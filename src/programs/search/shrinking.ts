@@ -1,16 +1,21 @@
 /** Shrinks the failing run of a program. */
+import { LightconeError } from '../../core/index.ts';
 import { makeSmall, type SmallFailure } from '../../runner/index.ts';
 import { type Failure, failsAlike, type RunResult } from '../../simulation/index.ts';
 import { signatureOf } from '../operations/final-check.ts';
 import { takeRefusal } from '../process/life.ts';
 import { inTurn, type SearchedProgram, type SimulatedProgram } from '../run/simulation.ts';
 
-/** The limit for shrinking a failure, about half a minute. */
+/** All attempts together take at most so many steps, or as many as so many failing runs if that is more. */
 const SHRINK_STEPS = 60_000;
+const SHRINK_RUNS = 20;
 
-/** Shrinks a failing run. A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
-export const smallFailure = ({ subject }: SimulatedProgram | SearchedProgram, failure: Failure): Promise<SmallFailure> => {
-  const { violation, acknowledged } = failure.result;
+const VARIABLE = 'LIGHTCONE_SHRINK_SECONDS';
+const DEFAULT_SECONDS = 30;
+
+/** A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
+function shrinkUntil({ subject }: SimulatedProgram | SearchedProgram, failure: Failure, shouldStop: () => boolean): Promise<SmallFailure> {
+  const { violation, acknowledged, steps } = failure.result;
   const alike = failsAlike(violation?.invariant ?? '');
   // Another assertion of `check` is another failure, and with no operation left many a check fails.
   const isSameCheck = (result: RunResult): boolean =>
@@ -18,5 +23,43 @@ export const smallFailure = ({ subject }: SimulatedProgram | SearchedProgram, fa
     (signatureOf(result.violation?.message ?? '') === signatureOf(violation?.message ?? '') &&
       result.acknowledged >= Math.min(1, acknowledged));
   const fails = (result: RunResult): boolean => takeRefusal() === null && alike(result) && isSameCheck(result);
-  return inTurn(() => makeSmall(subject, failure, { maxSteps: SHRINK_STEPS }, fails));
-};
+  const maxSteps = Math.max(SHRINK_STEPS, SHRINK_RUNS * steps);
+  return inTurn(() => makeSmall(subject, failure, { maxSteps, shouldStop, found: failure.result }, fails));
+}
+
+/** Shrinks a failing run. It has no time limit, so the result is the same on every machine. */
+export const smallFailure = (simulated: SimulatedProgram | SearchedProgram, failure: Failure): Promise<SmallFailure> =>
+  shrinkUntil(simulated, failure, () => false);
+
+/** The time that shrinking may take. Throws LC_USAGE. */
+export function shrinkLimitMs(environment: { readonly [name: string]: string | undefined }): number {
+  const value = environment[VARIABLE] || String(DEFAULT_SECONDS);
+  if (/^\d+(\.\d+)?$/.test(value)) return Number(value) * 1000;
+  throw new LightconeError('LC_USAGE', `${VARIABLE} must be a number of seconds, such as 120, not ${JSON.stringify(value)}`, { value });
+}
+
+export interface ShrinkLimits {
+  readonly limitMs: number;
+  nowMs(): number;
+  /** Ctrl-C. */
+  readonly signal?: { readonly aborted: boolean };
+}
+
+export interface TimedShrinking {
+  readonly small: SmallFailure;
+  readonly seconds: number;
+  /** A sentence that says why shrinking ended early, or null if it did not. */
+  readonly cutShort: string | null;
+}
+
+export async function shrinkInTime(simulated: SearchedProgram, failure: Failure, limits: ShrinkLimits): Promise<TimedShrinking> {
+  const startMs = limits.nowMs();
+  let cutShort: string | null = null;
+  const small = await shrinkUntil(simulated, failure, () => {
+    if (limits.signal?.aborted === true) cutShort = 'Shrinking was interrupted.';
+    else if (limits.nowMs() - startMs >= limits.limitMs)
+      cutShort = `Shrinking stopped at its limit of ${limits.limitMs / 1000} s; ${VARIABLE} sets another.`;
+    return cutShort !== null;
+  });
+  return { small, seconds: (limits.nowMs() - startMs) / 1000, cutShort };
+}

@@ -12,7 +12,7 @@ import type { Subject } from '../definition/subject.ts';
 import { historyInvariants } from '../judging/judge.ts';
 import type { Plan, PlannedOperation } from '../plans/plan.ts';
 import { type ReplayFile, replayOf } from '../plans/replay-file.ts';
-import { type RunResult, simulate } from '../run/simulate.ts';
+import { type RunControls, type RunOptions, type RunResult, simulate } from '../run/simulate.ts';
 import type { LinkPlan } from '../world/network.ts';
 
 /** Returns whether this result shows the failure that is being reduced. */
@@ -21,6 +21,13 @@ export type Fails = (result: RunResult) => boolean;
 export interface ShrinkOptions {
   /** The maximum number of steps of all attempts together. Two million steps take about a second. */
   readonly maxSteps?: number;
+  /** Asked before each attempt and during it. Once it returns true, shrinking ends with the smallest run so far. */
+  readonly shouldStop?: () => boolean;
+  /**
+   * The result of the failing run, for a subject whose runs are slow. No plan is then run twice, and shrinking begins with the cuts
+   * that remove the most. Planned operations with the same key count as one round.
+   */
+  readonly found?: RunResult;
 }
 
 export interface Shrunk extends AddedField<'operations', number | null> {
@@ -52,6 +59,10 @@ class Shrinker {
   readonly #replay: ReplayFile;
   readonly #fails: Fails;
   readonly #maxSteps: number;
+  readonly #options: ShrinkOptions;
+  /** The plans that were run, if runs are slow. */
+  readonly #tried = new Set<string>();
+  #isStopped = false;
   #plan: Plan;
   #result: RunResult | null = null;
   #attempts = 0;
@@ -62,13 +73,12 @@ class Shrinker {
     this.#replay = replay;
     this.#fails = fails;
     this.#maxSteps = options.maxSteps ?? 2_000_000;
+    this.#options = options;
     this.#plan = replay.plan;
   }
 
   run(): ShrinkResult {
-    if (this.#try(this.#replay.plan)) {
-      this.#truncate();
-      this.#fixOperations();
+    if (this.#begin()) {
       for (let round = 0; round < 4; round++) {
         const before = this.#size();
         this.#reduceFaults();
@@ -86,6 +96,40 @@ class Shrinker {
     return { replay: replayed, attempts: this.#attempts, steps: this.#steps, operations: this.#result?.invoked ?? null };
   }
 
+  /** Returns whether the run fails again. */
+  #begin(): boolean {
+    const { found } = this.#options;
+    if (found !== undefined && this.#plan.workload.planned !== undefined) {
+      this.#adopt(this.#plan, found);
+      this.#cutRounds();
+      this.#truncate();
+      return true;
+    }
+    if (!this.#try(this.#plan)) return false;
+    this.#truncate();
+    this.#fixOperations();
+    return true;
+  }
+
+  /**
+   * Most races need one round and no fault. Dropping later rounds leaves the timing of the earlier ones as it was, so the
+   * shortest failing prefix is found by bisection. Its last round is then the one that matters.
+   */
+  #cutRounds(): void {
+    const { planned = [] } = this.#plan.workload;
+    const rounds = [...new Set(planned.map(({ key }) => key))];
+    const only = (from: number, to: number): Plan => this.#withPlanned(planned.filter(({ key }) => rounds.slice(from, to).includes(key)));
+    if (this.#try({ ...only(0, 1), faults: [] })) return;
+    this.#try({ ...this.#plan, faults: [] });
+    let [passing, failing] = [0, rounds.length];
+    while (failing - passing > 1) {
+      const middle = (passing + failing) >> 1;
+      if (this.#try(only(0, middle))) failing = middle;
+      else passing = middle;
+    }
+    if (failing > 1) this.#try(only(failing - 1, failing));
+  }
+
   #size(): number {
     const lies = this.#plan.faults.reduce((sum, fault) => sum + (fault.fault === 'adversary' ? fault.behaviour.length : 0), 0);
     return lies + this.#plan.faults.length + (this.#plan.workload.planned?.length ?? this.#plan.workload.operations);
@@ -93,19 +137,49 @@ class Shrinker {
 
   /** Adopt `plan` when it still fails. */
   #try(plan: Plan): boolean {
-    if (this.#steps >= this.#maxSteps) return false;
+    if (this.#steps >= this.#maxSteps || this.#mustStop()) return false;
+    if (this.#options.found !== undefined) {
+      const key = JSON.stringify(plan);
+      if (this.#tried.has(key)) return false;
+      this.#tried.add(key);
+    }
     this.#attempts++;
     const result = simulate(this.#subject, plan, {
+      ...this.#interruptible(),
       recordOperations: true,
       skipHistory: this.#replay.violation !== null && !historyInvariants(this.#subject).has(this.#replay.violation.invariant),
       // An attempt that takes much longer than what is known to fail is no progress.
       maxSteps: this.#result === null ? this.#maxSteps : 2 * this.#result.steps + 1000,
     });
     this.#steps += result.steps;
-    if (!this.#fails(result)) return false;
+    // A run that was stopped halfway would not repeat.
+    if (!this.#fails(result) || this.#isStopped) return false;
+    this.#adopt(plan, result);
+    return true;
+  }
+
+  #adopt(plan: Plan, result: RunResult): void {
     this.#plan = { ...plan, faults: result.resolved };
     this.#result = result;
-    return true;
+  }
+
+  #mustStop(): boolean {
+    this.#isStopped ||= this.#options.shouldStop?.() === true;
+    return this.#isStopped;
+  }
+
+  /** The options with which `shouldStop` ends an attempt at its next message. */
+  #interruptible(): RunOptions {
+    if (this.#options.shouldStop === undefined) return {};
+    let controls: RunControls | undefined;
+    const ignore = (): void => undefined;
+    const delivered = (): void => void (this.#mustStop() && controls?.stop());
+    return {
+      control(given) {
+        controls = given;
+      },
+      observer: { delivered, sent: ignore, dropped: ignore, believed: ignore, indicated: ignore, fault: ignore, note: ignore },
+    };
   }
 
   get #endUs(): number {
