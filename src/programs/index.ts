@@ -7,6 +7,7 @@ export {
   type ProgramDefinition,
   type ServiceDefinition,
 } from './definition/definition.ts';
+export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { programFaults } from './faults/kinds.ts';
 export type { HostRequest, HostStub } from './network/stubbed-host.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition } from './operations/definition.ts';

@@ -5,6 +5,7 @@
 import { TRACE_VERSION, type TraceRecord, type TraceView } from '../trace/index.ts';
 import { type Contradiction, mainContradiction, offendingRows, secondLeader } from './contradiction.ts';
 import { lanesFor, operationWords } from './excerpt-operations.ts';
+import type { Explanation } from './explanation.ts';
 import { RecordWindow, type TimedRecord } from './record-window.ts';
 import type { RecordedMessage, Recording } from './recording.ts';
 import { RecordingBuilder } from './recording-builder.ts';
@@ -16,6 +17,8 @@ export interface CheckedRun {
   readonly checks: readonly CheckOutcome[];
   /** For a simulated run: writes its trace with the messages and states that `view` lacks. */
   readonly detailedTrace?: (write: (record: TraceRecord) => void) => void;
+  /** For the failure of a simulated service. */
+  readonly explanation?: Explanation;
 }
 
 export interface ExcerptLimits {
@@ -42,6 +45,8 @@ export interface Excerpt {
   readonly lanesAreProcesses: boolean;
   /** False: the trace has no times, and each record is drawn as one millisecond. */
   readonly timed: boolean;
+  /** `range` is then its range, unless the contradiction names operations. */
+  readonly explanation?: Explanation;
 }
 
 const UNTIMED_US = 1000;
@@ -80,7 +85,12 @@ function gather({ view, detailedTrace }: CheckedRun, most: number, untilUs: numb
     found.lastUs = Math.max(found.lastUs, atUs);
     found.hasMessages ||= record.type === 'msg';
     if ('x-violation' in record) found.brokenUs ??= atUs;
-    if (record.type === 'note' || record.type === 'event' || (record.type === 'belief' && !drawnBeliefs.has(record.kind))) return;
+    if (
+      (record.type === 'note' && !('x-faultAt' in record)) ||
+      record.type === 'event' ||
+      (record.type === 'belief' && !drawnBeliefs.has(record.kind))
+    )
+      return;
     window.add({ ...record, timeNs: atUs * 1000 } as TimedRecord);
   };
   const seqOf = (record: TraceRecord): number => (record.type === 'header' ? -1 : record.seq);
@@ -131,11 +141,14 @@ export function excerptOf(run: CheckedRun, limits: ExcerptLimits): Excerpt {
   const contradiction = mainContradiction(run.checks);
   const cited = (contradiction?.operations ?? []).filter((row) => row >= 0 && row < history.count).slice(-MOST_MARKED);
   const known = momentOf(view, contradiction, cited);
-  const untilUs = known === null ? Number.POSITIVE_INFINITY : known[1] + (known[1] - known[0]) * 0.16;
+  const { explanation } = run;
+  // A service's `check` fails long after the requests that broke it.
+  const focus = known ?? explanation?.range ?? null;
+  const untilUs = focus === null ? Number.POSITIVE_INFINITY : focus[1] + (focus[1] - focus[0]) * 0.16;
   const { header, records, brokenUs, lastUs, hasMessages, fromUs, toUs } = gather({ ...run, view }, limits.records, untilUs);
   const moment = known ?? (contradiction === null || brokenUs === null ? null : ([brokenUs, brokenUs] as const));
   const endUs = Math.max(1, lastUs, hullOf(view, history.process.subarray(0, history.count).keys())[1]);
-  const important = rowsAround(view, cited, moment ?? [0, endUs], limits);
+  const important = rowsAround(view, cited, focus ?? moment ?? [0, endUs], limits);
   const lanes = lanesFor(view, important, hasMessages);
   const rows = important.filter((row) => !lanes.areProcesses || lanes.of(row) > 0 || cited.includes(row)).sort((a, b) => a - b);
   const builder = new RecordingBuilder();
@@ -164,11 +177,12 @@ export function excerptOf(run: CheckedRun, limits: ExcerptLimits): Excerpt {
     recording,
     contradiction: contradiction && { check: contradiction.check, message: contradiction.message },
     marked: indexes((row) => offending.has(row)),
-    range: rangeOf(recording, moment),
+    range: rangeOf(recording, focus ?? moment),
     complete: [fromUs ?? 0, recording.endUs],
     runUs: endUs,
     operationsLeftOut: history.count - rows.length,
     lanesAreProcesses: lanes.areProcesses,
     timed: view.timed,
+    ...(explanation && { explanation }),
   };
 }

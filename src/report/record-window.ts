@@ -35,7 +35,7 @@ export class RecordWindow {
   #evict(): void {
     const count = Math.ceil(this.#most / 4);
     for (const record of this.#records.slice(0, count)) {
-      if (record.type === 'fault') this.#earlier.set(String(record.seq), record);
+      if (record.type === 'fault' || record.type === 'note') this.#earlier.set(String(record.seq), record);
       else if (record.type === 'belief') this.#earlier.set(`${record.kind} ${record.node}`, record);
       this.#cutBeforeNs = record.timeNs;
     }

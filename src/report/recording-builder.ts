@@ -45,6 +45,10 @@ export class RecordingBuilder {
     else if (record.type === 'apply') this.#track(record.node).apply(this.#nowUs, record.index, record.op);
     else if (record.type === 'note' && record['x-violation'] !== undefined)
       this.addViolation({ ...record['x-violation'], message: record.text });
+    else if (record.type === 'note' && record['x-faultAt'] !== undefined) {
+      const node = this.#server(record['x-faultAt']);
+      this.#faults.push({ kind: 'effect', text: record.text, node, cuts: [], startUs: this.#nowUs, endUs: this.#nowUs });
+    }
   }
 
   /** A violation shows from the end of its last operation on. Without operations it shows from the newest record on. */

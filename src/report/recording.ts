@@ -160,6 +160,8 @@ export interface TraceDetails {
   readonly 'x-via'?: string;
   readonly 'x-reads'?: boolean;
   readonly 'x-result'?: string;
+  /** A note of a fault that took effect: the node that it hit. */
+  readonly 'x-faultAt'?: string;
   /** A note. */
   readonly 'x-violation'?: { readonly invariant: string; readonly operations: readonly number[] };
 }

@@ -4,16 +4,21 @@ import { availableParallelism, release } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { linearizability, parseBudget, startBudget } from '../checkers/index.ts';
 import { LightconeError } from '../core/index.ts';
-import type { CheckOutcome, HistoryReport, LogLine, NodeLog, ReportDocument } from '../report/index.ts';
+import type { CheckOutcome, Explanation, HistoryReport, LogLine, NodeLog, ReportDocument } from '../report/index.ts';
 import type { Scenario } from '../scenario/index.ts';
 import {
   descriptions,
+  type FailureStory,
   failureStory,
   type JudgedScenario,
   printedBy,
+  type RecordedFailure,
   Recorder,
   type Subject,
   simulate,
+  storyOf,
+  type TracedRun,
+  tracedRunOf,
   traceRun,
 } from '../simulation/index.ts';
 import type { TraceRecord, TraceView } from '../trace/index.ts';
@@ -117,11 +122,41 @@ export function withExplanation(outcome: CheckOutcome, view: TraceView): CheckOu
 }
 
 /** A failure found by the simulator, as its shrunk run. */
-export function failureDocument(subject: Subject, { replay, after }: SmallFailure, protocol: string, rerun: string): ReportDocument {
+export function failureDocument(subject: Subject, small: SmallFailure, protocol: string, rerun: string): ReportDocument {
+  return documentOf(subject, small, {
+    story: failureStory(subject, small.replay),
+    traced: traceRun(subject, small.replay.plan),
+    protocol,
+    rerun,
+  });
+}
+
+/** The same for a service whose shrunk run was recorded and explained already. */
+export function explainedDocument(
+  subject: Subject,
+  small: SmallFailure,
+  run: RecordedFailure & { readonly explanation: Explanation | null },
+  rerun: string,
+): ReportDocument {
+  const [story, traced] = [storyOf(subject, small.replay, run), tracedRunOf(run.records, run.result)];
+  return {
+    ...documentOf(subject, small, { story, traced, protocol: subject.name, rerun }),
+    ...(run.explanation && { explanation: run.explanation }),
+  };
+}
+
+interface ShrunkRun {
+  readonly story: FailureStory;
+  readonly traced: TracedRun;
+  readonly protocol: string;
+  readonly rerun: string;
+}
+
+function documentOf(subject: Subject, { replay, after }: SmallFailure, { story, traced, protocol, rerun }: ShrunkRun): ReportDocument {
   const { violation, plan } = replay;
-  const { records, faults } = failureStory(subject, replay);
+  const { records, faults } = story;
   const invariant = violation?.invariant ?? 'failure';
-  const { view, checks, detailedTrace } = traceRun(subject, plan);
+  const { view, checks, detailedTrace } = traced;
   const stats = { step: violation?.step ?? 0, steps: after.steps };
   // A run that does not repeat is still reported as it was found.
   const found = { kind: invariant, message: violation?.message ?? invariant, operations: [] };

@@ -19,7 +19,7 @@ export { type JudgedRun, type RunOutcome, type RunVerdict, readReport } from './
 export { type ShrinkOptions, type ShrunkSchedule, shrinkSchedule } from './campaign/shrink-schedule.ts';
 export { callersOf, commandOfTest } from './command-of-test.ts';
 export { type CheckHistoryOptions, type CheckProgress, checkHistory, readHistory } from './history.ts';
-export { failureDocument, historyDocument, ownVersions, scenarioDocument, withExplanation } from './html-sources.ts';
+export { explainedDocument, failureDocument, historyDocument, ownVersions, scenarioDocument, withExplanation } from './html-sources.ts';
 export { type QueueAddress, queueAddress } from './queue/queue-address.ts';
 export { QueueLauncher, type QueueLauncherOptions } from './queue/queue-launcher.ts';
 export { type QueueWorkerOptions, type WorkerSystem, workAtQueue } from './queue/queue-worker.ts';

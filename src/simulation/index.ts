@@ -70,7 +70,7 @@ export { oneServer } from './run/one-server.ts';
 export { type RecordedRun, recordRun } from './run/record-run.ts';
 export { type Printed, printedBy, Recorder } from './run/recorder.ts';
 export { type JudgedRun, type RunControls, type RunOptions, type RunResult, simulate, type Violation } from './run/simulate.ts';
-export { type TracedRun, traceRun } from './run/trace-run.ts';
+export { type TracedRun, tracedRunOf, traceRun } from './run/trace-run.ts';
 export { type JudgedScenario, judgeScenario } from './scenarios/scenario-checks.ts';
 export { delayMs, planOf, runScenario, type ScenarioRun, type SimulatedScenario, syncMs } from './scenarios/simulated-scenario.ts';
 export { smallerScenario } from './scenarios/smaller-scenario.ts';
@@ -88,7 +88,14 @@ export {
 } from './search/campaign.ts';
 export { concludeCampaign, evidenceIn, namesFaults } from './search/campaign-evidence.ts';
 export { generalGoals, leaderGoals } from './search/coverage.ts';
-export { type FailureStory, failureStory, type StoryOptions } from './search/failure-story.ts';
+export {
+  type FailureStory,
+  failureStory,
+  faultRecordInWords,
+  type RecordedFailure,
+  type StoryOptions,
+  storyOf,
+} from './search/failure-story.ts';
 export { type Catch, type Hunt, type HuntBudget, hunt, huntBudget, type Quarry } from './search/hunt.ts';
 export { failsAlike, type ShrinkOptions, type Shrunk, shrink } from './search/shrink.ts';
 export type { Director } from './world/director.ts';

@@ -5,7 +5,15 @@ import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
 import { readReplayFile, withExplanation } from '../../runner/index.ts';
 import { show } from '../../scenario/index.ts';
-import { isProtocol, type ProtocolDefinition, type ReplayFile, type Subject, type TracedRun, traceRun } from '../../simulation/index.ts';
+import {
+  isProtocol,
+  type ProtocolDefinition,
+  type ReplayFile,
+  type Subject,
+  type TracedRun,
+  tracedRunOf,
+  traceRun,
+} from '../../simulation/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
@@ -31,7 +39,11 @@ async function traceProtocol(protocol: ProtocolDefinition, saved: ReplayFile): P
   return blackBox.result.hash === saved.hash ? blackBox : run;
 }
 
-async function traceSaved(path: string, saved: ReplayFile, module: string | undefined): Promise<TracedRun> {
+async function traceSaved(
+  path: string,
+  saved: ReplayFile,
+  module: string | undefined,
+): Promise<TracedRun & Pick<OpenedRun, 'explanation'>> {
   if (module === undefined) {
     if (protocolNames.includes(saved.subject)) return traceProtocol(protocolNamed(saved.subject), saved);
     throw usageError(`${path} is a run of ${show(saved.subject)}, which is not built in: name its file with --module FILE`, { path });
@@ -41,7 +53,7 @@ async function traceSaved(path: string, saved: ReplayFile, module: string | unde
     checkName(path, saved, exported.name);
     return traceProtocol(exported, saved);
   }
-  const { enginesOfPlan, inTurn, isProgram, searchedProgram } = await import('../../programs/index.ts');
+  const { enginesOfPlan, explainRun, inTurn, isProgram, searchedProgram } = await import('../../programs/index.ts');
   if (!isProgram(exported))
     throw usageError(`${module} needs \`export default defineProtocol({ ... })\` or \`export default defineProgram({ ... })\``);
   const { subject } = searchedProgram(
@@ -50,7 +62,8 @@ async function traceSaved(path: string, saved: ReplayFile, module: string | unde
     pathToFileURL(resolve(module)),
   );
   checkName(path, saved, subject.name);
-  return inTurn(() => trace(subject, saved));
+  const { records, result, explanation } = await inTurn(() => explainRun(subject, saved, { maxSteps: MOST_STEPS }));
+  return { ...tracedRunOf(records, result), ...(explanation && { explanation }) };
 }
 
 export async function repeatReplay(path: string, module: string | undefined): Promise<OpenedRun> {

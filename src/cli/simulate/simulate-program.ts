@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { exitCodes } from '../../core/index.ts';
 import {
   enginesOfPlan,
+  explainRun,
   inTurn,
   programFaults,
   type SearchedProgram,
@@ -14,7 +15,7 @@ import {
   shrinkLimitMs,
 } from '../../programs/index.ts';
 import { htmlReport } from '../../report/node/index.ts';
-import { failureDocument, readReplayFile } from '../../runner/index.ts';
+import { explainedDocument, readReplayFile } from '../../runner/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
 import type { Failure } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -49,7 +50,7 @@ export async function simulateProgram(file: string, exported: unknown, asked: Pr
   const strange = asked.faults?.find((kind) => !programFaults.includes(kind));
   if (strange !== undefined)
     throw usageError(`--faults ${strange} cannot be done to a program; there are: ${programFaults.join(', ')}`, { kind: strange });
-  shrinkLimitMs(io.environment);
+  shrinkLimitMs();
   if (args.has('scenario')) return repeatSaved(file, exported as object, args, io);
   const simulated = searchedProgram(exported, file, pathToFileURL(resolve(file)));
   const same = { nodes: args.integer('nodes'), faults: args.text('faults'), jitter: args.has('jitter') };
@@ -92,19 +93,34 @@ async function failed({ file, simulated, args, io, again }: Search, failure: Fai
   early.out(`  again: ${repeat}`);
   annotate(io, `lightcone simulate ${file}`, failure.result.violation?.message ?? 'violation');
   io.progress(`shrinking the failure of seed ${failure.seed}; Ctrl-C shows it as it is`);
-  const limits = { limitMs: shrinkLimitMs(io.environment), nowMs: () => io.nowMs(), signal: io.signal };
+  const limits = { limitMs: shrinkLimitMs(), nowMs: () => io.nowMs(), signal: io.signal };
   const { small, seconds, cutShort } = await shrinkInTime(simulated, failure, limits);
+  const onProgress = (): void => io.progress(`explaining the failure of seed ${failure.seed}`);
+  onProgress();
+  const run = await inTurn(() => explainRun(subject, small.replay, { onProgress }));
   const backends = subject.engines === undefined ? {} : { engines: subject.engines, not_tested: subject.notTested };
   const html = args.text('html');
-  if (args.has('json')) io.out(JSON.stringify({ ...failureJson(failure, small, repeat, seeds), ...backends }, null, 2));
+  if (args.has('json'))
+    io.out(
+      JSON.stringify(
+        {
+          ...failureJson(failure, small, repeat, seeds),
+          ...backends,
+          shrinking_cut_short: cutShort !== null,
+          explanation: run.explanation,
+        },
+        null,
+        2,
+      ),
+    );
   else {
     io.out(`\n${wrapped(shrunkInWords(small, seconds), '', io.width)}`);
     if (cutShort !== null) io.out(wrapped(cutShort, '', io.width));
-    await inTurn(() => tellSmall(io, subject, small));
+    tellSmall(io, subject, small, run);
     io.out(`Seed ${failure.seed}; again: ${repeat}`);
   }
   saveFailure(io, args, file, small);
-  if (html !== undefined) writeOutput(html, await inTurn(() => htmlReport(failureDocument(subject, small, subject.name, repeat))));
+  if (html !== undefined) writeOutput(html, htmlReport(explainedDocument(subject, small, run, repeat)));
   return exitCodes.violation;
 }
 
@@ -115,6 +131,6 @@ async function repeatSaved(file: string, definition: object, args: Arguments, io
   if (saved === null) throw usageError(`${path} was not written by --save: a program takes no other scenario`, { path });
   const { subject } = searchedProgram({ ...definition, engine: enginesOfPlan(saved.plan) }, file, pathToFileURL(resolve(file)));
   if (saved.subject !== subject.name) throw usageError(`${path} is a run of ${saved.subject}, not of ${subject.name}`, { path });
-  const asProtocol = { name: file, called: file, subject: () => subject };
+  const asProtocol = { name: file, called: file, subject: () => subject, explain: () => explainRun(subject, saved) };
   return inTurn(() => runReplay(asProtocol, path, { ...saved, subject: file }, args, io));
 }

@@ -1,6 +1,7 @@
 /** `lightcone simulate --scenario FILE` for a file that `--save` wrote: repeats that run step by step. */
 import { type Conclusion, conclude } from '../../checkers/index.ts';
 import { exitCodes } from '../../core/index.ts';
+import type { ExplainedRun } from '../../programs/index.ts';
 import { type JudgedRun, type ReplayFile, simulate } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
@@ -10,7 +11,7 @@ import type { CalledProtocol } from './protocols.ts';
 import { showEngines, showNotTested, tellSmall } from './simulate-report.ts';
 
 export function runReplay(
-  protocol: Pick<CalledProtocol, 'name' | 'called' | 'subject'>,
+  protocol: Pick<CalledProtocol, 'name' | 'called' | 'subject'> & { explain?(): ExplainedRun },
   path: string,
   saved: ReplayFile,
   args: Arguments,
@@ -29,6 +30,7 @@ export function runReplay(
     const other = simulate(blackBox, saved.plan);
     if (other.hash === saved.hash) [subject, result] = [blackBox, other];
   }
+  const explained = result.violation === null ? undefined : protocol.explain?.();
   const same = result.hash === saved.hash;
   const { verdict, reason, notTested } = conclusionOf(result, saved);
   const again = rerunCommand(['simulate', protocol.called], { scenario: path, mutant: args.text('mutant') });
@@ -46,6 +48,7 @@ export function runReplay(
           as_saved: same,
           saved: saved.violation,
           steps: result.steps,
+          explanation: explained?.explanation,
           rerun: again,
         },
         null,
@@ -64,7 +67,7 @@ export function runReplay(
       io.out(`VIOLATION  ${result.violation.invariant} at step ${figure(result.violation.step)}`);
       showEngines(io, subject.engines, '  ');
       if (subject.engines !== undefined) showNotTested(io, subject.notTested, '  ');
-      tellSmall(io, subject, { replay: { ...saved, violation: result.violation } });
+      tellSmall(io, subject, { replay: { ...saved, violation: result.violation } }, explained);
     }
     io.out(same ? 'The run is the one that was saved, to the byte.' : `The run differs from the saved one, which ${was(saved)}.`);
     for (const [name, engine] of Object.entries(subject.engines ?? {})) {

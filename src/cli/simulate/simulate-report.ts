@@ -1,9 +1,10 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
 import { type Conclusion, conclude } from '../../checkers/index.ts';
-import { exitCodeOf, notTestedLines } from '../../report/index.ts';
+import type { ExplainedRun } from '../../programs/index.ts';
+import { exitCodeOf, explanationLines, notTestedLines } from '../../report/index.ts';
 import type { SmallFailure } from '../../runner/index.ts';
 import type { CampaignResult, Failure, Subject } from '../../simulation/index.ts';
-import { failureStory, leaderGoals } from '../../simulation/index.ts';
+import { failureStory, leaderGoals, storyOf } from '../../simulation/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { writeOutput } from '../shell/output-file.ts';
 import { counted, figure, wrapped } from '../shell/report.ts';
@@ -147,15 +148,20 @@ export function showFailure(io: Io, subject: Subject, { failure, small, again, s
   io.out(`Seed ${failure.seed}; again: ${again}`);
 }
 
-/** Describes the shrunk run: faults, operations, the last messages, and the violation. */
-export function tellSmall(io: Io, subject: Subject, small: Pick<SmallFailure, 'replay'>): void {
-  const story = failureStory(subject, small.replay, { width: io.width - 2 });
+/** Describes the shrunk run: its explanation, faults, operations, the last messages, and the violation. A race replaces the messages. */
+export function tellSmall(io: Io, subject: Subject, small: Pick<SmallFailure, 'replay'>, run?: ExplainedRun): void {
+  const options = { width: io.width - 2 };
+  const story = run === undefined ? failureStory(subject, small.replay, options) : storyOf(subject, small.replay, run, options);
+  const explanation = run?.explanation ?? null;
+  if (explanation !== null) io.out(['', ...explanationLines(explanation, io.width), ''].join('\n'));
   section(io, 'Faults:', story.faults, OPERATIONS_SHOWN);
   section(io, 'Operations:', story.operations, OPERATIONS_SHOWN);
   if (story.operations.length === 0) io.out('Operations: none. The violation needs no client.');
   section(io, 'Logs:', story.logs ?? [], OPERATIONS_SHOWN);
-  io.out(story.leftOut === 0 ? 'Messages:' : `The last messages (${figure(story.leftOut)} others left out):`);
-  for (const line of story.diagram) io.out(`  ${line}`);
+  if (explanation?.kind !== 'race') {
+    io.out(story.leftOut === 0 ? 'Messages:' : `The last messages (${figure(story.leftOut)} others left out):`);
+    for (const line of story.diagram) io.out(`  ${line}`);
+  }
   io.out(wrapped(`=> ${small.replay.violation?.message ?? ''}`, '  ', io.width));
 }
 

@@ -75,6 +75,7 @@ function runCompiler(config: TsConfigResult, script: string, version: string): v
   const args = [
     ...[script, '-p', config.path, '--outDir', folder, '--rootDir', root, '--tsBuildInfoFile', 'null', '--declarationDir', 'null'],
     ...off.flatMap((option) => [`--${option}`, 'false']),
+    ...['--inlineSourceMap', 'true', '--inlineSources', 'false'],
     ...(major * 100 + minor >= 506 ? ['--noCheck'] : ['--skipLibCheck']),
   ];
   try {
@@ -117,6 +118,17 @@ function withoutTypes(text: string, path: string, keepsImports: boolean): string
     const { message, startLine } = error as { readonly message: string; readonly startLine?: number };
     throw new SyntaxError(`${relative('.', path)}:${startLine ?? 1}: ${message}`);
   }
+}
+
+/** The source map of a TypeScript file that was compiled, as JSON. Undefined if its lines have kept their places. */
+export function sourceMapOf(path: string): string | undefined {
+  const inline = /sourceMappingURL=data:.*,(\S+)\s*$/.exec(outputs.get(path)?.output ?? '')?.[1];
+  const text = readFileSync(path, 'utf8');
+  const { source } = compileTypeScript(path, text);
+  if (inline !== undefined && source === outputs.get(path)?.output) return Buffer.from(inline, 'base64').toString();
+  const verbatimModuleSyntax = (configOf(path)?.config.compilerOptions ?? { verbatimModuleSyntax: true }).verbatimModuleSyntax === true;
+  const { code, map } = transformSync(text, { mode: 'transform', sourceMap: true, transform: { verbatimModuleSyntax } });
+  return source.endsWith(code) ? map : undefined;
 }
 
 /** `tsx` and `ts-node` give these to a file with `import` in a CommonJS package. */

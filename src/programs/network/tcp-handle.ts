@@ -5,6 +5,7 @@
 import net from 'node:net';
 import { deny, noteInput, noteOperation } from '../container/denials.ts';
 import { bindUnixSocket, portOfUnixSocket } from '../container/unix-sockets.ts';
+import { wiretap } from '../explanation/wiretap.ts';
 import { current, type Life, perLife, refuse } from '../process/life.ts';
 import { binding, hiddenSymbol, type StreamWrap, type Uv } from '../process/node-internals.ts';
 import type { Connection, End } from './connection.ts';
@@ -121,6 +122,7 @@ export class TcpHandle implements End {
     this.#flow = currentFlow();
     this.#name = `${addressOf(this.#host.id)}:${this.#port}`;
     this.#connecting = request;
+    wiretap.current?.connects(this, this.#port, to, port);
     this.#connection = this.#host.connect(to, this.#port, port, this);
     return 0;
   }
@@ -169,6 +171,7 @@ export class TcpHandle implements End {
   // Reading.
 
   #take(what: Uint8Array | number): void {
+    wiretap.current?.arrived(this, what);
     this.#inbox.push(what);
     this.#flush();
   }
@@ -264,6 +267,7 @@ export class TcpHandle implements End {
       writtenTo(this.#name);
       this.#flow = currentFlow();
     }
+    wiretap.current?.wrote(this, data);
     this.#connection.say('data', data);
     return 0;
   }

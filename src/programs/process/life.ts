@@ -7,6 +7,7 @@
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { stripVTControlCharacters } from 'node:util';
 import { LightconeError, Random } from '../../core/index.ts';
+import { wiretap } from '../explanation/wiretap.ts';
 import { callingPackages, wayForwardFor } from './calling-packages.ts';
 import { drain, uncaught } from './node-internals.ts';
 
@@ -208,6 +209,7 @@ export class Life {
 
   /** An error that nobody caught ends a process. */
   fails(error: unknown): void {
+    wiretap.current?.uncaught(this, error);
     if (this.listener !== null) return this.listener.failed(error);
     this.ended ??= error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   }

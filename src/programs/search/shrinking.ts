@@ -32,8 +32,8 @@ export const smallFailure = (simulated: SimulatedProgram | SearchedProgram, fail
   shrinkUntil(simulated, failure, () => false);
 
 /** The time that shrinking may take. Throws LC_USAGE. */
-export function shrinkLimitMs(environment: { readonly [name: string]: string | undefined }): number {
-  const value = environment[VARIABLE] || String(DEFAULT_SECONDS);
+export function shrinkLimitMs(): number {
+  const value = process.env[VARIABLE] || String(DEFAULT_SECONDS);
   if (/^\d+(\.\d+)?$/.test(value)) return Number(value) * 1000;
   throw new LightconeError('LC_USAGE', `${VARIABLE} must be a number of seconds, such as 120, not ${JSON.stringify(value)}`, { value });
 }

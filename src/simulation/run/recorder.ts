@@ -244,6 +244,7 @@ export class Recorder implements Observer {
       const line = { type: 'note', ...this.#at(), text: (indication as Printed).text, 'x-printedBy': this.#name(node) } as const;
       this.#write(line);
     }
+    if (kind === 'x-fault') this.#write({ type: 'note', ...this.#at(), text: (indication as Printed).text, 'x-faultAt': this.#name(node) });
     if (kind === 'restore') this.#note(`${this.#name(node)} restored a snapshot of ${(indication as { index: number }).index} positions`);
     if (kind !== 'apply') return;
     const { first, commands } = indication as ApplyIndication;

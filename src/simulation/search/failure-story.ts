@@ -128,21 +128,21 @@ function rowOf(record: TraceRecord, servers: ReadonlySet<string>, header: Pick<H
         event: {
           kind: 'fault',
           timeMs: ms(record.timeNs),
-          text: struck(record),
+          text: faultRecordInWords(record),
         },
         alike: '',
       };
     case 'op':
       return { event: { kind: 'operation', timeMs: ms(record.timeNs), text: halfInWords(record) }, alike: '' };
     case 'note':
-      if (printedBy(record) !== undefined) return null;
+      if (printedBy(record) !== undefined || 'x-violation' in record) return null;
       return { event: { kind: 'fault', timeMs: ms(record.timeNs), text: record.text }, alike: '' };
     default:
       return null;
   }
 }
 
-function struck({ fault, phase, detail }: FaultRecord): string {
+export function faultRecordInWords({ fault, phase, detail }: FaultRecord): string {
   const known = detail !== null && typeof detail === 'object' && !Array.isArray(detail) && !(detail instanceof Uint8Array);
   const words = known ? faultInWords({ ...detail, fault, atMs: 0 } as unknown as Fault) : `${fault} ${JSON.stringify(detail)}`;
   return phase === 'start' ? words : `over: ${words}`;
@@ -184,10 +184,27 @@ function wholeStory(records: readonly TraceRecord[], servers: ReadonlySet<string
 }
 
 /** Runs the replay once more, records its trace, and describes it. */
-export function failureStory(subject: Subject, replay: ReplayFile, { rows = 24, width }: StoryOptions = {}): FailureStory {
+export function failureStory(subject: Subject, replay: ReplayFile, options: StoryOptions = {}): FailureStory {
   const records: TraceRecord[] = [];
   const { plan } = replay;
   const run = simulate(subject, plan, { observer: new Recorder(subject, plan, (record) => records.push(record), { logs: true }) });
+  return storyOf(subject, replay, { records, result: run }, options);
+}
+
+/** A run of a replay, with its trace. */
+export interface RecordedFailure {
+  readonly records: readonly TraceRecord[];
+  readonly result: JudgedRun;
+}
+
+/** The same for a run that was recorded already. */
+export function storyOf(
+  subject: Subject,
+  replay: ReplayFile,
+  { records, result: run }: RecordedFailure,
+  { rows = 24, width }: StoryOptions = {},
+): FailureStory {
+  const { plan } = replay;
   const header = records[0];
   const names = header?.type === 'header' ? (header.nodes ?? []) : [];
   const servers = new Set(names);

@@ -1,9 +1,12 @@
 /** How a diagram tells what PostgreSQL and its clients say: `INSERT INTO notes VALUES ($1, $2) | 1, a`, `INSERT 0 1`, `COMMIT`. */
+import { statementInWords, tokensOf } from '../../explanation/sql-text.ts';
 import { textsIn } from './messages.ts';
 
 export const POSTGRES_PORT = 5432;
 
 const HEAD_BYTES = 5;
+/** It leaves room for the parameters. */
+const LONGEST_STATEMENT = 80;
 
 /** A value in the binary format is shown in hexadecimal. */
 const valueInWords = (bytes: Buffer): string => (bytes.some((byte) => byte < 9) ? `0x${bytes.toString('hex')}` : bytes.toString('utf8'));
@@ -35,8 +38,10 @@ const fieldOf = (body: Buffer, letter: string): string | undefined =>
     .find((field) => field.startsWith(letter))
     ?.slice(1);
 
+const statement = (sql = ''): string => statementInWords(tokensOf(sql), LONGEST_STATEMENT);
+
 type Words = { readonly [type: string]: (body: Buffer, isFirst: boolean) => string | undefined };
-const asked: Words = { Q: (body) => textsIn(body)[0], P: (body) => textsIn(body)[1], B: parameters };
+const asked: Words = { Q: (body) => statement(textsIn(body)[0]), P: (body) => statement(textsIn(body)[1]), B: parameters };
 const answered: Words = {
   D: (body) => valuesFrom(body, 0),
   C: (body) => textsIn(body)[0],

@@ -1,0 +1,129 @@
+/** Turns the stacks of origins and errors into lines of the user's source files. */
+import { readFileSync } from 'node:fs';
+import { SourceMap } from 'node:module';
+import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { sourceMapOf } from '../modules/typescript-project.ts';
+import type { Origin } from './origins.ts';
+
+interface Frame {
+  readonly path: string;
+  readonly line: number;
+  readonly column: number;
+  readonly name: string;
+  /** It awaits the code above it, and is not on the stack itself. */
+  readonly isAsync: boolean;
+}
+
+const OWN_FOLDER = fileURLToPath(new URL('../..', import.meta.url));
+const MOST_LINES = 2;
+/** Packages that only carry statements. Where the user's code is not involved, the line of the package that called them is shown. */
+const CARRIERS =
+  /[\\/]node_modules[\\/](pg(-[\w-]+)?|postgres|ioredis|redis|@redis|undici|kysely|knex|tarn|drizzle-orm|[@.]prisma|sequelize|typeorm|@mikro-orm|@opentelemetry|@sentry)[\\/]|adapter|[\\/](db|instrumentation|context)[\\/]/;
+
+const isUsers = ({ path }: Frame): boolean => !/[\\/](node_modules|generated)[\\/]/.test(path);
+
+function pathOf(file: string): string | null {
+  const path = file.startsWith('file:') ? fileURLToPath(file) : file;
+  return isAbsolute(path) && !path.startsWith(OWN_FOLDER) ? path : null;
+}
+
+/** The frames of a simulated process. Those below them belong to the simulator and the test runner. */
+function framesOf(sites: readonly NodeJS.CallSite[]): readonly Frame[] {
+  const end = sites.findIndex((site) => site.getFunctionName() === 'runToEnd');
+  return sites.flatMap((site, i) => {
+    const path = end >= 0 && i >= end ? null : pathOf(site.getFileName() ?? '');
+    if (path === null) return [];
+    const [line, column] = [site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1];
+    return [{ path, line, column, name: site.getFunctionName() ?? '', isAsync: site.isAsync() }];
+  });
+}
+
+/** The map of a built file, and the folder that its sources are relative to. */
+function builtMap(path: string): { readonly text: string; readonly folder: string } | null {
+  const url = /^\/\/# sourceMappingURL=(\S+)\s*$/m.exec(readFileSync(path, 'utf8'))?.[1];
+  if (url === undefined) return null;
+  if (url.startsWith('data:')) return { text: Buffer.from(url.slice(url.indexOf(',') + 1), 'base64').toString(), folder: dirname(path) };
+  const file = resolve(dirname(path), url);
+  return { text: readFileSync(file, 'utf8'), folder: dirname(file) };
+}
+
+function shownPath(path: string): string {
+  const inside = relative(process.cwd(), path);
+  const inPackage = path.lastIndexOf(`node_modules${sep}`);
+  return (inPackage >= 0 ? path.slice(inPackage) : inside.startsWith('..') ? path : inside).replaceAll(sep, '/');
+}
+
+export class CallSites {
+  readonly #frames = new WeakMap<object, readonly Frame[]>();
+  /** `folder` is null for a TypeScript file, which is its own source. */
+  readonly #maps = new Map<string, { readonly map: SourceMap; readonly folder: string | null } | null>();
+
+  #framesOf({ trace }: Origin<unknown>): readonly Frame[] {
+    if (!this.#frames.has(trace)) {
+      const { prepareStackTrace } = Error;
+      Error.prepareStackTrace = (_, sites) => framesOf(sites);
+      const { stack } = trace;
+      Error.prepareStackTrace = prepareStackTrace;
+      this.#frames.set(trace, Array.isArray(stack) ? stack : []);
+    }
+    return this.#frames.get(trace) as readonly Frame[];
+  }
+
+  #mapOf(path: string) {
+    if (!this.#maps.has(path)) {
+      try {
+        const found = /\.[cm]?ts$/.test(path) ? { text: sourceMapOf(path), folder: null } : builtMap(path);
+        this.#maps.set(path, found?.text ? { map: new SourceMap(JSON.parse(found.text)), folder: found.folder } : null);
+      } catch {
+        // A file of the node's own disk, or a map that is missing. The line of the file that ran is still right.
+        this.#maps.set(path, null);
+      }
+    }
+    return this.#maps.get(path) ?? null;
+  }
+
+  #place({ path, line, column }: Pick<Frame, 'path' | 'line' | 'column'>): string {
+    const found = path.includes('node_modules') ? null : this.#mapOf(path);
+    const entry = found?.map.findEntry(line - 1, column - 1) ?? {};
+    if (found === null || !('originalLine' in entry)) return `${shownPath(path)}:${line}`;
+    const { originalSource, originalLine } = entry as { readonly originalSource: string; readonly originalLine: number };
+    const source = found.folder === null ? path : (pathOf(originalSource) ?? resolve(found.folder, originalSource));
+    return `${shownPath(source)}:${originalLine + 1}`;
+  }
+
+  /** The frames of the nearest origin that has a wanted one on its stack, or else of the first that awaits one. */
+  #nearest(origin: Origin<unknown>, isWanted: (frame: Frame) => boolean): readonly Frame[] {
+    let awaiting: readonly Frame[] = [];
+    for (let at: Origin<unknown> | null = origin; at !== null; at = at.parent) {
+      const frames = this.#framesOf(at).filter(isWanted);
+      if (frames[0]?.isAsync === false) return frames;
+      if (awaiting.length === 0) awaiting = frames;
+    }
+    return awaiting;
+  }
+
+  /** The line that made the call, and then its callers in other files. */
+  linesOf(origin: Origin<unknown>): readonly string[] {
+    const own = this.#nearest(origin, isUsers);
+    const frames = own.length > 0 ? own : this.#nearest(origin, ({ path }) => !CARRIERS.test(path)).slice(0, 1);
+    const firsts = frames.filter((frame, i) => frames.findIndex(({ path }) => path === frame.path) === i);
+    return firsts.slice(0, MOST_LINES).map((frame) => this.#place(frame));
+  }
+
+  /** A pool that takes a connection back gives it to the next in line, whose statement is then written on the wrong stack. */
+  isHandOver(origin: Origin<unknown>): boolean {
+    return this.#framesOf(origin).some(({ name, isAsync }) => !isAsync && /release|^_remove$/i.test(name));
+  }
+
+  /** The frames of an error's stack, without those of Node.js. */
+  stackOf(stack: string): readonly string[] {
+    return stack.split('\n').flatMap((text) => {
+      const [, name, file = '', line, column] = /^\s+at (?:(.*?) \(|async )?(.*):(\d+):(\d+)\)?$/.exec(text) ?? [];
+      const path = pathOf(file);
+      if (path === null) return [];
+      const place = this.#place({ path, line: Number(line), column: Number(column) });
+      return [name === undefined ? place : `${name} (${place})`];
+    });
+  }
+}

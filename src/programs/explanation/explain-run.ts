@@ -1,0 +1,143 @@
+/**
+ * Runs a failing plan once more, with everything recorded: its trace, its statements and who sent them. The search never pays for
+ * this. The run has to have the hash of the saved one; if the recording disturbed it, it is repeated without callers.
+ */
+import type { NodeId } from '../../core/index.ts';
+import type { Explanation, TraceDetails } from '../../report/index.ts';
+import {
+  descriptions,
+  faultRecordInWords,
+  type JudgedRun,
+  namesOf,
+  type Observer,
+  type Plan,
+  Recorder,
+  type ReplayFile,
+  type Subject,
+  simulate,
+} from '../../simulation/index.ts';
+import type { TraceRecord } from '../../trace/index.ts';
+import type { Segment } from '../network/segment.ts';
+import { CallSites } from './call-sites.ts';
+import { oneLine } from './exchange.ts';
+import { explanationOf, type FaultMoment } from './explanation.ts';
+import { type Connection, type Sent, Traffic } from './traffic.ts';
+import { wiretap } from './wiretap.ts';
+
+type Record = TraceRecord & TraceDetails;
+type Message = Parameters<Observer['delivered']>;
+
+export interface ExplainedRun {
+  readonly result: JudgedRun;
+  /** The detailed trace, with the logs. */
+  readonly records: readonly Record[];
+  readonly explanation: Explanation | null;
+}
+
+export interface ExplainOptions {
+  readonly maxSteps?: number;
+  /** Called every now and then. */
+  readonly onProgress?: () => void;
+}
+
+const PROGRESS_MESSAGES = 200;
+const LONGEST_MESSAGE = 200;
+
+/** A recorder that also tells the traffic when statements arrive, and names them in the trace. */
+class TrafficRecorder extends Recorder {
+  readonly traffic: Traffic;
+  readonly #names: readonly string[];
+  readonly #onProgress: (() => void) | undefined;
+  readonly #contents = new Map<number, { readonly connection: Connection; readonly begun: readonly Sent[] }>();
+  #clock = { now: 0 };
+
+  constructor(subject: Subject, plan: Plan, records: Record[], onProgress?: () => void) {
+    super(subject, plan, (record) => records.push(record), { descriptions, logs: true });
+    this.#names = namesOf(plan);
+    this.#onProgress = onProgress;
+    const services = plan.nodes - (plan.backends?.length ?? 0);
+    // The first client of a program with its own operations runs `check`.
+    const isWatched = (id: NodeId): boolean => id <= services || id > plan.nodes + Number(subject.model === null);
+    this.traffic = new Traffic({ names: this.#names, isWatched, nowUs: () => this.#clock.now });
+  }
+
+  override begin(world: Parameters<Recorder['begin']>[0]): void {
+    this.#clock = world;
+    super.begin(world);
+  }
+
+  override sent(...message: Parameters<Recorder['sent']>): void {
+    const [from, to, kind, payload, id] = message;
+    const segment = payload as Segment;
+    const content =
+      kind === 'message' ? this.traffic.segmentSent(this.#names[(segment.fromOpener ? from : to) - 1] as string, segment) : null;
+    if (content !== null) this.#contents.set(id, content);
+    super.sent(...message);
+  }
+
+  override delivered(...message: Message): void {
+    const id = message[4];
+    for (const sent of this.#contents.get(id)?.begun ?? []) sent.arrivedUs ??= this.#clock.now;
+    if (id % PROGRESS_MESSAGES === 0) this.#onProgress?.();
+    super.delivered(...message);
+  }
+
+  /** A single segment does not say which statement a name stands for, nor which of a pool's connections it is on. */
+  labelled(record: Record): Record {
+    const content = record.type === 'msg' && record.body !== '' ? this.#contents.get(record.id) : undefined;
+    if (record.type !== 'msg' || content?.connection.isDatabase !== true) return record;
+    const text = content.begun.map(({ exchange }) => exchange.text).join('; ') || record.body;
+    return { ...record, body: `#${content.connection.number} ${oneLine(text, LONGEST_MESSAGE)}` };
+  }
+}
+
+/** A fault that reports its own effect is shown by that report alone. */
+function faultsIn(records: readonly Record[], names: readonly string[]): readonly FaultMoment[] {
+  const reported = new Set(
+    records.flatMap((record) => (record['x-faultAt'] !== undefined && record.type === 'note' ? [record.timeNs] : [])),
+  );
+  return records.flatMap((record): FaultMoment[] => {
+    if (record.type === 'header') return [];
+    const atUs = (record.timeNs ?? 0) / 1000;
+    const node = record['x-faultAt'];
+    if (record.type === 'note' && node !== undefined) return [{ atUs, text: record.text, isEnd: false, nodes: [node] }];
+    if (record.type !== 'fault' || (record.phase === 'end' && record.fault === 'action')) return [];
+    if (record.phase === 'start' && reported.has(record.timeNs)) return [];
+    const detail = JSON.stringify(record.detail ?? null);
+    const nodes = names.filter((name) => detail.includes(JSON.stringify(name)));
+    return [{ atUs, text: faultRecordInWords(record), isEnd: record.phase === 'end', nodes }];
+  });
+}
+
+function record(subject: Subject, plan: Plan, { maxSteps, onProgress }: ExplainOptions, withCallers: boolean): ExplainedRun {
+  const records: Record[] = [];
+  const observer = new TrafficRecorder(subject, plan, records, onProgress);
+  const { traffic } = observer;
+  const run = (): JudgedRun => simulate(subject, plan, { observer, ...(maxSteps !== undefined && { maxSteps }) });
+  let result: JudgedRun;
+  wiretap.current = traffic;
+  try {
+    result = withCallers ? traffic.origins.watch(run) : run();
+  } finally {
+    wiretap.current = null;
+  }
+  const hasEnded = result.violation?.invariant === 'program-ended';
+  const faults = faultsIn(records, namesOf(plan));
+  const explanation =
+    result.violation === null ? null : explanationOf({ traffic, faults, crashes: traffic.crashes, hasEnded, sites: new CallSites() });
+  // The contradiction of a key-value program is in its operations, which its story shows.
+  const isNeeded = subject.model === null || explanation?.kind !== 'sequence';
+  return { result, records: records.map((each) => observer.labelled(each)), explanation: isNeeded ? explanation : null };
+}
+
+/** Call it within a turn. */
+export function explainRun(
+  subject: Subject,
+  { plan, hash }: Pick<ReplayFile, 'plan' | 'hash'>,
+  options: ExplainOptions = {},
+): ExplainedRun {
+  const run = record(subject, plan, options, true);
+  if (run.result.hash === hash) return run;
+  const plain = record(subject, plan, options, false);
+  return plain.result.hash === run.result.hash ? run : plain;
+}

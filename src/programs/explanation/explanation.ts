@@ -1,0 +1,237 @@
+/** Makes the explanation of a failure from the traffic of its run. It states what happened, and names no cause. */
+
+import type { ExplainedActor, ExplainedStep, Explanation } from '../../report/index.ts';
+import type { CallSites } from './call-sites.ts';
+import { oneLine } from './exchange.ts';
+import { groupBy } from './group-by.ts';
+import { type Conflict, conflictsOf, type Race, racesOf } from './races.ts';
+import { selectStatements } from './selection.ts';
+import { type Statement, statementsOf } from './statements.ts';
+import type { Actor, Crash, Traffic } from './traffic.ts';
+
+export interface FaultMoment {
+  readonly atUs: number;
+  readonly text: string;
+  readonly isEnd: boolean;
+  /** The nodes that it hits. */
+  readonly nodes: readonly string[];
+}
+
+export interface FailedRun {
+  readonly traffic: Pick<Traffic, 'sent' | 'requests'>;
+  readonly faults: readonly FaultMoment[];
+  readonly crashes: readonly Crash[];
+  /** The violation is the end of a process. */
+  readonly hasEnded: boolean;
+  readonly sites: CallSites;
+}
+
+const MOST_FAULTS = 12;
+const MOST_CRASHES = 3;
+const MOST_PLACES = 2;
+const MOST_REQUESTS = 8;
+/** An answer that travels for longer was held up by a fault. */
+const LATE_US = 20_000;
+const NO_ANSWER = 'no answer';
+
+const labelOf = (index: number): string => String.fromCharCode(65 + (index % 26)) + (index < 26 ? '' : Math.floor(index / 26));
+/** A call gets its host: `POST payments.example/charges`. */
+const textOf = ({ exchange: { text }, connection }: Statement): string =>
+  connection.isDatabase ? text : text.replace(' /', () => ` ${connection.peer}/`);
+const listed = (items: readonly string[], most: number): string =>
+  items.length > most ? `${items.slice(0, most).join(', ')} and ${items.length - most} more` : items.join(' and ');
+
+function raceInWords({ conflicts, isCertain }: Race, [a, b]: readonly string[], others: number): string {
+  const stale = conflicts.filter(({ isStaleRead }) => isStaleRead);
+  const placeOf = ({ name, rows }: Conflict): string => (rows === '' ? name : `${name} (${rows})`);
+  const readByBoth = [...groupBy(stale, placeOf)].filter(([, same]) => new Set(same.map(({ first }) => first.actor)).size === 2);
+  const places = readByBoth.length > 0 ? readByBoth.map(([place]) => place) : [...new Set([...stale, ...conflicts].map(placeOf))];
+  const where = listed(places, MOST_PLACES);
+  const what =
+    readByBoth.length > 0
+      ? `${a} and ${b} each read ${where} before the other's write took effect`
+      : `${a} and ${b} interleave on ${where}`;
+  const more = others === 0 ? '' : ` ${others} other ${others === 1 ? 'pair interleaves' : 'pairs interleave'} too.`;
+  return isCertain
+    ? `The race: ${what}.${more}`
+    : `Possibly a race: ${what}. The statements do not show whether the rows are the same.${more}`;
+}
+
+/** Says which write or outside call is carried out more than once, which is how a retry or a second worker does harm. */
+function repetitionInWords(shown: readonly Statement[], label: (actor: Actor) => string): string {
+  const effects = shown.filter(({ connection, accesses, exchange }) =>
+    connection.isDatabase
+      ? accesses.some(({ writes, insert }) => writes && insert === 'plain') && !exchange.failed
+      : !exchange.text.startsWith('GET '),
+  );
+  const same = [...groupBy(effects, ({ connection, exchange }) => `${connection.peer} ${exchange.text}`).values()].find(
+    ({ length }) => length > 1,
+  );
+  if (same?.[0] === undefined) return '';
+  const senders = [...new Set(same.map(({ actor }) => label(actor)))];
+  const times = same.length === 2 ? 'twice' : `${same.length} times`;
+  return ` ${oneLine(textOf(same[0]), 80)} is sent ${times}, by ${listed(senders, 3)}.`;
+}
+
+function actorInWords({ node, request }: Actor, label: string, isRestarted: boolean): ExplainedActor {
+  if (request !== null) return { label, text: `${request.text} on ${node}`, result: request.result ?? NO_ANSWER };
+  return { label, text: `${node}${isRestarted ? ' after a restart' : ''}, not traced to a request`, result: null };
+}
+
+const event = (kind: 'fault' | 'crash', atUs: number, text: string, code: readonly string[] = []): ExplainedStep => ({
+  kind,
+  atUs,
+  actor: null,
+  text,
+  result: null,
+  failed: kind === 'crash',
+  conflicts: false,
+  connection: null,
+  code,
+  notes: [],
+});
+
+/** A request that sent nothing is its own step. */
+const arrivalOf = ({ request, startUs, node }: Actor, label: string): ExplainedStep => ({
+  ...event('fault', startUs, `${request?.text} arrives at ${node}`),
+  kind: 'call',
+  actor: label,
+  result: request?.result ?? NO_ANSWER,
+  failed: request?.failed === true || request?.result === null,
+});
+
+const isUnanswered = ({ sentUs, endUs, connection }: Statement, { atUs, nodes }: Pick<FaultMoment, 'atUs' | 'nodes'>): boolean =>
+  sentUs <= atUs && (endUs === null || endUs >= atUs) && nodes.some((node) => node === connection.node || node === connection.peer);
+
+class Explainer {
+  readonly #run: FailedRun;
+  readonly #statements: readonly Statement[];
+  readonly #conflicts: readonly Conflict[];
+  readonly #races: readonly Race[];
+  readonly #faults: readonly FaultMoment[];
+  readonly #crashes: readonly Crash[];
+  /** The moments at which a fault began or a process crashed. */
+  readonly #hits: readonly Pick<FaultMoment, 'atUs' | 'nodes'>[];
+
+  constructor(run: FailedRun) {
+    this.#run = run;
+    this.#statements = statementsOf(run.traffic.sent, run.sites);
+    this.#conflicts = conflictsOf(this.#statements);
+    this.#faults = run.faults.slice(-MOST_FAULTS);
+    this.#crashes = run.crashes.slice(-MOST_CRASHES);
+    this.#hits = [...this.#faults.filter(({ isEnd }) => !isEnd), ...this.#crashes.map(({ atUs, node }) => ({ atUs, nodes: [node] }))];
+    const crashed = run.hasEnded ? this.#crashes.at(-1) : undefined;
+    const races = racesOf(this.#statements, this.#conflicts);
+    // With a fault, that is the better lead unless the race is a clear one. A crash can follow only from a race of its own process.
+    const isRelevant = ({ actors, isMutual, isCertain }: Race): boolean => {
+      if (run.hasEnded) return run.faults.length === 0 && actors.some(({ node }) => node === crashed?.node);
+      return run.faults.length === 0 || (isMutual && (isCertain || actors.every(({ request }) => request !== null)));
+    };
+    this.#races = races.filter(isRelevant);
+  }
+
+  explain(): Explanation | null {
+    const [race = null] = this.#races;
+    const inFlight = new Set(this.#statements.filter((statement) => this.#hits.some((hit) => isUnanswered(statement, hit))));
+    const related = race?.conflicts ?? this.#conflicts.filter(({ isCertain, rows }) => isCertain && rows !== '');
+    const both = (conflicts: readonly Conflict[]): Set<Statement> => new Set(conflicts.flatMap(({ first, second }) => [first, second]));
+    const moments = this.#hits.map(({ atUs }) => atUs);
+    const counts = selectStatements(this.#statements, { race, moments, conflicting: both(related), inFlight });
+    const shown = [...counts.keys()];
+    const conflicting = both(related.filter(({ first, second }) => counts.has(first) && counts.has(second)));
+    const silent = race === null ? this.#silentRequests() : [];
+    const firsts = [...shown.map(({ actor, atUs }) => ({ actor, atUs })), ...silent.map((actor) => ({ actor, atUs: actor.startUs }))];
+    const actors = [...new Set([...firsts.sort((a, b) => a.atUs - b.atUs).map(({ actor }) => actor), ...(race?.actors ?? [])])];
+    const label = (actor: Actor): string => labelOf(actors.indexOf(actor));
+    const work = [
+      ...shown.map((each) => this.#stepOf(each, label(each.actor), conflicting.has(each), inFlight.has(each), counts.get(each) ?? 1)),
+      ...silent.map((actor) => arrivalOf(actor, label(actor))),
+    ];
+    const steps = [...work, ...this.#events(work)].sort((a, b) => a.atUs - b.atUs);
+    if (steps.length === 0) return null;
+    const times = [...steps.map(({ atUs }) => atUs), ...shown.flatMap(({ sentUs }) => sentUs), ...this.#timesOfRequests(actors, race)];
+    const subject = race?.isCertain === false ? 'table' : 'rows or keys';
+    return {
+      ...this.#headline(race, shown, label),
+      legend: conflicting.size === 0 ? null : `Same ${subject} as another request or process, and at least one writes.`,
+      actors: actors.map((actor) => actorInWords(actor, label(actor), this.#isRestarted(actor))),
+      steps,
+      leftOut: this.#statements.length - shown.length,
+      range: [Math.min(...times), Math.max(...times)],
+    };
+  }
+
+  #isRestarted({ node, startUs }: Actor): boolean {
+    return this.#statements.some(({ connection: { process } }) => process.node === node && process.startUs < startUs);
+  }
+
+  #timesOfRequests(actors: readonly Actor[], race: Race | null): readonly number[] {
+    return (race?.actors ?? actors).flatMap(({ request, startUs, endUs }) => (request === null ? [] : [startUs, endUs ?? startUs]));
+  }
+
+  /** The last requests that sent no statement and no call. */
+  #silentRequests(): readonly Actor[] {
+    const active = new Set(this.#statements.map(({ actor }) => actor));
+    return this.#run.traffic.requests.filter((actor) => !active.has(actor)).slice(-MOST_REQUESTS);
+  }
+
+  /** The end of a fault is shown only if something that is shown follows it. */
+  #events(work: readonly ExplainedStep[]): readonly ExplainedStep[] {
+    const lastUs = Math.max(...work.map(({ atUs }) => atUs), ...this.#crashes.map(({ atUs }) => atUs));
+    return [
+      ...this.#faults.filter(({ isEnd, atUs }) => !isEnd || atUs <= lastUs).map(({ atUs, text }) => event('fault', atUs, text)),
+      ...this.#crashes.map(({ atUs, node, message, stack }) =>
+        event('crash', atUs, `${node} ends: ${oneLine(message, 300)}`, this.#run.sites.stackOf(stack)),
+      ),
+    ];
+  }
+
+  #stepOf(statement: Statement, actor: string, conflicts: boolean, isInFlight: boolean, count: number): ExplainedStep {
+    const { exchange, connection, atUs, doneUs, endUs, origin } = statement;
+    const isOvertaken = this.#statements.some((other) => other.atUs > atUs && other.atUs < doneUs && other.actor !== statement.actor);
+    const isLate = exchange.result !== null && endUs !== null && endUs - doneUs > LATE_US;
+    const hit = this.#faults.some((fault) => !fault.isEnd && isUnanswered(statement, fault)) ? 'fault' : 'crash';
+    return {
+      kind: connection.isDatabase ? 'statement' : 'call',
+      atUs,
+      actor,
+      text: textOf(statement),
+      result: exchange.result ?? (endUs === null ? NO_ANSWER : `${NO_ANSWER}: the connection was lost`),
+      failed: exchange.failed || exchange.result === null,
+      conflicts,
+      connection: connection.isDatabase ? `${connection.peer} connection ${connection.number}` : null,
+      code: origin === null ? [] : this.#run.sites.linesOf(origin),
+      notes: [
+        ...(isOvertaken ? [`finished at ${(doneUs / 1000).toFixed(1)} ms`] : []),
+        ...(isLate ? [`answer received at ${(endUs / 1000).toFixed(1)} ms`] : []),
+        ...(isInFlight ? [`in flight at the ${hit}`] : []),
+        ...(count > 1 ? [`sent ${count} times`] : []),
+      ],
+    };
+  }
+
+  #headline(race: Race | null, shown: readonly Statement[], label: (actor: Actor) => string): Pick<Explanation, 'kind' | 'headline'> {
+    const raced = race === null ? '' : raceInWords(race, race.actors.map(label).sort(), this.#races.length - 1);
+    const fault = this.#faults.filter(({ isEnd }) => !isEnd).map(({ text }) => text);
+    const crash = this.#run.hasEnded ? this.#crashes.at(-1) : undefined;
+    if (crash !== undefined) {
+      const before = this.#faults.findLast(({ isEnd, atUs }) => !isEnd && atUs <= crash.atUs);
+      const headline = `The crash: ${crash.node} ends with ${oneLine(crash.message, 160).replace(/\.$/, '')}.`;
+      return {
+        kind: 'crash',
+        headline: `${headline} ${before === undefined ? raced : `The last fault before it: ${before.text}.`}`.trim(),
+      };
+    }
+    const repeated = repetitionInWords(shown, label);
+    if (race !== null) return { kind: 'race', headline: raced + repeated };
+    if (fault.length > 0)
+      return {
+        kind: 'fault',
+        headline: `The ${fault.length === 1 ? 'fault' : 'faults'}: ${fault.slice(0, 3).join('; ')}${fault.length > 3 ? '; ...' : '.'}${repeated}`,
+      };
+    return { kind: 'sequence', headline: `No fault took effect, and no race between statements was found.${repeated}` };
+  }
+}
+
+/** Null if the run has nothing to show. */
+export const explanationOf = (run: FailedRun): Explanation | null => new Explainer(run).explain();

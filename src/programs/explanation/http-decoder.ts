@@ -1,0 +1,61 @@
+/** Reads the requests of one HTTP/1 connection, and their responses. Headers are left out, because they hold credentials. */
+import { type Decoder, type Exchange, oneLine } from './exchange.ts';
+
+const LONGEST = 160;
+const REQUEST = /^([A-Z]+ \S+) HTTP\/1\.[01]\r\n/;
+const RESPONSE = /^HTTP\/1\.[01] (\d{3})/;
+/** What comes later in a message is not shown. */
+const KEPT_CHARACTERS = 32_768;
+
+/** The pieces of a chunked body without their lengths. */
+function unchunked(body: string): string {
+  let text = '';
+  for (let rest = body; ; ) {
+    const [line = ''] = rest.split('\r\n', 1);
+    const length = Number.parseInt(line, 16);
+    if (!(length > 0)) return text;
+    text += rest.slice(line.length + 2, line.length + 2 + length);
+    rest = rest.slice(line.length + 4 + length);
+  }
+}
+
+/** `PUT /notes/1 {"text":"a"}` or `200 {}`. Null if `text` is not the beginning of a message. */
+export function httpInWords(text: string): string | null {
+  const [, head = '', body = ''] = /^([\s\S]*?\r\n)\r\n([\s\S]*)$/.exec(text) ?? [];
+  const first = (REQUEST.exec(head) ?? RESPONSE.exec(head))?.[1];
+  if (first === undefined) return null;
+  if (/^content-encoding:/im.test(head)) return first;
+  return `${first} ${/^transfer-encoding: *chunked/im.test(head) ? unchunked(body) : body}`;
+}
+
+const inWords = (text: string): string => oneLine(Buffer.from(httpInWords(text) ?? '', 'latin1').toString('utf8'), LONGEST);
+
+/** Node.js begins each message with a write of its own, and does not pipeline requests. */
+export class HttpDecoder implements Decoder {
+  #exchange: Exchange | null = null;
+  #request = '';
+  #response = '';
+
+  sent(data: Uint8Array): readonly Exchange[] {
+    const text = Buffer.from(data).toString('latin1');
+    const begins = REQUEST.test(text);
+    if (begins) [this.#exchange, this.#request, this.#response] = [{ text: '', result: null, failed: false, accesses: [] }, '', ''];
+    if (this.#exchange === null || this.#exchange.result !== null || this.#request.length > KEPT_CHARACTERS) return [];
+    this.#request += text;
+    this.#exchange.text = inWords(this.#request);
+    return begins ? [this.#exchange] : [];
+  }
+
+  received(data: Uint8Array): readonly Exchange[] {
+    const text = Buffer.from(data).toString('latin1');
+    const status = Number(RESPONSE.exec(text)?.[1] ?? 0);
+    if (this.#exchange === null || status === 100 || this.#response.length > KEPT_CHARACTERS) return [];
+    const isFirst = this.#response === '';
+    // After an upgrade the bytes are no longer HTTP.
+    if (isFirst ? status === 0 : this.#exchange.result === '101') return [];
+    this.#response += text;
+    this.#exchange.result = inWords(this.#response);
+    this.#exchange.failed ||= status >= 400;
+    return isFirst ? [this.#exchange] : [];
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * Remembers where each promise, tick and timer of a simulated process was made: in which request, and with which stack. It also tells
+ * which promises the bytes from a socket settle. A driver settles the promise that it gave to its caller, so that finds the caller of
+ * a statement even where a pool or a queue wrote it to the socket on behalf of somebody else.
+ */
+import { createHook, executionAsyncId } from 'node:async_hooks';
+import { isSimulating } from '../process/life.ts';
+
+export interface Origin<Request> {
+  readonly request: Request | null;
+  /** Its `stack` is formatted only when it is read, which few are. */
+  readonly trace: { readonly stack?: unknown };
+  /** What was running when this was made. */
+  readonly parent: Origin<Request> | null;
+  /** Counts all origins. */
+  readonly number: number;
+}
+
+const FRAMES = 48;
+
+/** What follows at once from the bytes that a socket has read, before any microtask. */
+interface Arrival<Request> {
+  readonly request: Request | null;
+  readonly settled: Origin<Request>[];
+}
+
+export class Origins<Request> {
+  readonly #origins = new Map<number, Origin<Request>>();
+  #arrival: Arrival<Request> | null = null;
+  #count = 0;
+  readonly #hook = createHook({
+    init: (id, type) => {
+      // A parser of HTTP lives as long as its connection, and runs the code of many requests.
+      if (isSimulating() && !type.startsWith('HTTP')) this.#origins.set(id, this.here());
+    },
+    promiseResolve: (id) => {
+      const origin = this.#origins.get(id);
+      if (origin !== undefined) this.#arrival?.settled.push(origin);
+    },
+  });
+
+  watch<T>(work: () => T): T {
+    this.#hook.enable();
+    try {
+      return work();
+    } finally {
+      this.#hook.disable();
+    }
+  }
+
+  /** The origin of the code that runs now. */
+  here(): Origin<Request> {
+    const parent = this.#origins.get(executionAsyncId()) ?? null;
+    const trace = {};
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = FRAMES;
+    Error.captureStackTrace(trace);
+    Error.stackTraceLimit = stackTraceLimit;
+    return { request: parent === null ? (this.#arrival?.request ?? null) : parent.request, trace, parent, number: ++this.#count };
+  }
+
+  /**
+   * A socket is about to hand over bytes, which belong to `request` if they are one. `done` gets the origins of the promises that
+   * they settle. Ticks run before microtasks, and pg reports a broken connection in a tick, so it waits for two.
+   */
+  arrive(request: Request | null, done: (settled: readonly Origin<Request>[]) => void): void {
+    const arrival = { request, settled: [] };
+    this.#arrival = arrival;
+    process.nextTick(() =>
+      process.nextTick(() => {
+        if (this.#arrival === arrival) this.#arrival = null;
+        done(arrival.settled);
+      }),
+    );
+  }
+}

@@ -1,0 +1,66 @@
+/** Decides from the texts and results of two statements whether they concern the same rows of a table. */
+import type { Access, Row } from './exchange.ts';
+import { valueInWords } from './sql-text.ts';
+
+/** `rows` names them, such as `id = 1`; it is empty for a key or a whole table. Without `isCertain` only the table is known to be the same. */
+export interface Overlap {
+  readonly isCertain: boolean;
+  readonly rows: string;
+}
+
+type Condition = Access['where'];
+
+const POSSIBLE: Overlap = { isCertain: false, rows: '' };
+const asCondition = (row: Row): Condition => new Map([...row].map(([column, value]) => [column, [value]]));
+const shared = (a: readonly string[], b: readonly string[] = []): string | undefined => a.find((value) => b.includes(value));
+
+const certain = (pairs: readonly (readonly [string, string | undefined])[]): Overlap => ({
+  isCertain: true,
+  rows: pairs.map(([column, value]) => `${column} = ${valueInWords(value ?? null)}`).join(', '),
+});
+
+/** What is known of each row that it touches. */
+const factsOf = ({ where, rows }: Access): readonly Condition[] =>
+  rows.length === 0 ? [where] : rows.map((row) => new Map([...where, ...asCondition(row)]));
+
+/** A row of `b` meets every equality in the WHERE clause of `a`. */
+function selects(a: Access, b: Access): Overlap | null {
+  if (a.where.size === 0) return null;
+  for (const facts of factsOf(b)) {
+    const pairs = [...a.where].map(([column, values]) => [column, shared(values, facts.get(column))] as const);
+    if (pairs.every(([, value]) => value !== undefined)) return certain(pairs);
+  }
+  return null;
+}
+
+/** The WHERE clause of `a` rules out every row of `b`. */
+function excludes(a: Access, b: Access): boolean {
+  return factsOf(b).every((facts) =>
+    [...a.where].some(([column, values]) => {
+      const candidates = facts.get(column) ?? (facts.has('#1') ? [...facts.values()].flat() : values);
+      return shared(values, candidates) === undefined;
+    }),
+  );
+}
+
+/** Two inserts meet only at a unique index. It is taken to begin with the first column. */
+function ofInserts(a: Access, b: Access): Overlap | null {
+  if (a.insert === 'plain' && b.insert === 'plain') return null;
+  const isEqual = ([column, value]: readonly [string, string]): boolean => b.rows.some((row) => row.get(column) === value);
+  const first = a.rows.flatMap((row) => [...row].slice(0, 1)).find(isEqual);
+  if (first !== undefined && !first[0].startsWith('#')) return certain([first]);
+  return a.rows.some((row) => [...row].some(isEqual)) ? POSSIBLE : null;
+}
+
+/** Null: they concern different rows. */
+export function overlapOf(a: Access, b: Access): Overlap | null {
+  if (a.name !== b.name) return null;
+  if (a.isWhole || b.isWhole) return { isCertain: true, rows: '' };
+  if (a.insert !== undefined && b.insert !== undefined) return ofInserts(a, b);
+  const [ids, otherIds] = [a, b].map((access) => factsOf(access).flatMap((facts) => facts.get('id') ?? [])) as [string[], string[]];
+  const id = shared(ids, otherIds);
+  if (id !== undefined) return certain([['id', id]]);
+  const selected = selects(a, b) ?? selects(b, a);
+  if (selected !== null) return selected;
+  return (ids.length > 0 && otherIds.length > 0) || excludes(a, b) || excludes(b, a) ? null : POSSIBLE;
+}

@@ -1,0 +1,59 @@
+/** Chooses the statements that an explanation shows, of the thousands that a run may have. */
+import { groupBy } from './group-by.ts';
+import { type Race, shapeOf } from './races.ts';
+import type { Statement } from './statements.ts';
+
+const MOST_STEPS = 24;
+/** What an actor sends more often than this, with the same result, is shown once. */
+const MOST_REPEATS = 3;
+
+export interface Focus {
+  readonly race: Race | null;
+  /** The times of faults and crashes. */
+  readonly moments: readonly number[];
+  readonly conflicting: ReadonlySet<Statement>;
+  /** Those that a fault or a crash found unanswered. */
+  readonly inFlight: ReadonlySet<Statement>;
+}
+
+/** Only the statements of the two actors. Of a process outside requests, only those between the first conflict and the last. */
+function ofRace(statements: readonly Statement[], { actors, conflicts }: Race): readonly Statement[] {
+  const times = conflicts.flatMap(({ first, second }) => [first.atUs, first.writeUs, second.atUs, second.writeUs]);
+  const [fromUs, toUs] = [times.reduce((a, b) => Math.min(a, b)), times.reduce((a, b) => Math.max(a, b))];
+  return statements.filter(({ actor, atUs }) => actors.includes(actor) && (actor.request !== null || (atUs >= fromUs && atUs <= toUs)));
+}
+
+function weightOf(statement: Statement, { conflicting, inFlight, race }: Focus): number {
+  const { exchange, connection, actor } = statement;
+  if (inFlight.has(statement)) return 5;
+  if (conflicting.has(statement)) return race === null ? 3 : 5;
+  if (exchange.failed || exchange.result === null) return 4;
+  if (!connection.isDatabase || exchange.accesses.some(({ writes }) => writes)) return 3;
+  return actor.request !== null || race !== null ? 2 : Number(exchange.accesses.length > 0 || exchange.control !== undefined);
+}
+
+/** Returns the statements in their order, each with the number of times that it was sent. */
+export function selectStatements(statements: readonly Statement[], focus: Focus): ReadonlyMap<Statement, number> {
+  const candidates = focus.race === null ? statements : ofRace(statements, focus.race);
+  const counts = new Map<Statement, number>();
+  for (const own of groupBy(candidates, ({ actor }) => actor).values())
+    for (const same of groupBy(own, (statement) => `${shapeOf(statement)} ${statement.exchange.result}`).values()) {
+      const isRepeated = same.length > MOST_REPEATS && same[0]?.exchange.control === undefined;
+      for (const [i, statement] of same.entries())
+        if (!isRepeated || i === 0 || focus.inFlight.has(statement)) counts.set(statement, isRepeated && i === 0 ? same.length : 1);
+    }
+  const lastUs = candidates.findLast(({ actor }) => actor.request !== null)?.atUs ?? candidates.at(-1)?.atUs ?? 0;
+  const distanceOf = ({ atUs }: Statement): number =>
+    Math.min(...(focus.moments.length > 0 ? focus.moments : [lastUs]).map((us) => Math.abs(us - atUs)));
+  const ranked = [...counts.keys()]
+    .map((statement) => ({ statement, weight: weightOf(statement, focus), distance: distanceOf(statement) }))
+    .sort((a, b) => b.weight - a.weight || a.distance - b.distance);
+  // A driver's greeting is shown only if there is nothing else.
+  const kept = new Set(
+    ranked
+      .filter(({ weight }) => weight > 0 || ranked[0]?.weight === 0)
+      .slice(0, MOST_STEPS)
+      .map(({ statement }) => statement),
+  );
+  return new Map(candidates.filter((statement) => kept.has(statement)).map((statement) => [statement, counts.get(statement) as number]));
+}

@@ -1,0 +1,69 @@
+/** The exchanges of a run, each with the actor that it belongs to and with the times at which its reads and writes count. */
+import type { CallSites } from './call-sites.ts';
+import type { Access, Exchange } from './exchange.ts';
+import type { Origin } from './origins.ts';
+import type { Actor, Connection, Sent } from './traffic.ts';
+
+export interface Statement {
+  readonly exchange: Exchange;
+  readonly connection: Connection;
+  actor: Actor;
+  /** Null: the caller is not known. */
+  readonly origin: Origin<Actor> | null;
+  readonly sentUs: number;
+  readonly atUs: number;
+  /** When the server had carried it out, which may take a while for a commit or a lock. */
+  readonly doneUs: number;
+  /** When its answer came, or its connection broke. */
+  readonly endUs: number | null;
+  /** The moment whose data it reads. */
+  readUs: number;
+  /** When others can see what it wrote. */
+  writeUs: number;
+  /** Without the writes of a transaction that was not committed. */
+  accesses: readonly Access[];
+}
+
+function statementOf(
+  { exchange, connection, sentUs, arrivedUs, executedUs, answeredUs, writer, waiter }: Sent,
+  sites: CallSites,
+): Statement {
+  const origin = waiter ?? (connection.isDatabase && sites.isHandOver(writer) ? null : writer);
+  const atUs = arrivedUs ?? sentUs;
+  const accesses = arrivedUs === null ? [] : exchange.accesses;
+  const actor = origin?.request ?? connection.process;
+  const doneUs = executedUs ?? atUs;
+  return { exchange, connection, actor, origin, sentUs, atUs, doneUs, endUs: answeredUs, readUs: doneUs, writeUs: doneUs, accesses };
+}
+
+/** `last` ends the transaction; null if nothing did. A write that failed is kept: it may have failed because of the other's. */
+function settleTransaction(statements: readonly Statement[], last: Statement | null): void {
+  const isCommitted = last?.exchange.control === 'commit' && !last.exchange.failed;
+  const isQueued = statements[0]?.exchange.text === 'MULTI';
+  const isSnapshot = statements.some(({ exchange }) => exchange.control === 'snapshot');
+  const snapshotUs = statements.find(({ exchange }) => exchange.control === undefined)?.atUs;
+  const request = statements.find(({ actor }) => actor.request !== null)?.actor;
+  for (const statement of statements) {
+    if (statement.actor.request === null && request !== undefined) statement.actor = request;
+    if (isQueued || isSnapshot) statement.readUs = (isQueued ? last?.doneUs : snapshotUs) ?? statement.doneUs;
+    if (isCommitted) statement.writeUs = last.doneUs;
+    else if (!statement.exchange.failed) statement.accesses = statement.accesses.map((access) => ({ ...access, writes: false }));
+  }
+}
+
+/** In the order of their arrival. */
+export function statementsOf(sent: readonly Sent[], sites: CallSites): readonly Statement[] {
+  const statements = sent.filter(({ exchange }) => exchange.text !== '').map((each) => statementOf(each, sites));
+  const open = new Map<Connection, Statement[]>();
+  for (const statement of statements) {
+    const { connection, exchange } = statement;
+    if ((exchange.control === 'begin' || exchange.control === 'snapshot') && !open.has(connection)) open.set(connection, []);
+    const transaction = open.get(connection);
+    transaction?.push(statement);
+    if (transaction === undefined || (exchange.control !== 'commit' && exchange.control !== 'rollback')) continue;
+    settleTransaction(transaction, statement);
+    open.delete(connection);
+  }
+  for (const transaction of open.values()) settleTransaction(transaction, null);
+  return statements.sort((a, b) => a.atUs - b.atUs);
+}

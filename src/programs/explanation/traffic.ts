@@ -1,0 +1,234 @@
+/** Collects what the services of one run send to databases and over HTTP: each exchange with its connection, request and origin. */
+import type { NodeId } from '../../core/index.ts';
+import { POSTGRES_PORT } from '../databases/postgres/in-words.ts';
+import { REDIS_PORT } from '../databases/redis/in-words.ts';
+import type { Segment } from '../network/segment.ts';
+import { hostOf } from '../network/tcp-handle.ts';
+import { current, type Life } from '../process/life.ts';
+import type { Decoder, Exchange } from './exchange.ts';
+import { HttpDecoder } from './http-decoder.ts';
+import { type Origin, Origins } from './origins.ts';
+import { PostgresDecoder } from './postgres-decoder.ts';
+import { RedisDecoder } from './redis-decoder.ts';
+import type { Wiretap } from './wiretap.ts';
+
+/** A request that a service got, or the rest of what one process does. */
+export interface Actor {
+  readonly node: string;
+  readonly request: Exchange | null;
+  readonly startUs: number;
+  endUs: number | null;
+}
+
+export interface Connection {
+  readonly node: string;
+  readonly peer: string;
+  /** Counts the connections of this node to that peer, from 1. */
+  readonly number: number;
+  readonly isDatabase: boolean;
+  /** The actor of what belongs to no request. */
+  readonly process: Actor;
+}
+
+export interface Sent {
+  readonly exchange: Exchange;
+  readonly connection: Connection;
+  readonly sentUs: number;
+  arrivedUs: number | null;
+  /** When the server sent its answer, even one that was lost. */
+  executedUs: number | null;
+  answeredUs: number | null;
+  /** The code that wrote it to the socket, which may have done so for another. */
+  readonly writer: Origin<Actor>;
+  /** The code that waited for its answer. */
+  waiter: Origin<Actor> | null;
+}
+
+export interface Crash {
+  readonly node: string;
+  readonly atUs: number;
+  readonly message: string;
+  readonly stack: string;
+}
+
+interface Opened {
+  readonly connection: Connection;
+  /** Null after bytes that it could not read. */
+  decoder: Decoder | null;
+  readonly sent: Map<Exchange, Sent>;
+  /** The exchanges that each write began. */
+  readonly writes: (readonly Sent[])[];
+  /** When the server sent each of its segments, and how many of them were read. */
+  readonly repliesUs: number[];
+  reads: number;
+  /** The code that opened it. */
+  readonly opener: Origin<Actor>;
+}
+
+interface Accepted {
+  readonly decoder: Decoder;
+  actor: Actor | null;
+}
+
+export interface Surroundings {
+  /** The names of all nodes, in the order of their ids. */
+  readonly names: readonly string[];
+  /** Databases, stubbed hosts and the client that runs `check` are not. */
+  isWatched(node: NodeId): boolean;
+  nowUs(): number;
+}
+
+/** The first segment in each direction opens the connection. */
+const FIRST_DATA = 2;
+
+const decoderFor = (port: number): Decoder =>
+  port === POSTGRES_PORT ? new PostgresDecoder() : port === REDIS_PORT ? new RedisDecoder() : new HttpDecoder();
+
+/** Bytes that break their protocol must not end the run. */
+function decode(opened: Opened, direction: keyof Decoder, data: Uint8Array): readonly Exchange[] {
+  try {
+    return opened.decoder?.[direction](data) ?? [];
+  } catch {
+    opened.decoder = null;
+    return [];
+  }
+}
+
+/**
+ * Pairs the answered statements with the promises that their answers settled. Before pg-pool settles its caller's promise, it may
+ * settle that of the next in line for the connection, so a single statement takes the last. Other numbers give no pairs.
+ */
+function findWaiters(ended: readonly Sent[], settled: readonly Origin<Actor>[]): void {
+  const older = settled.filter(({ number }) => number < (ended.at(-1)?.writer.number ?? 0));
+  if (ended.length > 1 && older.length !== ended.length) return;
+  for (const [i, sent] of ended.entries()) sent.waiter ??= older.at(i - ended.length) ?? null;
+}
+
+export class Traffic implements Wiretap {
+  readonly origins = new Origins<Actor>();
+  readonly sent: Sent[] = [];
+  readonly requests: Actor[] = [];
+  readonly crashes: Crash[] = [];
+  readonly #around: Surroundings;
+  readonly #opened = new Map<object, Opened>();
+  /** By node and port. A new process uses the same ports again. */
+  readonly #byPort = new Map<string, Opened>();
+  readonly #accepted = new Map<object, Accepted>();
+  readonly #processes = new Map<Life, Actor>();
+  readonly #counts = new Map<string, number>();
+
+  constructor(around: Surroundings) {
+    this.#around = around;
+  }
+
+  /** The process that runs now, if it is watched. */
+  #process(): Actor | null {
+    const life = current();
+    const id = life === null ? undefined : hostOf(life)?.id;
+    if (life === null || id === undefined || !this.#around.isWatched(id)) return null;
+    if (!this.#processes.has(life))
+      this.#processes.set(life, { node: this.#around.names[id - 1] as string, request: null, startUs: this.#around.nowUs(), endUs: null });
+    return this.#processes.get(life) as Actor;
+  }
+
+  connects(socket: object, port: number, to: NodeId, target: number): void {
+    const process = this.#process();
+    if (process === null) return;
+    const { node } = process;
+    const peer = this.#around.names[to - 1] as string;
+    const number = (this.#counts.get(`${node} ${peer}`) ?? 0) + 1;
+    this.#counts.set(`${node} ${peer}`, number);
+    const decoder = decoderFor(target);
+    const connection = { node, peer, number, process, isDatabase: !(decoder instanceof HttpDecoder) };
+    // The HTTP of a client of the test is seen where it arrives.
+    const isHeard = connection.isDatabase || current()?.main !== null;
+    const opened = {
+      connection,
+      decoder: isHeard ? decoder : null,
+      sent: new Map(),
+      writes: [],
+      repliesUs: [],
+      reads: 0,
+      opener: this.origins.here(),
+    };
+    this.#opened.set(socket, opened);
+    this.#byPort.set(`${node} ${port}`, opened);
+  }
+
+  wrote(socket: object, data: Uint8Array): void {
+    const opened = this.#opened.get(socket);
+    if (opened !== undefined) {
+      const begun = decode(opened, 'sent', data);
+      opened.writes.push(begun.map((exchange) => this.#add(opened, exchange)));
+      return;
+    }
+    const { decoder, actor = null } = this.#accepted.get(socket) ?? {};
+    if (decoder?.received(data).length === 1 && actor !== null) actor.endUs = this.#around.nowUs();
+  }
+
+  #add({ connection, sent: known, opener }: Opened, exchange: Exchange): Sent {
+    // An HTTP client opens a connection for its first request. A pool may open one for anybody.
+    const isOpeners = !connection.isDatabase && known.size === 0;
+    const sentUs = this.#around.nowUs();
+    const sent = known.get(exchange) ?? {
+      exchange,
+      connection,
+      sentUs,
+      arrivedUs: null,
+      executedUs: null,
+      answeredUs: null,
+      writer: isOpeners ? { ...opener, number: this.origins.here().number } : this.origins.here(),
+      waiter: null,
+    };
+    if (!known.has(exchange)) this.sent.push(sent);
+    known.set(exchange, sent);
+    return sent;
+  }
+
+  arrived(socket: object, what: Uint8Array | number): void {
+    const opened = this.#opened.get(socket);
+    if (opened === undefined) {
+      if (typeof what !== 'number') this.#requestArrived(socket, what);
+      return;
+    }
+    const isLost = typeof what === 'number';
+    const ended = isLost
+      ? [...opened.sent.values()].filter(({ exchange }) => exchange.result === null)
+      : decode(opened, 'received', what).map((exchange) => this.#add(opened, exchange));
+    const repliedUs = isLost ? undefined : opened.repliesUs[opened.reads++];
+    for (const sent of ended.filter(({ answeredUs }) => answeredUs === null)) {
+      sent.answeredUs = this.#around.nowUs();
+      sent.executedUs = repliedUs ?? sent.executedUs;
+    }
+    if (ended.length > 0) this.origins.arrive(null, (settled) => findWaiters(ended, settled));
+  }
+
+  #requestArrived(socket: object, data: Uint8Array): void {
+    const process = this.#process();
+    if (process === null) return;
+    const accepted = this.#accepted.get(socket) ?? { decoder: new HttpDecoder(), actor: null };
+    this.#accepted.set(socket, accepted);
+    for (const request of accepted.decoder.sent(data)) {
+      accepted.actor = { node: process.node, request, startUs: this.#around.nowUs(), endUs: null };
+      this.requests.push(accepted.actor);
+    }
+    this.origins.arrive(accepted.actor, () => undefined);
+  }
+
+  uncaught(life: Parameters<Wiretap['uncaught']>[0], error: unknown): void {
+    if (life.listener !== null || life.ended !== null) return;
+    const [message, stack] = error instanceof Error ? [`${error.name}: ${error.message}`, String(error.stack)] : [String(error), ''];
+    this.crashes.push({ node: life.name, atUs: this.#around.nowUs(), message, stack });
+  }
+
+  /** Notes that a segment is sent. Returns its connection, and the exchanges that it begins. `opener` opened the connection. */
+  segmentSent(opener: string, { kind, port, number, fromOpener }: Segment): { connection: Connection; begun: readonly Sent[] } | null {
+    const opened = kind === 'data' && number >= FIRST_DATA ? this.#byPort.get(`${opener} ${port}`) : undefined;
+    if (opened === undefined) return null;
+    const { connection, writes, repliesUs } = opened;
+    if (fromOpener) return { connection, begun: writes[number - FIRST_DATA] ?? [] };
+    repliesUs[number - FIRST_DATA] ??= this.#around.nowUs();
+    for (const sent of writes.at(-1) ?? []) if (sent.arrivedUs !== null) sent.executedUs ??= this.#around.nowUs();
+    return { connection, begun: [] };
+  }
+}
