@@ -45,7 +45,7 @@ const payments = (more: object = {}): OperationsDefinition => ({
 describe('a program with its own operations', () => {
   it('fails with the assertion, the lost answer and the log line of the service', async () => {
     await expect(checkProgram({ ...payments(), seeds: 20 })).rejects.toThrow(
-      /^check: paid twice \(operations\.ci\.ts:\d+\)\n\n.*\n.* pay\.example: its next answer is lost\n[\s\S]* api-1: again \/\d+\n[\s\S]*POST \/\d+/,
+      /^check: paid twice \(operations\.ci\.ts:\d+\)\n\nThe fault: pay\.example: its next answer is lost\. POST pay\.example\/\d+ is sent twice, by A\.\n[\s\S]* api-1: again \/\d+\n[\s\S]*POST \/\d+/,
     );
   });
 
