@@ -41,8 +41,8 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
         nodeLoader: false,
         diagnostics: false,
       },
-      // A passing test prints nothing, but a simulated program with databases names them when it passes. One that fails says so at once.
-      onConsoleLog: (text) => !/^Lightcone(: \d+ seeds? passed on | found a violation)/.test(text),
+      // A passing test prints nothing, but a simulated program names its seeds and databases when it passes. One that fails says so at once.
+      onConsoleLog: (text) => !/^Lightcone(: \d+ (of \d+ )?seeds? passed| found a violation)/.test(text),
       reporters: ['minimal', './tools/summary-reporter.ts', ...(suffixes.includes('campaign') ? ['./tools/progress-reporter.ts'] : [])],
       // Vitest starts projects in the order of their names: the files that wait come first, the short pure ones last.
       projects: [...new Set(files.map(workersOf))].map((name) => ({

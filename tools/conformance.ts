@@ -25,6 +25,8 @@ interface Results {
 
 const NAMES = [
   'process/node-internals',
+  'modules/modules',
+  'modules/module-caches',
   'run/simulation',
   'process/process',
   'process/machine',

@@ -24,5 +24,6 @@ export {
   searchProgram,
   seedsInThisThread,
 } from './search/search.ts';
+export { parseShard, seedsOfShard } from './search/shards.ts';
 export { shrinkInTime, shrinkLimitMs, smallFailure } from './search/shrinking.ts';
 export { type SimulateProgramOptions, type Simulation, simulateProgram } from './search/simulate-program.ts';

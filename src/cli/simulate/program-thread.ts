@@ -1,6 +1,7 @@
 /** The entry point of a thread that runs some seeds of a user's program. What the program loads goes with the thread. */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { getHeapStatistics } from 'node:v8';
 import { type RunOptions, searchedProgram, seedsInThisThread } from '../../programs/index.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { serveSeeds } from './seed-threads.ts';
@@ -10,7 +11,17 @@ export interface ProgramThreadData {
   readonly options: RunOptions;
 }
 
+/** A service can keep its processes in memory, for example through an addon. A new thread starts without them. */
+const MOST_GROWTH_BYTES = 400 * 2 ** 20;
+let firstBytes: number | undefined;
+
+function hasGrown(): boolean {
+  const { used_heap_size, external_memory } = getHeapStatistics();
+  firstBytes ??= used_heap_size + external_memory;
+  return used_heap_size + external_memory - firstBytes > MOST_GROWTH_BYTES;
+}
+
 await serveSeeds(async ({ file, options }: ProgramThreadData) => {
   const run = seedsInThisThread(searchedProgram(await defaultExportOf(file), file, pathToFileURL(resolve(file))), options);
   return (seed) => run({ firstSeed: seed, seeds: 1 });
-});
+}, hasGrown);

@@ -1,6 +1,6 @@
 /**
- * Runs the seeds of a user's program in threads. Node.js never frees the modules that a simulated process loads, so each
- * thread ends after some seeds.
+ * Runs the seeds of a user's program in threads. Each thread is replaced after some seeds, or sooner if its heap has grown, because
+ * a service may leave memory behind that only the end of its thread frees.
  */
 import { availableParallelism } from 'node:os';
 import { hasStayedInUtc, type RunOptions, type RunSeeds, type SearchedProgram, seedsInThisThread } from '../../programs/index.ts';

@@ -46,6 +46,8 @@ interface ThreadStart {
 interface SeedDone {
   readonly seed: number;
   readonly result: SeedsResult;
+  /** The thread ends after this seed, and asks for another in its place. */
+  readonly isLast?: boolean;
 }
 
 const endsSearch = ({ failures, unsteady }: SeedsResult): boolean => failures.length > 0 || unsteady !== undefined;
@@ -55,15 +57,17 @@ function takeSeed(counters: BigInt64Array): number | null {
   return seed < Atomics.load(counters, END) ? Number(seed) : null;
 }
 
-/** The work of a thread. `prepare` gets the data of `SeedThreads`. */
-export async function serveSeeds<Data>(prepare: (data: Data) => Promise<RunSeed>): Promise<void> {
+/** The work of a thread. `prepare` gets the data of `SeedThreads`. `needsReplacing` is asked after each seed. */
+export async function serveSeeds<Data>(prepare: (data: Data) => Promise<RunSeed>, needsReplacing = () => false): Promise<void> {
   const { data, counters, most, slot } = workerData as ThreadStart;
   usePulseSlot(slot);
   const run = await prepare(data as Data);
-  for (let done = 0; done < most; done++) {
+  for (let done = 1, isLast = false; !isLast; done++) {
     const seed = takeSeed(counters);
     if (seed === null) return;
-    parentPort?.postMessage({ seed, result: await run(seed) } satisfies SeedDone);
+    const result = await run(seed);
+    isLast = done >= most || needsReplacing();
+    parentPort?.postMessage({ seed, result, isLast } satisfies SeedDone);
   }
 }
 
@@ -158,10 +162,10 @@ class Pool {
     const { script, data, seedsPerThread: most = Number.POSITIVE_INFINITY } = this.#options;
     const counters = this.#counters;
     const thread = new Worker(script, { workerData: { data, counters, most, slot } satisfies ThreadStart, env: SHARE_ENV });
-    let done = 0;
+    let hasRetired = false;
     this.#threads.add(thread);
     thread.on('message', (message: SeedDone) => {
-      done++;
+      hasRetired = message.isLast === true;
       this.#add(message);
     });
     thread.on('error', (error) => {
@@ -171,7 +175,7 @@ class Pool {
       this.#threads.delete(thread);
       clearPulseSlot(slot);
       const isSeedLeft = Atomics.load(counters, NEXT) < Atomics.load(counters, END);
-      if (code !== 0 || (isSeedLeft && done < most)) void this.stop();
+      if (code !== 0 || (isSeedLeft && !hasRetired)) void this.stop();
       else if (isSeedLeft && this.#state === 'shared') this.#startThread(slot);
       this.#wake();
     });

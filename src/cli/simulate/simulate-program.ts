@@ -79,7 +79,7 @@ async function searchSeeds(run: Search): Promise<number> {
   const seconds = (io.nowMs() - startMs) / 1000;
   const { result } = searched;
   if (searched.verdict === 'violation') return failed(run, searched.failure, result.runs);
-  const again = run.again({ seed: args.has('seed') ? firstSeed : undefined, seeds: result.runs });
+  const again = run.again({ seed: args.has('seed') || args.has('shard') ? firstSeed : undefined, seeds: result.runs });
   return reportSearched(io, args, result, { asked, seconds, again, engines: simulated.subject.engines });
 }
 

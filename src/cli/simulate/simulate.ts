@@ -120,7 +120,8 @@ async function searchSeeds(protocol: CalledProtocol, args: Arguments, io: Io): P
   const seconds = (io.nowMs() - startMs) / 1000;
   const [failure] = result.failures;
   if (failure !== undefined) return failed(protocol, failure, { io, args, again: again(failure.seed), seeds: result.runs });
-  const ran = { seed: args.has('seed') ? firstSeed : undefined, seeds: args.has('seed') && result.runs === 1 ? undefined : result.runs };
+  const namesSeed = args.has('seed') || args.has('shard');
+  const ran = { seed: namesSeed ? firstSeed : undefined, seeds: namesSeed && result.runs === 1 ? undefined : result.runs };
   const all = rerunCommand(['simulate', protocol.called], { ...ran, ...same });
   const limits = blackBox ? ["the protocol's own invariants, because of --black-box"] : [];
   const conclusion = concludeCampaign(result, { needsFaults: namesFaults(options), limits });
@@ -158,8 +159,8 @@ function failed(protocol: CalledProtocol, failure: Failure, { io, args, again, s
 
 function checkModes(args: Arguments): void {
   for (const [mode, others] of [
-    ['scenario', ['nodes', 'liars', 'seeds', 'faults', 'explore', 'until', 'save', 'black-box', 'parallel']],
-    ['explore', ['liars', 'seeds', 'faults', 'save', 'html', 'black-box', 'parallel']],
+    ['scenario', ['nodes', 'liars', 'seeds', 'faults', 'explore', 'until', 'save', 'black-box', 'parallel', 'shard']],
+    ['explore', ['liars', 'seeds', 'faults', 'save', 'html', 'black-box', 'parallel', 'shard']],
   ] as const) {
     if (!args.has(mode)) continue;
     for (const other of others) if (args.has(other)) throw usageError(`--${mode} and --${other} do not go together: leave one out`);
@@ -235,6 +236,7 @@ export const simulateVerb: Verb = {
       max: 256,
       summary: 'number of seeds at the same time; default: one for each core',
     },
+    { name: 'shard', kind: 'text', value: 'I/N', summary: 'run the I-th of N equal parts of --seeds, e.g. 2/4, in one of N jobs of CI' },
     { name: 'jitter', kind: 'flag', summary: 'for programs: run each seed twice, once slowed down, and compare the results' },
     { name: 'explore', kind: 'flag', summary: 'search all runs of small clusters, then random ones; stops after --until, or 30s' },
     { name: 'scenario', kind: 'text', value: 'FILE', summary: 'run a scenario (YAML or JSON), or repeat a run from --save' },

@@ -42,6 +42,23 @@ describe('checkProgram', () => {
     expect([runs, acknowledged > 100]).toEqual([2, true]);
   });
 
+  it("stops within Vitest's timeout and says how many seeds it covered, unless `seeds` is given", async () => {
+    const { config } = Reflect.get(globalThis, '__vitest_worker__') as { config: { testTimeout: number } };
+    const [{ testTimeout }, { info }] = [config, console];
+    const printed: string[] = [];
+    onTestFinished(() => {
+      config.testTimeout = testTimeout;
+      console.info = info;
+    });
+    config.testTimeout = 0.003;
+    console.info = (text: string) => printed.push(text);
+    const program = { ...inAHurry, entry: forgetful, nodes: 1, faults: [] };
+    expect([(await checkProgram(program)).runs, (await checkProgram({ ...program, seeds: 2 })).runs]).toEqual([1, 2]);
+    expect(printed).toEqual([
+      'Lightcone: 1 of 200 seeds passed; the time limit of 0.000001 s ended the search. `seeds: 200` runs them all',
+    ]);
+  });
+
   it.each([
     ['the text of an error is no value', "response.statusCode = 503; return response.end('null');", 'HTTP_503'],
     ['to find nothing is no test', "response.statusCode = 404; return response.end('null');", 'HTTP_404'],

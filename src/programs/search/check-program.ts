@@ -10,19 +10,28 @@ import type { OperationsDefinition } from '../operations/definition.ts';
 import { searchedProgram } from '../run/simulation.ts';
 import { failureInWords } from './failure-message.ts';
 import { PROGRAM_SEEDS, searchProgram } from './search.ts';
-import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
+import {
+  againInWords,
+  errorAt,
+  printCovered,
+  printPass,
+  type SeedsOfTest,
+  seedsOfTest,
+  timeLimitMs,
+  warnNotTested,
+} from './seeds-of-test.ts';
 import { takeTime } from './time-in-vitest.ts';
 
 // While the file of the test is being loaded: once the test is defined, its time stands.
 takeTime();
 
-/** A relative `entry` is a path from the working directory. Each of the `seeds` (200) draws its own faults and workload. */
+/** A relative `entry` is a path from the working directory. Each seed draws its own faults and workload. */
 export interface CheckProgramOptions extends ProgramDefinition, SeedsOfTest {}
 
 /**
  * Simulates a Node.js service under the faults of many seeds, and resolves if it kept its promise. Throws an Error with a small
  * failing run if it did not, another Error if nothing was tested, and LC_NOT_SIMULATED if the program uses an API that is not
- * simulated. Needs Node.js 24.
+ * simulated. Without `seeds` it runs as many as fit into a minute, at most 200, and prints their number. Needs Node.js 24.
  *
  * @example
  * ```ts
@@ -39,12 +48,15 @@ export function checkProgram(options: CheckProgramOptions): Promise<JudgedCampai
 export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest): Promise<JudgedCampaign> {
   const frames = callersOf(checkProgram);
   const range = seedsOfTest({ seed, seeds }, PROGRAM_SEEDS);
+  const limitMs = seeds === undefined ? timeLimitMs() : Number.POSITIVE_INFINITY;
+  const endMs = performance.now() + limitMs;
   const simulated = searchedProgram(definition, 'checkProgram', pathToFileURL(`${process.cwd()}/`));
-  const searched = await searchProgram(simulated, range);
+  const searched = await searchProgram(simulated, { ...range, onSeed: () => performance.now() < endMs });
   const { engines } = simulated.subject;
   warnNotTested(simulated.subject.model === null && searched.verdict === 'pass' ? searched.result : simulated.subject);
   if (searched.verdict === 'pass') {
-    printPass(searched.result.runs, simulated.subject);
+    if (seeds === undefined) printCovered(searched.result.runs, range.seeds, limitMs, simulated.subject);
+    else printPass(searched.result.runs, simulated.subject);
     return engines === undefined ? searched.result : { ...searched.result, engines };
   }
   const again = againInWords(searched.seed, frames, simulated.subject);

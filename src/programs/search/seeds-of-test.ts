@@ -4,16 +4,21 @@ import { LightconeError } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
 import { commandOfTest } from '../../runner/index.ts';
 import type { Subject } from '../../simulation/index.ts';
+import { parseShard, seedsOfShard } from './shards.ts';
+import { vitestTimeoutMs } from './time-in-vitest.ts';
 
 export interface SeedsOfTest {
   /** The first seed. The default is 1. */
   readonly seed?: number | undefined;
-  /** How many seeds are tried. */
+  /** How many seeds are tried. `LIGHTCONE_SHARD=2/4` runs the second quarter of them. */
   readonly seeds?: number | undefined;
 }
 
 /** Set by the line that repeats a failure: a test then tries this seed alone. */
 const VARIABLE = 'LIGHTCONE_SEED';
+/** Set by a job of CI: a test then tries its share of the seeds. */
+const SHARD_VARIABLE = 'LIGHTCONE_SHARD';
+const TIME_LIMIT_MS = 60_000;
 const LAST_SEED = 4_294_967_295;
 
 function checked(name: string, value: unknown, least: number): number {
@@ -27,7 +32,25 @@ function checked(name: string, value: unknown, least: number): number {
 export function seedsOfTest({ seed = 1, seeds }: SeedsOfTest, preset: number): { readonly firstSeed: number; readonly seeds: number } {
   const only = process.env[VARIABLE];
   if (only !== undefined && only !== '') return { firstSeed: checked(VARIABLE, Number(only), 0), seeds: 1 };
-  return { firstSeed: checked('`seed`', seed, 0), seeds: checked('`seeds`', seeds ?? preset, 1) };
+  const all = { firstSeed: checked('`seed`', seed, 0), seeds: checked('`seeds`', seeds ?? preset, 1) };
+  const text = process.env[SHARD_VARIABLE];
+  if (text === undefined || text === '') return all;
+  const shard = parseShard(text, SHARD_VARIABLE);
+  // A job without any seed would pass a test that it has not run.
+  return all.seeds < shard.count ? all : seedsOfShard(all, shard);
+}
+
+/** The timeout of `node --test --test-timeout=MS`, which it hands on to the process of each file. */
+function nodeTestTimeoutMs(): number | undefined {
+  const [, ms] = /--test-timeout[= ](\d+)/.exec(process.execArgv.join(' ')) ?? [];
+  return ms === undefined ? undefined : Number(ms);
+}
+
+/** When a search without `seeds` begins no further seed. The rest of the runner's timeout is for repeating and shrinking. */
+export function timeLimitMs(): number {
+  // Both runners take 0 for no timeout.
+  const timeoutMs = vitestTimeoutMs() || nodeTestTimeoutMs() || Number.POSITIVE_INFINITY;
+  return Math.min(TIME_LIMIT_MS, timeoutMs / 3);
 }
 
 /** The last line of a failure. `frames`: where the test called, as `callersOf` gives it. */
@@ -51,7 +74,17 @@ export function warnNotTested({ notTested = [] }: Pick<Subject, 'notTested'>): v
   }
 }
 
+const onEngines = ({ engines }: Pick<Subject, 'engines'>): string =>
+  engines === undefined ? '' : ` on ${Object.values(engines).join(' and ')}`;
+
 /** A pass holds for certain databases, so it names them. Without any, a passing test prints nothing. */
-export function printPass(seeds: number, { engines }: Pick<Subject, 'engines'>): void {
-  if (engines !== undefined) console.info(`Lightcone: ${plural(seeds, 'seed')} passed on ${Object.values(engines).join(' and ')}`);
+export function printPass(seeds: number, subject: Pick<Subject, 'engines'>): void {
+  if (subject.engines !== undefined) console.info(`Lightcone: ${plural(seeds, 'seed')} passed${onEngines(subject)}`);
+}
+
+/** The test does not say how many seeds it runs, so its output does. */
+export function printCovered(covered: number, most: number, limitMs: number, subject: Pick<Subject, 'engines'>): void {
+  const stopped = `; the time limit of ${Number((limitMs / 1000).toPrecision(3))} s ended the search. \`seeds: ${most}\` runs them all`;
+  const seeds = covered < most ? `${covered} of ${most} seeds` : plural(covered, 'seed');
+  console.info(`Lightcone: ${seeds} passed${onEngines(subject)}${covered < most ? stopped : ''}`);
 }

@@ -9,6 +9,9 @@ interface Vitest {
   readonly __vitest_worker__?: { readonly config?: { testTimeout?: number } };
 }
 
+/** The timeout in Vitest's configuration. That of a single test is not known. */
+export const vitestTimeoutMs = (): number | undefined => (globalThis as Vitest).__vitest_worker__?.config?.testTimeout;
+
 /** A time that the user has set stays. Where this Vitest keeps it elsewhere, nothing happens, and Vitest says what to do. */
 export function takeTime(): void {
   const config = (globalThis as Vitest).__vitest_worker__?.config;
