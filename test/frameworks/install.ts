@@ -12,9 +12,9 @@ interface Versions {
 export const folder = new URL('./', import.meta.url);
 
 /** Text of the packages in a lock file, without the one that it stands in. */
-function locked(file: string): string | null {
+function locked(file: URL): string | null {
   try {
-    const { packages } = JSON.parse(readFileSync(new URL(file, folder), 'utf8')) as Versions;
+    const { packages } = JSON.parse(readFileSync(file, 'utf8')) as Versions;
     return Object.entries(packages)
       .flatMap(([path, { version }]) => (path === '' ? [] : `${path} ${version}`))
       .join();
@@ -23,10 +23,12 @@ function locked(file: string): string | null {
   }
 }
 
-export function installFrameworks(): void {
-  if (locked('node_modules/.package-lock.json') === locked('package-lock.json')) return;
+export const installFrameworks = (): void => installLocked(folder);
+
+export function installLocked(project: URL): void {
+  if (locked(new URL('node_modules/.package-lock.json', project)) === locked(new URL('package-lock.json', project))) return;
   const env = { ...process.env, PATH: `${dirname(process.execPath)}:${process.env.PATH ?? ''}` };
-  const options = { cwd: fileURLToPath(folder), env, encoding: 'utf8', shell: process.platform === 'win32' } as const;
+  const options = { cwd: fileURLToPath(project), env, encoding: 'utf8', shell: process.platform === 'win32' } as const;
   const { status, stderr, error } = spawnSync('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], options);
-  if (status !== 0) throw new LightconeError('LC_ENVIRONMENT', `npm ci in test/frameworks did not work: ${error?.message ?? stderr}`);
+  if (status !== 0) throw new LightconeError('LC_ENVIRONMENT', `npm ci in ${options.cwd} did not work: ${error?.message ?? stderr}`);
 }
