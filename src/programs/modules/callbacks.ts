@@ -4,6 +4,7 @@
  * callback is wrapped, and is dropped unless a simulated process is running.
  */
 import asyncHooks from 'node:async_hooks';
+import { afterRun } from '../process/after-run.ts';
 import { current, isSimulating, type Life } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { callAddon } from './addon-work.ts';
@@ -75,6 +76,10 @@ function ownHooks(life: Life, hooks: unknown): unknown {
 }
 
 export function confineCallbacks(): void {
-  whileSimulated(asyncHooks, 'createHook', (life, [hooks], _self, original) => original(ownHooks(life, hooks)));
+  whileSimulated(asyncHooks, 'createHook', (life, [hooks], _self, original) => {
+    const hook = original(ownHooks(life, hooks)) as asyncHooks.AsyncHook;
+    afterRun(() => hook.disable());
+    return hook;
+  });
   whileSimulated(globalThis, 'FinalizationRegistry', (_life, args, _self, original) => original(...args.map(confinedArgument)));
 }

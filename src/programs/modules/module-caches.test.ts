@@ -62,6 +62,12 @@ const PROJECTS = {
     'main.mjs': `import { meta, frame } from './a.mjs'; ${report("[import.meta, meta, meta.resolve('./b.mjs'), frame]")}`,
     'a.mjs': "export const meta = import.meta, frame = new Error().stack.split('\\n')[1];",
   },
+  'node:domain, which is loaded only once': {
+    'main.mjs': `import domain from 'node:domain';
+      const own = domain.create();
+      const isActive = await new Promise((resolve) => own.run(() => process.nextTick(() => resolve(process.domain === own))));
+      ${report('isActive')}`,
+  },
   'dynamic imports with queries, and one that throws': {
     'main.mjs': `const found = [];
       for (const name of ['a.mjs', 'a.mjs', 'a.mjs?2', 'b.mjs', 'b.mjs', 'absent.mjs'])
@@ -114,21 +120,25 @@ it('a seed gives the same bytes with empty and with filled caches', async () => 
   expect([warm.hash, warm.acknowledged > 0]).toEqual([cold.hash, true]);
 });
 
-it('the modules of a process are collected after its run, although its connections stayed open', async () => {
+it.each([
+  ['an open connection', ''],
+  ['an async hook', "process.getBuiltinModule('async_hooks').createHook({ init: () => state }).enable();"],
+  ['a listener on its output', "process.stdout.on('error', () => state);"],
+])('the modules of a process are collected after its run, although it left %s', async (_, leave) => {
   const instances: WeakRef<object>[] = [];
   Reflect.set(globalThis, 'instances', instances);
   onTestFinished(() => void Reflect.deleteProperty(globalThis, 'instances'));
   const entry = project({
     'main.mjs': `import { state } from './a.mjs'; import common from './b.cjs';
-      instances.push(new WeakRef(state), new WeakRef(common)); ${report('1')}`,
+      instances.push(new WeakRef(state), new WeakRef(common)); ${leave} ${report('1')}`,
     'a.mjs': 'export const state = {};',
     'b.cjs': "require('./a.mjs');",
   });
-  await simulateProgram({ entry, nodes: 1, seeds: 10, repeat: false }, async (sim) => (await fetch(sim.url('n1'))).text());
+  await simulateProgram({ entry, nodes: 1, seeds: 4, repeat: false }, async (sim) => (await fetch(sim.url('n1'))).text());
   setFlagsFromString('--expose-gc');
   await nextTurn();
   runInNewContext('gc()');
-  expect(instances).toHaveLength(20);
+  expect(instances).toHaveLength(8);
   // Node.js and the subject keep the latest run.
   expect(instances.slice(0, -2).filter((instance) => instance.deref() !== undefined)).toHaveLength(0);
 });

@@ -75,8 +75,8 @@ export function simulateModules(): void {
   nodeModule.registerHooks({
     resolve(specifier, context, next) {
       const found = resolveAsProject(specifier, context.parentURL, () => next(specifier, context));
-      // Node.js loads it once, and it patches EventEmitter as it does.
-      if (found.url === 'node:domain' && current() !== null) keepingPatches(() => process.getBuiltinModule('domain'));
+      // Node.js loads it once for all processes, and it patches EventEmitter as it does.
+      if (found.url === 'node:domain' && current() !== null) keepingPatches(() => outside(() => process.getBuiltinModule('domain')));
       return found;
     },
     load(url, context, next) {

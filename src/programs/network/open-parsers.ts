@@ -2,6 +2,7 @@
  * The native HTTP parser of an open connection is a root for the garbage collector. A simulated process ends without closing its
  * connections, so its parsers would keep it in memory, and with it the whole run.
  */
+import { afterRun } from '../process/after-run.ts';
 
 interface Parser {
   /** Null while the parser waits in Node's pool. */
@@ -13,10 +14,12 @@ interface Parser {
 
 const parsers = new Set<Parser>();
 
-export const trackParser = (parser: object): void => void parsers.add(parser as Parser);
+export function trackParser(parser: object): void {
+  if (parsers.size === 0) afterRun(closeParsers);
+  parsers.add(parser as Parser);
+}
 
-/** After a run, or before one. */
-export function closeParsers(): void {
+function closeParsers(): void {
   for (const parser of parsers) {
     if (parser.socket?.parser !== parser) continue;
     // A socket that is closed later must not return it to the pool.

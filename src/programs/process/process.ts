@@ -76,15 +76,20 @@ const eventsOf = perLife(() => new EventEmitter());
 /** Those that Node.js itself tells, and that end the process where it does not listen. */
 const FATAL = /^un(caughtException(Monitor)?|handledRejection)$/;
 
-function simulateEvents(): void {
+/** Each process has its own listeners on `shared`, which go with it. */
+function separateListeners(shared: EventEmitter, emitterOf: (life: Life) => EventEmitter): void {
   const changing = ['on', 'once', 'addListener', 'prependListener', 'prependOnceListener', 'off', 'removeListener', 'removeAllListeners'];
   const asking = ['listeners', 'rawListeners', 'listenerCount', 'eventNames', 'setMaxListeners', 'getMaxListeners'];
   for (const name of [...changing, ...asking])
-    whileSimulated(process, name, (life, args) => {
-      const events = eventsOf(life);
+    whileSimulated(shared, name, (life, args) => {
+      const events = emitterOf(life);
       const result: unknown = Reflect.apply(Reflect.get(events, name) as () => unknown, events, args);
-      return result === events ? process : result;
+      return result === events ? shared : result;
     });
+}
+
+function simulateEvents(): void {
+  separateListeners(process, eventsOf);
   whileSimulated(process, 'emit', (life, args, _, original) => {
     const [name] = args as [string];
     // Its refused calls must not end the real process.
@@ -132,6 +137,9 @@ function simulateOutput(): void {
       life.listener?.printed(name, text);
     });
   for (const stream of [process.stdout, process.stderr]) {
+    const emitterOf = perLife(() => new EventEmitter());
+    separateListeners(stream, emitterOf);
+    whileSimulated(stream, 'emit', (life, args) => emitterOf(life).emit(...(args as [string])));
     whileSimulated(stream, 'write', (life, args) => {
       const [data, done] = [args[0], args.at(-1)];
       const text = data instanceof Uint8Array ? Buffer.from(data).toString() : String(data);

@@ -18,10 +18,10 @@ import { simulateModuleHooks } from '../modules/module-hooks.ts';
 import { forgetTexts, simulateModules } from '../modules/modules.ts';
 import { simulateHttpClients } from '../network/http-clients.ts';
 import { simulateHttpServers } from '../network/http-servers.ts';
-import { closeParsers } from '../network/open-parsers.ts';
 import { simulateTcp } from '../network/tcp-handle.ts';
 import { checkedOperations } from '../operations/definition.ts';
 import { operationsProgram } from '../operations/subject.ts';
+import { releaseRun } from '../process/after-run.ts';
 import { simulateClock } from '../process/clock.ts';
 import { simulateGlobals, takeOffGlobals } from '../process/globals.ts';
 import { current, onSwitch, takeRefusal } from '../process/life.ts';
@@ -164,7 +164,7 @@ export async function inTurn<T>(work: () => T): Promise<T> {
       } finally {
         stopDatabases();
         removeDisks();
-        closeParsers();
+        releaseRun();
       }
     });
   });
