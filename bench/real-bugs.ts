@@ -1,0 +1,66 @@
+/** Publicly reported bugs in npm packages: how many the simulator finds, and how many a stress test does (real-bugs/README.md). */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { root } from '../tools/modules.ts';
+import type { Figure } from './measure.ts';
+import { type Bug, bugs } from './real-bugs/catalog.ts';
+import { simulate, stress } from './real-bugs/children.ts';
+import { describeResult, figuresOf, stressBudget } from './real-bugs/figures.ts';
+import { install } from './real-bugs/install.ts';
+import type { Part } from './real-bugs/outcome.ts';
+import { type Checkout, currentCheckout, type Result, savedResult, saveResult } from './real-bugs/saved.ts';
+import { readSettings, SEEDS, type Settings } from './real-bugs/settings.ts';
+
+export const name = 'real-bugs';
+
+type Run = Settings & { readonly checkout: Checkout };
+
+function resultOf({ reuse, checkout }: Run, bug: Bug, part: Part): Result | undefined {
+  const result = savedResult(bug, part);
+  return reuse === 'any' || result?.sources === checkout.sources ? result : undefined;
+}
+
+/** The seeds or CPU seconds of a part, or why it cannot run. */
+function limitOf(run: Run, bug: Bug, part: Part): number | string {
+  if (part === 'fixed' && bug.fixed === null) return 'no release';
+  if (part !== 'stress') return Math.min(run.seeds, SEEDS[part]);
+  const affected = resultOf(run, bug, 'affected');
+  return affected === undefined ? 'not run: its CPU time is that of the part `affected`, which has no result' : stressBudget(affected);
+}
+
+async function measure(run: Run, bug: Bug, part: Part): Promise<string> {
+  const limit = limitOf(run, bug, part);
+  if (typeof limit === 'string') return limit;
+  const saved = run.reuse === 'none' ? undefined : resultOf(run, bug, part);
+  const isFinal = saved?.verdict === 'violation' && part !== 'stress';
+  if (saved !== undefined && saved.verdict !== 'unknown' && (isFinal || saved.limit >= limit))
+    return `${describeResult(bug, part, saved)}, saved at ${saved.commit}`;
+  const program = await install(bug, part === 'fixed' ? 'fixed' : 'affected');
+  const outcome = await (part === 'stress' ? stress(bug, program, limit) : simulate(program, limit));
+  saveResult(bug, part, { ...outcome, ...run.checkout, limit });
+  return describeResult(bug, part, savedResult(bug, part));
+}
+
+/** A stress test needs all cores, for its processes to run at the same time. */
+async function measurePart(run: Run, part: Part): Promise<void> {
+  const waiting = [...run.bugs];
+  const work = async (): Promise<void> => {
+    for (let bug = waiting.shift(); bug !== undefined; bug = waiting.shift()) {
+      const line = await measure(run, bug, part).catch((error: Error) => `not run: ${error.message}`);
+      console.log(`  ${bug.name}, ${part}: ${line}`);
+    }
+  };
+  await Promise.all(Array.from({ length: part === 'stress' ? 1 : run.jobs }, work));
+}
+
+export async function run(): Promise<Figure[]> {
+  const asked: Run = { ...readSettings(process.env), checkout: currentCheckout() };
+  if (asked.parts.some((part) => part !== 'stress'))
+    execFileSync(process.execPath, [join(root, 'tools', 'build.ts')], { stdio: 'inherit' });
+  for (const part of asked.parts) await measurePart(asked, part);
+  const rows = bugs.map((bug) => {
+    const [affected, fixed, stressed] = [resultOf(asked, bug, 'affected'), resultOf(asked, bug, 'fixed'), resultOf(asked, bug, 'stress')];
+    return { bug, affected, fixed, stress: stressed };
+  });
+  return figuresOf(rows);
+}

@@ -1,0 +1,248 @@
+/** The publicly reported bugs of the benchmark. Each has a folder of its name in `services`, with a service and its program. */
+export interface Bug {
+  readonly name: string;
+  readonly package: string;
+  readonly affected: string;
+  /** Null: no release has a fix. */
+  readonly fixed: string | null;
+  /** The other packages of the service, with exact versions. */
+  readonly dependencies: { readonly [name: string]: string };
+  readonly report: string;
+  readonly summary: string;
+  /** Its entry was committed before the simulator first searched for it. */
+  readonly blind: boolean;
+  /** The message of a violation must match this. Any other violation does not count as a find. */
+  readonly reason: RegExp;
+}
+
+export type Version = 'affected' | 'fixed';
+
+const pg = '8.23.1';
+
+const known: readonly Omit<Bug, 'blind'>[] = [
+  {
+    name: 'bee-queue-lost-event',
+    package: 'bee-queue',
+    affected: '2.0.0',
+    fixed: null,
+    dependencies: {},
+    report: 'https://github.com/bee-queue/bee-queue/issues/189',
+    summary: 'A job never emits `succeeded` if the event arrives before the reply to `save`.',
+    reason: /succeeded without an event of their own/,
+  },
+  {
+    name: 'better-auth-magic-link',
+    package: 'better-auth',
+    affected: '1.6.10',
+    fixed: '1.6.11',
+    dependencies: { pg },
+    report: 'https://github.com/better-auth/better-auth/pull/9572',
+    summary: 'Two simultaneous requests with one single-use link both get a session.',
+    reason: /one link gave several sessions/,
+  },
+  {
+    name: 'bullmq-worker-never-resumes',
+    package: 'bullmq',
+    affected: '6.1.2',
+    fixed: '6.9.0',
+    dependencies: { ioredis: '5.11.1' },
+    report: 'https://github.com/taskforcesh/bullmq/issues/4585',
+    summary: 'A worker fetches no more jobs after Redis was away for some seconds.',
+    reason: /jobs wait, and the worker does not fetch them/,
+  },
+  {
+    name: 'connect-session-knex-upsert',
+    package: 'connect-session-knex',
+    affected: '5.0.0',
+    fixed: null,
+    dependencies: { 'express-session': '1.19.0', knex: '3.3.0', pg },
+    report: 'https://github.com/gx0r/connect-session-knex/issues/113',
+    summary: 'Of two simultaneous saves of a new session, one fails with a duplicate key.',
+    reason: /saving a session failed with a duplicate key/,
+  },
+  {
+    name: 'dbos-recv-twice',
+    package: '@dbos-inc/dbos-sdk',
+    affected: '4.10.15',
+    fixed: '4.11.11',
+    dependencies: {},
+    report: 'https://github.com/dbos-inc/dbos-transact-ts/pull/1205',
+    summary: 'A recovered workflow that also still runs elsewhere ends with a result that contradicts the message it received.',
+    reason: /result contradicts the message/,
+  },
+  {
+    name: 'drizzle-pool-leak',
+    package: 'drizzle-orm',
+    affected: '0.45.2',
+    fixed: null,
+    dependencies: { pg },
+    report: 'https://github.com/drizzle-team/drizzle-orm/issues/6241',
+    summary: 'A connection is never returned to the pool if the `BEGIN` of a transaction fails.',
+    reason: /never returned a connection to its pool/,
+  },
+  {
+    name: 'kysely-migrations-twice',
+    package: 'kysely',
+    affected: '0.29.2',
+    fixed: '0.29.10',
+    dependencies: { pg },
+    report: 'https://github.com/kysely-org/kysely/issues/1894',
+    summary: 'With `disableTransactions` the lock is not held, so instances that start together both run a migration.',
+    reason: /duplicate key .*kysely_migration_pkey/,
+  },
+  {
+    name: 'postgres-js-transaction',
+    package: 'postgres',
+    affected: '3.4.7',
+    fixed: '4.3.0',
+    dependencies: {},
+    report: 'https://github.com/porsager/postgres/pull/1155',
+    summary: 'A transaction whose connection has closed crashes the process, or goes on outside the transaction.',
+    reason: /Cannot read properties of null \(reading 'write'\)|a transfer was applied in part/,
+  },
+];
+
+const blind: readonly Omit<Bug, 'blind'>[] = [
+  {
+    name: 'bull-close-abandons-job',
+    package: 'bull',
+    affected: '3.29.2',
+    fixed: '3.29.3',
+    dependencies: {},
+    report: 'https://github.com/OptimalBits/bull/issues/1618',
+    summary: 'With several named processors, `close` returns while a job is still running.',
+    reason: /close\(\) returned while jobs were running/,
+  },
+  {
+    name: 'cache-manager-stampede',
+    package: 'cache-manager',
+    affected: '5.2.4',
+    fixed: '5.3.1',
+    dependencies: {},
+    report: 'https://github.com/jaredwray/cacheable/pull/599',
+    summary: 'Simultaneous calls of `wrap` with one key each load the value.',
+    reason: /one process loaded a cached value several times/,
+  },
+  {
+    name: 'connect-redis-logout',
+    package: 'connect-redis',
+    affected: '9.0.0',
+    fixed: null,
+    dependencies: { express: '5.2.1', 'express-session': '1.19.0', redis: '5.12.1' },
+    report: 'https://github.com/tj/connect-redis/issues/328',
+    summary: 'A request that overlaps a logout saves the destroyed session again.',
+    reason: /still signed in after a logout/,
+  },
+  {
+    name: 'graphile-worker-install',
+    package: 'graphile-worker',
+    affected: '0.16.6',
+    fixed: '0.17.3',
+    dependencies: { pg },
+    report: 'https://github.com/graphile/worker/pull/502',
+    summary: 'Of two workers that start together on an empty database, one crashes while it installs the schema.',
+    reason: /duplicate key .*pg_(namespace_nspname|type_typname_nsp|class_relname_nsp)_index/,
+  },
+  {
+    name: 'ioredis-lost-commands',
+    package: 'ioredis',
+    affected: '5.3.0',
+    fixed: '5.3.1',
+    dependencies: {},
+    report: 'https://github.com/redis/ioredis/issues/1718',
+    summary: 'Commands in flight never settle if the connection breaks again while the client reconnects.',
+    reason: /commands neither succeeded nor failed/,
+  },
+  {
+    name: 'ioredis-stops-reconnecting',
+    package: 'ioredis',
+    affected: '5.11.0',
+    fixed: '6.0.0',
+    dependencies: {},
+    report: 'https://github.com/redis/ioredis/issues/2099',
+    summary: 'Without the ready check, a client whose connection closes during its setup never reconnects.',
+    reason: /never reconnected to Redis/,
+  },
+  {
+    name: 'knex-two-lock-rows',
+    package: 'knex',
+    affected: '3.3.0',
+    fixed: null,
+    dependencies: { pg },
+    report: 'https://github.com/knex/knex/issues/3538',
+    summary: 'Instances that migrate an empty database together insert two lock rows, after which no migration can run.',
+    reason: /the lock table has several rows/,
+  },
+  {
+    name: 'node-fetch-body-hangs',
+    package: 'node-fetch',
+    affected: '2.6.7',
+    fixed: '2.7.0',
+    dependencies: {},
+    report: 'https://github.com/node-fetch/node-fetch/issues/739',
+    summary: 'Reading a chunked body never ends if the connection closes halfway.',
+    reason: /downloads neither ended nor failed/,
+  },
+  {
+    name: 'node-redis-pool-rejection',
+    package: '@redis/client',
+    affected: '5.6.1',
+    fixed: '5.7.0',
+    dependencies: {},
+    report: 'https://github.com/redis/node-redis/pull/3035',
+    summary: 'A command of a pool that fails with its connection is an unhandled rejection, even if the caller catches it.',
+    reason: /Socket closed unexpectedly|ECONNRESET|EPIPE|ETIMEDOUT|LOADING/,
+  },
+  {
+    name: 'pg-boss-stately-stuck',
+    package: 'pg-boss',
+    affected: '10.3.2',
+    fixed: '10.4.0',
+    dependencies: { pg },
+    report: 'https://github.com/timgit/pg-boss/issues/535',
+    summary: 'A stately queue stops for good if a job fails while the next one with its key is waiting.',
+    reason: /the queue is stuck on a retry and a new job with one key/,
+  },
+  {
+    name: 'postgres-migrations-deadlock',
+    package: 'postgres-migrations',
+    affected: '4.0.0',
+    fixed: '4.0.2',
+    dependencies: { pg },
+    report: 'https://github.com/ThomWright/postgres-migrations/issues/36',
+    summary: '`CREATE INDEX CONCURRENTLY` deadlocks with an instance that waits for the migration lock.',
+    reason: /deadlock detected/,
+  },
+  {
+    name: 'rate-limit-postgresql-session',
+    package: '@acpr/rate-limit-postgresql',
+    affected: '1.3.2',
+    fixed: '1.4.1',
+    dependencies: { express: '5.2.1', 'express-rate-limit': '7.5.1', pg },
+    report: 'https://github.com/express-rate-limit/rate-limit-postgresql/issues/17',
+    summary: 'Of two simultaneous requests that open a new window, one fails with a duplicate key.',
+    reason: /the rate limiter failed with a duplicate key/,
+  },
+  {
+    name: 'redis-semaphore-lost-lock',
+    package: 'redis-semaphore',
+    affected: '5.5.0',
+    fixed: '5.5.1',
+    dependencies: { ioredis: '5.11.1' },
+    report: 'https://github.com/swarthy/redis-semaphore/pull/206',
+    summary: 'A refresh that overlaps the release reports the released lock as lost.',
+    reason: /reported as lost after their release/,
+  },
+  {
+    name: 'typeorm-connection-error',
+    package: 'typeorm',
+    affected: '0.2.25',
+    fixed: '0.2.28',
+    dependencies: { pg },
+    report: 'https://github.com/typeorm/typeorm/issues/5999',
+    summary: 'A connection that breaks while it is in use crashes the process.',
+    reason: /Connection terminated|terminating connection|ECONNRESET|EPIPE|ETIMEDOUT/,
+  },
+];
+
+export const bugs: readonly Bug[] = [...known.map((bug) => ({ ...bug, blind: false })), ...blind.map((bug) => ({ ...bug, blind: true }))];

@@ -1,0 +1,1 @@
+export const logError = (error) => console.log(`handled: ${error.message}`);

@@ -1,0 +1,75 @@
+import { globSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { describe, expect, it } from 'vitest';
+import { type Bug, bugs } from '../../bench/real-bugs/catalog.ts';
+import { figuresOf, type Row } from '../../bench/real-bugs/figures.ts';
+import { services } from '../../bench/real-bugs/install.ts';
+import type { Result } from '../../bench/real-bugs/saved.ts';
+import { readSettings } from '../../bench/real-bugs/settings.ts';
+import { type Program, programFields } from '../../bench/real-bugs/stress/program.ts';
+import { checkedOperations } from '../../src/programs/testing.ts';
+import { meets } from '../../tools/bench-record.ts';
+
+describe('the entries of the benchmark real-bugs', () => {
+  it('match the folders of the services', () => {
+    expect([...bugs.map(({ name }) => name), 'support'].sort()).toEqual(readdirSync(services).sort());
+  });
+
+  it.each(bugs)('$name has a report, exact versions, and a valid program that sets no faults', async (bug) => {
+    expect(bug.report).toMatch(/^https:\/\/github\.com\/[\w.-]+\/[\w.-]+\/(issues|pull)\/\d+$/);
+    for (const version of [bug.affected, bug.fixed ?? bug.affected, ...Object.values(bug.dependencies)])
+      expect(version).toMatch(/^\d+\.\d+\.\d+$/);
+    expect(bug.fixed).not.toBe(bug.affected);
+    expect(bug.reason.test('check: fetch failed')).toBe(false);
+
+    const folder = join(services, bug.name);
+    const url = pathToFileURL(join(folder, 'program.js'));
+    const program = (await import(url.href)).default as Program;
+    expect(programFields).toEqual(expect.arrayContaining(Object.keys(program)));
+    expect(checkedOperations({ ...program }, bug.name, url).instances).not.toHaveLength(0);
+
+    const sources = globSync('*.js', { cwd: folder }).map((file) => readFileSync(join(folder, file), 'utf8'));
+    const imported = sources.flatMap((text) => text.match(/(?<= from ')(?!node:|\.)(@[\w-]+\/)?[\w-]+/g) ?? []);
+    expect(imported).toContain(bug.package);
+    expect([bug.package, ...Object.keys(bug.dependencies)]).toEqual(expect.arrayContaining(imported));
+  });
+});
+
+describe('the figures of the benchmark real-bugs', () => {
+  const bug: Bug = { ...(bugs[0] as Bug), fixed: '9.9.9', blind: true, reason: /lost update/ };
+  const passed: Result = { verdict: 'pass', message: '', count: 200, cpuSeconds: 30, limit: 200, commit: 'abc', sources: '', service: '' };
+  const found: Result = { ...passed, verdict: 'violation', message: 'check: a lost update' };
+  const missedBars = (changes: Partial<Row>): string[] =>
+    figuresOf(Array.from({ length: 20 }, () => ({ bug, affected: found, fixed: passed, stress: passed, ...changes })))
+      .filter((figure) => meets(figure) === false)
+      .map(({ metric }) => metric);
+
+  it('meet all bars if only the simulator finds the bugs', () => {
+    expect(missedBars({})).toEqual([]);
+  });
+
+  it('do not count a violation for another reason', () => {
+    expect(missedBars({ affected: { ...found, message: 'a crash' } })).toContain('found within 100 seeds, for the right reason');
+  });
+
+  it('do not count a fixed version that did not run, ran too few seeds or is unknown', () => {
+    for (const fixed of [undefined, { ...passed, count: 199 }, { ...passed, verdict: 'unknown' as const }])
+      expect(missedBars({ fixed })).toEqual(['fixed versions that pass 200 seeds']);
+  });
+
+  it('do not count a stress test that did not run, or had less CPU time', () => {
+    for (const stress of [undefined, { ...passed, limit: 29 }])
+      expect(missedBars({ stress })).toEqual(['bugs with a stress test of the same CPU time']);
+  });
+
+  it('miss a bar if only the stress test finds a bug', () => {
+    expect(missedBars({ affected: passed, stress: found })).toContain('found by the stress test alone');
+  });
+});
+
+it('the benchmark real-bugs refuses an unknown part', () => {
+  expect(() => readSettings({ REAL_BUGS_PARTS: 'fixed,buggy' })).toThrow(
+    'REAL_BUGS_PARTS takes affected, fixed, stress, none, not "buggy"',
+  );
+});
