@@ -15,7 +15,7 @@
 #include <sys/un.h>
 
 /* The same lists and layouts are in src/programs/databases/lockstep/conductor.ts. */
-enum { START, OPEN, SEND, END, CLOSE, TICK, SIGNAL, STOP };
+enum { START, OPEN, SEND, END, CLOSE, TICK, SIGNAL, STOP, TERMINATE };
 enum { DATA, CLOSED, BUSY, RESTING, FAILED };
 typedef struct { int64_t now_us; uint32_t kind, id, length, unused; } Order;
 typedef struct { int32_t kind, id; int64_t value; } Report;
@@ -261,6 +261,15 @@ static void start_server(uint32_t seed, char *text, size_t length) {
   forks_for_connections = world->forks > 0;
 }
 
+/* Sends SIGTERM to the process that was forked for a connection, as pg_terminate_backend does. */
+static void terminate_backend(int connection) {
+  Process *backend = NULL;
+  FOR_EACH_PROCESS(p) if (p->state == ALIVE && p->connection == connection && (!backend || p->pid < backend->pid)) backend = p;
+  if (!backend) return;
+  backend->signals |= 1ULL << SIGTERM;
+  backend->runnable = 1;
+}
+
 static void carry_out(const Order *order, char *data) {
   memset(&cost, 0, sizeof cost);
   cost.reported_ms = read_ms(CLOCK_MONOTONIC);
@@ -270,6 +279,7 @@ static void carry_out(const Order *order, char *data) {
   if (order->kind == START) start_server(order->id, data, order->length);
   else if (order->kind == OPEN) open_connection(order->id);
   else if (order->kind == SEND || order->kind == END || order->kind == CLOSE) pass_on(order, data);
+  else if (order->kind == TERMINATE) terminate_backend(order->id);
   else if (order->kind == SIGNAL) {
     world->processes[0].signals |= 1ULL << order->id;
     world->processes[0].runnable = 1;

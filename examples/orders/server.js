@@ -8,7 +8,7 @@ import pg from 'pg';
 
 const timeoutMs = Number(process.env.TIMEOUT_MS ?? 300);
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, connectionTimeoutMillis: timeoutMs, query_timeout: timeoutMs });
-pool.on('error', () => undefined);
+pool.on('error', () => undefined).on('connect', (client) => client.on('error', () => undefined));
 
 async function transaction(work) {
   const client = await pool.connect();
@@ -37,7 +37,8 @@ const TABLE = 'CREATE TABLE IF NOT EXISTS orders (number serial PRIMARY KEY, cus
 const ADD = 'INSERT INTO orders (customer, item, request) VALUES ($1, $2, $3) ON CONFLICT (request) DO NOTHING';
 const LIST = 'SELECT item FROM orders WHERE customer = $1 ORDER BY number DESC';
 
-const ready = persistently((client) => client.query(TABLE));
+// Instances that start together would otherwise both create the table.
+const ready = persistently((client) => client.query(`SELECT pg_advisory_xact_lock(1); ${TABLE}`));
 
 /** With ONCE, all attempts have the same request, and only the first one that is committed counts. */
 async function order(customer, item) {

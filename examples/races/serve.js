@@ -5,8 +5,11 @@ import pg from 'pg';
 /** Each service has its bug, and the fix beside it. */
 export const FIXED = process.env.FIXED === 'yes';
 
-export const db = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+// Without a timeout, a query waits for ever if its connection is dropped silently.
+export const db = new pg.Pool({ connectionString: process.env.DATABASE_URL, query_timeout: 20_000 });
 db.on('error', (error) => console.error(`idle connection lost: ${error.message}`));
+// The pool listens only to idle connections. One that breaks while it is in use would end the process.
+db.on('connect', (client) => client.on('error', () => undefined));
 
 export async function transaction(begin, work) {
   const client = await db.connect();
@@ -14,11 +17,11 @@ export async function transaction(begin, work) {
     await client.query(begin);
     await work(client);
     await client.query('COMMIT');
-  } catch (error) {
-    await client.query('ROLLBACK');
-    throw error;
-  } finally {
     client.release();
+  } catch (error) {
+    // This closes the connection, which rolls the transaction back.
+    client.release(error);
+    throw error;
   }
 }
 

@@ -4,6 +4,7 @@ export {
   type CheckedProgram,
   type CheckProgramOptions,
   checkProgram,
+  defaultFaults,
   defineProgram,
   drawProgramPlan,
   type HostRequest,

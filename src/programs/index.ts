@@ -8,7 +8,8 @@ export {
   type ServiceDefinition,
 } from './definition/definition.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
-export { programFaults } from './faults/kinds.ts';
+export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
+export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } from './faults/kinds.ts';
 export type { HostRequest, HostStub } from './network/stubbed-host.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition } from './operations/definition.ts';
 export { hasStayedInUtc } from './process/time-zone.ts';

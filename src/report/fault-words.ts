@@ -1,10 +1,12 @@
 /** Faults in words, for stories and reports. */
 import type { Fault } from '../scenario/index.ts';
+import { incidentInWords } from './incident-words.ts';
 
 const list = (names: readonly string[]): string => names.join(', ');
 
 /** Describes a fault without its times. */
 export function faultInWords(fault: Fault): string {
+  if ('inWords' in fault && typeof fault.inWords === 'string') return fault.inWords;
   switch (fault.fault) {
     case 'partition':
       return partitionInWords(fault);
@@ -36,7 +38,7 @@ export function faultInWords(fault: Fault): string {
       return `${fault.node} lies (${fault.behaviour})`;
     case 'action':
       if (fault.name === 'lose-answer') return `${fault.node}: its next answer is lost`;
-      return `the operator's ${fault.name} on ${fault.node}`;
+      return incidentInWords(fault.name, fault.node, fault.options) ?? `the operator's ${fault.name} on ${fault.node}`;
     default:
       return `${fault.node}: ${nodeFaults[fault.fault]}`;
   }

@@ -63,8 +63,13 @@ export type FaultAction =
   /** The process is killed and restarts with this version of the protocol. */
   | { readonly fault: 'version'; readonly node: Target; readonly version: number }
   | { readonly fault: 'adversary'; readonly node: Target; readonly behaviour: string }
-  /** An operator's action, by the name that the target gives it (`promote`). It has no end. */
-  | { readonly fault: 'action'; readonly node: Target; readonly name: string };
+  /** An operator's action, by the name that the target gives it (`promote`). It has no end. Only simulated services have `options`. */
+  | {
+      readonly fault: 'action';
+      readonly node: Target;
+      readonly name: string;
+      readonly options?: { readonly [name: string]: string | number };
+    };
 
 export type FaultKind = FaultAction['fault'];
 

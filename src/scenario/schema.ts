@@ -128,7 +128,16 @@ const faults: readonly JsonSchema[] = [
   }),
   onNode('version', 'kill, and start as this version of the protocol', { version: count('the version', 0) }),
   onNode('adversary', 'what the node sends is no longer honest', { behaviour: name('how it lies') }),
-  onNode('action', 'what an operator does to the node; it has no end', { name: name("the target's own name for it (promote)") }),
+  fault(
+    'action',
+    'what an operator does to the node; it has no end',
+    {
+      node: target(),
+      name: name("the target's own name for it (promote)"),
+      options: { type: 'object', additionalProperties: true, description: 'only in saved runs of services: the request that it waits for' },
+    },
+    ['options'],
+  ),
 ];
 
 /** The kinds of faults, in the order of the reference. */

@@ -17,13 +17,19 @@ async function run(id) {
 }
 
 let wake = () => {};
+// Notifications only shorten the wait. If this connection breaks, polling still finds all jobs.
 const listener = await db.connect();
 await listener.on('notification', () => wake()).query('LISTEN jobs');
 
-for (;;) {
+async function runNext() {
   const [job] = (await db.query(CLAIM)).rows;
   if (job !== undefined) await run(job.id);
-  else
+  return job !== undefined;
+}
+
+for (;;) {
+  const hasWorked = await runNext().catch((error) => console.error(`a job failed: ${error.message}`));
+  if (!hasWorked)
     await new Promise((resolve) => {
       wake = resolve;
       setTimeout(resolve, 3000);

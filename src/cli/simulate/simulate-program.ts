@@ -4,10 +4,11 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { exitCodes } from '../../core/index.ts';
 import {
+  allProgramFaults,
   enginesOfPlan,
   explainRun,
   inTurn,
-  programFaults,
+  type ProgramFault,
   type SearchedProgram,
   searchedProgram,
   searchProgram,
@@ -16,7 +17,6 @@ import {
 } from '../../programs/index.ts';
 import { htmlReport } from '../../report/node/index.ts';
 import { explainedDocument, readReplayFile } from '../../runner/index.ts';
-import type { FaultKind } from '../../scenario/index.ts';
 import type { Failure } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
@@ -31,7 +31,7 @@ import { announceSearch, failureJson, reportSearched, saveFailure, showViolation
 
 export interface ProgramSeeds extends SeedsAsked {
   /** undefined: the faults that the program itself names. */
-  readonly faults: readonly FaultKind[] | undefined;
+  readonly faults: readonly ProgramFault[] | undefined;
 }
 
 interface Search {
@@ -47,9 +47,9 @@ export async function simulateProgram(file: string, exported: unknown, asked: Pr
   for (const option of ['mutant', 'liars', 'black-box', 'explore'])
     if (args.has(option)) throw usageError(`--${option} is for protocols, not for ${file}: leave it out`, { option });
   for (const output of ['save', 'html']) refuseUnwritable(args.text(output));
-  const strange = asked.faults?.find((kind) => !programFaults.includes(kind));
+  const strange = asked.faults?.find((kind) => !allProgramFaults.includes(kind));
   if (strange !== undefined)
-    throw usageError(`--faults ${strange} cannot be done to a program; there are: ${programFaults.join(', ')}`, { kind: strange });
+    throw usageError(`--faults ${strange} cannot be done to a program; there are: ${allProgramFaults.join(', ')}`, { kind: strange });
   shrinkLimitMs();
   if (args.has('scenario')) return repeatSaved(file, exported as object, args, io);
   const simulated = searchedProgram(exported, file, pathToFileURL(resolve(file)));
@@ -80,7 +80,7 @@ async function searchSeeds(run: Search): Promise<number> {
   const { result } = searched;
   if (searched.verdict === 'violation') return failed(run, searched.failure, result.runs);
   const again = run.again({ seed: args.has('seed') || args.has('shard') ? firstSeed : undefined, seeds: result.runs });
-  return reportSearched(io, args, result, { asked, seconds, again, engines: simulated.subject.engines });
+  return reportSearched(io, args, result, { asked, seconds, again, engines: simulated.subject.engines, faults: searched.faultCoverage });
 }
 
 async function failed({ file, simulated, args, io, again }: Search, failure: Failure, seeds: number): Promise<number> {

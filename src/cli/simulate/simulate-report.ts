@@ -1,6 +1,6 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
 import { type Conclusion, conclude } from '../../checkers/index.ts';
-import type { ExplainedRun } from '../../programs/index.ts';
+import { type ExplainedRun, effectLines, type FaultCoverage } from '../../programs/index.ts';
 import { exitCodeOf, explanationLines, notTestedLines } from '../../report/index.ts';
 import type { SmallFailure } from '../../runner/index.ts';
 import type { CampaignResult, Failure, Subject } from '../../simulation/index.ts';
@@ -14,12 +14,15 @@ import type { Io } from '../shell/verb.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 
 const OPERATIONS_SHOWN = 12;
+const REQUESTS_SHOWN = 3;
 
 export interface Searched {
   readonly asked: SeedsAsked;
   readonly seconds: number;
   readonly again: string;
   readonly engines?: Subject['engines'];
+  /** Of a program. */
+  readonly faults?: FaultCoverage | undefined;
 }
 
 interface Ended extends Searched {
@@ -63,7 +66,7 @@ export function reportSearched(io: Io, args: Arguments, judged: Judged, searched
   return exitCodeOf(result.verdict, interrupted);
 }
 
-function showSearched(io: Io, result: Judged, { asked, seconds, again, interrupted, cutShort, engines }: Ended): void {
+function showSearched(io: Io, result: Judged, { asked, seconds, again, interrupted, cutShort, engines, faults }: Ended): void {
   const { firstSeed } = asked;
   const hours = result.simulatedUs / 3.6e9;
   const simulated =
@@ -84,6 +87,7 @@ function showSearched(io: Io, result: Judged, { asked, seconds, again, interrupt
   if (never.length > 0) io.out(wrapped(`never reached: ${never.join(', ')}`, '        ', io.width));
   for (const [reason, count] of result.stalled)
     io.out(wrapped(`progress was not checked in ${counted(count, 'run')}: ${reason}`, '        ', io.width));
+  if (faults !== undefined) showFaultCoverage(io, faults);
   showEngines(io, engines, '        ');
   showNotTested(io, result.notTested, '        ');
   if (cutShort) {
@@ -97,6 +101,17 @@ function showSearched(io: Io, result: Judged, { asked, seconds, again, interrupt
     );
   }
   io.out(`Again: ${again}`);
+}
+
+function showFaultCoverage(io: Io, coverage: FaultCoverage): void {
+  const { requests, requestsNotHit } = coverage;
+  const lines = effectLines(coverage);
+  if (lines.length === 0) return;
+  io.out('        faults that took effect, in how many runs:');
+  for (const line of lines) io.out(`          ${wrapped(line, '            ', io.width).trimStart()}`);
+  if (requests === 0) return;
+  io.out(`        hit by a fault: ${requests - requestsNotHit.length} of the ${counted(requests, 'different request')} of the services`);
+  for (const request of requestsNotHit.slice(0, REQUESTS_SHOWN)) io.out(`          not hit: ${request.slice(0, io.width - 20)}`);
 }
 
 export interface ShownFailure {
@@ -178,7 +193,7 @@ export function failureJson(failure: Failure, small: SmallFailure, rerun: string
   };
 }
 
-function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engines }: Ended): object {
+function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engines, faults }: Ended): object {
   return {
     verdict: result.verdict,
     reason: result.reason,
@@ -191,6 +206,7 @@ function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engin
     operations_acknowledged: result.acknowledged,
     simulated_seconds: result.simulatedUs / 1e6,
     coverage: Object.fromEntries(result.coverage),
+    faults: faults && { effects: faults.effects, requests: faults.requests, requests_not_hit: faults.requestsNotHit },
     not_held_to_progress: Object.fromEntries(result.stalled),
     rerun,
   };

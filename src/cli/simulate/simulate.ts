@@ -4,7 +4,7 @@
  */
 
 import { exitCodes } from '../../core/index.ts';
-import { isProgram, PROGRAM_SEEDS } from '../../programs/index.ts';
+import { allProgramFaults, isProgram, PROGRAM_SEEDS } from '../../programs/index.ts';
 import { htmlReport } from '../../report/node/index.ts';
 import { failureDocument, makeSmall } from '../../runner/index.ts';
 import { type FaultKind, faultKinds } from '../../scenario/index.ts';
@@ -34,16 +34,17 @@ import { simulateProgram } from './simulate-program.ts';
 import { announceSearch, failureJson, reportSearched, saveFailure, showFailure } from './simulate-report.ts';
 import { runScenarioFile } from './simulate-scenario.ts';
 
+const onlyForPrograms = allProgramFaults.filter((kind) => !faultKinds.some((other) => other === kind));
 const DEFAULT_SEEDS = huntBudget.seeds;
 
 /** The value of `--faults`: all, none, or kinds joined by commas. */
-function faultsAsked(text: string | undefined): readonly FaultKind[] | undefined {
+function faultsAsked<Kind extends string>(text: string | undefined, kinds: readonly Kind[]): readonly Kind[] | undefined {
   if (text === undefined || text === 'all') return undefined;
   if (text === 'none') return [];
   return text.split(',').map((kind) => {
-    const found = faultKinds.find((name) => name === kind.trim());
+    const found = kinds.find((name) => name === kind.trim());
     if (found === undefined)
-      throw usageError(`--faults does not know ${JSON.stringify(kind)}; ${suggestion(kind, ['all', 'none', ...faultKinds], Infinity)}`, {
+      throw usageError(`--faults does not know ${JSON.stringify(kind)}; ${suggestion(kind, ['all', 'none', ...kinds], Infinity)}`, {
         kind,
       });
     return found;
@@ -88,7 +89,7 @@ async function searchSeeds(protocol: CalledProtocol, args: Arguments, io: Io): P
   const liars = args.integer('liars');
   if (liars !== undefined && nodes !== undefined && liars >= nodes && liars > 0)
     throw usageError(`--liars ${liars} of --nodes ${nodes} leaves no honest node to check: take fewer`, { liars, nodes });
-  const faults = faultsAsked(args.text('faults'));
+  const faults = faultsAsked(args.text('faults'), faultKinds);
   const blackBox = args.has('black-box');
   const subject = protocol.subject(mutant, blackBox);
   const promised = subject.tolerates(protocol.defaultSettings);
@@ -174,7 +175,13 @@ async function run(args: Arguments, io: Io): Promise<number> {
   if (isProtocol(exported)) return simulateProtocol({ ...exported, called: name }, args, io);
   if (!isProgram(exported))
     throw usageError(`${name} needs \`export default defineProtocol({ ... })\` or \`export default defineProgram({ ... })\``);
-  return simulateProgram(name, exported, { ...seedsAsked(args, PROGRAM_SEEDS), faults: faultsAsked(args.text('faults')) }, args, io);
+  return simulateProgram(
+    name,
+    exported,
+    { ...seedsAsked(args, PROGRAM_SEEDS), faults: faultsAsked(args.text('faults'), [...faultKinds, ...onlyForPrograms]) },
+    args,
+    io,
+  );
 }
 
 async function simulateProtocol(protocol: CalledProtocol, args: Arguments, io: Io): Promise<number> {
@@ -222,7 +229,7 @@ export const simulateVerb: Verb = {
       name: 'faults',
       kind: 'text',
       value: 'KINDS',
-      summary: `all, none, or a list joined by commas: ${faultKinds.join(', ')}`,
+      summary: `all, none, or a list joined by commas: ${faultKinds.join(', ')}; for programs also ${onlyForPrograms.join(', ')}`,
       default: 'all',
     },
     { name: 'mutant', kind: 'text', value: 'ID', summary: 'add a known bug to the protocol; `list` shows the bugs' },

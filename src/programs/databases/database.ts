@@ -1,6 +1,7 @@
 /** All that the module knows of one kind of database. Each has a folder here, and a line in the table of `databases.ts`. */
 import type { Requirement, StartContext } from '../../systems/index.ts';
 import type { SqlFile } from '../definition/migrations.ts';
+import type { RequestReader } from '../faults/requests.ts';
 import type { Engine } from './engine.ts';
 import type { ServerKind } from './lockstep/servers.ts';
 
@@ -27,6 +28,8 @@ export interface Database {
   readonly urlVariable: string;
   /** The label of these bytes in a diagram. */
   describe(data: Uint8Array, fromClient: boolean): string;
+  /** Returns what recognises the requests of one connection, so that faults can be aimed at them. */
+  createRequestReader(): RequestReader;
   /** The real server in simulated time. */
   readonly server: ServerKind;
   /** Answers where the real server cannot run. */

@@ -1,9 +1,10 @@
 /** A program to be simulated, as its user describes it: a file's default export, or an argument in a test. */
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { types } from 'node:util';
 import type { FaultKind } from '../../scenario/index.ts';
 import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from '../databases/databases.ts';
-import { checkedFaults } from '../faults/kinds.ts';
+import { checkedFaults, defaultKeyValueFaults, isGeneralFault, type ProgramFault } from '../faults/kinds.ts';
 import type { HostStub } from '../network/stubbed-host.ts';
 import type { OperationsDefinition } from '../operations/definition.ts';
 import {
@@ -60,6 +61,8 @@ export interface ServiceDefinition extends StartFields {
    * and `DATABASE_URL` and `REDIS_URL` for its databases. A function receives the addresses of this node, of all nodes, and of the databases.
    */
   readonly env?: Environment | ((self: NodeAddress, all: readonly NodeAddress[], databases: DatabaseAddresses) => Environment);
+  /** Uncaught errors that are no violation: all, or those whose text matches. The process is then restarted. */
+  readonly allowUncaught?: boolean | RegExp;
 }
 
 /** One service (`entry`) or several (`services`), with the third-party APIs that they call. */
@@ -74,8 +77,8 @@ export interface DeploymentDefinition<State = undefined> extends Omit<ServiceDef
 }
 
 export interface ProgramDefinition extends ServiceDefinition {
-  /** The kinds of fault. The default is partition, kill and pause. */
-  readonly faults?: readonly FaultKind[];
+  /** The kinds of fault. The default is `defaultFaults` without delay, loss, outage and burst. */
+  readonly faults?: readonly ProgramFault[];
   /** What the service promises. `kv`: each key is a linearizable register. */
   readonly model: 'kv';
   /** Writes at the node that `url` names. The write is acknowledged if this resolves and the response is ok. */
@@ -129,6 +132,10 @@ export interface CheckedProgram extends ProgramDefinition, CheckedService {
   readonly nodes: number;
   readonly databases: readonly DatabaseName[];
   readonly faults: readonly FaultKind[];
+  /** The other kinds of its `faults`, which only the search of the simulator draws. */
+  readonly productionFaults?: readonly ProgramFault[];
+  /** It names no `faults`. */
+  readonly hasDefaultFaults?: boolean;
 }
 
 /** Returns whether a value, such as the default export of a module, is a program definition. */
@@ -140,7 +147,7 @@ export const hasOwnOperations = (value: unknown): boolean =>
 
 type Given = { readonly [field: string]: unknown };
 
-const ofService = ['name', 'entry', 'nodes', 'port', 'databases', 'engine', 'setup', 'env', ...START_FIELDS];
+const ofService = ['name', 'entry', 'nodes', 'port', 'databases', 'engine', 'setup', 'env', 'allowUncaught', ...START_FIELDS];
 export const deploymentFields = [...ofService, 'services', 'hosts', 'state'];
 const ofProgram = [...ofService, 'faults', 'model', 'write', 'read'];
 
@@ -172,6 +179,8 @@ export function checkedService(given: Given, source: string, base: URL, known = 
     return refuse(source, `\`engine\` must be real or stand-in, for all databases or by name, not ${JSON.stringify(given.engine)}`);
   if (given.state !== undefined && typeof given.state !== 'function')
     return refuse(source, '`state` must be a function that makes the state of one run');
+  if (!['undefined', 'boolean'].includes(typeof given.allowUncaught) && !types.isRegExp(given.allowUncaught))
+    return refuse(source, `\`allowUncaught\` must be true, false or a regular expression, not ${JSON.stringify(given.allowUncaught)}`);
   const processes = checkedProcesses(given, source, base);
   const taken = [...databases, ...(processes.instances ?? []).flatMap(({ name, service }) => [name, service])];
   return {
@@ -194,8 +203,15 @@ export function checkedProgram(value: unknown, source: string, base: URL): Check
     );
   const given = value as Given;
   const service = checkedService(given, source, base, ofProgram);
-  const { faults = ['partition', 'kill', 'pause'], model } = given;
+  const { faults = defaultKeyValueFaults, model } = given;
   for (const field of ['write', 'read']) if (typeof given[field] !== 'function') return refuse(source, `\`${field}\` must be a function`);
   if (model !== 'kv') return refuse(source, `\`model\` must be kv, not ${JSON.stringify(model)}`);
-  return { ...(given as unknown as ProgramDefinition), ...service, faults: checkedFaults(faults, source) };
+  const kinds = checkedFaults(faults, source);
+  return {
+    ...(given as unknown as ProgramDefinition),
+    ...service,
+    faults: kinds.filter(isGeneralFault),
+    productionFaults: kinds.filter((kind) => !isGeneralFault(kind)),
+    hasDefaultFaults: given.faults === undefined,
+  };
 }

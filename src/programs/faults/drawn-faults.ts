@@ -1,18 +1,66 @@
-/** Draws single faults for the services of a program. Databases and hosts are cut off from services, but never stopped. */
+/** Draws single faults for the services of a program, without their times. */
 import type { Random } from '../../core/index.ts';
 import type { FaultAction, FaultKind } from '../../scenario/index.ts';
 import { LOSE_ANSWER } from '../network/stubbed-host.ts';
+import { type Effect, effects, kindOfEffect } from './incident.ts';
+import { isGeneralFault, type ProgramFault } from './kinds.ts';
 
 /** The names of a program's nodes. */
 export interface FaultTargets {
   readonly services: readonly string[];
   readonly databases: readonly string[];
+  /** Those that are no stand-ins. Only these are stopped, and end connections. */
+  readonly realDatabases: readonly string[];
   readonly hosts: readonly string[];
+}
+
+export interface DrawnFault {
+  readonly action: FaultAction;
+  /** Null: it has no end. */
+  readonly forMs: number | null;
 }
 
 /** From a hiccup to more than the 30 seconds for which queues commonly lock a job. */
 const DURATIONS_MS = [30, 300, 1500, 3000, 8000, 8000, 40_000];
 const DOWNTIMES_MS = [20, 200, 2000];
+
+/** The longest outlasts the 15 minutes after which Linux gives a connection up. */
+const OUTAGES_MS = [90_000, 90_000, 330_000, 330_000, 1_000_000];
+const DATABASE_DOWNTIMES_MS = [500, 3000, 15_000, 45_000];
+
+const INCIDENTS_MS: { readonly [effect in Effect]?: readonly number[] } = {
+  'half-open': [8000, 40_000, 130_000],
+  hold: [10, 30, 300, 1500, 8000, 40_000],
+  pause: DURATIONS_MS,
+  isolate: DURATIONS_MS,
+  kill: DOWNTIMES_MS,
+  'crash-loop': DOWNTIMES_MS,
+  'start-together': DOWNTIMES_MS,
+  'database-restart': DATABASE_DOWNTIMES_MS,
+  'database-crash': DATABASE_DOWNTIMES_MS,
+  'database-outage': OUTAGES_MS,
+  'network-outage': OUTAGES_MS,
+};
+
+/** How long an effect lasts. Null: it takes only a moment. */
+export function drawIncidentMs(random: Random, effect: Effect): number | null {
+  const durations = INCIDENTS_MS[effect];
+  return durations === undefined ? null : random.pick(durations);
+}
+
+/** Whether the program has what a fault of this kind needs. */
+export function isPossible(kind: ProgramFault, { services, databases, realDatabases, hosts }: FaultTargets): boolean {
+  if (kind === 'terminate' || kind === 'database-restart' || kind === 'database-crash') return realDatabases.length > 0;
+  if (kind === 'start-together') return services.length > 1;
+  return !['half-open', 'outage', 'crash-loop'].includes(kind) || services.length + databases.length + hosts.length > 1;
+}
+
+function drawIncident(random: Random, kind: ProgramFault, { services, databases, realDatabases, hosts }: FaultTargets): DrawnFault {
+  const possible = effects.filter((effect) => kindOfEffect[effect] === kind && (effect !== 'database-outage' || realDatabases.length > 0));
+  const name = random.pick(possible);
+  const nodes = name.startsWith('database-') ? realDatabases : name === 'network-outage' ? [...services, ...databases, ...hosts] : services;
+  return { action: { fault: 'action', name, node: random.pick(nodes) }, forMs: drawIncidentMs(random, name) };
+}
 
 function drawAction(random: Random, kind: FaultKind, { services, databases, hosts }: FaultTargets): FaultAction {
   const node = random.pick(services);
@@ -40,13 +88,11 @@ function drawAction(random: Random, kind: FaultKind, { services, databases, host
   }
 }
 
-/** A fault of one of `kinds`, and how long it lasts. Null: it has no end. */
-export function drawFault(
-  random: Random,
-  kinds: readonly FaultKind[],
-  targets: FaultTargets,
-): { readonly action: FaultAction; readonly forMs: number | null } {
-  const action = drawAction(random, random.pick(kinds), targets);
+/** A fault of one of `kinds`. */
+export function drawFault(random: Random, kinds: readonly ProgramFault[], targets: FaultTargets): DrawnFault {
+  const kind = random.pick(kinds);
+  if (!isGeneralFault(kind)) return drawIncident(random, kind, targets);
+  const action = drawAction(random, kind, targets);
   if (action.fault === 'action' || action.fault === 'restart') return { action, forMs: null };
   const crashes = action.fault === 'kill' || action.fault === 'power-loss' || action.fault === 'disk-loss';
   return { action, forMs: random.pick(crashes ? DOWNTIMES_MS : DURATIONS_MS) };

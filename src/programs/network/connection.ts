@@ -74,6 +74,26 @@ export class Connection {
     return { ...this.#name, kind: 'reset', number: 0, data: NOTHING };
   }
 
+  /** Resets both ends, as a firewall does. */
+  abort(): void {
+    this.#tell('reset', 0);
+    this.#lose(this.#open ? 'reset' : 'refused');
+  }
+
+  /** The program reads the end of the stream, and the peer gets a reset, as from a proxy that closes the connection. */
+  closeByProxy(): void {
+    if (!this.#open) return this.abort();
+    this.#tell('reset', 0);
+    this.#early.clear();
+    this.#acknowledged(this.#sent);
+    if (!this.#closed) this.end?.arrived(null);
+  }
+
+  /** Sends one keep-alive probe. A peer that no longer knows the connection resets it. */
+  probe(): void {
+    if (this.#open) this.#tell('data', 0);
+  }
+
   /** Probes the peer after `idleUs` of silence, and gives the connection up if it does not answer. Null turns that off. */
   keepAlive(idleUs: number | null): void {
     if (this.#probe !== null) this.#probe.run = null;

@@ -76,6 +76,18 @@ export class Host {
     return this.#options.kernel?.adopt(remote.map(({ peer, resetSegment }) => ({ to: peer, message: resetSegment }))) ?? [];
   }
 
+  /** The connection that this process has opened from that port, unless it is over. */
+  connectionFrom(port: number): Connection | undefined {
+    return this.#connections.get(`own ${port}`);
+  }
+
+  /** The connections that other nodes have opened to this process. */
+  get accepted(): readonly Connection[] {
+    return [...this.#connections].flatMap(([key, connection]) =>
+      key.startsWith('own') || connection.peer === this.id ? [] : [connection],
+    );
+  }
+
   keepAlive(connection: Connection, idleUs: number | null): void {
     if (this.#options.kernel !== undefined) connection.keepAlive(idleUs);
   }

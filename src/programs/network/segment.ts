@@ -30,3 +30,6 @@ export const fields: Schema<Segment> = schema.struct<Segment>({
   number: schema.uint,
   data: schema.bytes,
 });
+
+/** Tells apart the connections between two nodes. */
+export const connectionNumberOf = ({ port, fromOpener }: Segment): number => 2 * port + Number(fromOpener);

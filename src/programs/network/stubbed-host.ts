@@ -43,15 +43,16 @@ export class StubbedHost {
   readonly requests: HostRequest[] = [];
   readonly #host: CheckedHost;
   readonly #state: unknown;
-  #losses = 0;
+  /** For each answer that is yet to be lost, whom to tell. */
+  readonly #losses: (() => void)[] = [];
 
   constructor(host: CheckedHost, state: unknown) {
     this.#host = host;
     this.#state = state;
   }
 
-  loseNextAnswer(): void {
-    this.#losses++;
+  loseNextAnswer(onLost = (): void => undefined): void {
+    this.#losses.push(onLost);
   }
 
   start(life: Life): void {
@@ -76,11 +77,11 @@ export class StubbedHost {
     const response = await this.#host.stub(request, { state: this.#state, random: life.random });
     if (typeof response?.arrayBuffer !== 'function') throw new TypeError(`it must return a Response, not ${JSON.stringify(response)}`);
     const answer = Buffer.from(await response.arrayBuffer());
-    const lost = this.#losses > 0;
+    const lost = this.#losses.length > 0;
     const { status } = response;
     this.requests.push({ method, path, headers, body: parseBody(String(body)), status, answer: parseBody(String(answer)), lost });
     if (lost) {
-      this.#losses--;
+      this.#losses.shift()?.();
       life.print(`the answer to ${method} ${path} is lost: ${status} ${answer}`);
       life.schedule(life.random.pick(SILENCES_US), () => incoming.socket.resetAndDestroy());
     } else {

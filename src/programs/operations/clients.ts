@@ -6,8 +6,9 @@ import { parseBody } from '../network/stubbed-host.ts';
 import { type Life, perLife, sleep, stopRun } from '../process/life.ts';
 import { codeOf, type Requests, withRequests } from '../run/operation.ts';
 import type { RunOfProgram } from '../run/run-of-program.ts';
-import type { CheckedOperations, OperationResult } from './definition.ts';
-import { CHECK_LIMIT_MS, FinalCheck } from './final-check.ts';
+import { RECOVERY_MS, staysDown } from '../run/supervisor.ts';
+import type { CheckContext, CheckedOperations, OperationResult } from './definition.ts';
+import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
 import { describeError, isAssertion, isMistake } from './user-errors.ts';
 
 type Ending = Pick<OperationResult, 'value' | 'error'>;
@@ -15,6 +16,8 @@ type Ending = Pick<OperationResult, 'value' | 'error'>;
 type AnyResponse = Partial<Response> & { readonly statusCode?: number };
 
 const POLL_MS = 20;
+/** `check` runs again while it meets the aftereffects of faults, but not for ever. */
+const CHECK_ATTEMPTS = 4;
 
 export const acknowledgedGoal = (name: string): Goal => ({ name: `${name} acknowledged`, about: `the operation ${name} was acknowledged` });
 /** Of a database or a host. */
@@ -66,7 +69,7 @@ export class Clients extends Invariants {
     const row = this.#history.push(null) - 1;
     while (this.#run.starting() !== null) await sleep(life, POLL_MS);
     const random = new Random(seed, 'operation', id);
-    const context = { ...this.#surroundings(life), url: random.pick(this.#run.frontUrls), round, id, random };
+    const context = { ...this.#surroundings(life), url: random.pick(this.#run.readyUrls), round, id, random };
     const [startMs, seen, abort] = [life.nowUs / 1000, [] as number[], new AbortController()];
     const { value, error } = await new Promise<Ending>((resolve) => {
       const timeout = life.schedule(this.#program.timeoutMs * 1000, () => {
@@ -113,8 +116,8 @@ export class Clients extends Invariants {
   }
 
   /** Returns what `missing` says when it is null, or else when the time is up. */
-  async #waitUntilNull(life: Life, missing: () => string | null): Promise<string | null> {
-    const endUs = life.nowUs + CHECK_LIMIT_MS * 1000;
+  async #waitUntilNull(life: Life, missing: () => string | null, limitMs = CHECK_LIMIT_MS): Promise<string | null> {
+    const endUs = life.nowUs + limitMs * 1000;
     while (missing() !== null && life.nowUs < endUs) await sleep(life, POLL_MS);
     return missing();
   }
@@ -126,24 +129,46 @@ export class Clients extends Invariants {
 
   /** Resolves when the run can end. */
   async check(life: Life, seed: number, drawnSettleMs: number): Promise<void> {
-    const { settleMs, check } = this.#program;
+    const { settleMs } = this.#program;
+    if (this.#run.production !== null && !(await this.#recovers(life))) return;
     const missing = await this.#waitUntilNull(life, () => this.#run.starting() ?? this.#run.restarting());
     this.#unchecked = `\`check\` ${missing === null ? 'did not run to its end' : `never ran, because ${missing}`} in seed ${seed}`;
     if (missing !== null) return;
     while (this.#history.includes(null)) await sleep(life, 10 * POLL_MS);
     if (this.#violation === null) await sleep(life, settleMs ?? drawnSettleMs);
     if (this.#violation !== null) return;
-    const context = { ...this.#surroundings(life), hosts: this.#run.hostRequests };
-    const history = this.#history as readonly OperationResult[];
-    const outcome = await this.#finalCheck.run(
-      life,
-      (eventually) => check({ ...context, history: [...history], eventually }),
-      settleMs === undefined,
-    );
+    const outcome = await this.#runCheck(life);
     if (outcome.kind === 'failed') this.#violation ??= new InvariantViolation('check', outcome.message);
     if (outcome.kind === 'failed') this.#unchecked = null;
     else if (outcome.kind === 'undecided') this.#unchecked = `\`check\` could not decide in seed ${seed}: ${outcome.message}`;
     else if (outcome.kind === 'passed') this.#unchecked = this.#whyPassIsEmpty(seed);
+  }
+
+  /** Waits until all instances are up. If one stays down, that is the violation. */
+  async #recovers(life: Life): Promise<boolean> {
+    const supervisor = this.#run.production?.supervisor;
+    const why = supervisor === undefined ? null : await this.#waitUntilNull(life, () => supervisor.notRecovered(), RECOVERY_MS);
+    if (why !== null) [this.#violation, this.#unchecked] = [this.#violation ?? staysDown(why), null];
+    return why === null;
+  }
+
+  /**
+   * A service may learn only from a request of `check` that one of its connections is gone. That request then fails through no fault
+   * of the service, so a failure counts only if nothing of the kind happened meanwhile.
+   */
+  async #runCheck(life: Life): Promise<CheckOutcome> {
+    const { settleMs, check } = this.#program;
+    const { production } = this.#run;
+    const context = { ...this.#surroundings(life), hosts: this.#run.hostRequests };
+    const history = this.#history as readonly OperationResult[];
+    for (let attempt = 1; ; attempt++) {
+      if (production !== null && !(await this.#recovers(life))) return { kind: 'unfinished' };
+      const before = production?.aftereffects;
+      const isDisturbed = (): boolean => attempt < CHECK_ATTEMPTS && production?.aftereffects !== before;
+      const once = (eventually: CheckContext['eventually']): unknown => check({ ...context, history: [...history], eventually });
+      const outcome = await this.#finalCheck.run(life, once, settleMs === undefined, isDisturbed);
+      if (outcome.kind !== 'disturbed') return outcome;
+    }
   }
 
   #whyPassIsEmpty(seed: number): string | null {

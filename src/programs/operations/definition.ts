@@ -1,11 +1,10 @@
 /** A program with the user's own operations and invariant. */
 
 import type { Random } from '../../core/index.ts';
-import type { FaultKind } from '../../scenario/index.ts';
 import type { Queries } from '../databases/queries.ts';
 import { type CheckedService, checkedService, type DeploymentDefinition, deploymentFields } from '../definition/definition.ts';
 import { namedIn, refuseDefinition } from '../definition/deployment.ts';
-import { checkedFaults } from '../faults/kinds.ts';
+import { checkedFaults, defaultFaults, type ProgramFault } from '../faults/kinds.ts';
 import type { HostRequest } from '../network/stubbed-host.ts';
 
 interface Surroundings<State> extends Queries {
@@ -60,8 +59,8 @@ export interface CheckContext<State = undefined> extends Surroundings<State> {
 
 /** Services, what their clients do, and what must hold afterwards. */
 export interface OperationsDefinition<State = undefined> extends DeploymentDefinition<State> {
-  /** The kinds of fault. The default is partition, kill, pause, delay and loss, which includes lost answers of `hosts`. */
-  readonly faults?: readonly FaultKind[];
+  /** The kinds of fault. The default is `defaultFaults`. */
+  readonly faults?: readonly ProgramFault[];
   /** What clients do, by name. An operation is acknowledged if it resolves and the service answered with a success status. */
   readonly operations: { readonly [name: string]: (context: OperationContext<State>) => unknown };
   /** The invariant: throws, or returns false, if it is broken. It runs after the faults have healed and all operations have ended. */
@@ -73,24 +72,30 @@ export interface OperationsDefinition<State = undefined> extends DeploymentDefin
 }
 
 export interface CheckedOperations extends CheckedService, Pick<OperationsDefinition<unknown>, 'operations' | 'check' | 'settleMs'> {
-  readonly faults: readonly FaultKind[];
+  readonly faults: readonly ProgramFault[];
+  readonly hasDefaultFaults: boolean;
   readonly timeoutMs: number;
 }
 
 const FIELDS = [...deploymentFields, 'faults', 'operations', 'check', 'settleMs', 'timeoutMs'];
-const DEFAULT_FAULTS: readonly FaultKind[] = ['partition', 'kill', 'pause', 'delay', 'loss'];
 const TIMEOUT_MS = 10_000;
 export const LONGEST_MS = 86_400_000;
 
 /** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
 export function checkedOperations(given: { readonly [field: string]: unknown }, source: string, base: URL): CheckedOperations {
   const service = checkedService(given, source, base, FIELDS);
-  const { operations, check, faults = DEFAULT_FAULTS, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;
+  const { operations, check, faults = defaultFaults, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;
   for (const [name, operation] of namedIn(operations, 'operations', source))
     if (typeof operation !== 'function') refuseDefinition(source, `\`operations.${name}\` must be a function`);
   if (typeof check !== 'function') refuseDefinition(source, '`check` must be a function that throws if your invariant is broken');
   for (const [field, ms, least] of [['settleMs', settleMs, 0] as const, ['timeoutMs', timeoutMs, 1] as const])
     if (typeof ms !== 'number' || !(ms >= least && ms <= LONGEST_MS))
       refuseDefinition(source, `\`${field}\` must be ${least} to ${LONGEST_MS}, not ${JSON.stringify(ms)}`);
-  return { ...(given as unknown as CheckedOperations), ...service, faults: checkedFaults(faults, source), timeoutMs: timeoutMs as number };
+  return {
+    ...(given as unknown as CheckedOperations),
+    ...service,
+    faults: checkedFaults(faults, source),
+    hasDefaultFaults: given.faults === undefined,
+    timeoutMs: timeoutMs as number,
+  };
 }

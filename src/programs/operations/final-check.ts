@@ -27,7 +27,9 @@ const stillFailed = (ms: number): string =>
 /** The part of a failure's message that has to stay the same while it is shrunk: the assertion's place, and how it went on. */
 export const signatureOf = (message: string): string => /(\(\S+:\d+\))?(\. It (passed two|still failed) .*)?$/.exec(message)?.[0] ?? '';
 
-export type CheckOutcome = { readonly kind: 'passed' | 'unfinished' } | { readonly kind: 'failed' | 'undecided'; readonly message: string };
+export type CheckOutcome =
+  | { readonly kind: 'passed' | 'unfinished' | 'disturbed' }
+  | { readonly kind: 'failed' | 'undecided'; readonly message: string };
 type Check = (eventually: CheckContext['eventually']) => unknown;
 
 /** One call of `check`. */
@@ -113,13 +115,17 @@ class Attempt {
 export class FinalCheck {
   #attempt: Attempt | null = null;
 
-  /** With `explains`, a `check` that failed runs once more, only for the message. Rejects with LC_USAGE if `check` has a mistake. */
-  async run(life: Life, check: Check, explains: boolean): Promise<CheckOutcome> {
+  /**
+   * With `explains`, a `check` that failed runs once more, only for the message. A failure does not count if `isDisturbed` is then true.
+   * Rejects with LC_USAGE if `check` has a mistake.
+   */
+  async run(life: Life, check: Check, explains: boolean, isDisturbed: () => boolean): Promise<CheckOutcome> {
     const first = new Attempt(life);
     this.#attempt = first;
     try {
       return { kind: (await first.run(check)) ? 'passed' : 'unfinished' };
     } catch (error) {
+      if (isDisturbed()) return { kind: 'disturbed' };
       if (isLanguageError(error)) return { kind: 'undecided', message: describeError(error) + TWO_CAUSES };
       if (isMistake(error)) throw new LightconeError('LC_USAGE', `\`check\` has a mistake: ${describeError(error)}`);
       const passesLater = explains && !first.hasWaitedInVain && (await this.#passesLater(life, check));

@@ -1,27 +1,42 @@
 /**
  * The plan of a seed for a program with its own operations. Races need requests that overlap, and faults that hit work in flight.
- * So operations come in rounds that begin almost at once, and each fault begins shortly after a round does.
+ * So operations come in rounds that begin almost at once, and each fault begins with a round or shortly after it.
  */
 import { Random } from '../../core/index.ts';
-import type { Fault, FaultKind } from '../../scenario/index.ts';
+import type { Fault } from '../../scenario/index.ts';
 import type { Plan, PlannedOperation } from '../../simulation/index.ts';
-import { drawFault, type FaultTargets } from '../faults/drawn-faults.ts';
+import type { FaultTargets } from '../faults/drawn-faults.ts';
+import { isIncident } from '../faults/incident.ts';
+import type { ProgramFault } from '../faults/kinds.ts';
+import { PRODUCTION } from '../faults/production.ts';
+import { drawSchedule } from '../faults/schedule.ts';
+import type { Place } from '../faults/survey.ts';
 
 /** The first client runs `check`, and the others the operations. */
 const CLIENTS = 7;
+const ROUNDS = [3, 5, 8];
+const MOST_ROUNDS = 8;
 const GAPS_MS = [20, 100, 500, 1500, 4000];
 /** Between the round without faults and the others. */
 const CALM_MS = 500;
 /** Outlasts the 30 seconds of a job's lock, and the 30 until a queue looks for stalled jobs. */
 const LONG_SETTLE_MS = 65_000;
 const SETTLE_MS = [1000, 1000, 5000, 15_000, LONG_SETTLE_MS];
+/** TCP retransmits after a pause that has grown as long as the outage, up to two minutes. */
+const LONGEST_RETRANSMISSION_MS = 125_000;
+/** More than the ten connections that pools commonly have. */
+const BURST = { least: 12, most: 30, everySeeds: 5 };
+/** In one of three seeds, some packets are late, so that whole exchanges on other connections overtake them. */
+const JITTER = { tailPpm: 50_000, tailUs: 30_000 };
+const SURVEY_GAP_MS = 3000;
 
 export interface PlanRequest {
   /** Has the seed, the nodes and their settings. */
   readonly base: Plan;
   readonly operations: readonly string[];
-  readonly faults: readonly FaultKind[];
+  readonly faults: readonly ProgramFault[];
   readonly targets: FaultTargets;
+  readonly places: readonly Place[];
   /** The instances of all services but the first. */
   readonly workers: readonly string[];
   /** When the services are expected to be up. */
@@ -39,17 +54,19 @@ export const linksUpTo = (maxUs: number): Plan['links'] => ({
 });
 export const SLOWEST_LINK_US = 5000;
 
-/** The operations of rounds that begin at these times. */
-function drawOperations(random: Random, operations: readonly string[], starts: readonly number[]): PlannedOperation[] {
+/** The operations of rounds that begin at these times. The round `burst`, counted from 1, has many more than the others. */
+function drawOperations(random: Random, operations: readonly string[], starts: readonly number[], burst = 0): PlannedOperation[] {
   const planned: PlannedOperation[] = [];
   const first = random.below(operations.length);
+  const clients = burst > 0 ? CLIENTS + BURST.most : CLIENTS;
   for (const [index, atMs] of starts.entries()) {
     const round = index + 1;
     const spreadUs = random.pick([100, 3000, 30_000]);
-    for (let i = 0, count = random.between(2, 4); i < count; i++) {
+    const count = round === burst ? random.between(BURST.least, BURST.most) : random.between(2, 4);
+    for (let i = 0; i < count; i++) {
       // Each operation has its turn to open a round, so that every seed runs them all.
       const f = i === 0 ? (operations[(first + round) % operations.length] as string) : random.pick(operations);
-      const [client, id] = [1 + (planned.length % (CLIENTS - 1)), planned.length + 1];
+      const [client, id] = [1 + (planned.length % (clients - 1)), planned.length + 1];
       const atUs = atMs * 1000 + random.below(spreadUs);
       planned.push({ atUs, client, f: 'call', key: round, value: id, expected: null, op: { f, value: { round } } });
     }
@@ -57,56 +74,75 @@ function drawOperations(random: Random, operations: readonly string[], starts: r
   return planned.sort((a, b) => a.atUs - b.atUs);
 }
 
-const endOf = ({ atMs, forMs = 0 }: Fault): number => atMs + forMs;
+interface Rounds {
+  readonly starts: readonly number[];
+  readonly faults: readonly Fault[];
+  /** When the faults are over. */
+  readonly endMs: number;
+}
 
 /**
  * When the rounds begin, and the faults. Faults can keep every operation from succeeding, so one round is left alone. It is the
  * first in some seeds and the last in others, because a bug may need a fault in the very first request, or in the very last.
  */
-function drawSchedule(random: Random, request: PlanRequest): { starts: number[]; faults: Fault[] } {
-  const { operations, startMs } = request;
+function drawRounds(random: Random, request: PlanRequest, startMs: number): Rounds {
+  const { operations, base, faults: kinds, targets, places } = request;
   const isCalmFirst = random.below(2) === 0;
   const disturbed = [startMs + (isCalmFirst ? CALM_MS : 0)];
-  for (const rounds = Math.max(random.pick([3, 5, 8]), operations.length); disturbed.length < rounds - 1; )
+  for (const rounds = Math.max(random.pick(ROUNDS), operations.length); disturbed.length < rounds - 1; )
     disturbed.push((disturbed.at(-1) as number) + random.between(1, random.pick(GAPS_MS)));
-  const faults = drawFaults(random, request, disturbed);
-  if (isCalmFirst) return { starts: [startMs, ...disturbed], faults };
-  const endMs = Math.max(...disturbed, ...faults.map(endOf));
-  // A killed service has to start, and TCP retransmits after a pause that has grown as long as the outage.
-  const recoveryMs = startMs + CALM_MS + endMs - (faults[0]?.atMs ?? endMs);
-  return { starts: [...disturbed, endMs + recoveryMs], faults };
+  const schedule = drawSchedule({ seed: base.seed, random, kinds, targets, places, roundsMs: disturbed });
+  const { faults } = schedule;
+  const endMs = Math.max(...disturbed, schedule.endMs);
+  const longestMs = Math.min(LONGEST_RETRANSMISSION_MS, Math.max(0, ...faults.map(({ forMs = 0 }) => forMs)));
+  // A killed service has to start, and TCP has to retransmit.
+  const recoveredMs = endMs + startMs + CALM_MS + longestMs;
+  // Whether a service has recovered shows only in a round after the faults. Some rounds meet it while it reconnects.
+  const hasRoom = disturbed.length + 1 < MOST_ROUNDS && faults.length > 0;
+  const later = hasRoom ? [isCalmFirst && random.below(2) === 0 ? recoveredMs : endMs + random.between(1, 300)] : [];
+  return { starts: isCalmFirst ? [startMs, ...disturbed, ...later] : [...disturbed, ...later, recoveredMs], faults, endMs };
 }
 
-function drawFaults(random: Random, { faults, targets }: PlanRequest, starts: readonly number[]): Fault[] {
-  const count = faults.length === 0 ? 0 : random.pick([1, 2, 3, 5, 8]);
-  return Array.from({ length: count }, (): Fault => {
-    const { action, forMs } = drawFault(random, faults, targets);
-    const atMs = random.pick(starts) + random.between(0, random.pick([10, 40, 300]));
-    return { ...action, atMs, ...(forMs === null ? {} : { forMs }) };
-  }).sort((a, b) => a.atMs - b.atMs);
-}
-
-export function drawOperationsPlan(request: PlanRequest): Plan {
-  const { base } = request;
-  const random = new Random(base.seed, 'operations');
-  const links = linksUpTo(random.pick([500, 2000, SLOWEST_LINK_US]));
-  const drawnSettleMs = random.pick(SETTLE_MS);
-  const { starts, faults } = drawSchedule(random, request);
-  const planned = drawOperations(random, request.operations, starts);
-  // The job of a worker that was hit runs again only after its lock has expired.
-  const hitsWorker = faults.some((fault) => 'node' in fault && request.workers.includes(fault.node));
-  const settleMs = hitsWorker ? LONG_SETTLE_MS : drawnSettleMs;
-  const ends = [...starts.map((atMs) => atMs + 100), ...faults.map(endOf)];
+function withOperations({ base, targets }: PlanRequest, planned: readonly PlannedOperation[], links: Plan['links']): Plan {
   return {
     ...base,
-    names: request.targets.services,
-    clients: CLIENTS,
-    durationMs: Math.max(...ends) + 1,
-    settings: { ...base.settings, settleMs, rollingStart: true },
+    names: targets.services,
+    clients: Math.max(CLIENTS, ...planned.map(({ client }) => client + 1)),
+    settings: { ...base.settings, ...PRODUCTION, rollingStart: true },
     links,
     clientLinks: links,
     clockOffsetUs: 0,
     workload: { ...base.workload, placement: 'roaming', operations: planned.length, planned },
-    faults,
+    faults: [],
   };
+}
+
+export function drawOperationsPlan(request: PlanRequest): Plan {
+  const { seed } = request.base;
+  const random = new Random(seed, 'operations');
+  const hasJitter = random.below(3) === 0;
+  const links = { ...linksUpTo(random.pick([500, 2000, SLOWEST_LINK_US])), ...(hasJitter && JITTER) };
+  const drawnSettleMs = random.pick(SETTLE_MS);
+  // Instances that start together may wait for each other's locks.
+  const startMs = request.faults.includes('start-together') || hasJitter ? 2 * request.startMs : request.startMs;
+  const { starts, faults, endMs } = drawRounds(random, request, startMs);
+  const hasBurst = request.faults.includes('burst') && (seed % BURST.everySeeds === 3 || request.faults.length === 1);
+  const planned = drawOperations(random, request.operations, starts, hasBurst ? random.between(1, starts.length) : 0);
+  // The job of a worker that was hit runs again only after its lock has expired.
+  const hitsWorker = faults.some(
+    (fault) =>
+      'node' in fault && fault.atMs > 0 && (request.workers.includes(fault.node) || (isIncident(fault) && request.workers.length > 0)),
+  );
+  const plan = withOperations(request, planned, links);
+  const settings = { ...plan.settings, settleMs: hitsWorker ? LONG_SETTLE_MS : drawnSettleMs, startMs, ...(hasBurst && { burst: true }) };
+  return { ...plan, settings, durationMs: Math.max(endMs, (starts.at(-1) as number) + 100) + 1, faults };
+}
+
+/** An undisturbed run in which each operation runs several times, to see which requests the services send. */
+export function surveyPlan(request: PlanRequest): { readonly plan: Plan; readonly roundsMs: readonly number[] } {
+  const { operations, startMs } = request;
+  const roundsMs = Array.from({ length: Math.max(MOST_ROUNDS, operations.length) }, (_, i) => startMs + i * SURVEY_GAP_MS);
+  const planned = drawOperations(new Random(0, 'survey'), operations, roundsMs);
+  const plan = withOperations(request, planned, linksUpTo(SLOWEST_LINK_US));
+  return { plan: { ...plan, durationMs: (roundsMs.at(-1) as number) + SURVEY_GAP_MS }, roundsMs };
 }

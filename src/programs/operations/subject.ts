@@ -1,15 +1,17 @@
 /** A program with its own operations and `check` as a subject of the simulator, with the plans of its seeds. */
 import { LightconeError, type NodeId, type Value } from '../../core/index.ts';
 import { type Plan, type PlannedOperation, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
+import { type Place, Survey } from '../faults/survey.ts';
 import { Kernel } from '../network/kernel.ts';
 import { type Life, refusal, stopRun } from '../process/life.ts';
 import { takeComplaint } from '../run/complaints.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
+import type { RunOfProgram } from '../run/run-of-program.ts';
 import type { SearchedProgram } from '../run/simulation.ts';
 import { deployed, drawProgramPlan, faultTargetsOf } from '../run/subject.ts';
 import { acknowledgedGoal, Clients, usedGoal } from './clients.ts';
 import type { CheckedOperations } from './definition.ts';
-import { drawOperationsPlan, linksUpTo, SLOWEST_LINK_US } from './plan.ts';
+import { drawOperationsPlan, linksUpTo, type PlanRequest, SLOWEST_LINK_US, surveyPlan } from './plan.ts';
 
 const START_LIMIT_MS = 120_000;
 const POLL_US = 10_000;
@@ -61,27 +63,60 @@ export function operationsProgram(program: CheckedOperations): SearchedProgram {
         },
       }),
   };
+  return { program, subject, ...createPlanner(program, { subject, services, currentRun }) };
+}
+
+interface Subjects {
+  readonly subject: Subject;
+  /** The same without the clients. */
+  readonly services: Subject;
+  currentRun(): RunOfProgram;
+}
+
+/** Before the first plan, undisturbed runs show how long the services need to start, and which requests they send. */
+function createPlanner(program: CheckedOperations, { subject, services, currentRun }: Subjects): Pick<SearchedProgram, 'plan' | 'places'> {
   const { instances = [] } = program;
+  const operations = Object.keys(program.operations);
   const workers = instances.filter(({ service }) => service !== instances[0]?.service).map(({ name }) => name);
-  const planAfter = (startMs: number, seed: number, nodes: number, faults: CheckedOperations['faults']): Plan => {
+  const calm = (seed: number, nodes: number, startMs: number): PlanRequest => {
     const drawn = drawProgramPlan(subject, seed, nodes, []);
     const base = { ...drawn, settings: { ...drawn.settings, seed } };
-    return drawOperationsPlan({ base, operations, faults, workers, targets: faultTargetsOf(program, nodes), startMs });
+    return { base, operations, faults: [], places: [], workers, targets: faultTargetsOf(program, nodes), startMs };
   };
   const startTimes = new Map<number, number>();
+  const surveyed = new Map<number, readonly Place[]>();
+  const isStarting = (): string | null => currentRun().starting() ?? currentRun().deadService();
   return {
-    program,
-    subject,
     plan(seed, nodes, faults) {
       if (program.instances !== undefined && nodes !== program.nodes)
         throw new LightconeError('LC_USAGE', `${program.name} has \`services\`: set the \`nodes\` of each there`, { nodes });
-      const startMs =
-        startTimes.get(nodes) ??
-        measureStart(services, planAfter(0, 0, nodes, []), () => currentRun().starting() ?? currentRun().deadService());
+      const startMs = startTimes.get(nodes) ?? measureStart(services, drawOperationsPlan(calm(0, nodes, 0)), isStarting);
       startTimes.set(nodes, startMs);
-      return planAfter(startMs, seed, nodes, faults);
+      if (faults.length > 0 && !surveyed.has(nodes)) surveyed.set(nodes, surveyPlaces(subject, currentRun, calm(0, nodes, startMs)));
+      return drawOperationsPlan({ ...calm(seed, nodes, startMs), faults, places: surveyed.get(nodes) ?? [] });
+    },
+    places: (nodes) => (surveyed.get(nodes) ?? []).flatMap(({ key, isOfStart }) => (isOfStart ? [] : [key])),
+  };
+}
+
+function surveyPlaces(subject: Subject, currentRun: () => RunOfProgram, request: PlanRequest): readonly Place[] {
+  const { plan, roundsMs } = surveyPlan(request);
+  const survey = new Survey();
+  const surveying: Subject = {
+    ...subject,
+    healed: () => 0,
+    reactToFaults(controls, ...rest) {
+      const reactions = subject.reactToFaults?.(controls, ...rest) ?? null;
+      const run = currentRun();
+      run.production?.watchRequests((id, passage) => {
+        const [node = '', peer = ''] = [run.servers[id - 1], run.servers[passage.route.peer - 1]];
+        survey.add({ service: run.serviceOf(id), node }, peer, passage, controls.nowUs / 1000);
+      });
+      return reactions;
     },
   };
+  simulate(surveying, plan);
+  return survey.places(roundsMs);
 }
 
 /** Starts the services once on the slowest links, and returns a time by which they are up in any seed. `starting` says who is not. */

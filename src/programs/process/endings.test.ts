@@ -68,7 +68,7 @@ function restart(again: string): Promise<string> {
 }
 
 it('a worker that fails after a restart fails a scenario, and a job that finds its work done does not', async () => {
-  await expect(restart('process.exitCode = 1;')).rejects.toThrow(/^program-ended: worker-1 .* with code 1/);
+  await expect(restart('process.exitCode = 1;')).rejects.toThrow(/^stays-down: .* worker-1 ends after each restart: .* with code 1/);
   await expect(restart(FAIL)).rejects.toThrow(/^Nothing was tested: worker-1 ended after it printed an error/);
   expect(await restart('')).toBe('passed');
 });

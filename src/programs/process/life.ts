@@ -116,6 +116,8 @@ function runToEnd(work: () => void): void {
   }
 }
 
+const describe = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
+
 /** Takes what a process prints, and the errors that it did not catch. */
 export interface Listener {
   printed(method: string, text: string): void;
@@ -131,6 +133,10 @@ export class Life {
   nowUs: number;
   /** Why it ended by itself; null while it runs. */
   ended: string | null = null;
+  /** The latest error that its code did not catch, also if a listener of `process` got it. */
+  uncaught: { readonly text: string; readonly atUs: number; readonly wasFatal: boolean } | null = null;
+  /** Called within the process before it exits, if it is supervised. */
+  onExit: ((code: number) => void) | null = null;
   /** The path of the module that it was started with. Null: the process does not belong to a service. */
   main: string | null = null;
   /** Null: nobody hears it, and an error ends it. */
@@ -211,7 +217,21 @@ export class Life {
   fails(error: unknown): void {
     wiretap.current?.uncaught(this, error);
     if (this.listener !== null) return this.listener.failed(error);
-    this.ended ??= error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+    this.noteUncaught(error, true);
+    this.ended ??= describe(error);
+  }
+
+  noteUncaught(error: unknown, wasFatal: boolean): void {
+    if (this.ended === null) this.uncaught = { text: describe(error), atUs: this.nowUs, wasFatal };
+  }
+
+  /** The process ends without an uncaught error. `code` is null if a signal ends it. */
+  exits(reason: unknown, code: number | null): void {
+    if (this.listener !== null) return this.listener.failed(reason);
+    const { onExit } = this;
+    this.onExit = null;
+    if (code !== null && this.ended === null) onExit?.(code);
+    this.ended ??= describe(reason);
   }
 }
 

@@ -19,10 +19,10 @@ class Exit extends Error {
 }
 
 /** A process that ends itself runs no further. */
-function end(life: Life, how: string): never {
+function end(life: Life, how: string, code: number | null = null): never {
   const exit = new Exit(`it ended itself ${how}`);
   refuseFatalDenial(life, life.lastPrinted);
-  life.fails(exit);
+  life.exits(exit, code);
   throw exit;
 }
 
@@ -94,6 +94,7 @@ function simulateEvents(): void {
     const [name] = args as [string];
     // Its refused calls must not end the real process.
     if (life instanceof StrayLife) return true;
+    if (FATAL.test(name)) life.noteUncaught(args[1], false);
     if (eventsOf(life).emit(...(args as [string]))) return true;
     if (name === 'uncaughtException' || name === 'unhandledRejection') refuseFatalDenial(life, args[1]);
     return FATAL.test(name) && original(...args);
@@ -161,7 +162,7 @@ export function simulateProcess(): void {
     perLife(() => Readable.from([])),
   );
   simulateMain();
-  whileSimulated(process, 'exit', (life, [code]) => end(life, `with code ${String(code ?? process.exitCode ?? 0)}`));
+  whileSimulated(process, 'exit', (life, [code = process.exitCode]) => end(life, `with code ${String(code ?? 0)}`, Number(code ?? 0)));
   for (const name of ['abort', 'reallyExit']) whileSimulated(process, name, (life) => end(life, `by process.${name}`));
   refuseWhileSimulated(process, ['execve'], 'another program in its place', 'start it as a node of its own');
   simulateEvents();

@@ -15,6 +15,7 @@ import {
 import type { Printed } from '../../simulation/index.ts';
 import { diskOf } from '../disk/disks.ts';
 import { mount } from '../disk/file-system.ts';
+import type { Middlebox, Wiring } from '../faults/middlebox.ts';
 import { Host, type HostOptions } from '../network/host.ts';
 import type { Addressed } from '../network/kernel.ts';
 import type { Segment } from '../network/segment.ts';
@@ -32,6 +33,10 @@ export interface Program extends HostOptions {
   readonly listener?: Listener;
   /** What the process does first. */
   start(life: Life): void;
+  /** Returns what stands between the process and the network, if anything does. */
+  attach?(wiring: Wiring): Middlebox | undefined;
+  /** The process has ended by itself. Absent: that is a violation. */
+  ended?: (() => void) | undefined;
   /** Of a client: what an operation does. Always answered, once. */
   ask?(life: Life, request: Request, answer: (reply: Omit<Reply, 'id' | 'session'>) => void): void;
 }
@@ -42,11 +47,14 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
   readonly #program: Program;
   #life: Life | null = null;
   #host: Host | null = null;
+  #middlebox: Middlebox | undefined;
   /** Valid while a step runs, and only then does any code of the program run. */
   #out: Out | null = null;
   /** What waits for an fsync: the simulator's own disk tells how long that takes. */
   readonly #syncing = new Map<Token, () => void>();
   #syncs: Token = 0;
+  /** It waits for its supervisor. */
+  #hasEnded = false;
 
   constructor(program: Program) {
     this.#program = program;
@@ -55,6 +63,7 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
   step(input: Input<Segment, null>, out: Out): void {
     this.#out = out;
     const life = this.#life ?? this.#begin(input.now, out);
+    if (this.#hasEnded) return;
     life.nowUs = Math.max(life.nowUs, input.now);
     if (input.kind === 'message') this.#receive(life, input.from, input.message);
     else if (input.kind === 'request') this.#ask(life, input.request);
@@ -64,17 +73,25 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     diskOf(this.#program.id).settle();
     const why = refusal();
     if (why !== null) throw why;
-    if (life.ended !== null) throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${life.ended}`);
-    out.timer(WAKE, nextUs);
+    if (life.ended === null) return out.timer(WAKE, nextUs);
+    const { ended } = this.#program;
+    if (ended === undefined) throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${life.ended}`);
+    this.#hasEnded = true;
+    ended();
   }
 
   #begin(now: number, out: Out): Life {
     const { id, name, env, names, listener } = this.#program;
     const life = new Life(name, env, out.choose(2 ** 32), now, listener);
     this.#life = life;
-    life.onLine = (text) => this.#out?.indicate({ kind: 'x-printed', text });
-    this.#host = new Host(id, names, life, (to, segment) => this.#out?.send(to, segment, 0), this.#program);
-    placeOn(life, this.#host);
+    // `process.exit` only throws here, so code may run on after it.
+    const isMute = (): boolean => life.ended !== null && this.#program.ended !== undefined;
+    life.onLine = (text) => void (isMute() || this.#out?.indicate({ kind: 'x-printed', text }));
+    const send = (to: NodeId, segment: Segment): void => void (isMute() || this.#out?.send(to, segment, 0));
+    const middlebox = this.#program.attach?.({ life, host: () => host, send, deliver: (from, segment) => host.receive(from, segment) });
+    const host: Host = new Host(id, names, life, middlebox?.send.bind(middlebox) ?? send, this.#program);
+    [this.#host, this.#middlebox] = [host, middlebox];
+    placeOn(life, host);
     mount(life, diskOf(id), (done) => this.#sync(done));
     life.run(() => this.#program.start(life));
     return life;
@@ -89,8 +106,9 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
 
   #receive(life: Life, from: NodeId, segment: Segment): void {
     // About half of all segments. No code of the program sees one, so its globals need not be put in place.
-    if (segment.kind === 'ack') this.#host?.receive(from, segment);
-    else life.run(() => this.#host?.receive(from, segment));
+    const receiver = this.#middlebox ?? this.#host;
+    if (segment.kind === 'ack') receiver?.receive(from, segment);
+    else life.run(() => receiver?.receive(from, segment));
   }
 
   #sync(done: () => void): void {

@@ -2,16 +2,19 @@
 import { LightconeError, type NodeId, synchronous } from '../../core/index.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
+import type { Production } from '../faults/production.ts';
 import { Kernel } from '../network/kernel.ts';
 import { type HostRequest, StubbedHost } from '../network/stubbed-host.ts';
 import { hostOf } from '../network/tcp-handle.ts';
-import { doubtfulExit, failedExit } from '../process/endings.ts';
+import { doubtfulExit, type Ending, failedExit } from '../process/endings.ts';
 import { type Life, stopRun } from '../process/life.ts';
 import { whyNotListening, withAdvice } from './complaints.ts';
 import type { Program } from './node-of-program.ts';
 import { instancesOf, runStartCommand } from './start-command.ts';
 
 const POLL_US = 5000;
+/** Instances that start together are at most one of these apart. */
+const SPREADS_US = [100, 2000, 20_000];
 /** A worker may never listen, and its module may never finish loading. */
 const WORKER_START_US = 500_000;
 
@@ -22,6 +25,10 @@ const inWords = (error: unknown): string => (error instanceof Error ? `${error.n
 export class RunOfProgram {
   /** What the definition's `state` made. */
   readonly state: unknown;
+  /** Null in runs that earlier releases saved. */
+  production: Production | null = null;
+  /** No instance waits for another one's first start. */
+  startsTogether = false;
   readonly #program: CheckedService;
   #instances: readonly Instance[] = [];
   readonly #hosts: ReadonlyMap<string, StubbedHost>;
@@ -55,6 +62,15 @@ export class RunOfProgram {
     return this.#instances.length + this.#program.databases.length + this.#hosts.size;
   }
 
+  get instanceIds(): readonly NodeId[] {
+    return this.#instances.map((_, i) => i + 1);
+  }
+
+  /** The name of its service. */
+  serviceOf(id: NodeId): string {
+    return this.#instances[id - 1]?.service ?? 'default';
+  }
+
   isInstance(id: NodeId): boolean {
     return id <= this.#instances.length;
   }
@@ -77,6 +93,16 @@ export class RunOfProgram {
 
   get frontUrls(): readonly string[] {
     return this.#front.length === 0 ? [''] : this.#front.map(urlOfInstance);
+  }
+
+  /** Those of `frontUrls` to which a load balancer would send a request: the ones that listen, or else all. */
+  get readyUrls(): readonly string[] {
+    const ready = this.#front.filter((one) => {
+      const life = this.#processes.get(one);
+      const runs = this.production?.supervisor.isRunning(this.#instances.indexOf(one) + 1) === true;
+      return runs && life !== undefined && hostOf(life).listensOn(one.port);
+    });
+    return ready.length === 0 ? this.frontUrls : ready.map(urlOfInstance);
   }
 
   get urls(): { readonly [service: string]: readonly string[] } {
@@ -138,39 +164,67 @@ export class RunOfProgram {
 
   /** With `rolling`, an instance first starts when the one before it is up, as in a deployment. Their migrations then do not collide. */
   startInstance(life: Life, id: NodeId, rolling: boolean): void {
-    if (rolling && id > 1 && !this.#up.has(id - 1)) return void life.schedule(POLL_US, () => this.startInstance(life, id, rolling));
+    const start = (): void => this.#start(life, id, rolling);
+    const awaitTurn = (): void => {
+      if (this.startsTogether && !this.#started.has(id)) life.schedule(life.random.below(life.random.pick(SPREADS_US)), start);
+      else if (rolling && id > 1 && !this.#up.has(id - 1)) life.schedule(POLL_US, awaitTurn);
+      else start();
+    };
+    this.production?.supervisor.starts(id, life);
+    // The faults of the first moment begin after the nodes.
+    if (this.production !== null && rolling && !this.#started.has(id)) life.schedule(POLL_US, awaitTurn);
+    else awaitTurn();
+  }
+
+  #start(life: Life, id: NodeId, rolling: boolean): void {
     const instance = this.#instances[id - 1] as Instance;
     const isFirst = !this.startsAgain(id);
-    const [isFront, startUs] = [this.#front.includes(instance), life.nowUs];
+    const supervisor = this.production?.supervisor;
     this.#processes.set(instance, life);
     this.#doubts.delete(instance);
-    let loaded = false;
-    life.onIdle = () => {
-      // Clients ask each instance of a program with one `entry`, so only its exit code is needed to tell that it is dead.
-      const isNamed = instance.service !== null;
-      const ending = { isLoaded: loaded || !isNamed, hasWorked: !isFirst || hostOf(life).wasUsed };
-      const [failure, doubt] = [failedExit(life, ending), isNamed ? doubtfulExit(life, ending) : null];
-      if (failure !== null) life.fails(failure);
-      else if (doubt !== null) this.#doubts.set(instance, doubt);
-    };
+    let isLoaded = false;
+    life.onIdle = () => this.#noteIdle(life, id, { isLoaded, hasWorked: !isFirst || hostOf(life).wasUsed });
     runStartCommand(life, instance).then(
       () => {
-        loaded = true;
+        isLoaded = true;
       },
       (error: unknown) => {
-        // After a restart it is no mistake of the definition if a program does not come up.
-        if (!isFirst) return life.fails(error);
+        // After a fault it is no mistake of the definition if a program does not come up.
+        if (!isFirst || supervisor?.hasHadFault === true) return life.fails(error);
         stopRun(
           new LightconeError('LC_FILE', `${instance.service ?? this.#program.name} cannot be started: ${withAdvice(inWords(error))}`),
         );
       },
     );
+    if (supervisor !== undefined || (rolling && !this.#up.has(id))) this.#watchStart(life, id, rolling, () => isLoaded);
+  }
+
+  #watchStart(life: Life, id: NodeId, rolling: boolean, isLoaded: () => boolean): void {
+    const instance = this.#instances[id - 1] as Instance;
+    const [isFront, startUs] = [this.#front.includes(instance), life.nowUs];
+    const supervisor = this.production?.supervisor;
     const poll = (): void => {
       const waitedUs = life.nowUs - startUs;
-      if (hostOf(life).listensOn(instance.port) || (!isFront && waitedUs >= (loaded ? WORKER_START_US / 10 : WORKER_START_US)))
-        this.#up.add(id);
-      else life.schedule(POLL_US, poll);
+      if (hostOf(life).listensOn(instance.port) || (!isFront && waitedUs >= (isLoaded() ? WORKER_START_US / 10 : WORKER_START_US))) {
+        if (rolling) this.#up.add(id);
+        supervisor?.isUp(id);
+      } else if (supervisor === undefined) life.schedule(POLL_US, poll);
+      else life.schedule(Math.max(POLL_US, waitedUs / 50), poll).isBackground = supervisor.hasHadFault || !rolling;
     };
-    if (rolling && !this.#up.has(id)) poll();
+    poll();
+  }
+
+  /** The process has nothing left to wait for. */
+  #noteIdle(life: Life, id: NodeId, { isLoaded, hasWorked }: Ending): void {
+    const instance = this.#instances[id - 1] as Instance;
+    // Clients ask each instance of a program with one `entry`, so only its exit code is needed to tell that it is dead.
+    const isNamed = instance.service !== null;
+    const ending = { isLoaded: isLoaded || !isNamed, hasWorked };
+    const [failure, doubt] = [failedExit(life, ending), isNamed ? doubtfulExit(life, ending) : null];
+    const supervisor = this.production?.supervisor;
+    if (failure !== null) life.exits(failure, Number(process.exitCode ?? 0));
+    else if (supervisor?.restartsIdle(id) === true || (supervisor?.hasHadFault === true && this.#front.includes(instance)))
+      life.exits('it had nothing left to do', 0);
+    else if (doubt !== null) this.#doubts.set(instance, doubt);
   }
 }

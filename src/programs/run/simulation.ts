@@ -2,7 +2,6 @@
 
 import nodeModule, { syncBuiltinESMExports } from 'node:module';
 import { LightconeError } from '../../core/index.ts';
-import type { FaultKind } from '../../scenario/index.ts';
 import type { Plan, Subject } from '../../simulation/index.ts';
 import { simulateContainer } from '../container/container.ts';
 import { simulateNodeCrypto } from '../crypto/node-crypto.ts';
@@ -13,6 +12,7 @@ import { runPendingSetups } from '../definition/setup-run.ts';
 import { removeDisks } from '../disk/disks.ts';
 import { simulateFiles } from '../disk/file-system.ts';
 import { simulateSqlite } from '../disk/sqlite/simulate-sqlite.ts';
+import type { ProgramFault } from '../faults/kinds.ts';
 import { confineCallbacks } from '../modules/callbacks.ts';
 import { simulateModuleHooks } from '../modules/module-hooks.ts';
 import { forgetTexts, simulateModules } from '../modules/modules.ts';
@@ -93,10 +93,13 @@ export interface SimulatedProgram {
 
 /** A program of either form: with `model`, `write` and `read`, or with its own `operations`. */
 export interface SearchedProgram {
-  readonly program: CheckedService & { readonly faults: readonly FaultKind[] };
+  readonly program: CheckedService &
+    Pick<CheckedProgram, 'productionFaults' | 'hasDefaultFaults'> & { readonly faults: readonly ProgramFault[] };
   readonly subject: Subject;
-  /** Draws the plan of a seed, within a turn. Absent: `drawProgramPlan`. */
-  plan?(seed: number, nodes: number, faults: readonly FaultKind[]): Plan;
+  /** Draws the plan of a seed, within a turn. Absent: `drawKeyValuePlan`. */
+  plan?(seed: number, nodes: number, faults: readonly ProgramFault[]): Plan;
+  /** The requests at which the plans so far aim their faults. */
+  places?(nodes: number): readonly string[];
 }
 
 /** `check` refuses what is wrong with the definition, before anything is installed. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */

@@ -1,20 +1,22 @@
 /** A program as a subject of the simulator: the same world, faults, workload, judge and shrinking as for any protocol. */
 
 import { type NodeId, Random, type Reply, type Request, schema, synchronous } from '../../core/index.ts';
-import { type Fault, type FaultKind, resolveFault, targetResolver } from '../../scenario/index.ts';
+import { type Fault, resolveFault, targetResolver } from '../../scenario/index.ts';
 import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../../simulation/index.ts';
 import { forgetDenials } from '../container/denials.ts';
 import { backendsOf } from '../databases/backends.ts';
-import { type DatabaseName, databaseNames, databases, databaseVariables } from '../databases/databases.ts';
+import { chooseEngine, type DatabaseName, databaseNames, databases, databaseVariables } from '../databases/databases.ts';
 import type { CheckedProgram, CheckedService, DatabaseAddresses, NodeAddress } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
 import { DATA_FOLDER } from '../disk/disk.ts';
 import { diskOf, removeDisks } from '../disk/disks.ts';
 import type { FaultTargets } from '../faults/drawn-faults.ts';
-import { programFaults } from '../faults/kinds.ts';
+import { effects } from '../faults/incident.ts';
+import { isGeneralFault, type ProgramFault, programFaults } from '../faults/kinds.ts';
+import { isProduction, Production } from '../faults/production.ts';
 import { forgetFailedConnections } from '../network/failed-connections.ts';
 import { Kernel } from '../network/kernel.ts';
-import type { Segment } from '../network/segment.ts';
+import { connectionNumberOf, type Segment } from '../network/segment.ts';
 import { segments } from '../network/segment-words.ts';
 import { LOSE_ANSWER } from '../network/stubbed-host.ts';
 import { releaseRun } from '../process/after-run.ts';
@@ -87,6 +89,7 @@ export function environmentOf(program: CheckedService, id: NodeId, services: num
 export const faultTargetsOf = (program: CheckedService, nodes: number): FaultTargets => ({
   services: instancesOf(program, nodes).map(({ name }) => name),
   databases: program.databases,
+  realDatabases: program.databases.filter((name) => chooseEngine(name, program.engine).isReal),
   hosts: program.checkedHosts?.map(({ name }) => name) ?? [],
 });
 
@@ -114,10 +117,17 @@ export function deployed(program: CheckedService): { readonly subject: Subject; 
       forgetFailedConnections();
       return new Invariants();
     },
-    operatorActions: [LOSE_ANSWER],
+    operatorActions: [LOSE_ANSWER, ...effects],
+    reactToFaults(controls, { settings }, reach) {
+      run.production = isProduction(settings)
+        ? new Production(run, controls, { settings, reach, allowUncaught: program.allowUncaught })
+        : null;
+      return run.production;
+    },
+    streamsOf: (settings) => (isProduction(settings) ? (segment) => connectionNumberOf(segment as Segment) : null),
     faulted(id, fault, phase) {
       const disk = diskOf(id);
-      if (fault === 'action' && phase === 'start') run.hostAt(id)?.loseNextAnswer();
+      if (fault === 'action' && phase === 'start' && run.production === null) run.hostAt(id)?.loseNextAnswer();
       if (fault === 'power-loss' || fault === 'disk-loss') run.kernelOf(id)?.[phase === 'start' ? 'powerOff' : 'powerOn']();
       if (fault === 'disk-full') disk.full += phase === 'start' ? 1 : -1;
       else if (fault === 'power-loss' && phase === 'start') disk.losePower();
@@ -136,7 +146,15 @@ export function deployed(program: CheckedService): { readonly subject: Subject; 
         else run.hostAt(id)?.start(life);
       };
       const env = id <= services ? environmentOf(program, id, services) : { HOSTNAME: name };
-      return new NodeOfProgram({ id, name, env, ...run.network, kernel: run.kernelOf(id, tcpResets === true), start });
+      return new NodeOfProgram({
+        id,
+        name,
+        env,
+        ...run.network,
+        kernel: run.kernelOf(id, tcpResets === true),
+        start,
+        ...run.production?.hooksOf(id),
+      });
     },
     client: () => null,
   };
@@ -186,7 +204,8 @@ function among(fault: Fault, services: readonly string[], backends: readonly str
 }
 
 /** The plan of a seed: the simulator's own, with the load of a small service and one client or more for each node. */
-export function drawProgramPlan(subject: Subject, seed: number, nodes: number, faults: readonly FaultKind[]): Plan {
+export function drawProgramPlan(subject: Subject, seed: number, nodes: number, asked: readonly ProgramFault[]): Plan {
+  const faults = asked.filter(isGeneralFault);
   const cuts = !faults.includes('power-loss') ? 'never' : faults.includes('kill') ? 'sometimes' : 'always';
   const kinds = cuts === 'always' ? [...faults, 'kill' as const] : faults;
   const drawn = drawPlan(subject, seed, { nodes, faults: kinds });

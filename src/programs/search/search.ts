@@ -3,24 +3,26 @@
  * sometimes is a verdict: one seed is run again after all others, and has to give the same bytes.
  */
 import { type SearchOptions, search } from '../../runner/index.ts';
-import type { FaultKind } from '../../scenario/index.ts';
 import {
   type CampaignResult,
   concludeCampaign,
   evidenceIn,
   type Failure,
   type JudgedCampaign,
-  namesFaults,
   type Plan,
   type RunResult,
   type Subject,
   simulate,
 } from '../../simulation/index.ts';
 import { deniedCalls } from '../container/denials.ts';
+import { isPossible } from '../faults/drawn-faults.ts';
+import { type FaultCoverage, splitCoverage } from '../faults/fault-coverage.ts';
+import { drawKeyValuePlan } from '../faults/key-value-plan.ts';
+import type { ProgramFault } from '../faults/kinds.ts';
 import { uncheckedSeed } from '../operations/clients.ts';
 import { takeComplaint } from '../run/complaints.ts';
 import { inTurn, type SearchedProgram, type SimulatedProgram } from '../run/simulation.ts';
-import { drawProgramPlan } from '../run/subject.ts';
+import { faultTargetsOf } from '../run/subject.ts';
 import { disturbed } from './disturbance.ts';
 import { whyNothing } from './nothing-acknowledged.ts';
 import { whyNotRepeated, whyStateLeaks, whyUnsteady } from './repetition.ts';
@@ -37,7 +39,7 @@ export interface SeedRange extends Pick<SearchOptions, 'onSeed'> {
 export interface RunOptions {
   /** The number of instances. The default is that of the definition. */
   readonly nodes?: number | undefined;
-  readonly faults?: readonly FaultKind[] | undefined;
+  readonly faults?: readonly ProgramFault[] | undefined;
   /** Each seed is run again under real delays and garbage collections, and has to give the same bytes. */
   readonly jitter?: boolean;
 }
@@ -62,12 +64,17 @@ export type ProgramVerdict = { readonly result: CampaignResult } & (
 );
 
 /** Its `result` also lists what was not tested. */
-type JudgedProgram = { readonly result: JudgedCampaign } & ProgramVerdict;
+type JudgedProgram = { readonly result: JudgedCampaign; readonly faultCoverage?: FaultCoverage } & ProgramVerdict;
+
+const faultsOf = ({ faults, productionFaults = [] }: SearchedProgram['program']): readonly ProgramFault[] => [
+  ...faults,
+  ...productionFaults,
+];
 
 const planner =
-  ({ program, subject, plan }: SearchedProgram, { nodes = program.nodes, faults = program.faults }: RunOptions) =>
+  ({ program, subject, plan }: SearchedProgram, { nodes = program.nodes, faults = faultsOf(program) }: RunOptions) =>
   (seed: number): Plan =>
-    plan?.(seed, nodes, faults) ?? drawProgramPlan(subject, seed, nodes, faults);
+    plan?.(seed, nodes, faults) ?? drawKeyValuePlan({ program, subject }, seed, nodes, faults);
 
 export function seedsInThisThread(simulated: SimulatedProgram | SearchedProgram, options: RunOptions): RunSeeds {
   const { subject } = simulated;
@@ -81,7 +88,6 @@ export function seedsInThisThread(simulated: SimulatedProgram | SearchedProgram,
       subject,
       firstSeed,
       seeds,
-      faults: options.faults ?? simulated.program.faults,
       turn: inTurn,
       draw: (_, seed) => plan(seed),
       onRun: (_, run) => {
@@ -131,23 +137,52 @@ function verdictOf(results: CampaignResult, seed: number, gaps: readonly string[
 export async function searchProgram(simulated: SimulatedProgram | SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
   const { subject } = simulated;
   const { runSeeds = seedsInThisThread(simulated, asked), ...range } = asked;
-  const plan = planner(simulated, asked);
-  const calm = (): Plan => ({ ...plan(range.firstSeed), faults: [] });
+  const calm = (): Plan => planner(simulated, { ...asked, faults: [] })(range.firstSeed);
   const tried = await tryOnce(subject, range.firstSeed, calm);
   if (tried.judged !== null) return tried.judged;
-  const result = withUnreached(subject, await runSeeds(range));
-  const needsFaults = namesFaults({ faults: asked.faults ?? [] });
+  const seeds = await runSeeds(range);
+  const { faultCoverage, ...result } = withFaultEvidence(simulated, asked, seeds);
+  return { ...(await judge(simulated, asked, withUnreached(subject, result), { calm, run: tried.run })), faultCoverage };
+}
+
+/** `first` is the very first run, which had no faults. */
+async function judge(
+  simulated: SearchedProgram,
+  asked: ProgramSearch,
+  result: SeedsResult,
+  first: { calm(): Plan; readonly run: RunResult },
+): Promise<JudgedProgram> {
+  const { subject } = simulated;
+  const plan = planner(simulated, asked);
+  const needsFaults = (asked.faults?.length ?? 0) > 0;
   const { unsteady } = result;
   if (unsteady !== undefined) return verdictOf(result, unsteady, [await whyUnsteady(subject, unsteady, () => plan(unsteady))], needsFaults);
   const [failure] = result.failures;
   // A service that keeps `check` from ending may be broken, so other seeds do not make up for such a run.
   const unchecked = failure === undefined ? [...evidenceIn(result).empty.keys()].find((reason) => uncheckedSeed(reason)) : undefined;
   if (unchecked !== undefined) return verdictOf(withoutEmptyRuns(result), Number(uncheckedSeed(unchecked)), [unchecked], needsFaults);
-  const seed = failure?.seed ?? range.firstSeed;
+  const seed = failure?.seed ?? asked.firstSeed;
   const unrepeated = await whyNotRepeated(subject, seed, () => plan(seed), failure?.result);
   if (unrepeated !== null) return verdictOf(result, seed, [unrepeated], needsFaults);
-  const leak = failure === undefined || subject.model !== null ? null : await whyStateLeaks(subject, range.firstSeed, calm, tried.run);
+  const leak =
+    failure === undefined || subject.model !== null ? null : await whyStateLeaks(subject, asked.firstSeed, first.calm, first.run);
   return verdictOf(result, seed, leak === null ? [] : [leak], needsFaults);
+}
+
+/** A kind of fault counts as tested in the runs in which it took effect. */
+function withFaultEvidence(
+  { program, places }: SearchedProgram,
+  { nodes = program.nodes, faults }: RunOptions,
+  result: SeedsResult,
+): SeedsResult & { readonly faultCoverage: FaultCoverage } {
+  const { coverage, faultCoverage } = splitCoverage(result.coverage, places?.(nodes) ?? []);
+  const targets = faultTargetsOf(program, nodes);
+  // Of the default kinds, one that cannot happen to this program is not missed, unless that is due to a stand-in.
+  const withRealServers = { ...targets, realDatabases: targets.databases };
+  const wanted = faults ?? faultsOf(program).filter((kind) => program.hasDefaultFaults !== true || isPossible(kind, withRealServers));
+  const runsOf = (kind: string): number => Math.max(0, ...Object.values(faultCoverage.effects[kind] ?? {}));
+  const evidence = { ...evidenceIn(result), faults: new Map(wanted.map((kind) => [kind, runsOf(kind)])) };
+  return { ...result, coverage, evidence, faultCoverage };
 }
 
 /** An operation that was never acknowledged, and a database or host that no service used, was not tested. */

@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { LightconeError, type NodeId, Random } from '../../core/index.ts';
 import { faultInWords } from '../../report/index.ts';
 import { callersOf } from '../../runner/index.ts';
-import type { FaultAction, FaultKind } from '../../scenario/index.ts';
+import type { FaultAction } from '../../scenario/index.ts';
 import { type AnyNode, type Plan, type RunControls, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
 import { deniedCalls } from '../container/denials.ts';
 import { createQueries, type Queries } from '../databases/queries.ts';
@@ -19,9 +19,11 @@ import {
   type ServiceDefinition,
 } from '../definition/definition.ts';
 import { drawFault, type FaultTargets } from '../faults/drawn-faults.ts';
-import { checkedFaults, programFaults } from '../faults/kinds.ts';
+import type { ProgramFault } from '../faults/kinds.ts';
+import { PRODUCTION } from '../faults/production.ts';
+import { checkedScenarioFaults, faultsOfScenario } from '../faults/scenario-faults.ts';
 import { Kernel } from '../network/kernel.ts';
-import { type HostRequest, LOSE_ANSWER } from '../network/stubbed-host.ts';
+import type { HostRequest } from '../network/stubbed-host.ts';
 import { LINGER_MS } from '../operations/final-check.ts';
 import { type Life, sleep } from '../process/life.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
@@ -29,6 +31,7 @@ import { type RunOfProgram, urlOfInstance } from '../run/run-of-program.ts';
 import { inTurn, prepared } from '../run/simulation.ts';
 import { instancesOf } from '../run/start-command.ts';
 import { deployed, drawProgramPlan, faultTargetsOf, serviceSubject, urlOf } from '../run/subject.ts';
+import { RECOVERY_MS, staysDown } from '../run/supervisor.ts';
 import { describeFirstDifference, RunLog } from './first-difference.ts';
 import { notRepeated } from './repetition.ts';
 import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
@@ -38,7 +41,7 @@ interface ScenarioOptions extends SeedsOfTest {
   /** The simulated time after which a scenario that has not ended is given up. The default is ten minutes. */
   readonly limitMs?: number;
   /** The kinds of fault that each seed draws while the scenario runs, until it calls `heal`. The default is none. */
-  readonly faults?: readonly FaultKind[];
+  readonly faults?: readonly ProgramFault[];
   /** False turns the repeat check off: the services then need not behave the same when a seed runs again. */
   readonly repeat?: boolean;
 }
@@ -108,7 +111,7 @@ export async function simulateProgram<T, State = undefined>(
   const base = pathToFileURL(`${process.cwd()}/`);
   const fields = [...deploymentFields, 'seed', 'seeds', 'limitMs', 'faults', 'repeat'];
   const service = prepared(() => checkedService(definition, 'simulateProgram', base, fields));
-  const settings = { limitMs, faults: checkedFaults(faults, 'simulateProgram') };
+  const settings = { limitMs, faults: checkedScenarioFaults(faults, faultTargetsOf(service, service.nodes)) };
   const subject = serviceSubject(service);
   warnNotTested(subject);
   const nothingTested = (why: string, at: number): Error =>
@@ -173,7 +176,7 @@ class Scenario<T> implements Simulation {
   readonly #untilHeal = new Set<() => void>();
   readonly #onNodes = new Map<string, () => void>();
   /** The kinds that are still drawn. */
-  #faults: readonly FaultKind[];
+  #faults: readonly ProgramFault[];
   #controls: RunControls | null = null;
   #life: Life | null = null;
   #ended: Ended<T> | null = null;
@@ -181,7 +184,7 @@ class Scenario<T> implements Simulation {
   #log: RunLog | null = null;
   #hash = '';
 
-  constructor(service: CheckedService, seed: number, settings: { limitMs: number; faults: readonly FaultKind[] }, scenario: Script<T>) {
+  constructor(service: CheckedService, seed: number, settings: { limitMs: number; faults: readonly ProgramFault[] }, scenario: Script<T>) {
     this.random = new Random(seed, 'scenario');
     this.seed = seed;
     this.#service = service;
@@ -193,7 +196,14 @@ class Scenario<T> implements Simulation {
     this.#currentRun = currentRun;
     const plan = drawProgramPlan(subject, seed, service.nodes, []);
     const workload = { ...plan.workload, planned: [] };
-    this.#plan = { ...plan, names: this.#targets.services, clients: 1, durationMs: settings.limitMs, workload };
+    this.#plan = {
+      ...plan,
+      settings: { ...plan.settings, ...PRODUCTION },
+      names: this.#targets.services,
+      clients: 1,
+      durationMs: settings.limitMs,
+      workload,
+    };
   }
 
   /** Runs the plan with `testCode` in the place of the scenario's process and of each stubbed host. */
@@ -241,8 +251,16 @@ class Scenario<T> implements Simulation {
       this.#ended ??= { value };
       this.#faults = [];
       this.deadService = run.deadService();
+      const deadlineUs = life.nowUs + RECOVERY_MS * 1000;
+      const stopWhenStable = (): void => {
+        const why = run.production?.supervisor.keepsEnding() ?? null;
+        const isLate = life.nowUs >= Math.min(deadlineUs, (this.#plan.durationMs - 2 * LINGER_MS) * 1000);
+        if (why === null) this.#controls?.stop();
+        else if (isLate) fail(new Error(staysDown(why).message));
+        else life.schedule(LINGER_MS * 1000, stopWhenStable);
+      };
       // What the scenario has begun and not awaited may still fail.
-      life.schedule(LINGER_MS * 1000, () => this.#controls?.stop());
+      life.schedule(LINGER_MS * 1000, stopWhenStable);
     };
     const start = (life: Life): void => {
       this.#life = life;
@@ -297,9 +315,10 @@ class Scenario<T> implements Simulation {
   }
 
   begin(fault: FaultAction): () => void {
-    if (!programFaults.includes(fault.fault) && !(fault.fault === 'action' && fault.name === LOSE_ANSWER))
-      throw new LightconeError('LC_USAGE', `${fault.fault} cannot be done to a program; there are: ${programFaults.join(', ')}`, { fault });
-    return this.#controls?.begin(fault) ?? (() => undefined);
+    const ends = faultsOfScenario(fault, this.#targets).map((one) => this.#controls?.begin(one));
+    return () => {
+      for (const end of ends) end?.();
+    };
   }
 
   partition(...groups: readonly (readonly string[])[]): void {

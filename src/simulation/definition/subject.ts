@@ -7,8 +7,9 @@ import type { Service } from '../../ordering/index.ts';
 import type { MessageLook, NodeState } from '../../report/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
 import type { TraceView } from '../../trace/index.ts';
+import type { FaultControls, FaultReactions } from '../faults/caused-faults.ts';
 import type { Beliefs } from '../judging/beliefs.ts';
-import type { PlannedOperation } from '../plans/plan.ts';
+import type { Plan, PlannedOperation } from '../plans/plan.ts';
 import type { WatchedWorld } from '../world/observer.ts';
 import type { World } from '../world/world.ts';
 
@@ -200,6 +201,10 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   afterKill?(node: AnyNode): Iterable<{ readonly to: NodeId; readonly message: M }>;
   /** What the machine of a server that is down answers to a message, or null if it is silent. */
   answerWhileDown?(id: NodeId, message: M): M | null;
+  /** Lets the subject cause faults itself during this run. It is called after `invariants`. */
+  reactToFaults?(controls: FaultControls, plan: Plan, reach: Reach): FaultReactions | null;
+  /** Returns what tells the streams of a link apart, if each keeps its own order, as TCP connections do. */
+  streamsOf?(settings: Settings): ((message: unknown) => number) | null;
   /** The names of the faults `action` that `faulted` carries out. */
   readonly operatorActions?: readonly string[];
   /**

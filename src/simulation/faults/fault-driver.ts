@@ -14,6 +14,7 @@ import type { LocalClock } from '../world/local-clock.ts';
 import { namesOf } from '../world/names.ts';
 import type { Observer } from '../world/observer.ts';
 import type { World } from '../world/world.ts';
+import type { FaultReactions } from './caused-faults.ts';
 import { faultUs, LinkFaults } from './link-faults.ts';
 
 /** Receives reports of faults. */
@@ -42,6 +43,8 @@ export class FaultDriver {
   readonly resolved: Fault[] = [];
   /** The faults of the liveness phase that began. They are not part of the schedule. */
   readonly afterHeal: Fault[] = [];
+  /** Of a subject that reacts to the schedule. */
+  reactions: FaultReactions | null = null;
   readonly #world: World;
   readonly #beliefs: Beliefs;
   readonly #listener: FaultListener;
@@ -56,6 +59,8 @@ export class FaultDriver {
   readonly #down: Int32Array;
   readonly #paused: Int32Array;
   readonly #full: Int32Array;
+  /** Faults outside the schedule have negative numbers. */
+  #lastUnscheduled = -1;
 
   constructor(world: World, beliefs: Beliefs, listener: FaultListener, observer: Observer | null, reach: Reach = () => {}) {
     this.#world = world;
@@ -86,7 +91,15 @@ export class FaultDriver {
     }
     this.resolved.push(...faults);
     this.#begin(index, faults);
+    for (const fault of faults) this.reactions?.began(fault);
     return true;
+  }
+
+  /** Begins a fault that a replay does not need to know. Returns the function that ends it. */
+  beginUnscheduled(fault: Fault): () => void {
+    const index = --this.#lastUnscheduled;
+    this.#begin(index, [fault]);
+    return () => this.end(index);
   }
 
   /** Begins faults that last until the end of the run and are not part of the schedule. */
@@ -136,6 +149,7 @@ export class FaultDriver {
         this.#world.subject.faulted?.(this.#id(fault.node), fault.fault, 'end');
         this.#endOnNode(fault, this.#id(fault.node));
       } else this.#links.end(fault);
+      if (index >= 0) this.reactions?.ended(fault);
     }
   }
 

@@ -22,6 +22,7 @@ import type { Fault, FaultAction } from '../../scenario/index.ts';
 import type { History } from '../../trace/index.ts';
 import { FINAL_QUESTIONS } from '../../trace/index.ts';
 import { Invariants, type Subject } from '../definition/subject.ts';
+import { CAUSED_WORK_DUE, CausedFaults } from '../faults/caused-faults.ts';
 import { CONTROLLED_FAULTS_DUE, ControlledFaults } from '../faults/controlled-faults.ts';
 import { endUs, FaultDriver, type FaultListener, LIAR_WAKES } from '../faults/fault-driver.ts';
 import { faultUs } from '../faults/link-faults.ts';
@@ -138,6 +139,7 @@ class Run implements Director, FaultListener, WatchedWorld {
   readonly #order: AgreedOrder;
   readonly #faults: FaultDriver;
   readonly #controlled: ControlledFaults;
+  readonly #caused: CausedFaults;
   readonly #workload: Workload;
   readonly #invariants: Invariants;
   readonly #coverage = new Coverage();
@@ -162,6 +164,8 @@ class Run implements Director, FaultListener, WatchedWorld {
     this.#order = new AgreedOrder(plan.nodes);
     this.#faults = new FaultDriver(this.#world, this.#beliefs, this, observer, this.#coverage.reach);
     this.#controlled = new ControlledFaults(this.#world, this.#faults, (index) => this.control(FAULT_BEGINS, index));
+    this.#caused = new CausedFaults(this.#world, this.#faults, observer);
+    this.#faults.reactions = subject.reactToFaults?.(this.#caused, plan, this.#coverage.reach) ?? null;
     this.#workload = new Workload(this.#world, this.#beliefs, observer, options.recordOperations ?? false);
   }
 
@@ -324,6 +328,9 @@ class Run implements Director, FaultListener, WatchedWorld {
       case CONTROLLED_FAULTS_DUE:
         this.#controlled.due();
         return;
+      case CAUSED_WORK_DUE:
+        this.#caused.due(index);
+        return;
       case LIAR_WAKES:
         this.#faults.wake(index);
     }
@@ -406,6 +413,11 @@ class Run implements Director, FaultListener, WatchedWorld {
     const { liveness, nodes } = this.#plan;
     const world = this.#world;
     this.#faults.healAll(liveness?.freeze === 'nobody');
+    if (this.#faults.reactions?.healed() === true) {
+      this.#phase = 'convergence';
+      this.#workload.running = false;
+      return;
+    }
     if (liveness === null) {
       if (this.#subject.healed === undefined) this.#askFinalQuestions();
       else {

@@ -42,6 +42,7 @@ export class Post {
   readonly #observer: Observer | null;
   readonly #invariants: Invariants;
   readonly #watches: ((message: unknown) => boolean) | null;
+  readonly #streamOf: ((message: unknown) => number) | null;
   #count = 0;
 
   constructor(
@@ -62,6 +63,7 @@ export class Post {
     this.#wire = wire;
     this.#observer = observer;
     this.#watches = subject.watches ?? null;
+    this.#streamOf = subject.streamsOf?.(plan.settings) ?? null;
     this.liars = new Array<Liar | null>(network.size).fill(null);
   }
 
@@ -109,7 +111,7 @@ export class Post {
     }
     const link = this.#network.link(from, to);
     const lateUs = this.targeted !== 0 && (from === this.targeted || to === this.targeted) ? extraUs + this.targetedUs : extraUs;
-    const at = this.#network.send(link, now);
+    const at = this.#network.send(link, now, this.#streamOf !== null && kind === MESSAGE ? this.#streamOf(payload) : undefined);
     if (this.faults !== null && kind === MESSAGE && this.#applyFault(this.faults, from, to, id, payload, at < 0 ? at : at + lateUs)) return;
     if (this.#observer !== null)
       this.#observer.sent(from, to, payloadNames[kind] as Payload, payload, id, {

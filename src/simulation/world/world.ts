@@ -25,7 +25,7 @@ import { pinnedServer } from '../run/placement.ts';
 import { ByteWire } from './byte-wire.ts';
 import type { Director } from './director.ts';
 import type { CrashMode, Disk } from './disk.ts';
-import { CONTROL, REPLY, TIMER } from './event-kinds.ts';
+import { CONTROL, REPLY, TIMER, WORK } from './event-kinds.ts';
 import { EventQueue } from './event-queue.ts';
 import type { LocalClock } from './local-clock.ts';
 import { Machine } from './machine.ts';
@@ -239,6 +239,11 @@ export class World implements Effects<unknown, unknown, unknown> {
   /** Hands an operation to a client node. */
   invoke(client: NodeId, request: Request): void {
     this.#machine(client).invoke(request);
+  }
+
+  /** Gives a node a request without an operation, as soon as it is not paused. @internal */
+  wake(id: NodeId): void {
+    this.#queue.add(this.now, WORK, id - 1, 0, 0, () => this.invoke(id, { id: 0, session: 0, op: null, mode: 'admin' }));
   }
 
   // The effects of the node that makes a step, or made the last one. Nodes call them only if one of them is overridden.

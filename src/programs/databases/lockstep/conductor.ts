@@ -10,7 +10,7 @@ import { beat } from '../../../core/index.ts';
 import { isRoot, NOBODY, temporaryRoot } from './folders.ts';
 import { type NativeCode, runTool } from './native.ts';
 
-const ORDERS = ['start', 'open', 'send', 'end', 'close', 'tick', 'signal', 'stop'] as const;
+const ORDERS = ['start', 'open', 'send', 'end', 'close', 'tick', 'signal', 'stop', 'terminate'] as const;
 const REPORTS = ['data', 'closed', 'busy', 'resting', 'failed'] as const;
 const FAILURES = [null, 'ended', 'endless', 'connects-out', 'starts-program'] as const;
 const ORDER_BYTES = 24;

@@ -1,5 +1,5 @@
 /** A real server as a process of the simulated world: passes it the bytes of simulated connections, and wakes it in simulated time. */
-import { createServer, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { LightconeError, runningSeed } from '../../../core/index.ts';
 import { type Life, outside, refuse, type Scheduled, stopRun } from '../../process/life.ts';
 import type { Order, Outcome } from './conductor.ts';
@@ -15,18 +15,28 @@ interface Client {
   requests: readonly Buffer[];
 }
 
+const nodes = new WeakMap<Life, ServerNode>();
+
+/** The real server that runs as this process, if one does. */
+export const serverNodeOf = (life: Life): ServerNode | undefined => nodes.get(life);
+
 export class ServerNode {
+  /** While this is true, new connections get the error of a server that is still recovering. */
+  isRecovering = false;
   readonly #server: RealServer;
   readonly #life: Life;
   readonly #clients = new Map<number, Client>();
   #opened = 0;
   #lastSender = 0;
   #wake: Scheduled | null = null;
-  #hasFailed = false;
+  #listener: Server | null = null;
+  #isShuttingDown = false;
+  #hasEnded = false;
 
   constructor(server: RealServer, life: Life) {
     this.#server = server;
     this.#life = life;
+    nodes.set(life, this);
   }
 
   /** `prepareFiles` runs first, in the real world. */
@@ -38,10 +48,33 @@ export class ServerNode {
     });
     const { port, keepAliveMs } = this.#server.kind;
     const options = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
-    createServer(options, (socket) => this.#accept(socket)).listen(port);
+    this.#listener = createServer(options, (socket) => this.#accept(socket)).listen(port);
+  }
+
+  /** Begins an orderly shutdown. The node then refuses connections until it is restarted. */
+  shutDown(): void {
+    this.#isShuttingDown = true;
+    this.#order({ kind: 'signal', id: this.#server.kind.shutdownSignal });
+  }
+
+  /** Ends the connections from that address, or only the one from `port`, as an administrator or a timeout of the server does. */
+  terminate(address: string, port?: number): void {
+    for (const [id, { socket }] of [...this.#clients]) {
+      if (socket.remoteAddress !== address || (port !== undefined && socket.remotePort !== port)) continue;
+      this.#order({ kind: this.#server.kind.hasBackends === true ? 'terminate' : 'close', id });
+    }
   }
 
   #accept(socket: Socket): void {
+    const { refusalWhileStarting } = this.#server.kind;
+    if (this.isRecovering && refusalWhileStarting !== undefined) {
+      socket.on('error', () => socket.destroy()).on('end', () => socket.end());
+      socket.on('data', (data: Buffer) => {
+        const { reply, closes } = refusalWhileStarting(data);
+        if (!socket.writableEnded) socket[closes ? 'end' : 'write'](reply);
+      });
+      return;
+    }
     const id = ++this.#opened;
     const client: Client = { socket, filter: this.#server.kind.createFilter?.(), requests: [] };
     this.#clients.set(id, client);
@@ -63,14 +96,15 @@ export class ServerNode {
 
   /** The whole simulation stands still until the server does. */
   #step(work: () => Outcome): void {
-    if (this.#hasFailed) return;
+    if (this.#hasEnded) return;
     try {
       const outcome = outside(work);
+      if (this.#isShuttingDown && outcome.failure?.kind === 'ended') return this.#closeAll(outcome);
       if (outcome.failure !== null) throw this.#errorOf(outcome.failure);
       this.#deliver(outcome);
       this.#wakeIn(outcome.wakeInUs);
     } catch (error) {
-      this.#hasFailed = true;
+      this.#hasEnded = true;
       // A fault of the real machine, such as a full disk, must not count as a violation of the program.
       stopRun(error instanceof LightconeError ? error : this.#server.cannotRun(String(error)));
     }
@@ -86,6 +120,12 @@ export class ServerNode {
       this.#clients.get(id)?.socket.destroySoon();
       this.#clients.delete(id);
     }
+  }
+
+  #closeAll(last: Outcome): void {
+    this.#hasEnded = true;
+    this.#deliver({ ...last, closed: [...this.#clients.keys()] });
+    this.#listener?.close();
   }
 
   #wakeIn(delayUs: number | null): void {

@@ -30,6 +30,10 @@ export interface ServerKind {
   /** When the server probes an idle connection. */
   readonly keepAliveMs: number;
   readonly shutdownSignal: number;
+  /** Each connection has a process, which sends an error on SIGTERM. Otherwise the server ends a connection by closing it. */
+  readonly hasBackends?: boolean;
+  /** What the server answers to the first bytes of a connection while it recovers, and whether it then closes it. */
+  refusalWhileStarting?(request: Buffer): { readonly reply: Buffer; readonly closes: boolean };
   /** Returns the files of an empty database. */
   createEmpty(binary: string, conductor: Conductor, native: NativeCode): FileTree;
   describeRequest(data: Buffer): string;

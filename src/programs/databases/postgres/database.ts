@@ -2,6 +2,7 @@
 import { systemNamed } from '../../../systems/index.ts';
 import { type Database, START_MS } from '../database.ts';
 import { POSTGRES_PORT, postgresInWords } from './in-words.ts';
+import { PostgresRequests } from './requests.ts';
 import { postgresServer } from './server.ts';
 import { runSqlFiles } from './setup-sql.ts';
 import { postgresStandIn } from './stand-in/stand-in.ts';
@@ -13,6 +14,7 @@ export const postgres: Database = {
   url: (host, port) => `postgres://postgres@${host}:${port}/postgres`,
   urlVariable: 'DATABASE_URL',
   describe: postgresInWords,
+  createRequestReader: () => new PostgresRequests(),
   server: postgresServer,
   standIn: postgresStandIn,
   realTime: {

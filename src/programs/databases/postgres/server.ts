@@ -8,6 +8,10 @@ import { createServerFolder, listFolder } from '../lockstep/folders.ts';
 import { type NativeCode, runTool } from '../lockstep/native.ts';
 import { type ServerKind, serverUser } from '../lockstep/servers.ts';
 import { POSTGRES_PORT, postgresInWords } from './in-words.ts';
+import { fatal } from './messages.ts';
+
+/** The length of SSLRequest and GSSENCRequest. */
+const ENCRYPTION_REQUEST_BYTES = 8;
 
 /** Small WAL segments, because each run copies one. */
 const INITDB = ['--username=postgres', '--auth=trust', '--encoding=UTF8', '--no-sync', '--wal-segsize=1'];
@@ -70,6 +74,11 @@ export const postgresServer: ServerKind = {
   lockFiles: ['postmaster.pid', `.s.PGSQL.${POSTGRES_PORT}.lock`],
   keepAliveMs: 7_200_000,
   shutdownSignal: constants.signals.SIGINT,
+  hasBackends: true,
+  refusalWhileStarting: (request) =>
+    request.length === ENCRYPTION_REQUEST_BYTES
+      ? { reply: Buffer.from('N'), closes: false }
+      : { reply: fatal('57P03', 'the database system is starting up'), closes: true },
   createEmpty: (binary, conductor, native) => listFolder(createCluster(binary, conductor, native)),
   describeRequest: (data) => postgresInWords(data, true),
 };

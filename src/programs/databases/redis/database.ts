@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { HOST, listens } from '../../real/listening.ts';
 import { type Database, START_MS } from '../database.ts';
 import { REDIS_PORT, redisInWords } from './in-words.ts';
+import { redisRequests } from './requests.ts';
 import { redisServer } from './server.ts';
 import { redisStandIn } from './stand-in/stand-in.ts';
 
@@ -12,6 +13,7 @@ export const redis: Database = {
   url: (host, port) => `redis://${host}:${port}`,
   urlVariable: 'REDIS_URL',
   describe: (data) => redisInWords(new TextDecoder('latin1').decode(data)),
+  createRequestReader: () => redisRequests,
   server: redisServer,
   standIn: redisStandIn,
   realTime: {

@@ -1,0 +1,46 @@
+/** Recognises the commands that a client sends to Redis, so that faults can be aimed at them. */
+import { createHash } from 'node:crypto';
+import { RespParser } from '../../../systems/index.ts';
+import {
+  mostImportant,
+  type RequestKind,
+  type RequestReader,
+  type ServiceRequest,
+  shortened,
+  withoutValues,
+} from '../../faults/requests.ts';
+
+/** The first that matches decides. */
+const KINDS: readonly (readonly [RegExp, RequestKind])[] = [
+  [/^EXEC$/, 'commit'],
+  [/^(SETNX|WATCH)$/, 'lock'],
+  [/^(B?[LRZ]M?POP|B?RPOPLPUSH|B?LMOVE|XREAD)/, 'job'],
+  [/^(EVAL|FCALL)/, 'script'],
+  [/^MULTI$/, 'begin'],
+  [/^[PS]?SUBSCRIBE$/, 'subscribe'],
+  [/^(HELLO|AUTH|CLIENT|INFO|SELECT)$/, 'login'],
+  [/^[HM]*GET(ALL)?$|^(P?TTL|PING|TIME|KEYS|SMEMBERS|SISMEMBER)$|EXISTS|RANGE$|RANGEBYSCORE$|LEN$|CARD$|SCORE$|SCAN$/, 'read'],
+];
+const SHOWN_DIGEST = 8;
+
+function requestOf([command = '', first = '', ...rest]: readonly string[]): ServiceRequest {
+  const name = command.toUpperCase();
+  const isLock = name === 'SET' && rest.slice(1).some((word) => word.toUpperCase() === 'NX');
+  const kind = isLock ? 'lock' : (KINDS.find(([pattern]) => pattern.test(name))?.[1] ?? 'write');
+  if (!name.startsWith('EVAL')) return { kind, statement: shortened(`${name} ${withoutValues(first)}`.trim()) };
+  // Clients send a script once, and from then on its digest.
+  const digest = name.startsWith('EVALSHA') ? first : createHash('sha1').update(first, 'latin1').digest('hex');
+  return { kind, statement: `EVALSHA ${digest.slice(0, SHOWN_DIGEST)}` };
+}
+
+export const redisRequests: RequestReader = {
+  read(data) {
+    try {
+      const commands = new RespParser({ commandsOnly: true }).read(data) as readonly (readonly Buffer[])[];
+      return mostImportant(commands.map((words) => requestOf(words.map((word) => word.toString('latin1')))));
+    } catch {
+      // These bytes continue a command.
+      return null;
+    }
+  },
+};

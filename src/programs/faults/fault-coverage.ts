@@ -1,0 +1,46 @@
+/** Which faults took effect at which kinds of place. Runs count that among their goals, so that seeds and threads add up. */
+
+const EFFECT = 'fault ';
+const PLACE = 'place ';
+export const RESTART_GOAL = 'restarted by the supervisor';
+
+export const effectGoal = (kind: string, where: string): string => `${EFFECT}${kind}: ${where}`;
+export const placeGoal = (key: string): string => PLACE + key;
+
+/** What the faults of a search did. */
+export interface FaultCoverage {
+  /** For each kind of fault and each kind of place, the number of runs in which it took effect there. */
+  readonly effects: { readonly [kind: string]: { readonly [place: string]: number } };
+  /** The number of different requests that the services sent in undisturbed runs. */
+  readonly requests: number;
+  /** Those of them at which no fault has taken effect. */
+  readonly requestsNotHit: readonly string[];
+}
+
+/** Separates the goals that count faults from the others. `places` are the keys of the requests that faults can be aimed at. */
+export function splitCoverage(
+  all: ReadonlyMap<string, number>,
+  places: readonly string[],
+): { readonly coverage: ReadonlyMap<string, number>; readonly faultCoverage: FaultCoverage } {
+  const effects: { [kind: string]: { [place: string]: number } } = {};
+  const counted = [...all].filter(([goal]) => goal.startsWith(EFFECT)).sort(([a, m], [b, n]) => n - m || (a < b ? -1 : 1));
+  for (const [goal, runs] of counted) {
+    const [kind = '', where = ''] = goal.slice(EFFECT.length).split(': ');
+    effects[kind] = { ...effects[kind], [where]: runs };
+  }
+  return {
+    coverage: new Map([...all].filter(([goal]) => !goal.startsWith(EFFECT) && !goal.startsWith(PLACE))),
+    faultCoverage: { effects, requests: places.length, requestsNotHit: places.filter((key) => !all.has(placeGoal(key))) },
+  };
+}
+
+/** One line for each kind of fault. */
+export const effectLines = ({ effects }: FaultCoverage): readonly string[] =>
+  Object.entries(effects)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(
+      ([kind, places]) =>
+        `${kind}: ${Object.entries(places)
+          .map(([where, runs]) => `${where} ${runs}`)
+          .join(', ')}`,
+    );

@@ -1,0 +1,67 @@
+/**
+ * An incident is a fault of a service that the simulator knows only as an `action`: this module carries it out. It happens at its
+ * time, or, if it is aimed, at the next matching request from then on. So it keeps its place while a failing run is shrunk.
+ */
+import type { Fault } from '../../scenario/index.ts';
+import type { ProgramFault } from './kinds.ts';
+import { type RequestKind, requestKinds } from './requests.ts';
+
+/** The effects of incidents, each with the kind of fault under which a program asks for it. */
+export const kindOfEffect = {
+  reset: 'reset',
+  close: 'reset',
+  'abort-clients': 'reset',
+  terminate: 'terminate',
+  'half-open': 'half-open',
+  hold: 'delay',
+  pause: 'pause',
+  isolate: 'partition',
+  kill: 'kill',
+  'crash-loop': 'crash-loop',
+  deploy: 'deploy',
+  'start-together': 'start-together',
+  'database-restart': 'database-restart',
+  'database-crash': 'database-crash',
+  'database-outage': 'outage',
+  'network-outage': 'outage',
+} as const satisfies { readonly [effect: string]: ProgramFault };
+
+export type Effect = keyof typeof kindOfEffect;
+
+/** `before`: the request has not left. `after`: it was carried out, and its answer has not arrived. `answered`: the service has read it. */
+export type Moment = 'before' | 'after' | 'answered';
+
+export interface IncidentOptions {
+  /** The node at the other end of the connections that it hits. Absent: any. */
+  readonly peer?: string;
+  /** Present if it is aimed, at a request of any instance of the node's service. */
+  readonly moment?: Moment;
+  readonly request?: RequestKind;
+  readonly statement?: string;
+  /** The least length of the answer. It tells a poll that found a job from one that did not. */
+  readonly answerBytes?: number;
+  /** How many matching requests pass first. */
+  readonly skip?: number;
+  /** How many matching requests it hits. The default is one. */
+  readonly times?: number;
+}
+
+export interface Incident {
+  readonly fault: 'action';
+  readonly name: Effect;
+  readonly node: string;
+  readonly options?: IncidentOptions;
+  readonly atMs: number;
+  /** How long the effect lasts, from when it happens. */
+  readonly forMs?: number;
+}
+
+export const effects = Object.keys(kindOfEffect) as readonly Effect[];
+
+export const isIncident = (fault: Fault): fault is Fault & Incident => fault.fault === 'action' && Object.hasOwn(kindOfEffect, fault.name);
+
+export const asFault = (incident: Incident): Fault => incident as Fault;
+
+/** For example "before a commit". */
+export const placeInWords = (moment: Moment, kind: RequestKind): string =>
+  `${moment === 'before' ? 'before' : 'after'} ${requestKinds[kind]}`;

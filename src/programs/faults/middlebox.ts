@@ -1,0 +1,236 @@
+/**
+ * What stands between a process of a service and the nodes that it connects to: a NAT, a proxy, a load balancer. It sees each
+ * request and its answer, and can hold, reset, close or forget a single connection.
+ */
+import type { NodeId } from '../../core/index.ts';
+import { databases } from '../databases/databases.ts';
+import type { Host } from '../network/host.ts';
+import { answerTo, answerToStranger } from '../network/kernel.ts';
+import type { Segment } from '../network/segment.ts';
+import type { Life } from '../process/life.ts';
+import type { Moment } from './incident.ts';
+import { httpRequests, type RequestReader, type ServiceRequest } from './requests.ts';
+
+export interface Passage {
+  readonly route: Route;
+  readonly moment: Moment;
+  readonly request: ServiceRequest;
+  /** 0 before the request. */
+  readonly answerBytes: number;
+}
+
+export interface MiddleboxListener {
+  /** May call `hold` of the route, which then also holds the segment that is passing. */
+  passes(passage: Passage): void;
+  /** A connection was refused or reset. */
+  failed(): void;
+}
+
+/** The way of segments without a middlebox. */
+export interface Wiring {
+  readonly life: Life;
+  readonly host: () => Host;
+  send(to: NodeId, segment: Segment): void;
+  deliver(from: NodeId, segment: Segment): void;
+}
+
+const CONNECTING: ServiceRequest = { kind: 'connect', statement: '' };
+/** From the middlebox to the process. */
+const NEARBY_US = 100;
+
+const bytesOf = ({ data }: Segment): Buffer => Buffer.from(data.buffer, data.byteOffset, data.length);
+
+/** One connection that the process has opened. Except for `hold`, its methods run within a step of that process. */
+export class Route {
+  readonly peer: NodeId;
+  readonly port: number;
+  readonly #wiring: Wiring;
+  readonly #listener: MiddleboxListener;
+  readonly #reader: RequestReader;
+  /** `silent`: segments are dropped. `forgotten`: they are answered with a reset. */
+  #state: 'open' | 'silent' | 'forgotten' = 'open';
+  /** The latest segment that the process has sent for the first time. */
+  #last: Segment;
+  #received = 0;
+  readonly #unanswered: ServiceRequest[] = [];
+  #missesAnswer = false;
+  #subscription: ServiceRequest | null = null;
+  #holds = 0;
+  #held: (() => void)[] = [];
+
+  constructor(peer: NodeId, open: Segment, wiring: Wiring, listener: MiddleboxListener) {
+    this.peer = peer;
+    this.port = open.port;
+    this.#last = { ...open, number: 0 };
+    this.#wiring = wiring;
+    this.#listener = listener;
+    const database = Object.values(databases).find(({ port }) => port === open.target);
+    this.#reader = database?.createRequestReader() ?? httpRequests;
+  }
+
+  /** The process still has it. */
+  get exists(): boolean {
+    return this.#wiring.host().connectionFrom(this.port) !== undefined;
+  }
+
+  /** It exists, and no fault has broken it. */
+  get isIntact(): boolean {
+    return this.#state === 'open' && this.exists;
+  }
+
+  get isLoggingIn(): boolean {
+    return this.#unanswered.some(({ kind }) => kind === 'connect' || kind === 'login');
+  }
+
+  /** The process waits for an answer or a notification on it. */
+  get isAwaited(): boolean {
+    return this.#unanswered.length > 0 || this.#missesAnswer || this.#subscription !== null;
+  }
+
+  belongsTo({ life }: Segment): boolean {
+    return life === this.#last.life;
+  }
+
+  send(segment: Segment): void {
+    if (segment.kind !== 'ack' && segment.number > this.#last.number) {
+      this.#last = segment;
+      const request = segment.kind === 'open' ? CONNECTING : segment.kind === 'data' ? this.#reader.read(bytesOf(segment)) : null;
+      if (request !== null) {
+        this.#unanswered.push(request);
+        if (request.kind === 'subscribe') this.#subscription = request;
+        this.#announce('before', request, 0);
+      }
+    }
+    this.#whenReleased(() => {
+      if (this.#state === 'open') this.#wiring.send(this.peer, segment);
+      const answer = this.#state === 'forgotten' ? answerOfStranger(segment) : null;
+      if (answer !== null) this.#wiring.life.schedule(NEARBY_US, () => this.#deliver(answer));
+    });
+  }
+
+  receive(segment: Segment): void {
+    const isNew = (segment.kind === 'data' || segment.kind === 'opened') && segment.number > this.#received && this.#state === 'open';
+    if (isNew) this.#received = segment.number;
+    const request = isNew ? this.#answered(segment) : null;
+    if (request !== null) this.#announce('after', request, segment.data.length);
+    this.#whenReleased(() => {
+      const answer = this.#state === 'forgotten' ? answerOfStranger(segment) : null;
+      if (answer !== null) this.#wiring.send(this.peer, answer);
+      this.#missesAnswer ||= this.#state !== 'open' && request !== null;
+      if (this.#state !== 'open') return;
+      this.#deliver(segment);
+      if (request !== null) this.#announce('answered', request, segment.data.length);
+    });
+  }
+
+  /** The request whose answer ends with this segment. What comes unasked belongs to a subscription. */
+  #answered(segment: Segment): ServiceRequest | null {
+    if (this.#unanswered.length === 0) return this.#subscription;
+    const isLast = segment.kind === 'opened' || this.#reader.endsAnswer?.(bytesOf(segment)) !== false;
+    return isLast ? (this.#unanswered.shift() as ServiceRequest) : null;
+  }
+
+  #announce(moment: Moment, request: ServiceRequest, answerBytes: number): void {
+    if (this.#state === 'open' && this.#holds === 0) this.#listener.passes({ route: this, moment, request, answerBytes });
+  }
+
+  #deliver(segment: Segment): void {
+    if (segment.kind === 'reset' && this.exists) this.#listener.failed();
+    this.#wiring.deliver(this.peer, segment);
+  }
+
+  #whenReleased(pass: () => void): void {
+    if (this.#holds > 0) this.#held.push(pass);
+    else pass();
+  }
+
+  /** Keeps the segments of both directions until `release`. */
+  hold(): void {
+    this.#holds++;
+  }
+
+  release(): void {
+    if (--this.#holds > 0) return;
+    // Each is an event of its own, after which the process may have ended.
+    for (const pass of this.#held.splice(0)) this.#wiring.life.schedule(0, () => this.#whenReleased(pass));
+  }
+
+  /** Loses what is held. TCP sends it again. */
+  dropHeld(): void {
+    this.#held = [];
+  }
+
+  /** Both ends get a reset. */
+  reset(): void {
+    this.#forget();
+    this.#wiring.host().connectionFrom(this.port)?.abort();
+  }
+
+  /** The process reads the end of the stream, without an error. */
+  close(): void {
+    this.#forget();
+    this.#wiring.host().connectionFrom(this.port)?.closeByProxy();
+  }
+
+  /** Nothing gets through any more. With `hasArrived`, all that the process has sent so far was acknowledged first. */
+  fallSilent(hasArrived: boolean): void {
+    this.#state = 'silent';
+    if (hasArrived) this.#wiring.deliver(this.peer, answerTo(this.#last, 'ack', this.#last.number));
+  }
+
+  /** The peer gives the connection up. The process is told only when it sends something. */
+  endSilence(): void {
+    if (this.#state === 'silent') this.#forget();
+  }
+
+  #forget(): void {
+    this.#state = 'forgotten';
+    const reset = this.#wiring.host().connectionFrom(this.port)?.resetSegment ?? { ...this.#last, kind: 'reset', number: 0 };
+    this.#wiring.send(this.peer, reset);
+  }
+
+  probe(): void {
+    this.#wiring.host().connectionFrom(this.port)?.probe();
+  }
+}
+
+/** The last word of a connection that is over is no error. */
+const answerOfStranger = (segment: Segment): Segment | null =>
+  segment.kind === 'end' ? answerTo(segment, 'ack', segment.number) : answerToStranger(segment);
+
+export class Middlebox {
+  readonly #wiring: Wiring;
+  readonly #listener: MiddleboxListener;
+  /** By the port of the process. */
+  readonly #routes = new Map<number, Route>();
+
+  constructor(wiring: Wiring, listener: MiddleboxListener) {
+    this.#wiring = wiring;
+    this.#listener = listener;
+  }
+
+  /** The connections that the process has opened and still has. */
+  get routes(): readonly Route[] {
+    return [...this.#routes.values()].filter(({ exists }) => exists);
+  }
+
+  send(to: NodeId, segment: Segment): void {
+    if (segment.kind === 'open' && !this.#routes.has(segment.port))
+      this.#routes.set(segment.port, new Route(to, segment, this.#wiring, this.#listener));
+    const route = segment.fromOpener ? this.#routeOf(segment) : undefined;
+    if (route === undefined) this.#wiring.send(to, segment);
+    else route.send(segment);
+  }
+
+  receive(from: NodeId, segment: Segment): void {
+    const route = segment.fromOpener ? undefined : this.#routeOf(segment);
+    if (route === undefined) this.#wiring.deliver(from, segment);
+    else route.receive(segment);
+  }
+
+  /** Undefined if the segment belongs to a connection of an earlier process. */
+  #routeOf(segment: Segment): Route | undefined {
+    const route = this.#routes.get(segment.port);
+    return route?.belongsTo(segment) === true ? route : undefined;
+  }
+}

@@ -1,0 +1,56 @@
+/** The requests that a service sends, as far as faults are aimed at them. */
+
+/** Each kind in words, with those first at which a fault most often shows a bug. */
+export const requestKinds = {
+  commit: 'a commit',
+  lock: 'a lock',
+  job: 'fetching a job',
+  call: 'an outside call',
+  script: 'a script',
+  write: 'a write',
+  begin: 'the start of a transaction',
+  subscribe: 'a subscription',
+  read: 'a read',
+  login: 'a login',
+  connect: 'connecting',
+} as const;
+
+export type RequestKind = keyof typeof requestKinds;
+
+export interface ServiceRequest {
+  readonly kind: RequestKind;
+  /** The same for all requests from one place in the code: values are left out. */
+  readonly statement: string;
+}
+
+/** Reads what one connection carries. */
+export interface RequestReader {
+  /** The request that begins with these bytes. Null: they continue an earlier one, or are not understood. */
+  read(data: Buffer): ServiceRequest | null;
+  /** Whether these bytes of the server end an answer. Absent: all do. */
+  endsAnswer?(data: Buffer): boolean;
+}
+
+const LONGEST_STATEMENT = 120;
+
+/** Replaces numbers, ids and tokens by `#`. */
+export const withoutValues = (text: string): string =>
+  text.replace(/[A-Za-z0-9]{20,}|[A-Za-z]*\d[A-Za-z0-9]*/g, '#').replace(/#(-#)+/g, '#');
+
+/** Keeps the start and the end of a long statement. */
+export const shortened = (text: string): string =>
+  text.length <= LONGEST_STATEMENT ? text : `${text.slice(0, LONGEST_STATEMENT / 2)}...${text.slice(-LONGEST_STATEMENT / 2)}`;
+
+/** Of several requests that are sent together, the one that matters most. */
+export function mostImportant(requests: readonly ServiceRequest[]): ServiceRequest | null {
+  const order = Object.keys(requestKinds);
+  return requests.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind))[0] ?? null;
+}
+
+/** For connections to hosts and to other services. */
+export const httpRequests: RequestReader = {
+  read(data) {
+    const [, method, path = ''] = /^([A-Z]+) ([^\s?]+)\S* HTTP\/1/.exec(data.toString('latin1', 0, 2000)) ?? [];
+    return method === undefined ? null : { kind: 'call', statement: shortened(`${method} ${withoutValues(path)}`) };
+  },
+};

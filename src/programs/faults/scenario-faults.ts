@@ -1,0 +1,47 @@
+/** The faults that a scenario by hand asks for. */
+import { LightconeError } from '../../core/index.ts';
+import { type FaultAction, resolveFault, targetResolver } from '../../scenario/index.ts';
+import { LOSE_ANSWER } from '../network/stubbed-host.ts';
+import { type FaultTargets, isPossible } from './drawn-faults.ts';
+import { effects } from './incident.ts';
+import { checkedFaults, isGeneralFault, type ProgramFault, programFaults } from './kinds.ts';
+
+/** A scenario sends its own requests, from its own start. */
+const NEED_OPERATIONS: readonly ProgramFault[] = ['burst', 'first-start'];
+
+/** The kinds of `faults` that can be drawn. Throws LC_USAGE if the list has only others. */
+export function checkedScenarioFaults(faults: unknown, targets: FaultTargets): readonly ProgramFault[] {
+  const asked = checkedFaults(faults, 'simulateProgram');
+  const possible = asked.filter((kind) => isPossible(kind, targets) && !NEED_OPERATIONS.includes(kind));
+  if (possible.length > 0 || asked.length === 0) return possible;
+  throw new LightconeError('LC_USAGE', `simulateProgram: none of the \`faults\` (${asked.join(', ')}) can happen in this scenario`);
+}
+
+/** What the simulator has to begin for `sim.begin(fault)`. Throws LC_USAGE. */
+export function faultsOfScenario(fault: FaultAction, { services, databases, realDatabases, hosts }: FaultTargets): readonly FaultAction[] {
+  const refuse = (what: string): never => {
+    throw new LightconeError('LC_USAGE', what, { fault });
+  };
+  if (fault.fault === 'reset' || fault.fault === 'half-open') {
+    const name = fault.fault;
+    if (fault.links === undefined) return services.map((node) => ({ fault: 'action', name, node }));
+    const nodes = [...services, ...databases, ...hosts];
+    const [resolved] = resolveFault({ ...fault, atMs: 0 }, nodes, targetResolver(nodes, null));
+    const pairs = (resolved !== undefined && 'links' in resolved ? (resolved.links ?? []) : []).map((link) => link.split('->'));
+    // A connection belongs to the instance that has opened it, which may be at either end of a link.
+    return pairs
+      .flatMap((pair) => [pair, pair.toReversed()])
+      .flatMap(([node = '', peer = '']) => (services.includes(node) ? [{ fault: 'action', name, node, options: { peer } }] : []));
+  }
+  if (isGeneralFault(fault.fault)) return [fault];
+  if (fault.fault !== 'action')
+    return refuse(`${fault.fault} cannot be done to a program; there are: ${programFaults.join(', ')}, reset, half-open`);
+  const { name, node } = fault;
+  if (name === LOSE_ANSWER) return [fault];
+  if (!effects.some((effect) => effect === name))
+    return refuse(`there is no action ${JSON.stringify(name)}; there are: ${[LOSE_ANSWER, ...effects].join(', ')}`);
+  const nodes = name.startsWith('database-') ? realDatabases : name === 'network-outage' ? [...services, ...databases, ...hosts] : services;
+  return nodes.includes(node)
+    ? [fault]
+    : refuse(`${name} cannot be done to ${JSON.stringify(node)}, only to: ${nodes.join(', ') || 'a real database'}`);
+}

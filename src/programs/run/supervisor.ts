@@ -1,0 +1,244 @@
+/**
+ * Restarts the processes of a program that end, and replaces them in a deployment, as Kubernetes does. It also judges an end.
+ * Once there has been a fault, a process may exit. An uncaught error is a violation, unless the process was started while
+ * something that it needs was away: then it only fails fast.
+ */
+import { InvariantViolation, type NodeId } from '../../core/index.ts';
+import type { FaultControls } from '../../simulation/index.ts';
+import type { Life } from '../process/life.ts';
+
+const SECOND_US = 1_000_000;
+/** The default of `terminationGracePeriodSeconds`. */
+const GRACE_US = 30 * SECOND_US;
+/** The kubelet restarts at once, and then backs off from ten seconds to five minutes. */
+const BACKOFF_SECONDS = [0.1, 10, 20, 40, 80, 160, 300];
+const BACKOFF_SECONDS_AFTER_HEAL = [1, 2, 4, 8, 16, 30];
+/** A process may still be connecting and migrating for this long after it is up. */
+const START_US = SECOND_US;
+/** A process that has been up for this long has started successfully. */
+const STABLE_US = 10 * SECOND_US;
+/** TCP can take this long to notice that a peer is back. */
+const AFTERMATH_US = 130 * SECOND_US;
+/** An exit this soon after an uncaught error was caused by it. */
+const HANDLER_US = 10 * SECOND_US;
+
+/** The time after the heal by which all instances have to be up. It outlasts a lease of five minutes. */
+export const RECOVERY_MS = 330_000;
+
+interface Process {
+  readonly life: Life;
+  readonly isFirst: boolean;
+  /** When its start is over. Infinity: it is not up yet. */
+  startedUs: number;
+  /** Something that it needs was away during its start. */
+  hasHadTroubledStart: boolean;
+  hasLostConnection: boolean;
+  isTerminating: boolean;
+}
+
+interface Supervised {
+  process: Process;
+  /** How often it has ended by itself since the heal, or since it last ran well. */
+  exits: number;
+  lastExit: string | null;
+  wasUp: boolean;
+  readonly whenUp: (() => void)[];
+}
+
+export interface SupervisorOptions {
+  /** Whether the program allows an uncaught error with this text. */
+  allows(error: string): boolean;
+  /** When the first start of all instances is over. */
+  readonly firstStartUs: number;
+  /** Is told of each restart, for the report. */
+  restarted(): void;
+}
+
+export class Supervisor {
+  hasHadFault = false;
+  /** The number of times that a process has ended by itself. */
+  exits = 0;
+  readonly #controls: FaultControls;
+  readonly #options: SupervisorOptions;
+  readonly #instances = new Map<NodeId, Supervised>();
+  /** Each starts a process that waits for the end of its backoff. */
+  readonly #waiting = new Set<() => void>();
+  #troubles = 0;
+  #lastTroubleUs = Number.NEGATIVE_INFINITY;
+  #isHealed = false;
+
+  constructor(controls: FaultControls, options: SupervisorOptions) {
+    this.#controls = controls;
+    this.#options = options;
+  }
+
+  // What the run reports.
+
+  starts(id: NodeId, life: Life): void {
+    const known = this.#instances.get(id);
+    const process: Process = {
+      life,
+      isFirst: known === undefined,
+      startedUs: Number.POSITIVE_INFINITY,
+      hasHadTroubledStart: this.#troubles > 0,
+      hasLostConnection: false,
+      isTerminating: false,
+    };
+    if (known === undefined) this.#instances.set(id, { process, exits: 0, lastExit: null, wasUp: false, whenUp: [] });
+    else known.process = process;
+    life.onExit = (code) => void globalThis.process.emit('exit', code);
+  }
+
+  isUp(id: NodeId): void {
+    const instance = this.#instance(id);
+    const { nowUs } = this.#controls;
+    instance.process.startedUs = instance.process.isFirst ? Math.max(nowUs, this.#options.firstStartUs) : nowUs + START_US;
+    instance.wasUp = true;
+    for (const next of instance.whenUp.splice(0)) this.#controls.after(0, next);
+  }
+
+  /** Something that processes may need is away, until the returned function is called. */
+  beginTrouble(): () => void {
+    this.hasHadFault = true;
+    for (const id of this.#instances.keys()) this.#noteTrouble(id);
+    this.#troubles++;
+    return () => {
+      this.#lastTroubleUs = this.#controls.nowUs;
+      // To sit out a long backoff would only keep the next operations from testing anything.
+      if (--this.#troubles === 0) for (const start of this.#waiting) this.#controls.after(SECOND_US, start);
+    };
+  }
+
+  lostConnection(id: NodeId): void {
+    if (!this.hasHadFault) return;
+    this.#instance(id).process.hasLostConnection = true;
+    this.#noteTrouble(id);
+    this.#lastTroubleUs = this.#controls.nowUs;
+  }
+
+  #noteTrouble(id: NodeId): void {
+    const { process } = this.#instance(id);
+    const { nowUs } = this.#controls;
+    if (nowUs < process.startedUs) process.hasHadTroubledStart = true;
+    else if (this.#troubles === 0 && nowUs - Math.max(process.startedUs, this.#lastTroubleUs) > STABLE_US)
+      process.hasHadTroubledStart = false;
+  }
+
+  healed(): void {
+    this.#isHealed = true;
+    for (const instance of this.#instances.values()) instance.exits = 0;
+  }
+
+  // Ends.
+
+  /** Whether a process that has nothing left to do is started again. If not, it was a job that is done. */
+  restartsIdle(id: NodeId): boolean {
+    const { process } = this.#instance(id);
+    return process.isTerminating || process.hasLostConnection;
+  }
+
+  /** The process has ended by itself. Throws an InvariantViolation unless that is allowed. */
+  ended(id: NodeId): void {
+    const instance = this.#instance(id);
+    const { life, isTerminating, startedUs } = instance.process;
+    const objection = this.#objectionToEnd(instance.process);
+    if (objection !== null) throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${objection}`);
+    if (isTerminating) return this.#restart(id, `${life.name} has ended after SIGTERM`, BACKOFF_SECONDS[0] as number);
+    if (this.#controls.nowUs - startedUs > AFTERMATH_US) instance.exits = 0;
+    const backoff = this.#isHealed ? BACKOFF_SECONDS_AFTER_HEAL : BACKOFF_SECONDS;
+    const seconds = backoff[Math.min(instance.exits++, backoff.length - 1)] as number;
+    instance.lastExit = `${life.ended}${life.uncaught?.wasFatal === true || life.lastPrinted === '' ? '' : `. It printed: ${life.lastPrinted.split('\n', 1)[0]}`}`;
+    this.exits++;
+    this.#options.restarted();
+    this.#restart(id, `${life.name} has ended (${life.ended}), and waits for its restart`, seconds);
+  }
+
+  #objectionToEnd({ life, isTerminating, hasHadTroubledStart }: Process): string | null {
+    const { uncaught } = life;
+    const isRecent = uncaught !== null && !isTerminating && life.nowUs - uncaught.atUs < HANDLER_US;
+    if (uncaught === null || !(uncaught.wasFatal || isRecent)) return this.hasHadFault ? null : life.ended;
+    const failsFast = hasHadTroubledStart && (this.#troubles > 0 || this.#controls.nowUs - this.#lastTroubleUs < AFTERMATH_US);
+    if (failsFast || this.#options.allows(uncaught.text)) return null;
+    return uncaught.wasFatal ? uncaught.text : `${uncaught.text} (its handler of uncaught errors then ended it)`;
+  }
+
+  #restart(id: NodeId, what: string, seconds: number): void {
+    const { process } = this.#instance(id);
+    const controls = this.#controls;
+    controls.after(0, () => {
+      if (!this.#runs(id, process)) return;
+      const end = controls.begin({ fault: 'kill', node: process.life.name }, what);
+      const start = (): void => {
+        if (this.#waiting.delete(start)) end();
+      };
+      this.#waiting.add(start);
+      controls.after(seconds * SECOND_US, start);
+    });
+  }
+
+  /** Sends SIGTERM, and SIGKILL after the grace period. Calls `next` when the new process is up. False: no process ran. */
+  replace(id: NodeId, next: () => void): boolean {
+    const instance = this.#instance(id);
+    const { process } = instance;
+    const { life } = process;
+    if (!this.#runs(id, process) || life.ended !== null || process.isTerminating) return false;
+    process.isTerminating = true;
+    instance.whenUp.push(next);
+    life.schedule(0, () => {
+      if (!globalThis.process.emit('SIGTERM', 'SIGTERM')) life.exits('it has no handler for SIGTERM', null);
+    });
+    this.#controls.wake(id);
+    this.#controls.after(GRACE_US, () => {
+      if (this.#runs(id, process)) this.#restart(id, `${life.name} gets SIGKILL, ${GRACE_US / SECOND_US} s after SIGTERM`, 0.1);
+    });
+    return true;
+  }
+
+  // Questions.
+
+  get haveAllBeenUp(): boolean {
+    return [...this.#instances.values()].every(({ wasUp }) => wasUp);
+  }
+
+  isStarting(id: NodeId): boolean {
+    return this.#controls.nowUs < (this.#instances.get(id)?.process.startedUs ?? Number.POSITIVE_INFINITY);
+  }
+
+  isRunning(id: NodeId): boolean {
+    return this.#controls.isUp(id) && this.#instances.get(id)?.process.life.ended === null;
+  }
+
+  /** An instance that has ended by itself and has not run well since, although nothing is away; or null. */
+  keepsEnding(): string | null {
+    if (this.#troubles > 0) return null;
+    for (const [id, { process, exits, lastExit }] of this.#instances) {
+      const isStable = exits === 0 || !this.#controls.isUp(id) || this.#controls.nowUs - process.startedUs > STABLE_US;
+      if (lastExit !== null && !process.isTerminating && (process.life.ended !== null || !isStable))
+        return `${process.life.name} ends after each restart: ${lastExit}`;
+    }
+    return null;
+  }
+
+  /** An instance that has not recovered from the faults, and why; or null. */
+  notRecovered(): string | null {
+    for (const { process, wasUp } of this.#instances.values()) {
+      const { name } = process.life;
+      if (process.isTerminating) return `${name} is still shutting down`;
+      if (process.startedUs === Number.POSITIVE_INFINITY && (wasUp || this.hasHadFault))
+        return this.keepsEnding() ?? `${name} was started, but does not listen`;
+    }
+    return this.keepsEnding();
+  }
+
+  #runs(id: NodeId, process: Process): boolean {
+    return this.#controls.isUp(id) && this.#instance(id).process === process;
+  }
+
+  #instance(id: NodeId): Supervised {
+    return this.#instances.get(id) as Supervised;
+  }
+}
+
+/** `why` is what `notRecovered` says at the end of the time. */
+export const staysDown = (why: string): InvariantViolation =>
+  new InvariantViolation('stays-down', `${RECOVERY_MS / 1000} s after the faults have healed, ${why}`);
