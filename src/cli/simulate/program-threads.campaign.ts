@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { searchProgram, simulatedProgram } from '../../programs/index.ts';
@@ -42,4 +42,19 @@ it('the command runs services in UTC, wherever it is run itself', () => {
   // Threads take over after ten seeds.
   const { stdout, stderr } = spawnSync(process.execPath, [command, 'simulate', file, '--seeds', '12'], options);
   expect(stdout + stderr).toMatch(/^PASS {4}no violation in 12 seeds/m);
+});
+
+it('a thread whose heap has grown is replaced, and no seed is lost', () => {
+  // The definition holds on to 150 MB of each start, and notes each thread that loads it.
+  writeFileSync(new URL('leaks.mjs', folder), `kept.push(new ArrayBuffer(150 * 2 ** 20)); ${store()}`);
+  const [file, log] = ['leaks-program.mjs', 'threads.log'].map((name) => fileURLToPath(new URL(name, folder))) as [string, string];
+  const head = `globalThis.kept = []; process.getBuiltinModule('fs').appendFileSync(${JSON.stringify(log)}, '.');`;
+  writeFileSync(file, head + program('leaks.mjs'));
+  const command = fileURLToPath(new URL('../../../bin/lightcone.js', import.meta.url));
+  const { stdout, stderr } = spawnSync(process.execPath, [command, 'simulate', file, '--seeds', '16', '--parallel', '1'], {
+    encoding: 'utf8',
+  });
+  expect([stdout, stderr]).toEqual([expect.stringMatching(/^PASS {4}no violation in 16 seeds/m), expect.not.stringContaining('Warning')]);
+  // The command's own thread runs ten seeds, the next one four, and the last one two.
+  expect(readFileSync(log, 'utf8')).toBe('...');
 });

@@ -53,6 +53,14 @@ const PROJECTS = {
     'b.cjs': 'exports.b = 2;',
     'c.cjs': "exports.early = require('./b.cjs').b;",
   },
+  'a patch of `require` in an imported CommonJS module, as instrumentation makes it': {
+    'main.mjs': `import './a.cjs'; import members from './b.cjs'; ${report('[members, events]')}`,
+    'a.cjs': `const { prototype } = require('node:module'), original = prototype.require;
+      prototype.require = function (name) { if (this.path === __dirname) ${log('name')} return original.call(this, name); };
+      setImmediate(() => { prototype.require = original; });`,
+    'b.cjs': "require('./c.cjs'); module.exports = Object.keys(require);",
+    'c.cjs': '',
+  },
   'JSON that is imported and required': {
     'main.mjs': `import data from './a.json' with { type: 'json' }; import required from './b.cjs'; ${report('[++data.n, required.n]')}`,
     'a.json': '{ "n": 0 }',

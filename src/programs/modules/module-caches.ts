@@ -93,9 +93,22 @@ function separateCommonJs({ relativeResolveCache }: NodeLoaders): void {
   Object.setPrototypeOf(relativeResolveCache, new Proxy({}, requests));
 }
 
+/**
+ * Early releases of Node.js 24, such as 24.7, give an imported CommonJS module a reduced `require` if a hook has supplied its source.
+ * It has no `cache`, and instrumentation does not see it. Without a source they use the usual loader, which asks the hooks itself.
+ */
+function keepUsualRequire({ translators }: NodeLoaders): void {
+  const translate = translators.get('commonjs');
+  if (translate === undefined || String(translate).includes('translateContext')) return;
+  translators.set('commonjs', function (url, source, isMain) {
+    return translate.call(this, url, current() === null ? source : null, isMain);
+  });
+}
+
 export function separateModuleCaches(): void {
   const loaders = findNodeLoaders();
   separateEsModules(loaders);
   separateResolutions(loaders);
   separateCommonJs(loaders);
+  keepUsualRequire(loaders);
 }

@@ -25,6 +25,8 @@ export interface NodeLoaders {
   readonly esm: EsmLoader;
   readonly LoadCache: new () => object;
   readonly ResolveCache: { readonly prototype: ResolveCache };
+  /** By format, the functions that make a module of what was loaded. */
+  readonly translators: Map<string, (this: EsmLoader, url: string, loaded: unknown, parent: unknown) => unknown>;
   /** The file that `require` found last, by folder and specifier. */
   readonly relativeResolveCache: { [request: string]: string };
 }
@@ -78,6 +80,7 @@ export function findNodeLoaders(): NodeLoaders {
   const commonJs = requireInternal<{ readonly wrapModuleLoad: unknown }>('internal/modules/cjs/loader');
   return {
     ...requireInternal<Pick<NodeLoaders, 'LoadCache' | 'ResolveCache'>>('internal/modules/esm/module_map'),
+    translators: requireInternal<Pick<NodeLoaders, 'translators'>>('internal/modules/esm/translators').translators,
     esm: loader.getOrInitializeCascadedLoader(),
     relativeResolveCache: variableOf(commonJs.wrapModuleLoad, 'relativeResolveCache'),
   };
