@@ -24,6 +24,8 @@ export interface ExplainedStep {
   readonly failed: boolean;
   /** Another actor that is shown touches the same rows or keys, and one of the two writes. */
   readonly conflicts: boolean;
+  /** The nodes that sent and got it. Null for a fault, a crash and a request from a client. */
+  readonly link: readonly [from: string, to: string] | null;
   /** `postgres connection 2`, which counts those of the actor's node. Null for a call. */
   readonly connection: string | null;
   /** The line that sent it and then its callers, or the stack of a crash. Empty if it is not known. */

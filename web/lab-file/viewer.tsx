@@ -1,15 +1,17 @@
-/** Steps through a saved run. It opens at the violation, seen by the server that caused it. */
+/** Steps through a saved run. It opens at the violation, seen by the server that caused it, or on the explanation of a service's failure. */
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { lightCone, NO_NEWS, nameOf, type SavedRun } from '../../src/report/index.ts';
 import { Brand } from '../shared/brand.tsx';
 import { beliefOf, contradictionOf, truthOf, type Viewpoint } from '../shared/caption.ts';
 import { classes, shortened } from '../shared/drawing.ts';
-import { excerptNotes, offenceUs, offenderOf } from '../shared/excerpt.ts';
+import { excerptNotes, offenceUs, offenderOf, openingUs } from '../shared/excerpt.ts';
+import { ExplanationView } from '../shared/explanation.tsx';
 import { type Playhead, usePlayhead } from '../shared/hooks.ts';
 import { Knowledge } from '../shared/knowledge.tsx';
 import { Scrubber, step, togglePlay } from '../shared/scrubber.tsx';
 import { SpaceTime } from '../shared/space-time.tsx';
+import { textsOf } from '../shared/space-time-texts.tsx';
 import { Stage } from '../shared/stage.tsx';
 import { Events } from './events.tsx';
 
@@ -45,28 +47,32 @@ function Insight({
   viewpoint,
   hasCone,
   atUs,
+  seek,
 }: {
   readonly file: SavedRun;
   readonly viewpoint: Viewpoint;
   readonly hasCone: boolean;
   /** The playhead, which may be later than the viewpoint. */
   readonly atUs: number;
+  seek(atUs: number): void;
 }): JSX.Element {
   const { excerpt, verdict, notes } = file;
   const { contradiction, recording, runUs } = excerpt;
   const sentence = contradiction && shortened(contradictionOf({ invariant: contradiction.check, message: contradiction.message }), 500);
   const isShown = atUs >= (recording.violations[0]?.atUs ?? 0);
+  const { explanation } = excerpt;
   return (
-    <section class="panel insight" aria-label="Knowledge and truth">
+    <section class="panel insight" aria-label={explanation === undefined ? 'Knowledge and truth' : 'What happened'}>
       <h1 class="headline">
-        {hasCone && <span class="amber">{beliefOf(viewpoint)}</span>}{' '}
-        {sentence !== null && (isShown || !hasCone) ? (
+        {hasCone && explanation === undefined && <span class="amber">{beliefOf(viewpoint)}</span>}{' '}
+        {sentence !== null && (isShown || !hasCone || explanation !== undefined) ? (
           <span class="red contradiction">{sentence}</span>
         ) : (
           <span>{hasCone ? truthOf(viewpoint) : `${verdictNames[verdict]}.`}</span>
         )}
       </h1>
-      {hasCone && recording.servers <= MOST_ON_STAGE && <Knowledge {...viewpoint} />}
+      {explanation !== undefined && <ExplanationView explanation={explanation} atUs={atUs} seek={seek} />}
+      {explanation === undefined && hasCone && recording.servers <= MOST_ON_STAGE && <Knowledge {...viewpoint} />}
       <p class="footnotes soft">
         {[
           ...notes,
@@ -84,6 +90,7 @@ function Insight({
 function Header({ file, atUs, seek }: { readonly file: SavedRun } & Pick<Playhead, 'atUs' | 'seek'>): JSX.Element {
   const { contradiction, recording, complete } = file.excerpt;
   const [violation] = recording.violations;
+  const firstUs = openingUs(file.excerpt);
   const isAhead = violation !== undefined && atUs < violation.atUs;
   return (
     <header>
@@ -96,6 +103,11 @@ function Header({ file, atUs, seek }: { readonly file: SavedRun } & Pick<Playhea
         <button type="button" onClick={() => seek(complete[0])}>
           Go to the start
         </button>{' '}
+        {firstUs !== undefined && firstUs !== violation?.atUs && (
+          <button type="button" onClick={() => seek(firstUs)}>
+            Go to the {file.excerpt.explanation?.kind}
+          </button>
+        )}{' '}
         {violation !== undefined && (
           <button type="button" onClick={() => seek(violation.atUs)}>
             Go to the violation
@@ -107,18 +119,21 @@ function Header({ file, atUs, seek }: { readonly file: SavedRun } & Pick<Playhea
 }
 
 export function Viewer({ file }: { readonly file: SavedRun }): JSX.Element {
-  const { recording, range, marked, complete, timed } = file.excerpt;
-  const [spanUs, setSpanUs] = useState((range[1] - range[0]) * 1.25);
-  const playhead = usePlayhead(recording.violations[0]?.atUs ?? recording.endUs, recording.endUs, spanUs / WIDTH_US);
+  const { recording, range, marked, complete, timed, explanation } = file.excerpt;
+  const [spanUs, setSpanUs] = useState((range[1] - range[0]) * (explanation === undefined ? 1.25 : 1));
+  const playhead = usePlayhead(openingUs(file.excerpt) ?? recording.endUs, recording.endUs, spanUs / WIDTH_US);
   const [selected, select] = useState(offenderOf(recording) || 1);
   useKeys(file, playhead, select);
   const { atUs, seek } = playhead;
-  const hasCone = recording.messages.length > 0 && recording.servers > 0 && atUs >= complete[0];
+  // The light cone would hide the texts, and a failed `check` has no server that acted on old news.
+  const isExplained = explanation !== undefined && marked.length === 0;
+  const hasCone = recording.messages.length > 0 && recording.servers > 0 && atUs >= complete[0] && !isExplained;
   const offence = useMemo(() => ({ node: offenderOf(recording), atUs: offenceUs(recording) }), [recording]);
   const coneUs = hasCone && atUs === recording.violations[0]?.atUs && selected === offence.node ? offence.atUs : atUs;
   const cone = hasCone ? lightCone(recording, selected, coneUs) : recording.nodes.map(() => NO_NEWS);
   const viewpoint = { recording, atUs: coneUs, selected, cone };
-  const hasStage = recording.servers > 0 && recording.servers <= MOST_ON_STAGE && !file.excerpt.lanesAreProcesses;
+  const hasStage =
+    recording.servers > 0 && recording.servers <= MOST_ON_STAGE && !file.excerpt.lanesAreProcesses && explanation === undefined;
   const pick = (node: number, us: number): void => {
     select(node);
     seek(us);
@@ -126,18 +141,20 @@ export function Viewer({ file }: { readonly file: SavedRun }): JSX.Element {
   return (
     <>
       <Header file={file} atUs={atUs} seek={seek} />
-      <main class={classes('playground viewer', !hasStage && 'stageless', !timed && 'untimed')}>
+      <main class={classes('playground viewer', !hasStage && 'stageless', !timed && 'untimed', explanation !== undefined && 'explained')}>
         {hasStage && (
           <section class="panel world" aria-label="The cluster">
             <Stage {...viewpoint} onSelect={select} />
           </section>
         )}
-        <Insight file={file} viewpoint={viewpoint} hasCone={hasCone} atUs={atUs} />
+        <Insight file={file} viewpoint={viewpoint} hasCone={hasCone} atUs={atUs} seek={seek} />
         <section class="panel time" aria-label="The run over time">
           <SpaceTime
             recording={recording}
             atUs={atUs}
             marked={marked}
+            overlay={textsOf(file.excerpt)}
+            firstUs={explanation && range[0]}
             usPerPixel={spanUs / Math.max(760, innerWidth)}
             label={hasCone ? `Space-time diagram with the past light cone of ${nameOf(recording, selected)}` : 'Space-time diagram'}
             {...(hasCone ? { selected, coneUs } : {})}

@@ -27,6 +27,12 @@ export function offenceUs(recording: Recording): number {
   return answer?.sentUs ?? violation.atUs;
 }
 
+/** The moment at which a page opens. A service's `check` fails long after the requests that broke it, so their end is taken. */
+export function openingUs({ recording, explanation }: Excerpt): number | undefined {
+  const [violation] = recording.violations;
+  return explanation === undefined || (violation?.operations.length ?? 0) > 0 ? violation?.atUs : explanation.range[1];
+}
+
 /** One sentence for each thing that a picture of `range` does not show. */
 export function excerptNotes(excerpt: Excerpt, [fromUs, toUs]: Excerpt['range']): string[] {
   const { recording, complete, runUs, operationsLeftOut, lanesAreProcesses, timed } = excerpt;

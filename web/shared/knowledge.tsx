@@ -7,10 +7,13 @@ import { type LegendWords, looksSame, type Viewpoint } from './caption.ts';
 import { classes, duration, hueOf } from './drawing.ts';
 import './knowledge.css';
 
+const LONGEST_NAME = 24;
+
 export function Knowledge(viewpoint: Viewpoint): JSX.Element {
   const { recording, selected } = viewpoint;
+  const longest = Math.max(...serversOf(recording).map((node) => nameOf(recording, node).length));
   return (
-    <table class="knowledge" style={{ '--rows': recording.servers }}>
+    <table class="knowledge" style={{ '--rows': recording.servers, '--name-length': Math.min(LONGEST_NAME, longest) }}>
       <thead>
         <tr>
           <th scope="col">

@@ -13,6 +13,7 @@ const faultWords: { readonly [kind: string]: readonly [begins: string, ends: str
   partition: ['links cut', 'restored'],
   kill: ['killed', 'restarted'],
   restart: ['restarted', ''],
+  effect: ['fault', ''],
   pause: ['paused', 'resumed'],
   adversary: ['lies', 'stops lying'],
 };

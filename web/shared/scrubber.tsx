@@ -15,8 +15,11 @@ function stepByOperation({ operations, faults, endUs }: Recording, { atUs, seek 
 
 /** Moves the playhead to the next delivery of a message (1), or to the one before (-1). */
 export function step(recording: Recording, playhead: Playhead, direction: 1 | -1): void {
-  const position = direction > 0 ? deliveredBy(recording, playhead.atUs) : deliveredBy(recording, playhead.atUs - 1) - 1;
-  const message = recording.messages[recording.deliveries[position] ?? -1];
+  let position = direction > 0 ? deliveredBy(recording, playhead.atUs) : deliveredBy(recording, playhead.atUs - 1) - 1;
+  const messageAt = (at: number) => recording.messages[recording.deliveries[at] ?? -1];
+  // A service's messages without text only keep a connection going.
+  while (messageAt(position)?.text === '') position += direction;
+  const message = messageAt(position);
   playhead.play(false);
   if (recording.deliveries.length === 0) stepByOperation(recording, playhead, direction);
   else playhead.seek(message?.deliveredUs ?? (direction > 0 ? recording.endUs : 0));

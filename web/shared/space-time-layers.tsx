@@ -10,7 +10,7 @@ import {
 } from '../../src/report/index.ts';
 import { CROWN, classes, hueOf, shortened } from './drawing.ts';
 import { momentsOf, withRoom } from './moments.ts';
-import { type Layout, rayPaths, TOP, ticksOf } from './space-time-layout.ts';
+import { type Layout, LONGEST_NAME, rayPaths, TOP, ticksOf } from './space-time-layout.ts';
 
 interface LayerProps {
   readonly recording: Recording;
@@ -143,7 +143,7 @@ export function Axes({ layout, selected }: { readonly layout: Layout; readonly s
       ))}
       {lanes.map((name, i) => (
         <text key={i} class={classes('lane', i + 1 === selected && 'amber')} x={18} y={y(i + 1) + 4.5}>
-          {shortened(name, 14)}
+          {shortened(name, LONGEST_NAME)}
         </text>
       ))}
     </g>

@@ -6,6 +6,8 @@ import type { Size } from './hooks.ts';
 
 export const TOP = 30;
 const AXIS = 24;
+/** Of a lane. */
+export const LONGEST_NAME = 18;
 
 export interface Layout extends Size {
   readonly fromUs: number;
@@ -30,7 +32,10 @@ export function lanesOf({ nodes, servers, messages, operations }: Recording): re
   return roams || operations.some(({ node }) => node === 0) ? [...names, 'clients'] : names;
 }
 
-export const marginOf = (lanes: readonly string[]): number => Math.min(130, 32 + 7 * Math.max(2, ...lanes.map((name) => name.length)));
+export const marginOf = (lanes: readonly string[]): number => {
+  const longest = Math.min(LONGEST_NAME, Math.max(2, ...lanes.map((name) => name.length)));
+  return 32 + 7 * longest + 2 * Math.max(0, longest - 9);
+};
 
 export function layoutOf({ nodes }: Recording, { width, height }: Size, lanes: readonly string[], fromUs: number, toUs: number): Layout {
   const [left, bottom] = [marginOf(lanes), height - AXIS];

@@ -32,6 +32,10 @@ export interface SpaceTimeProps {
   readonly hideFuture?: boolean;
   /** Writes each new value of a server beside its lane. */
   readonly showsValues?: boolean;
+  /** A layer above the rays. It is drawn again when the view changes. */
+  readonly overlay?: ((messages: readonly RecordedMessage[], layout: Layout) => JSX.Element) | undefined;
+  /** The first left edge of a view that follows the playhead. */
+  readonly firstUs?: number | undefined;
   readonly onPick?: (node: NodeId, atUs: number) => void;
 }
 
@@ -48,12 +52,13 @@ export function SpaceTime(props: SpaceTimeProps): JSX.Element {
 }
 
 /** The view stands still while the playhead moves in it, and turns the page when the playhead comes near an edge. */
-function useRange({ recording, atUs, range, usPerPixel = 2900 }: SpaceTimeProps, { width }: Size): readonly [number, number] {
-  const start = useRef<number | null>(null);
+function useRange({ recording, atUs, range, usPerPixel = 2900, firstUs }: SpaceTimeProps, { width }: Size): readonly [number, number] {
+  const start = useRef<number | null>(firstUs ?? null);
   if (range !== undefined || atUs === undefined) return range ?? [0, Math.max(1000, recording.endUs * 1.01)];
   const spanUs = Math.max(width, 760) * usPerPixel;
   const share = start.current === null ? Number.NaN : (atUs - start.current) / spanUs;
-  if (!(share >= 0.12 && share <= 0.94)) start.current = Math.max(0, atUs - spanUs * (share > 0.94 && share < 1 ? 0.5 : 0.77));
+  if (!((share >= 0.12 || (share >= 0 && start.current === firstUs)) && share <= 0.94))
+    start.current = Math.max(0, atUs - spanUs * (share > 0.94 && share < 1 ? 0.5 : 0.77));
   return [start.current as number, (start.current as number) + spanUs];
 }
 
@@ -71,6 +76,7 @@ function Diagram(props: SpaceTimeProps & { readonly size: Size; readonly lanes: 
     () => <FaultMarks recording={recording} layout={layout} untilUs={faultsUntilUs} />,
     [recording, layout, faultsUntilUs],
   );
+  const overlay = useMemo(() => props.overlay?.(messages, layout), [messages, layout]);
   const axes = useMemo(() => <Axes layout={layout} selected={selected} />, [layout, selected]);
   const { coneUs = atUs } = props;
   const cone = selected === undefined ? null : { recording, layout, selected, atUs: coneUs, edges: lightCone(recording, selected, coneUs) };
@@ -92,6 +98,7 @@ function Diagram(props: SpaceTimeProps & { readonly size: Size; readonly lanes: 
       )}
       {faults}
       {cone !== null && <ConeRim {...cone} />}
+      {overlay}
       {props.showsValues === true && <Values recording={recording} layout={layout} atUs={atUs} />}
       <Operations recording={recording} layout={layout} atUs={atUs} marked={marked} />
       {axes}

@@ -86,6 +86,7 @@ const event = (kind: 'fault' | 'crash', atUs: number, text: string, code: readon
   result: null,
   failed: kind === 'crash',
   conflicts: false,
+  link: null,
   connection: null,
   code,
   notes: [],
@@ -199,6 +200,7 @@ class Explainer {
       result: exchange.result ?? (endUs === null ? NO_ANSWER : `${NO_ANSWER}: the connection was lost`),
       failed: exchange.failed || exchange.result === null,
       conflicts,
+      link: [connection.node, connection.peer],
       connection: connection.isDatabase ? `${connection.peer} connection ${connection.number}` : null,
       code: origin === null ? [] : this.#run.sites.linesOf(origin),
       notes: [

@@ -35,16 +35,17 @@ function weightOf(statement: Statement, { conflicting, inFlight, race }: Focus):
 /** Returns the statements in their order, each with the number of times that it was sent. */
 export function selectStatements(statements: readonly Statement[], focus: Focus): ReadonlyMap<Statement, number> {
   const candidates = focus.race === null ? statements : ofRace(statements, focus.race);
+  const lastUs = candidates.findLast(({ actor }) => actor.request !== null)?.atUs ?? candidates.at(-1)?.atUs ?? 0;
+  const distanceOf = ({ atUs }: Statement): number =>
+    Math.min(...(focus.moments.length > 0 ? focus.moments : [lastUs]).map((us) => Math.abs(us - atUs)));
   const counts = new Map<Statement, number>();
   for (const own of groupBy(candidates, ({ actor }) => actor).values())
     for (const same of groupBy(own, (statement) => `${shapeOf(statement)} ${statement.exchange.result}`).values()) {
       const isRepeated = same.length > MOST_REPEATS && same[0]?.exchange.control === undefined;
-      for (const [i, statement] of same.entries())
-        if (!isRepeated || i === 0 || focus.inFlight.has(statement)) counts.set(statement, isRepeated && i === 0 ? same.length : 1);
+      // A request's retries are told from their beginning, and polling where it matters.
+      const sample = same[0]?.actor.request === null ? same.reduce((a, b) => (distanceOf(b) < distanceOf(a) ? b : a)) : same[0];
+      for (const statement of same) if (!isRepeated || statement === sample) counts.set(statement, isRepeated ? same.length : 1);
     }
-  const lastUs = candidates.findLast(({ actor }) => actor.request !== null)?.atUs ?? candidates.at(-1)?.atUs ?? 0;
-  const distanceOf = ({ atUs }: Statement): number =>
-    Math.min(...(focus.moments.length > 0 ? focus.moments : [lastUs]).map((us) => Math.abs(us - atUs)));
   const ranked = [...counts.keys()]
     .map((statement) => ({ statement, weight: weightOf(statement, focus), distance: distanceOf(statement) }))
     .sort((a, b) => b.weight - a.weight || a.distance - b.distance);

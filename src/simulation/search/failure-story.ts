@@ -180,7 +180,9 @@ function wholeStory(records: readonly TraceRecord[], servers: ReadonlySet<string
     event.kind === 'message' ? `${event.from} ${event.to} ${event.text.replace(/\d{4,}/g, '')}` : '';
   const counts = new Map<string, number>();
   for (const event of events) counts.set(keyOf(event), (counts.get(keyOf(event)) ?? 0) + 1);
-  return events.filter((event) => event.kind !== 'message' || (counts.get(keyOf(event)) ?? 0) <= POLLING);
+  // A node that was paused gets all retransmissions at once.
+  const isCopy = (event: DiagramEvent, i: number): boolean => JSON.stringify(event) === JSON.stringify(events[i - 1]);
+  return events.filter((event, i) => event.kind !== 'message' || ((counts.get(keyOf(event)) ?? 0) <= POLLING && !isCopy(event, i)));
 }
 
 /** Runs the replay once more, records its trace, and describes it. */

@@ -323,7 +323,9 @@ class Shrinker {
       this.#tryFewerSteps({ ...this.#plan, faults });
     }
     const steady = (links: LinkPlan): LinkPlan => ({ ...links, maxUs: links.minUs });
-    this.#tryFewerSteps({ ...this.#plan, links: steady(this.#plan.links), clientLinks: steady(this.#plan.clientLinks) });
+    // A service sends no fewer messages on fast links, and its race becomes harder to see.
+    if (this.#options.found === undefined)
+      this.#tryFewerSteps({ ...this.#plan, links: steady(this.#plan.links), clientLinks: steady(this.#plan.clientLinks) });
     const { liveness, durationMs, faults: left } = this.#plan;
     if (liveness !== null) {
       // What is stuck after the heal may be so from the start, and for a single operation.

@@ -1,6 +1,7 @@
 /** The nodes' logs around a moment: that of the chosen operation, of a fault, or one that is typed in. */
 import { useMemo, useState } from 'preact/hooks';
 import type { PageMeta } from '../../../src/report/index.ts';
+import { openingUs } from '../../shared/excerpt.ts';
 import { counted, showMoment } from '../../shared/format.ts';
 import { useStore } from './state.ts';
 
@@ -81,8 +82,7 @@ export function Logs() {
   const [around, setAround] = useState(1);
   const [node, setNode] = useState('');
   const all = useMemo(() => allLines(meta), [meta]);
-  const moment =
-    store.state.moment ?? (meta.timed ? meta.excerpt.recording.violations[0]?.atUs : undefined) ?? meta.faults[0]?.from ?? meta.from;
+  const moment = store.state.moment ?? (meta.timed ? openingUs(meta.excerpt) : undefined) ?? meta.faults[0]?.from ?? meta.from;
   const reach = meta.timed ? around * 1e6 : around * 100;
   const lines = all.filter(
     ({ x, node: own, kind }) => (node === '' || own === node || kind !== 'log') && (x === null || Math.abs(x - moment) <= reach),

@@ -4,8 +4,10 @@ import { type Excerpt, electionsOf, type PageMeta } from '../../../src/report/in
 import { contradictionOf } from '../../shared/caption.ts';
 import { classes, shortened } from '../../shared/drawing.ts';
 import { excerptNotes, offenceUs, offenderOf } from '../../shared/excerpt.ts';
+import { ExplanationView } from '../../shared/explanation.tsx';
 import { MessageTable } from '../../shared/message-table.tsx';
 import { SpaceTime } from '../../shared/space-time.tsx';
+import { textsOf } from '../../shared/space-time-texts.tsx';
 import { VerdictBadge } from './checks.tsx';
 
 const LONG_SENTENCE = 150;
@@ -50,8 +52,15 @@ function Diagram({ meta }: { readonly meta: PageMeta }) {
   const cone = violation === undefined || selected === 0 ? {} : { selected, atUs: violation.atUs, coneUs: offenceUs(recording) };
   return (
     <>
-      <div class={classes(!timed && 'untimed')}>
-        <SpaceTime recording={recording} range={range} marked={marked} label="Space-time diagram of the run" {...cone} />
+      <div class={classes(!timed && 'untimed', excerpt.explanation !== undefined && 'with-texts')}>
+        <SpaceTime
+          recording={recording}
+          range={range}
+          marked={marked}
+          overlay={textsOf(excerpt)}
+          label="Space-time diagram of the run"
+          {...cone}
+        />
       </div>
       <div class="below">
         <p class="hint">
@@ -84,6 +93,7 @@ export function Opening({ meta }: { readonly meta: PageMeta }) {
           <span class="soft">· {title}</span>
         </p>
         <h1 class={classes('headline', sentence.length > LONG_SENTENCE && 'long')}>{sentence}</h1>
+        {excerpt.explanation !== undefined && <ExplanationView explanation={excerpt.explanation} />}
       </div>
       {hasPicture(excerpt) && !isOfOtherTest(meta) ? <Diagram meta={meta} /> : <p />}
     </section>

@@ -26,7 +26,8 @@ export class Store {
 
   constructor(report: Report, theme: ViewState['theme']) {
     this.report = report;
-    const { from, to } = report.meta;
+    const { explanation, range } = report.meta.excerpt;
+    const [from, to] = explanation === undefined ? [report.meta.from, report.meta.to] : [range[0], Math.min(range[1], report.meta.to)];
     this.state = { from, to, chosen: null, filter: everything, moment: null, theme };
   }
 

@@ -19,6 +19,7 @@ export class Messages {
     const head = started ? 1 : 0;
     if (this.#rest.length < head + 4) return null;
     const end = head + this.#rest.readInt32BE(head);
+    if (end < head + 4) throw new RangeError(`a message of PostgreSQL has the length ${end - head}`);
     if (this.#rest.length < end) return null;
     const bytes = this.#rest.subarray(0, end);
     this.#rest = this.#rest.subarray(end);
