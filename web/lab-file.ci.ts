@@ -108,6 +108,27 @@ describe.skipIf(browserMissing)('lightcone lab FILE in Chromium (skipped where /
     expect(await page.locator('.footnotes').innerText()).toMatch(/the moment when \S+ answered/);
   });
 
+  it("opens on a service's race, as its report does, and the axis follows the steps", async () => {
+    const command = await saved(`simulate ${example('checkout/program.ts')} --seed 1 --parallel 1 --save race.json --html race.html`);
+    const report = await browser.open(join(folder, 'race.html'), { width: 390 });
+    onTestFinished(() => report.page.close());
+    expect([await report.page.evaluate(accessibilityComplaints), await report.page.evaluate(contrastComplaints)]).toEqual([[], []]);
+    const lab = await opened(command);
+    const ticksOf = async (page: Page): Promise<string> => (await page.locator('.space-time .tick').allTextContents()).join();
+    for (const page of [report.page, lab]) {
+      expect(await page.locator('.explanation h2').innerText()).toMatch(/^The race: A and B each read orders \(id = \d+\)/);
+      expect(await page.locator('.explanation .conflicts').first().innerText()).toMatch(/FROM orders WHERE id = \d+.*server\.js:\d+/s);
+      expect(await page.locator('.space-time .step-ray').count()).toBe(6);
+      expect((await page.locator('.space-time .said').allTextContents()).join()).toMatch(/B POST payments/);
+      expect(await ticksOf(page)).toMatch(/ ms$/);
+    }
+    const before = await ticksOf(lab);
+    await lab.getByRole('button', { name: 'Go to the violation' }).click();
+    await expect.poll(() => ticksOf(lab)).not.toBe(before);
+    await lab.locator('.explanation button').first().click();
+    await expect.poll(() => lab.locator('.events button').first().innerText()).toMatch(/#\d SELECT status, cents FROM orders/);
+  });
+
   it('shows the folder of a run with the verdict of its report, and no light cone without messages', async () => {
     const trace = write('run/trace.jsonl', staleRead);
     write(

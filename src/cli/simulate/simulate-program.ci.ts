@@ -18,6 +18,7 @@ describe('lightcone simulate FILE', () => {
     const { code, out } = await lightcone(`simulate ${example} --save ${saved}`);
     expect(code).toBe(1);
     expect(out).toMatch(/^VIOLATION {2}linearizability at seed \d+/m);
+    expect(out).toMatch(/^ {2}again: npx lightcone simulate \S+ --seed \d+\n\nShrunk to/m);
     expect(out).toMatch(/^Shrunk to \d of 3 nodes, 1 of \d+ faults, [2-4] of \d+ operations/m);
     expect(out).toMatch(/^ {2}\d+\.\d ms {2}partition \{n\d\}/m);
     expect(out).toMatch(/● PUT \/notes\/\d \d+/);

@@ -18,6 +18,7 @@ import {
 } from '../../simulation/index.ts';
 import type { TraceRecord } from '../../trace/index.ts';
 import type { Segment } from '../network/segment.ts';
+import { LOSE_ANSWER } from '../network/stubbed-host.ts';
 import { CallSites } from './call-sites.ts';
 import { oneLine } from './exchange.ts';
 import { explanationOf, type FaultMoment } from './explanation.ts';
@@ -101,9 +102,11 @@ function faultsIn(records: readonly Record[], names: readonly string[]): readonl
     const atUs = (record.timeNs ?? 0) / 1000;
     const node = record['x-faultAt'];
     if (record.type === 'note' && node !== undefined) return [{ atUs, text: record.text, isEnd: false, nodes: [node] }];
-    if (record.type !== 'fault' || (record.phase === 'end' && record.fault === 'action')) return [];
+    if (record.type !== 'fault') return [];
     if (record.phase === 'start' && reported.has(record.timeNs)) return [];
     const detail = JSON.stringify(record.detail ?? null);
+    // Other actions wait for their moment, and report it.
+    if (record.fault === 'action' && (record.phase === 'end' || !detail.includes(JSON.stringify(LOSE_ANSWER)))) return [];
     const nodes = names.filter((name) => detail.includes(JSON.stringify(name)));
     return [{ atUs, text: faultRecordInWords(record), isEnd: record.phase === 'end', nodes }];
   });

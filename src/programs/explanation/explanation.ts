@@ -32,6 +32,7 @@ const MOST_PLACES = 2;
 const MOST_REQUESTS = 8;
 /** An answer that travels for longer was held up by a fault. */
 const LATE_US = 20_000;
+const LONGEST_RESPONSE = 60;
 const NO_ANSWER = 'no answer';
 
 const labelOf = (index: number): string => String.fromCharCode(65 + (index % 26)) + (index < 26 ? '' : Math.floor(index / 26));
@@ -74,7 +75,8 @@ function repetitionInWords(shown: readonly Statement[], label: (actor: Actor) =>
 }
 
 function actorInWords({ node, request }: Actor, label: string, isRestarted: boolean): ExplainedActor {
-  if (request !== null) return { label, text: `${request.text} on ${node}`, result: request.result ?? NO_ANSWER };
+  if (request !== null)
+    return { label, text: `${request.text} on ${node}`, result: oneLine(request.result ?? NO_ANSWER, LONGEST_RESPONSE) };
   return { label, text: `${node}${isRestarted ? ' after a restart' : ''}, not traced to a request`, result: null };
 }
 

@@ -12,7 +12,10 @@ type Condition = Access['where'];
 
 const POSSIBLE: Overlap = { isCertain: false, rows: '' };
 const asCondition = (row: Row): Condition => new Map([...row].map(([column, value]) => [column, [value]]));
-const shared = (a: readonly string[], b: readonly string[] = []): string | undefined => a.find((value) => b.includes(value));
+/** A client sends `true`, and the server answers `t`. */
+const isSame = (a: string, b: string): boolean => a === b || /^(t true|true t|f false|false f)$/.test(`${a} ${b}`);
+const shared = (a: readonly string[], b: readonly string[] = []): string | undefined =>
+  a.find((value) => b.some((other) => isSame(value, other)));
 
 const certain = (pairs: readonly (readonly [string, string | undefined])[]): Overlap => ({
   isCertain: true,

@@ -4,6 +4,9 @@ import { type Race, shapeOf } from './races.ts';
 import type { Statement } from './statements.ts';
 
 const MOST_STEPS = 24;
+/** With more steps than this, reads that conflict with nothing are left out. */
+const FEW_STEPS = 10;
+const READ = 2;
 /** What an actor sends more often than this, with the same result, is shown once. */
 const MOST_REPEATS = 3;
 
@@ -29,7 +32,8 @@ function weightOf(statement: Statement, { conflicting, inFlight, race }: Focus):
   if (conflicting.has(statement)) return race === null ? 3 : 5;
   if (exchange.failed || exchange.result === null) return 4;
   if (!connection.isDatabase || exchange.accesses.some(({ writes }) => writes)) return 3;
-  return actor.request !== null || race !== null ? 2 : Number(exchange.accesses.length > 0 || exchange.control !== undefined);
+  if (exchange.control !== undefined || /\bpg_(try_)?advisory/.test(exchange.text)) return actor.request !== null || race !== null ? 3 : 1;
+  return actor.request !== null || race !== null ? READ : Number(exchange.accesses.length > 0);
 }
 
 /** Returns the statements in their order, each with the number of times that it was sent. */
@@ -49,10 +53,11 @@ export function selectStatements(statements: readonly Statement[], focus: Focus)
   const ranked = [...counts.keys()]
     .map((statement) => ({ statement, weight: weightOf(statement, focus), distance: distanceOf(statement) }))
     .sort((a, b) => b.weight - a.weight || a.distance - b.distance);
-  // A driver's greeting is shown only if there is nothing else.
+  // A driver's greeting has the weight 0, and is shown only if there is nothing else.
+  const least = focus.race !== null && ranked.length > FEW_STEPS ? READ + 1 : Math.min(1, ranked[0]?.weight ?? 0);
   const kept = new Set(
     ranked
-      .filter(({ weight }) => weight > 0 || ranked[0]?.weight === 0)
+      .filter(({ weight }) => weight >= least)
       .slice(0, MOST_STEPS)
       .map(({ statement }) => statement),
   );

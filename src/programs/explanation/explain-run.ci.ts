@@ -1,0 +1,146 @@
+import { symlinkSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { afterAll, assert, describe, expect, it } from 'vitest';
+import { type Explanation, explanationLines } from '../../report/index.ts';
+import type { Fault } from '../../scenario/index.ts';
+import { type Plan, simulate } from '../../simulation/index.ts';
+import type { OperationContext } from '../operations/definition.ts';
+import { inTurn, searchedProgram } from '../run/simulation.ts';
+import { createFolder, folder } from '../testing.ts';
+import { explainRun } from './explain-run.ts';
+
+afterAll(createFolder());
+symlinkSync(fileURLToPath(new URL('../../../node_modules', import.meta.url)), new URL('node_modules', folder));
+writeFileSync(new URL('schema.sql', folder), 'CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT generate_series(1, 9), 0');
+
+/** `setup` is line 1 of the service, and `lines` are those from 2 on. They get the number of their request as `id`. */
+const service = (setup: string, ...lines: readonly string[]): string =>
+  `import http from 'node:http'; ${setup}; http.createServer(async (request, response) => { const id = Number(request.url.slice(1));
+${lines.join('\n')}
+response.end(); }).listen(process.env.PORT);`;
+
+const pool = (max: number): string =>
+  `import pg from 'pg'; const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: ${max} })`;
+const withPostgres = { databases: ['postgres'], setup: './schema.sql' };
+const START_MS = 1000;
+
+interface Trial {
+  readonly requests?: number;
+  readonly faults?: readonly Fault[];
+  readonly more?: object;
+}
+
+/** Sends all requests at once. `check` always fails. */
+async function explained(
+  file: string,
+  source: string,
+  { requests = 2, faults = [], more = withPostgres }: Trial = {},
+): Promise<Explanation> {
+  writeFileSync(new URL(file, folder), source);
+  const operations = { call: ({ url, id }: OperationContext) => fetch(`${url}/${id}`, { method: 'POST' }) };
+  const program = searchedProgram(
+    { services: { api: { entry: file } }, operations, check: () => false, settleMs: 0, ...more },
+    file,
+    folder,
+  );
+  return inTurn(() => {
+    const drawn = program.plan?.(1, 1, []) as Plan;
+    const planned = Array.from({ length: requests }, (_, i) => ({
+      ...(drawn.workload.planned?.[0] ?? assert.fail()),
+      atUs: START_MS * 1000,
+      client: i + 1,
+      value: i + 1,
+    }));
+    const links = { ...drawn.links, minUs: 1000, maxUs: 1000 };
+    const plan = { ...drawn, faults, links, clientLinks: links, durationMs: 2 * START_MS, workload: { ...drawn.workload, planned } };
+    const { hash } = simulate(program.subject, plan);
+    const { explanation, result } = explainRun(program.subject, { plan, hash });
+    expect(result.hash).toBe(hash);
+    return explanation ?? assert.fail();
+  });
+}
+
+const withoutFolder = (text: string): string => text.replaceAll(fileURLToPath(folder), '');
+
+/** Each step as the path of its request, its text and its line. */
+const sentBy = ({ actors, steps }: Explanation): string[] =>
+  steps.map(({ actor, text, code }) =>
+    withoutFolder(`${actors.find(({ label }) => label === actor)?.text.split(' ')[1]} ${text} at ${code[0]}`),
+  );
+
+describe('the explanation of a failure', () => {
+  it('names the rows, results, connections and lines of a lost update', async () => {
+    const source = service(
+      pool(2),
+      "const { rows } = await pool.query({ name: 'get', text: 'SELECT n FROM t WHERE id = $1', values: [3] });",
+      "await pool.query('UPDATE t SET n = $2 WHERE id = $1', [3, rows[0].n + 1]);",
+    );
+    const text = withoutFolder(explanationLines(await explained('lost.mjs', source), 200).join('\n'));
+    expect(text).toMatch(
+      /^The race: A and B each read t \(id = 3\) before the other's write took effect\.\n {2}A: POST \/\d on api-1 -> 200\n/,
+    );
+    expect(text).toMatch(/B \* SELECT n FROM t WHERE id = 3\n +-> 1 row: n = 0.*\n +at lost\.mjs:2, postgres connection 2\n/);
+    expect(text).toMatch(/A \* UPDATE t SET n = 1 WHERE id = 3\n +-> 1 row changed.*\n +at lost\.mjs:3, postgres connection 1\n/);
+  });
+
+  it('gives each statement to its caller although a pool hands its one connection from request to request', async () => {
+    const source = service(
+      pool(1),
+      "if (id % 2 === 0) await pool.query('SELECT n FROM t WHERE id = $1', [id]);",
+      'else { const client = await pool.connect();',
+      "await client.query('UPDATE t SET n = 1 WHERE id = $1', [id]);",
+      'client.release(); }',
+    );
+    const explanation = await explained('pool.mjs', source, { requests: 5 });
+    const expected = (id: number): string =>
+      id % 2 === 0 ? `/${id} SELECT n FROM t WHERE id = ${id} at pool.mjs:2` : `/${id} UPDATE t SET n = 1 WHERE id = ${id} at pool.mjs:4`;
+    expect(sentBy(explanation).sort()).toEqual([1, 2, 3, 4, 5].map(expected));
+    expect([explanation.kind, explanation.legend]).toEqual(['sequence', null]);
+  });
+
+  it('finds no race between transactions that lock their row', async () => {
+    const source = service(
+      pool(2),
+      "const client = await pool.connect(); await client.query('BEGIN'); await client.query('SELECT n FROM t WHERE id = 1 FOR UPDATE');",
+      "await client.query('UPDATE t SET n = n + 1 WHERE id = 1'); await client.query('COMMIT'); client.release();",
+    );
+    expect((await explained('locked.mjs', source)).headline).toBe('No fault took effect, and no race between statements was found.');
+  });
+
+  it('finds the callers of commands that Redis clients queue and write later, by their lines in TypeScript', async () => {
+    writeFileSync(new URL('tsconfig.json', folder), '{}');
+    const source = service(
+      "import { createClient } from 'redis'; enum Step { One = 1 } const redis = await createClient({ url: process.env.REDIS_URL }).connect()",
+      "const n: number = Number(await redis.get('n'));",
+      "await redis.multi().set('n', n + Step.One).set('by', id).exec();",
+    );
+    const explanation = await explained('counter.mts', source, { more: { databases: ['redis'] } });
+    expect(explanation.headline).toBe("The race: A and B each read n before the other's write took effect.");
+    expect(sentBy(explanation)).toEqual(
+      expect.arrayContaining([
+        '/1 GET n at counter.mts:2',
+        '/2 GET n at counter.mts:2',
+        '/1 SET by 1 at counter.mts:3',
+        '/2 SET by 2 at counter.mts:3',
+      ]),
+    );
+  });
+
+  it('opens on the uncaught error with its stack, the fault before it and the call that was in flight', async () => {
+    const source = service(
+      'const give = (why) => { throw new Error(why); }',
+      "await fetch('https://pay.example/slow', { signal: AbortSignal.timeout(300) }).catch(() => undefined);",
+      "give('no answer');",
+    );
+    const hosts = { 'https://pay.example': () => new Promise<never>(() => undefined) };
+    const faults: Fault[] = [{ fault: 'pause', node: 'api-1', atMs: START_MS + 100, forMs: 50 }];
+    const { kind, headline, steps } = await explained('crash.mjs', source, { requests: 1, faults, more: { hosts } });
+    expect([kind, headline]).toEqual([
+      'crash',
+      'The crash: api-1 ends with Error: no answer. The last fault before it: api-1: stands still.',
+    ]);
+    expect(steps.map((step) => step.kind)).toEqual(['call', 'fault', 'fault', 'crash']);
+    expect(steps[0]).toMatchObject({ text: 'GET pay.example/slow', result: 'no answer', notes: ['in flight at the fault'] });
+    expect(steps.at(-1)?.code.map(withoutFolder)).toEqual(['give (crash.mjs:1)', expect.stringMatching(/crash\.mjs:3\)$/)]);
+  });
+});

@@ -1,0 +1,84 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import type { Access } from './exchange.ts';
+import { overlapOf } from './overlap.ts';
+import { accessesOf } from './sql-access.ts';
+import { statementInWords, tokensOf } from './sql-text.ts';
+
+const inWords = (sql: string, parameters: readonly (string | null)[] = [], most = 300): string =>
+  statementInWords(tokensOf(sql, parameters), most);
+
+function accesses(sql: string): readonly Access[] {
+  const { own, inner } = accessesOf(tokensOf(sql));
+  return [...own, ...inner];
+}
+
+describe('the text of a statement', () => {
+  it("loses an ORM's column list and keeps its table, WHERE clause and parameters", () => {
+    const columns = Array.from({ length: 30 }, (_, i) => `"public"."Account"."column${i}"`).join(', ');
+    expect(inWords(`SELECT ${columns} FROM "public"."Account" WHERE "public"."Account"."id" = $1 LIMIT $2`, ['acct_42', '1'])).toBe(
+      "SELECT ... FROM Account WHERE id = 'acct_42' LIMIT 1",
+    );
+  });
+
+  it('loses its middle if it is still too long', () => {
+    const changes = Array.from({ length: 30 }, (_, i) => `column${i} = ${i}`).join(', ');
+    expect(inWords(`UPDATE t SET ${changes} WHERE id = $1`, ['7'], 50)).toBe('UPDATE t SET column0 = 0, column1 ... WHERE id = 7');
+  });
+
+  it('has no parameter within strings and comments', () => {
+    expect(inWords("SELECT '$1', $a$ $1 $a$, $1, $2 -- $1\n, $3", ['x', null])).toBe("SELECT '$1', '$1', 'x', NULL , $3");
+  });
+});
+
+describe('the tables of a statement', () => {
+  it.each([
+    ['SELECT * FROM a JOIN s.b AS x ON x.id = a.b FOR UPDATE', 'read a, read s.b'],
+    ['WITH job AS (INSERT INTO jobs (id) VALUES (1) RETURNING id) SELECT * FROM job', 'write jobs'],
+    ['INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET n = 1', 'write t'],
+    ['DELETE FROM ONLY "T" WHERE id IN (SELECT id FROM u)', 'write T, read u'],
+    ['UPDATE jobs SET taken = true WHERE id = (SELECT id FROM jobs LIMIT 1)', 'write jobs'],
+    ['CREATE TABLE IF NOT EXISTS public.t (id int); TRUNCATE u', 'write t, write u'],
+    ['SELECT extract(epoch FROM now()), a IS DISTINCT FROM b FROM generate_series(1, 2)', ''],
+  ])('%s: %s', (sql, expected) => {
+    const found = accesses(sql).map(({ name, writes }) => `${writes ? 'write' : 'read'} ${name}`);
+    expect(found.join(', ')).toBe(expected);
+  });
+
+  it('are found in any text without an error, and its words keep their limit', () => {
+    const words = 'select insert into update delete from where and or in any as with values set t . , ( ) = :: \' " $1 $$ 1 ; -- /*'.split(
+      ' ',
+    );
+    const property = fc.property(fc.array(fc.oneof(fc.constantFrom(...words), fc.string()), { maxLength: 60, size: 'max' }), (parts) => {
+      const sql = parts.join(' ');
+      for (const { name } of accesses(sql)) expect(sql.toLowerCase()).toContain(name.toLowerCase().split('.')[0]);
+      expect(inWords(sql, ['a'], 40).length).toBeLessThanOrEqual(40);
+    });
+    fc.assert(property, { seed: 1, numRuns: 500 });
+  });
+});
+
+describe('two statements on one table', () => {
+  it.each([
+    ['SELECT * FROM t WHERE id = 1', 'UPDATE t SET n = 1 WHERE (t.id = 1::int AND n = 0)', 'id = 1'],
+    ["SELECT * FROM t WHERE id = ANY('{1,2}')", 'DELETE FROM t WHERE id IN (2, 3)', 'id = 2'],
+    ["SELECT * FROM t WHERE mail = 'a'", "INSERT INTO t (id, mail) VALUES (1, 'b'), (2, 'a')", "mail = 'a'"],
+    ['SELECT * FROM t WHERE shift = 1', "UPDATE t SET n = 1 WHERE shift = 1 AND doctor = 'a'", 'shift = 1'],
+    ['SELECT * FROM t', 'INSERT INTO t VALUES (1)', ''],
+    ['SELECT * FROM t WHERE id = 1', 'UPDATE t SET n = 1 WHERE id = 2', 'different'],
+    ['SELECT * FROM t WHERE id = 1', 'UPDATE u SET n = 1 WHERE id = 1', 'different'],
+    ['UPDATE t SET n = 1 WHERE a = 1 AND b = 1', 'UPDATE t SET n = 1 WHERE a = 1 AND b = 2', 'different'],
+    ['SELECT * FROM t WHERE seat = 1', "INSERT INTO t VALUES (2, 'a')", 'different'],
+    ['INSERT INTO t (a) VALUES (1)', 'INSERT INTO t (a) VALUES (1)', 'different'],
+    ['SELECT * FROM t WHERE seat = 1', "INSERT INTO t VALUES (1, 'a')", 'unknown'],
+    ['SELECT * FROM t WHERE a = 1 AND b = 1', 'UPDATE t SET n = 1 WHERE a = 1 AND c = 1', 'unknown'],
+    ['SELECT * FROM t WHERE id = 1 OR n = 5', 'UPDATE t SET n = 1 WHERE id = 2', 'unknown'],
+    ['SELECT * FROM t WHERE id = 1 + 1', 'UPDATE t SET n = 1 WHERE id = 1', 'unknown'],
+  ])('%s and %s: %s', (first, second, expected) => {
+    const [a, b] = [accesses(first)[0] as Access, accesses(second)[0] as Access];
+    const found = [overlapOf(a, b), overlapOf(b, a)].map((overlap) =>
+      overlap === null ? 'different' : overlap.isCertain ? overlap.rows : 'unknown',
+    );
+    expect(found).toEqual([expected, expected]);
+  });
+});
