@@ -73,7 +73,7 @@ export function ExplanationView({ explanation, atUs, seek }: ExplanationProps): 
           </li>
         ))}
       </ul>
-      <ol ref={list}>
+      <ol ref={list} tabIndex={seek && 0}>
         {steps.map((step, i) => {
           const time = `${(step.atUs / 1000).toFixed(1)} ms`;
           return (
