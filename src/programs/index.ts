@@ -7,9 +7,11 @@ export {
   type ProgramDefinition,
   type ServiceDefinition,
 } from './definition/definition.ts';
+export { namesFile, parseNodeOptions, splitNodeOptions } from './definition/node-options.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
 export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } from './faults/kinds.ts';
+export { isTypeScriptLoader } from './modules/module-hooks.ts';
 export type { HostRequest, HostStub } from './network/stubbed-host.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition } from './operations/definition.ts';
 export { hasStayedInUtc } from './process/time-zone.ts';

@@ -13,8 +13,9 @@ import { listed } from '../shell/listed.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';
 import type { Io, Verb } from '../shell/verb.ts';
 import { migrationScript } from './migration-template.ts';
-import { operationsDefinition } from './operations-template.ts';
+import { operationsDefinition, startFields, variablesOf } from './operations-template.ts';
 import { type Project, readProject } from './project.ts';
+import type { FoundService } from './services.ts';
 import { type Files, programFiles, protocolFiles, systemFiles } from './templates.ts';
 
 export const initVerb: Verb = {
@@ -81,27 +82,56 @@ function initProgram(args: Arguments, io: Io): number {
   const [, given] = args.positionals;
   if (given !== undefined && !existsSync(given))
     throw new LightconeError('LC_FILE', `${given} cannot be read: there is no such file`, { given });
-  const project = readProject();
-  const service = given ?? project.service;
-  write('.', filesFor(service, project), io);
-  const fields = project.databases.length === 0 ? '`env`, `write` and `read`' : '`env`, `operations` and `check`';
-  if (service !== null) io.out(`It starts ${service}. Change ${fields} in ${DEFINITION} to what that service expects.`);
-  if (service !== null && project.databases.includes('postgres') && (project.setup ?? project.migrator) === null)
-    io.out('No migrations were found. Unless the service creates its tables, name SQL files or a script that migrates in `setup`.');
-  if (service !== null && project.unsupported.length > 0)
-    io.out(`Not simulated: ${project.unsupported.join(', ')}. Switch what uses that off, with a variable in \`env\`.`);
+  const project = readProject(given);
+  const { service } = project;
+  if (service === null) refuseExample(project);
+  write('.', filesFor(project), io);
+  for (const line of service === null ? [] : findingsOf(service, project)) io.out(line);
   io.out(`Next: ${PROGRAM} simulate ./${DEFINITION}${service === null ? ' (finds the bug in the example)' : ''}`);
   io.out(`As a test: ${project.runsVitest ? 'npx vitest run' : 'node --test'} ${TEST}`);
   return 0;
 }
 
+/** The example is only for a project that shows no sign of a service of its own. */
+function refuseExample({ startCommand, databases }: Project): void {
+  if (startCommand === null && databases.length === 0) return;
+  const why =
+    startCommand === null
+      ? 'package.json has no start script'
+      : `the start script runs \`${startCommand}\`, which names no file that exists`;
+  throw usageError(`${why}: name the file that node starts in production, as in \`${PROGRAM} init program src/server.js\``, {});
+}
+
+/** What the user has to know about the definition. */
+function findingsOf(service: FoundService, { worker, others, databases, setup, migrator, unsupported }: Project): readonly string[] {
+  const fields = databases.length === 0 ? '`env`, `write` and `read`' : '`env`, `operations` and `check`';
+  const command = [...service.execArgv, service.entry, ...service.args].join(' ');
+  const dropped = [...new Set([...service.dropped, ...(databases.length === 0 ? [] : (worker?.dropped ?? []))])];
+  const hasNoSchema = databases.includes('postgres') && (setup ?? migrator) === null;
+  return [
+    `It starts ${command === service.entry ? command : `\`node ${command}\``}. Change ${fields} in ${DEFINITION} to what that service expects.`,
+    service.note ?? [],
+    dropped.length === 0 ? [] : `Left out of the start command: ${dropped.join(', ')}.`,
+    others.length === 0 ? [] : `Not started: ${others.join(', ')}. Add to \`services\` what takes part.`,
+    hasNoSchema
+      ? 'No migrations were found. Unless the service creates its tables, name SQL files or a script that migrates in `setup`.'
+      : [],
+    unsupported.length === 0 ? [] : `Not simulated: ${unsupported.join(', ')}. Switch what uses that off, with a variable in \`env\`.`,
+  ].flat();
+}
+
 /** The example, or its definition and test for a service that is there. */
-function filesFor(service: string | null, project: Project): Files {
+function filesFor(project: Project): Files {
+  const { service } = project;
   const { [EXAMPLE]: example = '', [DEFINITION]: definition = '', [TEST]: written = '' } = programFiles();
   const test = project.runsVitest ? written.replace("'node:test'", "'vitest'") : written;
   if (service === null) return { [EXAMPLE]: example, [DEFINITION]: definition, [TEST]: test };
-  if (project.databases.length === 0)
-    return { [DEFINITION]: definition.replaceAll('./settings.mjs', () => fromDefinition(service)), [TEST]: test };
+  if (project.databases.length === 0) {
+    const started = definition
+      .replace(/entry: .*(?=,)/, () => startFields(service, fromDefinition).join(',\n  '))
+      .replace('SELF:', (next) => variablesOf(service) + next);
+    return { [DEFINITION]: started, [TEST]: test };
+  }
   const { migrator } = project;
   return {
     ...(migrator === null ? {} : { [MIGRATION]: migrationScript(migrator, fromDefinition) }),
@@ -113,5 +143,5 @@ function filesFor(service: string | null, project: Project): Files {
 /** As a relative URL, which has no quotes and no spaces. */
 function fromDefinition(service: string): string {
   const [from, to] = [DEFINITION, service].map((path) => pathToFileURL(path).pathname) as [string, string];
-  return posix.relative(posix.dirname(from), to).replaceAll("'", '%27');
+  return posix.relative(posix.dirname(from), to).replaceAll("'", '%27') || '.';
 }

@@ -1,19 +1,44 @@
 /** The definition that `init program` writes for a service with databases. Its operation and its check are examples to replace. */
 import type { Project } from './project.ts';
+import type { Start } from './start-script.ts';
 
 const SQL_CHECK = `  async check({ history, sql }) {
     const [{ count }] = await sql('SELECT count(*)::int FROM orders');`;
 const REDIS_CHECK = `  async check({ history, redis }) {
     const count = await redis('SCARD', 'orders');`;
 
-/** `relative` gives the address of a project's file from the definition. */
-export function operationsDefinition(
-  service: string,
-  { worker, env, databases, setup }: Project,
-  relative: (path: string) => string,
-): string {
+/** Gives the address of a project's file from the definition. */
+type Relative = (path: string) => string;
+
+const literal = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
+
+/** As fields of an object, each followed by a comma and a space. */
+export const variablesOf = ({ env }: Start): string =>
+  Object.entries(env)
+    .map(([name, value]) => `${name}: ${literal(value)}, `)
+    .join('');
+
+/** The fields that start a service, as source text. */
+export function startFields({ entry, folder, execArgv, args }: Start, relative: Relative): readonly string[] {
+  const lists = Object.entries({ execArgv, args }).filter(([, words]) => words.length > 0);
+  return [
+    `entry: new URL('${relative(entry)}', import.meta.url)`,
+    ...(folder === '.' && execArgv.length === 0 ? [] : [`cwd: new URL('${relative(folder)}/', import.meta.url)`]),
+    ...lists.map(([name, words]) => `${name}: [${words.map(literal).join(', ')}]`),
+  ];
+}
+
+const environmentOf = (start: Start): string => (variablesOf(start) === '' ? '{}' : `{ ${variablesOf(start).slice(0, -2)} }`);
+
+function serviceLines(name: string, fields: readonly string[]): string {
+  const all = [...fields, 'nodes: 2'];
+  return fields.length === 1 ? `${name}: { ${all.join(', ')} },` : `${name}: {\n${all.map((field) => `      ${field},\n`).join('')}    },`;
+}
+
+export function operationsDefinition(service: Start, { worker, databases, setup }: Project, relative: Relative): string {
   const file = (path: string): string => `new URL('${relative(path)}', import.meta.url)`;
-  const variables = Object.entries(env).map(([name, value]) => ` ${name}: '${value}'`);
+  const ofWorker =
+    worker === null ? [] : [...startFields(worker, relative), ...(variablesOf(worker) === '' ? [] : [`env: ${environmentOf(worker)}`])];
   return `/** Lightcone runs these services on simulated networks, under faults: npx lightcone simulate ./lightcone/program.mjs */
 import assert from 'node:assert/strict';
 import { defineProgram } from 'lightcone/programs';
@@ -21,12 +46,12 @@ import { defineProgram } from 'lightcone/programs';
 export default defineProgram({
   services: {
     // It listens on process.env.PORT. If it has a fixed port, add it: \`port: 3000\`.
-    api: { entry: ${file(service)}, nodes: 2 },${worker === null || worker === service ? '' : `\n    worker: { entry: ${file(worker)}, nodes: 2 },`}
+    ${serviceLines('api', startFields(service, relative))}${worker === null ? '' : `\n    ${serviceLines('worker', ofWorker)}`}
   },
   databases: [${databases.map((name) => `'${name}'`).join(', ')}],
   ${setup === null ? "// Your schema or migrations: setup: new URL('../schema.sql', import.meta.url)," : `setup: ${file(setup)},`}
   // DATABASE_URL and REDIS_URL are set. Whatever else the services read from their environment stands here.
-  env: {${variables.join()}${variables.length === 0 ? '' : ' '}},
+  env: ${environmentOf(service)},
   // Third-party APIs: hosts: { 'https://payments.example': (request) => Response.json({}) },
 
   // Replace this with what your clients do. The operations of one round run at the same time.

@@ -1,15 +1,9 @@
-/** What `init program` learns from a project's `package.json`: its services, databases and migrations. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { isCode } from '../shell/user-module.ts';
-
-type Names = { readonly [name: string]: string };
-
-interface Manifest {
-  readonly main?: string;
-  readonly scripts?: Names;
-  readonly dependencies?: Names;
-  readonly devDependencies?: Names;
-}
+/** What `init program` learns from the `package.json` files of a project: its services, databases and migrations. */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { posix } from 'node:path';
+import { findServices, type Services } from './services.ts';
+import { type FinalCommand, findFile, followScript, startOf } from './start-script.ts';
+import { findWorkspace, type Package, readPackage, type Workspace, withLocalDependencies } from './workspaces.ts';
 
 /** A tool that runs the project's migrations, and the file with its settings. */
 export interface Migrator {
@@ -17,12 +11,9 @@ export interface Migrator {
   readonly config: string;
 }
 
-export interface Project {
-  /** The file that starts the service. Null: there is none yet. */
-  readonly service: string | null;
-  readonly worker: string | null;
-  /** The variables that the start script sets. */
-  readonly env: Names;
+export interface Project extends Services {
+  /** The first words of the command in which the start script ends. Null: there is no such script. */
+  readonly startCommand: string | null;
   readonly databases: readonly string[];
   /** The schema or the migrations. */
   readonly setup: string | null;
@@ -40,82 +31,46 @@ const CLIENTS = {
 const UNSUPPORTED = ['mysql', 'mysql2', 'mongodb', 'mongoose', 'kafkajs', 'amqplib', '@grpc/grpc-js', 'sqlite3', 'piscina'];
 const SCHEMAS = ['schema.sql', 'db/schema.sql', 'migrations', 'db/migrations', 'prisma/migrations', 'drizzle', 'supabase/migrations'];
 const MIGRATION_SCRIPT = /(^|:)(migrate(:(up|latest|run))?|migrations?:(up|run))$/;
-const USUAL = ['src/server', 'src/index', 'src/main', 'src/app', 'server', 'index', 'main', 'app'].flatMap((name) =>
-  ['ts', 'js', 'mts', 'mjs', 'cjs'].map((ending) => `${name}.${ending}`),
-);
 
-function readManifest(): Manifest {
-  try {
-    return (JSON.parse(readFileSync('package.json', 'utf8')) as Manifest | null) ?? {};
-  } catch {
-    return {};
-  }
-}
-
-/** The source of a built file comes first: it needs no build, and is never out of date. */
-function findFile(paths: readonly string[]): string | null {
-  const candidates = paths.flatMap((path) => {
-    const source = path.replace(/^(\.\/)?(dist|build)\/(src\/)?(.*?)(\.[cm]?js)?$/, 'src/$4.ts');
-    return [source, path, ...(path.includes('/') ? [`${path}.js`] : [])];
-  });
-  return candidates.find((path) => isCode(path) && !path.includes('node_modules/') && existsSync(path)) ?? null;
-}
-
-/** The words of the script's last command, without the modules that it preloads. `npm run NAME` is followed. */
-function wordsOf(scripts: Names, name: string, depth = 0): readonly string[] {
-  const command =
-    String(scripts[name] ?? '')
-      .split('&&')
-      .at(-1) ?? '';
-  const words = command
-    .replace(/\s(-r|--require|--import|--loader)[ =]\S+/g, '')
-    .trim()
-    .split(/\s+/);
-  const runner = words.findIndex((word) => /^(npm|pnpm|yarn)$/.test(word));
-  return runner < 0 || depth > 3 ? words : [...words.slice(0, runner), ...wordsOf(scripts, words.at(-1) ?? '', depth + 1)];
-}
-
-const RUNNER = /^(node|nodemon|tsx|ts-node(-dev|-esm)?|bun)$/;
-
-/** The file that a command runs as a program. A file that is given to another tool is only its configuration. */
-function programOf(words: readonly string[]): string | null {
-  const runner = words.findIndex((word) => RUNNER.test(word));
-  const program = runner < 0 ? undefined : words.slice(runner + 1).find((word) => isCode(word) || findFile([word]) !== null);
-  return program === undefined ? null : findFile([program]);
-}
-
-function migratorOf(words: readonly string[]): Migrator | null {
+function migratorOf({ words, home: { folder } }: Pick<FinalCommand, 'words' | 'home'>): Migrator | null {
   const tool = (['typeorm', 'knex'] as const).find((name) => words.some((word) => word.includes(name)));
-  const named = words.map((word) => word.replace(/^--\w+=/, ''));
-  const config = findFile(tool === 'knex' ? [...named, 'knexfile.js', 'knexfile.ts', 'knexfile.cjs', 'knexfile.mjs'] : named);
-  return tool === undefined || config === null ? null : { tool, config };
+  const named = words.map((word) => word.replace(/^--\w+=/, '')).filter((word) => /[./]/.test(word));
+  const config = findFile(folder, tool === 'knex' ? [...named, 'knexfile.js', 'knexfile.ts', 'knexfile.cjs', 'knexfile.mjs'] : named);
+  return tool === undefined || config === null ? null : { tool, config: posix.join(folder, config) };
 }
 
 const hasSql = (path: string): boolean =>
   existsSync(path) && (statSync(path).isFile() || readdirSync(path, { recursive: true }).some((name) => String(name).endsWith('.sql')));
 
-export function readProject(): Project {
-  const { main, scripts = {}, dependencies, devDependencies } = readManifest();
-  const uses = (name: string): boolean => Object.hasOwn({ ...dependencies, ...devDependencies }, name);
-  const fromScript = <T>(pattern: RegExp, read: (words: readonly string[]) => T | null): T | null =>
-    Object.keys(scripts)
-      .map((name) => (pattern.test(name) ? read(wordsOf(scripts, name)) : null))
-      .find((found) => found !== null) ?? null;
-  const start = wordsOf(scripts, 'start');
-  const databases = Object.entries(CLIENTS).flatMap(([name, clients]) => (clients.some(uses) ? [name] : []));
-  const variables = start.flatMap((word) => (/^[A-Z_][A-Z\d_]*=[\w.-]+$/.test(word) && !word.startsWith('PORT=') ? [word.split('=')] : []));
-  const entries = [...start, ...wordsOf(scripts, 'dev'), ...(typeof main === 'string' ? [main] : []), ...USUAL];
-  const hasPostgres = databases.includes('postgres');
-  const setup = hasPostgres ? (SCHEMAS.find(hasSql) ?? fromScript(MIGRATION_SCRIPT, programOf)) : null;
-  const knexWithoutScript = uses('knex') && !Object.keys(scripts).some((name) => MIGRATION_SCRIPT.test(name)) ? migratorOf(['knex']) : null;
+const uses = ({ dependencies, devDependencies }: Package, name: string): boolean =>
+  Object.hasOwn({ ...dependencies, ...devDependencies }, name);
+
+function migrationsOf(workspace: Workspace, home: Package): Pick<Project, 'setup' | 'migrator'> {
+  const scripts = Object.keys(home.scripts ?? {}).filter((name) => MIGRATION_SCRIPT.test(name));
+  const commands = scripts.flatMap((name) => followScript(workspace, home, name) ?? []);
+  const setup = SCHEMAS.map((path) => posix.join(home.folder, path)).find(hasSql) ?? commands.map(startOf).find(Boolean)?.entry;
+  if (setup !== undefined) return { setup, migrator: null };
+  const tools = commands.length === 0 && uses(home, 'knex') ? [{ words: ['knex'], home }] : commands;
+  return { setup: null, migrator: tools.map(migratorOf).find(Boolean) ?? null };
+}
+
+/** `given`: the file that starts the service, if the user has named it. */
+export function readProject(given?: string): Project {
+  const [workspace, own] = [findWorkspace(), readPackage('.')];
+  const services = findServices(workspace, given);
+  const homes = [services.service?.folder, services.worker?.folder].flatMap((folder) => (folder === undefined ? [] : readPackage(folder)));
+  const packages = [...homes, own].flatMap((home) => withLocalDependencies(workspace, home));
+  const isUsed = (name: string): boolean => packages.some((one) => uses(one, name));
+  const databases = Object.entries(CLIENTS).flatMap(([name, clients]) => (clients.some(isUsed) ? [name] : []));
+  const migrations = databases.includes('postgres')
+    ? [...packages, readPackage(workspace.root)].map((one) => migrationsOf(workspace, one))
+    : [];
   return {
-    service: findFile(entries.filter((path) => !path.includes('.config.'))),
-    worker: fromScript(/(^|:)worker$/, programOf),
-    env: Object.fromEntries(variables),
+    ...services,
+    ...(migrations.find(({ setup, migrator }) => (setup ?? migrator) !== null) ?? { setup: null, migrator: null }),
+    startCommand: followScript(workspace, own, 'start')?.words.slice(0, 2).join(' ') ?? null,
     databases,
-    setup,
-    migrator: hasPostgres && setup === null ? (fromScript(MIGRATION_SCRIPT, migratorOf) ?? knexWithoutScript) : null,
-    unsupported: UNSUPPORTED.filter((name) => Object.hasOwn(dependencies ?? {}, name)),
-    runsVitest: uses('vitest'),
+    unsupported: UNSUPPORTED.filter((name) => packages.some(({ dependencies }) => Object.hasOwn(dependencies ?? {}, name))),
+    runsVitest: uses(own, 'vitest'),
   };
 }

@@ -135,6 +135,11 @@ it.each([
     'return Object.keys(await WebAssembly.instantiate(Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0)));',
     ['module', 'instance'],
   ],
+  [
+    'the native part of a monitoring agent is not loaded',
+    "try { process.dlopen({}, data + '/node_modules/@datadog/pprof/a.node'); } catch ({ message }) { return message; }",
+    expect.stringContaining('is not loaded in a simulation'),
+  ],
   ['the process is the primary of its cluster', "return (await import('node:cluster')).default.isPrimary;", true],
 ])('%s', async (_, body, expected) => {
   expect(await answersOf(FS, body)).toEqual([expected]);

@@ -7,6 +7,7 @@ import { simulateDns } from './dns.ts';
 import { simulateFileWatchers } from './file-watchers.ts';
 import { simulateMessageChannels } from './message-channels.ts';
 import { separatePatches } from './own-patches.ts';
+import { simulateProcessWideAddons } from './process-wide-addons.ts';
 import { simulateUdp } from './udp.ts';
 import { simulateWorkingDirectory } from './working-directory.ts';
 
@@ -42,5 +43,6 @@ export function simulateContainer(): void {
   simulateMessageChannels();
   simulateDiagnosticsChannels();
   simulateWebAssembly();
+  simulateProcessWideAddons();
   separatePatches();
 }

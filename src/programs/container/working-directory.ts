@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { constants } from 'node:os';
 import { resolve } from 'node:path';
-import { getSystemErrorMessage } from 'node:util';
+import util from 'node:util';
 import type { Life } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 
@@ -20,7 +20,7 @@ function changeDirectory(life: Life, target: string): void {
   if (found?.isDirectory() === true) return setWorkingDirectory(life, fs.realpathSync(path));
   const code = found === undefined ? 'ENOENT' : 'ENOTDIR';
   const errno = -constants.errno[code];
-  const message = `${code}: ${getSystemErrorMessage(errno)}, chdir '${from}' -> '${target}'`;
+  const message = `${code}: ${util.getSystemErrorMessage(errno)}, chdir '${from}' -> '${target}'`;
   throw Object.assign(new Error(message), { errno, code, syscall: 'chdir', path: from, dest: target });
 }
 

@@ -1,4 +1,4 @@
-/** The options of `node` in a service's start command and in NODE_OPTIONS: which ones load something, and which ones do not matter. */
+/** The options of `node` in a service's start command and in NODE_OPTIONS: which ones load something, and which ones cannot be simulated. */
 
 export interface NodeOption {
   /** The long name, such as `--require` for `-r`. */
@@ -19,23 +19,14 @@ const TAKES_VALUE = [
   '--unhandled-rejections',
   '--dns-result-order',
 ];
-/** Memory, warnings, debugging, certificates, and what Node.js 24 does by default. */
-const WITHOUT_EFFECT = new RegExp(
-  `^--(${[
-    'max-(old|semi)-space-size(-percentage)?|max-heap-size|optimize-for-size|gc-interval|stack-trace-limit',
-    'enable-source-maps|(no-|trace-)(warnings|deprecation)|trace-(uncaught|exit)|disable-warning|title',
-    'inspect(-port)?|report-.*|heapsnapshot-.*|(cpu|heap)-prof.*|watch(-path|-preserve-output)?',
-    'use-(openssl|system|bundled)-ca|tls-m(in|ax)-.*|dns-result-order|no-network-family-autoselection|no-node-snapshot',
-    'experimental-(strip-types|transform-types|modules|json-modules|sqlite|fetch|require-module|detect-module|specifier-resolution)',
-  ].join('|')})$`,
-);
+/** They change what a service's code does, and hold for a whole real process. The others concern memory, warnings, debugging and the like. */
+const CHANGES_BEHAVIOUR =
+  /^--(conditions|preserve-symlinks.*|permission|frozen-intrinsics|disable-proto|throw-deprecation|insecure-http-parser|eval|print|run|test)$/;
 
 export const namesFile = ({ name }: NodeOption): boolean => NAMES_FILE.includes(name);
 
-export const canBeSimulated = (option: NodeOption): boolean =>
-  namesFile(option) ||
-  WITHOUT_EFFECT.test(option.name) ||
-  (option.name === '--unhandled-rejections' && /^(throw|strict)$/.test(option.value ?? ''));
+export const canBeSimulated = ({ name, value }: NodeOption): boolean =>
+  name === '--unhandled-rejections' ? value === 'throw' || value === 'strict' : !CHANGES_BEHAVIOUR.test(name);
 
 /** Reads options up to the first word that is none. `rest` begins with that word. */
 export function parseNodeOptions(words: readonly string[]): { readonly options: readonly NodeOption[]; readonly rest: readonly string[] } {

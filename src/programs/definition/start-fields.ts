@@ -11,7 +11,7 @@ export interface StartFields {
   /** The arguments after the entry. */
   readonly args?: readonly string[];
   /**
-   * The working directory. A text is a path, like `entry`. With preloads or env files the default is the folder of the entry's
+   * The working directory. A text is a path, like `entry`. If `execArgv` names a file, the default is the folder of the entry's
    * `package.json`.
    */
   readonly cwd?: string | URL;
@@ -54,8 +54,8 @@ export const nodeOptionsOf = ({ execArgv }: StartCommand, fromEnvironment = ''):
   [splitNodeOptions(fromEnvironment), execArgv].flatMap((words) => parseNodeOptions(words).options);
 
 /** The folder in which the service starts. Null: it needs none in particular. */
-export function startFolderOf(entry: URL, command: StartCommand, fromEnvironment: string | undefined): string | null {
-  if (command.cwd !== null || !nodeOptionsOf(command, fromEnvironment).some(namesFile)) return command.cwd;
+export function startFolderOf(entry: URL, command: StartCommand): string | null {
+  if (command.cwd !== null || !nodeOptionsOf(command).some(namesFile)) return command.cwd;
   const own = dirname(realpathSync(entry));
   for (let folder = own; folder !== dirname(folder); folder = dirname(folder)) if (existsSync(join(folder, 'package.json'))) return folder;
   return own;

@@ -6,7 +6,9 @@ import { readFileSync } from 'node:fs';
 import nodeModule from 'node:module';
 import * as nodeProcess from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import * as workerThreads from 'node:worker_threads';
 import { transformSync } from 'amaro';
+import { beat } from '../../core/index.ts';
 import { fileSystemOf } from '../disk/file-system.ts';
 import { current, type Life, outside } from '../process/life.ts';
 import { keepingPatches } from '../process/patches.ts';
@@ -22,10 +24,13 @@ interface Loaded {
 /** Read and stripped of types once, for all lives. */
 const texts = new Map<string, Loaded>();
 
-/** Its named exports are values: each life has those of its own `process`. */
-const PROCESS = 'node:process';
-const names = Object.keys(nodeProcess).filter((name) => name !== 'default');
-const textOfProcess = `const { process } = globalThis; export default process; export const { ${names.join()} } = process;`;
+function reexporting(url: string, namespace: object): readonly [string, string] {
+  const names = Object.keys(namespace).filter((name) => name !== 'default');
+  return [url, `const own = globalThis.process.getBuiltinModule('${url}'); export default own; export const { ${names.join()} } = own;`];
+}
+
+/** Their named exports include values, such as `pid` and `isMainThread`, which each life has for itself. */
+const ownBuiltIns = new Map([reexporting('node:process', nodeProcess), reexporting('node:worker_threads', workerThreads)]);
 
 /** Between two simulations a file may have changed. */
 export function forgetTexts(): void {
@@ -82,8 +87,11 @@ export function simulateModules(): void {
     load(url, context, next) {
       const life = current();
       if (life === null) return next(url, context);
+      // A large application loads for a long time without any simulated time passing, and is not stuck.
+      beat();
       const isRequired = context.conditions.includes('require');
-      if (url === PROCESS && !isRequired) return { format: 'module', source: textOfProcess, shortCircuit: true };
+      const source = isRequired ? undefined : ownBuiltIns.get(url);
+      if (source !== undefined) return { format: 'module', source, shortCircuit: true };
       if (!url.startsWith('file:')) return next(url, context);
       return { ...textOf(life, url, isRequired, () => next(url, context)), shortCircuit: true } as ReturnType<typeof next>;
     },

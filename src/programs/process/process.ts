@@ -21,7 +21,7 @@ class Exit extends Error {
 /** A process that ends itself runs no further. */
 function end(life: Life, how: string, code: number | null = null): never {
   const exit = new Exit(`it ended itself ${how}`);
-  refuseFatalDenial(life, life.lastPrinted);
+  if (code !== 0 && code !== null) refuseFatalDenial(life, life.lastPrinted);
   life.exits(exit, code);
   throw exit;
 }

@@ -38,7 +38,7 @@ export async function setUpDatabases(
       await target.run(setup.files, addresses[target.name].url, (await import(target.library)).default);
     } else if (setup?.kind === 'module') {
       const envFiles = nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') ? [`${name}=${value}`] : []));
-      const cwd = startFolderOf(entry, command, env.NODE_OPTIONS) ?? directory;
+      const cwd = startFolderOf(entry, command) ?? directory;
       const options = { cwd, env: { ...process.env, ...env }, signal, timeout: SETUP_MS, maxBuffer: Number.POSITIVE_INFINITY };
       await promisify(execFile)(process.execPath, [...envFiles, fileURLToPath(setup.url)], options);
     }

@@ -49,6 +49,14 @@ describe('a program on real processes', () => {
     expect((await check('lasting.mjs', lasting, { faults: ['kill'] })).verdict).toBe('pass');
   });
 
+  it('starts with its preloads, env file, arguments and working directory', async () => {
+    writeFileSync(new URL('preload.mjs', folder), 'globalThis.preloaded = true;');
+    writeFileSync(new URL('.env', folder), 'FROM_FILE=yes');
+    const start = { cwd: '.', execArgv: ['--import', './preload.mjs', '--env-file=.env'], args: ['serve'] };
+    const source = "throw new Error([globalThis.preloaded, process.env.FROM_FILE, process.argv[2]].join(' '));";
+    await expect(check('command.mjs', source, start)).rejects.toThrow('Error: true yes serve');
+  });
+
   it.each([
     [
       'whose clients read what nobody wrote',

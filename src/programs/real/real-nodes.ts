@@ -180,13 +180,12 @@ class RealNodes implements RunningSystem {
     const { address, logFile } = this.#place(node);
     await mkdir(address.folder, { recursive: true });
     const { entry, command = PLAIN_START } = this.#program;
-    const env = this.#environmentOf(node);
     await this.#context.processes.spawn({
       owner: node,
       command: process.execPath,
       args: [...command.execArgv, fileURLToPath(entry), ...command.args],
-      cwd: startFolderOf(entry, command, env.NODE_OPTIONS) ?? address.folder,
-      env,
+      cwd: startFolderOf(entry, command) ?? address.folder,
+      env: this.#environmentOf(node),
       logFile,
     });
   }

@@ -21,7 +21,7 @@ export const instancesOf = ({ instances, entry, command, port = PORT }: CheckedS
 
 /** Gives the running process the working directory and the env files of an instance. The `setup` gets them too. */
 export function prepareEnvironment(life: Life, { entry, command = PLAIN_START }: Instance): void {
-  const folder = outside(() => startFolderOf(entry, command, life.env.NODE_OPTIONS));
+  const folder = outside(() => startFolderOf(entry, command));
   if (folder !== null) setWorkingDirectory(life, folder);
   // A variable that is set stays, and a later file overrides an earlier one.
   for (const { name, value } of nodeOptionsOf(command).toReversed())

@@ -5,6 +5,7 @@
 import { pathToFileURL } from 'node:url';
 import { callersOf } from '../../runner/index.ts';
 import type { JudgedCampaign } from '../../simulation/index.ts';
+import { deniedCalls } from '../container/denials.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
 import type { OperationsDefinition } from '../operations/definition.ts';
 import { searchedProgram } from '../run/simulation.ts';
@@ -54,6 +55,7 @@ export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest):
   const searched = await searchProgram(simulated, { ...range, onSeed: () => performance.now() < endMs });
   const { engines } = simulated.subject;
   warnNotTested(simulated.subject.model === null && searched.verdict === 'pass' ? searched.result : simulated.subject);
+  warnNotTested({ notTested: deniedCalls() });
   if (searched.verdict === 'pass') {
     if (seeds === undefined) printCovered(searched.result.runs, range.seeds, limitMs, simulated.subject);
     else printPass(searched.result.runs, simulated.subject);

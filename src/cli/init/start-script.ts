@@ -1,0 +1,143 @@
+/** Follows a script of `package.json` through package managers and wrappers, to the command that starts a service. */
+import { existsSync } from 'node:fs';
+import { posix } from 'node:path';
+import { isTypeScriptLoader, namesFile, parseNodeOptions, splitNodeOptions } from '../../programs/index.ts';
+import { isCode } from '../shell/user-module.ts';
+import { splitScript } from './shell-words.ts';
+import { findMember, type Names, type Package, readPackage, type Workspace } from './workspaces.ts';
+
+/** The command in which a script ends. */
+export interface FinalCommand {
+  /** The package in whose folder it runs. */
+  readonly home: Package;
+  readonly words: readonly string[];
+  readonly env: Names;
+  /** The options of node that stand for its wrappers. */
+  readonly options: readonly string[];
+  /** The parts of the script that a definition cannot carry. */
+  readonly dropped: readonly string[];
+}
+
+/** How a service is started. `entry` and `folder` are paths from the working directory. */
+export interface Start {
+  readonly entry: string;
+  readonly folder: string;
+  readonly execArgv: readonly string[];
+  readonly args: readonly string[];
+  readonly env: Names;
+  readonly dropped: readonly string[];
+}
+
+const RUNNER = /^(node|nodemon|tsx|ts-node(-dev|-esm)?|bun)$/;
+const PREFIX = /^(cross-env|env|exec|npx|--)$/;
+const MEMBER_OPTION = /^(-w|--workspace|-F|--filter|workspace)$/;
+const FOLDER_OPTION = /^(--prefix|-C|--dir|--cwd)$/;
+const DEEPEST = 8;
+
+/** Only a shell knows its value. */
+const needsShell = (word: string): boolean => /[$`<>]/.test(word);
+
+/** The source of a built file comes first: it needs no build, and is never out of date. Returns a path from `folder`. */
+export function findFile(folder: string, paths: readonly string[]): string | null {
+  const candidates = paths.flatMap((path) => {
+    const source = path.replace(/^(\.\/)?(dist|build)\/(src\/)?(.*?)(\.[cm]?js)?$/, 'src/$4.ts');
+    return [source, path, `${path}.js`, posix.join(path, 'index.js')];
+  });
+  return candidates.find((path) => isCode(path) && !path.includes('node_modules/') && existsSync(posix.join(folder, path))) ?? null;
+}
+
+/** `npm run NAME`, `pnpm --filter api start`, `yarn workspace api start` and the like. */
+function followManager(workspace: Workspace, command: FinalCommand, depth: number): FinalCommand {
+  const words = command.words.slice(1).flatMap((word) => (word.startsWith('--') ? word.split(/=(.*)/s, 2) : [word]));
+  let home: Package | undefined = command.home;
+  const rest: string[] = [];
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at] as string;
+    if (word === '--') return followFrom([...rest, ...command.words.slice(command.words.indexOf('--') + 1)]);
+    if (MEMBER_OPTION.test(word)) home = findMember(workspace, words[++at] ?? '');
+    else if (FOLDER_OPTION.test(word)) home = readPackage(posix.join(command.home.folder, words[++at] ?? ''));
+    else if (/^(-r|--recursive|-ws|--workspaces|workspaces)$/.test(word)) return command;
+    else if (!/^(run|run-script|exec|-.*)$/.test(word)) rest.push(word);
+  }
+  return followFrom(rest);
+
+  function followFrom([name = '', ...args]: readonly string[]): FinalCommand {
+    if (home === undefined) return command;
+    const script = home.scripts?.[name];
+    if (script === undefined) return unwrap(workspace, { ...command, home, words: [name, ...args] }, depth + 1);
+    return followText(workspace, { ...command, home, words: args }, script, depth + 1);
+  }
+}
+
+function unwrap(workspace: Workspace, command: FinalCommand, depth: number): FinalCommand {
+  const [first = '', ...words] = command.words;
+  const next = (change: Partial<FinalCommand>): FinalCommand => unwrap(workspace, { ...command, words, ...change }, depth);
+  const [, name, value = ''] = /^([A-Za-z_]\w*)=(.*)$/s.exec(first) ?? [];
+  if (name === 'PORT' || (name !== undefined && needsShell(value))) return next({ dropped: [...command.dropped, `the variable ${name}`] });
+  if (name === 'NODE_OPTIONS') return next({ options: [...command.options, ...splitNodeOptions(value)] });
+  if (name !== undefined) return next({ env: { ...command.env, [name]: value } });
+  if (PREFIX.test(first)) return next({});
+  if (/^dotenvx?$/.test(first) && words.includes('--')) {
+    const own = words.splice(0, words.indexOf('--'));
+    // Here the first file wins, and in node the last.
+    const files = own.filter((_, at) => /^-[ef]$/.test(own[at - 1] ?? '')).toReversed();
+    return next({
+      options: [...command.options, ...(files.length === 0 ? ['.env'] : files).map((file) => `--env-file-if-exists=${file}`)],
+    });
+  }
+  return /^(npm|pnpm|yarn)$/.test(first) && depth < DEEPEST ? followManager(workspace, command, depth) : command;
+}
+
+/** The last command of a script counts, without what reads its output. `outer.words` are appended to it. */
+function followText(workspace: Workspace, outer: FinalCommand, script: string, depth: number): FinalCommand {
+  const commands = splitScript(String(script));
+  const main = commands.findLast(({ after }) => after !== '|' && after !== '||');
+  let { home } = outer;
+  const dropped = [...outer.dropped];
+  for (const { words } of commands.filter((command) => command !== main)) {
+    if (words[0] === 'cd') home = readPackage(posix.join(home.folder, words[1] ?? ''));
+    else dropped.push(`\`${words.filter((word) => !word.includes('=')).join(' ')}\``);
+  }
+  return unwrap(workspace, { ...outer, home, words: [...(main?.words ?? []), ...outer.words], dropped }, depth);
+}
+
+/** Null if the package has no such script. */
+export function followScript(workspace: Workspace, home: Package, name: string): FinalCommand | null {
+  const script = home.scripts?.[name];
+  const dropped = home.scripts?.[`pre${name}`] === undefined ? [] : [`the script pre${name}`];
+  return script === undefined ? null : followText(workspace, { home, words: [], env: {}, options: [], dropped }, script, 0);
+}
+
+/** The start of `entry`, a path from the command's folder, with the options among `words` that load something. */
+export function startWith(command: FinalCommand, entry: string, words: readonly string[] = [], args: readonly string[] = []): Start {
+  const { folder } = command.home;
+  const [execArgv, dropped] = [[] as string[], [...command.dropped]];
+  // Words that are no options of node belong to a runner such as nodemon.
+  for (let left = [...command.options, ...words]; left.length > 0; ) {
+    const { options, rest } = parseNodeOptions(left);
+    left = rest.slice(1);
+    for (const option of options) {
+      const { name, value } = option;
+      if (!namesFile(option) || value === null || needsShell(value) || isTypeScriptLoader(value))
+        dropped.push(`\`${[name, value ?? []].flat().join(' ')}\``);
+      else if (name.startsWith('--env-file') || !value.startsWith('./')) execArgv.push(name, value);
+      else execArgv.push(name, `./${posix.normalize(findFile(folder, [value]) ?? value)}`);
+    }
+  }
+  const end = args.findIndex(needsShell);
+  if (end >= 0) dropped.push(`the arguments \`${args.slice(end).join(' ')}\``);
+  return { entry: posix.join(folder, entry), folder, execArgv, args: end < 0 ? args : args.slice(0, end), env: command.env, dropped };
+}
+
+/** Null unless the command runs a file as a program. A file that is given to another tool is only its configuration. */
+export function startOf(command: FinalCommand): Start | null {
+  const { words, home } = command;
+  const runner = words.findIndex((word) => RUNNER.test(word));
+  const isOptionValue = (at: number): boolean => parseNodeOptions(words.slice(at - 1, at + 1)).options[0]?.value === words[at];
+  const fileOf = (word: string): string | null => findFile(home.folder, [word === '.' ? (home.main ?? 'index.js') : word]);
+  const at = words.findIndex((word, i) => i > runner && !isOptionValue(i) && (isCode(word) || fileOf(word) !== null));
+  const entry = runner < 0 || at < 0 ? null : fileOf(words[at] as string);
+  if (entry === null) return null;
+  const wrapper = runner === 0 ? [] : [`\`${words.slice(0, runner).join(' ')}\``];
+  return startWith({ ...command, dropped: [...command.dropped, ...wrapper] }, entry, words.slice(runner + 1, at), words.slice(at + 1));
+}
