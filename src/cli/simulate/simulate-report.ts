@@ -131,12 +131,18 @@ function section(io: Io, title: string, lines: readonly string[], most: number):
   if (hidden > 0) io.out(`  (${hidden} earlier ones left out)`);
 }
 
+/** The lines of an assertion's diff stay as they are. */
+function showMessage(io: Io, message: string): void {
+  const [first = '', ...rest] = message.split('\n');
+  io.out([wrapped(first, '  ', io.width), ...rest.map((line) => `  ${line}`.trimEnd())].join('\n'));
+}
+
 export function showViolation(io: Io, subject: Subject, failure: Failure, seeds: number): void {
   const violation = failure.result.violation;
   io.out(
     `VIOLATION  ${violation?.invariant} at seed ${failure.seed}, step ${figure(violation?.step ?? 0)} (${counted(seeds, 'seed')} tried)`,
   );
-  io.out(wrapped(violation?.message ?? '', '  ', io.width));
+  showMessage(io, violation?.message ?? '');
   showEngines(io, subject.engines, '  ');
   if (subject.engines !== undefined) showNotTested(io, subject.notTested, '  ');
 }
@@ -177,7 +183,7 @@ export function tellSmall(io: Io, subject: Subject, small: Pick<SmallFailure, 'r
     io.out(story.leftOut === 0 ? 'Messages:' : `The last messages (${figure(story.leftOut)} others left out):`);
     for (const line of story.diagram) io.out(`  ${line}`);
   }
-  io.out(wrapped(`=> ${small.replay.violation?.message ?? ''}`, '  ', io.width));
+  showMessage(io, `=> ${small.replay.violation?.message ?? ''}`);
 }
 
 export function failureJson(failure: Failure, small: SmallFailure, rerun: string, seeds: number): object {

@@ -98,13 +98,15 @@ describe('the explanation of a failure', () => {
     expect([explanation.kind, explanation.legend]).toEqual(['sequence', null]);
   });
 
-  it('finds no race between transactions that lock their row', async () => {
+  it('finds no race between transactions that lock their row, and leaves out the request of `check`', async () => {
     const source = service(
       pool(2),
       "const client = await pool.connect(); await client.query('BEGIN'); await client.query('SELECT n FROM t WHERE id = 1 FOR UPDATE');",
       "await client.query('UPDATE t SET n = n + 1 WHERE id = 1'); await client.query('COMMIT'); client.release();",
     );
-    expect((await explained('locked.mjs', source)).headline).toBe('No fault took effect, and no race between statements was found.');
+    const check = async ({ url }: OperationContext): Promise<boolean> => !(await fetch(`${url}/9`)).ok;
+    const { headline, actors } = await explained('locked.mjs', source, { more: { ...withPostgres, check } });
+    expect([headline, actors.length]).toEqual(['No fault took effect, and no race between statements was found.', 2]);
   });
 
   it('finds the callers of commands that Redis clients queue and write later, by their lines in TypeScript', async () => {
@@ -124,6 +126,22 @@ describe('the explanation of a failure', () => {
         '/2 SET by 2 at counter.mts:3',
       ]),
     );
+  });
+
+  it('shows a reset at its place, and the caller of the statement that it left unanswered', async () => {
+    const source = service(
+      `${pool(1)}; pool.on('error', () => {})`,
+      "await pool.query('SELECT pg_sleep(0.5), $1::int', [id]).catch(() => {});",
+    );
+    const faults: Fault[] = [{ fault: 'action', name: 'reset', node: 'api-1', atMs: START_MS + 700 }];
+    const explanation = await explained('reset.mjs', source, { faults });
+    expect(explanation.headline).toBe('The fault: a connection from api-1 to postgres is reset.');
+    expect(explanation.steps.map(({ result }) => result?.replace(/row:.*/, 'row'))).toEqual([
+      '1 row',
+      'no answer: the connection was lost',
+      undefined,
+    ]);
+    expect(sentBy(explanation).slice(0, 2).sort()).toEqual([1, 2].map((id) => `/${id} SELECT pg_sleep(0.5), ${id}::int at reset.mjs:2`));
   });
 
   it('opens on the uncaught error with its stack, the fault before it and the call that was in flight', async () => {

@@ -51,6 +51,7 @@ class TrafficRecorder extends Recorder {
   readonly #onProgress: (() => void) | undefined;
   readonly #contents = new Map<number, { readonly connection: Connection; readonly begun: readonly Sent[] }>();
   #clock = { now: 0 };
+  #sender: NodeId = 0;
 
   constructor(subject: Subject, plan: Plan, records: Record[], onProgress?: () => void) {
     super(subject, plan, (record) => records.push(record), { descriptions, logs: true });
@@ -58,8 +59,14 @@ class TrafficRecorder extends Recorder {
     this.#onProgress = onProgress;
     const services = plan.nodes - (plan.backends?.length ?? 0);
     // The first client of a program with its own operations runs `check`.
-    const isWatched = (id: NodeId): boolean => id <= services || id > plan.nodes + Number(subject.model === null);
-    this.traffic = new Traffic({ names: this.#names, isWatched, nowUs: () => this.#clock.now });
+    const checker = subject.model === null ? plan.nodes + 1 : null;
+    const isWatched = (id: NodeId): boolean => id <= services || (id > plan.nodes && id !== checker);
+    this.traffic = new Traffic({
+      names: this.#names,
+      isWatched,
+      isFromCheck: () => this.#sender === checker,
+      nowUs: () => this.#clock.now,
+    });
   }
 
   override begin(world: Parameters<Recorder['begin']>[0]): void {
@@ -77,7 +84,8 @@ class TrafficRecorder extends Recorder {
   }
 
   override delivered(...message: Message): void {
-    const id = message[4];
+    const [from, , , , id] = message;
+    this.#sender = from;
     for (const sent of this.#contents.get(id)?.begun ?? []) sent.arrivedUs ??= this.#clock.now;
     if (id % PROGRESS_MESSAGES === 0) this.#onProgress?.();
     super.delivered(...message);
@@ -101,7 +109,8 @@ function faultsIn(records: readonly Record[], names: readonly string[]): readonl
     if (record.type === 'header') return [];
     const atUs = (record.timeNs ?? 0) / 1000;
     const node = record['x-faultAt'];
-    if (record.type === 'note' && node !== undefined) return [{ atUs, text: record.text, isEnd: false, nodes: [node] }];
+    if (record.type === 'note' && node !== undefined)
+      return [{ atUs, text: record.text, isEnd: false, nodes: [node, ...names.filter((name) => record.text.startsWith(`${name} `))] }];
     if (record.type !== 'fault') return [];
     if (record.phase === 'start' && reported.has(record.timeNs)) return [];
     const detail = JSON.stringify(record.detail ?? null);

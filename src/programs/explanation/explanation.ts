@@ -53,6 +53,8 @@ function raceInWords({ conflicts, isCertain }: Race, [a, b]: readonly string[], 
       ? `${a} and ${b} each read ${where} before the other's write took effect`
       : `${a} and ${b} interleave on ${where}`;
   const more = others === 0 ? '' : ` ${others} other ${others === 1 ? 'pair interleaves' : 'pairs interleave'} too.`;
+  // Scripts and blind writes often interleave without harm.
+  if (stale.length === 0) return `Possibly a race: ${what}.${more}`;
   return isCertain
     ? `The race: ${what}.${more}`
     : `Possibly a race: ${what}. The statements do not show whether the rows are the same.${more}`;
@@ -118,7 +120,7 @@ class Explainer {
 
   constructor(run: FailedRun) {
     this.#run = run;
-    this.#statements = statementsOf(run.traffic.sent, run.sites);
+    this.#statements = statementsOf(run.traffic.sent, run.sites).filter(({ actor }) => actor.isOfCheck !== true);
     this.#conflicts = conflictsOf(this.#statements);
     this.#faults = run.faults.slice(-MOST_FAULTS);
     this.#crashes = run.crashes.slice(-MOST_CRASHES);
@@ -136,10 +138,11 @@ class Explainer {
   explain(): Explanation | null {
     const [race = null] = this.#races;
     const inFlight = new Set(this.#statements.filter((statement) => this.#hits.some((hit) => isUnanswered(statement, hit))));
-    const related = race?.conflicts ?? this.#conflicts.filter(({ isCertain, rows }) => isCertain && rows !== '');
+    const hasCrashed = this.#run.hasEnded;
+    const related = race?.conflicts ?? this.#conflicts.filter(({ isCertain, rows }) => !hasCrashed && isCertain && rows !== '');
     const both = (conflicts: readonly Conflict[]): Set<Statement> => new Set(conflicts.flatMap(({ first, second }) => [first, second]));
     const moments = this.#hits.map(({ atUs }) => atUs);
-    const counts = selectStatements(this.#statements, { race, moments, conflicting: both(related), inFlight });
+    const counts = selectStatements(this.#statements, { race, moments, conflicting: both(related), inFlight, hasCrashed });
     const shown = [...counts.keys()];
     const conflicting = both(related.filter(({ first, second }) => counts.has(first) && counts.has(second)));
     const silent = race === null ? this.#silentRequests() : [];

@@ -52,8 +52,8 @@ function raceOf(all: readonly Conflict[], isCertain: boolean, polls: ReadonlySet
   const conflicts = all.filter((conflict) => (conflict.isCertain || !isCertain) && !polls.has(conflict.first));
   const actors = [...new Set(conflicts.map(({ first }) => first.actor))].sort((a, b) => a.startUs - b.startUs);
   const readers = new Set(conflicts.filter(({ isStaleRead }) => isStaleRead).map(({ first }) => first.actor));
-  const needsReaders = !isCertain ? 2 : actors.some(({ request }) => request === null) ? 1 : 0;
-  if (actors.length < 2 || readers.size < needsReaders) return null;
+  const needsStaleReads = !isCertain || actors.some(({ request }) => request === null);
+  if (actors.length < 2 || (needsStaleReads && readers.size < 2)) return null;
   return { actors: actors as [Actor, Actor], conflicts, isCertain, isMutual: readers.size === 2 };
 }
 

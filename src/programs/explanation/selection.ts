@@ -14,6 +14,8 @@ export interface Focus {
   readonly race: Race | null;
   /** The times of faults and crashes. */
   readonly moments: readonly number[];
+  /** The violation is a crash. */
+  readonly hasCrashed: boolean;
   readonly conflicting: ReadonlySet<Statement>;
   /** Those that a fault or a crash found unanswered. */
   readonly inFlight: ReadonlySet<Statement>;
@@ -26,11 +28,18 @@ function ofRace(statements: readonly Statement[], { actors, conflicts }: Race): 
   return statements.filter(({ actor, atUs }) => actors.includes(actor) && (actor.request !== null || (atUs >= fromUs && atUs <= toUs)));
 }
 
+/** If a crash caught requests in flight, the requests that were over by then are left out. */
+function ofCrash(statements: readonly Statement[], { hasCrashed, inFlight }: Focus): readonly Statement[] {
+  const caught = new Set([...inFlight].map(({ actor }) => actor));
+  return hasCrashed && caught.size > 0 ? statements.filter(({ actor, exchange }) => caught.has(actor) || exchange.failed) : statements;
+}
+
 function weightOf(statement: Statement, { conflicting, inFlight, race }: Focus): number {
   const { exchange, connection, actor } = statement;
   if (inFlight.has(statement)) return 5;
   if (conflicting.has(statement)) return race === null ? 3 : 5;
   if (exchange.failed || exchange.result === null) return 4;
+  if (/\b(pg_catalog|information_schema)\./.test(exchange.text)) return 0;
   if (!connection.isDatabase || exchange.accesses.some(({ writes }) => writes)) return 3;
   if (exchange.control !== undefined || /\bpg_(try_)?advisory/.test(exchange.text)) return actor.request !== null || race !== null ? 3 : 1;
   return actor.request !== null || race !== null ? READ : Number(exchange.accesses.length > 0);
@@ -38,7 +47,7 @@ function weightOf(statement: Statement, { conflicting, inFlight, race }: Focus):
 
 /** Returns the statements in their order, each with the number of times that it was sent. */
 export function selectStatements(statements: readonly Statement[], focus: Focus): ReadonlyMap<Statement, number> {
-  const candidates = focus.race === null ? statements : ofRace(statements, focus.race);
+  const candidates = focus.race === null ? ofCrash(statements, focus) : ofRace(statements, focus.race);
   const lastUs = candidates.findLast(({ actor }) => actor.request !== null)?.atUs ?? candidates.at(-1)?.atUs ?? 0;
   const distanceOf = ({ atUs }: Statement): number =>
     Math.min(...(focus.moments.length > 0 ? focus.moments : [lastUs]).map((us) => Math.abs(us - atUs)));

@@ -16,6 +16,8 @@ import type { Wiretap } from './wiretap.ts';
 export interface Actor {
   readonly node: string;
   readonly request: Exchange | null;
+  /** The request came from `check`, and so has no part in the failure. */
+  readonly isOfCheck?: boolean;
   readonly startUs: number;
   endUs: number | null;
 }
@@ -75,6 +77,8 @@ export interface Surroundings {
   readonly names: readonly string[];
   /** Databases, stubbed hosts and the client that runs `check` are not. */
   isWatched(node: NodeId): boolean;
+  /** The message that was delivered last came from the client that runs `check`. */
+  isFromCheck(): boolean;
   nowUs(): number;
 }
 
@@ -209,8 +213,9 @@ export class Traffic implements Wiretap {
     const accepted = this.#accepted.get(socket) ?? { decoder: new HttpDecoder(), actor: null };
     this.#accepted.set(socket, accepted);
     for (const request of accepted.decoder.sent(data)) {
-      accepted.actor = { node: process.node, request, startUs: this.#around.nowUs(), endUs: null };
-      this.requests.push(accepted.actor);
+      const isOfCheck = this.#around.isFromCheck();
+      accepted.actor = { node: process.node, request, isOfCheck, startUs: this.#around.nowUs(), endUs: null };
+      if (!isOfCheck) this.requests.push(accepted.actor);
     }
     this.origins.arrive(accepted.actor, () => undefined);
   }

@@ -6,7 +6,7 @@ export interface Wiretap {
   wrote(socket: object, data: Uint8Array): void;
   /** A number is the end of the connection, or its error. */
   arrived(socket: object, what: Uint8Array | number): void;
-  /** A process with a `listener` is a client of the test, and does not end. */
+  /** A process ends by an error, an exit or a signal. One with a `listener` is a client of the test, and does not end. */
   uncaught(process: { readonly name: string; readonly listener: unknown; readonly ended: string | null }, error: unknown): void;
 }
 

@@ -227,6 +227,7 @@ export class Life {
 
   /** The process ends without an uncaught error. `code` is null if a signal ends it. */
   exits(reason: unknown, code: number | null): void {
+    wiretap.current?.uncaught(this, reason);
     if (this.listener !== null) return this.listener.failed(reason);
     const { onExit } = this;
     this.onExit = null;
