@@ -20,6 +20,8 @@ export interface Access {
 
 export interface Exchange {
   text: string;
+  /** What `text` may have shortened. Two exchanges are the same only if this is. */
+  whole?: string;
   /** Null until it is answered. */
   result: string | null;
   failed: boolean;

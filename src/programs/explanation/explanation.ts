@@ -5,8 +5,8 @@ import type { CallSites } from './call-sites.ts';
 import { oneLine } from './exchange.ts';
 import { groupBy } from './group-by.ts';
 import { type Conflict, conflictsOf, type Race, racesOf } from './races.ts';
-import { selectStatements } from './selection.ts';
-import { type Statement, statementsOf } from './statements.ts';
+import { repeatedEffect, selectStatements } from './selection.ts';
+import { isHeldUp, type Statement, statementsOf } from './statements.ts';
 import type { Actor, Crash, Traffic } from './traffic.ts';
 
 export interface FaultMoment {
@@ -30,8 +30,6 @@ const MOST_FAULTS = 12;
 const MOST_CRASHES = 3;
 const MOST_PLACES = 2;
 const MOST_REQUESTS = 8;
-/** An answer that travels for longer was held up by a fault. */
-const LATE_US = 20_000;
 const LONGEST_RESPONSE = 60;
 const NO_ANSWER = 'no answer';
 
@@ -60,17 +58,8 @@ function raceInWords({ conflicts, isCertain }: Race, [a, b]: readonly string[], 
     : `Possibly a race: ${what}. The statements do not show whether the rows are the same.${more}`;
 }
 
-/** Says which write or outside call is carried out more than once, which is how a retry or a second worker does harm. */
-function repetitionInWords(shown: readonly Statement[], label: (actor: Actor) => string): string {
-  const effects = shown.filter(({ connection, accesses, exchange }) =>
-    connection.isDatabase
-      ? accesses.some(({ writes, insert }) => writes && insert === 'plain') && !exchange.failed
-      : !exchange.text.startsWith('GET '),
-  );
-  const same = [...groupBy(effects, ({ connection, exchange }) => `${connection.peer} ${exchange.text}`).values()].find(
-    ({ length }) => length > 1,
-  );
-  if (same?.[0] === undefined) return '';
+function repetitionInWords(same: readonly Statement[], label: (actor: Actor) => string): string {
+  if (same[0] === undefined) return '';
   const senders = [...new Set(same.map(({ actor }) => label(actor)))];
   const times = same.length === 2 ? 'twice' : `${same.length} times`;
   return ` ${oneLine(textOf(same[0]), 80)} is sent ${times}, by ${listed(senders, 3)}.`;
@@ -142,7 +131,8 @@ class Explainer {
     const related = race?.conflicts ?? this.#conflicts.filter(({ isCertain, rows }) => !hasCrashed && isCertain && rows !== '');
     const both = (conflicts: readonly Conflict[]): Set<Statement> => new Set(conflicts.flatMap(({ first, second }) => [first, second]));
     const moments = this.#hits.map(({ atUs }) => atUs);
-    const counts = selectStatements(this.#statements, { race, moments, conflicting: both(related), inFlight, hasCrashed });
+    const repeated = hasCrashed ? [] : repeatedEffect(this.#statements.filter(({ actor }) => race?.actors.includes(actor) ?? true));
+    const counts = selectStatements(this.#statements, { race, moments, conflicting: both(related), inFlight, hasCrashed, repeated });
     const shown = [...counts.keys()];
     const conflicting = both(related.filter(({ first, second }) => counts.has(first) && counts.has(second)));
     const silent = race === null ? this.#silentRequests() : [];
@@ -158,7 +148,7 @@ class Explainer {
     const times = [...steps.map(({ atUs }) => atUs), ...shown.flatMap(({ sentUs }) => sentUs), ...this.#timesOfRequests(actors, race)];
     const subject = race?.isCertain === false ? 'table' : 'rows or keys';
     return {
-      ...this.#headline(race, shown, label),
+      ...this.#headline(race, repeated, label),
       legend: conflicting.size === 0 ? null : `Same ${subject} as another request or process, and at least one writes.`,
       actors: actors.map((actor) => actorInWords(actor, label(actor), this.#isRestarted(actor))),
       steps,
@@ -195,7 +185,6 @@ class Explainer {
   #stepOf(statement: Statement, actor: string, conflicts: boolean, isInFlight: boolean, count: number): ExplainedStep {
     const { exchange, connection, atUs, doneUs, endUs, origin } = statement;
     const isOvertaken = this.#statements.some((other) => other.atUs > atUs && other.atUs < doneUs && other.actor !== statement.actor);
-    const isLate = exchange.result !== null && endUs !== null && endUs - doneUs > LATE_US;
     const hit = this.#faults.some((fault) => !fault.isEnd && isUnanswered(statement, fault)) ? 'fault' : 'crash';
     return {
       kind: connection.isDatabase ? 'statement' : 'call',
@@ -210,14 +199,14 @@ class Explainer {
       code: origin === null ? [] : this.#run.sites.linesOf(origin),
       notes: [
         ...(isOvertaken ? [`finished at ${(doneUs / 1000).toFixed(1)} ms`] : []),
-        ...(isLate ? [`answer received at ${(endUs / 1000).toFixed(1)} ms`] : []),
+        ...(isHeldUp(statement) && endUs !== null ? [`answer received at ${(endUs / 1000).toFixed(1)} ms`] : []),
         ...(isInFlight ? [`in flight at the ${hit}`] : []),
         ...(count > 1 ? [`sent ${count} times`] : []),
       ],
     };
   }
 
-  #headline(race: Race | null, shown: readonly Statement[], label: (actor: Actor) => string): Pick<Explanation, 'kind' | 'headline'> {
+  #headline(race: Race | null, same: readonly Statement[], label: (actor: Actor) => string): Pick<Explanation, 'kind' | 'headline'> {
     const raced = race === null ? '' : raceInWords(race, race.actors.map(label).sort(), this.#races.length - 1);
     const fault = this.#faults.filter(({ isEnd }) => !isEnd).map(({ text }) => text);
     const crash = this.#run.hasEnded ? this.#crashes.at(-1) : undefined;
@@ -229,7 +218,7 @@ class Explainer {
         headline: `${headline} ${before === undefined ? raced : `The last fault before it: ${before.text}.`}`.trim(),
       };
     }
-    const repeated = repetitionInWords(shown, label);
+    const repeated = repetitionInWords(same, label);
     if (race !== null) return { kind: 'race', headline: raced + repeated };
     if (fault.length > 0)
       return {

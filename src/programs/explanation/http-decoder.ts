@@ -43,6 +43,7 @@ export class HttpDecoder implements Decoder {
     if (this.#exchange === null || this.#exchange.result !== null || this.#request.length > KEPT_CHARACTERS) return [];
     this.#request += text;
     this.#exchange.text = inWords(this.#request);
+    this.#exchange.whole = httpInWords(this.#request) ?? '';
     return begins ? [this.#exchange] : [];
   }
 

@@ -43,7 +43,14 @@ class Execution {
     this.prepared = prepared;
     this.#formats = formats;
     this.#accesses = accessesOf(tokens);
-    this.exchange = { text, result: null, failed: false, accesses: [...this.#accesses.own, ...this.#accesses.inner], ...controlOf(text) };
+    this.exchange = {
+      text,
+      whole: JSON.stringify([prepared.sql, values]),
+      result: null,
+      failed: false,
+      accesses: [...this.#accesses.own, ...this.#accesses.inner],
+      ...controlOf(text),
+    };
   }
 
   addRow(body: Buffer): void {

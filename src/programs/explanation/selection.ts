@@ -1,7 +1,7 @@
 /** Chooses the statements that an explanation shows, of the thousands that a run may have. */
 import { groupBy } from './group-by.ts';
 import { type Race, shapeOf } from './races.ts';
-import type { Statement } from './statements.ts';
+import { isHeldUp, type Statement } from './statements.ts';
 
 const MOST_STEPS = 24;
 /** With more steps than this, reads that conflict with nothing are left out. */
@@ -16,9 +16,25 @@ export interface Focus {
   readonly moments: readonly number[];
   /** The violation is a crash. */
   readonly hasCrashed: boolean;
+  /** See `repeatedEffect`. */
+  readonly repeated: readonly Statement[];
   readonly conflicting: ReadonlySet<Statement>;
   /** Those that a fault or a crash found unanswered. */
   readonly inFlight: ReadonlySet<Statement>;
+}
+
+/**
+ * An insert or an outside call that is sent two or three times, which is how a retry or a second worker does harm. What is sent more
+ * often is routine. Empty if there is none.
+ */
+export function repeatedEffect(statements: readonly Statement[]): readonly Statement[] {
+  const effects = statements.filter(({ connection, accesses, exchange }) =>
+    connection.isDatabase
+      ? accesses.some(({ writes, insert }) => writes && insert === 'plain') && !exchange.failed
+      : !exchange.text.startsWith('GET '),
+  );
+  const groups = groupBy(effects, ({ connection, exchange }) => `${connection.peer} ${exchange.whole ?? exchange.text}`);
+  return [...groups.values()].find(({ length }) => length > 1 && length <= MOST_REPEATS) ?? [];
 }
 
 /** Only the statements of the two actors. Of a process outside requests, only those between the first conflict and the last. */
@@ -34,11 +50,12 @@ function ofCrash(statements: readonly Statement[], { hasCrashed, inFlight }: Foc
   return hasCrashed && caught.size > 0 ? statements.filter(({ actor, exchange }) => caught.has(actor) || exchange.failed) : statements;
 }
 
-function weightOf(statement: Statement, { conflicting, inFlight, race }: Focus): number {
+function weightOf(statement: Statement, { conflicting, inFlight, race, repeated }: Focus): number {
   const { exchange, connection, actor } = statement;
+  if (repeated.includes(statement)) return 6;
   if (inFlight.has(statement)) return 5;
   if (conflicting.has(statement)) return race === null ? 3 : 5;
-  if (exchange.failed || exchange.result === null) return 4;
+  if (exchange.failed || exchange.result === null || isHeldUp(statement)) return 4;
   if (/\b(pg_catalog|information_schema)\./.test(exchange.text)) return 0;
   if (!connection.isDatabase || exchange.accesses.some(({ writes }) => writes)) return 3;
   if (exchange.control !== undefined || /\bpg_(try_)?advisory/.test(exchange.text)) return actor.request !== null || race !== null ? 3 : 1;

@@ -24,6 +24,13 @@ export interface Statement {
   accesses: readonly Access[];
 }
 
+/** No link is so slow without a fault. */
+const LATE_US = 20_000;
+
+/** A fault has delayed its answer. */
+export const isHeldUp = ({ exchange, doneUs, endUs }: Statement): boolean =>
+  exchange.result !== null && endUs !== null && endUs - doneUs > LATE_US;
+
 function statementOf(
   { exchange, connection, sentUs, arrivedUs, executedUs, answeredUs, writer, waiter }: Sent,
   sites: CallSites,
