@@ -21,9 +21,6 @@ const forgetful = service('forgetful.mjs', store("if (request.method === 'GET' &
 
 describe('checkProgram', () => {
   it('throws the contradiction, the fault that is enough, the last messages, and the line that repeats them', async () => {
-    const [printed, { error }] = [[] as string[], console];
-    Object.assign(console, { error: (text: string) => printed.push(text) });
-    onTestFinished(() => void Object.assign(console, { error }));
     const checked = checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: ['kill'] });
     const { message, stack } = (await checked.catch((error: unknown) => error)) as Error;
     expect(message).toMatch(/^linearizability: n1 read \d=null at .* after write \d=\d+ was acknowledged to p\d/);
@@ -33,13 +30,17 @@ describe('checkProgram', () => {
       /Seed (\d+), Node\.js v24\.\S+; again: LIGHTCONE_SEED=\d+ npx vitest run src\/programs\/search\/check-program\.test\.ts$/.exec(
         message,
       ) ?? ['none'];
-    expect(printed).toEqual([expect.stringMatching(/^Lightcone found a violation, .*: linearizability: .*\nSeed \d+, .*LIGHTCONE_SEED=/)]);
     expect(message).toMatch(/^The fault: n1: killed/m);
     expect(stack).toMatch(/^ *at .*check-program\.test\.ts/m);
 
+    // The simulator has replaced `console.error` by now, and that is what has to be put back.
+    const [printed, { error }] = [[] as string[], console];
+    Object.assign(console, { error: (text: string) => printed.push(text) });
+    onTestFinished(() => void Object.assign(console, { error }));
     process.env.LIGHTCONE_SEED = seed;
     onTestFinished(() => void delete process.env.LIGHTCONE_SEED);
     await expect(checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: ['kill'] })).rejects.toThrow(message);
+    expect(printed).toEqual([expect.stringMatching(/^Lightcone found a violation, .*: linearizability: .*\nSeed \d+, .*LIGHTCONE_SEED=/)]);
   });
 
   it('resolves where no seed breaks the promise', async () => {

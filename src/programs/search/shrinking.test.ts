@@ -28,7 +28,12 @@ describe('shrinking in limited time', () => {
     };
     program = searchedProgram(definition, 'test', folder);
     failure = await inTurn(() => {
-      const plan = program.plan?.(1, 1, ['delay']) ?? assert.fail();
+      const drawn = program.plan?.(1, 1, []) ?? assert.fail();
+      const first = drawn.workload.planned?.[0] ?? assert.fail();
+      // Eight rounds of two operations, and a fault that does no harm.
+      const planned = Array.from({ length: 16 }, (_, i) => ({ ...first, atUs: 1e6 + i * 1e5, client: 1 + (i % 2), key: 1 + (i >> 1) }));
+      const faults = [{ fault: 'pause', node: 'api-1', atMs: 900, forMs: 10 }] as const;
+      const plan = { ...drawn, faults, durationMs: 3000, workload: { ...drawn.workload, planned } };
       const result = simulate(program.subject, plan);
       return { seed: 1, plan, result, replay: replayOf('test', plan, result) };
     });
@@ -37,7 +42,7 @@ describe('shrinking in limited time', () => {
   it('is down to the failing round without faults after six runs, and says that it stopped', async () => {
     const { small, cutShort, seconds } = await shrinkInTime(program, failure, { limitMs: 7000, nowMs: () => nowMs });
     const { plan, hash } = small.replay;
-    expect([small.before.operations > 20, small.before.faults > 0]).toEqual([true, true]);
+    expect(small.before).toMatchObject({ operations: 16, faults: 1 });
     expect([new Set(plan.workload.planned?.map(({ key }) => key)), plan.faults, seconds]).toEqual([new Set([3]), [], 7]);
     expect(cutShort).toBe('Shrinking stopped at its limit of 7 s; LIGHTCONE_SHRINK_SECONDS sets another.');
     expect((await inTurn(() => simulate(program.subject, plan))).hash).toBe(hash);
