@@ -154,3 +154,17 @@ export default {
   );
   expectPassThatRepeats(folder, 1);
 });
+
+it("a service imports `isMainThread` as true in the command's threads, as Datadog's preload needs", () => {
+  const folder = install(
+    {},
+    {
+      'api.js': `import { createServer } from 'node:http';
+import { isMainThread } from 'node:worker_threads';
+if (isMainThread) createServer((_, response) => response.end()).listen(process.env.PORT);`,
+      'program.mjs':
+        "export default { entry: './api.js', nodes: 1, faults: [], operations: { get: ({ url }) => fetch(url) }, check() {} };",
+    },
+  );
+  expectPassThatRepeats(folder, 1);
+});
