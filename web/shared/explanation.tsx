@@ -57,7 +57,11 @@ export function ExplanationView({ explanation, atUs, seek }: ExplanationProps): 
   const current = atUs === undefined ? undefined : steps.findLast((step) => step.atUs <= atUs);
   const columnOf = ({ actor }: ExplainedStep): number => (columns === 1 ? 0 : actors.findIndex(({ label }) => label === actor));
   const list = useRef<HTMLOListElement>(null);
+  const firstUs = useRef(atUs);
   useEffect(() => {
+    // The list opens at its beginning.
+    if (atUs === firstUs.current) return;
+    firstUs.current = undefined;
     // `scrollIntoView` would also scroll the page, away from the diagram.
     const row = list.current?.querySelector<HTMLElement>('[aria-current]');
     if (row) list.current?.scrollTo({ top: row.offsetTop + row.offsetHeight - list.current.clientHeight });

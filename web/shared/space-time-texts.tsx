@@ -11,7 +11,7 @@ const CHARACTER_PX = 6.1;
 const LENGTHS = [60, 34, 16];
 /** With more messages in view, or less width, only the steps get a text. */
 const NARROW_PX = 600;
-const MOST_MESSAGES = 80;
+const MOST_MESSAGES = 36;
 
 interface Box {
   readonly from: number;

@@ -60,7 +60,7 @@ function raceInWords({ conflicts, isCertain }: Race, [a, b]: readonly string[], 
 
 function repetitionInWords(same: readonly Statement[], label: (actor: Actor) => string): string {
   if (same[0] === undefined) return '';
-  const senders = [...new Set(same.map(({ actor }) => label(actor)))];
+  const senders = [...new Set(same.map(({ actor }) => label(actor)))].sort();
   const times = same.length === 2 ? 'twice' : `${same.length} times`;
   return ` ${oneLine(textOf(same[0]), 80)} is sent ${times}, by ${listed(senders, 3)}.`;
 }
@@ -145,7 +145,10 @@ class Explainer {
     ];
     const steps = [...work, ...this.#events(work)].sort((a, b) => a.atUs - b.atUs);
     if (steps.length === 0) return null;
-    const times = [...steps.map(({ atUs }) => atUs), ...shown.flatMap(({ sentUs }) => sentUs), ...this.#timesOfRequests(actors, race)];
+    // Polling may have gone on long before anything happened.
+    const polls = new Set(work.filter((_, i) => shown[i]?.actor.request === null && counts.get(shown[i]) !== 1));
+    const timed = polls.size === steps.length ? steps : steps.filter((step) => !polls.has(step));
+    const times = [...timed.map(({ atUs }) => atUs), ...this.#timesOfRequests(actors, race)];
     const subject = race?.isCertain === false ? 'table' : 'rows or keys';
     return {
       ...this.#headline(race, repeated, label),

@@ -7,6 +7,8 @@ const MOST_STEPS = 24;
 /** With more steps than this, reads that conflict with nothing are left out. */
 const FEW_STEPS = 10;
 const READ = 2;
+/** A worker's statements on each side of a repeated effect. */
+const NEIGHBOURS = 1;
 /** What an actor sends more often than this, with the same result, is shown once. */
 const MOST_REPEATS = 3;
 
@@ -50,6 +52,19 @@ function ofCrash(statements: readonly Statement[], { hasCrashed, inFlight }: Foc
   return hasCrashed && caught.size > 0 ? statements.filter(({ actor, exchange }) => caught.has(actor) || exchange.failed) : statements;
 }
 
+/** Of a long run with a repeated effect: the requests that sent it, a worker's statements around it, and what a fault hit. */
+function ofRepetition(statements: readonly Statement[], { repeated, inFlight }: Focus): readonly Statement[] {
+  if (repeated.length === 0 || statements.length <= FEW_STEPS) return statements;
+  const near = new Set(
+    repeated.flatMap((effect) => {
+      const own = statements.filter(({ actor }) => actor === effect.actor);
+      const at = own.indexOf(effect);
+      return effect.actor.request === null ? own.slice(Math.max(0, at - NEIGHBOURS), at + NEIGHBOURS + 1) : own;
+    }),
+  );
+  return statements.filter((each) => near.has(each) || inFlight.has(each) || isHeldUp(each) || each.exchange.failed);
+}
+
 function weightOf(statement: Statement, { conflicting, inFlight, race, repeated }: Focus): number {
   const { exchange, connection, actor } = statement;
   if (repeated.includes(statement)) return 6;
@@ -64,7 +79,7 @@ function weightOf(statement: Statement, { conflicting, inFlight, race, repeated 
 
 /** Returns the statements in their order, each with the number of times that it was sent. */
 export function selectStatements(statements: readonly Statement[], focus: Focus): ReadonlyMap<Statement, number> {
-  const candidates = focus.race === null ? ofCrash(statements, focus) : ofRace(statements, focus.race);
+  const candidates = focus.race === null ? ofRepetition(ofCrash(statements, focus), focus) : ofRace(statements, focus.race);
   const lastUs = candidates.findLast(({ actor }) => actor.request !== null)?.atUs ?? candidates.at(-1)?.atUs ?? 0;
   const distanceOf = ({ atUs }: Statement): number =>
     Math.min(...(focus.moments.length > 0 ? focus.moments : [lastUs]).map((us) => Math.abs(us - atUs)));
