@@ -37,8 +37,7 @@ const TABLE = 'CREATE TABLE IF NOT EXISTS orders (number serial PRIMARY KEY, cus
 const ADD = 'INSERT INTO orders (customer, item, request) VALUES ($1, $2, $3) ON CONFLICT (request) DO NOTHING';
 const LIST = 'SELECT item FROM orders WHERE customer = $1 ORDER BY number DESC';
 
-// Instances that start together would otherwise both create the table.
-const ready = persistently((client) => client.query(`SELECT pg_advisory_xact_lock(1); ${TABLE}`));
+const ready = persistently((client) => client.query(TABLE));
 
 /** With ONCE, all attempts have the same request, and only the first one that is committed counts. */
 async function order(customer, item) {

@@ -6,6 +6,7 @@ type Options = { readonly [name: string]: string | number };
 const effects: { readonly [name: string]: (node: string, connections: string) => string } = {
   reset: (_, connections) => `${connections} reset`,
   close: (_, connections) => `${connections} closed by a proxy`,
+  truncate: (_, connections) => `${connections} closed within the answer`,
   terminate: (_, connections) => `${connections} ended by the server`,
   'half-open': (_, connections) => `${connections} dropped silently`,
   hold: (_, connections) => `${connections} delayed`,

@@ -56,7 +56,9 @@ export function isPossible(kind: ProgramFault, { services, databases, realDataba
 }
 
 function drawIncident(random: Random, kind: ProgramFault, { services, databases, realDatabases, hosts }: FaultTargets): DrawnFault {
-  const possible = effects.filter((effect) => kindOfEffect[effect] === kind && (effect !== 'database-outage' || realDatabases.length > 0));
+  const possible = effects.filter(
+    (effect) => kindOfEffect[effect] === kind && effect !== 'truncate' && (effect !== 'database-outage' || realDatabases.length > 0),
+  );
   const name = random.pick(possible);
   const nodes = name.startsWith('database-') ? realDatabases : name === 'network-outage' ? [...services, ...databases, ...hosts] : services;
   return { action: { fault: 'action', name, node: random.pick(nodes) }, forMs: drawIncidentMs(random, name) };

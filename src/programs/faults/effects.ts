@@ -134,8 +134,9 @@ export class Effects {
       this.#last(incident, incident.forMs, () => forEach((one) => one.endSilence()));
       return `${which} dropped silently`;
     }
-    forEach((one) => (effect === 'close' ? one.close() : one.reset()));
-    return `${which} ${effect === 'close' ? 'closed by a proxy' : 'reset'}`;
+    const how = effect === 'close' || effect === 'truncate' ? effect : 'reset';
+    forEach((one) => one[how]());
+    return `${which} ${{ reset: 'reset', close: 'closed by a proxy', truncate: 'closed within an answer' }[how]}`;
   }
 
   #canHit(effect: Effect, id: NodeId, route: Route, peer: string | undefined): boolean {

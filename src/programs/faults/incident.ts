@@ -10,6 +10,7 @@ import { type RequestKind, requestKinds } from './requests.ts';
 export const kindOfEffect = {
   reset: 'reset',
   close: 'reset',
+  truncate: 'reset',
   'abort-clients': 'reset',
   terminate: 'terminate',
   'half-open': 'half-open',

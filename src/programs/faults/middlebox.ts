@@ -53,6 +53,7 @@ export class Route {
   #last: Segment;
   #received = 0;
   readonly #unanswered: ServiceRequest[] = [];
+  #lastAnswer: Segment | null = null;
   #missesAnswer = false;
   #subscription: ServiceRequest | null = null;
   #holds = 0;
@@ -112,6 +113,7 @@ export class Route {
     const isNew = (segment.kind === 'data' || segment.kind === 'opened') && segment.number > this.#received && this.#state === 'open';
     if (isNew) this.#received = segment.number;
     const request = isNew ? this.#answered(segment) : null;
+    if (request !== null) this.#lastAnswer = segment;
     if (request !== null) this.#announce('after', request, segment.data.length);
     this.#whenReleased(() => {
       const answer = this.#state === 'forgotten' ? answerOfStranger(segment) : null;
@@ -170,6 +172,14 @@ export class Route {
   close(): void {
     this.#forget();
     this.#wiring.host().connectionFrom(this.port)?.closeByProxy();
+  }
+
+  /** The answer that is held arrives without its last byte, and then the end of the stream. */
+  truncate(): void {
+    const answer = this.#lastAnswer;
+    this.#forget();
+    if (answer !== null && answer.data.length > 1) this.#wiring.deliver(this.peer, { ...answer, data: answer.data.subarray(0, -1) });
+    this.#wiring.life.schedule(NEARBY_US, () => this.close());
   }
 
   /** Nothing gets through any more. With `hasArrived`, all that the process has sent so far was acknowledged first. */

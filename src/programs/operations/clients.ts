@@ -117,8 +117,11 @@ export class Clients extends Invariants {
 
   /** Returns what `missing` says when it is null, or else when the time is up. */
   async #waitUntilNull(life: Life, missing: () => string | null, limitMs = CHECK_LIMIT_MS): Promise<string | null> {
-    const endUs = life.nowUs + limitMs * 1000;
-    while (missing() !== null && life.nowUs < endUs) await sleep(life, POLL_MS);
+    const startUs = life.nowUs;
+    // Runs that earlier releases saved poll at a fixed rate.
+    const pauseMs = (): number =>
+      this.#run.production === null ? POLL_MS : Math.max(POLL_MS, Math.floor((life.nowUs - startUs) / 20_000));
+    while (missing() !== null && life.nowUs < startUs + limitMs * 1000) await sleep(life, pauseMs());
     return missing();
   }
 

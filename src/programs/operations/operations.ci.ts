@@ -173,13 +173,13 @@ describe('a program with its own operations', () => {
     );
   });
 
-  it('is unknown if a service does not come up again after a kill', async () => {
+  it('fails if a service does not come up again after a kill', async () => {
     const entry = new URL('once.mjs', folder);
     const lock = "process.env.DATA_DIR + '/lock'";
     const start = `fs.writeFileSync(${lock}, ''); http.createServer((_, response) => response.end()).listen(process.env.PORT);`;
     writeFileSync(entry, `import fs from 'node:fs'; import http from 'node:http'; if (!fs.existsSync(${lock})) { ${start} }`);
     await expect(checkProgram({ ...payments({ services: { api: { entry } }, faults: ['kill'] }), seeds: 3 })).rejects.toThrow(
-      /^Nothing was tested: `check` never ran, because api-1 does not listen again after the faults have healed in seed 1/,
+      /^stays-down: 330 s after the faults have healed, api-1 ends after each restart: it had nothing left to do/,
     );
   });
 

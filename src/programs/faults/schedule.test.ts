@@ -1,0 +1,68 @@
+import { expect, it } from 'vitest';
+import { Random } from '../../core/index.ts';
+import { faultInWords } from '../../report/index.ts';
+import { isIncident, kindOfEffect } from './incident.ts';
+import { allProgramFaults, defaultFaults } from './kinds.ts';
+import { drawSchedule } from './schedule.ts';
+
+const targets = { services: ['api-1', 'api-2'], databases: ['postgres'], realDatabases: ['postgres'], hosts: ['pay.example'] };
+const place = (kind, statement, isOfStart = false) => ({
+  key: statement,
+  node: 'api-1',
+  peer: 'postgres',
+  request: { kind, statement },
+  isOfStart,
+  delayMs: 10,
+  longAnswerBytes: 0,
+});
+const places = [place('commit', 'COMMIT'), place('write', 'UPDATE'), place('read', 'SELECT'), place('write', 'CREATE', true)];
+const roundsMs = [1000, 1500, 4000];
+
+const draw = (seed, kinds, more = {}) =>
+  drawSchedule({ seed, random: new Random(seed, 'test'), kinds, targets, places, roundsMs, ...more });
+const faultsOf = (seeds, kinds, more) => Array.from({ length: seeds }, (_, i) => draw(i + 1, kinds, more).faults).flat();
+const kindOf = (fault) => (isIncident(fault) ? kindOfEffect[fault.name] : fault.fault === 'action' ? 'loss' : fault.fault);
+const kindsOf = (faults) => [...new Set(faults.map(kindOf))].sort();
+
+it('forty seeds have every default kind of fault', () => {
+  expect(kindsOf(faultsOf(40, defaultFaults))).toEqual(defaultFaults.filter((kind) => kind !== 'burst').sort());
+});
+
+it.each(allProgramFaults.filter((kind) => kind !== 'burst' && kind !== 'first-start'))('a list with only %s draws only that', (kind) => {
+  expect(kindsOf(faultsOf(40, [kind]))).toEqual([kind]);
+});
+
+it('an empty list draws nothing, and a stand-in is never stopped', () => {
+  expect(faultsOf(20, [])).toEqual([]);
+  const kinds = kindsOf(faultsOf(100, defaultFaults, { targets: { ...targets, realDatabases: [] } }));
+  expect(kinds.filter((kind) => /database|terminate/.test(kind))).toEqual([]);
+});
+
+it('the first start is disturbed only with first-start', () => {
+  const early = (kinds) => faultsOf(100, kinds).filter(({ atMs, name }) => atMs < roundsMs[0] && name !== 'start-together');
+  expect(early(defaultFaults)).toEqual([]);
+  expect(new Set(early([...defaultFaults, 'first-start']).map(({ options }) => options.statement))).toEqual(new Set(['CREATE']));
+});
+
+it('the seeds reach every pair of a request and an effect, and 100 seeds every request with every theme', () => {
+  const pairs = (seeds, kinds) =>
+    new Set(
+      faultsOf(seeds, kinds).flatMap(({ name, options }) => (options?.statement ? [`${name} ${options.moment} ${options.statement}`] : [])),
+    );
+  expect([...pairs(4, ['kill'])].sort()).toEqual(
+    ['after', 'before'].flatMap((moment) => ['COMMIT', 'SELECT', 'UPDATE'].map((statement) => `kill ${moment} ${statement}`)),
+  );
+  const all = [...pairs(100, defaultFaults)];
+  for (const effect of ['reset', 'terminate', 'hold', 'pause', 'kill', 'deploy'])
+    expect(new Set(all.filter((pair) => pair.startsWith(effect)).map((pair) => pair.split(' ')[2])).size, effect).toBe(3);
+});
+
+it('a schedule ends after all its faults, and each has words of its own', () => {
+  for (let seed = 0; seed < 200; seed++) {
+    const { faults, endMs } = draw(seed, defaultFaults);
+    for (const fault of faults) {
+      expect(fault.atMs + (fault.forMs ?? 0), `seed ${seed}`).toBeLessThanOrEqual(endMs);
+      expect(faultInWords(fault), `seed ${seed}`).not.toMatch(/operator|undefined/);
+    }
+  }
+});

@@ -1,0 +1,118 @@
+import { afterAll, describe, expect, it } from 'vitest';
+import { incident, runScript, serving, writeService } from '../faults/testing.ts';
+import { searchedProgram, searchProgram } from '../index.ts';
+import { clients, createFolder, folder, store } from '../testing.ts';
+
+afterAll(createFolder());
+
+const hosts = { 'https://config.example': () => new Response('ok') };
+const ASK = "await fetch('https://config.example/', { signal: AbortSignal.timeout(1000) })";
+const run = (source, script, more = {}, nodes = 1) =>
+  runScript({ services: { api: { entry: writeService(source), nodes } }, hosts, ...more }, script);
+
+const kill = { fault: 'kill', node: 'api-1', atMs: 2000, forMs: 100 };
+const outage = { fault: 'partition', shape: 'isolate', node: 'config.example', atMs: 2000, forMs: 8000 };
+const reset = incident('reset', 'api-1', 1500, { options: { moment: 'after', request: 'call' } });
+/** True in every process but the first. */
+const IS_RESTART = `const fs = await import('node:fs'); const mark = process.env.DATA_DIR + '/mark';
+  const isRestart = fs.existsSync(mark); fs.writeFileSync(mark, '');`;
+
+describe('a process that ends', () => {
+  it.each([
+    ['exits', `try { ${ASK} } catch { process.exit(1); }`],
+    ['throws', `${ASK};`],
+  ])('is restarted if it %s at its start while a dependency is away', async (_, start) => {
+    const {
+      violation,
+      answers,
+      run: result,
+    } = await run(start + serving("return 'up';"), { faults: [kill, outage], callsMs: [1000, 15_000] });
+    expect([violation, answers]).toEqual([null, ['up', 'up']]);
+    expect(result.coverage.get('restarted by the supervisor')).toBe(2);
+  });
+
+  it('is a violation if it exits before any fault', async () => {
+    const { violation } = await run(serving('process.exit(1);'), {});
+    expect(violation).toBe('program-ended: api-1 ended by itself: process.exit: it ended itself with code 1');
+  });
+
+  it('is a violation if it throws at a restart while nothing is away', async () => {
+    const { violation } = await run(`${IS_RESTART} if (isRestart) throw new Error('torn file'); ${serving()}`, { faults: [kill] });
+    expect(violation).toBe('program-ended: api-1 ended by itself: Error: torn file');
+  });
+
+  it.each([
+    ['exits', "console.log('locked'); process.exit(1);", /api-1 ends after each restart: .* code 1\. It printed: locked$/],
+    ['hangs', 'await new Promise(() => setInterval(() => {}, 10_000));', /api-1 was started, but does not listen$/],
+  ])('stays down if it %s at each start after the heal', async (_, again, why) => {
+    const { violation } = await run(`${IS_RESTART} if (isRestart) { ${again} } ${serving()}`, { faults: [kill] });
+    expect(violation).toMatch(/^stays-down: 330 s after the faults have healed, /);
+    expect(violation).toMatch(why);
+  });
+
+  it('runs its exit listeners, and sends and prints nothing afterwards', async () => {
+    const source = `process.on('exit', (code) => console.log('exit', code));
+      ${serving(`try { ${ASK} } catch { try { process.exit(3); } catch {} console.log('undead'); } return 'answered';`)}`;
+    const { answers, lines } = await run(source, { faults: [reset], callsMs: [2000] });
+    expect([answers, lines.slice(1)]).toEqual([['ECONNRESET'], ['2 exit 3']]);
+  });
+});
+
+describe('an uncaught error during a fault', () => {
+  const careless = serving(`void (async () => ${ASK})();`);
+  const script = { faults: [reset], callsMs: [2000, 5000] };
+
+  it('is a violation', async () => expect((await run(careless, script)).violation).toMatch(/^program-ended: .* TypeError: fetch failed$/));
+
+  it('is a violation also if a handler turns it into an exit', async () => {
+    const { violation } = await run(`process.on('unhandledRejection', () => setTimeout(() => process.exit(1), 2000)); ${careless}`, script);
+    expect(violation).toMatch(/TypeError: fetch failed \(its handler of uncaught errors then ended it\)$/);
+  });
+
+  it('is no violation if `allowUncaught` matches it', async () => {
+    expect((await run(careless, script, { allowUncaught: /fetch failed/ })).violation).toBeNull();
+    expect((await run(careless, script, { allowUncaught: /another error/ })).violation).toMatch(/^program-ended/);
+    await expect(run(careless, script, { allowUncaught: 'fetch' })).rejects.toThrow('`allowUncaught` must be true, false or a regular');
+  });
+});
+
+describe('a deployment', () => {
+  const deploy = async (onTerm) => {
+    const source = `const name = process.env.HOSTNAME; console.log(name, 'starts'); ${serving()} ${onTerm}`;
+    const script = { faults: [incident('deploy', 'api-1', 10_000)], durationMs: 80_000 };
+    const { violation, lines } = await run(source, script, {}, 2);
+    return [violation, ...lines.slice(2).map((line) => line.replace(' in a deployment', ''))];
+  };
+
+  it('replaces one instance after the other, each when it has shut down', async () => {
+    expect(await deploy("process.on('SIGTERM', () => setTimeout(() => server.close(), 2000));")).toEqual([
+      null,
+      '10 api-1 gets SIGTERM',
+      '12 api-1 starts',
+      '12 api-2 gets SIGTERM',
+      '14 api-2 starts',
+    ]);
+  });
+
+  it('ends a process without a handler at once', async () => expect((await deploy('')).at(-1)).toBe('10 api-2 starts'));
+
+  it('kills a process that outlasts the grace period', async () =>
+    expect((await deploy("process.on('SIGTERM', () => {});")).at(-1)).toBe('70 api-2 starts'));
+
+  it('does not excuse an uncaught error of the shutdown', async () =>
+    expect((await deploy("process.on('SIGTERM', () => { throw new Error('pool ended twice'); });"))[0]).toMatch(/pool ended twice$/));
+});
+
+it('instances wait for each other at the start, unless they start together', async () => {
+  const source = `console.log('begins'); await new Promise((resolve) => setTimeout(resolve, 100)); console.log('ends'); ${serving()}`;
+  const order = async (faults) => (await run(source, { faults }, {}, 2)).lines.filter((line) => /begins|ends/.test(line)).join();
+  expect(await order([])).toBe('0 begins,0 ends,0 begins,0 ends');
+  expect(await order([incident('start-together', 'api-1', 0)])).toBe('0 begins,0 begins,0 ends,0 ends');
+});
+
+it('a key-value service that never comes back after a kill stays down', async () => {
+  const entry = writeService(`${IS_RESTART} if (isRestart) process.exit(1); ${store()}`);
+  const program = searchedProgram({ ...clients, entry, nodes: 1, faults: ['kill'] }, 'test', folder);
+  const { result } = await searchProgram(program, { firstSeed: 1, seeds: 5 });
+  expect(result.failures[0]?.result.violation?.message).toMatch(/^stays-down: .* n1 ends after each restart/);
+});
