@@ -7,6 +7,7 @@ const effects: { readonly [name: string]: (node: string, connections: string) =>
   reset: (_, connections) => `${connections} reset`,
   close: (_, connections) => `${connections} closed by a proxy`,
   truncate: (_, connections) => `${connections} closed within the answer`,
+  flap: (_, connections) => `${connections} closed by a proxy, and so is each new one`,
   terminate: (_, connections) => `${connections} ended by the server`,
   'half-open': (_, connections) => `${connections} dropped silently`,
   hold: (_, connections) => `${connections} delayed`,

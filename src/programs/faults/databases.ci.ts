@@ -51,7 +51,7 @@ it('the real Redis keeps its keys over a restart, and forgets its scripts', asyn
   const entry = writeService(`import Redis from ${pathOf('ioredis')};
     const redis = new Redis(process.env.REDIS_URL).on('error', () => {}).on('close', () => console.log('closed'));
     const digest = await redis.script('LOAD', 'return 1');
-    ${serving("return `${await redis.incr('n')} ${await redis.script('EXISTS', digest)}`;")}`);
+    ${serving("return [await redis.incr('n'), await redis.script('EXISTS', digest)].join(' ');")}`);
   const faults = [incident('terminate', 'api-1', 2000), incident('database-restart', 'redis', 4000, { forMs: 1000 })];
   const program = { services: { api: { entry } }, databases: ['redis'], engine: 'real' };
   const { answers, lines } = await runScript(program, { faults, callsMs: [1000, 3000, 8000] });

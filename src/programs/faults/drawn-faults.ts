@@ -30,6 +30,7 @@ const DATABASE_DOWNTIMES_MS = [500, 3000, 15_000, 45_000];
 
 const INCIDENTS_MS: { readonly [effect in Effect]?: readonly number[] } = {
   'half-open': [8000, 40_000, 130_000],
+  flap: [200, 3000, 15_000, 45_000],
   hold: [10, 30, 300, 1500, 8000, 40_000],
   pause: DURATIONS_MS,
   isolate: DURATIONS_MS,

@@ -45,6 +45,11 @@ describe('a fault that is aimed at a request', () => {
     expect([answers, [...run.coverage.keys()].filter((goal) => goal.startsWith('fault'))]).toEqual([['charge 1'], []]);
   });
 
+  it('closes each new connection while a proxy has no server', async () => {
+    const { answers, charges } = await pay([atCall('flap', 'after', { forMs: 3000 })], { callsMs: [1000, 2000, 5000] });
+    expect([answers, charges]).toEqual([['UND_ERR_SOCKET', 'UND_ERR_SOCKET', 'charge 2'], 2]);
+  });
+
   it('delays only its own connection', async () => {
     const { answers } = await pay([atCall('hold', 'before', { forMs: 3000 })], { callsMs: [1000, 2000] });
     expect(answers).toEqual(['charge 2', 'charge 1']);

@@ -29,6 +29,7 @@ export interface Target {
 /** PostgreSQL refuses logins for the last part of its downtime, while it replays its log. */
 const LONGEST_RECOVERY_MS = 5000;
 const DOWNTIME_MS = 1000;
+const MOST_FAILED_CONNECTIONS = 2000;
 
 const durationOf = ({ forMs }: Incident): string => (forMs === undefined ? '' : ` for ${forMs} ms`);
 
@@ -40,6 +41,9 @@ export class Effects {
   /** Each ends an effect that lasts. */
   readonly #lasting = new Map<() => void, Incident>();
   readonly #stoppedDatabases = new Set<NodeId>();
+  /** The instances whose new connections to a peer are closed. No peer: to any. */
+  readonly #flapping = new Set<{ readonly id: NodeId; readonly peer: string | undefined }>();
+  #failedConnections = 0;
   #isHealed = false;
 
   constructor(run: RunOfProgram, controls: FaultControls, supervisor: Supervisor, running: ReadonlyMap<NodeId, Running>) {
@@ -61,10 +65,31 @@ export class Effects {
     for (const [end, owner] of this.#lasting) if (owner === incident) end();
   }
 
+  /** Within a step: an instance has opened a connection. */
+  connected(id: NodeId, route: Route): void {
+    if (![...this.#flapping].some((one) => one.id === id && [undefined, this.#nameOf(route.peer)].includes(one.peer))) return;
+    route.hold();
+    this.#controls.after(0, () => {
+      this.#within(id, () => route.close());
+      this.#within(id, () => route.release());
+    });
+    this.#supervisor.lostConnection(id);
+    this.connectionFailed();
+  }
+
+  /** A client that retries without a pause would take very long to simulate, so its retries end the effects early. */
+  connectionFailed(): void {
+    if (++this.#failedConnections % MOST_FAILED_CONNECTIONS === 0) this.#controls.after(0, () => this.#endAll());
+  }
+
+  #endAll(): void {
+    while (this.#lasting.size > 0) for (const end of this.#lasting.keys()) end();
+  }
+
   /** Ends all effects. Idle connections are probed, so that `check` does not meet one whose other end is gone. */
   heal(): void {
     this.#isHealed = true;
-    while (this.#lasting.size > 0) for (const end of this.#lasting.keys()) end();
+    this.#endAll();
     for (const [id, { life, middlebox }] of this.#running)
       this.#within(id, () => {
         for (const connection of hostOf(life).accepted) connection.probe();
@@ -133,6 +158,13 @@ export class Effects {
       forEach((one) => one.fallSilent(moment === 'after'));
       this.#last(incident, incident.forMs, () => forEach((one) => one.endSilence()));
       return `${which} dropped silently`;
+    }
+    if (effect === 'flap') {
+      const flapping = { id, peer: route === undefined ? options?.peer : this.#nameOf(route.peer) };
+      this.#flapping.add(flapping);
+      this.#last(incident, incident.forMs, () => this.#flapping.delete(flapping));
+      forEach((one) => one.close());
+      return `${which} closed by a proxy, and so is each new one${durationOf(incident)}`;
     }
     const how = effect === 'close' || effect === 'truncate' ? effect : 'reset';
     forEach((one) => one[how]());

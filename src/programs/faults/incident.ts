@@ -11,6 +11,7 @@ export const kindOfEffect = {
   reset: 'reset',
   close: 'reset',
   truncate: 'reset',
+  flap: 'reset',
   'abort-clients': 'reset',
   terminate: 'terminate',
   'half-open': 'half-open',

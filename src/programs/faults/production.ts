@@ -79,6 +79,7 @@ export class Production implements FaultReactions {
       failed: () => {
         if (this.supervisor.hasHadFault) this.#lateResets++;
         this.supervisor.lostConnection(id);
+        this.#effects.connectionFailed();
       },
     };
     return {
@@ -135,6 +136,7 @@ export class Production implements FaultReactions {
 
   #passes(id: NodeId, passage: Passage): void {
     this.#watcher?.(id, passage);
+    if (passage.moment === 'answered' && passage.request.kind === 'connect') this.#effects.connected(id, passage.route);
     const armed = this.#armed.find((one) => this.#matches(one, id, passage) && one.skip-- <= 0);
     if (armed === undefined) return;
     if (--armed.times === 0) this.#armed = this.#armed.filter((other) => other !== armed);

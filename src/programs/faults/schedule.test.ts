@@ -49,7 +49,7 @@ it('the seeds reach every pair of a request and an effect, and 100 seeds every r
     new Set(
       faultsOf(seeds, kinds).flatMap(({ name, options }) => (options?.statement ? [`${name} ${options.moment} ${options.statement}`] : [])),
     );
-  expect([...pairs(4, ['kill'])].sort()).toEqual(
+  expect([...pairs(8, ['kill'])].sort()).toEqual(
     ['after', 'before'].flatMap((moment) => ['COMMIT', 'SELECT', 'UPDATE'].map((statement) => `kill ${moment} ${statement}`)),
   );
   const all = [...pairs(100, defaultFaults)];

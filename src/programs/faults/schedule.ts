@@ -25,7 +25,13 @@ const each = (effect: Effect, ...moments: readonly Moment[]): readonly Aim[] => 
 const connections: Theme = {
   aims: [
     ...[...each('reset', 'after'), ...each('terminate', 'before'), ...each('close', 'after'), ...each('abort-clients', 'before')],
-    ...[...each('reset', 'before'), ...each('terminate', 'answered'), ...each('close', 'before'), ...each('truncate', 'after')],
+    ...[
+      ...each('reset', 'before'),
+      ...each('terminate', 'answered'),
+      ...each('close', 'before'),
+      ...each('truncate', 'after'),
+      ...each('flap', 'after', 'before'),
+    ],
   ],
   aimed: 3,
   timed: ['reset', 'terminate'],
