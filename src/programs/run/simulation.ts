@@ -35,6 +35,7 @@ import { refuseTheRest, watched } from '../process/refusals.ts';
 import { simulateStackTraces } from '../process/stack-traces.ts';
 import { simulateThreadPool } from '../process/thread-pool.ts';
 import { inOwnTimeZone, placeTimeZone } from '../process/time-zone.ts';
+import { collectIfGrown } from './garbage.ts';
 import { noteRequests } from './operation.ts';
 import { programSubject } from './subject.ts';
 
@@ -150,6 +151,7 @@ function listening<T>(work: () => T): T {
  */
 export async function inTurn<T>(work: () => T): Promise<T> {
   await databasesReady();
+  collectIfGrown();
   return new Promise((resolve, reject) => {
     setImmediate(() => {
       try {

@@ -1,0 +1,23 @@
+/** V8 may let its heap grow to several times the live data, and each run leaves all of its processes as garbage. This bounds the growth. */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+const MOST_GROWTH_BYTES = 300 * 2 ** 20;
+
+let lowestBytes = Number.POSITIVE_INFINITY;
+let collect: (() => void) | undefined;
+
+const usedBytes = (): number => getHeapStatistics().used_heap_size;
+
+/** Between runs. */
+export function collectIfGrown(): void {
+  const used = usedBytes();
+  lowestBytes = Math.min(lowestBytes, used);
+  if (used - lowestBytes < MOST_GROWTH_BYTES) return;
+  if (collect === undefined) {
+    setFlagsFromString('--expose-gc');
+    collect = runInNewContext('gc') as () => void;
+  }
+  collect();
+  lowestBytes = usedBytes();
+}
