@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parseReplay, simulate } from '../../simulation/index.ts';
-import { inTurn, searchedProgram, searchProgram, smallFailure } from '../index.ts';
+import { type CheckContext, inTurn, type OperationContext, searchedProgram, searchProgram, smallFailure } from '../index.ts';
 import { createFolder, folder } from '../testing.ts';
+import type { Effect, Moment } from './incident.ts';
 import { incident, runScript, serving, writeService } from './testing.ts';
 
 afterAll(createFolder());
 
-const pathOf = (name) => JSON.stringify(createRequire(import.meta.url).resolve(name));
+const pathOf = (name: string) => JSON.stringify(createRequire(import.meta.url).resolve(name));
 const POOL = `import pg from ${pathOf('pg')}; const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });`;
 const LISTENERS = "pool.on('error', (error) => console.log(error.code ?? error.message)).on('connect', (c) => c.on('error', () => {}));";
 const COUNT = `
@@ -18,8 +19,8 @@ const COUNT = `
     return (await client.query('SELECT count(*) FROM t')).rows[0].count;
   } finally { client.release(); }`;
 const counter = { services: { api: { entry: writeService(POOL + LISTENERS + serving(COUNT)) } }, databases: ['postgres'], engine: 'real' };
-const atCommit = (name, moment, forMs) =>
-  incident(name, 'api-1', 1500, { options: { moment, request: 'commit' }, ...(forMs && { forMs }) });
+const atCommit = (name: Effect, moment: Moment, forMs: number) =>
+  incident(name, 'api-1', 1500, { options: { moment, request: 'commit' }, forMs });
 
 describe('the real PostgreSQL', () => {
   it('ends an idle connection with its own error', async () => {
@@ -41,7 +42,7 @@ describe('the real PostgreSQL', () => {
     ['reset', 'after', 'ECONNRESET', 3],
     ['terminate', 'before', '57P01', 2],
     ['database-crash', 'after', 'ECONNRESET', 3],
-  ])('under %s %s a commit answers %s, and then counts %i', async (name, moment, error, count) => {
+  ] as const)('under %s %s a commit answers %s, and then counts %i', async (name, moment, error, count) => {
     const { answers } = await runScript(counter, { faults: [atCommit(name, moment, 1000)], callsMs: [1000, 2000, 5000] });
     expect(answers).toEqual([1, error, count]);
   });
@@ -59,11 +60,11 @@ it('the real Redis keeps its keys over a restart, and forgets its scripts', asyn
 });
 
 describe('the default faults', () => {
-  const search = async (source, more) => {
+  const search = async (source: string, more = {}) => {
     const definition = {
       ...counter,
       services: { api: { entry: writeService(source), nodes: 2 } },
-      operations: { call: ({ url }) => fetch(url) },
+      operations: { call: ({ url }: OperationContext) => fetch(url) },
     };
     const program = searchedProgram({ ...definition, check: () => undefined, ...more }, 'test', folder);
     return { program, found: await searchProgram(program, { firstSeed: 1, seeds: 10 }) };
@@ -81,7 +82,7 @@ describe('the default faults', () => {
     const migrate = "if ((await pool.query('SELECT FROM applied')).rowCount === 0) await pool.query('INSERT INTO applied DEFAULT VALUES');";
     const { found } = await search(POOL + LISTENERS + migrate + serving(), {
       setup: writeService(`${POOL} await pool.query('CREATE TABLE applied ()'); await pool.end();`),
-      check: async ({ sql }) => assert.equal((await sql('SELECT FROM applied')).length, 1, 'applied twice'),
+      check: async ({ sql }: CheckContext) => assert.equal((await sql('SELECT FROM applied')).length, 1, 'applied twice'),
     });
     expect(found.result.failures[0]?.result.violation?.message).toMatch(/applied twice/);
   });

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { afterAll, describe, expect, it } from 'vitest';
-import { searchedProgram, searchProgram, simulateProgram } from '../index.ts';
+import type { Fault } from '../../scenario/index.ts';
+import { type CheckContext, type OperationContext, searchedProgram, searchProgram, simulateProgram } from '../index.ts';
 import { createFolder, folder } from '../testing.ts';
+import type { Effect, Moment } from './incident.ts';
 import { incident, runScript, serving, writeService } from './testing.ts';
 
 afterAll(createFolder());
@@ -9,13 +11,13 @@ afterAll(createFolder());
 const PAY = `const paid = await fetch('https://pay.example/charges/' + Date.now(), { method: 'POST' }); return paid.text();`;
 const payer = writeService(serving(PAY));
 
-async function pay(faults, script = {}) {
-  const charges = [];
+async function pay(faults: readonly Fault[], script = {}) {
+  const charges: number[] = [];
   const hosts = { 'https://pay.example': () => new Response(`charge ${charges.push(0)}`) };
   const outcome = await runScript({ services: { api: { entry: payer } }, hosts }, { faults, ...script });
   return { ...outcome, charges: charges.length };
 }
-const atCall = (name, moment, more = {}, options = {}) =>
+const atCall = (name: Effect, moment: Moment, more = {}, options = {}) =>
   incident(name, 'api-1', 500, { options: { moment, request: 'call', statement: 'POST /charges/#', ...options }, ...more });
 
 describe('a fault that is aimed at a request', () => {
@@ -28,7 +30,7 @@ describe('a fault that is aimed at a request', () => {
     ['kill', 'after', 'ECONNRESET', 1],
     ['abort-clients', 'before', 'ECONNRESET', 1],
     ['half-open', 'after', 'LC_TIMEOUT', 1],
-  ])('%s %s it gives %s, with %i charges', async (name, moment, answer, charges) => {
+  ] as const)('%s %s it gives %s, with %i charges', async (name, moment, answer, charges) => {
     const outcome = await pay([atCall(name, moment)]);
     expect([outcome.violation, outcome.answers, outcome.charges]).toEqual([null, [answer], charges]);
   });
@@ -56,7 +58,7 @@ describe('a fault that is aimed at a request', () => {
   });
 
   it('pauses the whole process', async () => {
-    const times = [];
+    const times: number[] = [];
     const hosts = { 'https://pay.example': () => new Response(String(times.push(Math.floor(performance.now() / 1000)))) };
     const faults = [atCall('pause', 'before', { forMs: 3000 })];
     await runScript({ services: { api: { entry: payer } }, hosts }, { faults, callsMs: [1000, 2000] });
@@ -66,7 +68,7 @@ describe('a fault that is aimed at a request', () => {
 
 describe('a connection that is dropped silently', () => {
   const ticker = writeService(`(await import('node:net')).createServer((socket) => socket.on('error', () => {})).listen(9000);`);
-  const listen = async (more) => {
+  const listen = async (more: string) => {
     const listener = writeService(`
       const socket = (await import('node:net')).connect(9000, 'feed').on('error', (error) => console.log(error.code));
       socket.write('GET /events HTTP/1.1\\r\\n\\r\\n'); ${more}; ${serving()}`);
@@ -91,8 +93,8 @@ describe('a connection that is dropped silently', () => {
       const open = () => connect(9000, 'echo').on('error', () => { socket = open(); });
       let socket = open();
       ${serving("socket.write('GET / HTTP/1.1\\r\\n'); return String(await once(socket, 'data'));")}`);
-    const statuses = [];
-    const check = async ({ url }) => assert.equal(statuses[statuses.push((await fetch(url)).status) - 1], 200);
+    const statuses: number[] = [];
+    const check = async ({ url }: CheckContext) => assert.equal(statuses[statuses.push((await fetch(url)).status) - 1], 200);
     const faults = [incident('half-open', 'api-1', 1500, { forMs: 1000, options: { moment: 'after', request: 'call' } })];
     const services = { echo: { entry: echo, port: null }, api: { entry: api } };
     const { violation } = await runScript({ services, check }, { faults, callsMs: [1000, 2000] });
@@ -124,7 +126,7 @@ it('a message on one connection can overtake an earlier one on another, but neve
 });
 
 it('a scenario resets connections, and is told of an action that does not exist', async () => {
-  const program = { services: { api: { entry: payer } }, hosts: { 'https://pay.example': () => new Promise(() => undefined) } };
+  const program = { services: { api: { entry: payer } }, hosts: { 'https://pay.example': () => new Promise<Response>(() => undefined) } };
   const answer = await simulateProgram(program, async (sim) => {
     await sim.sleep(100);
     const response = fetch(sim.url('api-1'));
@@ -142,13 +144,16 @@ it('a pass says where faults took effect, and which kind never did', async () =>
     services: { api: { entry: payer } },
     hosts: { 'https://pay.example': () => new Response('paid') },
     faults: ['reset', 'terminate'],
-    operations: { call: ({ url }) => fetch(url) },
+    operations: { call: ({ url }: OperationContext) => fetch(url) },
     check: () => undefined,
     settleMs: 0,
   };
   const { verdict, result, faultCoverage } = await searchProgram(searchedProgram(definition, 'test', folder), { firstSeed: 1, seeds: 3 });
   expect([verdict, result.notTested]).toEqual(['pass', expect.arrayContaining(['faults that no run had: terminate'])]);
+  assert(faultCoverage !== undefined);
   expect(Object.keys(faultCoverage.effects)).toEqual(['reset']);
-  expect(Object.keys(faultCoverage.effects.reset)).toEqual(expect.arrayContaining(['before an outside call', 'after an outside call']));
+  expect(Object.keys(faultCoverage.effects.reset ?? {})).toEqual(
+    expect.arrayContaining(['before an outside call', 'after an outside call']),
+  );
   expect([faultCoverage.requests, faultCoverage.requestsNotHit]).toEqual([2, []]);
 });

@@ -7,8 +7,8 @@ import { PostgresRequests } from '../databases/postgres/requests.ts';
 import { redisRequests } from '../databases/redis/requests.ts';
 import { httpRequests } from './requests.ts';
 
-const message = (type, ...texts) => Buffer.concat([Buffer.from(type), query(texts.join('\0')).subarray(1)]);
-const command = (...words) => Buffer.from(encodeCommand(words));
+const message = (type: string, ...texts: string[]) => Buffer.concat([Buffer.from(type), query(texts.join('\0')).subarray(1)]);
+const command = (...words: string[]) => Buffer.from(encodeCommand(words));
 
 describe('a request to PostgreSQL', () => {
   it.each([

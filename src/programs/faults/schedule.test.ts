@@ -1,12 +1,16 @@
 import { expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
 import { faultInWords } from '../../report/index.ts';
+import type { Fault } from '../../scenario/index.ts';
 import { isIncident, kindOfEffect } from './incident.ts';
-import { allProgramFaults, defaultFaults } from './kinds.ts';
+import { allProgramFaults, defaultFaults, type ProgramFault } from './kinds.ts';
+import type { RequestKind } from './requests.ts';
 import { drawSchedule } from './schedule.ts';
 
+type Kinds = readonly ProgramFault[];
+
 const targets = { services: ['api-1', 'api-2'], databases: ['postgres'], realDatabases: ['postgres'], hosts: ['pay.example'] };
-const place = (kind, statement, isOfStart = false) => ({
+const place = (kind: RequestKind, statement: string, isOfStart = false) => ({
   key: statement,
   node: 'api-1',
   peer: 'postgres',
@@ -18,11 +22,12 @@ const place = (kind, statement, isOfStart = false) => ({
 const places = [place('commit', 'COMMIT'), place('write', 'UPDATE'), place('read', 'SELECT'), place('write', 'CREATE', true)];
 const roundsMs = [1000, 1500, 4000];
 
-const draw = (seed, kinds, more = {}) =>
+const draw = (seed: number, kinds: Kinds, more = {}) =>
   drawSchedule({ seed, random: new Random(seed, 'test'), kinds, targets, places, roundsMs, ...more });
-const faultsOf = (seeds, kinds, more) => Array.from({ length: seeds }, (_, i) => draw(i + 1, kinds, more).faults).flat();
-const kindOf = (fault) => (isIncident(fault) ? kindOfEffect[fault.name] : fault.fault === 'action' ? 'loss' : fault.fault);
-const kindsOf = (faults) => [...new Set(faults.map(kindOf))].sort();
+const faultsOf = (seeds: number, kinds: Kinds, more = {}) =>
+  Array.from({ length: seeds }, (_, i) => draw(i + 1, kinds, more).faults).flat();
+const kindOf = (fault: Fault): string => (isIncident(fault) ? kindOfEffect[fault.name] : fault.fault === 'action' ? 'loss' : fault.fault);
+const kindsOf = (faults: readonly Fault[]) => [...new Set(faults.map(kindOf))].sort();
 
 it('forty seeds have every default kind of fault', () => {
   expect(kindsOf(faultsOf(40, defaultFaults))).toEqual(defaultFaults.filter((kind) => kind !== 'burst').sort());
@@ -39,15 +44,21 @@ it('an empty list draws nothing, and a stand-in is never stopped', () => {
 });
 
 it('the first start is disturbed only with first-start', () => {
-  const early = (kinds) => faultsOf(100, kinds).filter(({ atMs, name }) => atMs < roundsMs[0] && name !== 'start-together');
+  const early = (kinds: Kinds) =>
+    faultsOf(100, kinds)
+      .filter((fault) => fault.atMs < 1000)
+      .filter(isIncident)
+      .filter(({ name }) => name !== 'start-together');
   expect(early(defaultFaults)).toEqual([]);
-  expect(new Set(early([...defaultFaults, 'first-start']).map(({ options }) => options.statement))).toEqual(new Set(['CREATE']));
+  expect(new Set(early([...defaultFaults, 'first-start']).map(({ options }) => options?.statement))).toEqual(new Set(['CREATE']));
 });
 
 it('the seeds reach every pair of a request and an effect, and 100 seeds every request with every theme', () => {
-  const pairs = (seeds, kinds) =>
+  const pairs = (seeds: number, kinds: Kinds) =>
     new Set(
-      faultsOf(seeds, kinds).flatMap(({ name, options }) => (options?.statement ? [`${name} ${options.moment} ${options.statement}`] : [])),
+      faultsOf(seeds, kinds)
+        .filter(isIncident)
+        .flatMap(({ name, options }) => (options?.statement ? [`${name} ${options.moment} ${options.statement}`] : [])),
     );
   expect([...pairs(8, ['kill'])].sort()).toEqual(
     ['after', 'before'].flatMap((moment) => ['COMMIT', 'SELECT', 'UPDATE'].map((statement) => `kill ${moment} ${statement}`)),

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import type { Fault } from '../../scenario/index.ts';
 import { type JudgedRun, type Observer, type Plan, simulate } from '../../simulation/index.ts';
-import type { OperationResult, OperationsDefinition } from '../operations/definition.ts';
+import type { CheckContext, OperationResult } from '../operations/definition.ts';
 import { inTurn, searchedProgram } from '../run/simulation.ts';
 import { folder } from '../testing.ts';
 import type { Effect, IncidentOptions } from './incident.ts';
@@ -42,7 +42,10 @@ export interface Script {
   readonly durationMs?: number;
 }
 
-export async function runScript(definition: Partial<OperationsDefinition>, script: Script): Promise<Outcome> {
+export async function runScript(
+  definition: { readonly [field: string]: unknown; check?(context: CheckContext): unknown },
+  script: Script,
+): Promise<Outcome> {
   const { faults = [], callsMs = [1000], durationMs = 20_000 } = script;
   let history: readonly OperationResult[] = [];
   const lines: string[] = [];
@@ -51,7 +54,7 @@ export async function runScript(definition: Partial<OperationsDefinition>, scrip
       operations: { call: ({ url }: { readonly url: string }) => fetch(url, { method: 'POST' }) },
       settleMs: 0,
       ...definition,
-      check(context: Parameters<OperationsDefinition['check']>[0]) {
+      check(context: CheckContext) {
         ({ history } = context);
         return definition.check?.(context);
       },

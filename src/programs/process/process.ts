@@ -88,6 +88,19 @@ function separateListeners(shared: EventEmitter, emitterOf: (life: Life) => Even
     });
 }
 
+/** Node.js raises a rejection that nobody handles as an uncaught exception. False: the process does not listen for those either. */
+export function raiseAsUncaught(life: Life, reason: unknown): boolean {
+  const events = eventsOf(life);
+  if (life.ended !== null || events.listenerCount('uncaughtException') === 0) return false;
+  life.noteUncaught(reason, false);
+  try {
+    for (const name of ['uncaughtExceptionMonitor', 'uncaughtException']) events.emit(name, reason, 'unhandledRejection');
+  } catch (error) {
+    life.fails(error);
+  }
+  return true;
+}
+
 function simulateEvents(): void {
   separateListeners(process, eventsOf);
   whileSimulated(process, 'emit', (life, args, _, original) => {
@@ -96,6 +109,7 @@ function simulateEvents(): void {
     if (life instanceof StrayLife) return true;
     if (FATAL.test(name)) life.noteUncaught(args[1], false);
     if (eventsOf(life).emit(...(args as [string]))) return true;
+    if (name === 'unhandledRejection' && raiseAsUncaught(life, args[1])) return true;
     if (name === 'uncaughtException' || name === 'unhandledRejection') refuseFatalDenial(life, args[1]);
     return FATAL.test(name) && original(...args);
   });

@@ -8,6 +8,7 @@ import { type HostRequest, StubbedHost } from '../network/stubbed-host.ts';
 import { hostOf } from '../network/tcp-handle.ts';
 import { doubtfulExit, type Ending, failedExit } from '../process/endings.ts';
 import { type Life, stopRun } from '../process/life.ts';
+import { raiseAsUncaught } from '../process/process.ts';
 import { whyNotListening, withAdvice } from './complaints.ts';
 import type { Program } from './node-of-program.ts';
 import { instancesOf, runStartCommand } from './start-command.ts';
@@ -189,6 +190,11 @@ export class RunOfProgram {
         isLoaded = true;
       },
       (error: unknown) => {
+        const hasToStart = isFirst && supervisor?.hasHadFault !== true && !hostOf(life).wasUsed;
+        if (!hasToStart && raiseAsUncaught(life, error)) {
+          isLoaded = true;
+          return;
+        }
         // After a fault it is no mistake of the definition if a program does not come up.
         if (!isFirst || supervisor?.hasHadFault === true) return life.fails(error);
         stopRun(

@@ -1,5 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import { incident, runScript, serving, writeService } from '../faults/testing.ts';
+import type { Fault } from '../../scenario/index.ts';
+import { incident, runScript, type Script, serving, writeService } from '../faults/testing.ts';
 import { searchedProgram, searchProgram } from '../index.ts';
 import { clients, createFolder, folder, store } from '../testing.ts';
 
@@ -7,11 +8,11 @@ afterAll(createFolder());
 
 const hosts = { 'https://config.example': () => new Response('ok') };
 const ASK = "await fetch('https://config.example/', { signal: AbortSignal.timeout(1000) })";
-const run = (source, script, more = {}, nodes = 1) =>
+const run = (source: string, script: Script, more = {}, nodes = 1) =>
   runScript({ services: { api: { entry: writeService(source), nodes } }, hosts, ...more }, script);
 
-const kill = { fault: 'kill', node: 'api-1', atMs: 2000, forMs: 100 };
-const outage = { fault: 'partition', shape: 'isolate', node: 'config.example', atMs: 2000, forMs: 8000 };
+const kill: Fault = { fault: 'kill', node: 'api-1', atMs: 2000, forMs: 100 };
+const outage: Fault = { fault: 'partition', shape: 'isolate', node: 'config.example', atMs: 2000, forMs: 8000 };
 const reset = incident('reset', 'api-1', 1500, { options: { moment: 'after', request: 'call' } });
 /** True in every process but the first. */
 const IS_RESTART = `const fs = await import('node:fs'); const mark = process.env.DATA_DIR + '/mark';
@@ -69,6 +70,12 @@ describe('an uncaught error during a fault', () => {
     expect(violation).toMatch(/TypeError: fetch failed \(its handler of uncaught errors then ended it\)$/);
   });
 
+  it('does not end a process that listens for uncaught exceptions, whether it is a rejection or comes from its entry', async () => {
+    const source = `process.on('uncaughtException', (error, origin) => console.log(origin, error.message)); ${careless} throw new Error('late');`;
+    const { violation, lines } = await run(source, script);
+    expect([violation, lines[0], lines[2]]).toEqual([null, '0 unhandledRejection late', '2 unhandledRejection fetch failed']);
+  });
+
   it('is no violation if `allowUncaught` matches it', async () => {
     expect((await run(careless, script, { allowUncaught: /fetch failed/ })).violation).toBeNull();
     expect((await run(careless, script, { allowUncaught: /another error/ })).violation).toMatch(/^program-ended/);
@@ -77,7 +84,7 @@ describe('an uncaught error during a fault', () => {
 });
 
 describe('a deployment', () => {
-  const deploy = async (onTerm) => {
+  const deploy = async (onTerm: string) => {
     const source = `const name = process.env.HOSTNAME; console.log(name, 'starts'); ${serving()} ${onTerm}`;
     const script = { faults: [incident('deploy', 'api-1', 10_000)], durationMs: 80_000 };
     const { violation, lines } = await run(source, script, {}, 2);
@@ -105,7 +112,8 @@ describe('a deployment', () => {
 
 it('instances wait for each other at the start, unless they start together', async () => {
   const source = `console.log('begins'); await new Promise((resolve) => setTimeout(resolve, 100)); console.log('ends'); ${serving()}`;
-  const order = async (faults) => (await run(source, { faults }, {}, 2)).lines.filter((line) => /begins|ends/.test(line)).join();
+  const order = async (faults: readonly Fault[]) =>
+    (await run(source, { faults }, {}, 2)).lines.filter((line) => /begins|ends/.test(line)).join();
   expect(await order([])).toBe('0 begins,0 ends,0 begins,0 ends');
   expect(await order([incident('start-together', 'api-1', 0)])).toBe('0 begins,0 begins,0 ends,0 ends');
 });

@@ -15,6 +15,7 @@ import {
   againInWords,
   errorAt,
   printCovered,
+  printFaults,
   printPass,
   type SeedsOfTest,
   seedsOfTest,
@@ -59,6 +60,7 @@ export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest):
   if (searched.verdict === 'pass') {
     if (seeds === undefined) printCovered(searched.result.runs, range.seeds, limitMs, simulated.subject);
     else printPass(searched.result.runs, simulated.subject);
+    if (seeds === undefined || engines !== undefined) printFaults(searched.faultCoverage);
     return engines === undefined ? searched.result : { ...searched.result, engines };
   }
   const again = againInWords(searched.seed, frames, simulated.subject);

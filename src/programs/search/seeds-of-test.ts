@@ -4,6 +4,7 @@ import { LightconeError } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
 import { commandOfTest } from '../../runner/index.ts';
 import type { Subject } from '../../simulation/index.ts';
+import { effectLines, type FaultCoverage } from '../faults/fault-coverage.ts';
 import { parseShard, seedsOfShard } from './shards.ts';
 import { vitestTimeoutMs } from './time-in-vitest.ts';
 
@@ -87,4 +88,10 @@ export function printCovered(covered: number, most: number, limitMs: number, sub
   const stopped = `; the time limit of ${Number((limitMs / 1000).toPrecision(3))} s ended the search. \`seeds: ${most}\` runs them all`;
   const seeds = covered < most ? `${covered} of ${most} seeds` : plural(covered, 'seed');
   console.info(`Lightcone: ${seeds} passed${onEngines(subject)}${covered < most ? stopped : ''}`);
+}
+
+/** Where faults took effect, and in how many runs. */
+export function printFaults(coverage: FaultCoverage | undefined): void {
+  const lines = coverage === undefined ? [] : effectLines(coverage);
+  if (lines.length > 0) console.info(['Lightcone: faults that took effect, in how many runs:', ...lines].join('\n  '));
 }
