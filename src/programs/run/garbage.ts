@@ -2,7 +2,7 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-const MOST_GROWTH_BYTES = 300 * 2 ** 20;
+const MOST_GROWTH_BYTES = 128 * 2 ** 20;
 
 let lowestBytes = Number.POSITIVE_INFINITY;
 let collect: (() => void) | undefined;
