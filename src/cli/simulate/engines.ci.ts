@@ -36,7 +36,7 @@ function program(name: string, write: string): string {
 it('a violation names the real server and draws its commands, and its saved run keeps that engine', async () => {
   const [file, saved] = [program('forgets.mjs', "'SET', 'other', value"), join(folder, 'saved.json')];
   const found = await lightcone(`simulate ${file} --save ${saved}`);
-  expect([found.code, found.out]).toEqual([1, expect.stringMatching(/VIOLATION .* databases: Redis \d+\.\d.*─ SET other \d+ ─+►/)]);
+  expect([found.code, found.out]).toEqual([1, expect.stringMatching(/VIOLATION .* databases: Redis \d+\.\d.*─ #1 SET other \d+ ─+►/)]);
   expect(JSON.parse(readFileSync(saved, 'utf8')).plan.settings.redis).toMatch(/^Redis \d/);
   const again = await lightcone(`simulate ${file} --scenario ${saved} --json`, { LIGHTCONE_ENGINE: 'stand-in' });
   expect(JSON.parse(again.out)).toMatchObject({ as_saved: true, engines: { redis: expect.stringMatching(/^Redis \d/) } });

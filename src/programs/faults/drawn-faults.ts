@@ -25,7 +25,7 @@ const DURATIONS_MS = [30, 300, 1500, 3000, 8000, 8000, 40_000];
 const DOWNTIMES_MS = [20, 200, 2000];
 
 /** The longest outlasts the 15 minutes after which Linux gives a connection up. */
-const OUTAGES_MS = [90_000, 90_000, 330_000, 330_000, 1_000_000];
+export const OUTAGES_MS = [330_000, 90_000, 1_000_000];
 const DATABASE_DOWNTIMES_MS = [500, 3000, 15_000, 45_000];
 
 const INCIDENTS_MS: { readonly [effect in Effect]?: readonly number[] } = {

@@ -5,8 +5,8 @@
  */
 import type { Random } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
-import { drawFault, drawIncidentMs, type FaultTargets, isPossible } from './drawn-faults.ts';
-import { asFault, type Effect, type IncidentOptions, kindOfEffect, type Moment } from './incident.ts';
+import { drawFault, drawIncidentMs, type FaultTargets, isPossible, OUTAGES_MS } from './drawn-faults.ts';
+import { asFault, type Effect, type IncidentOptions, isIncident, kindOfEffect, type Moment } from './incident.ts';
 import type { ProgramFault } from './kinds.ts';
 import type { Place } from './survey.ts';
 
@@ -47,8 +47,9 @@ const restarts: Theme = {
   aimed: 1,
   timed: ['database-restart', 'database-crash'],
 };
-const deployments: Theme = { aims: each('deploy', 'before', 'after'), aimed: 1, timed: ['deploy', 'start-together'] };
-const silences: Theme = { aims: each('half-open', 'after', 'before'), aimed: 1, timed: ['half-open'] };
+const deployments: Theme = { aims: each('deploy', 'before', 'after'), aimed: 2, timed: ['deploy', 'start-together'] };
+const silences: Theme = { aims: each('half-open', 'after', 'before'), aimed: 3, timed: [] };
+const idleSilences: Theme = { aims: [], aimed: 0, timed: ['half-open'] };
 const outages: Theme = { aims: [...each('database-outage', 'before'), ...each('network-outage', 'after')], aimed: 1, timed: ['outage'] };
 /** The faults of links and processes, at random times. */
 const general: Theme = { aims: [], aimed: 0, timed: [] };
@@ -58,7 +59,7 @@ const mixed: Theme = { aims: [connections, delays, crashes, restarts, deployment
 /** Seed 1 has the first. */
 const CYCLE = [
   ...[general, connections, delays, crashes, restarts, deployments, connections, mixed],
-  ...[silences, delays, general, restarts, connections, crashes, outages, mixed, deployments],
+  ...[silences, delays, general, restarts, connections, crashes, outages, mixed, deployments, idleSilences, delays],
 ];
 /** Coprime to the length of the cycle, so that each theme meets both cases. */
 const TOGETHER_EVERY = 2;
@@ -98,6 +99,8 @@ class Drawing {
   readonly #request: ScheduleRequest;
   readonly #random: Random;
   readonly #kinds: readonly ProgramFault[];
+  /** Outages are rare, so their durations take turns too. */
+  #outageMs = 0;
 
   constructor(request: ScheduleRequest) {
     this.#request = request;
@@ -115,6 +118,7 @@ class Drawing {
     if (theme === undefined) return;
     const count = (themes: readonly Theme[]): number => themes.filter((other) => other === theme).length;
     const turn = Math.floor(Math.max(0, seed - 1) / cycle.length) * count(cycle) + count(cycle.slice(0, position % cycle.length));
+    this.#outageMs = OUTAGES_MS[turn % OUTAGES_MS.length] as number;
     this.#drawTheme(theme, turn);
     if (this.#kinds.includes('first-start') && this.#random.below(2) === 0) this.#hitFirstStart();
   }
@@ -168,7 +172,10 @@ class Drawing {
     // An incident also hits connections that are idle.
     const windowsMs = action.fault === 'action' ? [10, 300, 3000] : [10, 40, 300];
     const atMs = random.pick(roundsMs) + random.between(0, random.pick(windowsMs));
-    this.#add({ ...action, atMs, ...(forMs === null ? {} : { forMs }) });
+    const fault = { ...action, atMs, ...(forMs === null ? {} : { forMs }) };
+    // All instances are behind the same NAT.
+    if (fault.fault === 'action' && fault.name === 'half-open') for (const node of targets.services) this.#add({ ...fault, node });
+    else this.#add(fault);
   }
 
   #aim([name, moment]: Aim, place: Place | undefined, fromMs?: number): void {
@@ -202,7 +209,8 @@ class Drawing {
     if (aim !== undefined) this.#aim(aim, place, 0);
   }
 
-  #add(fault: Fault, waitMs = 0): void {
+  #add(drawn: Fault, waitMs = 0): void {
+    const fault = isIncident(drawn) && kindOfEffect[drawn.name] === 'outage' ? { ...drawn, forMs: this.#outageMs } : drawn;
     const lastsMs = fault.fault === 'action' && fault.name === 'deploy' ? this.#random.pick(DEPLOYMENTS_MS) : (fault.forMs ?? 0);
     this.faults.push(fault);
     this.endMs = Math.max(this.endMs, fault.atMs + waitMs + lastsMs);

@@ -145,7 +145,8 @@ function rowOf(record: TraceRecord, servers: ReadonlySet<string>, header: Pick<H
 export function faultRecordInWords({ fault, phase, detail }: FaultRecord): string {
   const known = detail !== null && typeof detail === 'object' && !Array.isArray(detail) && !(detail instanceof Uint8Array);
   const words = known ? faultInWords({ ...detail, fault, atMs: 0 } as unknown as Fault) : `${fault} ${JSON.stringify(detail)}`;
-  return phase === 'start' ? words : `over: ${words}`;
+  if (phase === 'start') return words;
+  return known && 'inWords' in detail && fault === 'kill' ? `${String(detail.node)} starts again` : `over: ${words}`;
 }
 
 const crashes: readonly string[] = ['kill', 'torn-write', 'power-loss', 'disk-loss'];

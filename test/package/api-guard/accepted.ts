@@ -14,6 +14,7 @@ export const accepted: readonly Accepted[] = [
       '*: may now be "LC_*"',
       '*: may now be "reset"',
       '*: may now be "operations"',
+      '*.faults: may now be "*"',
       'CheckerName: may now be "causal-order"',
       'CheckerName: may now be "kafka"',
       'CheckerName: may now be "pn-counter"',
