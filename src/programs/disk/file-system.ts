@@ -87,6 +87,12 @@ function later(
   });
 }
 
+/** `process.exit` only throws here, so a `finally` block may run after it. */
+const changesFiles = (name: string, [, flags]: readonly unknown[]): boolean =>
+  name.startsWith('open')
+    ? (Number(flags) & (fs.constants.O_CREAT | fs.constants.O_TRUNC)) !== 0
+    : /^(write|unlink|rename|mk|rm|ftruncate|copyFile|link)/.test(name);
+
 function simulateCalls(): void {
   const natives = binding<{ readonly [name: string]: unknown }>('fs');
   const { kUsePromises, FSReqCallback: Callback } = natives as { kUsePromises: unknown; FSReqCallback: new () => object };
@@ -94,6 +100,7 @@ function simulateCalls(): void {
     // Where the loader of modules looks for them.
     if (typeof original !== 'function' || /^[A-Z]|^(legacyMainResolve|getFormatOfExtensionlessFile)$/.test(name)) continue;
     whileSimulated(natives, name, (life, args) => {
+      if (life.hasExited && changesFiles(name, args)) throw new Error('the process has ended');
       const system = systemOf(life);
       const call: unknown = Reflect.get(system.files, name);
       if (typeof call !== 'function') throw refuse(life.name, `files (${name})`, 'copy files one by one, without links');

@@ -29,6 +29,8 @@ export interface Target {
 /** PostgreSQL refuses logins for the last part of its downtime, while it replays its log. */
 const LONGEST_RECOVERY_MS = 5000;
 const DOWNTIME_MS = 1000;
+/** Until a proxy finds that it has no server. */
+const PROXY_US = 300;
 const MOST_FAILED_CONNECTIONS = 2000;
 
 const durationOf = ({ forMs }: Incident): string => (forMs === undefined ? '' : ` for ${forMs} ms`);
@@ -65,14 +67,11 @@ export class Effects {
     for (const [end, owner] of this.#lasting) if (owner === incident) end();
   }
 
-  /** Within a step: an instance has opened a connection. */
+  /** Within a step: an instance is about to learn that its new connection is open. */
   connected(id: NodeId, route: Route): void {
     if (![...this.#flapping].some((one) => one.id === id && [undefined, this.#nameOf(route.peer)].includes(one.peer))) return;
-    route.hold();
-    this.#controls.after(0, () => {
-      this.#within(id, () => route.close());
-      this.#within(id, () => route.release());
-    });
+    route.isDeadEnd = true;
+    this.#controls.after(PROXY_US, () => this.#within(id, () => route.close()));
     this.#supervisor.lostConnection(id);
     this.connectionFailed();
   }

@@ -44,6 +44,8 @@ const bytesOf = ({ data }: Segment): Buffer => Buffer.from(data.buffer, data.byt
 export class Route {
   readonly peer: NodeId;
   readonly port: number;
+  /** A proxy has accepted the connection, and has no server to pass its data to. */
+  isDeadEnd = false;
   readonly #wiring: Wiring;
   readonly #listener: MiddleboxListener;
   readonly #reader: RequestReader;
@@ -103,7 +105,7 @@ export class Route {
       }
     }
     this.#whenReleased(() => {
-      if (this.#state === 'open') this.#wiring.send(this.peer, segment);
+      if (this.#state === 'open' && !(this.isDeadEnd && segment.kind === 'data')) this.#wiring.send(this.peer, segment);
       const answer = this.#state === 'forgotten' ? answerOfStranger(segment) : null;
       if (answer !== null) this.#wiring.life.schedule(NEARBY_US, () => this.#deliver(answer));
     });

@@ -122,13 +122,13 @@ export class Production implements FaultReactions {
     this.#armed = [];
     this.supervisor.healed();
     this.#effects.heal();
-    if (!this.#awaitsRecovery || this.supervisor.notRecovered() === null) return false;
+    if (!this.#awaitsRecovery || this.#run.notRecovered() === null) return false;
     this.#awaitRecovery(this.#controls.nowUs + RECOVERY_MS * 1000);
     return true;
   }
 
   #awaitRecovery(deadlineUs: number): void {
-    const why = this.supervisor.notRecovered();
+    const why = this.#run.notRecovered();
     if (why === null) return this.#controls.stop();
     if (this.#controls.nowUs >= deadlineUs) throw staysDown(why);
     this.#controls.after(POLL_US, () => this.#awaitRecovery(deadlineUs));
@@ -136,7 +136,7 @@ export class Production implements FaultReactions {
 
   #passes(id: NodeId, passage: Passage): void {
     this.#watcher?.(id, passage);
-    if (passage.moment === 'answered' && passage.request.kind === 'connect') this.#effects.connected(id, passage.route);
+    if (passage.moment === 'after' && passage.request.kind === 'connect') this.#effects.connected(id, passage.route);
     const armed = this.#armed.find((one) => this.#matches(one, id, passage) && one.skip-- <= 0);
     if (armed === undefined) return;
     if (--armed.times === 0) this.#armed = this.#armed.filter((other) => other !== armed);

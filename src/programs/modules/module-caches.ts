@@ -3,10 +3,12 @@
  * Node.js itself still links and evaluates, so the semantics are its own. A module has the same URL and source in every process,
  * so V8 compiles it once: all instances share the bytecode.
  */
+
 import nodeModule from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { fileSystemOf } from '../disk/file-system.ts';
 import { current, type Life, onSwitch, outside, perLife } from '../process/life.ts';
+import { hasModuleHooks } from './module-hooks.ts';
 import { findNodeLoaders, type NodeLoaders, type Resolved } from './node-loader.ts';
 
 const commonJs = nodeModule as unknown as { _cache: { [path: string]: unknown } };
@@ -36,7 +38,9 @@ export const forgetResolutions = (): void => sharedResolutions.clear();
 
 function separateResolutions({ ResolveCache: { prototype } }: NodeLoaders): void {
   const { get, set } = prototype;
-  const isShared = (life: Life, { url }: Resolved): boolean => !url.startsWith('file:') || findsHostFile(life, url);
+  // A hook may change the conditions of a request, which are not part of its key.
+  const isShared = (life: Life, { url }: Resolved): boolean =>
+    !hasModuleHooks(life) && (!url.startsWith('file:') || findsHostFile(life, url));
   prototype.get = function (request, parentUrl) {
     const life = current();
     if (life === null) return get.call(this, request, parentUrl);

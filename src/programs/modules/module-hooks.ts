@@ -31,6 +31,8 @@ export const isTypeScriptLoader = (specifier: string): boolean => TYPESCRIPT_LOA
 /** In the order of their registration. The last one is called first. */
 const hooksOf = perLife((): RegisterHooksOptions[] => []);
 
+export const hasModuleHooks = (life: Life): boolean => hooksOf(life).length > 0;
+
 function runHooks(step: Step, subject: string, context: object, next: Next): Result {
   const life = current();
   let chain = next;

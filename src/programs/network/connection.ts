@@ -12,6 +12,8 @@ export interface End {
   /** Null: the other side has no more to say. */
   arrived(data: Uint8Array | null): void;
   lost(why: 'refused' | 'reset' | 'timeout'): void;
+  /** False after `unref`. */
+  hasRef?(): boolean;
 }
 
 const RESEND_US = 200_000;
@@ -39,6 +41,7 @@ export class Connection {
   #open: boolean;
   /** The program has closed its side. */
   #closed = false;
+  #hasPeerEnded = false;
   #sent = 0;
   #unacknowledged: Segment[] = [];
   #arrived = 0;
@@ -69,6 +72,10 @@ export class Connection {
     this.#watch();
   }
 
+  get keepsProcessAlive(): boolean {
+    return this.#unacknowledged.length > 0 || (!this.#closed && this.end?.hasRef?.() !== false);
+  }
+
   /** The segment that resets this connection. */
   get resetSegment(): Segment {
     return { ...this.#name, kind: 'reset', number: 0, data: NOTHING };
@@ -86,7 +93,7 @@ export class Connection {
     this.#tell('reset', 0);
     this.#early.clear();
     this.#acknowledged(this.#sent);
-    if (!this.#closed) this.end?.arrived(null);
+    this.#hearEnd();
   }
 
   /** Sends one keep-alive probe. A peer that no longer knows the connection resets it. */
@@ -113,6 +120,7 @@ export class Connection {
       this.#tell('data', 0);
       this.#probeAfter(PROBE_US, unanswered + 1);
     });
+    this.#probe.isBackground = true;
   }
 
   /** The program closes it; `reset`: at once, with whatever was under way. */
@@ -133,6 +141,7 @@ export class Connection {
       // A late copy of the first piece reached the host after it had started again.
       if (kind !== 'reset') this.#send(this.peer, { ...this.#name, takenBy, kind: 'reset', number: 0, data: NOTHING });
     } else if (kind === 'ack') this.#acknowledged(segment.number);
+    else if (kind === 'reset' && segment.data.length > 0 && this.#open && this.#unacknowledged.length === 0) this.#hearEnd();
     else if (kind === 'reset') this.#lose(this.#open ? 'reset' : 'refused');
     else {
       if (segment.number > this.#arrived) this.#early.set(segment.number, segment);
@@ -158,7 +167,13 @@ export class Connection {
       this.#name = { ...this.#name, takenBy };
       this.#acknowledged(1);
       this.end?.opened();
-    } else if (kind !== 'open' && !this.#closed) this.end?.arrived(kind === 'end' ? null : data);
+    } else if (kind === 'end') this.#hearEnd();
+    else if (kind !== 'open' && !this.#closed) this.end?.arrived(data);
+  }
+
+  #hearEnd(): void {
+    if (!this.#closed && !this.#hasPeerEnded) this.end?.arrived(null);
+    this.#hasPeerEnded = true;
   }
 
   #acknowledged(number: number): void {

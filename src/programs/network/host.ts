@@ -6,7 +6,7 @@ import type { NodeId } from '../../core/index.ts';
 import type { Life } from '../process/life.ts';
 import { Connection, type End, type Name } from './connection.ts';
 import { type Addressed, answerTo, answerToStranger, type Kernel, ORPHANED } from './kernel.ts';
-import type { Segment } from './segment.ts';
+import { AFTER_EXIT, NOTHING, type Segment } from './segment.ts';
 
 /** Takes a connection, and sets its `end`. */
 export type Accept = (connection: Connection, peer: { readonly address: string; readonly port: number }) => void;
@@ -15,6 +15,7 @@ interface Listener {
   readonly accept: Accept;
   /** Bound to the loopback interface: other nodes are refused, but not the clients of the test. */
   readonly local: boolean;
+  hasRef(): boolean;
 }
 
 export interface HostOptions {
@@ -70,10 +71,11 @@ export class Host {
     options.kernel?.repeatResets(life, send);
   }
 
-  /** The process was killed. Returns the resets of its connections. */
-  killed(): readonly Addressed[] {
+  /** The process is gone. Returns the resets of its connections. After an exit, their peers read the end of the stream instead. */
+  killed(hasExited = false): readonly Addressed[] {
     const remote = [...this.#connections.values()].filter(({ peer }) => peer !== this.id);
-    return this.#options.kernel?.adopt(remote.map(({ peer, resetSegment }) => ({ to: peer, message: resetSegment }))) ?? [];
+    const data = hasExited ? AFTER_EXIT : NOTHING;
+    return this.#options.kernel?.adopt(remote.map(({ peer, resetSegment }) => ({ to: peer, message: { ...resetSegment, data } }))) ?? [];
   }
 
   /** The connection that this process has opened from that port, unless it is over. */
@@ -116,8 +118,16 @@ export class Host {
     return this.#openedPorts.has(port);
   }
 
+  get hasStoppedListening(): boolean {
+    return this.#listeners.size < this.#openedPorts.size;
+  }
+
   get isIdle(): boolean {
-    return this.#listeners.size === 0 && this.#connections.size === 0;
+    // Runs that earlier releases saved know no `unref`.
+    if (!this.#life.isSupervised) return this.#listeners.size === 0 && this.#connections.size === 0;
+    for (const listener of this.#listeners.values()) if (listener.hasRef()) return false;
+    for (const connection of this.#connections.values()) if (connection.keepsProcessAlive) return false;
+    return true;
   }
 
   get wasUsed(): boolean {
@@ -125,9 +135,9 @@ export class Host {
   }
 
   /** False: the port is taken. */
-  listen(port: number, accept: Accept, local: boolean): boolean {
+  listen(port: number, accept: Accept, local: boolean, hasRef = (): boolean => true): boolean {
     if (this.#listeners.has(port)) return false;
-    this.#listeners.set(port, { accept, local });
+    this.#listeners.set(port, { accept, local, hasRef });
     this.#openedPorts.add(port);
     return true;
   }

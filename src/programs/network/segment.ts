@@ -20,6 +20,9 @@ export interface Segment {
 
 export const NOTHING = new Uint8Array(0);
 
+/** The data of a reset that stands for the FIN of a process that has exited. */
+export const AFTER_EXIT = Uint8Array.of(1);
+
 export const fields: Schema<Segment> = schema.struct<Segment>({
   kind: schema.oneOf('open', 'opened', 'data', 'end', 'ack', 'reset'),
   fromOpener: schema.bool,

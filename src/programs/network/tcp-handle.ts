@@ -47,6 +47,7 @@ export class TcpHandle implements End {
   #isUnixSocket = false;
   #removeSocketFile: (() => void) | null = null;
   #closed = false;
+  #hasRef = true;
   /** It has said that it has no more to say. */
   #ended = false;
   /** What arrived and was not read: data, the end, or an error. */
@@ -98,7 +99,12 @@ export class TcpHandle implements End {
       // Node.js runs all requests of a connection as it ran this.
       inFlow(() => this.onconnection?.(0, client));
     };
-    this.#listens = this.#host.listen(this.#port, accept, this.#isUnixSocket || ['127.0.0.1', '::1'].includes(this.#bound));
+    this.#listens = this.#host.listen(
+      this.#port,
+      accept,
+      this.#isUnixSocket || ['127.0.0.1', '::1'].includes(this.#bound),
+      () => this.#hasRef,
+    );
     return this.#listens ? 0 : uv(this.#life).UV_EADDRINUSE;
   }
 
@@ -322,6 +328,18 @@ export class TcpHandle implements End {
     return 0;
   }
 
+  ref(): void {
+    this.#hasRef = true;
+  }
+
+  unref(): void {
+    this.#hasRef = false;
+  }
+
+  hasRef(): boolean {
+    return this.#hasRef;
+  }
+
   // What makes no difference here.
 
   asyncReset(): void {}
@@ -353,11 +371,6 @@ export class TcpHandle implements End {
   }
   setSimultaneousAccepts(): number {
     return 0;
-  }
-  ref(): void {}
-  unref(): void {}
-  hasRef(): boolean {
-    return true;
   }
 }
 

@@ -9,7 +9,7 @@ import type { RunOfProgram } from '../run/run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../run/supervisor.ts';
 import type { CheckContext, CheckedOperations, OperationResult } from './definition.ts';
 import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
-import { describeError, isAssertion, isMistake } from './user-errors.ts';
+import { describeError, isAssertion, isMistake, isRequestError } from './user-errors.ts';
 
 type Ending = Pick<OperationResult, 'value' | 'error'>;
 /** A response of `fetch`, or of another HTTP client. */
@@ -149,15 +149,14 @@ export class Clients extends Invariants {
 
   /** Waits until all instances are up. If one stays down, that is the violation. */
   async #recovers(life: Life): Promise<boolean> {
-    const supervisor = this.#run.production?.supervisor;
-    const why = supervisor === undefined ? null : await this.#waitUntilNull(life, () => supervisor.notRecovered(), RECOVERY_MS);
+    const why = await this.#waitUntilNull(life, () => this.#run.notRecovered(), RECOVERY_MS);
     if (why !== null) [this.#violation, this.#unchecked] = [this.#violation ?? staysDown(why), null];
     return why === null;
   }
 
   /**
    * A service may learn only from a request of `check` that one of its connections is gone. That request then fails through no fault
-   * of the service, so a failure counts only if nothing of the kind happened meanwhile.
+   * of the service, so `check` runs again if one of its requests failed while something of the kind happened.
    */
   async #runCheck(life: Life): Promise<CheckOutcome> {
     const { settleMs, check } = this.#program;
@@ -167,8 +166,12 @@ export class Clients extends Invariants {
     for (let attempt = 1; ; attempt++) {
       if (production !== null && !(await this.#recovers(life))) return { kind: 'unfinished' };
       const before = production?.aftereffects;
-      const isDisturbed = (): boolean => attempt < CHECK_ATTEMPTS && production?.aftereffects !== before;
-      const once = (eventually: CheckContext['eventually']): unknown => check({ ...context, history: [...history], eventually });
+      const requests = { seen: [] as number[], signal: null };
+      const hasFailedRequest = (error: unknown): boolean => requests.seen.some((status) => status >= 500) || isRequestError(error);
+      const isDisturbed = (error: unknown): boolean =>
+        attempt < CHECK_ATTEMPTS && production?.aftereffects !== before && hasFailedRequest(error);
+      const once = (eventually: CheckContext['eventually']): unknown =>
+        withRequests(requests, () => check({ ...context, history: [...history], eventually }));
       const outcome = await this.#finalCheck.run(life, once, settleMs === undefined, isDisturbed);
       if (outcome.kind !== 'disturbed') return outcome;
     }

@@ -119,13 +119,13 @@ export class FinalCheck {
    * With `explains`, a `check` that failed runs once more, only for the message. A failure does not count if `isDisturbed` is then true.
    * Rejects with LC_USAGE if `check` has a mistake.
    */
-  async run(life: Life, check: Check, explains: boolean, isDisturbed: () => boolean): Promise<CheckOutcome> {
+  async run(life: Life, check: Check, explains: boolean, isDisturbed: (error: unknown) => boolean): Promise<CheckOutcome> {
     const first = new Attempt(life);
     this.#attempt = first;
     try {
       return { kind: (await first.run(check)) ? 'passed' : 'unfinished' };
     } catch (error) {
-      if (isDisturbed()) return { kind: 'disturbed' };
+      if (isDisturbed(error)) return { kind: 'disturbed' };
       if (isLanguageError(error)) return { kind: 'undecided', message: describeError(error) + TWO_CAUSES };
       if (isMistake(error)) throw new LightconeError('LC_USAGE', `\`check\` has a mistake: ${describeError(error)}`);
       const passesLater = explains && !first.hasWaitedInVain && (await this.#passesLater(life, check));

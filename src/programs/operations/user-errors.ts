@@ -11,6 +11,16 @@ export const isMistake = (error: unknown): boolean =>
 export const isLanguageError = (error: unknown): boolean =>
   error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined);
 
+/** An HTTP client got no answer, or a status from 500 on. */
+export function isRequestError(error: unknown): boolean {
+  const { code, cause, response } = Object(error) as {
+    code?: unknown;
+    cause?: { code?: unknown };
+    response?: { status?: number; statusCode?: number };
+  };
+  return /^(ECONN|EPIPE|ETIMEDOUT|UND_ERR)/.test(String(cause?.code ?? code)) || (response?.status ?? response?.statusCode ?? 0) >= 500;
+}
+
 const OWN_FRAME = /^ +at .*programs[\\/](?:operations[\\/](?:clients|final-check)|process[\\/](?:node-internals|life))\.[jt]s/m;
 
 /** The error's text, and the place in the user's code that threw it. */

@@ -116,6 +116,16 @@ function runToEnd(work: () => void): void {
   }
 }
 
+export interface UncaughtError {
+  readonly text: string;
+  readonly atUs: number;
+  /** No listener took it. */
+  readonly wasFatal: boolean;
+}
+
+/** The error whose listener began the code that runs. */
+const handledError = new AsyncLocalStorage<UncaughtError | null>();
+
 const describe = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 
 /** Takes what a process prints, and the errors that it did not catch. */
@@ -134,9 +144,13 @@ export class Life {
   /** Why it ended by itself; null while it runs. */
   ended: string | null = null;
   /** The latest error that its code did not catch, also if a listener of `process` got it. */
-  uncaught: { readonly text: string; readonly atUs: number; readonly wasFatal: boolean } | null = null;
-  /** Called within the process before it exits, if it is supervised. */
-  onExit: ((code: number) => void) | null = null;
+  uncaught: UncaughtError | null = null;
+  /** Its end does not end the run. So it runs its listeners of `exit`, and nothing that its code does afterwards has an effect. */
+  isSupervised = false;
+  /** Called within a supervised process when it has ended. */
+  onEnded: () => void = () => undefined;
+  /** The uncaught error whose listener has made it exit. */
+  exitCause: UncaughtError | null = null;
   /** The path of the module that it was started with. Null: the process does not belong to a service. */
   main: string | null = null;
   /** Null: nobody hears it, and an error ends it. */
@@ -148,6 +162,7 @@ export class Life {
   lastPrinted = '';
   /** By time; what is for the same time, in the order in which it was asked for. The next one stands last. */
   readonly #agenda: Scheduled[] = [];
+  #isExiting = false;
 
   constructor(name: string, env: { readonly [name: string]: string }, seed: number, nowUs: number, listener: Listener | null = null) {
     this.name = name;
@@ -184,6 +199,11 @@ export class Life {
     return this.#agenda.some(({ run, isBackground }) => run !== null && !isBackground);
   }
 
+  /** When the next thing is due. */
+  get nextUs(): number {
+    return this.#agenda.at(-1)?.atUs ?? Number.POSITIVE_INFINITY;
+  }
+
   /** Does what is due; when the next thing is. */
   runDue(): number {
     for (;;) {
@@ -218,21 +238,49 @@ export class Life {
     wiretap.current?.uncaught(this, error);
     if (this.listener !== null) return this.listener.failed(error);
     this.noteUncaught(error, true);
-    this.ended ??= describe(error);
+    this.#end(error, 1);
   }
 
   noteUncaught(error: unknown, wasFatal: boolean): void {
-    if (this.ended === null) this.uncaught = { text: describe(error), atUs: this.nowUs, wasFatal };
+    if (this.ended === null && this.uncaught?.wasFatal !== true) this.uncaught = { text: describe(error), atUs: this.nowUs, wasFatal };
   }
 
   /** The process ends without an uncaught error. `code` is null if a signal ends it. */
   exits(reason: unknown, code: number | null): void {
     wiretap.current?.uncaught(this, reason);
     if (this.listener !== null) return this.listener.failed(reason);
-    const { onExit } = this;
-    this.onExit = null;
-    if (code !== null && this.ended === null) onExit?.(code);
-    this.ended ??= describe(reason);
+    if (this.ended === null && !this.#isExiting) this.exitCause = handledError.getStore() ?? null;
+    this.#end(reason, code);
+  }
+
+  /** Runs the listeners of an error that its code did not catch. Returns what `emit` returns; true also if a listener throws. */
+  handle(error: unknown, emit: () => boolean): boolean {
+    if (this.ended !== null) return true;
+    this.noteUncaught(error, false);
+    try {
+      return handledError.run(this.uncaught, emit);
+    } catch (thrown) {
+      this.fails(thrown);
+      return true;
+    }
+  }
+
+  get hasExited(): boolean {
+    return this.isSupervised && this.ended !== null;
+  }
+
+  #end(reason: unknown, code: number | null): void {
+    if (this.isSupervised && this.ended === null && code !== null && !this.#isExiting) {
+      this.#isExiting = true;
+      try {
+        process.emit('exit', code);
+      } catch (error) {
+        this.fails(error);
+      }
+    }
+    if (this.ended !== null) return;
+    this.ended = describe(reason);
+    if (this.isSupervised) this.onEnded();
   }
 }
 

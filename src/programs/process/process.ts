@@ -92,13 +92,10 @@ function separateListeners(shared: EventEmitter, emitterOf: (life: Life) => Even
 export function raiseAsUncaught(life: Life, reason: unknown): boolean {
   const events = eventsOf(life);
   if (life.ended !== null || events.listenerCount('uncaughtException') === 0) return false;
-  life.noteUncaught(reason, false);
-  try {
-    for (const name of ['uncaughtExceptionMonitor', 'uncaughtException']) events.emit(name, reason, 'unhandledRejection');
-  } catch (error) {
-    life.fails(error);
-  }
-  return true;
+  return life.handle(reason, () => {
+    events.emit('uncaughtExceptionMonitor', reason, 'unhandledRejection');
+    return events.emit('uncaughtException', reason, 'unhandledRejection');
+  });
 }
 
 function simulateEvents(): void {
@@ -107,8 +104,8 @@ function simulateEvents(): void {
     const [name] = args as [string];
     // Its refused calls must not end the real process.
     if (life instanceof StrayLife) return true;
-    if (FATAL.test(name)) life.noteUncaught(args[1], false);
-    if (eventsOf(life).emit(...(args as [string]))) return true;
+    const emit = (): boolean => eventsOf(life).emit(...(args as [string]));
+    if (FATAL.test(name) ? life.handle(args[1], emit) : emit()) return true;
     if (name === 'unhandledRejection' && raiseAsUncaught(life, args[1])) return true;
     if (name === 'uncaughtException' || name === 'unhandledRejection') refuseFatalDenial(life, args[1]);
     return FATAL.test(name) && original(...args);

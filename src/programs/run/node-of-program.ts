@@ -20,7 +20,7 @@ import { Host, type HostOptions } from '../network/host.ts';
 import type { Addressed } from '../network/kernel.ts';
 import type { Segment } from '../network/segment.ts';
 import { placeOn } from '../network/tcp-handle.ts';
-import { Life, type Listener, refusal } from '../process/life.ts';
+import { Life, type Listener, outside, refusal } from '../process/life.ts';
 
 type Out = Effects<Segment, null, Printed>;
 
@@ -68,12 +68,12 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     if (input.kind === 'message') this.#receive(life, input.from, input.message);
     else if (input.kind === 'request') this.#ask(life, input.request);
     else if (input.kind === 'persisted') this.#synced(life, input.token);
-    const nextUs = life.runDue();
+    const dueUs = life.runDue();
     this.#noticeIdle(life);
     diskOf(this.#program.id).settle();
     const why = refusal();
     if (why !== null) throw why;
-    if (life.ended === null) return out.timer(WAKE, nextUs);
+    if (life.ended === null) return out.timer(WAKE, life.isSupervised ? life.nextUs : dueUs);
     const { ended } = this.#program;
     if (ended === undefined) throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${life.ended}`);
     this.#hasEnded = true;
@@ -85,9 +85,10 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     const life = new Life(name, env, out.choose(2 ** 32), now, listener);
     this.#life = life;
     // `process.exit` only throws here, so code may run on after it.
-    const isMute = (): boolean => life.ended !== null && this.#program.ended !== undefined;
-    life.onLine = (text) => void (isMute() || this.#out?.indicate({ kind: 'x-printed', text }));
-    const send = (to: NodeId, segment: Segment): void => void (isMute() || this.#out?.send(to, segment, 0));
+    life.isSupervised = this.#program.ended !== undefined;
+    life.onEnded = () => outside(() => diskOf(id).close());
+    life.onLine = (text) => void (life.hasExited || this.#out?.indicate({ kind: 'x-printed', text }));
+    const send = (to: NodeId, segment: Segment): void => void (life.hasExited || this.#out?.send(to, segment, 0));
     const middlebox = this.#program.attach?.({ life, host: () => host, send, deliver: (from, segment) => host.receive(from, segment) });
     const host: Host = new Host(id, names, life, middlebox?.send.bind(middlebox) ?? send, this.#program);
     [this.#host, this.#middlebox] = [host, middlebox];
@@ -98,8 +99,11 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
   }
 
   #noticeIdle(life: Life): void {
+    const isIdle = (): boolean => this.#host?.isIdle === true && this.#syncing.size === 0 && !life.hasScheduledWork;
     const { onIdle } = life;
-    if (onIdle === null || this.#host?.isIdle !== true || this.#syncing.size > 0 || life.hasScheduledWork) return;
+    if (onIdle === null || !isIdle() || life.hasExited) return;
+    if (life.isSupervised) life.run(() => process.emit('beforeExit', Number(process.exitCode ?? 0)));
+    if (!isIdle()) return;
     life.onIdle = null;
     life.run(onIdle);
   }
@@ -129,7 +133,7 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
 
   /** Returns the resets of the killed process's connections. */
   killed(): readonly Addressed[] {
-    return this.#host?.killed() ?? [];
+    return this.#host?.killed(this.#hasEnded) ?? [];
   }
 
   clone(): never {

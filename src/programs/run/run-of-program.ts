@@ -158,6 +158,14 @@ export class RunOfProgram {
     return deaf === undefined ? null : `${deaf.name} does not listen on port ${deaf.port} (a worker has \`port: null\`)`;
   }
 
+  /** After a fault: an instance that is not back, and why; or null. */
+  notRecovered(): string | null {
+    const supervisor = this.production?.supervisor;
+    if (supervisor?.hasHadFault !== true) return supervisor?.notRecovered() ?? null;
+    const [deaf] = [...this.#processes].find(([one, life]) => this.#front.includes(one) && !hostOf(life).listensOn(one.port)) ?? [];
+    return supervisor.notRecovered() ?? (deaf === undefined ? null : `${deaf.name} runs, but no longer listens`);
+  }
+
   /** Why one of the services seems to be dead, or null. */
   deadService(): string | null {
     return this.#doubts.values().next().value ?? null;

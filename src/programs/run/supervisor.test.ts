@@ -1,7 +1,8 @@
+import assert from 'node:assert/strict';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Fault } from '../../scenario/index.ts';
 import { incident, runScript, type Script, serving, writeService } from '../faults/testing.ts';
-import { searchedProgram, searchProgram } from '../index.ts';
+import { type CheckContext, searchedProgram, searchProgram } from '../index.ts';
 import { clients, createFolder, folder, store } from '../testing.ts';
 
 afterAll(createFolder());
@@ -55,7 +56,84 @@ describe('a process that ends', () => {
     const source = `process.on('exit', (code) => console.log('exit', code));
       ${serving(`try { ${ASK} } catch { try { process.exit(3); } catch {} console.log('undead'); } return 'answered';`)}`;
     const { answers, lines } = await run(source, { faults: [reset], callsMs: [2000] });
-    expect([answers, lines.slice(1)]).toEqual([['ECONNRESET'], ['2 exit 3']]);
+    expect([answers, lines.slice(1)]).toEqual([['UND_ERR_SOCKET'], ['2 exit 3']]);
+  });
+});
+
+describe('as in Node.js, a process', () => {
+  const LOCK =
+    "const fs = await import('node:fs'); const lock = process.env.DATA_DIR + '/lock'; console.log('locked', fs.existsSync(lock)); fs.writeFileSync(lock, '');";
+  const locksOf = async (source: string, fault: Fault, more = {}) => {
+    const { violation, lines } = await run(LOCK + source, { faults: [fault], callsMs: [2000] }, more);
+    return [violation, ...lines.flatMap((line) => /locked (.*)/.exec(line)?.[1] ?? [])];
+  };
+  const deploy = incident('deploy', 'api-1', 3000);
+
+  it('runs no `finally` block after process.exit, and no listener of uncaught errors', async () => {
+    const source = `${serving()} process.on('uncaughtException', () => process.exit(1));
+      process.on('SIGTERM', () => server.close(() => { try { process.exit(0); } finally { fs.unlinkSync(lock); } }));`;
+    expect(await locksOf(source, deploy)).toEqual([null, 'false', 'true']);
+  });
+
+  it('runs its exit listeners after an uncaught error', async () => {
+    const source = `process.on('exit', () => fs.unlinkSync(lock)); ${serving(`void (async () => ${ASK})();`)}`;
+    expect(await locksOf(source, reset, { allowUncaught: true })).toEqual([null, 'false', 'false']);
+  });
+
+  it('ends although a server with `unref` is open, after the work of `beforeExit`', async () => {
+    const source = `${serving()} (await import('node:net')).createServer().listen(9100).unref();
+      process.on('SIGTERM', () => server.close()).once('beforeExit', () => fs.promises.unlink(lock));`;
+    expect(await locksOf(source, deploy)).toEqual([null, 'false', 'false']);
+  });
+
+  it('that exits closes its connections without a reset', async () => {
+    const feed = writeService("(await import('node:net')).createServer(() => {}).listen(9000);");
+    const api = writeService(`(await import('node:net')).connect(9000, 'feed').on('end', () => console.log('end')).resume(); ${serving()}`);
+    const services = { feed: { entry: feed, port: null }, api: { entry: api } };
+    const { violation, lines } = await runScript({ services }, { faults: [incident('deploy', 'feed-1', 3000)] });
+    expect([violation, lines[1]]).toEqual([null, '3 end']);
+  });
+});
+
+describe('after a fault', () => {
+  it('a worker that runs out of work is restarted', async () => {
+    const worker = writeService(
+      `console.log('works'); try { for (;;) { ${ASK}; await new Promise((go) => setTimeout(go, 1000)); } } catch {}`,
+    );
+    const services = { api: { entry: writeService(serving()) }, worker: { entry: worker, port: null } };
+    const faults = [incident('hold', 'worker-1', 2000, { forMs: 1500, options: { moment: 'before' } })];
+    expect((await runScript({ services, hosts }, { faults })).lines.filter((line) => /works/.test(line))).toHaveLength(2);
+  });
+
+  it('a crash long after a troubled start is a violation', async () => {
+    const source = `${IS_RESTART} if (isRestart) setTimeout(() => null.x, 60_000); ${serving()}`;
+    expect((await run(source, { faults: [kill, outage], durationMs: 100_000 })).violation).toMatch(/^program-ended: .* TypeError/);
+  });
+
+  it('a slow loop of exits stays down', async () => {
+    const source = `${IS_RESTART} if (isRestart) setTimeout(() => process.exit(1), 15_000); ${serving()}`;
+    expect((await run(source, { faults: [kill] })).violation).toMatch(/^stays-down: .* ends after each restart/);
+  });
+
+  it('a process that lives but no longer listens stays down', async () => {
+    const source = `setInterval(() => {}, 60_000); ${serving(`try { ${ASK} } catch { server.close(); }`)}`;
+    expect((await run(source, { faults: [reset], callsMs: [2000] })).violation).toMatch(/^stays-down: .* runs, but no longer listens$/);
+  });
+
+  it('an exit is not blamed on a rejection that was only logged', async () => {
+    const source = `process.on('unhandledRejection', () => {}); setTimeout(() => process.exit(1), 7000); ${serving(`void (async () => ${ASK})();`)}`;
+    const once = source.replace('setTimeout', `${IS_RESTART} if (!isRestart) setTimeout`);
+    expect((await run(once, { faults: [reset], callsMs: [1000, 2000] })).violation).toBeNull();
+  });
+
+  it('a wrong answer to `check` counts, although the process exits meanwhile', async () => {
+    const source = `${IS_RESTART} ${serving("if (request.method === 'POST' || isRestart) return 'right'; setTimeout(() => process.exit(1), 10); return 'wrong';")}`;
+    const check = async ({ url }: CheckContext) => {
+      const answer = await (await fetch(url)).text();
+      await new Promise((resolve) => setTimeout(resolve, 100));
+      assert.equal(answer, 'right', 'a wrong answer');
+    };
+    expect((await run(source, { faults: [outage] }, { check })).violation).toMatch(/^check: a wrong answer/);
   });
 });
 
@@ -66,7 +144,10 @@ describe('an uncaught error during a fault', () => {
   it('is a violation', async () => expect((await run(careless, script)).violation).toMatch(/^program-ended: .* TypeError: fetch failed$/));
 
   it('is a violation also if a handler turns it into an exit', async () => {
-    const { violation } = await run(`process.on('unhandledRejection', () => setTimeout(() => process.exit(1), 2000)); ${careless}`, script);
+    const { violation } = await run(
+      `process.on('unhandledRejection', () => setTimeout(() => process.exit(1), 12_000)); ${careless}`,
+      script,
+    );
     expect(violation).toMatch(/TypeError: fetch failed \(its handler of uncaught errors then ended it\)$/);
   });
 

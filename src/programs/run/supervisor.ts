@@ -5,7 +5,8 @@
  */
 import { InvariantViolation, type NodeId } from '../../core/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
-import type { Life } from '../process/life.ts';
+import { hostOf } from '../network/tcp-handle.ts';
+import type { Life, UncaughtError } from '../process/life.ts';
 
 const SECOND_US = 1_000_000;
 /** The default of `terminationGracePeriodSeconds`. */
@@ -19,8 +20,11 @@ const START_US = SECOND_US;
 const STABLE_US = 10 * SECOND_US;
 /** TCP can take this long to notice that a peer is back. */
 const AFTERMATH_US = 130 * SECOND_US;
-/** An exit this soon after an uncaught error was caused by it. */
-const HANDLER_US = 10 * SECOND_US;
+const LONGEST_PROOF_US = 60 * SECOND_US;
+/** The listener of an uncaught error may take this long to shut its process down. */
+const HANDLER_US = 60 * SECOND_US;
+/** How clients word that their server is away. */
+const CONNECTION_ERROR = /connect|ECONN|EPIPE|socket|time(d ?)?out|terminat|fetch failed|starting up/i;
 
 /** The time after the heal by which all instances have to be up. It outlasts a lease of five minutes. */
 export const RECOVERY_MS = 330_000;
@@ -32,7 +36,11 @@ interface Process {
   startedUs: number;
   /** Something that it needs was away during its start. */
   hasHadTroubledStart: boolean;
-  hasLostConnection: boolean;
+  /** Something that it needs was away during its life. */
+  hasHadTrouble: boolean;
+  readonly startUs: number;
+  /** It follows one that ended by itself, and counts as recovered once it has been up for this long. */
+  readonly stableAfterUs: number;
   isTerminating: boolean;
 }
 
@@ -41,6 +49,7 @@ interface Supervised {
   /** How often it has ended by itself since the heal, or since it last ran well. */
   exits: number;
   lastExit: string | null;
+  nextStableAfterUs: number;
   wasUp: boolean;
   readonly whenUp: (() => void)[];
 }
@@ -52,6 +61,15 @@ export interface SupervisorOptions {
   readonly firstStartUs: number;
   /** Is told of each restart, for the report. */
   restarted(): void;
+}
+
+/** The uncaught error that has ended a process, by itself or through its listener. Null: the process chose to end. */
+function errorThatEnded({ life, isTerminating }: Process): UncaughtError | null {
+  const { uncaught, exitCause, nowUs } = life;
+  if (uncaught?.wasFatal === true) return uncaught;
+  // A listener that closes the server exits in the context of the last request.
+  const error = exitCause ?? (!isTerminating && hostOf(life).hasStoppedListening ? uncaught : null);
+  return error !== null && nowUs - error.atUs < HANDLER_US ? error : null;
 }
 
 export class Supervisor {
@@ -81,12 +99,13 @@ export class Supervisor {
       isFirst: known === undefined,
       startedUs: Number.POSITIVE_INFINITY,
       hasHadTroubledStart: this.#troubles > 0,
-      hasLostConnection: false,
+      hasHadTrouble: this.#troubles > 0,
+      stableAfterUs: known?.nextStableAfterUs ?? 0,
+      startUs: this.#controls.nowUs,
       isTerminating: false,
     };
-    if (known === undefined) this.#instances.set(id, { process, exits: 0, lastExit: null, wasUp: false, whenUp: [] });
-    else known.process = process;
-    life.onExit = (code) => void globalThis.process.emit('exit', code);
+    if (known === undefined) this.#instances.set(id, { process, exits: 0, lastExit: null, nextStableAfterUs: 0, wasUp: false, whenUp: [] });
+    else Object.assign(known, { process, nextStableAfterUs: 0 });
   }
 
   isUp(id: NodeId): void {
@@ -111,7 +130,6 @@ export class Supervisor {
 
   lostConnection(id: NodeId): void {
     if (!this.hasHadFault) return;
-    this.#instance(id).process.hasLostConnection = true;
     this.#noteTrouble(id);
     this.#lastTroubleUs = this.#controls.nowUs;
   }
@@ -119,6 +137,7 @@ export class Supervisor {
   #noteTrouble(id: NodeId): void {
     const { process } = this.#instance(id);
     const { nowUs } = this.#controls;
+    process.hasHadTrouble = true;
     if (nowUs < process.startedUs) process.hasHadTroubledStart = true;
     else if (this.#troubles === 0 && nowUs - Math.max(process.startedUs, this.#lastTroubleUs) > STABLE_US)
       process.hasHadTroubledStart = false;
@@ -134,13 +153,13 @@ export class Supervisor {
   /** Whether a process that has nothing left to do is started again. If not, it was a job that is done. */
   restartsIdle(id: NodeId): boolean {
     const { process } = this.#instance(id);
-    return process.isTerminating || process.hasLostConnection;
+    return process.isTerminating || process.hasHadTrouble;
   }
 
   /** The process has ended by itself. Throws an InvariantViolation unless that is allowed. */
   ended(id: NodeId): void {
     const instance = this.#instance(id);
-    const { life, isTerminating, startedUs } = instance.process;
+    const { life, isTerminating, startedUs, startUs, isFirst } = instance.process;
     const objection = this.#objectionToEnd(instance.process);
     if (objection !== null) throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${objection}`);
     if (isTerminating) return this.#restart(id, `${life.name} has ended after SIGTERM`, BACKOFF_SECONDS[0] as number);
@@ -148,18 +167,23 @@ export class Supervisor {
     const backoff = this.#isHealed ? BACKOFF_SECONDS_AFTER_HEAL : BACKOFF_SECONDS;
     const seconds = backoff[Math.min(instance.exits++, backoff.length - 1)] as number;
     instance.lastExit = `${life.ended}${life.uncaught?.wasFatal === true || life.lastPrinted === '' ? '' : `. It printed: ${life.lastPrinted.split('\n', 1)[0]}`}`;
+    // The next process has to outlive this one, or a slow loop of crashes would pass.
+    instance.nextStableAfterUs = STABLE_US + (isFirst ? 0 : Math.min(LONGEST_PROOF_US, this.#controls.nowUs - startUs));
     this.exits++;
     this.#options.restarted();
     this.#restart(id, `${life.name} has ended (${life.ended}), and waits for its restart`, seconds);
   }
 
-  #objectionToEnd({ life, isTerminating, hasHadTroubledStart }: Process): string | null {
-    const { uncaught } = life;
-    const isRecent = uncaught !== null && !isTerminating && life.nowUs - uncaught.atUs < HANDLER_US;
-    if (uncaught === null || !(uncaught.wasFatal || isRecent)) return this.hasHadFault ? null : life.ended;
-    const failsFast = hasHadTroubledStart && (this.#troubles > 0 || this.#controls.nowUs - this.#lastTroubleUs < AFTERMATH_US);
-    if (failsFast || this.#options.allows(uncaught.text)) return null;
-    return uncaught.wasFatal ? uncaught.text : `${uncaught.text} (its handler of uncaught errors then ended it)`;
+  #objectionToEnd(process: Process): string | null {
+    const error = errorThatEnded(process);
+    if (error === null) return this.hasHadFault ? null : process.life.ended;
+    if (this.#failsFast(process, error) || this.#options.allows(error.text)) return null;
+    return error.wasFatal ? error.text : `${error.text} (its handler of uncaught errors then ended it)`;
+  }
+
+  #failsFast({ hasHadTroubledStart }: Process, { text, atUs }: UncaughtError): boolean {
+    const limitUs = CONNECTION_ERROR.test(text) ? AFTERMATH_US : STABLE_US;
+    return hasHadTroubledStart && (this.#troubles > 0 || atUs - this.#lastTroubleUs < limitUs);
   }
 
   #restart(id: NodeId, what: string, seconds: number): void {
@@ -211,8 +235,9 @@ export class Supervisor {
   /** An instance that has ended by itself and has not run well since, although nothing is away; or null. */
   keepsEnding(): string | null {
     if (this.#troubles > 0) return null;
-    for (const [id, { process, exits, lastExit }] of this.#instances) {
-      const isStable = exits === 0 || !this.#controls.isUp(id) || this.#controls.nowUs - process.startedUs > STABLE_US;
+    for (const [id, { process, lastExit }] of this.#instances) {
+      const isStable =
+        process.stableAfterUs === 0 || !this.#controls.isUp(id) || this.#controls.nowUs - process.startedUs > process.stableAfterUs;
       if (lastExit !== null && !process.isTerminating && (process.life.ended !== null || !isStable))
         return `${process.life.name} ends after each restart: ${lastExit}`;
     }
