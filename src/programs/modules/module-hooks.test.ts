@@ -28,6 +28,18 @@ it.each([
   expect(answers).toEqual([['a', 'c'], changed, ['a', 'c']]);
 });
 
+it('a condition that a hook adds does not reach another process', async () => {
+  const exports = { special: './special.mjs', default: './usual.mjs' };
+  write({
+    'node_modules/both/package.json': JSON.stringify({ exports }),
+    'node_modules/both/special.mjs': "export default 'special';",
+    'node_modules/both/usual.mjs': "export default 'usual';",
+  });
+  const hook = "resolve: (name, context, next) => next(name, { ...context, conditions: [...context.conditions, 'special'] })";
+  const start = `${START} if (process.env.HOSTNAME === 'n2') registerHooks({ ${hook} });`;
+  expect(await answersOf(start, "return (await import('both')).default;", { nodes: 3 })).toEqual(['usual', 'special', 'usual']);
+});
+
 it('the hook that was registered last runs first, and a deregistered one does not run', async () => {
   const start = `${START} const order = [];
     const hooks = [1, 2, 3].map((n) => registerHooks({ resolve: (name, context, next) => order.push(n) && next(name, context) }));
