@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Fault } from '../../scenario/index.ts';
-import { type CheckContext, type OperationContext, searchedProgram, searchProgram, simulateProgram } from '../index.ts';
+import { type CheckContext, type OperationContext, searchedProgram, searchProgram, simulateProgram, smallFailure } from '../index.ts';
 import { createFolder, folder } from '../testing.ts';
 import type { Effect, Moment } from './incident.ts';
 import { incident, runScript, serving, writeService } from './testing.ts';
@@ -137,6 +137,25 @@ it('a scenario resets connections, and is told of an action that does not exist'
     return (await response).text();
   });
   expect(answer).toBe('ECONNRESET');
+});
+
+it('a crash is not shrunk to another crash', async () => {
+  const entry = writeService(`
+    await fetch('https://pay.example/settings');
+    let requests = 0;
+    ${serving(`if (++requests === 2) await fetch('https://pay.example/').catch(() => queueMicrotask(() => { throw new Error('late'); }));
+      else if (requests === 1) setTimeout(() => { if (requests === 1) throw new Error('alone'); }, 5000);`)}`);
+  const hosts = { 'https://pay.example': () => new Response('ok') };
+  const operations = { call: ({ url }: OperationContext) => fetch(url) };
+  const program = searchedProgram(
+    { services: { api: { entry } }, hosts, faults: ['reset'], operations, check: () => undefined },
+    'test',
+    folder,
+  );
+  const found = await searchProgram(program, { firstSeed: 1, seeds: 20 });
+  assert(found.verdict === 'violation');
+  const { replay, after } = await smallFailure(program, found.failure);
+  expect([replay.violation?.message, after.operations]).toEqual([expect.stringMatching(/Error: late$/), 2]);
 });
 
 it('a pass says where faults took effect, and which kind never did', async () => {

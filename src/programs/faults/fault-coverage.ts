@@ -7,6 +7,10 @@ export const RESTART_GOAL = 'restarted by the supervisor';
 export const effectGoal = (kind: string, where: string): string => `${EFFECT}${kind}: ${where}`;
 export const placeGoal = (key: string): string => PLACE + key;
 
+/** Whether a fault of a run took effect before all instances had been up. */
+export const hitsFirstStart = (coverage: ReadonlyMap<string, number>): boolean =>
+  [...coverage.keys()].some((goal) => goal.startsWith(effectGoal('first-start', '')));
+
 /** What the faults of a search did. */
 export interface FaultCoverage {
   /** For each kind of fault and each kind of place, the number of runs in which it took effect there. */

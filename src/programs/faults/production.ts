@@ -103,6 +103,7 @@ export class Production implements FaultReactions {
   #noteGeneralFault(fault: Fault): void {
     const id = 'node' in fault ? this.#run.servers.indexOf(fault.node) + 1 : 0;
     this.supervisor.hasHadFault = true;
+    if (this.#isFirstStart) this.#reach(effectGoal('first-start', this.#timeInWords()));
     if (fault.fault === 'action')
       this.#run.hostAt(id)?.loseNextAnswer(() => this.#reach(effectGoal('loss', placeInWords('after', 'call'))));
     // A single server has no link that a partition could cut.

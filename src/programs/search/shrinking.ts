@@ -2,6 +2,8 @@
 import { LightconeError } from '../../core/index.ts';
 import { makeSmall, type SmallFailure } from '../../runner/index.ts';
 import { type Failure, failsAlike, type RunResult } from '../../simulation/index.ts';
+import { hitsFirstStart } from '../faults/fault-coverage.ts';
+import { withoutValues } from '../faults/requests.ts';
 import { signatureOf } from '../operations/final-check.ts';
 import { takeRefusal } from '../process/life.ts';
 import { inTurn, type SearchedProgram, type SimulatedProgram } from '../run/simulation.ts';
@@ -13,6 +15,9 @@ const SHRINK_RUNS = 20;
 const VARIABLE = 'LIGHTCONE_SHRINK_SECONDS';
 const DEFAULT_SECONDS = 30;
 
+/** The error that ended a process, without the numbers and ids that differ between runs. */
+const crashOf = ({ violation }: RunResult): string => (violation?.invariant === 'program-ended' ? withoutValues(violation.message) : '');
+
 /** A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
 function shrinkUntil({ subject }: SimulatedProgram | SearchedProgram, failure: Failure, shouldStop: () => boolean): Promise<SmallFailure> {
   const { violation, acknowledged, steps } = failure.result;
@@ -22,7 +27,11 @@ function shrinkUntil({ subject }: SimulatedProgram | SearchedProgram, failure: F
     subject.model !== null ||
     (signatureOf(result.violation?.message ?? '') === signatureOf(violation?.message ?? '') &&
       result.acknowledged >= Math.min(1, acknowledged));
-  const fails = (result: RunResult): boolean => takeRefusal() === null && alike(result) && isSameCheck(result);
+  const isSameCrash = (result: RunResult): boolean => crashOf(result) === crashOf(failure.result);
+  // Faults move forward as a run gets shorter. In a migration they would cause another failure.
+  const keepsStart = (result: RunResult): boolean => !hitsFirstStart(result.coverage) || hitsFirstStart(failure.result.coverage);
+  const fails = (result: RunResult): boolean =>
+    takeRefusal() === null && alike(result) && isSameCheck(result) && isSameCrash(result) && keepsStart(result);
   const maxSteps = Math.max(SHRINK_STEPS, SHRINK_RUNS * steps);
   return inTurn(() => makeSmall(subject, failure, { maxSteps, shouldStop, found: failure.result }, fails));
 }
