@@ -134,6 +134,8 @@ it('a scenario resets connections, and is told of an action that does not exist'
     sim.begin({ fault: 'reset', links: ['pay.example->api-1'] });
     expect(() => sim.begin({ fault: 'action', node: 'api-1', name: 'database-crash' })).toThrow('only to: a real database');
     expect(() => sim.begin({ fault: 'action', node: 'api-1', name: 'explode' })).toThrow('there is no action "explode"');
+    expect(() => sim.begin({ fault: 'reset', links: ['api-1->nope'] })).toThrow('nope');
+    expect(() => sim.begin({ fault: 'loss', rate: 7 })).toThrow(/rate.*7/);
     return (await response).text();
   });
   expect(answer).toBe('ECONNRESET');

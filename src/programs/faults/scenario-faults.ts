@@ -1,6 +1,6 @@
 /** The faults that a scenario by hand asks for. */
 import { LightconeError } from '../../core/index.ts';
-import { type FaultAction, resolveFault, targetResolver } from '../../scenario/index.ts';
+import { defineScenario, type FaultAction, resolveFault, targetResolver } from '../../scenario/index.ts';
 import { LOSE_ANSWER } from '../network/stubbed-host.ts';
 import { type FaultTargets, isPossible } from './drawn-faults.ts';
 import { effects } from './incident.ts';
@@ -22,10 +22,19 @@ export function faultsOfScenario(fault: FaultAction, { services, databases, real
   const refuse = (what: string): never => {
     throw new LightconeError('LC_USAGE', what, { fault });
   };
+  const nodes = [...services, ...databases, ...hosts];
+  // The rules of scenarios name a node that does not exist, and a value out of range.
+  if (isGeneralFault(fault.fault) || ['reset', 'half-open', 'action'].includes(fault.fault))
+    defineScenario({
+      name: 'sim.begin',
+      target: 'program',
+      nodes,
+      faults: [{ ...fault, atMs: 0 }],
+      workload: { kind: 'kv', clients: 1, operations: 1 },
+    });
   if (fault.fault === 'reset' || fault.fault === 'half-open') {
     const name = fault.fault;
     if (fault.links === undefined) return services.map((node) => ({ fault: 'action', name, node }));
-    const nodes = [...services, ...databases, ...hosts];
     const [resolved] = resolveFault({ ...fault, atMs: 0 }, nodes, targetResolver(nodes, null));
     const pairs = (resolved !== undefined && 'links' in resolved ? (resolved.links ?? []) : []).map((link) => link.split('->'));
     // A connection belongs to the instance that has opened it, which may be at either end of a link.
@@ -40,8 +49,8 @@ export function faultsOfScenario(fault: FaultAction, { services, databases, real
   if (name === LOSE_ANSWER) return [fault];
   if (!effects.some((effect) => effect === name))
     return refuse(`there is no action ${JSON.stringify(name)}; there are: ${[LOSE_ANSWER, ...effects].join(', ')}`);
-  const nodes = name.startsWith('database-') ? realDatabases : name === 'network-outage' ? [...services, ...databases, ...hosts] : services;
-  return nodes.includes(node)
+  const possible = name.startsWith('database-') ? realDatabases : name === 'network-outage' ? nodes : services;
+  return possible.includes(node)
     ? [fault]
-    : refuse(`${name} cannot be done to ${JSON.stringify(node)}, only to: ${nodes.join(', ') || 'a real database'}`);
+    : refuse(`${name} cannot be done to ${JSON.stringify(node)}, only to: ${possible.join(', ') || 'a real database'}`);
 }

@@ -25,6 +25,8 @@ interface ParserClass {
 interface Connections {
   /** Those on which a request comes, or has yet to come for the first time. */
   active(): readonly Parser[];
+  idle(): readonly Parser[];
+  all(): readonly Parser[];
   expired(headersMs: number, requestMs: number): readonly Parser[];
 }
 
@@ -35,6 +37,10 @@ interface LookingServer extends http.Server {
 
 /** When the request that a parser is about to read began, or its connection; and the request before it. */
 const begun = new WeakMap<Parser, { readonly us: number; readonly before: object | null }>();
+
+/** Numbers the connections in the order in which they were opened. */
+const numbers = new WeakMap<Parser, number>();
+let opened = 0;
 
 function begins(this: Parser): void {
   const life = current();
@@ -55,6 +61,11 @@ function lookInSimulatedTime(life: Life, server: LookingServer, interval: symbol
   outside(() => clearInterval(real));
   server[interval] = setInterval(look, server.connectionsCheckingInterval);
   const connections = server[hiddenSymbol(server, 'http.server.connections')] as Connections;
+  // Node.js orders them by real times and by addresses in memory, and `server.close` ends them in that order.
+  for (const name of ['active', 'idle', 'all'] as const) {
+    const list = connections[name].bind(connections);
+    connections[name] = () => list().toSorted((a, b) => (numbers.get(a) ?? 0) - (numbers.get(b) ?? 0));
+  }
   connections.expired = (headersMs, requestMs) => connections.active().filter((parser) => isLate(parser, life, headersMs, requestMs));
 }
 
@@ -66,6 +77,7 @@ export function simulateHttpServers(): void {
     const parser = self as Parser;
     parser[HTTPParser.kOnMessageBegin] = begins;
     begins.call(parser);
+    numbers.set(parser, ++opened);
     trackParser(parser);
     Reflect.apply(initialize, parser, args);
   });

@@ -3,7 +3,7 @@ import { LightconeError, type NodeId, type Value } from '../../core/index.ts';
 import { type Plan, type PlannedOperation, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
 import { type Place, Survey } from '../faults/survey.ts';
 import { Kernel } from '../network/kernel.ts';
-import { type Life, refusal, stopRun } from '../process/life.ts';
+import { type Life, refusal, stopRun, takeRefusal } from '../process/life.ts';
 import { takeComplaint } from '../run/complaints.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
 import type { RunOfProgram } from '../run/run-of-program.ts';
@@ -78,25 +78,53 @@ function createPlanner(program: CheckedOperations, { subject, services, currentR
   const { instances = [] } = program;
   const operations = Object.keys(program.operations);
   const workers = instances.filter(({ service }) => service !== instances[0]?.service).map(({ name }) => name);
-  const calm = (seed: number, nodes: number, startMs: number): PlanRequest => {
+  const calm = (seed: number, nodes: number, { startMs, serviceOrder }: Start): PlanRequest => {
     const drawn = drawProgramPlan(subject, seed, nodes, []);
-    const base = { ...drawn, settings: { ...drawn.settings, seed } };
+    const base = { ...drawn, settings: { ...drawn.settings, seed, ...(serviceOrder !== undefined && { serviceOrder }) } };
     return { base, operations, faults: [], places: [], workers, targets: faultTargetsOf(program, nodes), startMs };
   };
-  const startTimes = new Map<number, number>();
+  const starts = new Map<number, Start>();
   const surveyed = new Map<number, readonly Place[]>();
   const isStarting = (): string | null => currentRun().starting() ?? currentRun().deadService();
   return {
     plan(seed, nodes, faults) {
       if (program.instances !== undefined && nodes !== program.nodes)
         throw new LightconeError('LC_USAGE', `${program.name} has \`services\`: set the \`nodes\` of each there`, { nodes });
-      const startMs = startTimes.get(nodes) ?? measureStart(services, drawOperationsPlan(calm(0, nodes, 0)), isStarting);
-      startTimes.set(nodes, startMs);
-      if (faults.length > 0 && !surveyed.has(nodes)) surveyed.set(nodes, surveyPlaces(subject, currentRun, calm(0, nodes, startMs)));
-      return drawOperationsPlan({ ...calm(seed, nodes, startMs), faults, places: surveyed.get(nodes) ?? [] });
+      const measure = (serviceOrder?: readonly string[]): number =>
+        measureStart(services, drawOperationsPlan(calm(0, nodes, { startMs: 0, serviceOrder })), isStarting);
+      const start = starts.get(nodes) ?? findStart([...new Set(instances.map(({ service }) => service as string))], measure, currentRun);
+      starts.set(nodes, start);
+      if (faults.length > 0 && !surveyed.has(nodes)) surveyed.set(nodes, surveyPlaces(subject, currentRun, calm(0, nodes, start)));
+      return drawOperationsPlan({ ...calm(seed, nodes, start), faults, places: surveyed.get(nodes) ?? [] });
     },
     places: (nodes) => (surveyed.get(nodes) ?? []).flatMap(({ key, isOfStart }) => (isOfStart ? [] : [key])),
   };
+}
+
+interface Start {
+  readonly startMs: number;
+  /** Absent: that of the definition. */
+  readonly serviceOrder?: readonly string[] | undefined;
+}
+
+/** A service that does not come up may need a later one, so it is tried again behind the others. Throws the first error if no order works. */
+function findStart(names: readonly string[], measure: (order?: readonly string[]) => number, currentRun: () => RunOfProgram): Start {
+  let firstError: LightconeError | undefined;
+  let serviceOrder: readonly string[] | undefined;
+  for (const tried = new Set<string>(); ; ) {
+    const order = serviceOrder ?? names;
+    tried.add(order.join());
+    try {
+      return { startMs: measure(serviceOrder), serviceOrder };
+    } catch (error) {
+      if (!(error instanceof LightconeError) || (firstError === undefined && error.code !== 'LC_FILE')) throw error;
+      firstError ??= error;
+      takeRefusal();
+      const late = currentRun().firstNotUp(order);
+      serviceOrder = late === undefined ? order : [...order.filter((name) => name !== late), late];
+      if (tried.has(serviceOrder.join())) throw stopRun(firstError);
+    }
+  }
 }
 
 function surveyPlaces(subject: Subject, currentRun: () => RunOfProgram, request: PlanRequest): readonly Place[] {

@@ -30,6 +30,8 @@ export class RunOfProgram {
   production: Production | null = null;
   /** No instance waits for another one's first start. */
   startsTogether = false;
+  /** Present if some services need others in order to start. Each then waits for those before it. */
+  serviceOrder: readonly string[] | undefined;
   readonly #program: CheckedService;
   #instances: readonly Instance[] = [];
   readonly #hosts: ReadonlyMap<string, StubbedHost>;
@@ -175,14 +177,25 @@ export class RunOfProgram {
   startInstance(life: Life, id: NodeId, rolling: boolean): void {
     const start = (): void => this.#start(life, id, rolling);
     const awaitTurn = (): void => {
-      if (this.startsTogether && !this.#started.has(id)) life.schedule(life.random.below(life.random.pick(SPREADS_US)), start);
-      else if (rolling && id > 1 && !this.#up.has(id - 1)) life.schedule(POLL_US, awaitTurn);
+      if (rolling && !this.#awaitedBy(id).every((other) => this.#up.has(other))) life.schedule(POLL_US, awaitTurn);
+      else if (this.startsTogether && !this.#started.has(id)) life.schedule(life.random.below(life.random.pick(SPREADS_US)), start);
       else start();
     };
     this.production?.supervisor.starts(id, life);
     // The faults of the first moment begin after the nodes.
     if (this.production !== null && rolling && !this.#started.has(id)) life.schedule(POLL_US, awaitTurn);
     else awaitTurn();
+  }
+
+  /** The instances that have to be up before this one first starts. */
+  #awaitedBy(id: NodeId): readonly NodeId[] {
+    const rank = (one: NodeId): number => this.serviceOrder?.indexOf(this.serviceOf(one)) ?? 0;
+    return this.instanceIds.filter((other) => rank(other) < rank(id) || (!this.startsTogether && rank(other) === rank(id) && other < id));
+  }
+
+  /** The first service in `order` of which an instance has not been up. */
+  firstNotUp(order: readonly string[]): string | undefined {
+    return order.find((service) => this.instanceIds.some((id) => this.serviceOf(id) === service && !this.#up.has(id)));
   }
 
   #start(life: Life, id: NodeId, rolling: boolean): void {

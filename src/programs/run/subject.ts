@@ -6,6 +6,7 @@ import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../../si
 import { forgetDenials } from '../container/denials.ts';
 import { backendsOf } from '../databases/backends.ts';
 import { chooseEngine, type DatabaseName, databaseNames, databases, databaseVariables } from '../databases/databases.ts';
+import { serverNodeOf } from '../databases/lockstep/server-node.ts';
 import type { CheckedProgram, CheckedService, DatabaseAddresses, NodeAddress } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
 import { DATA_FOLDER } from '../disk/disk.ts';
@@ -119,6 +120,7 @@ export function deployed(program: CheckedService): { readonly subject: Subject; 
     },
     operatorActions: [LOSE_ANSWER, ...effects],
     reactToFaults(controls, { settings }, reach) {
+      run.serviceOrder = settings.serviceOrder as readonly string[] | undefined;
       run.production = isProduction(settings)
         ? new Production(run, controls, { settings, reach, allowUncaught: program.allowUncaught })
         : null;
@@ -144,6 +146,8 @@ export function deployed(program: CheckedService): { readonly subject: Subject; 
         if (id <= services) run.startInstance(life, id, rollingStart === true);
         else if (isDatabase(name)) backends.start(name, life, run.startsAgain(id));
         else run.hostAt(id)?.start(life);
+        const server = serverNodeOf(life);
+        if (server !== undefined) server.skipsIdleWakeUps = run.production !== null;
       };
       const env = id <= services ? environmentOf(program, id, services) : { HOSTNAME: name };
       return new NodeOfProgram({

@@ -187,8 +187,26 @@ describe('a deployment', () => {
   it('kills a process that outlasts the grace period', async () =>
     expect((await deploy("process.on('SIGTERM', () => {});")).at(-1)).toBe('70 api-2 starts'));
 
+  it('closes idle connections in the order in which they were opened, so that it repeats', async () => {
+    const source = `${serving()} let count = 0;
+      server.on('connection', (socket) => { const number = ++count; const { destroy } = socket;
+        socket.destroy = () => (socket.destroyed || console.log(number), destroy.call(socket)); });
+      process.on('SIGTERM', () => server.close());`;
+    const { lines } = await run(source, { faults: [incident('deploy', 'api-1', 2000)], callsMs: [1000, 1100, 1200, 1300, 1400, 1500] });
+    expect(lines.slice(1)).toEqual(['2 1', '2 2', '2 3', '2 4', '2 5', '2 6']);
+  });
+
   it('does not excuse an uncaught error of the shutdown', async () =>
     expect((await deploy("process.on('SIGTERM', () => { throw new Error('pool ended twice'); });"))[0]).toMatch(/pool ended twice$/));
+});
+
+it.each([
+  ['waits for', "for (;;) try { await fetch('http://auth:8080'); break; } catch { await new Promise((go) => setTimeout(go, 30_000)); }"],
+  ['fails without', "await fetch('http://auth:8080');"],
+])('a service that %s a later one starts after it', async (_, start) => {
+  const services = { api: { entry: writeService(start + serving("return 'api';")), nodes: 2 }, auth: { entry: writeService(serving()) } };
+  const { violation, answers } = await runScript({ services }, { faults: [incident('start-together', 'api-1', 0)] });
+  expect([violation, answers]).toEqual([null, ['api']]);
 });
 
 it('instances wait for each other at the start, unless they start together', async () => {

@@ -15,6 +15,10 @@ interface Client {
   requests: readonly Buffer[];
 }
 
+/** An idle server that polls is woken less often, so its timeouts are late by up to this share, and by at most a second. */
+const IDLE_SLACK = 1 / 40;
+const LONGEST_SLACK_US = 1_000_000;
+
 const nodes = new WeakMap<Life, ServerNode>();
 
 /** The real server that runs as this process, if one does. */
@@ -23,11 +27,14 @@ export const serverNodeOf = (life: Life): ServerNode | undefined => nodes.get(li
 export class ServerNode {
   /** While this is true, new connections get the error of a server that is still recovering. */
   isRecovering = false;
+  /** False in runs that earlier releases saved. */
+  skipsIdleWakeUps = false;
   readonly #server: RealServer;
   readonly #life: Life;
   readonly #clients = new Map<number, Client>();
   #opened = 0;
   #lastSender = 0;
+  #lastOrderUs = 0;
   #wake: Scheduled | null = null;
   #listener: Server | null = null;
   #isShuttingDown = false;
@@ -36,6 +43,7 @@ export class ServerNode {
   constructor(server: RealServer, life: Life) {
     this.#server = server;
     this.#life = life;
+    this.#lastOrderUs = life.nowUs;
     nodes.set(life, this);
   }
 
@@ -91,6 +99,7 @@ export class ServerNode {
   }
 
   #order(order: Order): void {
+    if (order.kind !== 'tick') this.#lastOrderUs = this.#life.nowUs;
     this.#step(() => this.#server.carryOut(order, this.#life.nowUs));
   }
 
@@ -128,7 +137,10 @@ export class ServerNode {
     this.#listener?.close();
   }
 
-  #wakeIn(delayUs: number | null): void {
+  #wakeIn(askedUs: number | null): void {
+    const skips = this.skipsIdleWakeUps && this.#server.kind.polls === true;
+    const slackUs = skips ? Math.min(LONGEST_SLACK_US, Math.floor(IDLE_SLACK * (this.#life.nowUs - this.#lastOrderUs))) : 0;
+    const delayUs = askedUs === null ? null : Math.max(askedUs, slackUs);
     if (delayUs !== null && this.#wake?.run && this.#wake.atUs === this.#life.nowUs + delayUs) return;
     if (this.#wake !== null) this.#wake.run = null;
     this.#wake = delayUs === null ? null : this.#life.schedule(delayUs, () => this.#order({ kind: 'tick' }));

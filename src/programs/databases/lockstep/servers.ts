@@ -30,6 +30,8 @@ export interface ServerKind {
   /** When the server probes an idle connection. */
   readonly keepAliveMs: number;
   readonly shutdownSignal: number;
+  /** It wakes many times a second even if nothing is due. */
+  readonly polls?: boolean;
   /** Each connection has a process, which sends an error on SIGTERM. Otherwise the server ends a connection by closing it. */
   readonly hasBackends?: boolean;
   /** What the server answers to the first bytes of a connection while it recovers, and whether it then closes it. */

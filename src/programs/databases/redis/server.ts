@@ -24,6 +24,7 @@ export const redisServer: ServerKind = {
   lockFiles: [],
   keepAliveMs: 300_000,
   shutdownSignal: constants.signals.SIGTERM,
+  polls: true,
   createEmpty: () => NO_FILES,
   describeRequest: (data) => redisInWords(data.toString('latin1')),
   objectionTo: (log) =>
