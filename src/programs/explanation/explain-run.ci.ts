@@ -144,6 +144,16 @@ describe('the explanation of a failure', () => {
     expect(sentBy(explanation).slice(0, 2).sort()).toEqual([1, 2].map((id) => `/${id} SELECT pg_sleep(0.5), ${id}::int at reset.mjs:2`));
   });
 
+  it('does not give a statement that a proxy cut off to the code that opened its connection', async () => {
+    const source = service(
+      `${pool(1)}; pool.on('error', () => {}).on('connect', (client) => client.on('error', () => {})); await pool.query('SELECT 1')`,
+      'const client = await pool.connect();',
+      "await client.query('SELECT pg_sleep(0.5)').catch(() => {});",
+    );
+    const faults: Fault[] = [{ fault: 'action', name: 'close', node: 'api-1', atMs: START_MS + 200 }];
+    expect(sentBy(await explained('closed.mjs', source, { requests: 1, faults }))).toContain('/1 SELECT pg_sleep(0.5) at closed.mjs:3');
+  });
+
   it('opens on the uncaught error with its stack, the fault before it and the call that was in flight', async () => {
     const source = service(
       'const give = (why) => { throw new Error(why); }',

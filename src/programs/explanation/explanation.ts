@@ -226,7 +226,7 @@ class Explainer {
     if (fault.length > 0)
       return {
         kind: 'fault',
-        headline: `The ${fault.length === 1 ? 'fault' : 'faults'}: ${fault.slice(0, 3).join('; ')}${fault.length > 3 ? '; ...' : '.'}${repeated}`,
+        headline: `The ${fault.length === 1 ? 'fault' : 'faults'}: ${fault.slice(0, 3).join('; ')}${fault.length > 3 ? `; and ${fault.length - 3} more.` : '.'}${repeated}`,
       };
     return { kind: 'sequence', headline: `No fault took effect, and no race between statements was found.${repeated}` };
   }

@@ -68,6 +68,8 @@ function ofRepetition(statements: readonly Statement[], { repeated, inFlight }: 
 function weightOf(statement: Statement, { conflicting, inFlight, race, repeated }: Focus): number {
   const { exchange, connection, actor } = statement;
   if (repeated.includes(statement)) return 6;
+  // Clients try commands that only newer servers have.
+  if (exchange.result !== null && exchange.text.startsWith('CLIENT ')) return 0;
   if (inFlight.has(statement)) return 5;
   if (conflicting.has(statement)) return race === null ? 3 : 5;
   if (exchange.failed || exchange.result === null || isHeldUp(statement)) return 4;

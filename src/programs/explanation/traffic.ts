@@ -65,6 +65,8 @@ interface Opened {
   reads: number;
   /** The code that opened it. */
   readonly opener: Origin<Actor>;
+  /** The number of the origin at which its first answer came. */
+  firstAnswer?: number;
 }
 
 interface Accepted {
@@ -204,7 +206,16 @@ export class Traffic implements Wiretap {
       sent.answeredUs = this.#around.nowUs();
       sent.executedUs = repliedUs ?? sent.executedUs;
     }
-    if (ended.length > 0) this.origins.arrive(null, (settled) => findWaiters(ended, settled));
+    // The end of a connection also settles promises that were made when it was opened, for another caller.
+    if (!isLost) opened.firstAnswer ??= this.origins.here().number;
+    const since = isLost ? (opened.firstAnswer ?? 0) : 0;
+    if (ended.length > 0)
+      this.origins.arrive(null, (settled) =>
+        findWaiters(
+          ended,
+          settled.filter(({ number }) => number > since),
+        ),
+      );
   }
 
   #requestArrived(socket: object, data: Uint8Array): void {

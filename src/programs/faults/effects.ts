@@ -76,7 +76,7 @@ export class Effects {
     this.connectionFailed();
   }
 
-  /** A client that retries without a pause would take very long to simulate, so its retries end the effects early. */
+  /** A client that retries without a pause, or with ever more requests, would take very long to simulate, so its retries end the effects early. */
   connectionFailed(): void {
     if (++this.#failedConnections % MOST_FAILED_CONNECTIONS === 0) this.#controls.after(0, () => this.#endAll());
   }

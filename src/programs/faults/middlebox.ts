@@ -22,7 +22,7 @@ export interface Passage {
 export interface MiddleboxListener {
   /** May call `hold` of the route, which then also holds the segment that is passing. */
   passes(passage: Passage): void;
-  /** A connection was refused or reset. */
+  /** A connection was refused or reset, or a request went into a dead end. */
   failed(): void;
 }
 
@@ -105,7 +105,8 @@ export class Route {
       }
     }
     this.#whenReleased(() => {
-      if (this.#state === 'open' && !(this.isDeadEnd && segment.kind === 'data')) this.#wiring.send(this.peer, segment);
+      if (this.isDeadEnd && segment.kind === 'data') this.#listener.failed();
+      else if (this.#state === 'open') this.#wiring.send(this.peer, segment);
       const answer = this.#state === 'forgotten' ? answerOfStranger(segment) : null;
       if (answer !== null) this.#wiring.life.schedule(NEARBY_US, () => this.#deliver(answer));
     });

@@ -8,16 +8,11 @@ import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { stripVTControlCharacters } from 'node:util';
 import { LightconeError, Random } from '../../core/index.ts';
 import { wiretap } from '../explanation/wiretap.ts';
+import { Agenda, type Scheduled } from './agenda.ts';
 import { callingPackages, wayForwardFor } from './calling-packages.ts';
 import { drain, uncaught } from './node-internals.ts';
 
-export interface Scheduled {
-  readonly atUs: number;
-  /** Null: cancelled, or done. */
-  run: (() => void) | null;
-  /** It does not keep the process alive, like a timer after `unref`. */
-  isBackground: boolean;
-}
+export type { Scheduled };
 
 /** 1 January 2030: what a program does must not depend on today's date. */
 export const EPOCH_MS = Date.UTC(2030, 0, 1);
@@ -160,8 +155,7 @@ export class Life {
   /** Called once, within the process, when it has nothing left to wait for. */
   onIdle: (() => void) | null = null;
   lastPrinted = '';
-  /** By time; what is for the same time, in the order in which it was asked for. The next one stands last. */
-  readonly #agenda: Scheduled[] = [];
+  readonly #agenda = new Agenda();
   #isExiting = false;
 
   constructor(name: string, env: { readonly [name: string]: string }, seed: number, nowUs: number, listener: Listener | null = null) {
@@ -189,28 +183,26 @@ export class Life {
       run: () => context.runInAsyncScope(() => markSimulated(run)),
       isBackground: false,
     };
-    let at = this.#agenda.length;
-    while (at > 0 && (this.#agenda[at - 1] as Scheduled).atUs <= event.atUs) at--;
-    this.#agenda.splice(at, 0, event);
+    this.#agenda.add(event);
     return event;
   }
 
   get hasScheduledWork(): boolean {
-    return this.#agenda.some(({ run, isBackground }) => run !== null && !isBackground);
+    return this.#agenda.keepsProcessAlive;
   }
 
   /** When the next thing is due. */
   get nextUs(): number {
-    return this.#agenda.at(-1)?.atUs ?? Number.POSITIVE_INFINITY;
+    return this.#agenda.next?.atUs ?? Number.POSITIVE_INFINITY;
   }
 
   /** Does what is due; when the next thing is. */
   runDue(): number {
     for (;;) {
-      const next = this.#agenda.at(-1);
+      const { next } = this.#agenda;
       if (next === undefined || this.ended !== null) return Number.POSITIVE_INFINITY;
       if (next.run !== null && next.atUs > this.nowUs) return next.atUs;
-      this.#agenda.pop();
+      this.#agenda.removeNext();
       const { run } = next;
       next.run = null;
       if (run !== null) this.run(run);
