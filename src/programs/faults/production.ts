@@ -88,7 +88,7 @@ export class Production implements FaultReactions {
         this.#running.set(id, { life: wiring.life, middlebox });
         return middlebox;
       },
-      ended: isInstance ? () => this.supervisor.ended(id) : undefined,
+      ended: isInstance ? () => this.#run.processEnded(id) : undefined,
     };
   }
 

@@ -29,6 +29,7 @@ const FAIL = "Promise.reject(new Error('no config')).catch(console.error);";
 
 it.each([
   ["console.error('no config'); process.exitCode = 1;", /cannot be started: worker-1 .* with code 1.*no config/],
+  [`${CALL} console.error(new Error('no table')); process.exit(0);`, /cannot be started: worker-1 ended after it printed an error/],
   ['setInterval(() => {}, 100).unref(); process.exitCode = 2;', /cannot be started: worker-1 .* with code 2/],
   ['await new Promise(() => {});', /cannot be started: worker-1 .*top-level await/],
   [FAIL, /cannot be started: worker-1 ended after it printed an error: Error: no config/],

@@ -144,6 +144,8 @@ export class Life {
   isSupervised = false;
   /** Called within a supervised process when it has ended. */
   onEnded: () => void = () => undefined;
+  /** Null while it runs, and after a signal. */
+  exitCode: number | null = null;
   /** The uncaught error whose listener has made it exit. */
   exitCause: UncaughtError | null = null;
   /** The path of the module that it was started with. Null: the process does not belong to a service. */
@@ -272,6 +274,7 @@ export class Life {
     }
     if (this.ended !== null) return;
     this.ended = describe(reason);
+    this.exitCode = code;
     if (this.isSupervised) this.onEnded();
   }
 }

@@ -17,7 +17,7 @@ import { diskOf } from '../disk/disks.ts';
 import { mount } from '../disk/file-system.ts';
 import type { Middlebox, Wiring } from '../faults/middlebox.ts';
 import { Host, type HostOptions } from '../network/host.ts';
-import type { Addressed } from '../network/kernel.ts';
+import { type Addressed, answerToStranger } from '../network/kernel.ts';
 import type { Segment } from '../network/segment.ts';
 import { placeOn } from '../network/tcp-handle.ts';
 import { Life, type Listener, outside, refusal } from '../process/life.ts';
@@ -35,8 +35,8 @@ export interface Program extends HostOptions {
   start(life: Life): void;
   /** Returns what stands between the process and the network, if anything does. */
   attach?(wiring: Wiring): Middlebox | undefined;
-  /** The process has ended by itself. Absent: that is a violation. */
-  ended?: (() => void) | undefined;
+  /** The process has ended by itself. Returns false if it is not restarted. Absent: its end is a violation. */
+  ended?: (() => boolean) | undefined;
   /** Of a client: what an operation does. Always answered, once. */
   ask?(life: Life, request: Request, answer: (reply: Omit<Reply, 'id' | 'session'>) => void): void;
 }
@@ -53,7 +53,6 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
   /** What waits for an fsync: the simulator's own disk tells how long that takes. */
   readonly #syncing = new Map<Token, () => void>();
   #syncs: Token = 0;
-  /** It waits for its supervisor. */
   #hasEnded = false;
 
   constructor(program: Program) {
@@ -63,7 +62,11 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
   step(input: Input<Segment, null>, out: Out): void {
     this.#out = out;
     const life = this.#life ?? this.#begin(input.now, out);
-    if (this.#hasEnded) return;
+    if (this.#hasEnded) {
+      const answer = input.kind === 'message' ? answerToStranger(input.message) : null;
+      if (input.kind === 'message' && answer !== null) out.send(input.from, answer, 0);
+      return;
+    }
     life.nowUs = Math.max(life.nowUs, input.now);
     if (input.kind === 'message') this.#receive(life, input.from, input.message);
     else if (input.kind === 'request') this.#ask(life, input.request);
@@ -77,7 +80,7 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     const { ended } = this.#program;
     if (ended === undefined) throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${life.ended}`);
     this.#hasEnded = true;
-    ended();
+    if (!ended()) for (const { to, message } of this.killed()) out.send(to, message, 0);
   }
 
   #begin(now: number, out: Out): Life {

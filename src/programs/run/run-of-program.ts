@@ -14,6 +14,8 @@ import type { Program } from './node-of-program.ts';
 import { instancesOf, runStartCommand } from './start-command.ts';
 
 const POLL_US = 5000;
+/** The exit code of Node.js for a top-level await that can never end. */
+const UNSETTLED_AWAIT = 13;
 /** Instances that start together are at most one of these apart. */
 const SPREADS_US = [100, 2000, 20_000];
 /** A worker may never listen, and its module may never finish loading. */
@@ -211,6 +213,7 @@ export class RunOfProgram {
         isLoaded = true;
       },
       (error: unknown) => {
+        if (life.hasExited && life.exitCode === 0) return;
         const hasToStart = isFirst && supervisor?.hasHadFault !== true && !hostOf(life).wasUsed;
         if (!hasToStart && raiseAsUncaught(life, error)) {
           isLoaded = true;
@@ -241,6 +244,22 @@ export class RunOfProgram {
     poll();
   }
 
+  /** A supervised process has ended by itself. Returns false if it was a job that is done. */
+  processEnded(id: NodeId): boolean {
+    const { supervisor } = this.production as Production;
+    const instance = this.#instances[id - 1] as Instance;
+    const isJob = instance.service !== null && !this.#front.includes(instance) && instance.mustListen !== true;
+    if (!isJob || !supervisor.finishes(id)) {
+      supervisor.ended(id);
+      return true;
+    }
+    const life = this.#processes.get(instance) as Life;
+    const doubt = doubtfulExit(life, { isLoaded: true, hasWorked: this.#up.has(id) || hostOf(life).wasUsed });
+    if (doubt !== null) this.#doubts.set(instance, doubt);
+    this.#up.add(id);
+    return false;
+  }
+
   /** The process has nothing left to wait for. */
   #noteIdle(life: Life, id: NodeId, { isLoaded, hasWorked }: Ending): void {
     const instance = this.#instances[id - 1] as Instance;
@@ -249,7 +268,7 @@ export class RunOfProgram {
     const ending = { isLoaded: isLoaded || !isNamed, hasWorked };
     const [failure, doubt] = [failedExit(life, ending), isNamed ? doubtfulExit(life, ending) : null];
     const supervisor = this.production?.supervisor;
-    if (failure !== null) life.exits(failure, Number(process.exitCode ?? 0));
+    if (failure !== null) life.exits(failure, Number(process.exitCode ?? 0) || UNSETTLED_AWAIT);
     else if (supervisor?.restartsIdle(id) === true || (supervisor?.hasHadFault === true && this.#front.includes(instance)))
       life.exits('it had nothing left to do', 0);
     else if (doubt !== null) this.#doubts.set(instance, doubt);

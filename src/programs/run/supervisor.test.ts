@@ -33,6 +33,13 @@ describe('a process that ends', () => {
     expect(result.coverage.get('restarted by the supervisor')).toBe(2);
   });
 
+  it('is not restarted if it is a job that exits with 0, also after a kill', async () => {
+    const job = writeService(`console.log('migrates'); ${ASK}; process.exit(0);`);
+    const services = { job: { entry: job, port: null }, api: { entry: writeService(serving()) } };
+    const { run: result, lines } = await runScript({ services, hosts }, { faults: [{ ...kill, node: 'job-1' }] });
+    expect([result.verdict, lines]).toEqual(['pass', ['0 migrates', '2 migrates']]);
+  });
+
   it('is a violation if it exits before any fault', async () => {
     const { violation } = await run(serving('process.exit(1);'), {});
     expect(violation).toBe('program-ended: api-1 ended by itself: process.exit: it ended itself with code 1');

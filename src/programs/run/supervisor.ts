@@ -156,6 +156,15 @@ export class Supervisor {
     return process.isTerminating || process.hasHadTrouble;
   }
 
+  /** Takes the end of a process for that of a job, if it has exited with 0 and undisturbed. */
+  finishes(id: NodeId): boolean {
+    const instance = this.#instance(id);
+    if (instance.process.life.exitCode !== 0 || this.restartsIdle(id) || errorThatEnded(instance.process) !== null) return false;
+    instance.lastExit = null;
+    this.isUp(id);
+    return true;
+  }
+
   /** The process has ended by itself. Throws an InvariantViolation unless that is allowed. */
   ended(id: NodeId): void {
     const instance = this.#instance(id);
