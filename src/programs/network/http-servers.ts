@@ -59,7 +59,7 @@ function lookInSimulatedTime(life: Life, server: LookingServer, interval: symbol
   if (real === undefined) return;
   const look = real._onTimeout;
   outside(() => clearInterval(real));
-  server[interval] = setInterval(look, server.connectionsCheckingInterval);
+  server[interval] = setInterval(look, server.connectionsCheckingInterval).unref();
   const connections = server[hiddenSymbol(server, 'http.server.connections')] as Connections;
   // Node.js orders them by real times and by addresses in memory, and `server.close` ends them in that order.
   for (const name of ['active', 'idle', 'all'] as const) {

@@ -107,9 +107,8 @@ interface Start {
   readonly serviceOrder?: readonly string[] | undefined;
 }
 
-/** A service that does not come up may need a later one, so it is tried again behind the others. Throws the first error if no order works. */
+/** A service that does not come up may need a later one, so it is tried again behind the others. Throws if it fails there too. */
 function findStart(names: readonly string[], measure: (order?: readonly string[]) => number, currentRun: () => RunOfProgram): Start {
-  let firstError: LightconeError | undefined;
   let serviceOrder: readonly string[] | undefined;
   for (const tried = new Set<string>(); ; ) {
     const order = serviceOrder ?? names;
@@ -117,12 +116,11 @@ function findStart(names: readonly string[], measure: (order?: readonly string[]
     try {
       return { startMs: measure(serviceOrder), serviceOrder };
     } catch (error) {
-      if (!(error instanceof LightconeError) || (firstError === undefined && error.code !== 'LC_FILE')) throw error;
-      firstError ??= error;
+      if (!(error instanceof LightconeError) || error.code !== 'LC_FILE') throw error;
       takeRefusal();
       const late = currentRun().firstNotUp(order);
       serviceOrder = late === undefined ? order : [...order.filter((name) => name !== late), late];
-      if (tried.has(serviceOrder.join())) throw stopRun(firstError);
+      if (tried.has(serviceOrder.join())) throw stopRun(error);
     }
   }
 }

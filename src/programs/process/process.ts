@@ -9,7 +9,7 @@ import { format, parseEnv } from 'node:util';
 import { refuseFatalDenial } from '../container/denials.ts';
 import { loadedByRequire } from '../modules/module-caches.ts';
 import { notePrinted } from '../run/complaints.ts';
-import { current, type Life, onSwitch, perLife, StrayLife } from './life.ts';
+import { current, type Life, onSwitch, perLife, refuse, StrayLife } from './life.ts';
 import { simulateProcessProperties } from './process-properties.ts';
 import { refuseWhileSimulated, simulateValue, whileSimulated } from './replace.ts';
 import { placeTimeZone } from './time-zone.ts';
@@ -90,6 +90,7 @@ function separateListeners(shared: EventEmitter, emitterOf: (life: Life) => Even
 
 /** Node.js raises a rejection that nobody handles as an uncaught exception. False: the process does not listen for those either. */
 export function raiseAsUncaught(life: Life, reason: unknown): boolean {
+  if (capture(life, reason)) return true;
   const events = eventsOf(life);
   if (life.ended !== null || events.listenerCount('uncaughtException') === 0) return false;
   return life.handle(reason, () => {
@@ -98,12 +99,36 @@ export function raiseAsUncaught(life: Life, reason: unknown): boolean {
   });
 }
 
+/** The callback of `setUncaughtExceptionCaptureCallback`. `node:domain` sets one while code runs within a domain. */
+const captureOf = perLife((): { callback: ((error: unknown) => void) | null; wasSet: boolean } => ({ callback: null, wasSet: false }));
+
+function simulateCapture(): void {
+  whileSimulated(process, 'setUncaughtExceptionCaptureCallback', (life, [callback]) => {
+    Object.assign(captureOf(life), { callback, wasSet: true });
+  });
+  whileSimulated(process, 'hasUncaughtExceptionCaptureCallback', (life) => captureOf(life).callback !== null);
+}
+
+/** Returns false if the process has no such callback. */
+function capture(life: Life, error: unknown): boolean {
+  const { callback, wasSet } = captureOf(life);
+  if (callback !== null)
+    return life.handle(error, () => {
+      callback(error);
+      return true;
+    });
+  // Simulated timers and sockets do not enter their domain, which might have caught the error.
+  if (wasSet && 'domain' in process && life.ended === null) refuse(life.name, 'node:domain to catch an error', 'use try and catch');
+  return false;
+}
+
 function simulateEvents(): void {
   separateListeners(process, eventsOf);
   whileSimulated(process, 'emit', (life, args, _, original) => {
     const [name] = args as [string];
     // Its refused calls must not end the real process.
     if (life instanceof StrayLife) return true;
+    if (name === 'uncaughtException' && capture(life, args[1])) return true;
     const emit = (): boolean => eventsOf(life).emit(...(args as [string]));
     if (FATAL.test(name) ? life.handle(args[1], emit) : emit()) return true;
     if (name === 'unhandledRejection' && raiseAsUncaught(life, args[1])) return true;
@@ -177,6 +202,7 @@ export function simulateProcess(): void {
   for (const name of ['abort', 'reallyExit']) whileSimulated(process, name, (life) => end(life, `by process.${name}`));
   refuseWhileSimulated(process, ['execve'], 'another program in its place', 'start it as a node of its own');
   simulateEvents();
+  simulateCapture();
   simulateSignals();
   simulateExitCode();
   simulateOutput();

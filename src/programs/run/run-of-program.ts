@@ -268,8 +268,12 @@ export class RunOfProgram {
     const ending = { isLoaded: isLoaded || !isNamed, hasWorked };
     const [failure, doubt] = [failedExit(life, ending), isNamed ? doubtfulExit(life, ending) : null];
     const supervisor = this.production?.supervisor;
+    const hasUnrefServer = supervisor !== undefined && hostOf(life).listensOn(instance.port);
     if (failure !== null) life.exits(failure, Number(process.exitCode ?? 0) || UNSETTLED_AWAIT);
-    else if (supervisor?.restartsIdle(id) === true || (supervisor?.hasHadFault === true && this.#front.includes(instance)))
+    else if (
+      supervisor?.restartsIdle(id) === true ||
+      (this.#front.includes(instance) && (supervisor?.hasHadFault === true || hasUnrefServer))
+    )
       life.exits('it had nothing left to do', 0);
     else if (doubt !== null) this.#doubts.set(instance, doubt);
   }

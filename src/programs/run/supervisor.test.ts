@@ -93,6 +93,19 @@ describe('as in Node.js, a process', () => {
     expect(await locksOf(source, deploy)).toEqual([null, 'false', 'false']);
   });
 
+  it('whose only server has `unref` ends at once', async () => {
+    await expect(run(`${serving()} server.unref();`, {})).rejects.toThrow(
+      'cannot be started: api-1 ended by itself: it had nothing left to do',
+    );
+  });
+
+  it('has a capture callback of its own', async () => {
+    const source = `process.setUncaughtExceptionCaptureCallback((error) => console.log(error.message));
+      ${serving("setTimeout(() => { throw new Error('thrown'); }); void Promise.reject(new Error('rejected'));")}`;
+    const { violation, lines } = await run(source, {});
+    expect([violation, lines, process.hasUncaughtExceptionCaptureCallback()]).toEqual([null, ['1 rejected', '1 thrown'], false]);
+  });
+
   it('that exits closes its connections without a reset', async () => {
     const feed = writeService("(await import('node:net')).createServer(() => {}).listen(9000);");
     const api = writeService(`(await import('node:net')).connect(9000, 'feed').on('end', () => console.log('end')).resume(); ${serving()}`);

@@ -3,6 +3,8 @@
  * Once there has been a fault, a process may exit. An uncaught error is a violation, unless the process was started while
  * something that it needs was away: then it only fails fast.
  */
+import type { EventEmitter } from 'node:events';
+import { constants } from 'node:os';
 import { InvariantViolation, type NodeId } from '../../core/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
 import { hostOf } from '../network/tcp-handle.ts';
@@ -218,7 +220,8 @@ export class Supervisor {
     process.isTerminating = true;
     instance.whenUp.push(next);
     life.schedule(0, () => {
-      if (!globalThis.process.emit('SIGTERM', 'SIGTERM')) life.exits('it has no handler for SIGTERM', null);
+      const events: EventEmitter = globalThis.process;
+      if (!events.emit('SIGTERM', 'SIGTERM', constants.signals.SIGTERM)) life.exits('it has no handler for SIGTERM', null);
     });
     this.#controls.wake(id);
     this.#controls.after(GRACE_US, () => {
