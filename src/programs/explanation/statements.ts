@@ -32,10 +32,11 @@ export const isHeldUp = ({ exchange, doneUs, endUs }: Statement): boolean =>
   exchange.result !== null && endUs !== null && endUs - doneUs > LATE_US;
 
 function statementOf(
-  { exchange, connection, sentUs, arrivedUs, executedUs, answeredUs, writer, waiter }: Sent,
+  { exchange, connection, sentUs, arrivedUs, executedUs, answeredUs, writer, waiter, doubtfulUpTo = 0 }: Sent,
   sites: CallSites,
 ): Statement {
-  const origin = waiter ?? (connection.isDatabase && sites.isHandOver(writer) ? null : writer);
+  const isSure = waiter !== null && waiter.number > doubtfulUpTo;
+  const origin = isSure || (connection.isDatabase && sites.isHandOver(writer)) ? waiter : writer;
   const atUs = arrivedUs ?? sentUs;
   const accesses = arrivedUs === null ? [] : exchange.accesses;
   const actor = origin?.request ?? connection.process;

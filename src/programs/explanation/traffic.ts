@@ -44,6 +44,8 @@ export interface Sent {
   readonly writer: Origin<Actor>;
   /** The code that waited for its answer. */
   waiter: Origin<Actor> | null;
+  /** The end of a connection also settles promises that were made when it was opened, for another caller: those up to this number. */
+  doubtfulUpTo?: number;
 }
 
 export interface Crash {
@@ -206,16 +208,9 @@ export class Traffic implements Wiretap {
       sent.answeredUs = this.#around.nowUs();
       sent.executedUs = repliedUs ?? sent.executedUs;
     }
-    // The end of a connection also settles promises that were made when it was opened, for another caller.
     if (!isLost) opened.firstAnswer ??= this.origins.here().number;
-    const since = isLost ? (opened.firstAnswer ?? 0) : 0;
-    if (ended.length > 0)
-      this.origins.arrive(null, (settled) =>
-        findWaiters(
-          ended,
-          settled.filter(({ number }) => number > since),
-        ),
-      );
+    if (isLost) for (const sent of ended) sent.doubtfulUpTo = opened.firstAnswer ?? 0;
+    if (ended.length > 0) this.origins.arrive(null, (settled) => findWaiters(ended, settled));
   }
 
   #requestArrived(socket: object, data: Uint8Array): void {
