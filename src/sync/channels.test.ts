@@ -46,11 +46,12 @@ describe.skipIf(nats === null)('a subject of NATS', () => {
     const channel = await natsChannel(nats ?? '', port, join(folder, 'nats-late'));
     const [a, b, late] = [replica('a'), replica('b'), replica('late')];
     for (const { replication } of [a, b]) await channel.join(replication, 'early');
-    await channel.damage();
     // What is changed before they are connected is sent as one state.
     a.replication.publish(a.data.fields.items.add('a'));
     b.replication.publish(b.data.fields.items.add('b'));
     await expect.poll(() => [a, b].map(({ data }) => data.value.items.size), patience).toEqual([2, 2]);
+    // Only now does the stream exist for certain.
+    await channel.damage();
     for (let i = 0; i < 150; i++) for (const { data, replication } of [a, b]) replication.publish(data.fields.visits.add());
     const connection = await connect({ servers: `127.0.0.1:${port}` });
     const { streams } = await jetstreamManager(connection);
