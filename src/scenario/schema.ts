@@ -134,7 +134,7 @@ const faults: readonly JsonSchema[] = [
     {
       node: target(),
       name: name("the target's own name for it (promote)"),
-      options: { type: 'object', additionalProperties: true, description: 'only in saved runs of services: the request that it waits for' },
+      options: { type: 'object', additionalProperties: true, description: 'only for simulated services' },
     },
     ['options'],
   ),

@@ -54,7 +54,7 @@ export { nameOf } from './explorer/transition.ts';
 export { walk } from './explorer/walk.ts';
 export { WorldModel } from './explorer/world-model.ts';
 export type { Broken, HistoryObserver, WorldEvent, WorldOptions } from './explorer/world-options.ts';
-export type { FaultControls, FaultReactions } from './faults/caused-faults.ts';
+export { CausedFaults, type FaultControls, type FaultReactions } from './faults/caused-faults.ts';
 export { messageFaultsSchema } from './faults/message-faults.ts';
 export { withLeasesAndVersions, withoutLeases } from './faults/tolerated-faults.ts';
 export { AsynchronousRun, type Process } from './impossibility/asynchronous-run.ts';

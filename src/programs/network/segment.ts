@@ -34,5 +34,14 @@ export const fields: Schema<Segment> = schema.struct<Segment>({
   data: schema.bytes,
 });
 
-/** Tells apart the connections between two nodes. */
-export const connectionNumberOf = ({ port, fromOpener }: Segment): number => 2 * port + Number(fromOpener);
+/** For one run: each connection keeps the order of its segments, and may overtake others of its link. */
+export function createConnectionQueues(): (link: number, segment: unknown) => (earliestUs: number) => number {
+  const lastArrivals = new Map<number, number>();
+  return (link, segment) => (earliestUs) => {
+    const { port, fromOpener } = segment as Segment;
+    const key = link * 2 ** 32 + 2 * port + Number(fromOpener);
+    const arrivalUs = Math.max(earliestUs, lastArrivals.get(key) ?? 0);
+    lastArrivals.set(key, arrivalUs);
+    return arrivalUs;
+  };
+}

@@ -131,12 +131,12 @@ function surveyPlaces(subject: Subject, currentRun: () => RunOfProgram, request:
   const surveying: Subject = {
     ...subject,
     healed: () => 0,
-    reactToFaults(controls, ...rest) {
-      const reactions = subject.reactToFaults?.(controls, ...rest) ?? null;
+    reactToFaults(parts, reach) {
+      const reactions = subject.reactToFaults?.(parts, reach) ?? null;
       const run = currentRun();
       run.production?.watchRequests((id, passage) => {
         const [node = '', peer = ''] = [run.servers[id - 1], run.servers[passage.route.peer - 1]];
-        survey.add({ service: run.serviceOf(id), node }, peer, passage, controls.nowUs / 1000);
+        survey.add({ service: run.serviceOf(id), node }, peer, passage, parts.world.now / 1000);
       });
       return reactions;
     },

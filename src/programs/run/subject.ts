@@ -2,7 +2,7 @@
 
 import { type NodeId, Random, type Reply, type Request, schema, synchronous } from '../../core/index.ts';
 import { type Fault, resolveFault, targetResolver } from '../../scenario/index.ts';
-import { drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../../simulation/index.ts';
+import { CausedFaults, drawPlan, goalsOf, Invariants, type Plan, type Subject } from '../../simulation/index.ts';
 import { forgetDenials } from '../container/denials.ts';
 import { backendsOf } from '../databases/backends.ts';
 import { chooseEngine, type DatabaseName, databaseNames, databases, databaseVariables } from '../databases/databases.ts';
@@ -17,7 +17,7 @@ import { isGeneralFault, type ProgramFault, programFaults } from '../faults/kind
 import { isProduction, Production } from '../faults/production.ts';
 import { forgetFailedConnections } from '../network/failed-connections.ts';
 import { Kernel } from '../network/kernel.ts';
-import { connectionNumberOf, type Segment } from '../network/segment.ts';
+import { createConnectionQueues, type Segment } from '../network/segment.ts';
 import { segments } from '../network/segment-words.ts';
 import { LOSE_ANSWER } from '../network/stubbed-host.ts';
 import { releaseRun } from '../process/after-run.ts';
@@ -119,14 +119,15 @@ export function deployed(program: CheckedService): { readonly subject: Subject; 
       return new Invariants();
     },
     operatorActions: [LOSE_ANSWER, ...effects],
-    reactToFaults(controls, { settings }, reach) {
+    reactToFaults(parts, reach) {
+      const { settings } = parts.world.plan;
       run.serviceOrder = settings.serviceOrder as readonly string[] | undefined;
       run.production = isProduction(settings)
-        ? new Production(run, controls, { settings, reach, allowUncaught: program.allowUncaught })
+        ? new Production(run, new CausedFaults(parts), { settings, reach, allowUncaught: program.allowUncaught })
         : null;
       return run.production;
     },
-    streamsOf: (settings) => (isProduction(settings) ? (segment) => connectionNumberOf(segment as Segment) : null),
+    createQueues: (settings) => (isProduction(settings) ? createConnectionQueues() : undefined),
     faulted(id, fault, phase) {
       const disk = diskOf(id);
       if (fault === 'action' && phase === 'start' && run.production === null) run.hostAt(id)?.loseNextAnswer();

@@ -7,9 +7,10 @@ import type { Service } from '../../ordering/index.ts';
 import type { MessageLook, NodeState } from '../../report/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
 import type { TraceView } from '../../trace/index.ts';
-import type { FaultControls, FaultReactions } from '../faults/caused-faults.ts';
+import type { FaultReactions, RunParts } from '../faults/caused-faults.ts';
 import type { Beliefs } from '../judging/beliefs.ts';
-import type { Plan, PlannedOperation } from '../plans/plan.ts';
+import type { PlannedOperation } from '../plans/plan.ts';
+import type { Queue } from '../world/network.ts';
 import type { WatchedWorld } from '../world/observer.ts';
 import type { World } from '../world/world.ts';
 
@@ -202,9 +203,9 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   /** What the machine of a server that is down answers to a message, or null if it is silent. */
   answerWhileDown?(id: NodeId, message: M): M | null;
   /** Lets the subject cause faults itself during this run. It is called after `invariants`. */
-  reactToFaults?(controls: FaultControls, plan: Plan, reach: Reach): FaultReactions | null;
-  /** Returns what tells the streams of a link apart, if each keeps its own order, as TCP connections do. */
-  streamsOf?(settings: Settings): ((message: unknown) => number) | null;
+  reactToFaults?(parts: RunParts, reach: Reach): FaultReactions | null;
+  /** Returns what finds the queue of a message in this run, if a link has several, as for TCP connections. */
+  createQueues?(settings: Settings): ((link: number, message: unknown) => Queue) | undefined;
   /** The names of the faults `action` that `faulted` carries out. */
   readonly operatorActions?: readonly string[];
   /**

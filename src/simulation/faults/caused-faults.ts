@@ -6,10 +6,14 @@ import type { NodeId } from '../../core/index.ts';
 import type { Fault, FaultAction } from '../../scenario/index.ts';
 import type { Observer } from '../world/observer.ts';
 import type { World } from '../world/world.ts';
-import type { FaultDriver } from './fault-driver.ts';
+import { CAUSED_WORK_DUE, type FaultDriver } from './fault-driver.ts';
 
-/** The director's code for `due`. */
-export const CAUSED_WORK_DUE = 9;
+/** What `CausedFaults` needs of a run. The subject creates that itself, so a page that simulates a protocol does not carry it. */
+export interface RunParts {
+  readonly world: World;
+  readonly faults: FaultDriver;
+  readonly observer: Observer | null;
+}
 
 export interface FaultControls {
   readonly nowUs: number;
@@ -37,10 +41,9 @@ export class CausedFaults implements FaultControls {
   readonly #world: World;
   readonly #faults: FaultDriver;
   readonly #observer: Observer | null;
-  readonly #work = new Map<number, () => void>();
   #scheduled = 0;
 
-  constructor(world: World, faults: FaultDriver, observer: Observer | null) {
+  constructor({ world, faults, observer }: RunParts) {
     this.#world = world;
     this.#faults = faults;
     this.#observer = observer;
@@ -51,14 +54,12 @@ export class CausedFaults implements FaultControls {
   }
 
   after(delayUs: number, work: () => void): void {
-    this.#work.set(++this.#scheduled, work);
-    this.#world.schedule(this.#world.now + Math.round(delayUs), CAUSED_WORK_DUE, this.#scheduled);
-  }
-
-  due(index: number): void {
-    const work = this.#work.get(index);
-    this.#work.delete(index);
-    work?.();
+    const number = ++this.#scheduled;
+    this.#faults.work.set(number, () => {
+      this.#faults.work.delete(number);
+      work();
+    });
+    this.#world.schedule(this.#world.now + Math.round(delayUs), CAUSED_WORK_DUE, number);
   }
 
   begin(action: FaultAction, inWords?: string): () => void {

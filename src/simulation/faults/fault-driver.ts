@@ -36,7 +36,12 @@ const isMomentary = ({ fault }: Fault): boolean => momentaryFaults.some((kind) =
 /** The director's code for `wake`. */
 export const LIAR_WAKES = 6;
 
+/** The director's code for an entry of `work`. */
+export const CAUSED_WORK_DUE = 9;
+
 export class FaultDriver {
+  /** What a subject that causes faults has scheduled, by number. */
+  readonly work = new Map<number, () => void>();
   /** The plan's faults, and after them those that the run itself asked for. */
   readonly schedule: Fault[];
   /** The faults that began, with node names instead of symbols. */

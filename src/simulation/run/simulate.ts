@@ -22,9 +22,8 @@ import type { Fault, FaultAction } from '../../scenario/index.ts';
 import type { History } from '../../trace/index.ts';
 import { FINAL_QUESTIONS } from '../../trace/index.ts';
 import { Invariants, type Subject } from '../definition/subject.ts';
-import { CAUSED_WORK_DUE, CausedFaults } from '../faults/caused-faults.ts';
 import { CONTROLLED_FAULTS_DUE, ControlledFaults } from '../faults/controlled-faults.ts';
-import { endUs, FaultDriver, type FaultListener, LIAR_WAKES } from '../faults/fault-driver.ts';
+import { CAUSED_WORK_DUE, endUs, FaultDriver, type FaultListener, LIAR_WAKES } from '../faults/fault-driver.ts';
 import { faultUs } from '../faults/link-faults.ts';
 import { AgreedOrder } from '../judging/agreed-order.ts';
 import { Beliefs } from '../judging/beliefs.ts';
@@ -139,7 +138,6 @@ class Run implements Director, FaultListener, WatchedWorld {
   readonly #order: AgreedOrder;
   readonly #faults: FaultDriver;
   readonly #controlled: ControlledFaults;
-  readonly #caused: CausedFaults;
   readonly #workload: Workload;
   readonly #invariants: Invariants;
   readonly #coverage = new Coverage();
@@ -164,8 +162,7 @@ class Run implements Director, FaultListener, WatchedWorld {
     this.#order = new AgreedOrder(plan.nodes);
     this.#faults = new FaultDriver(this.#world, this.#beliefs, this, observer, this.#coverage.reach);
     this.#controlled = new ControlledFaults(this.#world, this.#faults, (index) => this.control(FAULT_BEGINS, index));
-    this.#caused = new CausedFaults(this.#world, this.#faults, observer);
-    this.#faults.reactions = subject.reactToFaults?.(this.#caused, plan, this.#coverage.reach) ?? null;
+    this.#faults.reactions = subject.reactToFaults?.({ world: this.#world, faults: this.#faults, observer }, this.#coverage.reach) ?? null;
     this.#workload = new Workload(this.#world, this.#beliefs, observer, options.recordOperations ?? false);
   }
 
@@ -329,7 +326,7 @@ class Run implements Director, FaultListener, WatchedWorld {
         this.#controlled.due();
         return;
       case CAUSED_WORK_DUE:
-        this.#caused.due(index);
+        this.#faults.work.get(index)?.();
         return;
       case LIAR_WAKES:
         this.#faults.wake(index);

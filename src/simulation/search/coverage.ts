@@ -20,15 +20,15 @@ export const leaderGoals: readonly Goal[] = [
   { name: 'election-during-snapshot', about: 'a leader was elected while a snapshot was under way' },
 ];
 
-/** The goals for every protocol with leaders and a disk. */
-export const generalGoals: readonly Goal[] = [
+/** The goals for every protocol with leaders and a disk. A bundler keeps a list with a spread unless it is marked as pure. */
+export const generalGoals: readonly Goal[] = /* @__PURE__ */ (() => [
   { name: 'crash-lost-unsynced', about: 'a crash lost records that were not durable' },
   ...leaderGoals,
   { name: 'snapshot-restored', about: 'a running server installed a snapshot' },
   { name: 'clock-jumped', about: 'a clock jumped' },
   { name: 'disk-was-full', about: 'a disk was full' },
   { name: 'mixed-versions', about: 'servers of different protocol versions ran together' },
-];
+])();
 
 /** The goals for runs with Byzantine servers. */
 export const liarGoals: readonly Goal[] = [

@@ -17,6 +17,8 @@ export interface LinkPlan {
   readonly reorderPpm: number;
 }
 
+export type Queue = (earliestUs: number) => number;
+
 const BITS_A_PPM = 4294.967296;
 
 /** Columns of a link's row of integers and of its row of doubles: one link, one or two cache lines. */
@@ -39,8 +41,6 @@ export class Network {
   readonly size: number;
   readonly #integers: Int32Array;
   readonly #doubles: Float64Array;
-  /** When the newest message of each stream arrives, by link. */
-  readonly #streams = new Map<number, Map<number, number>>();
   #draw = 0;
 
   constructor(size: number, seed: number) {
@@ -76,9 +76,9 @@ export class Network {
 
   /**
    * Sends one message at `now`. Returns its arrival time, or -1 if it is lost. After that, `copyAt` may be called once.
-   * With a `stream`, the message keeps its order only among those of that stream.
+   * `queue` takes the place of the link's own queue: it gets the earliest arrival, and returns the actual one.
    */
-  send(link: number, now: number, stream?: number): number {
+  send(link: number, now: number, queue?: Queue): number {
     const at = link << ROW_BITS;
     const integers = this.#integers;
     const n = (integers[at + SENT] as number) + 1;
@@ -90,7 +90,7 @@ export class Network {
     const draw = mix32((integers[at + KEY] as number) ^ Math.imul(n, 0x9e3779b1));
     this.#draw = draw | 0;
     if (draw < (this.#doubles[at + LOSS] as number)) return -1;
-    return this.#arrival(at, now, mix32(draw ^ 0x68e31da4), stream);
+    return this.#arrival(at, now, mix32(draw ^ 0x68e31da4), queue);
   }
 
   /** Returns the arrival time of a second copy of the last message, or -1 if there is none. A copy does not keep the order. */
@@ -112,21 +112,14 @@ export class Network {
     return second < tail ? delay + (mix32(second) % ((integers[at + TAIL_US] as number) + 1)) : delay;
   }
 
-  #arrival(at: number, now: number, draw: number, stream: number | undefined): number {
+  #arrival(at: number, now: number, draw: number, queue: Queue | undefined): number {
     const arrival = now + this.#delay(at, draw);
     const reorder = this.#doubles[at + REORDER] as number;
     if (reorder !== 0 && mix32(draw ^ 0x297a2d39) < reorder) return arrival;
-    if (stream !== undefined) return this.#queueInStream(at, stream, arrival);
+    if (queue !== undefined) return queue(arrival);
     const last = this.#doubles[at + LAST_AT] as number;
     if (arrival <= last) return last;
     this.#doubles[at + LAST_AT] = arrival;
     return arrival;
-  }
-
-  #queueInStream(at: number, stream: number, arrival: number): number {
-    const streams = this.#streams.get(at) ?? new Map<number, number>();
-    const inOrder = Math.max(arrival, streams.get(stream) ?? 0);
-    this.#streams.set(at, streams.set(stream, inOrder));
-    return inOrder;
   }
 }

@@ -12,7 +12,7 @@ import type { Plan } from '../plans/plan.ts';
 import type { ByteWire } from './byte-wire.ts';
 import { MESSAGE, REPLY, REQUEST } from './event-kinds.ts';
 import type { EventQueue } from './event-queue.ts';
-import type { Network } from './network.ts';
+import type { Network, Queue } from './network.ts';
 import type { Observer, Payload } from './observer.ts';
 
 const payloadNames: readonly Payload[] = ['message', 'request', 'reply'];
@@ -42,7 +42,7 @@ export class Post {
   readonly #observer: Observer | null;
   readonly #invariants: Invariants;
   readonly #watches: ((message: unknown) => boolean) | null;
-  readonly #streamOf: ((message: unknown) => number) | null;
+  readonly #queueOf: ((link: number, message: unknown) => Queue) | undefined;
   #count = 0;
 
   constructor(
@@ -63,7 +63,7 @@ export class Post {
     this.#wire = wire;
     this.#observer = observer;
     this.#watches = subject.watches ?? null;
-    this.#streamOf = subject.streamsOf?.(plan.settings) ?? null;
+    this.#queueOf = subject.createQueues?.(plan.settings);
     this.liars = new Array<Liar | null>(network.size).fill(null);
   }
 
@@ -111,7 +111,7 @@ export class Post {
     }
     const link = this.#network.link(from, to);
     const lateUs = this.targeted !== 0 && (from === this.targeted || to === this.targeted) ? extraUs + this.targetedUs : extraUs;
-    const at = this.#network.send(link, now, this.#streamOf !== null && kind === MESSAGE ? this.#streamOf(payload) : undefined);
+    const at = this.#network.send(link, now, kind === MESSAGE ? this.#queueOf?.(link, payload) : undefined);
     if (this.faults !== null && kind === MESSAGE && this.#applyFault(this.faults, from, to, id, payload, at < 0 ? at : at + lateUs)) return;
     if (this.#observer !== null)
       this.#observer.sent(from, to, payloadNames[kind] as Payload, payload, id, {
