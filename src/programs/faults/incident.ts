@@ -34,7 +34,7 @@ export type Effect = keyof typeof kindOfEffect;
 export type Moment = 'before' | 'after' | 'answered';
 
 export interface IncidentOptions {
-  /** The node at the other end of the connections that it hits. Absent: any. */
+  /** The node at the other end of the connections that it hits. Absent: all peers. */
   readonly peer?: string;
   /** Present if it is aimed, at a request of any instance of the node's service. */
   readonly moment?: Moment;

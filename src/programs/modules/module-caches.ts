@@ -75,7 +75,7 @@ function separateEsModules({ esm, LoadCache }: NodeLoaders): void {
 }
 
 function separateCommonJs({ relativeResolveCache }: NodeLoaders): void {
-  const newCaches = () => ({ modules: Object.create(null) as typeof commonJs._cache, requests: new Map<string | symbol, string>() });
+  const newCaches = () => ({ modules: Object.create(null) as typeof commonJs._cache, requests: new Map<string, string>() });
   const cachesOf = perLife(newCaches);
   const real = { ...newCaches(), modules: commonJs._cache };
   let placed = real;
@@ -84,17 +84,26 @@ function separateCommonJs({ relativeResolveCache }: NodeLoaders): void {
     commonJs._cache = placed.modules;
   });
   // With another process's entry, `require` would skip resolution, and take a module that an `import` has not yet evaluated.
-  // The object is a constant of Node.js, so it stays empty and its prototype answers.
+  const requestsIn = (folder: string): object =>
+    new Proxy(
+      {},
+      {
+        get(_, request) {
+          const key = folder + String(request);
+          const path = placed.requests.get(key);
+          if (path !== undefined && placed.modules[path] === undefined) placed.requests.delete(key);
+          return path;
+        },
+        set: (_, request, path: string) => Boolean(placed.requests.set(folder + String(request), path)),
+      },
+    );
+  // The cache is a constant of Node.js, so it stays empty and something else answers for it.
+  if (typeof relativeResolveCache.get === 'function') {
+    Object.defineProperty(relativeResolveCache, 'get', { value: (folder: string) => requestsIn(`${folder}\0`) });
+    return;
+  }
   for (const request of Object.keys(relativeResolveCache)) delete relativeResolveCache[request];
-  const requests: ProxyHandler<object> = {
-    get: (_, request) => {
-      const path = placed.requests.get(request);
-      if (path !== undefined && placed.modules[path] === undefined) placed.requests.delete(request);
-      return path;
-    },
-    set: (_, request, path: string) => Boolean(placed.requests.set(request, path)),
-  };
-  Object.setPrototypeOf(relativeResolveCache, new Proxy({}, requests));
+  Object.setPrototypeOf(relativeResolveCache, requestsIn(''));
 }
 
 /**

@@ -27,8 +27,8 @@ export interface NodeLoaders {
   readonly ResolveCache: { readonly prototype: ResolveCache };
   /** By format, the functions that make a module of what was loaded. */
   readonly translators: Map<string, (this: EsmLoader, url: string, loaded: unknown, parent: unknown) => unknown>;
-  /** The file that `require` found last, by folder and specifier. */
-  readonly relativeResolveCache: { [request: string]: string };
+  /** The file that `require` found last, by folder and specifier: one object in Node.js 24.21, a map of one for each folder in 24.24. */
+  readonly relativeResolveCache: { [request: string]: unknown };
 }
 
 type Scope = { readonly [variable: string]: unknown };

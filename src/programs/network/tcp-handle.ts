@@ -202,6 +202,11 @@ export class TcpHandle implements End {
     return 0;
   }
 
+  /** The HTTP agent of Node.js 24.24 asks before it reuses a connection. */
+  hasPendingRead(): boolean {
+    return this.#inbox.length > 0;
+  }
+
   #flush(): void {
     const { streamBaseState: state, kReadBytesOrError, kArrayBufferOffset } = stream(this.#life);
     while (this.reading && !this.#closed) {
