@@ -8,7 +8,6 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import type { Address } from '../../nemesis/index.ts';
-import { Refused } from '../completion.ts';
 import { hostPort, LinkBook, loopback } from '../link-book.ts';
 import { always } from '../patience.ts';
 import { allServe, waitUntil } from '../readiness.ts';
@@ -42,11 +41,11 @@ export interface Program {
   command(member: Member, members: readonly Member[], directory: string, rejoins: boolean): { command: string; args: string[] };
 }
 
-/** Ignores an error with this `code`, which is expected. */
-async function unless(code: string, call: Promise<unknown>): Promise<void> {
-  await call.catch((error) => {
-    if (!(error instanceof Refused && error.code === code)) throw error;
-  });
+/** An entry of etcd's member list. It has no name until the member has started. */
+interface ListedMember {
+  readonly ID: string;
+  readonly name?: string;
+  readonly peerURLs?: readonly string[];
 }
 
 class EtcdCluster implements RunningSystem {
@@ -135,20 +134,24 @@ class EtcdCluster implements RunningSystem {
     return join(this.#context.directory, node, `${this.#program.system}.log`);
   }
 
-  /** Through any other node that answers: removes the old member, and adds a new one of the same name. */
+  /**
+   * Through any other node that answers: removes the old member, and adds a new one of the same name. Each attempt starts from the member
+   * list, because a request whose answer was lost may have worked, and etcd refuses a repeated addition as "unhealthy cluster".
+   */
   async #replaceMember(node: string): Promise<void> {
     const { advertised } = this.#member(node);
     const others = [...this.#members.keys()].filter((other) => other !== node);
-    let removed = false;
     let attempt = 0;
     const done = await waitUntil(
       async () => {
         const gateway = this.#observer(others[attempt++ % others.length] as string);
-        const id = this.#names.idOf(node);
-        // An answer that was lost is asked for again, and then it is done already.
-        if (!removed && id !== null) await unless('MEMBER_NOT_FOUND', gateway.call('cluster/member/remove', { ID: id }));
-        removed = true;
-        await unless('PEER_URLS_ALREADY_EXISTS', gateway.call('cluster/member/add', { peerURLs: [advertised] }));
+        const { members = [] } = (await gateway.call('cluster/member/list', {})) as { readonly members?: readonly ListedMember[] };
+        const listed = members.find(({ peerURLs }) => peerURLs?.includes(advertised));
+        if (listed !== undefined) {
+          if (listed.name === undefined && listed.ID !== this.#names.idOf(node)) return true;
+          await gateway.call('cluster/member/remove', { ID: listed.ID });
+        }
+        await gateway.call('cluster/member/add', { peerURLs: [advertised] });
         return true;
       },
       REJOIN_MS,
