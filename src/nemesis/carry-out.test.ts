@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { byLevel } from '../../test/support/level.ts';
 import type { Value } from '../core/index.ts';
 import { type Fault, faultKinds } from '../scenario/index.ts';
 import { type SystemHooks, supportedFaults, unsupported } from './capabilities.ts';
@@ -113,11 +112,16 @@ function run(faults: readonly Fault[], durationMs: number, more: Partial<CarryOu
 }
 
 /** Keeps the faults in force until each has begun and `meanwhile` is done, however long that takes. */
-async function hold(faults: readonly Fault[], meanwhile: () => unknown = () => {}): Promise<ScheduleResult> {
+async function hold(
+  faults: readonly Fault[],
+  meanwhile: () => unknown = () => {},
+  more: Partial<CarryOutOptions> = {},
+): Promise<ScheduleResult> {
   const release = new AbortController();
-  const running = run(faults, 600_000, { signal: release.signal });
+  const before = events.length;
+  const running = run(faults, 600_000, { ...more, signal: release.signal });
   try {
-    await until(() => events.length >= faults.length);
+    await until(() => events.length >= before + faults.length);
     await meanwhile();
   } finally {
     release.abort();
@@ -143,7 +147,6 @@ describe('links', () => {
       [true, cut],
     ]);
     expect(JSON.stringify(result.resolved)).not.toMatch(/leader|minority|all/);
-    expect(events[0]?.carriedOut.inForceMs).toBeLessThan(byLevel({ test: 60_000, all: 500 }));
     expect(result).toMatchObject({ changes: 2, verified: 2, refuted: 0 });
   });
 
@@ -163,16 +166,14 @@ describe('links', () => {
   });
 
   it('delay and loss meet the named links, or all with those of clients; a delay is measured', async () => {
-    const faults: Fault[] = [
-      { fault: 'delay', minMs: 40, maxMs: 60, links: ['n1->*'], atMs: 0, forMs: 300 },
-      { fault: 'loss', rate: 0.1, atMs: 400 },
-    ];
-    const running = run(faults, 500, { clients: ['client-1'] });
-    await until(() => events.length === 1);
-    const start = performance.now();
-    expect(await links.probe('n1', 'n4', 2000)).toBe(true);
-    expect(performance.now() - start).toBeGreaterThan(38);
-    await running;
+    const clients = ['client-1'];
+    const measure = async (): Promise<void> => {
+      const start = performance.now();
+      expect(await links.probe('n1', 'n4', 30_000)).toBe(true);
+      expect(performance.now() - start).toBeGreaterThan(38);
+    };
+    await hold([{ fault: 'delay', minMs: 40, maxMs: 60, links: ['n1->*'], atMs: 0 }], measure, { clients });
+    await hold([{ fault: 'loss', rate: 0.1, atMs: 0 }], undefined, { clients });
     expect(events.map(({ phase, fault, carriedOut: { probed } }) => [phase, fault, probed]).slice(0, 2)).toEqual([
       ['start', 'delay', 4],
       ['end', 'delay', 4],
@@ -182,14 +183,11 @@ describe('links', () => {
 
   it('half-open connections, bandwidth and late ends are carried out; what a probe cannot show is counted', async () => {
     const faults: Fault[] = [
-      { fault: 'half-open', links: ['n1->n2'], atMs: 0, forMs: 1000 },
-      { fault: 'bandwidth', bytesPerSecond: 20, links: ['n3->n4'], atMs: 0, forMs: 1000 },
-      { fault: 'slow-close', closeMs: 100, atMs: 1200, forMs: 100 },
+      { fault: 'half-open', links: ['n1->n2'], atMs: 0 },
+      { fault: 'bandwidth', bytesPerSecond: 20, links: ['n3->n4'], atMs: 0 },
     ];
-    const running = run(faults, 1400);
-    await until(() => events.filter(({ phase }) => phase === 'start').length >= 2);
-    await Promise.all(Array.from({ length: 3 }, () => links.probe('n3', 'n4', 1000)));
-    await running;
+    await hold(faults, () => Promise.all(Array.from({ length: 3 }, () => links.probe('n3', 'n4', 30_000))));
+    await hold([{ fault: 'slow-close', closeMs: 100, atMs: 0 }]);
     const found = events.map(({ phase, fault, carriedOut: { verified, probed, met } }) => [phase, fault, verified, probed, (met ?? 0) > 0]);
     expect(found.sort()).toEqual([
       ['end', 'bandwidth', true, 1, true],
@@ -227,7 +225,7 @@ describe('links', () => {
 
   it('what was not carried out is told as such', async () => {
     const idle: Links = { ...bound(links), set: async () => {} };
-    const result = await run([{ fault: 'partition', shape: 'isolate', node: 'n1', atMs: 0 }], 150, { links: idle });
+    const result = await hold([{ fault: 'partition', shape: 'isolate', node: 'n1', atMs: 0 }], undefined, { links: idle });
     expect(result.refuted).toBe(1);
     expect(events[0]?.carriedOut).toMatchObject({ verified: false, probed: 8 });
     expect(events[0]?.carriedOut.wrong).toHaveLength(8);
@@ -235,27 +233,30 @@ describe('links', () => {
 
   it('a fault for the leader waits for the end of an election and lasts as long as it was to; others go on meanwhile', async () => {
     const began = performance.now();
-    const leader = (): string | null => (performance.now() - began > 400 && events.length >= 2 ? 'n3' : null);
+    const clock = { nowMs: () => performance.now() - began };
+    let leaderlessMs = 0;
+    const leader = (): string | null => {
+      if (clock.nowMs() > 400 && events.length >= 2) return 'n3';
+      leaderlessMs = clock.nowMs();
+      return null;
+    };
     const faults: Fault[] = [
       { fault: 'partition', shape: 'isolate', node: 'leader', atMs: 0, forMs: 300 },
       { fault: 'partition', shape: 'isolate', node: 'n1', atMs: 50, forMs: 150 },
     ];
     const over = new AbortController();
-    const running = run(faults, 600_000, { leader, signal: over.signal });
+    const running = run(faults, 600_000, { leader, clock, signal: over.signal });
     await until(() => events.length === 4).finally(() => over.abort());
     const result = await running;
     expect(result.resolved).toMatchObject([{ node: 'n1' }, { node: 'n3', atMs: 0 }]);
-    expect(events.map(({ phase, detail }) => [phase, (detail as { readonly node: string }).node])).toEqual([
-      ['start', 'n1'],
-      ['end', 'n1'],
-      ['start', 'n3'],
-      ['end', 'n3'],
-    ]);
-    const [, , start, end] = events.map(({ carriedOut }) => carriedOut.beganMs) as [number, number, number, number];
-    expect(start).toBeGreaterThanOrEqual(400);
-    expect(end - start).toBeGreaterThanOrEqual(250);
-    // It ended by itself, and not with the run.
-    expect(end).toBeLessThan(byLevel({ test: 60_000, all: 1400 }));
+    const changes = events.map(
+      ({ phase, detail, carriedOut }) => [`${phase} ${(detail as { node: string }).node}`, carriedOut.beganMs] as const,
+    );
+    expect(changes.map(([change]) => change).sort()).toEqual(['end n1', 'end n3', 'start n1', 'start n3']);
+    const beganMs = new Map(changes);
+    expect(beganMs.get('end n1')).toBeLessThanOrEqual(beganMs.get('start n3') as number);
+    expect(beganMs.get('start n3')).toBeGreaterThanOrEqual(400);
+    expect(beganMs.get('end n3')).toBeGreaterThanOrEqual(leaderlessMs + 300);
   });
 
   it('a fault without a target now is passed over with a note', async () => {

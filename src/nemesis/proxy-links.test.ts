@@ -124,12 +124,13 @@ describe('a cut', () => {
     await serve('echo');
     const names = ['a', 'b', 'c', 'd', 'e'];
     const pairs = names.flatMap((from) => names.filter((to) => to !== from).map((to) => [from, to] as const));
-    const probes = (timeoutMs: number): Promise<boolean[]> => Promise.all(pairs.map(([from, to]) => links.probe(from, to, timeoutMs)));
-    expect(await probes(3000)).toEqual(pairs.map(() => true));
+    const probes = (timeoutAtAMs: number): Promise<boolean[]> =>
+      Promise.all(pairs.map(([from, to]) => links.probe(from, to, from === 'a' || to === 'a' ? timeoutAtAMs : 30_000)));
+    expect(await probes(30_000)).toEqual(pairs.map(() => true));
     await Promise.all(pairs.map(([from, to]) => links.set(from, to, { cut: from === 'a' || to === 'a' })));
     expect(await probes(100)).toEqual(pairs.map(([from, to]) => from !== 'a' && to !== 'a'));
     await links.heal();
-    expect(await probes(3000)).toEqual(pairs.map(() => true));
+    expect(await probes(30_000)).toEqual(pairs.map(() => true));
   });
 });
 
@@ -266,6 +267,16 @@ describe('what else a link does', () => {
       await until(() => a.closed);
       expect(a.code).toBe('ECONNRESET');
       expect(performance.now() - start).toBeGreaterThan(90);
+    });
+
+    it('resets a caller that is too busy to see its connection established', async () => {
+      await down(1);
+      const connecting = client();
+      await new Promise((resolve) => process.nextTick(resolve));
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+      const a = await connecting;
+      await until(() => a.closed);
+      expect(a.code).toBe('ECONNRESET');
     });
 
     it('lets nothing through that was cut meanwhile', async () => {

@@ -53,11 +53,12 @@ export class TestClient {
   ended = false;
   closed = false;
   code = '';
+  /** Also resolves if the connection ends first: a busy process may see a reset in place of `connect`. */
   readonly connected: Promise<void>;
 
   constructor({ host, port }: Address) {
     this.socket = connect({ host, port, allowHalfOpen: true, noDelay: true });
-    this.connected = new Promise((resolve) => this.socket.once('connect', () => resolve()));
+    this.connected = new Promise((resolve) => this.socket.once('connect', () => resolve()).once('close', () => resolve()));
     this.socket.on('data', (chunk: Buffer) => {
       this.heard += chunk.toString('latin1');
     });
