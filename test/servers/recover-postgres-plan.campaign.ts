@@ -119,7 +119,9 @@ describe.skipIf(missingPrograms().length > 0)('the plan for PostgreSQL (needs Po
     await client.query('BEGIN; LOCK large; COMMIT');
     const { code, out, err } = await recovery.ended;
     expect(code, out + err).toBe(0);
-    expect(readFileSync(stage.path(`postgres-${winner.port}.log`), 'utf8')).toContain('canceling statement due to user request');
+    // The guard ends the session if the cancel has not worked within 30 ms.
+    const gaveWay = /(canceling statement due to user request|terminating connection due to administrator command)\n.*STATEMENT: .*large/;
+    expect(readFileSync(stage.path(`postgres-${winner.port}.log`), 'utf8')).toMatch(gaveWay);
     expect(out).toContain(`Tables that are equal on ${loser.node} and ${winner.node}: 2.`);
   });
 });
