@@ -62,7 +62,9 @@ const summary: Summary = { seeds: 0, events: 0, simulatedSeconds: 0, writes: 0, 
 function runSeed(seed: number): void {
   const world = new World(seed);
   const lines: string[] = [];
-  const note = (line: string): void => void lines.push(`${world.nowMs.toFixed(1).padStart(9)} ${line}`);
+  // The lock of a folder names the real process.
+  const note = (line: string): void =>
+    void lines.push(`${world.nowMs.toFixed(1).padStart(9)} ${line.replace(`process ${process.pid}`, 'process PID')}`);
   const countFault = (name: string): void => {
     summary.faults[name] = (summary.faults[name] ?? 0) + 1;
   };
