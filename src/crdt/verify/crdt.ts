@@ -19,7 +19,7 @@ import {
   withoutLeases,
 } from '../../simulation/index.ts';
 import { crdtDescription } from './description.ts';
-import type { Meaning, Operation } from './history.ts';
+import { type Meaning, type Operation, operationName } from './history.ts';
 import type { ReplicatedKind } from './kinds.ts';
 import { ReplicaNode, replicaMessage, replicaTimers, type Shown } from './replica-node.ts';
 import { SyncNode } from './sync-node.ts';
@@ -117,6 +117,9 @@ class Meant extends Invariants {
   }
 
   #made(made: Operation): void {
+    // The operation would be in its own past.
+    if (this.#operations.has(made.id) && this.#all(made.knew).some(({ id, knew }) => id === made.id || knew.includes(made.id)))
+      throw new InvariantViolation('meaning', `the id ${operationName(made.id)} is used twice, so its changes have no order`);
     for (const other of this.#operations.values()) {
       if (other.key !== made.key || other.replica === made.replica || made.knew.includes(other.id)) continue;
       this.#reach('changed-at-once');

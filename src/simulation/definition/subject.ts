@@ -19,10 +19,13 @@ export type Settings = { readonly [name: string]: Value };
 
 export type AnyNode = Node<unknown, unknown, unknown>;
 
+/** Whether the invariants stop observing a Byzantine server. Those that expect none would miss its votes and writes, and blame the rest. */
+export const excusesLiars = (subject: Subject): boolean => subject.survivesLiars !== undefined;
+
 /**
  * The invariants of a protocol. The simulator creates them for each run and reports every event; a method throws
- * InvariantViolation if an invariant is broken. This base class checks nothing. Events of Byzantine servers are not
- * reported, except when a correct server receives their messages.
+ * InvariantViolation if an invariant is broken. This base class checks nothing. In a protocol with `survivesLiars`, events of
+ * Byzantine servers are not reported, except when a correct server receives their messages.
  */
 export class Invariants {
   readonly #liars = new Set<NodeId>();
@@ -33,7 +36,7 @@ export class Invariants {
   lies(id: NodeId): boolean {
     return !this.honest && this.#liars.has(id);
   }
-  /** The server is Byzantine from now on, and its invariants are no longer checked. */
+  /** The server is Byzantine from now on. */
   lied(id: NodeId): void {
     this.honest = false;
     this.#liars.add(id);

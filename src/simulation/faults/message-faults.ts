@@ -34,8 +34,6 @@ export const messageFaultsSchema: JsonSchema = {
 };
 
 export class MessageFaults {
-  /** The servers of which a message was rewritten. */
-  readonly rewriters = new Set<NodeId>();
   readonly #world: World;
   readonly #faults = new Map<string, MessageFault>();
   readonly #sent = new Map<string, number>();
@@ -54,15 +52,11 @@ export class MessageFaults {
     return this.#faults.get(`${link} ${number}`);
   }
 
-  /**
-   * Another message that `from` could have sent, with its valid proof. The sender counts as Byzantine from now on. Only the
-   * invariants of a protocol that tolerates liars stop observing it: others would miss its votes and writes, and blame the rest.
-   */
+  /** Another message that `from` could have sent, with its valid proof. The sender counts as Byzantine from now on. */
   rewrite(from: NodeId, message: unknown, variant: number): unknown {
     const world = this.#world;
     const { speech, message: schema } = world.subject;
-    this.rewriters.add(from);
-    if (world.subject.survivesLiars !== undefined) world.lied(from);
+    world.lied(from);
     const random = new Random(world.plan.seed, 'rewrite', from, variant);
     const lie = speech?.lie(random, message, from, world.nodes[from - 1] ?? null) ?? schema.mutate(random, message);
     const proved = speech?.proved(lie) ?? null;

@@ -25,7 +25,7 @@ export function compareStates(world: World, order: AgreedOrder): void {
     }
     if (digest === undefined) continue;
     world.hash.word(hashText(digest));
-    if (world.liars.has(id)) continue;
+    if (world.isExcused(id)) continue;
     const position = order.applied(id);
     const other = digests.get(position);
     if (other === undefined) digests.set(position, { node: id, digest });

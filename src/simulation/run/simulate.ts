@@ -241,10 +241,7 @@ class Run implements Director, FaultListener, WatchedWorld {
     const cutShort = !this.#world.stopped && this.#world.steps >= (maxSteps ?? Number.POSITIVE_INFINITY);
     return {
       operations: countOperations(history),
-      liars: {
-        count: new Set([...this.#world.liars, ...(this.#world.post.faults?.rewriters ?? [])]).size,
-        tolerated: this.#subject.survivesLiars?.(nodes, settings) ?? 0,
-      },
+      liars: { count: this.#world.liars.size, tolerated: this.#subject.survivesLiars?.(nodes, settings) ?? 0 },
       undecided: [
         ...this.#undecided,
         ...(skipHistory === true ? ['the history was not checked'] : []),
@@ -337,7 +334,7 @@ class Run implements Director, FaultListener, WatchedWorld {
   }
 
   indicated(node: NodeId, indication: unknown): void {
-    if (this.#world.liars.has(node)) return;
+    if (this.#world.isExcused(node)) return;
     const { kind } = indication as { kind?: string };
     if (kind === 'apply' || kind === 'restore') {
       if (kind === 'restore' && this.#order.applied(node) > 0) this.#coverage.reach('snapshot-restored');
@@ -393,13 +390,13 @@ class Run implements Director, FaultListener, WatchedWorld {
       if (this.#beliefs.leads[node - 1] !== 0) this.#coverage.reach('leader-lost-unsynced');
     }
     this.#beliefs.died(node);
-    if (this.#world.liars.has(node)) return;
+    if (this.#world.isExcused(node)) return;
     this.#order.restarted(node);
     synchronous(this.#invariants.restarted(node), '`restarted` of the invariants');
   }
 
   diskLost(node: NodeId): void {
-    if (!this.#world.liars.has(node)) synchronous(this.#invariants.diskLost(node), '`diskLost` of the invariants');
+    if (!this.#world.isExcused(node)) synchronous(this.#invariants.diskLost(node), '`diskLost` of the invariants');
   }
 
   began(fault: Fault, node: NodeId): void {

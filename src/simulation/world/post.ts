@@ -5,7 +5,7 @@
 import { InvariantViolation, type NodeId, type Reply, synchronous } from '../../core/index.ts';
 import type { Liar } from '../adversaries/liar.ts';
 import type { Copy, TwinRouter } from '../adversaries/twins.ts';
-import type { Invariants, Subject } from '../definition/subject.ts';
+import { excusesLiars, type Invariants, type Subject } from '../definition/subject.ts';
 import { faultUs } from '../faults/link-faults.ts';
 import type { MessageFaults } from '../faults/message-faults.ts';
 import type { Plan } from '../plans/plan.ts';
@@ -71,8 +71,7 @@ export class Post {
   depart(kind: number, place: number, to: NodeId, payload: unknown): void {
     if (this.#invariants.honest) {
       if ((to | 0) !== to || to < 1 || to > this.#network.size) throw unknownReceiver(place, to);
-      if (kind === MESSAGE) synchronous(this.#invariants.sent(place, to, payload), '`sent` of the invariants');
-      else if (kind === REPLY) synchronous(this.#invariants.answered(place, to, payload as Reply), '`answered` of the invariants');
+      this.#report(kind, place, to, payload);
       this.transmit(kind, place, to, payload, 0);
     } else this.#departAmongLiars(kind, place, to, payload);
   }
@@ -81,15 +80,15 @@ export class Post {
     const { size } = this.#network;
     this.#copy = place > size ? 1 : 0;
     const from = place > size ? place - size : place;
+    if (this.#copy === 0 && !(this.#invariants.lies(from) && excusesLiars(this.#subject))) this.#report(kind, from, to, payload);
     const liar = this.liars[from - 1] as Liar | null;
     if (liar !== null && kind !== REQUEST) liar.rewrite(this, kind, to, payload);
-    else {
-      if (kind === MESSAGE && !this.#invariants.lies(from))
-        synchronous(this.#invariants.sent(from, to, payload), '`sent` of the invariants');
-      else if (kind === REPLY && !this.#invariants.lies(from))
-        synchronous(this.#invariants.answered(from, to, payload as Reply), '`answered` of the invariants');
-      this.transmit(kind, from, to, payload, 0);
-    }
+    else this.transmit(kind, from, to, payload, 0);
+  }
+
+  #report(kind: number, from: NodeId, to: NodeId, payload: unknown): void {
+    if (kind === MESSAGE) synchronous(this.#invariants.sent(from, to, payload), '`sent` of the invariants');
+    else if (kind === REPLY) synchronous(this.#invariants.answered(from, to, payload as Reply), '`answered` of the invariants');
   }
 
   /** A Byzantine server sends a message in the name of `as`. */

@@ -18,7 +18,7 @@ import {
   type Value,
 } from '../../core/index.ts';
 import { ForgeryWatch } from '../adversaries/forgery-watch.ts';
-import type { AnyNode, Invariants, Subject } from '../definition/subject.ts';
+import { type AnyNode, excusesLiars, type Invariants, type Subject } from '../definition/subject.ts';
 import { MessageFaults } from '../faults/message-faults.ts';
 import type { Plan } from '../plans/plan.ts';
 import { pinnedServer } from '../run/placement.ts';
@@ -229,11 +229,16 @@ export class World implements Effects<unknown, unknown, unknown> {
     held.length = 0;
   }
 
-  /** This server is Byzantine from now on, and its invariants are no longer checked in this run. */
+  /** This server is Byzantine from now on. */
   lied(id: NodeId): void {
     this.liars.add(id);
-    this.#machine(id).judged = false;
     synchronous(this.#invariants.lied(id), '`lied` of the invariants');
+    if (this.isExcused(id)) this.#machine(id).judged = false;
+  }
+
+  /** Whether this server is Byzantine, and no longer observed. */
+  isExcused(id: NodeId): boolean {
+    return this.liars.has(id) && excusesLiars(this.subject);
   }
 
   /** Hands an operation to a client node. */
