@@ -20,6 +20,8 @@ it.each([...races, ...racesOfReplicas, ...racesOfOtherDatabases])(`%s passes ${S
   // Runs that tested nothing are listed in `not_tested`. In a few, a crash loop ends a service's only instance in each request.
   const hasOneInstance = /^replicas\/(demoted-pool|lost-payment|own-write)$/.test(folder);
   const notTested = hasOneInstance ? [expect.stringMatching(/^\d of 200 runs, in which not one operation succeeded/)] : [];
-  if (/^(mysql|mongodb)\/lost-update$/.test(folder)) notTested.push(expect.stringMatching(/^1 of 200 runs, in which not one operation/));
+  // At seed 54 the database is down for the first rounds, and a deployment and a crash loop wait for the later ones.
+  if (/\/(lost-update|check-then-insert|write-skew)$/.test(folder))
+    notTested.push(expect.stringMatching(/^1 of 200 runs, in which not one operation/));
   expect(stdout === '' ? stderr : JSON.parse(stdout)).toMatchObject({ verdict: 'pass', seeds: SEEDS, not_tested: notTested });
 });
