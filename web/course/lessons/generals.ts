@@ -92,7 +92,7 @@ export default defineLesson({
   atWork: {
     text: 'Raft trusts every member. If yours belong to different parties, see what one liar does, and then try `pbft` with four nodes:',
     command: 'npx lightcone simulate raft --nodes 3 --liars 1 --seeds 20',
-    prints: 'VIOLATION  elected-by-quorum',
+    prints: 'VIOLATION  committed-by-quorum',
     exitCode: 1,
   },
   questions: [
