@@ -14,16 +14,13 @@ export type Sha256 = (bytes: Uint8Array) => string;
 const portable: Sha256 = (bytes) => bytesToHex(sha256(bytes));
 let implementation = portable;
 
-/** "abc" of FIPS 180-4, and its digest. */
-const KNOWN = new Uint8Array([97, 98, 99]);
-
 /**
  * Uses the SHA-256 of the host's platform, which is several times as fast. The digests are the same.
  * @throws LC_USAGE if the function computes something else
  */
 export function useSha256(theirs: Sha256): void {
-  if (theirs(KNOWN) !== portable(KNOWN))
-    throw new LightconeError('LC_USAGE', 'the function given as SHA-256 returns a wrong digest of "abc"');
+  const abc = new Uint8Array([97, 98, 99]);
+  if (theirs(abc) !== portable(abc)) throw new LightconeError('LC_USAGE', 'the function given as SHA-256 returns a wrong digest of "abc"');
   implementation = theirs;
 }
 

@@ -141,7 +141,8 @@ const faults: readonly JsonSchema[] = [
 ];
 
 /** The kinds of faults, in the order of the reference. */
-export const faultKinds = [...new Set(faults.map((fault) => fault.properties?.fault?.const))] as readonly FaultKind[];
+export const faultKinds = /* @__PURE__ */ (() =>
+  [...new Set(faults.map((fault) => fault.properties?.fault?.const))] as readonly FaultKind[])();
 
 const node = object(
   'a node',

@@ -26,9 +26,9 @@ export const messageFaultsSchema: JsonSchema = {
   maxItems: 1000,
   items: {
     oneOf: [
-      faultWith('drop', {}),
-      faultWith('delay', { byMs: { type: 'number', minimum: 0, maximum: 1e9 } }),
-      faultWith('rewrite', { variant: { type: 'integer', minimum: 0, maximum: 1e9 } }),
+      /* @__PURE__ */ faultWith('drop', {}),
+      /* @__PURE__ */ faultWith('delay', { byMs: { type: 'number', minimum: 0, maximum: 1e9 } }),
+      /* @__PURE__ */ faultWith('rewrite', { variant: { type: 'integer', minimum: 0, maximum: 1e9 } }),
     ],
   },
 };
