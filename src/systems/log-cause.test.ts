@@ -41,6 +41,12 @@ test.each([
     'LOG:  starting\nFATAL:  lock file "x.pid" already exists\nHINT:  Is another postmaster running?',
     'FATAL:  lock file "x.pid" already exists',
   ],
+  [
+    'RabbitMQ, in colour and with an empty last line of the message',
+    '\u001b[38;5;160m2026-12-27 22:43:53.9+00:00 [error] <0.302.0> Partial partition detected\u001b[0m\n' +
+      '\u001b[38;5;160m2026-12-27 22:43:53.9+00:00 [error] <0.302.0> \u001b[0m\n',
+    '2026-12-27 22:43:53.9+00:00 [error] <0.302.0> Partial partition detected',
+  ],
   ['a plain word', 'reading config\nconfig: no such shard: 7\nbye', 'config: no such shard: 7'],
   ['nothing that is known', 'one\ntwo\n\n', 'two'],
   ['nothing', '', ''],

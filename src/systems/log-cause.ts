@@ -4,9 +4,12 @@
  * matches, it takes the last line.
  */
 import { open } from 'node:fs/promises';
+import { stripVTControlCharacters } from 'node:util';
 
 const TAIL_BYTES = 64 << 10;
 const LONGEST = 300;
+/** RabbitMQ writes its level and an Erlang process id before every line of a message, also before empty ones. */
+const EMPTY = /(^|\] <\d+\.\d+\.\d+>)\s*$/;
 
 /**
  * The strongest signs first. Of several matching lines the last one is taken, because the log may include earlier starts
@@ -34,7 +37,9 @@ function plain(line: string): string {
 
 /** The line of `log` that names the cause; '' for an empty log. */
 export function causeIn(log: string): string {
-  const lines = log.split(/\r?\n/).filter((line) => line.trim() !== '');
+  const lines = stripVTControlCharacters(log)
+    .split(/\r?\n/)
+    .filter((line) => !EMPTY.test(line));
   for (const sign of signs) {
     const found = lines.findLast((line) => sign.test(line));
     if (found !== undefined) return plain(found.trim()).slice(0, LONGEST);
