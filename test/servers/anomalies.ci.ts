@@ -166,11 +166,15 @@ describe.skipIf(isMissing('rabbitmq'))(title('rabbitmq'), () => {
   const enqueue = { f: 'enqueue' };
 
   async function isolateLeader(settings: Settings) {
-    const cluster = await Cluster.start('rabbitmq', 'queue', { ...settings, netTickSeconds: 8 });
+    const cluster = await Cluster.start('rabbitmq', 'queue', { ...settings, partitionHandling: 'autoheal', netTickSeconds: 8 });
     for (const node of cluster.run.nodes) await cluster.update(node, enqueue);
     const leader = await cluster.leader();
     const other = cluster.run.nodes.find((node) => node !== leader) as string;
     await cutOff(cluster.run, leader, cluster.run.nodes);
+    // A cut that heals when only one of the two has noticed it is a partial partition to RabbitMQ, which then cuts more links itself.
+    const majority = cluster.run.nodes.filter((node) => node !== leader);
+    for (const node of majority)
+      await expect.poll(() => cluster.run.system.beliefs(node), PATIENCE).toContainEqual({ kind: 'x-running', value: majority });
     return { cluster, leader, other };
   }
 
@@ -186,14 +190,14 @@ describe.skipIf(isMissing('rabbitmq'))(title('rabbitmq'), () => {
   }
 
   it('both sides of a split mirrored queue confirm messages, and healing drops those of one side', async () => {
-    const { cluster, leader, other } = await isolateLeader({ queueType: 'mirrored', partitionHandling: 'autoheal' });
+    const { cluster, leader, other } = await isolateLeader({ queueType: 'mirrored' });
     const confirmed = [await cluster.update(leader, enqueue), await cluster.update(other, enqueue)];
     const taken = await healAndDrain(cluster, other);
     expect(taken.filter((value) => confirmed.includes(value))).toHaveLength(1);
   });
 
   it('control: only the majority of a quorum queue confirms a message, and it is delivered', async () => {
-    const { cluster, leader, other } = await isolateLeader({});
+    const { cluster, leader, other } = await isolateLeader({ queueType: 'quorum' });
     expect((await cluster.ask(leader, { ...enqueue, value: 0 }, BLOCKED_MS)).outcome).toMatch(/^(info|fail)$/);
     const confirmed = await cluster.update(other, enqueue);
     expect(await healAndDrain(cluster, other)).toContain(confirmed);
