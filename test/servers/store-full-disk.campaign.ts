@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { etcdctl, Scope } from '../store-client/servers.ts';
 import { begin } from '../support/command-line.ts';
+import { portRange } from '../support/port-range.ts';
 
 const PATIENT = { timeout: 90_000, interval: 200 };
 const scope = new Scope();
@@ -18,8 +19,9 @@ it.for([
   { nodes: 3, filledBy: 'keys' },
 ])('$nodes members free a disk that is full of $filledBy', { timeout: 300_000 }, async ({ nodes, filledBy }, { skip }) => {
   const dir = scope.folder();
+  const port = await portRange(2 * nodes);
   const start = async () => {
-    const command = begin(dir, ['up', '--json', '--dir=.', `--nodes=${nodes}`, '--port=0']);
+    const command = begin(dir, ['up', '--json', '--dir=.', `--nodes=${nodes}`, `--port=${port}`]);
     const stop = () => Promise.all([command.child.kill(), command.ended]);
     scope.defer(stop);
     await expect.poll(command.said, PATIENT).toMatch(/"kind":"up".*\n/);

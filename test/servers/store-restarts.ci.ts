@@ -1,25 +1,14 @@
 /** `lightcone up` as a service manager runs it: with the same command at every start, whatever has happened to the folder. */
 import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
 import { connectStore } from '../../src/store/client/index.ts';
-import { findFreePorts } from '../../src/store/server/testing.ts';
 import { begin, lightcone, ownFolder } from '../support/command-line.ts';
 import { byLevel } from '../support/level.ts';
+import { portRange } from '../support/port-range.ts';
 
 const PATIENT = { timeout: 90_000, interval: 50 };
 const SLOW = { timeout: 240_000 };
 const folder = ownFolder('restarts');
-
-/** A port whose successor is free too. */
-async function portPair(): Promise<number> {
-  const ports = loopbackPorts();
-  onTestFinished(() => ports.close());
-  for (;;) {
-    const port = await ports.take();
-    if ((await ports.take()) === port + 1 || (await findFreePorts('127.0.0.1', [port + 1]).catch(() => null))) return port;
-  }
-}
 
 function up(line: string) {
   const command = begin(folder, ['up', '--json', '--election-timeout-ms', '500', ...line.split(' ')]);
@@ -41,7 +30,7 @@ function client(port: number, host = '127.0.0.1') {
 const wipe = (name: string): void => rmSync(`${folder}/${name}`, { recursive: true });
 
 it('with --peers, three machines found a store only together, and one with an empty disk replaces itself', SLOW, async () => {
-  const ports = [await portPair(), await portPair(), await portPair()].sort((a, b) => a - b) as [number, number, number];
+  const ports = [await portRange(2), await portRange(2), await portRange(2)].sort((a, b) => a - b) as [number, number, number];
   const start = (at: number) => up(`--dir peer${at} --port ${ports[at]} --peers ${ports.map((port) => `127.0.0.1:${port}`)}`);
   const [first, second] = [start(0), start(1)];
   await first.says('a new store begins only when every peer has answered that it is empty');
@@ -59,7 +48,7 @@ it('with --peers, three machines found a store only together, and one with an em
 });
 
 it('a first member with an empty disk and its usual command rejoins the members that had joined it', SLOW, async () => {
-  const [a, b, c] = [await portPair(), await portPair(), await portPair()];
+  const [a, b, c] = [await portRange(2), await portRange(2), await portRange(2)];
   const startFirst = () => up(`--dir a --nodes 1 --port ${a}`);
   const startOthers = () => [b, c].map((port) => up(`--dir joined${port} --port ${port} --join http://127.0.0.1:${a}`));
   let first = startFirst();
@@ -91,7 +80,7 @@ it('an offline backup is restored once, however often the command is repeated, a
   cpSync(`${import.meta.dirname}/../released/store-1/folder`, `${folder}/released`, { recursive: true });
   const backup = await lightcone(folder, 'config backup offline.backup --dir released --json'.split(' '));
   expect(JSON.parse(backup.out)).toMatchObject({ revision: 7, dir: 'released/n1', clusterId: expect.stringMatching(/^[\da-f]+$/) });
-  const port = await portPair();
+  const port = await portRange(2);
   const command = `--dir restored --nodes 1 --port ${port} --restore offline.backup --keep-revisions 1000`;
   const first = up(command);
   await first.says('grants no lock for up to 60 s');

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { begin, lightcone, ownFolder, processesOf } from '../support/command-line.ts';
 import { makeCertificates } from '../support/own-certificates.ts';
+import { portRange } from '../support/port-range.ts';
 
 const PATIENT = { timeout: 90_000, interval: 50 };
 const SLOW = { timeout: 240_000 };
@@ -38,7 +39,7 @@ const leaderOf = async (endpoints: readonly string[]): Promise<number> =>
   (await etcdctl(endpoints, 'endpoint status')).split('\n').findIndex((line) => /, true, false,/.test(line));
 
 it('serves etcdctl through a kill of the leader, a kill of everything, and a lost folder', SLOW, async () => {
-  const first = await up('--dir main --port 0');
+  const first = await up(`--dir main --port ${await portRange(6)}`);
   const { endpoints } = first;
   expect(await etcdctl(endpoints, 'put greeting hello')).toBe('OK');
   expect(await etcdctl(endpoints, 'lock job echo held')).toBe('held');
@@ -84,11 +85,12 @@ it('a member joins and is removed, and a backup starts a new store above the old
 
   const damaged = readFileSync(`${folder}/backup`);
   writeFileSync(`${folder}/damaged`, damaged.fill(0xff, 30, 31));
-  const refused = await lightcone(folder, 'up --dir restored --port 0 --restore damaged'.split(' '));
+  const port = await portRange(6);
+  const refused = await lightcone(folder, `up --dir restored --port ${port} --restore damaged`.split(' '));
   expect(refused).toMatchObject({ code: 2, err: expect.stringMatching(/LC_FILE: .*damaged.* 20\b/) });
   // The restore is still due, so a plain start must not begin an empty store.
   expect((await lightcone(folder, 'up --dir restored'.split(' '))).err).toMatch(/LC_FILE: .*damaged/);
-  const restored = await up('--dir restored --port 0 --restore backup');
+  const restored = await up(`--dir restored --port ${port} --restore backup`);
   const { header, kvs } = JSON.parse(await etcdctl(restored.endpoints, 'get --from-key a -w json'));
   expect([header.revision > 1e12, kvs.length, kvs[0].key]).toEqual([true, 1, btoa('kept')]);
   await restored.stop();
