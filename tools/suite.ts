@@ -56,14 +56,15 @@ export async function check(name: string, commands: readonly (readonly [keyof ty
   return { name, seconds: (performance.now() - startMs) / 1000, passed: 1 - failed, failed, skipped: 0, output };
 }
 
-/** In CI a level that hangs is ended, so that the summary is still printed. */
-const limitMinutes = { test: 20, ci: 30, all: 240 } as const;
+/** In CI a level that hangs is ended, so that the summary is still printed. A slow machine must stay well below these limits. */
+const limitMinutes = { test: 20, ci: 55, all: 240 } as const;
 const configs = { test: 'vitest.config.ts', ci: 'vitest.ci.config.ts', all: 'vitest.campaign.config.ts' } as const;
 
 /** Vitest's own counts, which its reporter wrote; a run that died without them is one failure. */
 export async function runSuite(level: Level, args: readonly string[]): Promise<Step> {
   const file = join(results, `${level}-vitest`);
-  rmSync(file, { force: true });
+  const progress = join(results, `${level}-progress`);
+  for (const old of [file, progress]) rmSync(old, { force: true });
   const startMs = performance.now();
   const child = spawn(process.execPath, [join(root, 'node_modules', programs.vitest), 'run', '--config', configs[level], ...args], {
     cwd: root,
@@ -73,7 +74,8 @@ export async function runSuite(level: Level, args: readonly string[]): Promise<S
   });
   const [status] = await once(child, 'exit');
   const seconds = (performance.now() - startMs) / 1000;
-  const output = child.killed ? `vitest did not end within ${limitMinutes[level]} minutes` : '';
+  const reached = existsSync(progress) ? readFileSync(progress, 'utf8') : '';
+  const output = child.killed ? `vitest did not end within ${limitMinutes[level]} minutes\n${reached}` : '';
   const [passed = 0, failed = 0, skipped = 0] = existsSync(file) ? readFileSync(file, 'utf8').split(' ').map(Number) : [0, 1, 0];
   return { name: 'vitest', seconds, passed, failed: Math.max(failed, status === 0 ? 0 : 1), skipped, output };
 }

@@ -1,6 +1,7 @@
 /**
  * A vitest reporter: the slowest files, why tests were skipped, and the counts that `.ci/run` adds up. It is active where
- * LIGHTCONE_SUITE names a level, and writes to `.lightcone/results`.
+ * LIGHTCONE_SUITE names a level, and writes to `.lightcone/results`. It also keeps a file there that says how far the run
+ * is, which is printed if the run has to be ended.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -59,11 +60,47 @@ function failedNames(modules: readonly TestModule[]): string[] {
   });
 }
 
+function write(name: string, lines: readonly string[]): void {
+  const level = process.env.LIGHTCONE_SUITE;
+  if (level === undefined) return;
+  const folder = join(root, '.lightcone', 'results');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, `${level}-${name}`), lines.map((line) => `${line}\n`).join(''));
+}
+
 export default class SummaryReporter implements Reporter {
   #isFilteredByTitle = false;
+  #files = 0;
+  #ended = 0;
+  readonly #running = new Set<string>();
+  readonly #failed: string[] = [];
 
   onInit(vitest: Vitest): void {
     this.#isFilteredByTitle = vitest.config.testNamePattern !== undefined;
+  }
+
+  onTestRunStart(files: readonly unknown[]): void {
+    this.#files = files.length;
+  }
+
+  onTestModuleQueued(module: TestModule): void {
+    this.#running.add(module.relativeModuleId);
+    this.#writeProgress();
+  }
+
+  onTestModuleEnd(module: TestModule): void {
+    this.#running.delete(module.relativeModuleId);
+    this.#ended++;
+    this.#failed.push(...failedNames([module]));
+    this.#writeProgress();
+  }
+
+  #writeProgress(): void {
+    write('progress', [
+      `${this.#ended} of ${this.#files} files had ended`,
+      ...[...this.#running].map((path) => `still running: ${path}`),
+      ...this.#failed.map((name) => `failed: ${name}`),
+    ]);
   }
 
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly unknown[], reason: TestRunEndReason): void {
@@ -75,10 +112,6 @@ export default class SummaryReporter implements Reporter {
     console.log([`== slowest files (all are in .lightcone/results/${level}-times)`, ...times.slice(0, 5)].join('\n'));
     const skips = this.#isFilteredByTitle ? [] : skipped(modules);
     if (skips.length > 0) console.log(['\n== skipped', ...skips].join('\n'));
-    const folder = join(root, '.lightcone', 'results');
-    const write = (name: string, lines: readonly string[]): void =>
-      writeFileSync(join(folder, `${level}-${name}`), lines.map((line) => `${line}\n`).join(''));
-    mkdirSync(folder, { recursive: true });
     write('times', times);
     write(
       'failed',
