@@ -91,14 +91,18 @@ function withoutTimeLimit(words: string[], code: number): string[] {
   return isTimed && code === 1 ? [...words, '--seeds', '2000'] : words;
 }
 
-async function execute(command: string, { after, cwd = '.', ci, all, code: expected }: ShownResult): Promise<Ended> {
+async function execute(command: string, shown: ShownResult): Promise<Ended> {
+  const { after, cwd = '.', ci, all, code: expected, skipsShrinkingInCi } = shown;
   if (after !== undefined) await resultOf(after);
   const directory = join(clone, cwd);
   mkdirSync(directory, { recursive: true });
   const words = withoutTimeLimit(withOptions(command, byLevel({ test: ci, all })), expected);
   const child = spawn(process.execPath, [join(clone, 'bin', 'lightcone.js'), ...words], {
     cwd: directory,
-    env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(LIGHTCONE|GITHUB)_/.test(name))),
+    env: {
+      ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(LIGHTCONE|GITHUB)_/.test(name))),
+      ...(byLevel({ test: skipsShrinkingInCi, all: false }) && { LIGHTCONE_SHRINK_SECONDS: '0' }),
+    },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let output = '';

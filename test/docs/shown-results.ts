@@ -12,6 +12,8 @@ export interface ShownResult {
   readonly ci?: string;
   /** The same for `test:all`, which otherwise runs the command as it is written. */
   readonly all?: string;
+  /** CI leaves out the shrinking of a service's failure, which takes most of the time and comes after the line that is compared. */
+  readonly skipsShrinkingInCi?: boolean;
   /** The working directory within the clone. It is created if need be. */
   readonly cwd?: string;
   /** The command that must have run before. */
@@ -33,7 +35,7 @@ export const isRunnable = (words: readonly string[]): boolean =>
 const line = (start: string): RegExp => new RegExp(`^${start}`, 'm');
 
 const noViolation = { code: 0, prints: line('PASS +no violation in [\\d,]+ seeds? ') };
-const finds = (invariant: string) => ({ code: 1, prints: line(`VIOLATION +${invariant} at seed \\d+`) });
+const finds = (invariant: string) => ({ code: 1, prints: line(`VIOLATION +${invariant} at seed \\d+`), skipsShrinkingInCi: true });
 const holds = (check: string) => ({ code: 0, prints: line(` +PASS +${check}$`) });
 const violates = (invariant: string) => ({ code: 1, prints: line(` +VIOLATION +invariants\\n +${invariant}: `) });
 const validHistory = { code: 0, prints: line('PASS: every check that applies holds') };
