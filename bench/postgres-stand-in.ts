@@ -1,4 +1,5 @@
 /** A server that logs in and answers the watcher as PostgreSQL does. Two cores cannot do the work of 200 real ones. */
+import { createHmac, pbkdf2Sync } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
 import type { PostgresColumns } from '../src/monitor/testing.ts';
 
@@ -7,6 +8,12 @@ function message(type: string, ...parts: readonly (string | number)[]): Buffer {
   const body = Buffer.concat(parts.map((part) => (typeof part === 'number' ? int(part) : Buffer.from(part))));
   return Buffer.concat([Buffer.from(type), int(4 + body.length), body]);
 }
+
+export const PASSWORD = 'example';
+const SALT = Buffer.from('salt');
+const ITERATIONS = 4096;
+const hmac = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
+const SERVER_KEY = hmac(pbkdf2Sync(PASSWORD, SALT, ITERATIONS, 32, 'sha256'), 'Server Key');
 
 const READY = message('Z', 'I');
 const PARAMETERS = Array.from({ length: 14 }, (_, i) => message('S', `parameter_${i}\0value\0`));
@@ -36,14 +43,22 @@ export function postgresStandIn(id: number, primaryPort: number | null, standbys
   const row = Buffer.concat([message('T', '\0\0'), message('D', '\0\x01', json.length, json), message('C', 'SELECT 1\0'), READY]);
   return createServer((socket) => {
     let step = 0;
+    /** The messages of the login that the server signs (RFC 5802, section 3). */
+    const exchange: string[] = [];
     socket.on('error', () => undefined);
     socket.on('data', (piece) => {
       const text = piece.toString('latin1');
       step++;
       if (step === 1) socket.write(message('R', 10, 'SCRAM-SHA-256\0\0'));
-      else if (step === 2) socket.write(message('R', 11, `r=${text.split(',r=')[1]}server,s=c2FsdA==,i=4096`));
-      else if (step === 3) socket.write(Buffer.concat([message('R', 12, 'v='), message('R', 0), ...PARAMETERS, READY]));
-      else if (text.startsWith('Q')) socket.write(row);
+      else if (step === 2) {
+        const challenge = `r=${text.split(',r=')[1]}server,s=${SALT.toString('base64')},i=${ITERATIONS}`;
+        exchange.push(text.slice(text.indexOf('n,,') + 'n,,'.length), challenge);
+        socket.write(message('R', 11, challenge));
+      } else if (step === 3) {
+        exchange.push(text.slice(text.indexOf('c='), text.indexOf(',p=')));
+        const signature = hmac(SERVER_KEY, exchange.join(',')).toString('base64');
+        socket.write(Buffer.concat([message('R', 12, `v=${signature}`), message('R', 0), ...PARAMETERS, READY]));
+      } else if (text.startsWith('Q')) socket.write(row);
     });
   });
 }

@@ -14,7 +14,7 @@ import type { ConsensusHealth } from '../src/monitor/index.ts';
 import { loopbackPorts, managedProcesses, programPath } from '../src/nemesis/index.ts';
 import { nodes, serving, startEtcd, url } from './etcd.ts';
 import { type Figure, median } from './measure.ts';
-import { postgresStandIn } from './postgres-stand-in.ts';
+import { PASSWORD, postgresStandIn } from './postgres-stand-in.ts';
 
 export const name = 'watch';
 
@@ -76,7 +76,7 @@ const PACKAGED = `import(${JSON.stringify(new URL('../dist/cli/shell/process-io.
 async function watching<T>(words: readonly string[], work: (watch: ChildProcess & { readonly pid: number }) => Promise<T>): Promise<T> {
   const child = spawn(process.execPath, ['--eval', PACKAGED, 'watch', ...words], {
     stdio: ['ignore', 'pipe', 'ignore'],
-    env: { ...process.env, PGPASSWORD: 'example' },
+    env: { ...process.env, PGPASSWORD: PASSWORD },
   });
   const ended = new Promise<string>((resolve) => child.once('close', () => resolve('nothing')));
   try {
