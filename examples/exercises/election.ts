@@ -1,7 +1,7 @@
 /**
  * A leader election among three to five nodes. A node leads while `state.leader` is its own id. Messages take about 20 ms.
  *
- * A term may have only one leader, which must have heard directly from a majority of the nodes while its `state.term` was that term.
+ * A term may have only one leader, and a node may take the lead only with the consent of a majority of all nodes.
  * Within 4 s of the start or of the last fault, a connected majority must name one leader, and keep it.
  *
  * Grade it: npx lightcone simulate ./lightcone/election.ts

@@ -3,8 +3,12 @@ import type { Random } from '../core/index.ts';
 import type { Fault } from '../scenario/index.ts';
 import type { Stage } from './exercise.ts';
 
-/** `agreeing`: the number of nodes that must follow one leader at the end. 0 leaves that unchecked, as in the playground. */
-export type ElectionSettings = { readonly agreeing: number };
+export type ElectionSettings = {
+  /** The number of nodes that must follow one leader at the end. 0 leaves that unchecked, as in the playground. */
+  readonly agreeing: number;
+  /** When the network splits under a settled leader. 0: it does not. */
+  readonly splitMs: number;
+};
 
 export const STABLE_MS = 1500;
 const ELECTION_MS = 4000;
@@ -87,9 +91,9 @@ function lateVoteInContest(run: number): ReturnType<Stage['draw']> {
 function lateRequest(run: number): ReturnType<Stage['draw']> {
   const askedMs = WAKE_MS + askedAfterMs(run);
   const downMs = 400 << (Math.floor(run / 2) % 4);
-  const backMs = askedMs + 100 + downMs;
+  const backMs = askedMs + 250 + downMs;
   const arrivalMs = backMs + downMs / 4;
-  const durationMs = arrivalMs + 200;
+  const durationMs = arrivalMs + 1200;
   const asleep = { atMs: 10, forMs: WAKE_MS - 10 };
   return {
     nodes: 5,
@@ -100,8 +104,8 @@ function lateRequest(run: number): ReturnType<Stage['draw']> {
       slowClock('n2', askedMs + 10),
       lose(['n1->n2', 'n1->n5', 'n2->n3', 'n2->n4'], askedMs, backMs),
       ...holdBack('n2->n1', askedMs, arrivalMs),
-      lose(['n3->n2', 'n4->n2', 'n5->n2'], askedMs + 70, durationMs),
-      { fault: 'kill', node: 'n1', atMs: askedMs + 100, forMs: downMs },
+      lose(['n2->n1', 'n3->n2', 'n4->n2', 'n5->n2'], askedMs + 70, durationMs),
+      { fault: 'kill', node: 'n1', atMs: askedMs + 250, forMs: downMs },
     ],
   };
 }
@@ -144,6 +148,80 @@ const lateCandidate = (afterMs: number, faults: readonly Fault[]): ReturnType<St
     ...faults,
   ]);
 
+/** The voters that each candidate reaches. */
+type Round = { readonly n1: readonly string[]; readonly n2: readonly string[] };
+
+const ROUND_MS = 130;
+const TWO_AND_THREE: Round = { n1: ['n3'], n2: ['n4', 'n5'] };
+
+/** n1 and n2 stand together, once for each round. After any pre-vote, a round's requests reach only the voters that it names. */
+function contest(nodes: number, run: number, rounds: readonly Round[], faults: readonly Fault[] = []): ReturnType<Stage['draw']> {
+  const all = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
+  const durationMs = rounds.length * WAKE_MS + 1000;
+  const ofRound = (round: Round, i: number): Fault[] => {
+    const asleep = { atMs: i * WAKE_MS + (i === 0 ? 10 : ROUND_MS), forMs: WAKE_MS - (i === 0 ? 10 : ROUND_MS) };
+    const wakeMs = (i + 1) * WAKE_MS;
+    const lost = Object.entries(round).flatMap(([from, voters]) =>
+      all.filter((to) => to !== from && !voters.includes(to)).map((to) => `${from}->${to}`),
+    );
+    return [
+      ...all.map((node): Fault => (node in round ? { fault: 'pause', node, ...asleep } : { fault: 'kill', node, ...asleep })),
+      lose(lost, wakeMs + askedAfterMs(run), i + 1 < rounds.length ? wakeMs + ROUND_MS : durationMs),
+    ];
+  };
+  return { nodes, durationMs, faults: [...rounds.flatMap(ofRound), ...faults] };
+}
+
+/** A pause does not make a node stand that counts the ticks of a short timer. The next two scripts guess its longest timeout. */
+const guessTimeoutMs = (run: number): number => [300, 600, 1000][run % 3] as number;
+
+/** Like `lateVote`: the vote of n3 reaches n1 in the second term, which n2 wins. */
+function lateVoteByTimeout(timeoutMs: number): ReturnType<Stage['draw']> {
+  const durationMs = 3 * timeoutMs + 300;
+  return {
+    nodes: 3,
+    durationMs,
+    faults: [
+      slowClock('n3', 0),
+      { fault: 'kill', node: 'n2', atMs: 10, forMs: timeoutMs },
+      { fault: 'delay', minMs: timeoutMs, maxMs: timeoutMs, links: ['n3->n1'], atMs: 0 },
+      lose(['n1->*', 'n2->n1'], timeoutMs, durationMs),
+    ],
+  };
+}
+
+/** Like `lateRequest`: n2 stands within `timeoutMs`, and a pause keeps it waiting. */
+function lateRequestByTimeout(timeoutMs: number): ReturnType<Stage['draw']> {
+  const [downMs, backMs, wakeMs] = [2 * timeoutMs, 4 * timeoutMs, 5 * timeoutMs + 100];
+  const durationMs = wakeMs + 100;
+  return {
+    nodes: 5,
+    durationMs,
+    faults: [
+      { ...slowClock('n5', 0), forMs: timeoutMs },
+      lose(['n2->n3', 'n2->n4', 'n3->n2', 'n4->n2'], 0, durationMs),
+      lose(['n1->n5', 'n3->n5', 'n4->n5'], 0, downMs),
+      lose(['n5->n2'], timeoutMs, durationMs),
+      lose(['n1->n2'], 0, backMs),
+      { fault: 'delay', minMs: backMs, maxMs: backMs, links: ['n2->n1'], atMs: 0 },
+      { fault: 'pause', node: 'n2', atMs: timeoutMs, forMs: wakeMs - timeoutMs },
+      { fault: 'kill', node: 'n1', atMs: downMs, forMs: backMs - downMs },
+      lose(['n3->n4', 'n4->n3', 'n3->n5', 'n4->n5'], downMs, downMs + timeoutMs),
+    ],
+  };
+}
+
+/** n2 first reaches only one node. Later, when all have followed one leader, it is cut off with another. */
+function lateSplit(run: number): ReturnType<Stage['draw']> {
+  const [earlyMs, splitMs] = [1500, 1500 + ELECTION_MS + STABLE_MS];
+  const [early, late] = run % 2 === 0 ? ['n1', 'n3'] : ['n5', 'n4'];
+  const faults: Fault[] = [
+    { fault: 'partition', shape: 'groups', groups: [['n2', early]], atMs: 0, forMs: earlyMs },
+    { fault: 'partition', shape: 'groups', groups: [['n2', late]], atMs: splitMs },
+  ];
+  return { ...script(5, 3, splitMs, faults), settings: { agreeing: 3, splitMs } };
+}
+
 export const electionStages: readonly Stage[] = [
   {
     title: 'Five nodes elect a leader',
@@ -163,8 +241,9 @@ export const electionStages: readonly Stage[] = [
   {
     title: 'The network splits',
     hint: 'Three of five must elect a leader. Two of five must not, and neither must two of four.',
-    runs: 12,
-    draw(random) {
+    runs: 16,
+    draw(random, run) {
+      if (run >= 12) return contest(4, run, [{ n1: ['n3'], n2: ['n4'] }]);
       const split: Fault = {
         fault: 'partition',
         shape: 'groups',
@@ -181,16 +260,27 @@ export const electionStages: readonly Stage[] = [
   },
   {
     title: 'The old leader returns',
-    hint: 'It still believes that it leads. A message of a higher term ends that, and a message of a lower term must change nothing.',
-    runs: 10,
-    draw: () =>
-      script(5, 5, ELECTION_MS + 2000, [{ fault: 'partition', shape: 'isolate', node: 'leader', atMs: ELECTION_MS, forMs: 2000 }]),
+    hint: 'It still believes that it leads. A message of a higher term ends that, and a message of a lower term must change nothing. Each term needs new votes from a majority of all nodes.',
+    runs: 20,
+    draw(_random, run) {
+      if (run >= 16) return contest(5, run, [{ n1: ['n4'], n2: ['n5'] }, TWO_AND_THREE]);
+      if (run >= 10) return lateSplit(run);
+      return script(5, 5, ELECTION_MS + 2000, [{ fault: 'partition', shape: 'isolate', node: 'leader', atMs: ELECTION_MS, forMs: 2000 }]);
+    },
   },
   {
     title: 'Messages come late or twice',
     hint: 'Count voters, not votes. A vote counts only in the term for which it was given, and a request of an older term gets none.',
-    runs: 92,
+    runs: 130,
     draw(random, run) {
+      if (run >= 129)
+        return script(5, 3, 0, [
+          { fault: 'partition', shape: 'groups', groups: [['n1', 'n2']], atMs: 0 },
+          { fault: 'duplicate', rate: 1, links: ['n1->n2', 'n2->n1'], atMs: 0 },
+        ]);
+      if (run >= 120) return lateVoteByTimeout(guessTimeoutMs(run));
+      if (run >= 96) return lateRequestByTimeout(guessTimeoutMs(run));
+      if (run >= 92) return contest(5, run, [TWO_AND_THREE], [{ fault: 'duplicate', rate: 1, links: ['n3->n1'], atMs: 0 }]);
       if (run >= 76) return lateRequest(run);
       if (run >= 70) return lateVoteInContest(run);
       if (run >= 30) return lateVote(random);

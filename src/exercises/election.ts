@@ -1,15 +1,10 @@
-/**
- * The exercise of a leader election by terms and majorities (Ongaro and Ousterhout 2014, section 5.2). The rules look only at each
- * node's `term` and `leader`, and at who has heard from whom. The simulator itself checks that a term has one leader.
- */
+/** The exercise of a leader election by terms and majorities (Ongaro and Ousterhout 2014, section 5.2). */
 import { type Effects, fail, type Input, type NodeId, StateNode } from '../core/index.ts';
-import { type AnyNode, defineProtocol, Invariants, type WatchedWorld } from '../simulation/index.ts';
+import { defineProtocol } from '../simulation/index.ts';
 import { emptyOutbox, markDurable, type Outbox, submit } from './election-outbox.ts';
-import { type ElectionSettings, electionStages, STABLE_MS } from './election-stages.ts';
+import { ElectionRules, type Status } from './election-rules.ts';
+import { type ElectionSettings, electionStages } from './election-stages.ts';
 import { copyData, type Exercise, requireFunctions } from './exercise.ts';
-
-/** A node leads if `leader` is its own id. */
-type Status = { term: number; leader: number | null };
 
 /** What a node of the election can do. */
 export interface ElectionNode<Message, Saved> {
@@ -34,8 +29,6 @@ export interface ElectionSolution<State extends Status, Message, Saved> {
 
 type Solution = ElectionSolution<Status, unknown, unknown>;
 type Out = Effects<unknown, unknown, never>;
-
-const MOST_MESSAGES = 30_000;
 
 class Voter extends StateNode<{ own: Status; outbox: Outbox }, unknown, unknown> {
   readonly id: NodeId;
@@ -65,12 +58,17 @@ class Voter extends StateNode<{ own: Status; outbox: Outbox }, unknown, unknown>
     else if (input.kind === 'request')
       out.reply(input.from, { id: input.request.id, session: input.request.session, outcome: 'ok', value: before.leader });
     const { term, leader } = this.status;
-    if (!Number.isSafeInteger(term) || term < 0 || (leader !== null && !this.peers.includes(leader)))
-      fail(
-        'plain-data',
-        `n${id} has the term ${term} and the leader ${leader}: use a whole number from 0 up, and the id of a node or null`,
-      );
-    if (term !== before.term || leader !== before.leader) out.belief('role', leader === id ? 'leader' : 'follower', term);
+    if (!Number.isFinite(term) || (leader !== null && !this.peers.includes(leader)))
+      fail('plain-data', `n${id} has the term ${term} and the leader ${leader}: use a number, and the id of a node or null`);
+    if (term !== before.term || leader !== before.leader) this.reportRole(out);
+  }
+
+  /** An epoch of the simulator is a whole number from 0 up. A coordinator needs none, and is also what a fault of the leader hits. */
+  reportRole(out: Out): void {
+    const { term, leader } = this.status;
+    const isEpoch = Number.isSafeInteger(term) && term >= 0;
+    const leading = isEpoch ? 'leader' : 'coordinator';
+    out.belief('role', leader === this.id ? leading : 'follower', isEpoch ? term : 0);
   }
 
   checkState(handler: string, returned: unknown): void {
@@ -102,75 +100,6 @@ class Voter extends StateNode<{ own: Status; outbox: Outbox }, unknown, unknown>
   }
 }
 
-/** `heard`: the nodes whose messages have arrived in this term or began it, and the node itself. */
-type Observed = Status & { readonly sinceUs: number; readonly heard: Set<NodeId> };
-
-class ElectionRules extends Invariants {
-  readonly #world: WatchedWorld;
-  readonly #settings: ElectionSettings;
-  readonly #running = new Map<NodeId, Observed>();
-  /** The terms that were won, so that their leader may resume after a restart. */
-  readonly #won = new Set<number>();
-  /** The sender of the message that each node is about to handle. */
-  readonly #arriving = new Map<NodeId, NodeId>();
-  #messages = 0;
-
-  constructor(world: WatchedWorld, settings: ElectionSettings) {
-    super();
-    this.#world = world;
-    this.#settings = settings;
-  }
-
-  override sent(): void {
-    if (++this.#messages > MOST_MESSAGES)
-      fail('message-storm', `the nodes have sent ${MOST_MESSAGES} messages: does each answer get an answer?`);
-  }
-
-  override received(id: NodeId, from: NodeId): void {
-    this.#running.get(id)?.heard.add(from);
-    this.#arriving.set(id, from);
-  }
-
-  override restarted(id: NodeId): void {
-    this.#running.delete(id);
-  }
-
-  override stepped(id: NodeId, node: AnyNode): void {
-    const { status, peers } = node as unknown as Voter;
-    const { term, leader } = status;
-    const before = this.#running.get(id);
-    const sender = this.#arriving.get(id) ?? id;
-    this.#arriving.delete(id);
-    if (before?.term === term && before.leader === leader) return;
-    const heard = before?.term === term ? before.heard : new Set([id, sender]);
-    this.#running.set(id, { term, leader, heard, sinceUs: this.#world.now });
-    if (leader !== id || this.#won.has(term)) return;
-    this.#won.add(term);
-    const advice = before?.term !== term && sender !== id ? ': raise `state.term` when the node stands, not when it wins' : '';
-    if (2 * heard.size <= peers.length)
-      fail(
-        'majority',
-        `n${id} leads term ${term}, in which it has heard from only ${heard.size} of ${peers.length} nodes, itself included${advice}`,
-      );
-  }
-
-  override finished(): void {
-    const { agreeing } = this.#settings;
-    if (agreeing === 0) return;
-    const all = [...this.#running].sort(([a], [b]) => a - b);
-    const isSettled = ({ sinceUs }: Observed): boolean => this.#world.now - sinceUs >= STABLE_MS * 1000;
-    const settled = all.filter(([, observed]) => isSettled(observed));
-    const following = (id: NodeId, term: number): number =>
-      settled.filter(([, other]) => other.leader === id && other.term === term).length;
-    if (settled.some(([id, { leader, term }]) => leader === id && following(id, term) >= agreeing)) return;
-    const views = all.map(([id, each]) => {
-      const since = each.leader === null || isSettled(each) ? '' : ' (changed too recently)';
-      return `n${id} names ${each.leader === null ? 'nobody' : `n${each.leader}`} in term ${each.term}${since}`;
-    });
-    fail('stable-leader', `${agreeing} nodes should name the same running leader for the last ${STABLE_MS} ms, but ${views.join(', ')}`);
-  }
-}
-
 /** Makes a leader election gradable by `lightcone simulate`. `npx lightcone init exercise election` writes a starter. */
 export function electionExercise<State extends Status, Message, Saved>(solution: ElectionSolution<State, Message, Saved>): Exercise {
   requireFunctions('electionExercise', solution, ['start', 'onTimeout', 'onMessage']);
@@ -178,7 +107,7 @@ export function electionExercise<State extends Status, Message, Saved>(solution:
     name: 'election-exercise',
     epochs: 'term',
     timers: ['timer'],
-    settings: { agreeing: 0 },
+    settings: { agreeing: 0, splitMs: 0 },
     survives: ['partition', 'loss', 'delay', 'duplicate', 'reorder', 'kill', 'restart', 'pause'],
     model: null,
     create: (id, peers) => new Voter(id, peers, solution as Solution),

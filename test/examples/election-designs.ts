@@ -1,10 +1,15 @@
 /** For tests: elections that are built differently from the solution, each with an optional mistake. */
-import { type ElectionNode, type Exercise, electionExercise } from '../../src/exercises/index.ts';
+import type { ElectionNode, Exercise } from '../../src/exercises/index.ts';
+import { type Display, displayedElection } from './election-displays.ts';
 
 export const designs = ['plain', 'pre-vote', 'ticks', 'check-quorum'] as const;
 type Design = (typeof designs)[number];
 type Mistake =
   | 'counts stale votes'
+  | 'counts a vote twice'
+  | 'takes half for a majority'
+  | 'keeps the votes of an earlier term'
+  | 'needs only two votes once it has followed a leader'
   | 'votes in an older term'
   | 'saves the term, sends the vote, then saves it'
   | 'does not save its own vote'
@@ -12,7 +17,16 @@ type Mistake =
 
 type Saved = { term: number; votedFor: number | null };
 type Answer = 'pre-vote' | 'vote' | 'ack';
-type State = Saved & { leader: number | null; awaits: Answer | null; answered: number[]; beats: number; leftMs: number };
+type State = Saved & {
+  leader: number | null;
+  awaits: Answer | null;
+  answered: number[];
+  /** Only mistakes read the next two. */
+  allVoters: number[];
+  hasFollowed: boolean;
+  beats: number;
+  leftMs: number;
+};
 type Message = { type: Answer | 'pre-ask' | 'ask' | 'heartbeat' | 'outdated'; term: number };
 type Node = ElectionNode<Message, Saved>;
 
@@ -35,7 +49,18 @@ class Election {
   }
 
   start(node: Node, saved: Saved | null): State {
-    const state = { term: 0, votedFor: null, ...saved, leader: null, awaits: null, answered: [], beats: 0, leftMs: 0 };
+    const state = {
+      term: 0,
+      votedFor: null,
+      ...saved,
+      leader: null,
+      awaits: null,
+      answered: [],
+      beats: 0,
+      leftMs: 0,
+      allVoters: [],
+      hasFollowed: false,
+    };
     this.#wait(node, state);
     return state;
   }
@@ -64,7 +89,7 @@ class Election {
     else if (type === 'ask' && state.votedFor === null) this.#vote(node, state, from, term);
     else if (type === state.awaits) this.#count(node, state, from);
     else if (type === 'heartbeat') {
-      Object.assign(state, { leader: from, awaits: null });
+      Object.assign(state, { leader: from, awaits: null, hasFollowed: true });
       if (this.#design === 'check-quorum') node.send(from, { type: 'ack', term });
       this.#wait(node, state);
     }
@@ -92,9 +117,19 @@ class Election {
 
   #count(node: Node, state: State, from: number): void {
     state.answered.push(from);
-    if (!hasMajority(node, state)) return;
+    if (state.awaits === 'vote') state.allVoters.push(from);
+    if (!hasMajority(node, state) && !this.#winsByMistake(node, state)) return;
     if (state.awaits === 'pre-vote') this.#stand(node, state);
     else if (state.awaits === 'vote') this.#lead(node, Object.assign(state, { leader: node.id, awaits: 'ack', answered: [], beats: 0 }));
+  }
+
+  #winsByMistake({ others }: Node, { awaits, answered, allVoters, hasFollowed }: State): boolean {
+    const nodes = others.length + 1;
+    if (this.#mistake === 'needs only two votes once it has followed a leader') return hasFollowed;
+    if (awaits !== 'vote') return false;
+    if (this.#mistake === 'counts a vote twice') return 2 * (answered.length + 1) > nodes;
+    if (this.#mistake === 'takes half for a majority') return 2 * (new Set(answered).size + 1) === nodes;
+    return this.#mistake === 'keeps the votes of an earlier term' && 2 * (new Set(allVoters).size + 1) > nodes;
   }
 
   #lead(node: Node, state: State): void {
@@ -112,4 +147,5 @@ class Election {
   }
 }
 
-export const createElection = (design: Design, mistake?: Mistake): Exercise => electionExercise(new Election(design, mistake));
+export const createElection = (design: Design, mistake?: Mistake, display: Display = 'as it is'): Exercise =>
+  displayedElection(new Election(design, mistake), display);

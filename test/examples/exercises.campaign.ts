@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { cartExercise, electionExercise, gradeStage, type Stage } from '../../src/exercises/index.ts';
 import { createElection, designs } from './election-designs.ts';
+import { displays } from './election-displays.ts';
 import { firstFailure, loadExercise, mistakes } from './exercises.ts';
 
 it.each(['cart', 'election', 'bank'])('the solution of the %s passes every stage, also with other seeds', async (name) => {
@@ -84,6 +85,62 @@ it('an election whose nodes take turns, and vote without being asked, passes too
 
 it.each(designs)('a correct election (%s) passes', (design) => {
   for (const seed of [1, 101]) expect(firstFailure(createElection(design), seed), `seed ${seed}`).toBeNull();
+});
+
+it.each(displays)('an election that shows its term %s passes if it is correct, and fails if it is not', (display) => {
+  for (const design of designs) {
+    expect(firstFailure(createElection(design, undefined, display)), design).toBeNull();
+    for (const [mistake, stage] of [
+      ['takes half for a majority', 3],
+      ['keeps the votes of an earlier term', 4],
+      ['needs only two votes once it has followed a leader', 4],
+      ['counts a vote twice', 5],
+      ['counts stale votes', 5],
+      ['votes in an older term', 5],
+    ] as const) {
+      const exercise = createElection(design, mistake, display);
+      const rule = gradeStage(exercise, exercise.stages[stage - 1] as Stage)?.violation.invariant;
+      expect(['majority', 'election-safety'], `${design}, ${mistake}`).toContain(rule);
+    }
+  }
+});
+
+it('an election passes in which the voters collect the votes, and one of them tells the winner', () => {
+  type Saved = { term: number; choice: number | null };
+  type State = Saved & { leader: number | null; voters: number[] };
+  const exercise = electionExercise<State, { term: number; choice: number; voters: number[]; leads?: true }, Saved>({
+    start(node, saved) {
+      node.setTimer(node.random(300, 600));
+      return { term: 0, choice: null, ...saved, leader: null, voters: [] };
+    },
+    onTimeout(node, state) {
+      const leads = state.leader === node.id;
+      if (!leads) Object.assign(state, { term: state.term + 1, choice: node.id, leader: null, voters: [node.id] });
+      node.save({ term: state.term, choice: state.choice });
+      for (const to of node.others) node.send(to, { term: state.term, choice: node.id, voters: [node.id], ...(leads && { leads }) });
+      node.setTimer(leads ? 100 : node.random(300, 600));
+    },
+    onMessage(node, state, from, { term, choice, voters, leads }) {
+      if (term < state.term) return;
+      if (term > state.term) {
+        Object.assign(state, { term, choice, leader: null, voters: [] });
+        node.save({ term, choice });
+      }
+      if (leads) state.leader = from;
+      if (leads || state.voters.length === 0) node.setTimer(node.random(300, 600));
+      if (state.leader !== null || choice !== state.choice) return;
+      const known = state.voters.length;
+      state.voters = [...new Set([...state.voters, ...voters, node.id])];
+      const hasWon = 2 * state.voters.length > node.others.length + 1;
+      if (hasWon && choice === node.id) {
+        state.leader = node.id;
+        node.setTimer(1);
+      } else if (state.voters.length > known)
+        for (const to of hasWon ? [choice] : node.others.filter((id) => id !== choice))
+          node.send(to, { term, choice, voters: state.voters });
+    },
+  });
+  for (const seed of [1, 101]) expect(firstFailure(exercise, seed), `seed ${seed}`).toBeNull();
 });
 
 it.each([

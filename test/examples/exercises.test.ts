@@ -21,9 +21,8 @@ it.each([
 
 it.each([
   ['cart', 'quantity(devices)]', 'NaN]', '`items` gives NaN for'],
-  ['election', 'term: 0', 'term: -1', 'a whole number from 0 up'],
+  ['election', 'term: 0', 'term: null', 'has the term null'],
   ['election', 'node.random(300, 600)', 'NaN', 'calls setTimer(NaN)'],
-  ['election', '+ 1) lead(node, state);', '+ 1) { state.term++; lead(node, state); }', 'raise `state.term` when the node stands'],
 ])('the failure of the %s with %s changed to %s names the cause', async (name, from, to, message) => {
   const exercise = await loadExercise(`solutions/${name}`, from, to);
   expect(gradeStage(exercise, exercise.stages[0] as Stage)?.violation.message).toContain(message);
