@@ -20,7 +20,7 @@ it('while a file runs, the progress of a level names it and the tests that have 
     join(folder, 'second.test.mjs'),
     `import { readFileSync, writeFileSync } from 'node:fs';
     const read = () => readFileSync(${JSON.stringify(resultFile('progress'))}, 'utf8');
-    it('looks', async () => {
+    it('reads the progress file', async () => {
       await expect.poll(read, { timeout: 60_000 }).toMatch(/^1 of .*second.*breaks/s);
       writeFileSync(${JSON.stringify(seen)}, read());
     }, 90_000);`,
