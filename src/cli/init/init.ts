@@ -55,7 +55,7 @@ function initSystem(args: Arguments, io: Io): number {
   const [folder = '.', more] = args.positionals;
   if (more !== undefined) throw usageError(`init takes one folder: what is ${JSON.stringify(more)}?`, { given: more });
   write(folder, systemFiles(), io);
-  io.out(`Next: ${PROGRAM} check ./lightcone/my-system.ts`);
+  io.out(`Next${folder === '.' ? '' : `, in ${folder}`}: ${PROGRAM} check ./lightcone/my-system.ts`);
   return 0;
 }
 
