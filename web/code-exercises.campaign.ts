@@ -47,6 +47,15 @@ describe.skipIf(browserMissing)('an exercise from the command line to the lab (n
     appendFileSync(join(folder, 'lightcone', `${name}.ts`), '// My work.\n');
     expect((await run(`init exercise ${name}`)).err).toMatch(/^LC_FILE_EXISTS/);
   });
+
+  it('a failure that takes days of simulated time opens in the lab', async () => {
+    const browser = await Browser.launch();
+    onTestFinished(() => browser.close());
+    const recent = 'history.filter(({ atMs }) => atMs > history.at(-1).atMs - 864e5).some';
+    writeFileSync(join(folder, 'forgetful.mts'), readFileSync(solution('bank'), 'utf8').replace('history.some', recent));
+    const { out } = await run('simulate ./forgetful.mts');
+    await inLab(browser, /npx lightcone (lab .*)/.exec(out)?.[1] ?? out, (page) => shows(page, 'h1', 'was booked twice'));
+  });
 });
 
 it('a solution passes with exit code 0, and says so as JSON', async () => {
@@ -74,5 +83,8 @@ it.each([
 });
 
 it('init exercise without a name still means a folder, and lists the exercises', async () => {
-  expect(await run('init exercise')).toMatchObject({ code: 0, out: expect.stringMatching(/cart, election, bank[\s\S]*my-system\.ts/) });
+  expect(await run('init exercise')).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/cart, election, bank[\s\S]*Next, in exercise: .*my-system\.ts/),
+  });
 });

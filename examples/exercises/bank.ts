@@ -3,6 +3,7 @@
  *
  * Book deposits, withdrawals and transfers. Refuse a command if, and only if, it would overdraw an account. A customer who gets no
  * answer sends the command again with the same `id`, and it must be booked once. Give the balance at any past time.
+ * A transfer may go to the account that it comes from.
  *
  * Grade it: npx lightcone simulate ./lightcone/bank.ts
  */

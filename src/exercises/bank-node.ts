@@ -38,7 +38,7 @@ type Task = { client: NodeId; id: number; session: number; asked: BankCommand | 
 type Out = Effects<BankMessage, Batch, Answered>;
 
 export const LOG_NODE = 1;
-const MOST_CALLS = 40;
+const MOST_CALLS = 200;
 
 export const historyOf = (batches: readonly Batch[]): History<unknown> =>
   batches.flatMap(({ atMs, events }) => events.map((event) => ({ atMs, event: copyData(event, 'an event') })));

@@ -73,8 +73,18 @@ export class BankRules extends Invariants {
     if (asked.type === 'balance') this.#checkPast(asked.account, asked.atMs, result);
     else if (result === 'refused') this.#checkRefusal(id, asked, startMs);
     else if (result !== 'done') fail('bad-answer', `\`handle\` must return 'done' or 'refused', not ${JSON.stringify(result)}`);
-    else if (!this.#ledger.some(({ command }) => command.id === asked.id))
-      fail('lost-command', `n${id} answered “done” to ${inWords(asked)}, but no balance has changed by it`);
+    else this.#checkBooked(id, asked);
+  }
+
+  #checkBooked(id: NodeId, asked: BankCommand): void {
+    const isAsked = ({ command }: Batch): boolean => command.id === asked.id;
+    if (this.#ledger.some(isAsked) || (asked.type === 'transfer' && asked.from === asked.to)) return;
+    const appended = this.#log?.batches.findLast((batch) => isAsked(batch) && batch.events.length > 0);
+    const cause =
+      appended === undefined
+        ? 'the log has no event of it. Did its append fail, or did it look like a retry? `handle` must remember nothing outside the log'
+        : `\`balance\` at ${appended.atMs + 1} ms shows no change by its events, which were appended at ${appended.atMs} ms`;
+    fail('lost-command', `n${id} answered “done” to ${inWords(asked)}, but ${cause}`);
   }
 
   /**
@@ -82,12 +92,13 @@ export class BankRules extends Invariants {
    * remember a refusal and repeat it, so for a command that was never booked the time counts from its first attempt.
    */
   #checkRefusal(id: NodeId, command: BankCommand, startMs: number): void {
+    if (command.type === 'deposit') fail('wrong-refusal', `n${id} refused ${inWords(command)}, although a deposit overdraws nothing`);
     const payer = command.type === 'transfer' ? command.from : command.account;
     const booked = this.#ledger.findIndex((batch) => batch.command.id === command.id);
     const sinceMs = booked < 0 ? (this.#firstAskedMs.get(command.id) ?? startMs) : startMs;
     const first = this.#ledger.filter(({ atMs }) => atMs < sinceMs).length;
     for (let length = first; length <= (booked < 0 ? this.#ledger.length : booked); length++)
-      if (this.#balance(payer, undefined, this.#ledger.slice(0, length)) + changeOf(command, payer) < 0) return;
+      if (this.#balance(payer, undefined, this.#ledger.slice(0, length)) < command.amount) return;
     fail(
       'wrong-refusal',
       `n${id} refused ${inWords(command)}, although ${booked < 0 ? `${payer} has ${this.#balance(payer)}` : 'it has been booked'}`,
@@ -97,7 +108,7 @@ export class BankRules extends Invariants {
   /** Also asks for the moments of all events, which a drawn time would rarely hit. */
   #checkPast(account: string, askedMs: number, answer: unknown): void {
     const { solution, batches } = this.#log as BankNode;
-    for (const atMs of [askedMs, ...batches.flatMap((batch) => [batch.atMs - 1, batch.atMs])]) {
+    for (const atMs of [askedMs, 0, ...batches.flatMap((batch) => [batch.atMs - 1, batch.atMs])]) {
       const shown = atMs === askedMs ? answer : solution.balance(historyOf(batches), account, atMs);
       const expected = this.#balance(account, atMs);
       if (shown !== expected)

@@ -134,7 +134,10 @@ function checkLaws({ merge, items }: CartSolution<unknown>, a: unknown, b: unkno
   if (once !== twice) fail('idempotent', `merging ${show(b)} into ${show(a)} gives ${once}, and merging it again gives ${twice}`);
   if (keepsGrowing(merge, merged, b))
     fail('idempotent', `the cart's data grows each time that the same cart is merged into it: keep each entry once`);
-  if (once !== swapped) fail('commutative', `merging ${show(b)} into ${show(a)} gives ${once}, but the other way round ${swapped}`);
+  if (once !== swapped) {
+    const first = show(a) === show(b) ? 'other data that also shows ' : '';
+    fail('commutative', `merging ${show(b)} into ${first}${show(a)} gives ${once}, but the other way round ${swapped}`);
+  }
   const [left, right] = [merge(merged, c), merge(a, merge(b, c))].map(show);
   if (left !== right)
     fail(

@@ -89,6 +89,41 @@ export const mistakes: readonly Mistake[] = [
     'const history = yield* log.read();\n      if (history',
     'const earlier = yield* log.read(), history = yield* log.read(); if (earlier',
   ],
+  [
+    'bank',
+    'books one side of a transfer to the same account',
+    2,
+    'balance',
+    'booked(command.to, 1)]',
+    'booked(command.to, +(command.to !== command.from))]',
+  ],
+  ['bank', 'matches accounts by their beginning', 2, 'balance', 'event.account === account', 'event.account.startsWith(account)'],
+  ['bank', 'takes the time 0 for no time', 3, 'past-balance', 'atMs <= untilMs', '(!untilMs || atMs <= untilMs)'],
+  ['bank', 'gives up after ten conflicts', 4, 'wrong-refusal', 'for (;;) {', "for (let i = 0; ; i++) { if (i === 10) return 'refused';"],
+  ['bank', 'looks for a retry only in the last 100 events', 5, 'exactly-once', 'history.some', 'history.slice(-100).some'],
+  [
+    'bank',
+    'forgets an id after a day',
+    5,
+    'exactly-once',
+    'history.some',
+    'history.filter(({ atMs }) => atMs > history.at(-1).atMs - 864e5).some',
+  ],
+  ['bank', 'matches ids by their beginning', 4, 'lost-command', isBooked, 'event.commandId.startsWith(command.id)'],
+  [
+    'bank',
+    'records a refusal without a condition, and repeats it',
+    5,
+    'wrong-refusal',
+    'if (history.some',
+    `const last = history.findLast(({ event }) => event.refused === command.id || event.commandId === command.id);
+    if (last?.event.refused) return 'refused';
+    if (!last && events.some(({ account, change }) => this.balance(history, account, Infinity) + change < 0)) {
+      yield* log.append([{ refused: command.id }]);
+      return 'refused';
+    }
+    if (history.some`,
+  ],
   ['bank', 'books a retry again', 5, 'exactly-once', isBooked, 'false'],
   ['bank', 'refuses a retry', 5, 'wrong-refusal', `${isBooked})) return 'done'`, `${isBooked})) return 'refused'`],
 ];
