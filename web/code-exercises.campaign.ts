@@ -63,6 +63,13 @@ it('a solution passes with exit code 0, and says so as JSON', async () => {
   expect([code, JSON.parse(out)]).toMatchObject([0, { verdict: 'pass', stages: new Array(5).fill({ verdict: 'pass' }) }]);
 });
 
+it('a wrong argument gets no hint about its stage', async () => {
+  writeFileSync(join(folder, 'slip.mts'), readFileSync(solution('election'), 'utf8').replace('setTimer(100)', 'setTimer(-1)'));
+  const { out } = await run('simulate ./slip.mts');
+  expect(out).toContain('calls setTimer(-1)');
+  expect(out).not.toContain('Hint:');
+});
+
 it('the JSON of a failure is printed although the code logs and the run cannot be saved', async () => {
   const project = mkdtempSync(join(folder, 'project-'));
   await startCommand('init exercise cart', project).ended;

@@ -148,7 +148,10 @@ export class BankNode extends StateNode<
     if (call?.type !== 'read' && call?.type !== 'append')
       fail('bad-argument', '`handle` must call the log with `yield*`, not with `yield`');
     if (answers.length >= MOST_CALLS)
-      fail('no-answer', `n${this.id} has called the log ${MOST_CALLS} times for one command: does each attempt read it again?`);
+      fail(
+        'no-answer',
+        `n${this.id} has called the log ${MOST_CALLS} times for one command, as happens if an attempt does not read it again`,
+      );
     out.send(LOG_NODE, { ...call, task: name }, 0);
   }
 }

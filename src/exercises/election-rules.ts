@@ -11,11 +11,12 @@ import { type ElectionSettings, STABLE_MS } from './election-stages.ts';
 /** A node leads if `leader` is its own id. */
 export type Status = { term: number; leader: number | null };
 
-type Observed = Status & { readonly sinceUs: number };
+/** `sinceUs`: the last change of the term or the leader. A leader may renew its term, so `leaderSinceUs` can be earlier. */
+type Observed = Status & { readonly sinceUs: number; readonly leaderSinceUs: number };
 
 const MOST_MESSAGES = 30_000;
 
-const isSettled = ({ sinceUs }: Observed, atUs: number): boolean => atUs - sinceUs >= STABLE_MS * 1000;
+const isSettled = (sinceUs: number, atUs: number): boolean => atUs - sinceUs >= STABLE_MS * 1000;
 
 export class ElectionRules extends Invariants {
   readonly #world: WatchedWorld;
@@ -35,7 +36,7 @@ export class ElectionRules extends Invariants {
 
   override sent(from: NodeId, _to: NodeId, message: unknown): void {
     if (++this.#messages > MOST_MESSAGES)
-      fail('message-storm', `the nodes have sent ${MOST_MESSAGES} messages: does each answer get an answer?`);
+      fail('message-storm', `the nodes have sent ${MOST_MESSAGES} messages, as happens if each answer gets an answer`);
     this.#news.sent(from, message, this.#world.now);
   }
 
@@ -53,18 +54,20 @@ export class ElectionRules extends Invariants {
     const { now } = this.#world;
     const before = this.#running.get(id);
     if (before?.term === term && before.leader === leader) return;
-    this.#running.set(id, { term, leader, sinceUs: now });
+    this.#running.set(id, { term, leader, sinceUs: now, leaderSinceUs: before?.leader === leader ? before.leaderSinceUs : now });
     const splitUs = this.#settings.splitMs * 1000;
-    if (before !== undefined && before.leader !== null && now >= splitUs && isSettled(before, splitUs)) this.#settledAtSplit.add(id);
-    if (leader === id) this.#checkLeader(id, term, peers.length);
+    if (before !== undefined && before.leader !== null && now >= splitUs && isSettled(before.sinceUs, splitUs))
+      this.#settledAtSplit.add(id);
+    // A leader may have been renewing its term when the network split.
+    const mayRenew = before?.leader === id && !isSettled(splitUs, now);
+    if (leader === id) this.#checkLeader(id, term, peers.length, this.#settledAtSplit.has(id) && !mayRenew);
   }
 
-  #checkLeader(id: NodeId, term: number, nodes: number): void {
+  #checkLeader(id: NodeId, term: number, nodes: number, isAfterSplit: boolean): void {
     const earlier = this.#leaders.get(term);
     if (earlier === id) return;
     if (earlier !== undefined) fail('election-safety', `n${earlier} and n${id} both lead term ${term}`);
     this.#leaders.set(term, id);
-    const isAfterSplit = this.#settledAtSplit.has(id);
     const heard = this.#news.countHeard(id, isAfterSplit ? this.#settings.splitMs * 1000 : 0);
     const when = isAfterSplit ? ' since the network split' : '';
     if (2 * heard <= nodes)
@@ -75,15 +78,20 @@ export class ElectionRules extends Invariants {
     const { agreeing } = this.#settings;
     if (agreeing === 0) return;
     const { now } = this.#world;
-    const all = [...this.#running].sort(([a], [b]) => a - b);
-    const settled = all.filter(([, observed]) => isSettled(observed, now));
-    const following = (id: NodeId, term: number): number =>
-      settled.filter(([, other]) => other.leader === id && other.term === term).length;
+    // The nodes that were down start again when the run ends.
+    const all = [...this.#running].filter(([, { leaderSinceUs }]) => leaderSinceUs < now).sort(([a], [b]) => a - b);
+    const settled = all.filter(([, { leaderSinceUs }]) => isSettled(leaderSinceUs, now));
+    // A node that is in a later term of another leader names a deposed one.
+    const following = (id: NodeId, ownTerm: number): number =>
+      settled.filter(([, { leader, term }]) => leader === id && (term <= ownTerm || (this.#leaders.get(term) ?? id) === id)).length;
     if (settled.some(([id, { leader, term }]) => leader === id && following(id, term) >= agreeing)) return;
     const views = all.map(([id, each]) => {
-      const since = each.leader === null || isSettled(each, now) ? '' : ' (changed too recently)';
+      const since = each.leader === null || isSettled(each.leaderSinceUs, now) ? '' : ' (changed too recently)';
       return `n${id} names ${each.leader === null ? 'nobody' : `n${each.leader}`} in term ${each.term}${since}`;
     });
-    fail('stable-leader', `${agreeing} nodes should name the same running leader for the last ${STABLE_MS} ms, but ${views.join(', ')}`);
+    fail(
+      'stable-leader',
+      `at least ${agreeing} nodes should name the same running leader for the last ${STABLE_MS} ms, but ${views.join(', ')}`,
+    );
   }
 }

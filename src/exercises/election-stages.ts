@@ -140,6 +140,34 @@ function powerLossInContest(run: number): ReturnType<Stage['draw']> {
   ]);
 }
 
+/** n1 and n2 stand together. n1 loses power before its first sync ends, and only then gets the request of n2. */
+function powerLossOfCandidate(run: number): ReturnType<Stage['draw']> {
+  const askedMs = WAKE_MS + askedAfterMs(run);
+  return forcedElection(600, [
+    { fault: 'pause', node: 'n2', atMs: 10, forMs: WAKE_MS - 10 },
+    lose(['n1->n2'], askedMs, askedMs + 125),
+    lose(['n2->n3', 'n3->n2'], askedMs, WAKE_MS + 600),
+    ...holdBack('n2->n1', askedMs, askedMs + 140),
+    { fault: 'slow-disk', node: 'n1', syncMs: 200, atMs: askedMs, forMs: 125 },
+    { fault: 'power-loss', node: 'n1', atMs: askedMs + 125, forMs: 10 },
+  ]);
+}
+
+/** n1 and n2 stand together. n3 votes for n1, and gets the request of n2 only after its own timer has run out. */
+function requestAfterTimeout(run: number): ReturnType<Stage['draw']> {
+  const askedMs = WAKE_MS + askedAfterMs(run);
+  const waitMs = guessTimeoutMs(run) + 100;
+  const endMs = askedMs + waitMs + 200;
+  return forcedElection(endMs - WAKE_MS, [
+    { fault: 'pause', node: 'n2', atMs: 10, forMs: WAKE_MS - 10 },
+    slowClock('n2', askedMs + 10),
+    lose(['n1->n2', 'n2->n1'], askedMs, endMs),
+    lose(['n1->n3'], askedMs + 30, endMs),
+    lose(['n3->n2'], askedMs, askedMs + waitMs),
+    ...holdBack('n2->n3', askedMs, askedMs + waitMs),
+  ]);
+}
+
 /** n2 misses the election of n1, and stands for the same term `afterMs` later. Neither n1 nor n3 may vote again. */
 const lateCandidate = (afterMs: number, faults: readonly Fault[]): ReturnType<Stage['draw']> =>
   forcedElection(afterMs + 300, [
@@ -222,6 +250,9 @@ function lateSplit(run: number): ReturnType<Stage['draw']> {
   return { ...script(5, 3, splitMs, faults), settings: { agreeing: 3, splitMs } };
 }
 
+/** Ten runs in a row give all ten pairs. */
+const pairOfFive = (run: number): readonly string[] => [run, run + (run % 2) + 1].map((i) => `n${1 + (i % 5)}`);
+
 export const electionStages: readonly Stage[] = [
   {
     title: 'Five nodes elect a leader',
@@ -240,9 +271,10 @@ export const electionStages: readonly Stage[] = [
   },
   {
     title: 'The network splits',
-    hint: 'Three of five must elect a leader. Two of five must not, and neither must two of four.',
-    runs: 16,
+    hint: 'Any three of five must elect a leader. Two of five must not, and neither must two of four.',
+    runs: 26,
     draw(random, run) {
+      if (run >= 16) return script(5, 3, 0, [{ fault: 'partition', shape: 'groups', groups: [pairOfFive(run)], atMs: 0 }]);
       if (run >= 12) return contest(4, run, [{ n1: ['n3'], n2: ['n4'] }]);
       const split: Fault = {
         fault: 'partition',
@@ -260,9 +292,13 @@ export const electionStages: readonly Stage[] = [
   },
   {
     title: 'The old leader returns',
-    hint: 'It still believes that it leads. A message of a higher term ends that, and a message of a lower term must change nothing. Each term needs new votes from a majority of all nodes.',
-    runs: 20,
-    draw(_random, run) {
+    hint: 'It still believes that it leads. A message of a higher term ends that, and a message of a lower term must change nothing. Each term needs new votes from a majority of all nodes. After a long outage, an election must be as quick as ever.',
+    runs: 24,
+    draw(random, run) {
+      if (run >= 20) {
+        const outageMs = random.between(12_000, 24_000);
+        return script(3, 3, outageMs, [lose(['n1->*', 'n2->*', 'n3->*'], 0, outageMs)]);
+      }
       if (run >= 16) return contest(5, run, [{ n1: ['n4'], n2: ['n5'] }, TWO_AND_THREE]);
       if (run >= 10) return lateSplit(run);
       return script(5, 5, ELECTION_MS + 2000, [{ fault: 'partition', shape: 'isolate', node: 'leader', atMs: ELECTION_MS, forMs: 2000 }]);
@@ -308,9 +344,16 @@ export const electionStages: readonly Stage[] = [
   },
   {
     title: 'A node sleeps through an election',
-    hint: 'It stands for a term that is decided. A vote binds for its whole term, also a vote for yourself. Call `save` before `send`.',
-    runs: 62,
+    hint: 'It stands for a term that is decided, and must learn the newer one. A vote binds for its whole term, also a vote for yourself. Call `save` before `send`.',
+    runs: 76,
     draw(random, run) {
+      if (run >= 72)
+        return script(3, 2, ELECTION_MS + 100, [
+          { fault: 'kill', node: 'n3', atMs: 10, forMs: ELECTION_MS + 90 },
+          { fault: 'kill', node: 'leader', atMs: ELECTION_MS },
+        ]);
+      if (run >= 66) return requestAfterTimeout(run);
+      if (run >= 62) return powerLossOfCandidate(run);
       if (run >= 58) return powerLossInContest(run);
       if (run >= 42) {
         const startMs = 500 + 40 * (run - 42);

@@ -14,7 +14,7 @@ export interface ElectionNode<Message, Saved> {
   send(to: number, message: Message): void;
   /** Replaces what `start` gets after a restart. */
   save(saved: Saved): void;
-  /** Calls `onTimeout` once, after this time. It replaces the timer that was running. */
+  /** Calls `onTimeout` once, after this time but at least 1 ms. It replaces the timer that was running. */
   setTimer(afterMs: number): void;
   /** A whole number from `min` to `max`. Unlike `Math.random`, it lets a run be repeated. */
   random(min: number, max: number): number;
@@ -29,6 +29,8 @@ export interface ElectionSolution<State extends Status, Message, Saved> {
 
 type Solution = ElectionSolution<Status, unknown, unknown>;
 type Out = Effects<unknown, unknown, never>;
+
+const quoted = (value: unknown): string => (typeof value === 'string' ? JSON.stringify(value) : String(value));
 
 class Voter extends StateNode<{ own: Status; outbox: Outbox }, unknown, unknown> {
   readonly id: NodeId;
@@ -59,7 +61,10 @@ class Voter extends StateNode<{ own: Status; outbox: Outbox }, unknown, unknown>
       out.reply(input.from, { id: input.request.id, session: input.request.session, outcome: 'ok', value: before.leader });
     const { term, leader } = this.status;
     if (!Number.isFinite(term) || (leader !== null && !this.peers.includes(leader)))
-      fail('plain-data', `n${id} has the term ${term} and the leader ${leader}: use a number, and the id of a node or null`);
+      fail(
+        'plain-data',
+        `n${id} has the term ${quoted(term)} and the leader ${quoted(leader)}: use a number, and the id of a node or null`,
+      );
     if (term !== before.term || leader !== before.leader) this.reportRole(out);
   }
 
@@ -88,8 +93,8 @@ class Voter extends StateNode<{ own: Status; outbox: Outbox }, unknown, unknown>
       },
       save: (saved) => submit(state.outbox, { saved: copyData(saved, 'the saved value') }, out),
       setTimer(afterMs) {
-        if (!(afterMs >= 1)) fail('bad-argument', `n${id} calls setTimer(${afterMs}): give at least 1 ms`);
-        out.timer(0, nowUs + Math.round(afterMs * 1000));
+        if (!(afterMs >= 0)) fail('bad-argument', `n${id} calls setTimer(${afterMs}): give milliseconds, from 0 up`);
+        out.timer(0, nowUs + Math.round(Math.max(afterMs, 1) * 1000));
       },
       random(min, max) {
         if (![min, max].every(Number.isInteger) || min > max)

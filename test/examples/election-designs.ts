@@ -13,6 +13,9 @@ type Mistake =
   | 'votes in an older term'
   | 'saves the term, sends the vote, then saves it'
   | 'does not save its own vote'
+  | 'saves its own vote after it asks'
+  | 'clears its vote in a pre-vote'
+  | 'tells nobody its term in a pre-vote'
   | 'clears its vote when it steps down';
 
 type Saved = { term: number; votedFor: number | null };
@@ -71,12 +74,14 @@ class Election {
     else if (this.#design !== 'pre-vote') this.#stand(node, state);
     else {
       Object.assign(state, { leader: null, awaits: 'pre-vote', answered: [] });
+      if (this.#mistake === 'clears its vote in a pre-vote') state.votedFor = null;
       broadcast(node, state, 'pre-ask');
       this.#wait(node, state);
     }
   }
 
   onMessage(node: Node, state: State, from: number, { type, term }: Message): void {
+    if (type === 'pre-ask' && term !== state.term && this.#mistake === 'tells nobody its term in a pre-vote') return;
     if (term > state.term) {
       Object.assign(state, { term, votedFor: null, leader: null, awaits: null });
       save(node, state);
@@ -102,8 +107,10 @@ class Election {
 
   #stand(node: Node, state: State): void {
     Object.assign(state, { term: state.term + 1, votedFor: node.id, leader: null, awaits: 'vote', answered: [] });
-    if (this.#mistake !== 'does not save its own vote') save(node, state);
+    const savesLate = this.#mistake === 'saves its own vote after it asks';
+    if (!savesLate && this.#mistake !== 'does not save its own vote') save(node, state);
     broadcast(node, state, 'ask');
+    if (savesLate) save(node, state);
     this.#wait(node, state);
   }
 

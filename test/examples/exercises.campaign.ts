@@ -17,6 +17,7 @@ it.each([
   ['election', 'has short timeouts', 'random(300, 600)', 'random(150, 300)'],
   ['election', 'has long timeouts', 'random(300, 600)', 'random(600, 1200)'],
   ['election', 'staggers its timeouts by id', 'node.random(300, 600)', '200 + 100 * node.id'],
+  ['election', 'leads after a timeout of 0 ms', '+ 1) lead(node, state);', '+ 1) { state.leader = node.id; node.setTimer(0); }'],
   ['bank', 'records its refusals', "return 'refused';", "{ yield* log.append([{ refused: command.id }]); return 'refused'; }"],
 ])('the %s that %s passes too', async (name, _design, from, to) => {
   expect(firstFailure(await loadExercise(`solutions/${name}`, from, to))).toBeNull();
@@ -81,6 +82,43 @@ it('an election whose nodes take turns, and vote without being asked, passes too
     },
   });
   expect(firstFailure(exercise)).toBeNull();
+});
+
+it('a pre-vote from which no node learns the newer term leaves a majority without a leader', () => {
+  expect(firstFailure(createElection('pre-vote', 'tells nobody its term in a pre-vote'))?.[1]).toBe('stable-leader');
+});
+
+it.each([7, 19])('an election passes whose leader wins a new term after every %i heartbeats', (beats) => {
+  type State = { term: number; leader: number | null; promised: number; voters: number[]; beats: number };
+  const exercise = electionExercise<State, { type: 'ask' | 'vote' | 'heartbeat'; term: number }, number>({
+    start(node, promised) {
+      node.setTimer(node.random(300, 600));
+      return { term: 0, leader: null, promised: promised ?? 0, voters: [], beats: 0 };
+    },
+    onTimeout(node, state) {
+      const leads = state.leader === node.id;
+      const stands = !leads || ++state.beats % beats === 0;
+      if (stands) Object.assign(state, { promised: state.promised + 1, voters: [node.id], leader: leads ? node.id : null });
+      node.save(state.promised);
+      for (const to of node.others) node.send(to, stands ? { type: 'ask', term: state.promised } : { type: 'heartbeat', term: state.term });
+      node.setTimer(leads ? 100 : node.random(300, 600));
+    },
+    onMessage(node, state, from, { type, term }) {
+      if (term < state.promised + Number(type === 'ask')) return;
+      if (type === 'vote') {
+        if (state.voters.includes(node.id)) state.voters = [...new Set([...state.voters, from])];
+        if (2 * state.voters.length <= node.others.length + 1) return;
+        Object.assign(state, { term, leader: node.id, voters: [] });
+        return node.setTimer(1);
+      }
+      Object.assign(state, { promised: term, voters: [], leader: type === 'heartbeat' || state.leader === from ? from : null });
+      node.save(term);
+      if (type === 'ask') node.send(from, { type: 'vote', term });
+      else state.term = term;
+      node.setTimer(node.random(300, 600));
+    },
+  });
+  for (const seed of [1, 101]) expect(firstFailure(exercise, seed), `seed ${seed}`).toBeNull();
 });
 
 it.each(designs)('a correct election (%s) passes', (design) => {
@@ -151,6 +189,9 @@ it.each([
   ['pre-vote', 'saves the term, sends the vote, then saves it', 7],
   ['ticks', 'saves the term, sends the vote, then saves it', 7],
   ['ticks', 'does not save its own vote', 7],
+  ['plain', 'saves its own vote after it asks', 7],
+  ['pre-vote', 'saves its own vote after it asks', 7],
+  ['pre-vote', 'clears its vote in a pre-vote', 7],
   ['check-quorum', 'clears its vote when it steps down', 7],
 ] as const)('an election (%s) that %s gets two leaders in stage %i', (design, mistake, stage) => {
   const exercise = createElection(design, mistake);

@@ -24,6 +24,7 @@ it.each([
   ['bank', 'atMs <= untilMs', 'untilMs === Infinity', 'shows no change by its events'],
   ['bank', 'event.commandId === command.id', 'true', 'the log has no event of it'],
   ['bank', 'change < 0', 'change > 0', 'a deposit overdraws nothing'],
+  ['election', 'leader = from', 'leader = String(from)', 'the leader "'],
   ['election', 'term: 0', 'term: null', 'has the term null'],
   ['election', 'node.random(300, 600)', 'NaN', 'calls setTimer(NaN)'],
 ])('the failure of the %s with %s changed to %s names the cause', async (name, from, to, message) => {
