@@ -26,11 +26,13 @@ function failureOf(exercise: Exercise, script: Script): Omit<StageFailure, 'repe
 
 function reduce(exercise: Exercise, failure: Omit<StageFailure, 'repeats'>): StageFailure {
   let smallest = failure;
+  // Leaving out large parts first saves most of the long runs.
   for (const list of ['operations', 'faults'] as const)
-    for (let i = smallest.script[list].length - 1; i >= 0; i--) {
-      const smaller = failureOf(exercise, { ...smallest.script, [list]: smallest.script[list].toSpliced(i, 1) });
-      if (smaller?.violation.invariant === failure.violation.invariant) smallest = smaller;
-    }
+    for (let size = smallest.script[list].length; size > 0; size = Math.floor(size / 2))
+      for (let end = smallest.script[list].length; end >= size; end -= size) {
+        const smaller = failureOf(exercise, { ...smallest.script, [list]: smallest.script[list].toSpliced(end - size, size) });
+        if (smaller?.violation.invariant === failure.violation.invariant) smallest = smaller;
+      }
   if (smallest !== failure) return reduce(exercise, smallest);
   return { ...smallest, repeats: failureOf(exercise, smallest.script)?.replay.hash === smallest.replay.hash };
 }
