@@ -2,7 +2,7 @@
  * A leader election among three to five nodes. A node leads while `state.leader` is its own id. Messages take about 20 ms.
  *
  * A term may have only one leader, and a node may take the lead only with the consent of a majority of all nodes.
- * Within 4 s of the start or of the last fault, a connected majority must name one leader, and keep it.
+ * Within 4 s of the start or of the last fault, all nodes that reach a majority must name the same leader, and keep it.
  *
  * Grade it: npx lightcone simulate ./lightcone/election.ts
  */

@@ -38,7 +38,6 @@ type Task = { client: NodeId; id: number; session: number; asked: BankCommand | 
 type Out = Effects<BankMessage, Batch, Answered>;
 
 export const LOG_NODE = 1;
-const MOST_CALLS = 200;
 
 export const historyOf = (batches: readonly Batch[]): History<unknown> =>
   batches.flatMap(({ atMs, events }) => events.map((event) => ({ atMs, event: copyData(event, 'an event') })));
@@ -114,9 +113,9 @@ export class BankNode extends StateNode<
   }
 
   execute(call: Call, atMs: number, out: Out): History<unknown> | boolean {
-    const history = historyOf(this.batches);
-    if (call.type === 'read') return history;
-    if ((call.expectedLength ?? history.length) !== history.length) return false;
+    if (call.type === 'read') return historyOf(this.batches);
+    const length = this.batches.reduce((sum, { events }) => sum + events.length, 0);
+    if ((call.expectedLength ?? length) !== length) return false;
     const batch = { atMs, command: call.command, events: call.events };
     this.state.batches.push(batch);
     out.persist(++this.state.saves, batch);
@@ -147,11 +146,6 @@ export class BankNode extends StateNode<
     const call = next.value as Call | undefined;
     if (call?.type !== 'read' && call?.type !== 'append')
       fail('bad-argument', '`handle` must call the log with `yield*`, not with `yield`');
-    if (answers.length >= MOST_CALLS)
-      fail(
-        'no-answer',
-        `n${this.id} has called the log ${MOST_CALLS} times for one command, as happens if an attempt does not read it again`,
-      );
     out.send(LOG_NODE, { ...call, task: name }, 0);
   }
 }

@@ -4,7 +4,17 @@
  */
 import { fail, type NodeId, type Request } from '../core/index.ts';
 import { type AnyNode, Invariants, type WatchedWorld } from '../simulation/index.ts';
-import { type Answered, accountsOf, type BankCommand, type BankNode, type Batch, historyOf, LOG_NODE, type Query } from './bank-node.ts';
+import {
+  type Answered,
+  accountsOf,
+  type BankCommand,
+  type BankMessage,
+  type BankNode,
+  type Batch,
+  historyOf,
+  LOG_NODE,
+  type Query,
+} from './bank-node.ts';
 
 function changeOf(command: BankCommand, account: string): number {
   if (command.type === 'transfer') return command.amount * (Number(command.to === account) - Number(command.from === account));
@@ -15,10 +25,18 @@ function changeOf(command: BankCommand, account: string): number {
 const inWords = (command: BankCommand): string =>
   `“${command.type} ${command.id} ${command.type === 'transfer' ? `${command.from} to ${command.to}` : command.account} ${command.amount}”`;
 
+/** How often the tellers may call the log between two answers. One command may lose many races, as long as another wins each. */
+const mostCalls = (openRequests: number): number => 40 + 10 * openRequests;
+
 export class BankRules extends Invariants {
   readonly #world: WatchedWorld;
   readonly #firstAskedMs = new Map<string, number>();
+  readonly #commands = new Map<string, BankCommand>();
+  #openRequests = 0;
+  #callsWithoutAnswer = 0;
   #log: BankNode | null = null;
+  /** The appends so far, split by command. */
+  #parts: Batch[] = [];
   #ledger: Batch[] = [];
   #checked = 0;
 
@@ -33,15 +51,41 @@ export class BankRules extends Invariants {
 
   override asked(_id: NodeId, { op }: Request): void {
     const asked = op as BankCommand | Query;
-    if (asked.type !== 'balance' && !this.#firstAskedMs.has(asked.id)) this.#firstAskedMs.set(asked.id, Math.floor(this.#world.now / 1000));
+    this.#openRequests++;
+    if (asked.type === 'balance' || this.#commands.has(asked.id)) return;
+    this.#commands.set(asked.id, asked);
+    this.#firstAskedMs.set(asked.id, Math.floor(this.#world.now / 1000));
+  }
+
+  override received(_id: NodeId, _from: NodeId, message: unknown): void {
+    if ((message as BankMessage).type === 'answer' || ++this.#callsWithoutAnswer <= mostCalls(this.#openRequests)) return;
+    const causes = "retry without reading again, spoil each other's attempts, or wait for a teller that has crashed";
+    fail('no-answer', `the tellers have called the log ${this.#callsWithoutAnswer} times without one answer: they may ${causes}`);
   }
 
   override stepped(id: NodeId, node: AnyNode): void {
     if (id !== LOG_NODE) return;
     const log = node as unknown as BankNode;
     // A restart may have lost the last append.
-    if (log !== this.#log) [this.#log, this.#ledger, this.#checked] = [log, [], 0];
-    while (this.#checked < log.batches.length) this.#checkAppend(log, log.batches.slice(0, ++this.#checked));
+    if (log !== this.#log) [this.#log, this.#parts, this.#ledger, this.#checked] = [log, [], [], 0];
+    for (const part of log.batches.slice(this.#checked).flatMap((batch) => this.#splitByCommand(batch))) {
+      this.#parts.push(part);
+      this.#checkAppend(log, this.#parts);
+    }
+    this.#checked = log.batches.length;
+  }
+
+  /** A teller may also decide the commands of others. An event that names other commands than its teller's belongs to the first. */
+  #splitByCommand({ atMs, command: own, events }: Batch): readonly Batch[] {
+    const parts: { atMs: number; command: BankCommand; events: unknown[] }[] = [];
+    for (const event of events) {
+      const text = JSON.stringify(event);
+      const last = parts.at(-1);
+      const command = [own, ...this.#commands.values()].find(({ id }) => text.includes(JSON.stringify(id))) ?? last?.command ?? own;
+      if (last?.command.id === command.id) last.events.push(event);
+      else parts.push({ atMs, command, events: [event] });
+    }
+    return parts;
   }
 
   #checkAppend({ solution }: BankNode, batches: readonly Batch[]): void {
@@ -62,14 +106,20 @@ export class BankRules extends Invariants {
         );
       fail('balance', `after ${inWords(command)}, ${wrong.name} has ${wrong.shown}, and should have ${wrong.after}`);
     }
-    const isRepeated = this.#ledger.some((earlier) => earlier.command.id === command.id);
+    const isRepeated = this.#isBooked(command);
     this.#ledger.push(batch);
     if (isRepeated) fail('exactly-once', `${inWords(command)} was booked twice`);
     for (const { name, after } of accounts) if (after < 0) fail('overdraft', `${inWords(command)} leaves ${name} with ${after}`);
   }
 
+  #isBooked({ id }: BankCommand): boolean {
+    return this.#ledger.some(({ command }) => command.id === id);
+  }
+
   override indicated(id: NodeId, indication: unknown): void {
     const { asked, startMs, result } = indication as Answered;
+    this.#openRequests--;
+    this.#callsWithoutAnswer = 0;
     if (asked.type === 'balance') this.#checkPast(asked.account, asked.atMs, result);
     else if (result === 'refused') this.#checkRefusal(id, asked, startMs);
     else if (result !== 'done') fail('bad-answer', `\`handle\` must return 'done' or 'refused', not ${JSON.stringify(result)}`);
@@ -77,9 +127,8 @@ export class BankRules extends Invariants {
   }
 
   #checkBooked(id: NodeId, asked: BankCommand): void {
-    const isAsked = ({ command }: Batch): boolean => command.id === asked.id;
-    if (this.#ledger.some(isAsked) || (asked.type === 'transfer' && asked.from === asked.to)) return;
-    const appended = this.#log?.batches.findLast((batch) => isAsked(batch) && batch.events.length > 0);
+    if (this.#isBooked(asked) || (asked.type === 'transfer' && asked.from === asked.to)) return;
+    const appended = this.#parts.findLast(({ command }) => command.id === asked.id);
     const cause =
       appended === undefined
         ? 'the log has no event of it. Did its append fail, or did it look like a retry? `handle` must remember nothing outside the log'

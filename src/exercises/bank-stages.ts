@@ -98,7 +98,7 @@ export const bankStages: readonly Stage[] = [
   },
   {
     title: 'Two tellers at once',
-    hint: 'The log can grow between your read and your append. Pass the length that you read, and decide again if the append fails.',
+    hint: 'The log can grow between your read and your append. Pass the length that you read, and decide again for as long as the append fails.',
     runs: 48,
     draw(random, run) {
       if (run >= 46) return script(commands(random, ['deposit'], 24, 1));

@@ -9,6 +9,8 @@ export type ElectionSettings = {
   readonly agreeing: number;
   /** When the network splits under a settled leader. 0: it does not. */
   readonly splitMs: number;
+  /** All nodes draw the same first random number, unless its range is so large that this would never happen. */
+  readonly isTie: boolean;
 };
 
 type Run = races.Run;
@@ -42,6 +44,8 @@ const split = (group: readonly string[]): Fault => ({ fault: 'partition', shape:
 const pairOfFive = (run: number): readonly string[] => [run, run + (run % 2) + 1].map((i) => `n${1 + (i % 5)}`);
 
 const leaderDies = (nodes: number): Run => script(nodes, nodes - 1, ELECTION_MS, [{ fault: 'kill', node: 'leader', atMs: ELECTION_MS }]);
+
+const tie = (): Run => ({ ...script(3, 2, 0, [{ fault: 'kill', node: 'n3', atMs: 10 }]), settings: { agreeing: 2, isTie: true } });
 
 function longOutage(random: Random): Run {
   const outageMs = random.between(12_000, 24_000);
@@ -89,12 +93,12 @@ export const electionStages: readonly Stage[] = [
   },
   {
     title: 'The leader dies',
-    hint: 'A follower whose timer runs out must stand for the next term. A vote of an earlier term binds nobody, and the dead node will not vote. Some runs have three nodes.',
-    ...inTurn([7, () => leaderDies(5)], [3, () => leaderDies(3)]),
+    hint: 'A follower whose timer runs out must stand for the next term. Give one vote in each term, also if it is for yourself. Some runs have three nodes. Two nodes can draw the same timeout: draw anew each time, and leave time for a second round.',
+    ...inTurn([7, () => leaderDies(5)], [3, () => leaderDies(3)], [2, tie]),
   },
   {
     title: 'The network splits',
-    hint: 'Any three of five must elect a leader. Two of five must not, and neither must two of four.',
+    hint: 'Any three of five must elect a leader. Two of five must not, and neither must two of four. A node that enters a new term has no leader yet.',
     ...inTurn(
       [10, (_, run) => script(5, 3, 0, [split(pairOfFive(run))])],
       [6, (_, run) => script(4, 4, 2000, [{ ...split(['n1', `n${2 + (run % 3)}`]), forMs: 2000 }])],
@@ -103,7 +107,7 @@ export const electionStages: readonly Stage[] = [
   },
   {
     title: 'The old leader returns',
-    hint: 'It still believes that it leads. A message of a higher term ends that, and a message of a lower term must change nothing. Each term needs new votes from a majority of all nodes. After a long outage, an election must be as quick as ever.',
+    hint: 'An old leader steps down at a message of a higher term, and a message of a lower term must change nothing. Each term needs new votes from a majority of all nodes. After a long outage, an election must be as quick as ever.',
     ...inTurn(
       [
         10,
@@ -116,14 +120,12 @@ export const electionStages: readonly Stage[] = [
   },
   {
     title: 'Messages come late or twice',
-    hint: 'Count voters, not votes. A vote counts only in the term for which it was given, and a request of an older term gets none.',
+    hint: 'Count voters, not votes. A vote counts only in the term for which it was given, and it binds the voter until that term ends.',
     ...inTurn(
       [30, unreliableLinks],
       [40, races.lateVote],
       [6, (_, run) => races.lateVoteInContest(run)],
-      [16, (_, run) => races.lateRequest(run)],
       [4, (_, run) => races.contest(5, run, [races.TWO_AND_THREE], [duplicate('n3->n1')])],
-      [24, (_, run) => races.lateRequestByTimeout(run)],
       [9, (_, run) => races.lateVoteByTimeout(run)],
       [1, () => script(5, 3, 0, [split(['n1', 'n2']), duplicate('n1->n2', 'n2->n1')])],
     ),
@@ -135,7 +137,7 @@ export const electionStages: readonly Stage[] = [
   },
   {
     title: 'A node sleeps through an election',
-    hint: 'It stands for a term that is decided, and must learn the newer one. A vote binds for its whole term, also a vote for yourself. Call `save` before `send`.',
+    hint: 'It stands for a term that is decided, and must learn the newer one. A vote binds for its whole term, also a vote for yourself. A request of an older term gets none. Call `save` before `send`.',
     ...inTurn(
       [4, races.winnerRestarts],
       [8, races.voterLosesPower],
@@ -147,6 +149,8 @@ export const electionStages: readonly Stage[] = [
       [4, (_, run) => races.powerLossOfCandidate(run)],
       [6, (_, run) => races.requestAfterTimeout(run)],
       [4, outdatedVoter],
+      [16, (_, run) => races.lateRequest(run)],
+      [24, (_, run) => races.lateRequestByTimeout(run)],
     ),
   },
 ];

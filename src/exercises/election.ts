@@ -30,15 +30,17 @@ export interface ElectionSolution<State extends Status, Message, Saved> {
 type Solution = ElectionSolution<Status, unknown, unknown>;
 type Out = Effects<unknown, unknown, never>;
 
+const LARGEST_TIE_RANGE = 10_000;
+
 const quoted = (value: unknown): string => (typeof value === 'string' ? JSON.stringify(value) : String(value));
 
-class Voter extends StateNode<{ own: Status; outbox: Outbox }, unknown, unknown> {
+class Voter extends StateNode<{ own: Status; outbox: Outbox; isTie: boolean }, unknown, unknown> {
   readonly id: NodeId;
   readonly peers: readonly NodeId[];
   readonly solution: Solution;
 
-  constructor(id: NodeId, peers: readonly NodeId[], solution: Solution) {
-    super({ own: { term: 0, leader: null }, outbox: emptyOutbox() });
+  constructor(id: NodeId, peers: readonly NodeId[], solution: Solution, isTie: boolean) {
+    super({ own: { term: 0, leader: null }, outbox: emptyOutbox(), isTie });
     this.id = id;
     this.peers = peers;
     this.solution = solution;
@@ -99,7 +101,9 @@ class Voter extends StateNode<{ own: Status; outbox: Outbox }, unknown, unknown>
       random(min, max) {
         if (![min, max].every(Number.isInteger) || min > max)
           fail('bad-argument', `n${id} calls random(${min}, ${max}): give two whole numbers, the smaller first`);
-        return min + out.choose(max - min + 1);
+        const isTie = state.isTie && max - min <= LARGEST_TIE_RANGE;
+        state.isTie = false;
+        return min + (isTie ? Math.floor((max - min) / 2) : out.choose(max - min + 1));
       },
     };
   }
@@ -112,10 +116,10 @@ export function electionExercise<State extends Status, Message, Saved>(solution:
     name: 'election-exercise',
     epochs: 'term',
     timers: ['timer'],
-    settings: { agreeing: 0, splitMs: 0 },
+    settings: { agreeing: 0, splitMs: 0, isTie: false },
     survives: ['partition', 'loss', 'delay', 'duplicate', 'reorder', 'kill', 'restart', 'pause'],
     model: null,
-    create: (id, peers) => new Voter(id, peers, solution as Solution),
+    create: (id, peers, { settings }) => new Voter(id, peers, solution as Solution, settings.isTie),
     invariants: (_reach, world, settings) => new ElectionRules(world, settings),
     actions: {
       ask: { reads: true, request: () => null, result: (leader) => (leader === null ? 'no leader' : `n${String(leader)} leads`) },

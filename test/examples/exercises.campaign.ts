@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { cartExercise, electionExercise, gradeStage, type Stage } from '../../src/exercises/index.ts';
+import { type BankCommand, bankExercise, cartExercise, electionExercise, gradeStage, type Stage } from '../../src/exercises/index.ts';
 import { createElection, designs } from './election-designs.ts';
 import { displays } from './election-displays.ts';
 import { firstFailure, loadExercise, mistakes } from './exercises.ts';
@@ -38,6 +38,84 @@ it('a bank may repeat a refusal that it has recorded, although the money has arr
   ];
   const stage: Stage = { title: 'A late retry', hint: '', runs: 1, draw: () => ({ nodes: 3, durationMs: 2000, operations }) };
   expect(gradeStage(exercise, stage)?.violation).toBeUndefined();
+});
+
+it('an election that draws its timeout only once ties for ever', async () => {
+  const exercise = await loadExercise(
+    'solutions/election',
+    'export default electionExercise(solution);',
+    `const fixed = (node, { timeout }) => ({ ...node, random: () => timeout });
+    export default electionExercise({
+      start(node, saved) {
+        const drawn = { timeout: node.random(300, 600) };
+        return { ...solution.start(fixed(node, drawn), saved), ...drawn };
+      },
+      onTimeout: (node, state) => solution.onTimeout(fixed(node, state), state),
+      onMessage: (node, state, ...rest) => solution.onMessage(fixed(node, state), state, ...rest),
+    });`,
+  );
+  for (const seed of [1, 101]) expect(firstFailure(exercise, seed), `seed ${seed}`).toEqual([2, 'stable-leader']);
+});
+
+const changeOf = (command: BankCommand, account: string): number => {
+  if (command.type === 'transfer') return command.amount * (Number(command.to === account) - Number(command.from === account));
+  return command.account !== account ? 0 : command.type === 'deposit' ? command.amount : -command.amount;
+};
+const payerOf = (command: BankCommand): string => (command.type === 'transfer' ? command.from : command.account);
+
+it.each([
+  ['the oldest open request', 1],
+  ['all open requests', Number.POSITIVE_INFINITY],
+])('a bank passes whose tellers decide %s, whoever made it', (_title, most) => {
+  const exercise = bankExercise<{ command: BankCommand; result: 'done' | 'refused' | null }>({
+    *handle(own, log) {
+      yield* log.append([{ command: own, result: null }]);
+      for (;;) {
+        const history = [...(yield* log.read())];
+        const { length } = history;
+        const resultOf = ({ id }: BankCommand) => history.find(({ event }) => event.command.id === id && event.result)?.event.result;
+        const answer = resultOf(own);
+        if (answer) return answer;
+        for (const { command } of history.map(({ event }) => event)) {
+          if (resultOf(command) || history.length - length >= most) continue;
+          const isShort = this.balance(history, payerOf(command), Infinity) + changeOf(command, payerOf(command)) < 0;
+          history.push({ atMs: 0, event: { command, result: isShort ? 'refused' : 'done' } });
+        }
+        yield* log.append(
+          history.slice(length).map(({ event }) => event),
+          length,
+        );
+      }
+    },
+    balance: (history, account, untilMs) =>
+      history.reduce(
+        (sum, { atMs, event }) => sum + (atMs <= untilMs && event.result === 'done' ? changeOf(event.command, account) : 0),
+        0,
+      ),
+  });
+  for (const seed of [1, 101]) expect(firstFailure(exercise, seed), `seed ${seed}`).toBeNull();
+});
+
+it('tellers that spoil each other’s appends are stopped while the log is short', () => {
+  let longest = 0;
+  const exercise = bankExercise<{ command: BankCommand; position: number }>({
+    *handle(command, log) {
+      for (;;) {
+        const history = yield* log.read();
+        longest = Math.max(longest, history.length);
+        if (history.some(({ event }, i) => event.command.id === command.id && event.position === i)) return 'done';
+        if (this.balance(history, payerOf(command), Infinity) + changeOf(command, payerOf(command)) < 0) return 'refused';
+        yield* log.append([{ command, position: history.length }]);
+      }
+    },
+    balance: (history, account, untilMs) =>
+      history.reduce(
+        (sum, { atMs, event }, i) => sum + (atMs <= untilMs && event.position === i ? changeOf(event.command, account) : 0),
+        0,
+      ),
+  });
+  expect(firstFailure(exercise)).toEqual([4, 'no-answer']);
+  expect(longest).toBeLessThan(400);
 });
 
 it('an election that counts votes of old terms fails also with long timeouts', async () => {
@@ -134,7 +212,7 @@ it.each(displays)('an election that shows its term %s passes if it is correct, a
       ['needs only two votes once it has followed a leader', 4],
       ['counts a vote twice', 5],
       ['counts stale votes', 5],
-      ['votes in an older term', 5],
+      ['votes in an older term', 7],
     ] as const) {
       const exercise = createElection(design, mistake, display);
       const rule = gradeStage(exercise, exercise.stages[stage - 1] as Stage)?.violation.invariant;
@@ -183,8 +261,8 @@ it('an election passes in which the voters collect the votes, and one of them te
 
 it.each([
   ['pre-vote', 'counts stale votes', 5],
-  ['plain', 'votes in an older term', 5],
-  ['pre-vote', 'votes in an older term', 5],
+  ['plain', 'votes in an older term', 7],
+  ['pre-vote', 'votes in an older term', 7],
   ['plain', 'saves the term, sends the vote, then saves it', 7],
   ['pre-vote', 'saves the term, sends the vote, then saves it', 7],
   ['ticks', 'saves the term, sends the vote, then saves it', 7],

@@ -29,6 +29,7 @@ export const mistakes: readonly Mistake[] = [
   ['cart', 'compares counts as strings', 6, 'lost-addition', 'Math.max(own.added, added)', '[own.added, added].sort()[1]'],
   ['election', 'returns a new state', 1, 'bad-answer', 'enterTerm(node, state, state.term + 1);', 'return { ...state, term: 1 };'],
   ['election', 'puts a Set into its state', 1, 'plain-data', 'voters: [] });', 'voters: [], seen: new Set() });'],
+  ['election', 'has no time for a second round', 2, 'stable-leader', 'random(300, 600)', 'random(2000, 3500)'],
   ['election', 'always needs three votes', 2, 'stable-leader', '> node.others.length + 1', '> 5'],
   ['election', 'sets no timer after a restart', 6, 'stable-leader', 'saved) {', 'saved) { if (saved === null)'],
   ['election', 'does not save its vote for itself', 7, 'election-safety', save, `if (candidate !== node.id) ${save}`],
