@@ -63,7 +63,7 @@ it('a solution passes with exit code 0, and says so as JSON', async () => {
   expect([code, JSON.parse(out)]).toMatchObject([0, { verdict: 'pass', stages: new Array(5).fill({ verdict: 'pass' }) }]);
 });
 
-it('a wrong argument gets no hint about its stage', async () => {
+it('the stage’s hint is not printed for an invalid argument', async () => {
   writeFileSync(join(folder, 'slip.mts'), readFileSync(solution('election'), 'utf8').replace('setTimer(100)', 'setTimer(-1)'));
   const { out } = await run('simulate ./slip.mts');
   expect(out).toContain('calls setTimer(-1)');

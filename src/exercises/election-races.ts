@@ -32,7 +32,7 @@ export function lateVote(random: Random): Run {
   ]);
 }
 
-/** The votes of an election begin with its first messages, or after a pre-vote. This is a moment just before the requests leave. */
+/** The time from waking until just before the vote requests leave. Even runs assume no pre-vote, and odd runs one round trip for it. */
 const askedAfterMs = (run: number): number => (run % 2 === 0 ? 0 : 29);
 
 export const lose = (links: readonly string[], atMs: number, untilMs: number): Fault => ({
@@ -43,7 +43,7 @@ export const lose = (links: readonly string[], atMs: number, untilMs: number): F
   forMs: untilMs - atMs,
 });
 
-/** The longest timeout of a solution is unknown, so runs take turns to guess it. */
+/** The solution's longest election timeout is unknown, so successive runs assume 300, 600 and 1,000 ms. */
 const guessTimeoutMs = (run: number): number => [300, 600, 1000][run % 3] as number;
 
 /** The node's timer takes ten times as long. */

@@ -96,7 +96,7 @@ it.each([
   for (const seed of [1, 101]) expect(firstFailure(exercise, seed), `seed ${seed}`).toBeNull();
 });
 
-it('tellers that spoil each other’s appends are stopped while the log is short', () => {
+it('a livelock between tellers fails as no-answer before the log has 400 events', () => {
   let longest = 0;
   const exercise = bankExercise<{ command: BankCommand; position: number }>({
     *handle(command, log) {

@@ -13,8 +13,8 @@ import type { Io } from '../shell/verb.ts';
 export const exerciseOptions: readonly string[] = ['seed', 'save', 'json'];
 
 const FOLDER = '.lightcone/exercises';
-/** Their messages say what to do, and a stage's hint is about something else. */
-const SLIPS: readonly string[] = ['plain-data', 'bad-argument', 'bad-answer', 'node-failed'];
+/** Violations that are programming errors. The stage's hint is about the algorithm, so it is not printed for them. */
+const PROGRAMMING_ERRORS: readonly string[] = ['plain-data', 'bad-argument', 'bad-answer', 'node-failed'];
 
 /** Without `--save`, the file is named by the run's hash, so it replaces only a copy of the same run. */
 function save({ replay }: StageFailure, asked: string | undefined): string {
@@ -62,7 +62,7 @@ function showFailure(io: Io, exercise: Exercise, { hint }: Stage, { violation, s
   for (const [title, lines] of Object.entries({ Faults: faults, Operations: operations }))
     if (lines.length > 0) io.out([`${title}:`, ...lines].join('\n  '));
   io.out(wrapped(`=> ${violation.message}`, '', io.width));
-  io.out(SLIPS.includes(violation.invariant) ? '' : `\n${wrapped(`Hint: ${hint}`, '', io.width)}`);
+  io.out(PROGRAMMING_ERRORS.includes(violation.invariant) ? '' : `\n${wrapped(`Hint: ${hint}`, '', io.width)}`);
 }
 
 export function simulateExercise(path: string, exercise: Exercise, args: Arguments, io: Io): number {
