@@ -15,8 +15,8 @@ beforeAll(() => {
   breaks = withProgram([readDeclarations(root), ...names.map(loadRelease)], (loaded) => names.map((_, i) => findBreaks(loaded, i + 1, 0)));
 });
 
-it('the first three releases are guarded', () => {
-  expect(names).toEqual(expect.arrayContaining(['832b9c7', 'c06e937', '0343bf1b']));
+it('the first four releases are guarded', () => {
+  expect(names).toEqual(expect.arrayContaining(['832b9c7', 'c06e937', '0343bf1b', '034662f3']));
 });
 
 it.each(names)('programs written against %s still compile: restore what differs, or give a reason in api-guard/accepted.ts', (name) => {
