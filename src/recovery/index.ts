@@ -5,7 +5,7 @@ export { type HostCommands, parseHostCommands } from './host-commands.ts';
 export type { Journal, JournalRecord } from './journal.ts';
 export { losersOf, planOf, type RecoveryPlan, winnerOf } from './plan.ts';
 export { lockFolder, type RecoveryFolder, recoveriesIn, savedRecoveryIn, siblingsOf } from './recovery-folder.ts';
-export type { ReapplyOutcome, ReapplyState } from './saved-recovery.ts';
+export type { ReapplyOutcome, ReapplyState, SkipCause } from './saved-recovery.ts';
 export { fingerprintOf, movedBy, refusal, type Side, type Situation } from './situation.ts';
 export type { Assessment, HeldTransaction, Prevention, RecoverableCluster, SavedWrites, ShownWrite } from './step.ts';
 export { printable, type Surroundings } from './step-context.ts';

@@ -11,6 +11,17 @@ import type { SavedCopy, SavedWrites } from './step.ts';
  */
 export type ReapplyState = 'applied' | 'earlier' | 'skipped' | 'busy';
 
+/**
+ * Why a group was skipped. The headline of `reapply` counts transactions by cause.
+ * - `conflict`: the winner wrote the same data, or refuses the write.
+ * - `shared-number`: the group contains a number that both sides gave out.
+ * - `unacknowledged`: the client may never have learnt of the commit, and may have repeated it at the winner.
+ * - `deleted-by-winner`: the winner may have created and deleted the same row or key.
+ * - `dependent`: the group needs another group that is not put back.
+ * - `unverifiable`: the evidence that would show the group to be safe is missing.
+ */
+export type SkipCause = 'conflict' | 'shared-number' | 'unacknowledged' | 'deleted-by-winner' | 'dependent' | 'unverifiable';
+
 /** What became of a group of transactions, which is put back whole or not at all. */
 export interface ReapplyOutcome {
   readonly node: string;
@@ -22,6 +33,8 @@ export interface ReapplyOutcome {
   readonly writes: number;
   readonly state: ReapplyState;
   readonly reason: string | null;
+  /** Only for a skipped group. The default is `conflict`. */
+  readonly cause?: SkipCause | undefined;
 }
 
 export interface ReapplyRequest {

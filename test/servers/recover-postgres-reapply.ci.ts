@@ -154,7 +154,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
 
     const dry = await lightcone('recover reapply lightcone-recovery');
     expect(dry.out).toMatch(
-      /^Dry run, nothing was changed: 7 transactions would be put back, 25 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
+      /^NOT put back: 25 of 32 [\s\S]+Dry run, nothing was changed: 7 transactions would be put back, 25 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
     );
     expect(outcomes('reapply-dry-run.jsonl')).toEqual(expected('applied', 'applied', 'applied'));
     expect(await winner.sql('SELECT concat(count(*), (SELECT count(*) FROM pg_largeobject_metadata)) FROM names')).toBe('00');

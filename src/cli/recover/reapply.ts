@@ -4,8 +4,6 @@ import { exitCodes } from '../../core/index.ts';
 import {
   lockFolder,
   printable,
-  type ReapplyOutcome,
-  type ReapplyState,
   type RecoveryFolder,
   type RecoveryPlan,
   refusal,
@@ -16,28 +14,10 @@ import {
 } from '../../recovery/index.ts';
 import { shellWord } from '../../report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
-import { counted } from '../shell/report.ts';
 import { type Section, sectionsAsText } from '../shell/sections.ts';
 import type { Io } from '../shell/verb.ts';
 import { ADDRESSES, clusterOptions, withoutPassword } from './cluster-options.ts';
-
-/** The report file has all. */
-const SHOWN_GROUPS = 10;
-const LONGEST_REASON = 300;
-
-class Totals {
-  readonly transactions: { [state in ReapplyState]: number } = { applied: 0, earlier: 0, skipped: 0, busy: 0 };
-  readonly examples: string[] = [];
-  leftOut = 0;
-
-  add({ database, group, transactions, state, reason }: ReapplyOutcome): void {
-    this.transactions[state] += transactions.length;
-    if (reason === null || ++this.leftOut > SHOWN_GROUPS) return;
-    const more = transactions.length > 1 ? ` and ${transactions.length - 1} more` : '';
-    const name = transactions.length === 0 ? '' : ` (transaction ${transactions[0]}${more})`;
-    this.examples.push(printable(`${database}, group ${group}${name}: ${reason.slice(0, LONGEST_REASON)}.`));
-  }
-}
+import { ReapplyTotals } from './reapply-totals.ts';
 
 async function verifiedSaves({ journal, files }: RecoveryFolder, progress: (text: string) => void): Promise<readonly SavedWrites[]> {
   const records = journal.kept.filter((record) => record.type === 'saved');
@@ -55,21 +35,14 @@ async function verifiedSaves({ journal, files }: RecoveryFolder, progress: (text
   return records.map(({ saved }) => saved);
 }
 
-function printReport(totals: Totals, gaps: readonly string[], report: string, args: Arguments, io: Io): void {
+function printReport(totals: ReapplyTotals, gaps: readonly string[], report: string, args: Arguments, io: Io): void {
   const isDryRun = !args.has('apply');
-  const { applied, earlier, skipped, busy } = totals.transactions;
-  const parts = [
-    `${counted(applied, 'transaction')} ${isDryRun ? 'would be put back' : 'put back'}`,
-    ...(earlier === 0 ? [] : [`${earlier} put back earlier`]),
-    `${skipped} skipped`,
-    ...(busy === 0 ? [] : [`${busy} postponed because the winner's clients needed their rows: run the command again`]),
-  ];
-  const more = totals.leftOut > SHOWN_GROUPS ? [`And ${totals.leftOut - SHOWN_GROUPS} more groups.`] : [];
   const sections: readonly Section[] = [
-    { title: 'Not put back', lines: [...totals.examples, ...more] },
+    { title: 'Not put back', lines: totals.examples },
     { title: 'Only in the full copy', lines: gaps.map((gap) => printable(`${gap}.`)) },
   ];
-  const headline = `${isDryRun ? 'Dry run, nothing was changed: ' : ''}${parts.join(', ')}.`;
+  const headline = totals.headline(isDryRun, gaps.length);
+  const { applied } = totals.transactions;
   const command = `npx lightcone recover ${args.words.map(withoutPassword).map(shellWord).join(' ')} --apply`;
   const filled = sections.filter(({ lines }) => lines?.length !== 0);
   io.out(
@@ -96,7 +69,7 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
   const saves = await verifiedSaves(folder, progress);
   const address = given ?? folder.journal.recall<{ readonly [node: string]: string }>(ADDRESSES)?.[keep];
   if (address === undefined) throw usageError(`the folder does not have the address of ${keep}: write it after the folder`);
-  const [totals, isDryRun] = [new Totals(), !args.has('apply')];
+  const [totals, isDryRun] = [new ReapplyTotals(), !args.has('apply')];
   const report = isDryRun ? 'reapply-dry-run.jsonl' : 'reapply.jsonl';
   const lock = await lockFolder(folder.files.folder);
   const writing = folder.files.write(report, (file) =>
@@ -116,7 +89,13 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
   await writing.finally(() => lock.release());
   const gaps = saves.flatMap((saved) => saved.gaps);
   if (args.has('json'))
-    io.out(JSON.stringify({ isDryRun, transactions: totals.transactions, gaps, report: folder.files.path(report) }, null, 2));
+    io.out(
+      JSON.stringify(
+        { isDryRun, transactions: totals.transactions, notPutBack: totals.notPutBack, gaps, report: folder.files.path(report) },
+        null,
+        2,
+      ),
+    );
   else printReport(totals, gaps, folder.files.path(report), args, io);
   return totals.transactions.busy === 0 ? exitCodes.pass : exitCodes.unknown;
 }

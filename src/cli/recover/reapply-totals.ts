@@ -1,0 +1,69 @@
+/** Counts the outcomes of a reapply. The headline begins with what is not put back, and why. */
+import { printable, type ReapplyOutcome, type ReapplyState, type SkipCause } from '../../recovery/index.ts';
+import { counted } from '../shell/report.ts';
+
+/** The report file has all groups. */
+const SHOWN_GROUPS = 10;
+const LONGEST_REASON = 300;
+
+type Cause = SkipCause | 'busy';
+
+const CAUSE_LABELS: { readonly [cause in Cause]: string } = {
+  conflict: 'in conflict with the winner',
+  'shared-number': 'with a number that both sides gave out',
+  unacknowledged: 'possibly never acknowledged',
+  'deleted-by-winner': 'with data that the winner may have created and deleted',
+  dependent: 'depending on a transaction that is not put back',
+  unverifiable: 'that cannot be checked',
+  busy: 'postponed',
+};
+
+export class ReapplyTotals {
+  readonly transactions: { [state in ReapplyState]: number } = { applied: 0, earlier: 0, skipped: 0, busy: 0 };
+  readonly #byCause = new Map<Cause, number>();
+  readonly #examples: string[] = [];
+  #groupsLeftOut = 0;
+  #writesOfUnknownTransactions = 0;
+
+  add({ database, group, transactions, writes, state, reason, cause = 'conflict' }: ReapplyOutcome): void {
+    this.transactions[state] += transactions.length;
+    if (state === 'skipped' || state === 'busy') {
+      const key = state === 'busy' ? state : cause;
+      if (transactions.length === 0) this.#writesOfUnknownTransactions += writes;
+      else this.#byCause.set(key, (this.#byCause.get(key) ?? 0) + transactions.length);
+    }
+    if (reason === null || ++this.#groupsLeftOut > SHOWN_GROUPS) return;
+    const more = transactions.length > 1 ? ` and ${transactions.length - 1} more` : '';
+    const name = transactions.length === 0 ? '' : ` (transaction ${transactions[0]}${more})`;
+    this.#examples.push(printable(`${database}, group ${group}${name}: ${reason.slice(0, LONGEST_REASON)}.`));
+  }
+
+  get examples(): readonly string[] {
+    const hidden = this.#groupsLeftOut - SHOWN_GROUPS;
+    return hidden > 0 ? [...this.#examples, `And ${counted(hidden, 'more group')}.`] : this.#examples;
+  }
+
+  get notPutBack(): { readonly transactions: { readonly [cause in Cause]?: number }; readonly writesOfUnknownTransactions: number } {
+    return { transactions: Object.fromEntries(this.#byCause), writesOfUnknownTransactions: this.#writesOfUnknownTransactions };
+  }
+
+  /** `gaps` counts the parts of the loser's data that were not saved write by write. */
+  headline(isDryRun: boolean, gaps: number): string {
+    const { applied, earlier, skipped, busy } = this.transactions;
+    const causes = [...this.#byCause].sort(([, a], [, b]) => b - a).map(([cause, count]) => `${count} ${CAUSE_LABELS[cause]}`);
+    const missing: string[] = [];
+    if (causes.length > 0)
+      missing.push(`${skipped + busy} of ${counted(applied + earlier + skipped + busy, 'transaction')} (${causes.join(', ')})`);
+    if (this.#writesOfUnknownTransactions > 0)
+      missing.push(`${counted(this.#writesOfUnknownTransactions, 'difference')} whose transactions are not known`);
+    if (gaps > 0) missing.push(`what is only in the full copy (${counted(gaps, 'item')} below)`);
+    const states = [
+      `${counted(applied, 'transaction')} ${isDryRun ? 'would be put back' : 'put back'}`,
+      ...(earlier === 0 ? [] : [`${earlier} put back earlier`]),
+      `${skipped} skipped`,
+      ...(busy === 0 ? [] : [`${busy} postponed because the winner's clients needed their rows: run the command again`]),
+    ];
+    const summary = `${isDryRun ? 'Dry run, nothing was changed: ' : ''}${states.join(', ')}.`;
+    return missing.length === 0 ? summary : `NOT put back: ${missing.join('; ')}.\n${summary}`;
+  }
+}
