@@ -32,10 +32,13 @@ const ownWrites = (time: Timing) => ({
 const CANCELS = 12;
 
 export const postgresScenarios = scenarios('postgres', {
-  default: (time) => ({
-    about: 'The primary is cut off, and a standby is promoted. Both accept writes. Those of the old primary are lost when it rejoins.',
+  default: (time, { nodes }) => ({
     ...replication,
-    faults: cutPromoteRejoin(time),
+    about:
+      nodes === 1
+        ? 'The only server is killed and restarted. Acknowledged writes survive.'
+        : 'The primary is cut off, and a standby is promoted. Both accept writes. Those of the old primary are lost when it rejoins.',
+    faults: nodes === 1 ? [time.during(0.3, 0.5, { fault: 'kill', node: 'n1' })] : cutPromoteRejoin(time),
   }),
   'async-promote': (time) => ({
     about: 'The primary is cut off, and a standby is promoted. Both accept writes. Those of the old primary are lost when it rejoins.',
