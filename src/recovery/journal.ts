@@ -44,7 +44,7 @@ function recordsIn(text: string, path: string): JournalRecord[] {
     const refuse = (what: string): never => {
       throw new LightconeError('LC_FILE', `${path}, line ${i + 1}, ${what}`, { path, line: i + 1 });
     };
-    const damaged = 'is no record of a recovery journal: restore the file, or start anew with another --folder';
+    const damaged = 'is no record of a recovery journal: restore the file, or start a new recovery in another folder';
     let record: JournalRecord | null = null;
     try {
       record = JSON.parse(line) as JournalRecord | null;

@@ -2,7 +2,7 @@
 import { LightconeError } from '../core/index.ts';
 import { isAnswering, lineageOf, type ReplicationGraph } from '../monitor/index.ts';
 import type { HostAction } from './host-commands.ts';
-import { ServerError, type StepContext } from './step.ts';
+import { type Check, ServerError, type StepContext } from './step.ts';
 
 /** Runs the configured command, or prints `printed` for a person. Returns when `check` holds. */
 export async function onHost(
@@ -10,7 +10,7 @@ export async function onHost(
   node: string,
   action: HostAction,
   printed: readonly (readonly string[])[],
-  check: () => Promise<true | string>,
+  check: Check,
   values: { readonly [name: string]: string } = {},
 ): Promise<void> {
   if ((await check().catch((error: unknown) => (error instanceof ServerError ? '' : Promise.reject(error)))) === true) return;

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { LightconeError } from '../core/index.ts';
 import { nodeFiles, syncDirectorySync, writeAtomically } from '../durable-write/index.ts';
@@ -14,9 +15,13 @@ const BUFFER_BYTES = 1 << 20;
 export function diskError(error: unknown, path: string): unknown {
   const { code, syscall } = error as NodeJS.ErrnoException;
   if (error instanceof LightconeError || syscall === undefined) return error;
+  // Every subcommand gets here, and each names its folder in another way, so the advice names no option.
+  const elsewhere = path.startsWith(join(tmpdir(), 'lightcone-copy-'))
+    ? 'set TMPDIR to another folder'
+    : 'move the folder of the recovery and name its new place';
   if (code !== 'ENOSPC' && code !== 'EDQUOT' && code !== 'EFBIG')
-    return new LightconeError('LC_FILE', `${path} cannot be used (${code}): check its permissions, or choose another --folder`, { path });
-  const advice = 'free some space, or move the folder and name it with --folder; then run the same command again';
+    return new LightconeError('LC_FILE', `${path} cannot be used (${code}): check its permissions, or ${elsewhere}`, { path });
+  const advice = `free some space, or ${elsewhere}; then run the same command again`;
   return new LightconeError('LC_DISK_FULL', `there is no space left for ${path}: ${advice}`, { path });
 }
 

@@ -1,18 +1,19 @@
 /** What a step works with: the journal, the files, waiting, a person, and host commands. */
 import { existsSync, readdirSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../core/index.ts';
 import { shellWord } from '../report/index.ts';
 import { type HostAction, type HostCommands, hostAndPort, withValues } from './host-commands.ts';
 import { runDetached } from './host-process.ts';
+import { poll } from './poll.ts';
 import type { RecoveryFolder } from './recovery-folder.ts';
 import { fileNameOf } from './saved-files.ts';
 import { refusal } from './situation.ts';
-import { type SavedCopy, type SavedWrites, ServerError, type StepContext } from './step.ts';
+import type { Check, SavedCopy, SavedWrites, StepContext } from './step.ts';
 
 /** How long a server may make no progress, unless the user says otherwise. */
 const STALLED_MS = 120_000;
-const POLL_MS = 100;
+/** A host command shows no progress, so it gets at least this long. */
+const MIN_COMMAND_MS = 10_000;
 
 /** Names from a server must not control a terminal. */
 export const printable = (text: string): string =>
@@ -20,7 +21,7 @@ export const printable = (text: string): string =>
 
 export interface Surroundings {
   readonly hosts: HostCommands;
-  /** How long to wait for a person, or for a server that makes no progress. */
+  /** How long to wait for a person, a host command, or a server that makes no progress. */
   readonly waitMs?: number | undefined;
   /** A person states that a full copy of each loser exists elsewhere. */
   readonly hasCopy?: boolean;
@@ -44,6 +45,7 @@ export class JournalledContext implements StepContext {
   readonly saved: SavedWrites[] = [];
   readonly copies: SavedCopy[] = [];
   #isVerified = false;
+  #lastActivityMs = 0;
   readonly #journal: RecoveryFolder['journal'];
   readonly #surroundings: Surroundings;
   readonly #step: string;
@@ -107,14 +109,15 @@ export class JournalledContext implements StepContext {
 
   progress(text: string): void {
     this.checkInterruption();
+    this.#lastActivityMs = performance.now();
     this.#surroundings.progress(printable(text));
   }
 
-  until(what: string, check: () => Promise<true | string>): Promise<void> {
+  until(what: string, check: Check): Promise<void> {
     return this.#poll(what, check, this.#surroundings.waitMs ?? STALLED_MS);
   }
 
-  async askOperator(request: string, commands: readonly (readonly string[])[], check: () => Promise<true | string>): Promise<void> {
+  async askOperator(request: string, commands: readonly (readonly string[])[], check: Check): Promise<void> {
     this.say(`Waiting for you. ${request}:`);
     for (const words of commands) this.say(`  $ ${words.map(shellWord).join(' ')}`);
     await this.#poll('the commands above have been run', check, this.#surroundings.waitMs ?? Number.POSITIVE_INFINITY);
@@ -133,9 +136,15 @@ export class JournalledContext implements StepContext {
     const base = this.files.path(`commands/${fileNameOf(node)}-${action}-${rounds + failures}`);
     // The arguments are not shown, because they may hold a password.
     this.say(`Running the command \`${action}\` of ${node}.`);
-    const result = await runDetached(words, base, action === 'start' ? withoutPasswords(process.env) : process.env, () =>
-      this.progress(`the command \`${action}\` of ${node} is running`),
-    );
+    const deadlineMs = performance.now() + Math.max(MIN_COMMAND_MS, this.#surroundings.waitMs ?? Number.POSITIVE_INFINITY);
+    const result = await runDetached(words, base, action === 'start' ? withoutPasswords(process.env) : process.env, () => {
+      this.progress(`the command \`${action}\` of ${node} is running`);
+      if (performance.now() > deadlineMs)
+        throw new LightconeError(
+          'LC_TIMEOUT',
+          `gave up waiting for the command \`${action}\` of ${node}, which keeps running: read ${base}.log, and run the same command again to wait longer`,
+        );
+    });
     if (result === 0) return;
     this.forgetHostCommand(node, action);
     const outcome = typeof result === 'number' ? `exit code ${result}` : result;
@@ -156,20 +165,7 @@ export class JournalledContext implements StepContext {
     this.remember(failuresKey(node, action), (this.recall<number>(failuresKey(node, action)) ?? 0) + 1);
   }
 
-  async #poll(what: string, check: () => Promise<true | string>, patienceMs: number): Promise<void> {
-    const failed = (error: Error): string => {
-      if (!(error instanceof ServerError)) throw error;
-      return error.message;
-    };
-    let [missing, sinceMs] = ['', performance.now()];
-    for (let pauseMs = 5; ; pauseMs = Math.min(POLL_MS, 2 * pauseMs)) {
-      const result = await check().catch(failed);
-      if (result === true) return;
-      if (result !== missing) [missing, sinceMs] = [result, performance.now()];
-      this.progress(`waiting until ${what}: ${missing}`);
-      if (performance.now() - sinceMs > patienceMs)
-        throw new LightconeError('LC_TIMEOUT', `gave up waiting until ${what} (${missing}): correct that, and run the same command again`);
-      await sleep(pauseMs);
-    }
+  #poll(what: string, check: Check, timeoutMs: number): Promise<void> {
+    return poll(what, check, { timeoutMs, report: (text) => this.progress(text), lastActivityMs: () => this.#lastActivityMs });
   }
 }

@@ -62,6 +62,10 @@ export interface SavedWrites {
   readonly files: readonly { readonly path: string; readonly use: string }[];
 }
 
+/** What a wait still lacks. `remaining` counts the work that is left, such as bytes, in one unit for the whole wait. */
+export type Pending = string | { readonly text: string; readonly remaining: number };
+export type Check = () => Promise<true | Pending>;
+
 export interface StepContext {
   readonly files: SavedFiles;
   /** Aborts on Ctrl-C. */
@@ -87,12 +91,12 @@ export interface StepContext {
   /** Throws LC_INTERRUPTED after Ctrl-C, so long loops call it. */
   progress(text: string): void;
   /**
-   * Polls until `check` returns true. A text says what is still missing. Throws LC_TIMEOUT if that text stays the same for too long.
-   * A ServerError counts as such a text.
+   * Polls until `check` returns true. Throws LC_TIMEOUT after the time of `--wait`, which only a new minimum of `remaining` restarts.
+   * A ServerError counts as pending.
    */
-  until(what: string, check: () => Promise<true | string>): Promise<void>;
+  until(what: string, check: Check): Promise<void>;
   /** Prints the commands, and polls until a person has run them. */
-  askOperator(request: string, commands: readonly (readonly string[])[], check: () => Promise<true | string>): Promise<void>;
+  askOperator(request: string, commands: readonly (readonly string[])[], check: Check): Promise<void>;
   /** Whether the user's configuration has this command. */
   hasHostCommand(node: string, action: HostAction): boolean;
   /**

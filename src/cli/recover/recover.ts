@@ -214,7 +214,12 @@ export const recoverVerb: Verb = {
       excludes: ['apply'],
     },
     { name: 'replan', kind: 'flag', summary: 'replace the plan of an unfinished recovery after the situation has changed' },
-    { name: 'wait', kind: 'text', value: 'TIME', summary: 'stop after waiting this long; default: 2m for a server, no limit for a person' },
+    {
+      name: 'wait',
+      kind: 'text',
+      value: 'TIME',
+      summary: 'stop after waiting this long without progress; default: 2m for a server, no limit for a person or a host command',
+    },
     { name: 'timeout', kind: 'text', value: 'TIME', summary: 'how long a server may take to answer', default: `${TIMEOUT_MS}ms` },
     { name: 'json', kind: 'flag', summary: 'print the plan, or the result of `reapply`, as JSON', excludes: ['undo'] },
     {

@@ -74,7 +74,7 @@ async function compareOnce(
     const position = tables.length === 0 ? 0 : await winner.flushedPosition();
     await context.until(`${standby.node} has caught up`, async () => {
       const left = position - (await standby.flushedPosition());
-      return left <= 0 || `${left} bytes are left`;
+      return left <= 0 || { text: `${left} bytes are left`, remaining: left };
     });
     return await withSession(standby.open(database), async (own) => {
       await own.rows('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT 1');

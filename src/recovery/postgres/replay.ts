@@ -5,7 +5,7 @@
 import { isAnswering, type ReplicationGraph } from '../../monitor/index.ts';
 import { hasStopped } from '../on-host.ts';
 import { refusal } from '../situation.ts';
-import type { Step, StepContext } from '../step.ts';
+import type { Pending, Step, StepContext } from '../step.ts';
 import { saveResultOf } from './save.ts';
 import type { Server } from './server.ts';
 import { changing, earlierValues, restoring } from './settings.ts';
@@ -20,12 +20,12 @@ type Look = () => Promise<ReplicationGraph>;
 
 const pausedKey = (node: string): string => `replay was paused at ${node}`;
 
-export async function hasReplayedAll(look: Look, node: string): Promise<true | string> {
+export async function hasReplayedAll(look: Look, node: string): Promise<true | Pending> {
   const server = (await look()).servers.filter(isAnswering).find((one) => one.node === node);
   if (server === undefined) return 'it does not answer';
   const { position, received = position } = server.view;
   if (received === null) return `it is at position ${position}, and has more WAL in its files`;
-  return received <= position || `${received - position} bytes are left`;
+  return received <= position || { text: `${received - position} bytes are left`, remaining: received - position };
 }
 
 /** Journals the delay, and turns it off. */
