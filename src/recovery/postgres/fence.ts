@@ -6,6 +6,7 @@
 import { FENCE_DATABASE, FENCE_STANDBY, standbysNeeded } from '../../monitor/index.ts';
 import { ServerError, type Step, type StepContext } from '../step.ts';
 import { closedDatabases, closedRoles, withoutRules, withRules } from './access-rules.ts';
+import { recordInterruptions, recordReplication, recordSessionsEnded } from './acknowledgements.ts';
 import { synchronousKey } from './prevention.ts';
 import { IS_FENCED, IS_SUPERUSER, RESCUER, type Server } from './server.ts';
 import { APPLICATION, NOT_ADMITTED, withSession } from './session.ts';
@@ -81,9 +82,13 @@ async function fence(server: Server, context: StepContext): Promise<void> {
     });
   const check = async (): Promise<true | string> => {
     const closed = await isClosed();
-    return closed === true ? await isEmpty() : closed;
+    if (closed !== true) return closed;
+    await recordInterruptions(context, server);
+    return await isEmpty();
   };
+  await recordReplication(context, server);
   await server.asSuperuser(context, 'fence', isSuperuser ? statements : [...statements, 'SELECT pg_sleep(1)', END_SESSIONS], check);
+  await recordSessionsEnded(context, server);
   context.say(`Fenced: ${server.node} refuses logins of applications (SQLSTATE ${NOT_ADMITTED}) and writes (${READ_ONLY}).`);
 }
 

@@ -3,6 +3,7 @@
 import type { Side } from '../situation.ts';
 import { Redo, type Step, type StepContext } from '../step.ts';
 import { Tally } from '../tally.ts';
+import { findUnacknowledged } from './acknowledgements.ts';
 import { type Saving, saveDatabase, saveUnreadDatabases } from './rows/save-database.ts';
 import { advanceSequences } from './sequences.ts';
 import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
@@ -95,6 +96,7 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
     context,
     servers: [server, winner[0]],
     histories: () => history.current(position),
+    whyUnacknowledged: await findUnacknowledged(context, server, winner[0]),
     folder: context.folderToSave(server.node),
     tally: new Tally(),
     compared: new Set(),
@@ -115,7 +117,7 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
     snapshot,
     position,
     hasGaps: gaps.length > 0,
-    hasWal: history.problem === null,
+    hasWal: history.isInPgWal,
     hasTransactions: true,
   };
   for (const gap of gaps.slice(0, SAID_GAPS)) context.say(`Not saved row by row: ${gap}.`);

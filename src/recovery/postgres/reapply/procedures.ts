@@ -16,6 +16,7 @@ const ATTEMPTS = 6;
 const [LOCK_TIMEOUT, LOOK_INTERVAL] = ['40ms', '15ms'];
 /** The ledger begins with the id of the save. A byte for each group follows. */
 const ID_BYTES = 16;
+const LEDGER_COMMENT = 'lightcone recover: the saved transactions that were put back';
 
 const SETTINGS = {
   ...TEXT_SETTINGS,
@@ -50,8 +51,31 @@ BEGIN
   END LOOP;
   IF NOT creates THEN RETURN NULL; END IF;
   PERFORM lo_from_bytea(ledger::oid, uuid_send(save));
-  EXECUTE format('COMMENT ON LARGE OBJECT %s IS %L', ledger, 'lightcone recover: the saved transactions that were put back');
+  EXECUTE format('COMMENT ON LARGE OBJECT %s IS %L', ledger, '${LEDGER_COMMENT}');
   RETURN ledger;
+END $$;
+`;
+
+/**
+ * `pg_dump` reads every large object, which `pg_read_all_data` does not permit, and a restore must be able to set the object's owner.
+ * So everyone may read a ledger, and the application's role owns it: the database's owner, or else the owner of most tables.
+ * This also repairs the ledgers of earlier recoveries.
+ */
+const SHARE_LEDGERS = `CREATE FUNCTION pg_temp.lightcone_share_ledgers() RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  application oid := (SELECT r.oid FROM pg_roles r, pg_database d, LATERAL (SELECT count(*) FROM pg_class WHERE relowner = r.oid) owned
+    WHERE datname = current_database() AND (r.oid = datdba OR owned.count > 0) ORDER BY rolsuper, r.oid <> datdba, owned.count DESC LIMIT 1);
+  ledger record;
+BEGIN
+  FOR ledger IN SELECT m.* FROM pg_largeobject_metadata m JOIN pg_description ON (objoid, classoid) = (m.oid, 'pg_largeobject'::regclass)
+      WHERE description = '${LEDGER_COMMENT}' AND pg_has_role(lomowner, 'USAGE') LOOP
+    IF NOT EXISTS (SELECT FROM aclexplode(ledger.lomacl) WHERE grantee = 0 AND privilege_type = 'SELECT') THEN
+      EXECUTE format('GRANT SELECT ON LARGE OBJECT %s TO PUBLIC', ledger.oid);
+    END IF;
+    IF ledger.lomowner <> application AND pg_has_role(application, 'USAGE') THEN
+      EXECUTE format('ALTER LARGE OBJECT %s OWNER TO %s', ledger.oid, application::regrole);
+    END IF;
+  END LOOP;
 END $$;
 `;
 
@@ -183,6 +207,7 @@ DECLARE
   numbers int[];
   is_decided boolean;
 BEGIN
+  IF NOT is_dry THEN PERFORM pg_temp.lightcone_share_ledgers(); END IF;
   PERFORM set_config('session_replication_role', 'replica', false), set_config('lock_timeout', '${LOCK_TIMEOUT}', false),
     set_config('synchronous_commit', 'off', false);
   FOR numbers IN SELECT array_agg(id ORDER BY id) FROM pg_temp.lightcone_groups WHERE state IS NULL
@@ -215,5 +240,5 @@ END`)};\n`;
 /** Each part is sent on its own, so that the settings hold for what follows. */
 export const setUpSql = (database: string, id: string): readonly string[] => [
   settingsSql(),
-  guardSql(database, id) + TABLES + LEDGER + GIVE_WAY + AWAIT_WRITERS + PUT_BACK + DECIDE + ATTEMPT + REAPPLY,
+  guardSql(database, id) + TABLES + LEDGER + SHARE_LEDGERS + GIVE_WAY + AWAIT_WRITERS + PUT_BACK + DECIDE + ATTEMPT + REAPPLY,
 ];

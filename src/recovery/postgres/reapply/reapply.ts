@@ -14,6 +14,7 @@ import { literal } from '../sql-text.ts';
 import { sqlNameOf, tablesOf } from '../tables.ts';
 import { GAVE_WAY, lockKeyOf, setUpSql } from './procedures.ts';
 import { GROUPS_FILE, GroupSql, type NamedRow, ROWS_FILE, type SavedDatabase, type SavedGroup, type SavedRow } from './saved-groups.ts';
+import { causeOf } from './skip-causes.ts';
 import { tableFunctions } from './table-functions.ts';
 
 /** A batch ends with the first family after this many groups and writes. */
@@ -172,7 +173,16 @@ async function reapplyFile(request: ReapplyRequest, server: Server, node: string
   if (saved.format !== 1) throw new LightconeError('LC_FILE', `${files.path(path)} has format ${saved.format}, not 1: update lightcone`);
   const [groups, { database }] = [lines as AsyncIterable<SavedGroup>, saved];
   const report: Report = ({ group, transactions, writes }, state, reason) =>
-    request.report({ node, database, group, transactions, writes, state, reason });
+    request.report({
+      node,
+      database,
+      group,
+      transactions,
+      writes,
+      state,
+      reason,
+      cause: state === 'skipped' ? causeOf(reason ?? '') : undefined,
+    });
   const open = (): Promise<Session | null> =>
     server.open(database).catch((error: unknown) => (isRefusal(error) && error.reason === NO_SUCH_DATABASE ? null : Promise.reject(error)));
   const session = saved.isUnread === true ? null : await open();

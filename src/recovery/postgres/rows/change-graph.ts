@@ -29,6 +29,8 @@ export interface Resolved {
 export class ChangeGraph {
   /** For each change, the number of its transaction. */
   readonly writers = new NumberList(Int32Array);
+  /** Between transactions, and not between changes. */
+  readonly dependencies: Needs = { from: [], to: [] };
   readonly #rows = new NumberList(Float64Array);
   /** Twice the place in `ORDER`, plus 1 if it provides a reference. */
   readonly #flags = new NumberList(Uint8Array);
@@ -47,6 +49,14 @@ export class ChangeGraph {
   refersTo(child: string, parent: string): void {
     this.#references.from.push(numberOf(child));
     this.#references.to.push(numberOf(parent));
+  }
+
+  /** A transaction has locked a row that another transaction wrote, or contains its identifier. */
+  dependsOn(transaction: number, needed: number): void {
+    const { from, to } = this.dependencies;
+    if (transaction === needed || (from.at(-1) === transaction && to.at(-1) === needed)) return;
+    from.push(transaction);
+    to.push(needed);
   }
 
   /** A row can be changed only after another one. */

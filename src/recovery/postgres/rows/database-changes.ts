@@ -4,6 +4,7 @@
  */
 
 import { GaveWay, givingWay } from '../give-way.ts';
+import { DELETED_BY_WINNER } from '../reapply/skip-causes.ts';
 import { isRefusal, type Session } from '../session.ts';
 import { haveSameShape, labelOf, sourceOf, type Table } from '../tables.ts';
 import { databaseOf } from '../wal/since-fork.ts';
@@ -128,10 +129,12 @@ export class DatabaseChanges {
     if (table.isUnlogged) obstacle = 'the table is unlogged, so it was never replicated';
     const writers = history?.writers ?? [];
     let isUndecided = false;
+    const inserters = new Set<number>();
     const failure = await this.#attempt(table.oid, async () => {
       if (shared !== null) await this.#lock(shared);
       for await (const changes of new TableChanges(comparison, table, shared, history, obstacle).read()) {
         isUndecided ||= changes.some(({ conflict }) => conflict === UNDECIDED.conflict);
+        for (const { kind, writer } of changes) if (kind === 'inserted' && writer !== null) inserters.add(writer);
         this.#record(table, changes, history?.isRewritten === true ? writers[0] : undefined);
       }
     });
@@ -139,6 +142,10 @@ export class DatabaseChanges {
     const uncontested = shared === null ? 0 : history.holdContested(labelOf(table));
     const doubt = failure ?? obstacle ?? (isUndecided ? UNEXPLAINED : history.doubt(uncontested));
     this.#judgeWriters(table, history, writers, doubt);
+    if (history.hasWinnerDeletedNewRow) this.#hold(inserters, `${labelOf(table)}: ${DELETED_BY_WINNER}`);
+    history.holdLockConflicts(labelOf(table));
+    for (const { locks } of history.loser.histories)
+      for (const { transaction, writer } of locks) if (writer !== undefined) comparison.graph.dependsOn(transaction, writer);
     if (failure === null && doubt !== UNEXPLAINED && (obstacle === null || writers.length === 0)) return null;
     if (writers.length > 0) this.#holdReferrers(table);
     return doubt;

@@ -42,6 +42,12 @@ export function* groupsOf(transactions: Transactions, members: readonly number[]
     number[],
     number[],
   ];
+  for (const [i, transaction] of graph.dependencies.from.entries()) {
+    const [dependent, needed] = [setOf(transaction), setOf(graph.dependencies.to[i] as number)];
+    if (dependent === -1 || needed === -1) continue;
+    from.push(dependent);
+    to.push(needed);
+  }
   const { of: componentOfSet, count } = strongComponents(sets, from, to);
   const familyOfSet = strongComponents(sets, from.concat(to), to.concat(from)).of;
   const families = new Int32Array(count);

@@ -32,6 +32,7 @@ export interface Saving {
   readonly servers: readonly [loser: Server, winner: Server];
   /** They cover every snapshot that was taken before the call. */
   histories(): Promise<Histories | null>;
+  whyUnacknowledged(transactions: Transactions, transaction: number): string | null;
   readonly folder: string;
   readonly tally: Tally;
   /** The oids of the databases that are done. */
@@ -116,6 +117,10 @@ async function attemptSave(saving: Saving, name: string, own: Session, other: Se
     const comparison = await begin(saving, oid, own, other);
     const spooled = await new DatabaseChanges(comparison, spool, patience).compare(!saving.hasSharedCatalogs);
     for (const session of [own, other]) await session.rows('ROLLBACK');
+    for (const member of spooled.members) {
+      const reason = saving.whyUnacknowledged(comparison.transactions, member);
+      if (reason !== null) comparison.transactions.hold(member, reason);
+    }
     await writeFiles(saving, name, comparison, spool, spooled);
     saving.gaps.push(...spooled.gaps.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${name}: ${gap}`)));
     saving.compared.add(oid);

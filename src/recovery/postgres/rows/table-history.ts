@@ -32,6 +32,7 @@ class Lineage {
   readonly isRewritten: boolean;
   readonly replacedOldRows: number;
   readonly deletedOldRows: number;
+  readonly histories: readonly FileHistory[];
   readonly #since: SinceFork;
 
   constructor(since: SinceFork, file: string, isRewritten: boolean) {
@@ -40,6 +41,7 @@ class Lineage {
     this.files = since.ancestorsOf(file);
     this.isRewritten = isRewritten;
     const histories = this.files.map((one) => since.historyOf(one));
+    this.histories = histories;
     this.replacedOldRows = histories.reduce((sum, { replacedOldRows }) => sum + replacedOldRows, 0);
     this.deletedOldRows = histories.reduce((sum, { deletedOldRows }) => sum + deletedOldRows, 0);
   }
@@ -62,7 +64,7 @@ export class TableHistory {
   readonly isRewritten: boolean;
   readonly #histories: Histories;
   /** What the scan has found, to compare with what the WAL says. */
-  readonly #found = { newVersions: 0, replaced: 0, deleted: 0 };
+  readonly #found = { newVersions: 0, winnerVersions: 0, replaced: 0, deleted: 0 };
 
   /** `otherFile` is null if the winner has no such table. */
   constructor(histories: Histories, ownFile: string, otherFile: string | null) {
@@ -103,6 +105,7 @@ export class TableHistory {
   /** It must be called once for each key. Null: the loser has not changed the row. */
   classify(own: Scanned | null, other: Scanned | null): Verdict | null {
     if (own !== null && this.loser.current.writers.get(own.tuple) !== undefined) this.#found.newVersions++;
+    if (other !== null && this.winner.writerOf(other) !== null) this.#found.winnerVersions++;
     const verdict = this.isRewritten ? this.#classifyRewritten(own, other) : this.#classifyByPlace(own, other);
     if (verdict?.kind === 'deleted') this.#found.deleted++;
     return verdict;
@@ -153,6 +156,34 @@ export class TableHistory {
         else loser.transactions.hold(transaction, `${name}: both sides changed or deleted the same row`);
       });
     return uncontested;
+  }
+
+  /** Holds the loser's transactions that would have waited for a row lock of the winner, or made the winner wait, on one server. */
+  holdLockConflicts(name: string): void {
+    const { loser, winner } = this.#histories;
+    const hold = (transaction: number): void =>
+      loser.transactions.hold(transaction, `${name}: one side locked a row that the other side locked or changed`);
+    const isWinnerActive = this.winner.replacedOldRows > 0 || this.winner.histories.some(({ locks }) => locks.length > 0);
+    for (const file of this.loser.files) {
+      const [own, other] = [loser.historyOf(file), winner.historyOf(file)];
+      for (const { transaction, origin, isExclusive } of own.locks) {
+        if (origin === INSERTED) continue;
+        const mode = other.lockModes.get(origin);
+        const isContested = other.replacers.get(origin) !== undefined || mode === 1 || (mode === 0 && isExclusive);
+        if (this.isRewritten ? isWinnerActive : isContested) hold(transaction);
+      }
+      other.lockModes.forEach((origin) => {
+        const replacer = own.replacers.get(origin);
+        if (replacer !== undefined) hold(replacer);
+      });
+    }
+  }
+
+  /** After every key was classified: whether a row that the winner created is gone, by DELETE or by TRUNCATE. Its values are unknown. */
+  get hasWinnerDeletedNewRow(): boolean {
+    const { histories, isRewritten } = this.winner;
+    if (histories.some(({ deletedNewRows }) => deletedNewRows > 0)) return true;
+    return isRewritten && this.#found.winnerVersions < histories.reduce((sum, { liveVersions }) => sum + liveVersions, 0);
   }
 
   /** After every key was classified: why none of the table's transactions may be put back, or null. */

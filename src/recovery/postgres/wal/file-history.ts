@@ -27,6 +27,15 @@ class TupleMap {
   }
 }
 
+export interface RowLock {
+  readonly transaction: number;
+  /** The old version that the row descends from, or `INSERTED`. */
+  readonly origin: number;
+  /** The transaction that wrote the locked version, if that version is new. */
+  readonly writer: number | undefined;
+  readonly isExclusive: boolean;
+}
+
 /** An *old* version is one without a record: it is from before the fork, or a rewrite of the table has copied it into this file. */
 export class FileHistory {
   /** The transactions that wrote to it, in ascending order. */
@@ -39,6 +48,13 @@ export class FileHistory {
   readonly replacers = new TupleMap();
   /** For each old version whose row is gone, the transaction that deleted it. */
   readonly deleters = new TupleMap();
+  /** For each new version, how often its row was updated since the fork. */
+  readonly updates = new TupleMap();
+  readonly locks: RowLock[] = [];
+  /** For each old version whose row was locked: 1 if any lock was exclusive, or else 0. */
+  readonly lockModes = new TupleMap();
+  /** Rows that were both inserted and deleted after the fork. */
+  deletedNewRows = 0;
   replacedOldRows = 0;
   deletedOldRows = 0;
   /** The new versions that have not been updated or deleted. */
@@ -54,11 +70,20 @@ export class FileHistory {
     return this.transactions[low] === transaction;
   }
 
+  lock(transaction: number, tuple: number, isExclusive: boolean): void {
+    const origin = this.origins.get(tuple) ?? tuple;
+    this.locks.push({ transaction, origin, writer: this.writers.get(tuple), isExclusive });
+    if (origin !== INSERTED && this.lockModes.get(origin) !== 1) this.lockModes.set(origin, Number(isExclusive));
+  }
+
   /** Transactions must come in the order of their commits. Returns the one that wrote the replaced version, if that is new. */
   write(transaction: number, replaced: number, tuple: number): number | undefined {
     if (this.transactions.at(-1) !== transaction) this.transactions.push(transaction);
     const earlier = replaced === 0 ? undefined : this.writers.get(replaced);
     const origin = earlier === undefined ? replaced : (this.origins.get(replaced) as number);
+    // An update often locks its row first. The write then stands for the lock.
+    const lock = this.locks.at(-1);
+    if (replaced !== 0 && lock?.transaction === transaction && lock.origin === origin && lock.writer === earlier) this.locks.pop();
     if (earlier !== undefined) this.liveVersions--;
     else if (replaced !== 0) {
       this.replacers.set(replaced, transaction);
@@ -67,11 +92,13 @@ export class FileHistory {
     if (tuple !== 0) {
       this.origins.set(tuple, origin);
       this.writers.set(tuple, transaction);
+      if (replaced !== 0) this.updates.set(tuple, (this.updates.get(replaced) ?? 0) + 1);
+      else if (this.updates.get(tuple) !== undefined) this.updates.set(tuple, 0);
       this.liveVersions++;
     } else if (origin !== INSERTED) {
       this.deleters.set(origin, transaction);
       this.deletedOldRows++;
-    }
+    } else this.deletedNewRows++;
     return earlier;
   }
 }

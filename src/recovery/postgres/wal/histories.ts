@@ -10,6 +10,8 @@ import { walStart } from './wal-start.ts';
 export interface Histories {
   readonly loser: SinceFork;
   readonly winner: SinceFork;
+  /** Whether each side began a timeline at the fork. */
+  readonly wasPromoted: { readonly loser: boolean; readonly winner: boolean };
 }
 
 interface Followed {
@@ -23,6 +25,7 @@ interface Followed {
 export class HistoryReader {
   readonly #context: StepContext;
   #sides: readonly [loser: Followed, winner: Followed] | null = null;
+  #fork = 0;
   /** Why the WAL since the fork cannot be used. Null: it can. */
   problem: string | null = null;
 
@@ -37,6 +40,7 @@ export class HistoryReader {
       histories.problem = 'the position of the fork is not known';
       return histories;
     }
+    histories.#fork = fork;
     const progress = (): void => context.progress('looking for transactions that were open at the fork');
     const look = ([server, { epoch }]: readonly [Server, Side]) =>
       histories.#reading(server, async () => {
@@ -66,6 +70,11 @@ export class HistoryReader {
     return histories;
   }
 
+  /** Whether both sides have their WAL since the fork in `pg_wal` itself. */
+  get isInPgWal(): boolean {
+    return this.#sides?.every(({ files }) => files.archivedUntil < this.#fork) ?? false;
+  }
+
   async #reading<T>(server: Server, work: () => Promise<T>): Promise<T | null> {
     try {
       return await work();
@@ -87,12 +96,12 @@ export class HistoryReader {
       await this.#reading(server, () => files.feed(reader, end, progress));
     }
     if (this.#sides === null) return null;
-    const [{ since: loser, openAtFork }, { since: winner }] = this.#sides;
+    const [{ since: loser, openAtFork, files: loserFiles }, { since: winner, files: winnerFiles }] = this.#sides;
     // A prepared transaction survives the fork on both sides.
     for (const xid of openAtFork) {
       const number = loser.transactions.numberOf(xid);
       if (number !== null && winner.transactions.numberOf(xid) !== null) loser.transactions.hold(number, 'the winner has committed it too');
     }
-    return { loser, winner };
+    return { loser, winner, wasPromoted: { loser: loserFiles.wasPromotedAt(this.#fork), winner: winnerFiles.wasPromotedAt(this.#fork) } };
   }
 }

@@ -10,6 +10,8 @@ import { precedes, type TransactionEnd, UnreadableWal, type WalListener } from '
 const MOST_WRITES = 30_000_000;
 /** A waiting write is four numbers: its place in the log, its file, the replaced version and the new one. With neither, it created the file. */
 const WRITE_FIELDS = 4;
+/** These take the place of the new version in a waiting write that only locks a row. */
+const [EXCLUSIVE_LOCK, SHARED_LOCK] = [-1, -2];
 const EMPTY = new FileHistory();
 
 export const databaseOf = (file: string): string => file.slice(0, file.indexOf('/'));
@@ -18,6 +20,14 @@ export const databaseOf = (file: string): string => file.slice(0, file.indexOf('
 export interface SharedHistory {
   readonly node: string;
   readonly until: number;
+}
+
+/** The values that a sequence has logged since the fork. */
+export interface SequenceLog {
+  lowest: bigint;
+  highest: bigint;
+  /** The number of the first transaction that committed after the first record. */
+  readonly firstTransaction: number;
 }
 
 /** The writes of several subtransactions in the order of the log. */
@@ -31,6 +41,8 @@ function inOrder(lists: readonly (readonly number[])[]): readonly number[] {
 
 export class SinceFork implements WalListener {
   readonly transactions = new Transactions();
+  /** By file. */
+  readonly sequences = new Map<string, SequenceLog>();
   readonly #fork: number;
   readonly #horizon: number | null;
   readonly #shared: readonly SharedHistory[];
@@ -58,6 +70,18 @@ export class SinceFork implements WalListener {
     writes.push(this.#writes, this.#fileNumbers.get(file) as number, replaced, tuple);
   }
 
+  locked(xid: number, file: string, tuple: number, isExclusive: boolean): void {
+    this.written(xid, file, tuple, isExclusive ? EXCLUSIVE_LOCK : SHARED_LOCK);
+  }
+
+  sequenceLogged(file: string, value: bigint, position: number): void {
+    if (position < this.#fork) return;
+    const log = this.sequences.get(file) ?? { lowest: value, highest: value, firstTransaction: this.transactions.count };
+    this.sequences.set(file, log);
+    if (value < log.lowest) log.lowest = value;
+    if (value > log.highest) log.highest = value;
+  }
+
   /** Another transaction may use its place before this one commits. */
   withdrawn(xid: number, file: string, tuple: number): void {
     const writes = this.#waiting.get(xid) ?? [];
@@ -79,10 +103,12 @@ export class SinceFork implements WalListener {
     for (const one of xids) this.#waiting.delete(one);
     if (!isCommit || position < this.#fork || lists.length === 0) return;
     const writes = inOrder(lists);
+    const hasOnlyLocks = writes.every((value, i) => i % WRITE_FIELDS !== 3 || value < 0);
+    if (hasOnlyLocks) return;
     const fileAt = (at: number): string => this.#fileNames[writes[at + 1] as number] as string;
     let database = '0';
     for (let at = 0; at < writes.length && database === '0'; at += WRITE_FIELDS) database = databaseOf(fileAt(at));
-    const transaction = this.transactions.add(database, xids, timeMs);
+    const transaction = this.transactions.add(database, xids, timeMs, position);
     if (this.#horizon !== null && precedes(xid, this.#horizon))
       this.transactions.hold(transaction, 'it may have begun before the oldest WAL that is left');
     for (const { node, until } of this.#shared) if (position < until) this.transactions.hold(transaction, `it is saved from ${node} too`);
@@ -97,6 +123,10 @@ export class SinceFork implements WalListener {
       return;
     }
     if (!this.#histories.has(file)) this.#histories.set(file, new FileHistory());
+    if (tuple < 0) {
+      this.historyOf(file).lock(transaction, replaced, tuple === EXCLUSIVE_LOCK);
+      return;
+    }
     const earlier = this.historyOf(file).write(transaction, replaced, tuple);
     if (earlier !== undefined && earlier !== transaction) this.transactions.join(earlier, transaction);
   }

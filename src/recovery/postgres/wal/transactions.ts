@@ -1,6 +1,6 @@
 /**
  * The transactions that a side committed after the fork, numbered from 0 in the order of their commits. Only the last values of a row
- * are known, so those that wrote the same row are joined: they are put back together or not at all. It needs about 50 bytes for each.
+ * are known, so those that wrote the same row are joined: they are put back together or not at all. It needs about 60 bytes for each.
  */
 
 /** Why transactions are not put back. */
@@ -18,6 +18,7 @@ export const stronger = (a: Hold | null, b: Hold | null): Hold | null => (a === 
 export class Transactions {
   readonly #xids: number[] = [];
   readonly #timesMs: number[] = [];
+  readonly #positions: number[] = [];
   readonly #databases: number[] = [];
   /** A disjoint-set forest. The root of a set is its first transaction. */
   readonly #parents: number[] = [];
@@ -32,9 +33,10 @@ export class Transactions {
   }
 
   /** `xids` begin with that of the transaction itself. None: it stands for writes whose transaction is unknown. */
-  add(database: string, xids: readonly number[], timeMs: number): number {
+  add(database: string, xids: readonly number[], timeMs: number, position = 0): number {
     const number = this.#xids.push(xids[0] ?? 0) - 1;
     this.#timesMs.push(timeMs);
+    this.#positions.push(position);
     this.#databases.push(Number(database));
     this.#parents.push(number);
     this.#holds.push(null);
@@ -61,6 +63,11 @@ export class Transactions {
 
   timeMsOf(number: number): number {
     return this.#timesMs[number] as number;
+  }
+
+  /** Where its commit record begins. */
+  positionOf(number: number): number {
+    return this.#positions[number] as number;
   }
 
   /** By the oid of the database. Those that wrote only to catalogs of the whole server have 0. */

@@ -1,7 +1,8 @@
-/** Reads a server's WAL files over its SQL connection. */
+/** Reads a server's WAL files over its SQL connection, from `pg_wal` or else from its archive. */
 import type { Server } from '../server.ts';
 import { isRefusal, type Session } from '../session.ts';
 import { positionOf } from '../sql-text.ts';
+import { RESTORED_FOLDER, WalArchive } from './wal-archive.ts';
 import { UnreadableWal, type WalLayout, type WalReader } from './wal-records.ts';
 
 const CHUNK_BYTES = 1 << 19;
@@ -12,19 +13,33 @@ const LAYOUT = `SELECT current_setting('server_version_num')::int AS version, cu
 
 const hex8 = (number: number): string => number.toString(16).toUpperCase().padStart(8, '0');
 
-async function fileBytes(session: Session, name: string, offset: number, length: number): Promise<Buffer> {
+async function fileBytes(session: Session, name: string, offset: number, length: number): Promise<Buffer | null> {
   const text = await session
     .value('SELECT pg_read_binary_file($1, $2, $3, true)', [`pg_wal/${name}`, offset, length])
     .catch((error: unknown) => {
       const grant = 'GRANT EXECUTE ON FUNCTION pg_read_binary_file(text, bigint, bigint, boolean)';
       throw isRefusal(error) && error.reason === NO_PRIVILEGE ? new UnreadableWal(`this user may not read it (${grant})`) : error;
     });
-  if (text === null) throw new UnreadableWal(`the file ${name} was recycled`);
-  return Buffer.from(text.slice(2), 'hex');
+  return text === null ? null : Buffer.from(text.slice(2), 'hex');
+}
+
+async function archivedFile(session: Session, archive: WalArchive, name: string): Promise<Buffer> {
+  const bytes = await archive.read(session, name);
+  if (bytes !== null) return bytes;
+  throw new UnreadableWal(`the file ${name} was recycled, and is neither in a readable archive folder nor in ${RESTORED_FOLDER}`);
+}
+
+async function timelineHistory(session: Session, { segmentBytes }: WalLayout, timeline: number): Promise<string> {
+  if (timeline === 1) return '';
+  const name = `${hex8(timeline)}.history`;
+  return String((await fileBytes(session, name, 0, CHUNK_BYTES)) ?? (await archivedFile(session, new WalArchive(segmentBytes), name)));
 }
 
 export class WalFiles {
   readonly layout: WalLayout;
+  /** The end of the newest segment that only the archive had. */
+  archivedUntil = 0;
+  readonly #archive: WalArchive;
   readonly #server: Server;
   /** The server's timelines, oldest first. */
   readonly #timelines: readonly { readonly id: number; readonly endsAt: number }[];
@@ -32,6 +47,7 @@ export class WalFiles {
   private constructor(server: Server, layout: WalLayout, timelines: readonly { readonly id: number; readonly endsAt: number }[]) {
     this.#server = server;
     this.layout = layout;
+    this.#archive = new WalArchive(layout.segmentBytes);
     this.#timelines = timelines;
   }
 
@@ -39,7 +55,7 @@ export class WalFiles {
   static open(server: Server, timeline: number): Promise<WalFiles> {
     return server.use(async (session) => {
       const [layout] = await session.objects<WalLayout>(LAYOUT);
-      const history = timeline === 1 ? '' : (await fileBytes(session, `${hex8(timeline)}.history`, 0, CHUNK_BYTES)).toString();
+      const history = await timelineHistory(session, layout as WalLayout, timeline);
       const earlier = [...history.matchAll(/^\s*(\d+)\s+(\w+\/\w+)/gm)].map(([, id, lsn = '']) => ({
         id: Number(id),
         endsAt: positionOf(lsn),
@@ -49,12 +65,22 @@ export class WalFiles {
   }
 
   /** The first file of a timeline begins with a copy of its parent's, so a segment is read from the newest timeline in it. */
-  #bytes(session: Session, from: number, length: number): Promise<Buffer> {
+  async #bytes(session: Session, from: number, length: number): Promise<Buffer> {
     const { segmentBytes } = this.layout;
     const segment = Math.floor(from / segmentBytes);
     const timeline = this.#timelines.find(({ endsAt }) => endsAt >= (segment + 1) * segmentBytes)?.id ?? 0;
     const perId = 2 ** 32 / segmentBytes;
-    return fileBytes(session, hex8(timeline) + hex8(Math.floor(segment / perId)) + hex8(segment % perId), from % segmentBytes, length);
+    const name = hex8(timeline) + hex8(Math.floor(segment / perId)) + hex8(segment % perId);
+    const offset = from % segmentBytes;
+    const bytes = await fileBytes(session, name, offset, length);
+    if (bytes !== null) return bytes;
+    const archived = await archivedFile(session, this.#archive, name);
+    this.archivedUntil = Math.max(this.archivedUntil, (segment + 1) * segmentBytes);
+    return archived.subarray(offset, offset + length);
+  }
+
+  wasPromotedAt(position: number): boolean {
+    return this.#timelines.some(({ endsAt }) => endsAt === position);
   }
 
   /** The last bytes before a position, without page headers. Two servers that share their history up to it have the same. */

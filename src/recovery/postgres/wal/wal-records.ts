@@ -1,6 +1,6 @@
 /**
  * Reads PostgreSQL's write-ahead log (xlog_internal.h, xlogrecord.h, heapam_xlog.h; the layout is the same from 13 to 18). It yields
- * only the row versions that each transaction makes and deletes, and whether it commits (xact.h, standbydefs.h). Unlike
+ * the row versions that each transaction makes, locks and deletes, whether it commits, and sequences (xact.h, standbydefs.h). Unlike
  * `pg_walinspect`, this needs no extension, and works on a standby and before version 15. It knows only little-endian servers.
  */
 
@@ -30,6 +30,10 @@ export interface TransactionEnd {
 export interface WalListener {
   /** An insert has no version that it `replaced`, and a deletion has no new `tuple`. These are then 0. */
   written(xid: number, file: string, replaced: number, tuple: number): void;
+  /** SELECT FOR UPDATE or FOR SHARE. The weaker lock of a foreign key's check is not reported. */
+  locked?(xid: number, file: string, tuple: number, isExclusive: boolean): void;
+  /** A sequence has reserved its numbers up to `value`, or was set to it. */
+  sequenceLogged?(file: string, value: bigint, position: number): void;
   /** INSERT ON CONFLICT has lost a race, and takes its row back. */
   withdrawn(xid: number, file: string, tuple: number): void;
   /** A table has got a new file, as by VACUUM FULL or TRUNCATE. Rows that are copied into it have no records. `xid` may be 0. */
@@ -47,7 +51,10 @@ export class UnreadableWal extends Error {}
 
 const RECORD_HEADER = 24;
 const [CONTINUES, LONG_HEADER, OVERWRITES_CONTINUATION] = [0x1, 0x2, 0x8];
-const [XLOG, XACT, STORAGE, STANDBY, HEAP2, HEAP] = [0, 1, 2, 8, 9, 10];
+const [XLOG, XACT, STORAGE, STANDBY, HEAP2, HEAP, SEQUENCE] = [0, 1, 2, 8, 9, 10, 15];
+/** FOR SHARE sets both bits. */
+const [LOCK, EXCLUSIVE_BIT, KEY_SHARE_BIT] = [0x60, 0x04, 0x08];
+const [FILE_NAME_BYTES, TUPLE_HEADER_LENGTH_OFFSET] = [12, 22];
 const [CREATE, RUNNING_XACTS, DELETE, IS_WITHDRAWN] = [0x10, 0x10, 0x10, 0x08];
 const [COMMIT, ABORT, COMMIT_PREPARED, ABORT_PREPARED, HAS_INFO] = [0x00, 0x20, 0x30, 0x40, 0x80];
 const [HAS_DATABASE, HAS_SUBTRANSACTIONS, HAS_FILES, HAS_INVALIDATIONS, IS_PREPARED, HAS_STATISTICS] = [0x1, 0x2, 0x4, 0x8, 0x10, 0x100];
@@ -95,7 +102,7 @@ function bodyOf(record: Buffer, version: number): Body {
 function reportTuples(record: Buffer, xid: number, version: number, listener: WalListener): void {
   const [info, manager] = [record.readUInt8(16), record.readUInt8(17)];
   const operation = info & 0x70;
-  if (manager === HEAP ? ![INSERT, DELETE, UPDATE, HOT_UPDATE].includes(operation) : manager !== HEAP2 || operation !== MULTI_INSERT)
+  if (manager === HEAP ? ![INSERT, DELETE, UPDATE, HOT_UPDATE, LOCK].includes(operation) : manager !== HEAP2 || operation !== MULTI_INSERT)
     return;
   const { blocks, main } = bodyOf(record, version);
   const [target, source = target] = blocks;
@@ -105,7 +112,10 @@ function reportTuples(record: Buffer, xid: number, version: number, listener: Wa
   if (manager === HEAP2)
     for (let i = 0; i < offset(2); i++) listener.written(xid, file, 0, tupleAt(block, info & INIT_PAGE ? i + 1 : offset(4 + 2 * i)));
   else if (operation === INSERT) listener.written(xid, file, 0, tupleAt(block, offset(0)));
-  else if (operation !== DELETE) listener.written(xid, file, tupleAt(source.block, offset(4)), tupleAt(block, offset(12)));
+  else if (operation === LOCK) {
+    const bits = record.readUInt8(main + 6);
+    if (bits & EXCLUSIVE_BIT) listener.locked?.(xid, file, tupleAt(block, offset(4)), !(bits & KEY_SHARE_BIT));
+  } else if (operation !== DELETE) listener.written(xid, file, tupleAt(source.block, offset(4)), tupleAt(block, offset(12)));
   else if (record.readUInt8(main + 7) & IS_WITHDRAWN) listener.withdrawn(xid, file, tupleAt(block, offset(4)));
   else listener.written(xid, file, tupleAt(block, offset(4)), 0);
 }
@@ -151,6 +161,11 @@ function report(record: Buffer, position: number, version: number, listener: Wal
     const { main } = bodyOf(record, version);
     const xids = Array.from({ length: record.readUInt32LE(main) }, (_, i) => record.readUInt32LE(main + 24 + 4 * i));
     listener.running(xids, record.readUInt32LE(main + 12), position);
+  } else if (manager === SEQUENCE) {
+    const { main } = bodyOf(record, version);
+    const tuple = main + FILE_NAME_BYTES;
+    const value = record.readBigInt64LE(tuple + record.readUInt8(tuple + TUPLE_HEADER_LENGTH_OFFSET));
+    listener.sequenceLogged?.(fileAt(record, main), value, position);
   } else reportTuples(record, xid, version, listener);
 }
 
