@@ -25,6 +25,10 @@ export class NumberList<T extends Numbers> {
     return this.#values[index] as number;
   }
 
+  set(index: number, value: number): void {
+    this.#values[index] = value;
+  }
+
   push(value: number): void {
     if (this.#length === this.#values.length) {
       const larger = this.#create(2 * this.#length);

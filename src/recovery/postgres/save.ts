@@ -1,11 +1,13 @@
 /** The steps that save a PostgreSQL loser's writes, and the proof that it has written nothing since. */
 
+import { basename, dirname, join } from 'node:path';
+import { Journal } from '../journal.ts';
 import type { Side } from '../situation.ts';
 import { Redo, type Step, type StepContext } from '../step.ts';
 import { Tally } from '../tally.ts';
 import { findUnacknowledged } from './acknowledgements.ts';
-import { type Saving, saveDatabase, saveUnreadDatabases } from './rows/save-database.ts';
-import { advanceSequences } from './sequences.ts';
+import { compareDatabase, type Saving, saveDatabases, saveUnreadDatabases } from './rows/save-database.ts';
+import { advanceSequences, type DrawnRange } from './sequences.ts';
 import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
 import { isRefusal, withSession } from './session.ts';
 import { earlierValues } from './settings.ts';
@@ -80,6 +82,20 @@ async function holdUndecided(winner: Server, histories: Histories | null): Promi
   }
 }
 
+const drawnKey = (winner: Server, file: string): string => `numbers drawn from ${file} of ${winner.node}`;
+
+/** A recovery that was undone has drawn numbers too. */
+function drawnNumbers(context: StepContext, winner: Server): Saving['drawnFrom'] {
+  const { folder } = context.files;
+  const journals: Pick<StepContext, 'recall'>[] = [context];
+  for (let number = Number(basename(folder)) - 1; number > 0; number--) {
+    const journal = new Journal(join(dirname(folder), String(number), 'journal.jsonl'));
+    if (!journal.isWithdrawn) break;
+    journals.push(journal);
+  }
+  return (file) => journals.flatMap((journal) => journal.recall<readonly DrawnRange[]>(drawnKey(winner, file)) ?? []);
+}
+
 async function save(context: StepContext, loser: Party, winner: Party): Promise<void> {
   const [server] = loser;
   if (!(await server.holds(`${IS_FENCED} OR pg_is_in_recovery()`)))
@@ -99,6 +115,8 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
     whyUnacknowledged: await findUnacknowledged(context, server, winner[0]),
     folder: context.folderToSave(server.node),
     tally: new Tally(),
+    drawnFrom: drawnNumbers(context, winner[0]),
+    pending: [],
     compared: new Set(),
     hasSharedCatalogs: false,
     gaps: [],
@@ -106,7 +124,13 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
   };
   // Most of the WAL is read before any snapshot holds back the winner's vacuum.
   await holdUndecided(winner[0], await saving.histories());
-  const unread = await eachDatabase(server, (database) => saveDatabase(saving, database));
+  let unread: readonly string[];
+  try {
+    unread = await eachDatabase(server, (database) => compareDatabase(saving, database));
+    await saveDatabases(saving);
+  } finally {
+    for (const { spool } of saving.pending) spool.remove();
+  }
   await saveUnreadDatabases(saving);
   await saveConfiguration(saving, server);
   const prepared = (await server.use((session) => session.rows(PREPARED))).map(([text]) => text as string);
@@ -141,8 +165,13 @@ export const sequencesStep = (loser: Server, winner: Server): Step => ({
   async run(context) {
     await loser.prepareReading();
     let advanced = 0;
+    const record = (file: string, drawn: readonly DrawnRange[]): void => {
+      const key = drawnKey(winner, file);
+      context.remember(key, [...(context.recall<readonly DrawnRange[]>(key) ?? []), ...drawn]);
+      advanced++;
+    };
     await eachDatabase(loser, async (name) => {
-      advanced += await withSession(loser.read(name), (own) => withSession(winner.open(name), (other) => advanceSequences(own, other)));
+      await withSession(loser.read(name), (own) => withSession(winner.open(name), (other) => advanceSequences(own, other, record)));
     });
     if (advanced > 0) context.say(`Sequences advanced: ${advanced}.`);
   },

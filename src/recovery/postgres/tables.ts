@@ -54,6 +54,8 @@ export interface Table {
   readonly key: readonly string[] | null;
   readonly unique: readonly Uniqueness[];
   readonly foreignKeys: readonly ForeignKey[];
+  /** The sequences in the columns' defaults and identities. `isPlain`: the column has the bare number. */
+  readonly sequences: readonly { readonly column: string; readonly oid: number; readonly isPlain: boolean }[];
   /** The definitions of everything that may refuse a row. */
   readonly rules: readonly string[];
   /** The triggers that fire even for replicated rows, each with the words that enable it so. */
@@ -111,6 +113,17 @@ const FOREIGN_KEYS = list(
     AND NOT EXISTS (SELECT FROM pg_constraint above WHERE above.oid = f.conparentid AND above.conrelid = f.conrelid)`,
 );
 
+/** A partition gets its numbers through the tables above it. */
+const SEQUENCES = list(
+  `json_build_object('column', attname, 'oid', seqrelid::bigint, 'isPlain', is_plain AND atttypid = ANY('{int2,int4,int8}'::regtype[]))`,
+  `(SELECT DISTINCT attname, atttypid, seqrelid, is_plain
+    FROM unnest(c.oid || ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid))) above(owner), LATERAL (
+      SELECT refobjsubid, objid, true FROM pg_depend WHERE (refclassid, refobjid, classid, deptype) = (c.tableoid, owner, c.tableoid, 'i')
+      UNION ALL SELECT adnum, refobjid, pg_get_expr(adbin, adrelid) ~ '^nextval[(].*::regclass[)]$'
+        FROM pg_attrdef d JOIN pg_depend ON (classid, objid, refclassid) = (d.tableoid, d.oid, c.tableoid) WHERE adrelid = owner
+    ) used(number, id, is_plain), pg_sequence, pg_attribute WHERE seqrelid = id AND attrelid = owner AND attnum = number) filled`,
+);
+
 const RULES = `ARRAY(SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = c.oid AND contype IN ('c', 'f', 'x')
   UNION SELECT regexp_replace(pg_get_indexdef(indexrelid), '.*? USING ', '') FROM pg_index WHERE indrelid = c.oid AND indisunique
   UNION SELECT attname || ' NOT NULL' FROM pg_attribute WHERE attrelid = c.oid AND attnotnull AND attnum > 0
@@ -136,6 +149,7 @@ const TABLES = `SELECT c.oid::bigint, nspname AS schema, relname AS name, relkin
     'pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped',
   )} AS columns,
   coalesce(${keyOf('pg_partition_root(c.oid)')}, ${keyOf('c.oid')}) AS key, ${UNIQUE} AS unique, ${FOREIGN_KEYS} AS "foreignKeys",
+  ${SEQUENCES} AS sequences,
   ${RULES} AS rules, ${TRIGGERS} AS "stubbornTriggers", ${definitionStateOf('c.oid')} AS "definitionState",
   (SELECT min(tgname) FROM pg_trigger WHERE tgrelid = c.oid AND tgconstraint <> 0 AND NOT tgisinternal AND tgenabled IN ('O', 'A')) AS "constraintTrigger",
   EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_enabled IN ('A', 'R')) AS "hasStubbornRules"

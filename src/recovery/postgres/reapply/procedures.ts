@@ -6,8 +6,10 @@
  * would send its rows to subscribers that lack it, and stop them.
  */
 import { hasWaiters } from '../give-way.ts';
+import { RESERVE_FUNCTION } from '../sequences.ts';
 import { dollarQuoted, literal, TEXT_SETTINGS } from '../sql-text.ts';
 import { definitionStateOf } from '../tables.ts';
+import { WINNER_CHECK_TABLES } from './winner-checks.ts';
 
 /** The SQLSTATEs with which the procedures end a subtransaction. */
 const [UNFIT, BUSY, ROLLED_BACK] = ['LC001', 'LC002', 'LC003'];
@@ -209,7 +211,7 @@ DECLARE
 BEGIN
   IF NOT is_dry THEN PERFORM pg_temp.lightcone_share_ledgers(); END IF;
   PERFORM set_config('session_replication_role', 'replica', false), set_config('lock_timeout', '${LOCK_TIMEOUT}', false),
-    set_config('synchronous_commit', 'off', false);
+    set_config('synchronous_commit', 'off', false), set_config('lightcone.is_dry', is_dry::text, false);
   FOR numbers IN SELECT array_agg(id ORDER BY id) FROM pg_temp.lightcone_groups WHERE state IS NULL
       GROUP BY CASE WHEN is_dry THEN family ELSE id END ORDER BY min(id) LOOP
     FOR attempt IN 1..${ATTEMPTS} LOOP
@@ -240,5 +242,6 @@ END`)};\n`;
 /** Each part is sent on its own, so that the settings hold for what follows. */
 export const setUpSql = (database: string, id: string): readonly string[] => [
   settingsSql(),
-  guardSql(database, id) + TABLES + LEDGER + SHARE_LEDGERS + GIVE_WAY + AWAIT_WRITERS + PUT_BACK + DECIDE + ATTEMPT + REAPPLY,
+  guardSql(database, id) + TABLES + WINNER_CHECK_TABLES + RESERVE_FUNCTION,
+  LEDGER + SHARE_LEDGERS + GIVE_WAY + AWAIT_WRITERS + PUT_BACK + DECIDE + ATTEMPT + REAPPLY,
 ];

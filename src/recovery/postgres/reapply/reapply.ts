@@ -6,12 +6,17 @@ import { linesIn } from '../../json-lines.ts';
 import { type RecoveryPlan, winnerOf } from '../../plan.ts';
 import type { ReapplyRequest, ReapplyState } from '../../saved-recovery.ts';
 import { refusal } from '../../situation.ts';
+import type { SavedWrites } from '../../step.ts';
+import { UNCONFIRMED } from '../acknowledgements.ts';
 import { GaveWay, givingWay } from '../give-way.ts';
+import { synchronousKey } from '../prevention.ts';
 import { advanceStatement } from '../sequences.ts';
 import { IS_FENCED, Server } from '../server.ts';
 import { isRefusal, type Session } from '../session.ts';
 import { literal } from '../sql-text.ts';
-import { sqlNameOf, tablesOf } from '../tables.ts';
+import { sqlNameOf, type Table, tablesOf } from '../tables.ts';
+import { completeEarlierSave, type SavedFile } from './earlier-format.ts';
+import { GroupLinks } from './group-links.ts';
 import { GAVE_WAY, lockKeyOf, setUpSql } from './procedures.ts';
 import { GROUPS_FILE, GroupSql, type NamedRow, ROWS_FILE, type SavedDatabase, type SavedGroup, type SavedRow } from './saved-groups.ts';
 import { causeOf } from './skip-causes.ts';
@@ -28,6 +33,16 @@ const NO_SUCH_DATABASE = '3D000';
 const UNDECIDED = 'SELECT id, family FROM lightcone_groups WHERE state IS NULL ORDER BY id LIMIT 1';
 
 type Report = (group: SavedGroup, state: ReapplyState, reason: string | null) => void;
+
+async function retrying<T>(server: Server, session: Session, work: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++)
+    try {
+      return await givingWay(server, session, work);
+    } catch (error) {
+      if (!(error instanceof GaveWay)) throw error;
+      if (attempt === MOST_CANCELS) throw refusal(`${server.node} keeps changing its schema: run the command again later`);
+    }
+}
 
 /** Puts back the groups of one database of one loser. */
 class DatabaseReapply {
@@ -55,7 +70,7 @@ class DatabaseReapply {
       await sleep(PAUSE_MS);
     }
     for (const sql of setUpSql(database, id)) await this.#session.rows(sql);
-    await this.#session.rows(tableFunctions(tables, await this.#retrying(() => tablesOf(this.#session))));
+    await retrying(this.#server, this.#session, async () => this.#session.rows(tableFunctions(tables, await tablesOf(this.#session))));
     if (!this.#request.isDryRun) for (const sequence of sequences) await this.#session.rows(advanceStatement(sequence));
     const numbers = new Map(tables.map((table, i) => [sqlNameOf(table), i]));
     const loading = new GroupSql((sql) => {
@@ -82,16 +97,6 @@ class DatabaseReapply {
       loading.flush();
     }
     await this.#decideBatch();
-  }
-
-  async #retrying<T>(work: () => Promise<T>): Promise<T> {
-    for (let attempt = 1; ; attempt++)
-      try {
-        return await givingWay(this.#server, this.#session, work);
-      } catch (error) {
-        if (!(error instanceof GaveWay)) throw error;
-        if (attempt === MOST_CANCELS) throw refusal(`${this.#server.node} keeps changing its schema: run the command again later`);
-      }
   }
 
   async #send(): Promise<void> {
@@ -166,36 +171,92 @@ async function checkServer(server: Server, plan: RecoveryPlan): Promise<void> {
   });
 }
 
-async function reapplyFile(request: ReapplyRequest, server: Server, node: string, path: string): Promise<void> {
-  const { files } = request.folder;
-  const lines = linesIn<SavedDatabase | SavedGroup>(files.path(path));
+const openDatabase = (server: Server, database: string): Promise<Session | null> =>
+  server.open(database).catch((error: unknown) => (isRefusal(error) && error.reason === NO_SUCH_DATABASE ? null : Promise.reject(error)));
+
+async function readHeader(groupsPath: string): Promise<SavedFile> {
+  const lines = linesIn<SavedDatabase>(groupsPath);
   const saved = (await lines.next()).value as SavedDatabase;
-  if (saved.format !== 1) throw new LightconeError('LC_FILE', `${files.path(path)} has format ${saved.format}, not 1: update lightcone`);
-  const [groups, { database }] = [lines as AsyncIterable<SavedGroup>, saved];
-  const report: Report = ({ group, transactions, writes }, state, reason) =>
-    request.report({
-      node,
-      database,
-      group,
-      transactions,
-      writes,
-      state,
-      reason,
-      cause: state === 'skipped' ? causeOf(reason ?? '') : undefined,
-    });
-  const open = (): Promise<Session | null> =>
-    server.open(database).catch((error: unknown) => (isRefusal(error) && error.reason === NO_SUCH_DATABASE ? null : Promise.reject(error)));
-  const session = saved.isUnread === true ? null : await open();
+  await lines.return(undefined);
+  if (![1, 2].includes(saved.format))
+    throw new LightconeError('LC_FILE', `${groupsPath} has format ${saved.format}, not 1 or 2: update lightcone`);
+  return { saved, groupsPath, rowsPath: `${groupsPath.slice(0, -GROUPS_FILE.length)}${ROWS_FILE}` };
+}
+
+/** A group with a verdict in `links` is not tried. */
+async function* groupsIn({ saved, groupsPath }: SavedFile, links: GroupLinks | null = null): AsyncGenerator<SavedGroup> {
+  const lines = linesIn<SavedGroup>(groupsPath);
+  await lines.next();
+  for await (const group of lines) yield links?.get(saved.database, group.group).verdict == null ? group : { ...group, isTried: false };
+}
+
+async function reapplyFile(
+  request: ReapplyRequest,
+  server: Server,
+  { saved, rowsPath }: SavedFile,
+  groups: AsyncIterable<SavedGroup>,
+  report: Report,
+): Promise<void> {
+  const session = saved.isUnread === true ? null : await openDatabase(server, saved.database);
   if (session === null) {
     for await (const group of groups) report(group, 'skipped', group.conflict ?? 'the winner has no such database');
     return;
   }
-  const rows = linesIn<SavedRow>(files.path(`${path.slice(0, -GROUPS_FILE.length)}${ROWS_FILE}`));
+  const rows = linesIn<SavedRow>(rowsPath);
   try {
     await new DatabaseReapply(request, server, session, saved, report).run(groups, rows);
   } finally {
     session.close();
     await rows.return(undefined);
+  }
+}
+
+async function spansDatabases(files: readonly SavedFile[]): Promise<boolean> {
+  if (files.length < 2) return false;
+  for (const file of files) for await (const group of groupsIn(file)) if (group.needsElsewhere !== undefined) return true;
+  return false;
+}
+
+async function currentTables(server: Server, database: string): Promise<readonly Table[]> {
+  const session = await openDatabase(server, database);
+  if (session === null) return [];
+  try {
+    return [...(await retrying(server, session, () => tablesOf(session))).values()];
+  } finally {
+    session.close();
+  }
+}
+
+/** Returns null if the SQL procedures know all dependencies. */
+async function linkGroups(request: ReapplyRequest, server: Server, node: string, files: readonly SavedFile[]): Promise<GroupLinks | null> {
+  const isEarlierFormat = files.some(({ saved }) => saved.format === 1);
+  if (!isEarlierFormat && !(await spansDatabases(files))) return null;
+  const links = new GroupLinks();
+  for (const file of files) for await (const group of groupsIn(file)) links.add(file.saved.database, group);
+  if (isEarlierFormat) {
+    const wasSynchronous = (request.folder.journal.recall<number>(synchronousKey(node)) ?? 0) > 0;
+    if (wasSynchronous) for (const group of links.all) group.verdict = { state: 'skipped', reason: UNCONFIRMED };
+    await completeEarlierSave(files, links, (database) => currentTables(server, database), request.progress);
+  }
+  for (const file of files)
+    await reapplyFile({ ...request, isDryRun: true }, server, file, groupsIn(file), ({ group }, state) => {
+      links.get(file.saved.database, group).state = state;
+    });
+  links.propagate();
+  return links;
+}
+
+async function reapplySave(request: ReapplyRequest, server: Server, { node, files: paths }: SavedWrites): Promise<void> {
+  const files: SavedFile[] = [];
+  for (const { path } of paths) if (path.endsWith(GROUPS_FILE)) files.push(await readHeader(request.folder.files.path(path)));
+  const links = await linkGroups(request, server, node, files);
+  for (const file of files) {
+    const { database } = file.saved;
+    await reapplyFile(request, server, file, groupsIn(file, links), ({ group, transactions, writes }, ownState, ownReason) => {
+      const { state, reason } = links?.get(database, group).verdict ?? { state: ownState, reason: ownReason };
+      const cause = state === 'skipped' ? causeOf(reason ?? '') : undefined;
+      request.report({ node, database, group, transactions, writes, state, reason, cause });
+    });
   }
 }
 
@@ -208,8 +269,7 @@ export async function reapplyPostgres(request: ReapplyRequest): Promise<void> {
   const server = new Server(chosen, timeoutMs);
   try {
     await checkServer(server, plan);
-    for (const { node, files } of request.saves)
-      for (const { path } of files) if (path.endsWith(GROUPS_FILE)) await reapplyFile(request, server, node, path);
+    for (const save of request.saves) await reapplySave(request, server, save);
   } finally {
     server.close();
   }

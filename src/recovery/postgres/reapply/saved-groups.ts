@@ -9,7 +9,8 @@ export const [ROWS_FILE, GROUPS_FILE, SQL_FILE] = ['.rows.jsonl', '.transactions
 
 /** The first line of the file of transactions. */
 export interface SavedDatabase {
-  readonly format: 1;
+  /** In format 1, `needs` has no references without a foreign key, and the tables have neither `numbered` nor `activity`. */
+  readonly format: 1 | 2;
   /** It names this save in the winner's record of what was put back. */
   readonly id: string;
   readonly database: string;
@@ -29,6 +30,8 @@ export interface SavedGroup {
   readonly committedAt: string | null;
   readonly writes: number;
   readonly needs: readonly number[];
+  /** The ids of transactions in other databases whose identifiers the group contains. */
+  readonly needsElsewhere?: readonly number[];
   readonly conflict: string | null;
   /** Whether a reapply tries it: it has no conflict, or only one with a constraint, which the winner may no longer have. */
   readonly isTried: boolean;

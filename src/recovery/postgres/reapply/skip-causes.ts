@@ -2,7 +2,7 @@
 import type { SkipCause } from '../../saved-recovery.ts';
 
 export const SHARED_NUMBER = 'a row contains a number that both sides gave out';
-export const DELETED_BY_WINNER = 'the winner has created and deleted rows in this table, and an inserted row may be among them';
+export const DELETED_BY_WINNER = 'the winner may have created and deleted the same row';
 export const UNACKNOWLEDGED = 'its commit may never have been acknowledged';
 
 const CONFLICT = /both sides|one side locked|the winner|violates|refers to a row/;

@@ -18,6 +18,10 @@ const HEADER = `-- Transactions that only the losing side of a split brain had. 
 /** A line break in a name must not end the comment. */
 export const commentSql = (text: string): string => `-- ${printable(text)}\n`;
 
+/** A session cannot see what became of a transaction in another database. */
+export const crossDatabaseSql = (group: number): string =>
+  `INSERT INTO lightcone_groups (id, state, reason) VALUES (${group}, 'skipped', 'it depends on another database: use lightcone recover reapply');\n`;
+
 export function beginningSql({ database, id, tables }: SavedDatabase, all: ReadonlyMap<number, Table>): string {
   return [
     HEADER,

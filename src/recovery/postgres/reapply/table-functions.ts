@@ -6,16 +6,16 @@
 import { collisionOf, indexValuesOf } from '../rows/constraints.ts';
 import { dollarQuoted, literal, quoted } from '../sql-text.ts';
 import { type Column, type ForeignKey, labelOf, layoutOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
+import { DELETED_BY_WINNER, SHARED_NUMBER } from './skip-causes.ts';
+import { type CheckedTable, winnerChecksSql } from './winner-checks.ts';
 
 /** A table as the saved files name it. Its rows have their values in the order of `columns`. */
-export interface SavedTable {
+export interface SavedTable extends CheckedTable {
   readonly schema: string;
   readonly name: string;
   readonly columns: readonly string[];
   /** Of the loser's table, as `layoutOf` gives it. */
   readonly layout: string;
-  /** The winner's `relfilenode`, in which the places of rows without a key are valid. */
-  readonly file: number;
 }
 
 const [NEW, OLD] = ['$1', '$2'] as const;
@@ -140,7 +140,26 @@ class TableSql {
   END IF;`;
   }
 
-  check(): string {
+  /** The rules that no constraint enforces. `number` is that of the table. */
+  #checkIdentity(number: number): readonly string[] {
+    const revived = `IF ${OLD} IS NULL AND EXISTS (SELECT FROM pg_temp.lightcone_deletions WHERE table_id = ${number})
+  THEN RETURN ${literal(DELETED_BY_WINNER)}; END IF;`;
+    const taken = (this.#saved.numbered ?? []).map(
+      ({ name }) => `IF ${this.#differs([name])} AND EXISTS (SELECT FROM pg_temp.lightcone_taken
+    WHERE (table_id, name, value) = (${number}, ${literal(name)}, ${this.#text(NEW, name)})) THEN RETURN ${literal(SHARED_NUMBER)}; END IF;`,
+    );
+    const serials = this.#table.sequences.filter(({ isPlain, column }) => isPlain && this.#saved.columns.includes(column));
+    const reserved = serials.map(
+      ({
+        column,
+        oid,
+      }) => `IF ${this.#differs([column])} AND NOT pg_temp.lightcone_reserve(${oid}::oid, ${this.#text(NEW, column)}::numeric)
+  THEN RETURN ${literal(`the winner would give this ${column} out again: advance or extend its sequence`)}; END IF;`,
+    );
+    return [revived, ...taken, ...reserved];
+  }
+
+  check(number: number): string {
     const table = this.#table;
     const referring = [...this.#all.values()].flatMap((child) =>
       child.foreignKeys
@@ -148,7 +167,13 @@ class TableSql {
         .map((key) => this.#checkChildren(child, key)),
     );
     const deferrable = table.unique.filter(({ isDeferrable }) => isDeferrable).map((index) => this.#checkDeferrable(index));
-    return [...table.foreignKeys.map((key) => this.#checkParent(key)), ...referring, ...deferrable, 'RETURN NULL;'].join('\n  ');
+    return [
+      ...table.foreignKeys.map((key) => this.#checkParent(key)),
+      ...referring,
+      ...deferrable,
+      ...this.#checkIdentity(number),
+      'RETURN NULL;',
+    ].join('\n  ');
   }
 }
 
@@ -171,14 +196,17 @@ function definitionOf(saved: SavedTable, number: number, all: ReadonlyMap<number
   if (table === undefined || table.isPartitioned) return insert('obstacle', [literal('the winner has no such table')]);
   try {
     const sql = new TableSql(saved, table, all);
-    const functions = functionSql(`lightcone_write_${number}`, sql.write()) + functionSql(`lightcone_check_${number}`, sql.check());
-    return `${functions}${insert('relation, definition_state, is_deferrable, triggers_off, triggers_on', [
-      `format('%I.%I', ${literal(table.schema)}, ${literal(table.name)})`,
-      literal(table.definitionState),
-      String(table.unique.some(({ isDeferrable }) => isDeferrable)),
-      switchingTriggers(table, 'off'),
-      switchingTriggers(table, 'on'),
-    ])}`;
+    const functions = functionSql(`lightcone_write_${number}`, sql.write()) + functionSql(`lightcone_check_${number}`, sql.check(number));
+    return `${functions}${winnerChecksSql(saved, table, number)}${insert(
+      'relation, definition_state, is_deferrable, triggers_off, triggers_on',
+      [
+        `format('%I.%I', ${literal(table.schema)}, ${literal(table.name)})`,
+        literal(table.definitionState),
+        String(table.unique.some(({ isDeferrable }) => isDeferrable)),
+        switchingTriggers(table, 'off'),
+        switchingTriggers(table, 'on'),
+      ],
+    )}`;
   } catch (error) {
     if (!(error instanceof Unusable)) throw error;
     return insert('obstacle', [literal(error.message)]);

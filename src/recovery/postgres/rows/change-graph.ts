@@ -31,6 +31,8 @@ export class ChangeGraph {
   readonly writers = new NumberList(Int32Array);
   /** Between transactions, and not between changes. */
   readonly dependencies: Needs = { from: [], to: [] };
+  /** By transaction, the transactions of other databases that it depends on. */
+  readonly foreignDependencies = new Map<number, Set<number>>();
   readonly #rows = new NumberList(Float64Array);
   /** Twice the place in `ORDER`, plus 1 if it provides a reference. */
   readonly #flags = new NumberList(Uint8Array);
@@ -57,6 +59,10 @@ export class ChangeGraph {
     if (transaction === needed || (from.at(-1) === transaction && to.at(-1) === needed)) return;
     from.push(transaction);
     to.push(needed);
+  }
+
+  dependsOnOtherDatabase(transaction: number, needed: number): void {
+    this.foreignDependencies.set(transaction, (this.foreignDependencies.get(transaction) ?? new Set<number>()).add(needed));
   }
 
   /** A row can be changed only after another one. */

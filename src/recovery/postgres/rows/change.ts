@@ -26,6 +26,10 @@ export interface Change {
   readonly winnerPlace: string | null;
   /** The `xmin` of `winnerRow`, which changes with every write of the row. */
   readonly winnerVersion: string | null;
+  /** How often the loser has updated the row. */
+  readonly updates: number;
+  /** The same for `winnerRow`. Null: the winner has not written it. */
+  readonly winnerUpdates: number | null;
   /** The number of the loser's transaction that wrote the row last. Null: it is not known. */
   readonly writer: number | null;
   /** Whether the loser has given the key of `winnerRow` to another row. */

@@ -4,6 +4,7 @@
  */
 
 import { GaveWay, givingWay } from '../give-way.ts';
+import { ColumnSurvey } from '../numbers/numbered-columns.ts';
 import { DELETED_BY_WINNER } from '../reapply/skip-causes.ts';
 import { isRefusal, type Session } from '../session.ts';
 import { haveSameShape, labelOf, sourceOf, type Table } from '../tables.ts';
@@ -37,7 +38,7 @@ export interface Spooled {
   /** The transactions that wrote to the applications' tables, or are held back. */
   readonly members: readonly number[];
   /** The loser's tables that have changes. */
-  readonly tables: readonly Table[];
+  readonly tables: ReadonlyMap<Table, ColumnSurvey>;
 }
 
 export class DatabaseChanges {
@@ -46,7 +47,7 @@ export class DatabaseChanges {
   readonly #patience: Patience;
   /** By the number of a transaction, 1 if it is a member. */
   readonly #isMember: Uint8Array;
-  readonly #changed = new Set<Table>();
+  readonly #changed = new Map<Table, ColumnSurvey>();
   /** The transaction that stands for all unknown ones. */
   #unknown: number | null = null;
 
@@ -79,7 +80,7 @@ export class DatabaseChanges {
       number === this.#unknown ||
       this.#isMember[number] === 1 ||
       (transactions.holdOf(number) !== null && transactions.xidOf(number) !== null);
-    return { gaps, hasCatalogs: failure === null, members: transactions.inDatabase(database).filter(isMember), tables: [...this.#changed] };
+    return { gaps, hasCatalogs: failure === null, members: transactions.inDatabase(database).filter(isMember), tables: this.#changed };
   }
 
   #hold(numbers: Iterable<number>, reason: string): void {
@@ -155,12 +156,15 @@ export class DatabaseChanges {
   #record(table: Table, changes: readonly Change[], rewriter: number | undefined): void {
     const { transactions, graph, database } = this.#comparison;
     this.#spool.append(changes);
-    this.#changed.add(table);
-    for (const { identity, kind, conflict, mayFitLater, writer, providesReference } of changes) {
+    const survey = this.#changed.get(table) ?? new ColumnSurvey(table);
+    this.#changed.set(table, survey);
+    for (const change of changes) {
+      const { identity, kind, conflict, mayFitLater, writer, providesReference } = change;
       let number = writer ?? rewriter;
       // The `xmin` of a frozen row may be that of any transaction.
       if (number === undefined || !transactions.isIn(number, database)) number = this.#unknownTransaction();
       this.#isMember[number] = 1;
+      survey.add(change, number);
       graph.add(identity, kind, number, providesReference);
       if (conflict !== null) transactions.hold(number, `${labelOf(table)}: ${conflict}`, !mayFitLater);
     }

@@ -1,14 +1,19 @@
-/** Saves one database of a loser: compares it under one snapshot of each side, groups its transactions, and writes its three files. */
+/** Saves the databases of a loser: compares each under one snapshot of each side, links the transactions of all, and writes the files. */
 import { randomUUID } from 'node:crypto';
 import { fileNameOf } from '../../saved-files.ts';
 import { refusal } from '../../situation.ts';
 import type { SavedWrites, StepContext } from '../../step.ts';
 import type { Tally } from '../../tally.ts';
 import { GaveWay, givingWay } from '../give-way.ts';
+import { type LinkedDatabase, linkTransactions, type SharedNumbers } from '../numbers/link-transactions.ts';
+import { confirmNumbered } from '../numbers/numbered-columns.ts';
+import { sharedRanges } from '../numbers/shared-ranges.ts';
+import { TableIdentifiers } from '../numbers/table-identifiers.ts';
 import { GROUPS_FILE, ROWS_FILE, type SavedDatabase, SQL_FILE } from '../reapply/saved-groups.ts';
 import { beginningSql, endingSql } from '../reapply/sql-file.ts';
 import type { SavedTable } from '../reapply/table-functions.ts';
-import { type SharedSequence, sharedSequences } from '../sequences.ts';
+import { type Activity, readActivities } from '../reapply/winner-checks.ts';
+import { type DrawnRange, type SequencePair, type SharedSequence, sequencePairs, sharedSequences } from '../sequences.ts';
 import type { Server } from '../server.ts';
 import { type Session, withSession } from '../session.ts';
 import { layoutOf, type Table, tablesOf } from '../tables.ts';
@@ -26,6 +31,12 @@ import { Spool } from './spool.ts';
 const [PATIENT_ATTEMPTS, MOST_ATTEMPTS] = [2, 12];
 const DATABASE_OID = 'SELECT oid FROM pg_database WHERE datname = current_database()';
 
+interface ComparedDatabase extends LinkedDatabase {
+  readonly saved: SavedDatabase;
+  readonly members: readonly number[];
+  readonly tables: readonly Table[];
+}
+
 /** The save of one loser. */
 export interface Saving {
   readonly context: StepContext;
@@ -33,6 +44,10 @@ export interface Saving {
   /** They cover every snapshot that was taken before the call. */
   histories(): Promise<Histories | null>;
   whyUnacknowledged(transactions: Transactions, transaction: number): string | null;
+  /** The numbers that recoveries have drawn from the winner's sequence in this file. */
+  drawnFrom(file: string): readonly DrawnRange[];
+  /** The databases whose files are still to be written. The caller removes their spools. */
+  readonly pending: ComparedDatabase[];
   readonly folder: string;
   readonly tally: Tally;
   /** The oids of the databases that are done. */
@@ -77,17 +92,53 @@ function savedTableOf(table: Table, other: Table | undefined): SavedTable {
   };
 }
 
-async function writeFiles(saving: Saving, name: string, comparison: Comparison, spool: Spool, { members, tables }: Spooled): Promise<void> {
-  const { files } = saving.context;
-  const { loser, winner, transactions, graph } = comparison;
-  const shared = await givingWay(winner.server, winner.session, () => sharedSequences(loser.session, winner.session));
+function sharedNumbersOf(saving: Saving, histories: Histories, pairs: readonly SequencePair[]): readonly SharedNumbers[] {
+  return pairs.flatMap(([own, other]) => {
+    const loser = { state: own, log: histories.loser.sequenceLogOf(own.file), wasPromoted: histories.wasPromoted.loser };
+    const winner = { state: other, log: histories.winner.sequenceLogOf(other.file), wasPromoted: histories.wasPromoted.winner };
+    const ranges = sharedRanges(loser, winner, saving.drawnFrom(other.file));
+    return ranges.length === 0 ? [] : [{ sequence: own.oid, ranges, firstTransaction: loser.log?.firstTransaction ?? 0 }];
+  });
+}
+
+/** Reads the rest of what the files need from the servers. */
+async function describe(
+  saving: Saving,
+  name: string,
+  { loser, winner }: Comparison,
+  spooled: Spooled,
+  activities: ReadonlyMap<number, Activity>,
+): Promise<Pick<ComparedDatabase, 'saved' | 'tables' | 'identifiers' | 'sharedNumbers'>> {
+  const tables = [...spooled.tables.keys()];
+  const pairs = await givingWay(winner.server, winner.session, () => sequencePairs(loser.session, winner.session));
+  const histories = await saving.histories();
   // The winner may set a sequence back after the save.
   const isNeeded = ({ behind, usedBy }: SharedSequence): boolean =>
-    behind > 0n || tables.some(({ within }) => within.some((oid) => usedBy.includes(oid)));
-  const sequences = shared.filter(isNeeded).map(({ oid, last, step }) => ({ oid, last, step }));
+    behind > 0n || tables.some(({ within }) => usedBy.length === 0 || within.some((oid) => usedBy.includes(oid)));
+  const sequences = sharedSequences(pairs)
+    .filter(isNeeded)
+    .map(({ oid, last, step }) => ({ oid, last, step }));
+  const savedTables: SavedTable[] = [];
+  const identifiers = new Map<number, TableIdentifiers>();
+  for (const [table, survey] of spooled.tables) {
+    const numbered = await confirmNumbered(loser.session, table, survey);
+    const activity = activities.get(table.oid);
+    savedTables.push({ ...savedTableOf(table, winner.tables.get(table.oid)), numbered, activity, hasCollision: survey.hasCollision });
+    identifiers.set(table.oid, new TableIdentifiers(table, numbered, survey.changedRows));
+  }
+  return {
+    saved: { format: 2, id: randomUUID(), database: name, tables: savedTables, sequences },
+    tables,
+    identifiers,
+    sharedNumbers: histories === null ? [] : sharedNumbersOf(saving, histories, pairs),
+  };
+}
+
+async function writeFiles(saving: Saving, { comparison, spool, members, tables, saved }: ComparedDatabase): Promise<void> {
+  const { files } = saving.context;
+  const { winner, transactions, graph } = comparison;
+  const { database: name, sequences } = saved;
   if (members.length + sequences.length === 0) return;
-  const savedTables = tables.map((table) => savedTableOf(table, winner.tables.get(table.oid)));
-  const saved: SavedDatabase = { format: 1, id: randomUUID(), database: name, tables: savedTables, sequences };
   const base = `${saving.folder}/${fileNameOf(name)}`;
   const tried = await files.write(`${base}${GROUPS_FILE}`, (groups) =>
     files.write(`${base}${ROWS_FILE}`, (rows) =>
@@ -114,6 +165,7 @@ async function attemptSave(saving: Saving, name: string, own: Session, other: Se
     return void saving.gaps.push(`the database ${name} (the winner has another one of this name)`);
   const spool = new Spool(saving.context.files.path(`${saving.folder}/${fileNameOf(name)}.spool`));
   try {
+    const activities = await readActivities(other);
     const comparison = await begin(saving, oid, own, other);
     const spooled = await new DatabaseChanges(comparison, spool, patience).compare(!saving.hasSharedCatalogs);
     for (const session of [own, other]) await session.rows('ROLLBACK');
@@ -121,17 +173,19 @@ async function attemptSave(saving: Saving, name: string, own: Session, other: Se
       const reason = saving.whyUnacknowledged(comparison.transactions, member);
       if (reason !== null) comparison.transactions.hold(member, reason);
     }
-    await writeFiles(saving, name, comparison, spool, spooled);
+    const description = await describe(saving, name, comparison, spooled, activities);
+    if (spooled.members.length + description.saved.sequences.length + description.sharedNumbers.length > 0)
+      saving.pending.push({ ...description, comparison, spool, members: spooled.members });
     saving.gaps.push(...spooled.gaps.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${name}: ${gap}`)));
     saving.compared.add(oid);
     saving.hasSharedCatalogs ||= spooled.hasCatalogs;
   } finally {
-    spool.remove();
+    if (saving.pending.at(-1)?.spool !== spool) spool.remove();
   }
 }
 
 /** Throws ServerError. */
-export async function saveDatabase(saving: Saving, name: string): Promise<void> {
+export async function compareDatabase(saving: Saving, name: string): Promise<void> {
   const [loser, winner] = saving.servers;
   const givenUp = new Set<number>();
   for (let attempt = 1; ; attempt++)
@@ -147,6 +201,14 @@ export async function saveDatabase(saving: Saving, name: string): Promise<void> 
     }
 }
 
+export async function saveDatabases(saving: Saving): Promise<void> {
+  if ((await saving.histories()) !== null) await linkTransactions(saving.pending);
+  else
+    for (const { comparison, members } of saving.pending)
+      for (const member of members) comparison.transactions.hold(member, 'the WAL became unreadable during the save');
+  for (const database of saving.pending) await writeFiles(saving, database);
+}
+
 /** Lists the transactions of the databases that were not compared, so that each is reported. */
 export async function saveUnreadDatabases(saving: Saving): Promise<void> {
   const transactions = (await saving.histories())?.loser.transactions ?? new Transactions();
@@ -156,7 +218,7 @@ export async function saveUnreadDatabases(saving: Saving): Promise<void> {
   for (const oid of transactions.databases.filter((one) => one !== '0' && !saving.compared.has(one))) {
     const database = names.get(oid) ?? `dropped-${oid}`;
     const [path, reason] = [`${saving.folder}/${fileNameOf(database)}${GROUPS_FILE}`, `the database ${database} could not be compared`];
-    const saved: SavedDatabase = { format: 1, id: randomUUID(), database, tables: [], sequences: [], isUnread: true };
+    const saved: SavedDatabase = { format: 2, id: randomUUID(), database, tables: [], sequences: [], isUnread: true };
     const all = Int32Array.from(transactions.inDatabase(oid));
     const hold = { reason, isFinal: true };
     const group = savedGroupOf({ number: 1, family: 1, transactions: all, changes: new Int32Array(), needs: [], hold }, transactions);

@@ -4,7 +4,7 @@ import type { FileWriter } from '../../saved-files.ts';
 import type { ShownWrite } from '../../step.ts';
 import { SHOWN_WRITES, type Tally } from '../../tally.ts';
 import { GroupSql, type NamedRow, type SavedGroup, type SavedRow } from '../reapply/saved-groups.ts';
-import { commentSql } from '../reapply/sql-file.ts';
+import { commentSql, crossDatabaseSql } from '../reapply/sql-file.ts';
 import type { Row } from '../session.ts';
 import { type Column, labelOf, type Table } from '../tables.ts';
 import type { Transactions } from '../wal/transactions.ts';
@@ -97,14 +97,23 @@ export class GroupWriter {
     this.#numbers = new Map(files.tables.map(({ oid }, i) => [oid, i + 1]));
   }
 
+  #describe(group: Group): SavedGroup {
+    const { transactions, graph } = this.#comparison;
+    const saved = savedGroupOf(group, transactions);
+    if (!saved.isTried || graph.foreignDependencies.size === 0) return saved;
+    const needed = new Set([...group.transactions].flatMap((member) => [...(graph.foreignDependencies.get(member) ?? [])]));
+    return needed.size === 0 ? saved : { ...saved, needsElsewhere: [...needed].flatMap((number) => transactions.xidOf(number) ?? []) };
+  }
+
   async write(group: Group): Promise<void> {
     const { database, spool, groups, sql, tally } = this.#files;
-    const saved = savedGroupOf(group, this.#comparison.transactions);
+    const saved = this.#describe(group);
     const [title, reason] = [titleOf(database, saved), saved.conflict];
     groups.write(`${JSON.stringify(saved)}\n`);
     const remark = reason === null ? '' : `. ${saved.isTried ? 'It did not fit when it was saved' : 'It is left out'}: ${reason}`;
     sql.write(`\n${commentSql(`${title}${remark}.`)}`);
-    if (saved.isTried) this.#sql.group(saved);
+    if (saved.needsElsewhere !== undefined) sql.write(crossDatabaseSql(saved.group));
+    else if (saved.isTried) this.#sql.group(saved);
     this.tried += Number(saved.isTried);
     const [conflicting, others]: [SpooledChange[], SpooledChange[]] = [[], []];
     for (const number of group.changes) {
@@ -129,7 +138,7 @@ export class GroupWriter {
     return this.#comparison.loser.tables.get(change.table) as Table;
   }
 
-  #writeChange({ group, conflict: reason, isTried }: SavedGroup, change: SpooledChange, writer: number): void {
+  #writeChange({ group, conflict: reason, isTried, needsElsewhere }: SavedGroup, change: SpooledChange, writer: number): void {
     const { database, rows, tally } = this.#files;
     const { kind, row, winnerRow, winnerPlace, winnerVersion } = change;
     const table = this.#tableOf(change);
@@ -148,6 +157,6 @@ export class GroupWriter {
     };
     rows.write(`${JSON.stringify(line)}\n`);
     tally.count(`${database}: ${labelOf(table)}`, kind, line.conflict, () => keyText(table, row ?? winnerRow));
-    if (isTried) this.#sql.change(group, this.#numbers.get(table.oid) as number, row, winnerRow, line);
+    if (isTried && needsElsewhere === undefined) this.#sql.change(group, this.#numbers.get(table.oid) as number, row, winnerRow, line);
   }
 }

@@ -8,7 +8,7 @@ import type { Change } from './change.ts';
 
 export type SpooledChange = Pick<
   Change,
-  'table' | 'kind' | 'conflict' | 'row' | 'winnerRow' | 'collidesWith' | 'winnerPlace' | 'winnerVersion'
+  'table' | 'kind' | 'conflict' | 'row' | 'winnerRow' | 'collidesWith' | 'winnerPlace' | 'winnerVersion' | 'updates' | 'winnerUpdates'
 >;
 
 /** Changes that follow each other are mostly read in that order. */
@@ -32,8 +32,9 @@ export class Spool {
   }
 
   append(changes: readonly SpooledChange[]): void {
-    const texts = changes.map(({ table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion }) =>
-      JSON.stringify([table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion]),
+    const texts = changes.map(
+      ({ table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion, updates, winnerUpdates }) =>
+        JSON.stringify([table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion, updates, winnerUpdates]),
     );
     onDisk(this.#path, () => writeFileSync(this.#fd, texts.join('')));
     for (const text of texts) this.#offsets.push(this.#offsets.at(this.#offsets.length - 1) + Buffer.byteLength(text));
@@ -49,8 +50,8 @@ export class Spool {
       this.#window = { from, bytes: bytes.subarray(0, length) };
     }
     const text = this.#window.bytes.toString('utf8', from - this.#window.from, to - this.#window.from);
-    const [table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion] = JSON.parse(text);
-    return { table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion };
+    const [table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion, updates, winnerUpdates] = JSON.parse(text);
+    return { table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion, updates, winnerUpdates };
   }
 
   remove(): void {

@@ -160,6 +160,8 @@ export class TableChanges {
         collidesWith: null,
         winnerPlace: table.key === null ? (other?.[CTID] ?? null) : null,
         winnerVersion: other?.[XMIN] ?? null,
+        updates: this.#history?.loser.updatesOf(versionOf(own)) ?? 0,
+        winnerUpdates: this.#history?.winner.updatesOf(versionOf(other)) ?? null,
         writer,
         replacesRow: own !== null && other !== null && !isSameRow,
         providesReference: own !== null && !keepsReference([own, other], isSameRow),

@@ -46,6 +46,13 @@ class Lineage {
     this.deletedOldRows = histories.reduce((sum, { deletedOldRows }) => sum + deletedOldRows, 0);
   }
 
+  /** How often the row was updated since the fork. A rewrite loses the count, so the table's average is added. Null: it was not written. */
+  updatesOf(version: Scanned | null): number | null {
+    if (version === null || this.writerOf(version) === null) return null;
+    const averages = this.histories.slice(1).map(({ updateCount, liveVersions }) => Math.ceil(updateCount / Math.max(1, liveVersions)));
+    return averages.reduce((sum, average) => sum + average, this.current.updates.get(version.tuple) ?? 0);
+  }
+
   /** Null: the version is from before the fork. */
   writerOf({ tuple, xmin }: Scanned): number | null {
     const recorded = this.current.writers.get(tuple);

@@ -50,6 +50,7 @@ export class FileHistory {
   readonly deleters = new TupleMap();
   /** For each new version, how often its row was updated since the fork. */
   readonly updates = new TupleMap();
+  updateCount = 0;
   readonly locks: RowLock[] = [];
   /** For each old version whose row was locked: 1 if any lock was exclusive, or else 0. */
   readonly lockModes = new TupleMap();
@@ -94,6 +95,7 @@ export class FileHistory {
       this.writers.set(tuple, transaction);
       if (replaced !== 0) this.updates.set(tuple, (this.updates.get(replaced) ?? 0) + 1);
       else if (this.updates.get(tuple) !== undefined) this.updates.set(tuple, 0);
+      this.updateCount += Number(replaced !== 0);
       this.liveVersions++;
     } else if (origin !== INSERTED) {
       this.deleters.set(origin, transaction);

@@ -42,7 +42,7 @@ function inOrder(lists: readonly (readonly number[])[]): readonly number[] {
 export class SinceFork implements WalListener {
   readonly transactions = new Transactions();
   /** By file. */
-  readonly sequences = new Map<string, SequenceLog>();
+  readonly #sequences = new Map<string, SequenceLog>();
   readonly #fork: number;
   readonly #horizon: number | null;
   readonly #shared: readonly SharedHistory[];
@@ -76,8 +76,8 @@ export class SinceFork implements WalListener {
 
   sequenceLogged(file: string, value: bigint, position: number): void {
     if (position < this.#fork) return;
-    const log = this.sequences.get(file) ?? { lowest: value, highest: value, firstTransaction: this.transactions.count };
-    this.sequences.set(file, log);
+    const log = this.#sequences.get(file) ?? { lowest: value, highest: value, firstTransaction: this.transactions.count };
+    this.#sequences.set(file, log);
     if (value < log.lowest) log.lowest = value;
     if (value > log.highest) log.highest = value;
   }
@@ -138,6 +138,17 @@ export class SinceFork implements WalListener {
 
   historyOf(file: string): FileHistory {
     return this.#histories.get(file) ?? EMPTY;
+  }
+
+  /** ALTER SEQUENCE gives a sequence a new file, so the earlier files count too. */
+  sequenceLogOf(file: string): SequenceLog | undefined {
+    const logs = this.ancestorsOf(file).flatMap((ancestor) => this.#sequences.get(ancestor) ?? []);
+    if (logs.length === 0) return undefined;
+    return logs.reduce((a, b) => ({
+      lowest: a.lowest < b.lowest ? a.lowest : b.lowest,
+      highest: a.highest > b.highest ? a.highest : b.highest,
+      firstTransaction: Math.min(a.firstTransaction, b.firstTransaction),
+    }));
   }
 
   get writtenFiles(): Iterable<string> {

@@ -1,0 +1,37 @@
+/** Finds the writes whose identifiers a row contains. Without a foreign key, an equal value is the only sign of a reference. */
+import { NumberList } from '../number-list.ts';
+import { IdentifierIndex } from './identifier-index.ts';
+import type { RowChange, Source, TableIdentifiers } from './table-identifiers.ts';
+
+export class References {
+  readonly #index = new IdentifierIndex();
+  readonly #issuers = new NumberList(Int32Array);
+  readonly #isShared = new NumberList(Uint8Array);
+  readonly #sources: Source[] = [];
+
+  /** `issuer` is the number of a transaction or group. Returns whether the row has a number that both sides gave out. */
+  define(table: TableIdentifiers, change: RowChange, issuer: number): boolean {
+    let hasSharedNumber = false;
+    for (const { tokens, source, isShared } of table.introducedBy(change)) {
+      this.#index.add(tokens);
+      this.#issuers.push(issuer);
+      this.#isShared.push(Number(isShared));
+      this.#sources.push(source);
+      hasSharedNumber ||= isShared;
+    }
+    return hasSharedNumber;
+  }
+
+  /** `tokens` come from `table.tokensIn`. Returns, by issuer, whether both sides gave its identifier out. */
+  issuersOf(table: TableIdentifiers, tokens: ReadonlyMap<string, readonly number[]>): ReadonlyMap<number, boolean> {
+    const issuers = new Map<number, boolean>();
+    this.#index.search(tokens.keys(), (entry, parts) => {
+      const source = this.#sources[entry] as Source;
+      const isReference = (column: number): boolean => source.table !== table || !source.columns.includes(column);
+      if (!parts.some((part) => tokens.get(part)?.some(isReference))) return;
+      const issuer = this.#issuers.at(entry);
+      issuers.set(issuer, issuers.get(issuer) === true || this.#isShared.at(entry) === 1);
+    });
+    return issuers;
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * The identifiers that a changed row introduces, and the tokens by which it may refer to others. An identifier is a new value of a
+ * unique key or of a numbered column, or a number that a counter has passed.
+ */
+import type { Change } from '../rows/change.ts';
+import type { Table } from '../tables.ts';
+import { isNumber, tokensOf } from './tokens.ts';
+
+export type RowChange = Pick<Change, 'kind' | 'row' | 'winnerRow' | 'collidesWith' | 'updates' | 'winnerUpdates'>;
+export type TableShape = Pick<Table, 'columns' | 'key' | 'unique' | 'foreignKeys' | 'sequences' | 'estimatedRows'>;
+
+/** The columns that an identifier comes from. The same value in these columns of another row is no reference. */
+export interface Source {
+  readonly table: TableIdentifiers;
+  readonly columns: readonly number[];
+}
+
+export interface Identifier {
+  readonly tokens: readonly string[];
+  readonly source: Source;
+  /** It has a number that the winner has given out too. */
+  readonly isShared: boolean;
+}
+
+/** A larger table has a counter for each customer or project, whose numbers mean something only together with the row's key. */
+const MOST_GLOBAL_COUNTERS = 100;
+/** The most numbers that a counter is taken to give out in blocks. */
+const MOST_BLOCK_NUMBERS = 10_000n;
+/** The 42 of `42`, `INV-42` or `A0042`, but not of the name `ann42`. */
+const SERIAL_PART = /(?:^|[^a-z\d]|(?<!\d)0)(\d{1,19})$/;
+
+export const isForeignKey = ({ foreignKeys }: TableShape, name: string): boolean =>
+  foreignKeys.some(({ columns }) => columns.some(({ own }) => own === name));
+
+/** Returns the value at which the column stood at the fork if it behaves like a counter, or else null. */
+function counterStart({ kind, updates, winnerUpdates }: RowChange, own: bigint, other: bigint | null, isGlobal: boolean): bigint | null {
+  const steps = BigInt(updates);
+  if (kind === 'inserted' && own === steps + 1n) return steps > 0n || other !== null ? 1n : null;
+  if (other === null || steps === 0n) return null;
+  if (winnerUpdates === null) return own > other && own - other <= steps ? other : null;
+  const otherSteps = BigInt(winnerUpdates);
+  if (own - steps <= other && other - otherSteps <= own) return own - steps;
+  if (!isGlobal || steps === otherSteps || (own - other) % (steps - otherSteps) !== 0n) return null;
+  const count = steps * ((own - other) / (steps - otherSteps));
+  return count > 0n && count <= MOST_BLOCK_NUMBERS && count <= own ? own - count : null;
+}
+
+export class TableIdentifiers {
+  readonly #table: TableShape;
+  readonly #keys: readonly Source[];
+  readonly #counters: readonly Source[];
+  readonly #rowKey: readonly number[];
+  readonly #hasGlobalCounters: boolean;
+  readonly #foreign: ReadonlySet<number>;
+  /** By column, the oid of the sequence that fills it. */
+  readonly sequences: ReadonlyMap<number, number>;
+
+  constructor(table: TableShape, numbered: readonly { readonly name: string }[], changedRows: number) {
+    const names = table.columns.map(({ name }) => name);
+    const indexOf = (name: string | null): number => names.indexOf(name ?? '');
+    const unique = table.unique.filter(({ isExclusion }) => !isExclusion).map(({ parts }) => parts.map(({ column }) => indexOf(column)));
+    this.#table = table;
+    this.#foreign = new Set(names.filter((name) => isForeignKey(table, name)).map(indexOf));
+    this.sequences = new Map(table.sequences.filter(({ isPlain }) => isPlain).map(({ column, oid }) => [indexOf(column), oid]));
+    this.#keys = [...unique, ...numbered.map(({ name }) => [indexOf(name)])]
+      .filter((columns) => !columns.includes(-1) && !columns.every((column) => this.#foreign.has(column)))
+      .map((columns) => ({ table: this, columns }));
+    this.#rowKey = (table.key ?? []).map(indexOf);
+    this.#counters = [...names.keys()]
+      .filter((column) => !this.#foreign.has(column) && !this.sequences.has(column) && !this.#rowKey.includes(column))
+      .map((column) => ({ table: this, columns: [column] }));
+    this.#hasGlobalCounters = Math.max(changedRows, table.estimatedRows) <= MOST_GLOBAL_COUNTERS;
+  }
+
+  #tokens({ row }: RowChange, column: number): readonly string[] {
+    return tokensOf(this.#table.columns[column]?.type ?? '', row?.[column] ?? null);
+  }
+
+  #isWritten({ kind, row, winnerRow }: RowChange, column: number): boolean {
+    return kind === 'inserted' || row?.[column] !== winnerRow?.[column];
+  }
+
+  *introducedBy(change: RowChange): Generator<Identifier> {
+    const { row } = change;
+    if (row === null) return;
+    const rival = change.collidesWith ?? change.winnerRow;
+    for (const source of this.#keys) {
+      const { columns } = source;
+      if (columns.some((column) => row[column] === null) || !columns.some((column) => this.#isWritten(change, column))) continue;
+      const tokens = columns.flatMap((column) => this.#tokens(change, column));
+      const collides = columns.every((column) => row[column] === rival?.[column]);
+      const serialColumn = collides ? columns.findLast((i) => !this.#foreign.has(i) && SERIAL_PART.test(row[i] ?? '')) : undefined;
+      const serial = serialColumn === undefined ? undefined : this.#tokens(change, serialColumn).findLast(isNumber);
+      // Each number of a composite key collides once for each customer, so only a small table gives the bare number.
+      const isBare = serial !== undefined && (columns.length === 1 || this.#hasGlobalCounters);
+      if (tokens.length > 0) yield { tokens: isBare ? [serial] : tokens, source, isShared: serial !== undefined };
+    }
+    if (change.kind !== 'inserted' || this.sequences.size === 0) yield* this.#counted(change);
+  }
+
+  *#counted(change: RowChange): Generator<Identifier> {
+    if ((change.updates === 0 && change.winnerRow === null) || (!this.#hasGlobalCounters && this.#rowKey.length === 0)) return;
+    for (const source of this.#counters) {
+      const column = source.columns[0] as number;
+      const [own, other] = [change.row?.[column] ?? '', change.winnerRow?.[column] ?? ''];
+      if (!isNumber(own)) continue;
+      const last = BigInt(own);
+      const start = this.#startOf(change, last, isNumber(other) ? BigInt(other) : null);
+      if (start === null) continue;
+      const scope = this.#hasGlobalCounters ? [] : this.#scopeOf(change);
+      // The start counts too, because a counter may store the next number instead of the last.
+      for (let number = start > 1n ? start : 1n; number <= last; number++)
+        yield { tokens: [String(number), ...scope], source, isShared: change.winnerUpdates !== null };
+    }
+  }
+
+  /** Without a key, the winner's version of an updated row cannot be found. */
+  #startOf(change: RowChange, own: bigint, other: bigint | null): bigint | null {
+    if (this.#rowKey.length === 0) return own - BigInt(change.updates);
+    return counterStart(change, own, other, this.#hasGlobalCounters);
+  }
+
+  /** Of a key such as `(7, 'invoice')`, a row that uses the counter has only the 7. */
+  #scopeOf(change: RowChange): readonly string[] {
+    const tokens = this.#rowKey.flatMap((column) => this.#tokens(change, column));
+    const withDigits = tokens.filter((token) => /\d/.test(token));
+    return withDigits.length > 0 ? withDigits : tokens;
+  }
+
+  /**
+   * All tokens of the row, each with the columns in which it may be a new reference. A foreign key says by itself what it refers to,
+   * and a key that a sequence fills is the row's own number.
+   */
+  tokensIn(change: RowChange): ReadonlyMap<string, readonly number[]> {
+    const found = new Map<string, number[]>();
+    for (let column = 0; column < (change.row?.length ?? 0); column++) {
+      const isOwnNumber = this.sequences.has(column) && this.#rowKey.includes(column);
+      const mayRefer = this.#isWritten(change, column) && !this.#foreign.has(column) && !isOwnNumber;
+      for (const token of this.#tokens(change, column)) {
+        const columns = found.get(token) ?? [];
+        found.set(token, columns);
+        if (mayRefer && columns.at(-1) !== column) columns.push(column);
+      }
+    }
+    return found;
+  }
+}

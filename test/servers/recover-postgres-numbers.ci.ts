@@ -1,0 +1,117 @@
+/** What `recover reapply` holds back although no constraint objects. Each case has its own tables and its own range of numbers. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { missingFor } from '../../tools/drills/table/programs.ts';
+import { byLevel } from '../support/level.ts';
+import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
+
+const SCHEMA = `CREATE TABLE done (name text); CREATE TABLE refs (n numeric, t text, j jsonb, a int[], b bytea);
+  CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY (START 1000) PRIMARY KEY); CREATE SEQUENCE free START 2000;
+  CREATE TABLE invoices (no int); INSERT INTO invoices VALUES (3000); CREATE TABLE labels (no text); INSERT INTO labels VALUES ('L-3500');
+  CREATE TABLE counters (name text PRIMARY KEY, n int); INSERT INTO counters VALUES ('early', 4000), ('late', 5000), ('own', 5500);
+  CREATE TABLE late (id int PRIMARY KEY); CREATE TABLE parcels (id uuid PRIMARY KEY, "order" int); CREATE TABLE chosen (id serial PRIMARY KEY);
+  CREATE TABLE rooms (id int PRIMARY KEY, state text); INSERT INTO rooms VALUES (11), (12), (13), (14); CREATE TABLE stays (room int REFERENCES rooms);
+  ${['revoked', 'truncated', 'revoked_late', 'churned'].map((name) => `CREATE TABLE ${name} (name text PRIMARY KEY);`).join(' ')}
+  INSERT INTO churned VALUES ('zoe'); CREATE SEQUENCE used START 8000; SELECT nextval('used')`;
+
+const PARCEL = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
+const ORDER = 'INSERT INTO orders DEFAULT VALUES';
+const INVOICE = 'INSERT INTO invoices SELECT max(no) + 1 FROM invoices';
+const count = (name: string) => `UPDATE counters SET n = n + 1 WHERE name = '${name}'`;
+const refer = (column: string, value: string | number) => `INSERT INTO refs (${column}) VALUES (${value})`;
+
+/** The loser's transactions in their order, each with its cause or `back`. */
+const CASES: readonly (readonly [sql: string, outcome: string])[] = [
+  [refer('n', 1000), 'back'],
+  [ORDER, 'conflict'],
+  [ORDER, 'back'],
+  [refer('n', 1001), 'back'],
+  [refer('n', '1000.00'), 'shared-number'],
+  [refer('t', "'order/001000'"), 'shared-number'],
+  [refer('j', `'{"of": [1000]}'`), 'shared-number'],
+  [refer('a', "'{77,1000}'"), 'shared-number'],
+  [refer('b', 'int8send(1000)'), 'shared-number'],
+  [`INSERT INTO parcels VALUES ('${PARCEL}', 1000)`, 'shared-number'],
+  [refer('t', `'sent ${PARCEL}'`), 'dependent'],
+  [refer('t', "'F' || nextval('free')"), 'shared-number'],
+  [refer('t', "'F' || nextval('free')"), 'back'],
+  [refer('n', "nextval('used')"), 'back'],
+  [INVOICE, 'shared-number'],
+  [refer('n', 3001), 'dependent'],
+  ["INSERT INTO labels VALUES ('L-3501')", 'shared-number'],
+  [refer('t', "'see L-3501'"), 'dependent'],
+  [count('early'), 'conflict'],
+  [refer('n', 4001), 'shared-number'],
+  [count('early'), 'conflict'],
+  [count('late'), 'conflict'],
+  [refer('n', 5001), 'dependent'],
+  [count('own'), 'back'],
+  [refer('n', 5501), 'back'],
+  ['INSERT INTO late VALUES (6001)', 'conflict'],
+  [refer('n', 6001), 'dependent'],
+  ['INSERT INTO chosen VALUES (7000)', 'back'],
+  ['INSERT INTO chosen VALUES (2000000000)', 'conflict'],
+  ['SELECT FROM rooms WHERE id = 11 FOR UPDATE', 'conflict'],
+  ['SELECT FROM rooms WHERE id = 12 FOR SHARE', 'conflict'],
+  ['SELECT FROM rooms WHERE id = 13 FOR SHARE', 'back'],
+  ['INSERT INTO stays VALUES (14)', 'back'],
+  ["INSERT INTO revoked VALUES ('ann')", 'deleted-by-winner'],
+  ["INSERT INTO truncated VALUES ('bob')", 'deleted-by-winner'],
+  ["INSERT INTO revoked_late VALUES ('eve')", 'deleted-by-winner'],
+  ["DELETE FROM churned; INSERT INTO churned VALUES ('max')", 'back'],
+];
+
+async function recovered() {
+  const split = await splitPostgres([SCHEMA, 'CREATE DATABASE billing'], async (old) => {
+    await (await connect(old, 'billing')).query('CREATE TABLE refs (t text)');
+  });
+  const { loser, winner } = split;
+  const xids: number[] = [];
+  for (const [i, [sql]] of CASES.entries())
+    xids.push(Number(await loser.sql(`${sql}; INSERT INTO done VALUES (repeat('x', ${i + 1})); SELECT txid_current()`)));
+  const billing = await connect(loser, 'billing');
+  for (const value of [1000, 1001, 6001, 99]) await billing.query(refer('t', value));
+  await winner.sql(
+    `${ORDER}; SELECT nextval('free'), nextval('used'); ${INVOICE}; ${count('early')}`,
+    "SELECT FROM rooms WHERE id = 11 FOR UPDATE; SELECT FROM rooms WHERE id = 13 FOR SHARE; UPDATE rooms SET state = 'shut' WHERE id IN (12, 14)",
+    "INSERT INTO revoked VALUES ('ann'); INSERT INTO truncated VALUES ('bob')",
+    'DELETE FROM revoked; TRUNCATE truncated',
+  );
+  const { code, out, err } = await split.lightcone(`${split.applying} --hosts hosts.json`);
+  expect(code, out + err).toBe(0);
+  await winner.sql(
+    `${count('late')}; INSERT INTO late VALUES (6001); INSERT INTO labels VALUES ('L-3501')`,
+    "INSERT INTO revoked_late VALUES ('eve'); DELETE FROM revoked_late",
+  );
+  await winner.until("pg_stat_get_tuples_deleted('revoked_late'::regclass) = 1");
+  return { ...split, xids };
+}
+
+describe.skipIf(missingFor('postgres').length > 0)('references without a foreign key (needs PostgreSQL)', { timeout: 180_000 }, () => {
+  it.for(byLevel({ test: ['the SQL file'], all: ['the SQL file', 'the command'] }))(
+    '%s holds back shared numbers, contested locks and deleted rows, and puts back the rest',
+    async (way) => {
+      const { winner, lightcone, folder, xids, reapplySql } = await recovered();
+      expect(await lightcone('recover reapply lightcone-recovery')).toMatchObject({ code: 0 });
+      const lines = readFileSync(`${folder}/reapply-dry-run.jsonl`, 'utf8').trim().split('\n');
+      const outcomes = lines.map((line) => JSON.parse(line));
+      const outcomeOf = (xid?: number) => outcomes.find(({ transactions }) => transactions.includes(xid)).cause ?? 'back';
+      expect(CASES.map(([sql], i) => [sql, outcomeOf(xids[i])])).toEqual(CASES);
+
+      const billing = await connect(winner, 'billing');
+      const billed = async () => (await billing.query('SELECT t FROM refs ORDER BY t')).rows.map(({ t }) => t);
+      const done = () => winner.sql("SELECT string_agg(length(name)::text, ',' ORDER BY length(name)) FROM done");
+      const expected = CASES.flatMap(([, outcome], i) => (outcome === 'back' ? [i + 1] : [])).join();
+      if (way === 'the SQL file') {
+        for (const { path } of reapplySql())
+          expect(await psql(winner, path, path.includes('billing') ? 'billing' : 'postgres')).toMatchObject({ code: 0 });
+        expect([await done(), await billed()]).toEqual([expected, ['99']]);
+      }
+      expect(await lightcone('recover reapply lightcone-recovery --apply')).toMatchObject({ code: 0 });
+      expect([await done(), await billed()]).toEqual([expected, ['1001', '99']]);
+      expect(await winner.sql("SELECT concat_ws(' ', nextval('orders_id_seq'), nextval('free'), nextval('chosen_id_seq'))")).toBe(
+        '1002 2002 7001',
+      );
+    },
+  );
+});
