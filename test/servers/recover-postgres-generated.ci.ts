@@ -7,7 +7,9 @@ import { describe, expect, it } from 'vitest';
 import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
 import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
+import { runAsRole } from '../support/dump-postgres.ts';
 import { type Acknowledged, begin, faultsOf, runChore, validate, versionsIn } from '../support/ledger/ledger.ts';
+import { Payments } from '../support/ledger/payments.ts';
 import { type Freedom, Workload } from '../support/ledger/workload.ts';
 import { byLevel } from '../support/level.ts';
 import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
@@ -35,9 +37,10 @@ async function jump(server: PostgresServer, epoch: number, xid: number) {
 }
 
 /** With `wraps`, the transactions after the fork get the ids that the frozen rows have. */
-async function createSchemas(server: PostgresServer, workloads: readonly Workload[], wraps: boolean) {
+async function createSchemas(server: PostgresServer, seeds: readonly { workload: Workload; payments: Payments }[], wraps: boolean) {
   if (wraps) await jump(server, 0, FIRST_XID);
-  for (const workload of workloads) await server.sql(...workload.setUp());
+  await server.sql('CREATE ROLE shop; ALTER DATABASE postgres OWNER TO shop; ALTER TABLE t OWNER TO shop');
+  for (const { workload, payments } of seeds) await server.sql('SET ROLE shop', ...workload.setUp(), payments.setUp());
   if (!wraps) return;
   for (const xid of [1500 * 2 ** 20, 3000 * 2 ** 20]) await jump(server, 0, xid);
   await jump(server, 1, FIRST_XID);
@@ -64,6 +67,7 @@ async function whileWriting<T>(winner: Client, ledgers: readonly { workload: Wor
 async function runFork(fork: number) {
   const seeds = Array.from({ length: SEEDS_OF_A_FORK }, (_, i) => ({
     workload: new Workload(1 + fork * SEEDS_OF_A_FORK + i),
+    payments: new Payments(1 + fork * SEEDS_OF_A_FORK + i),
     base: new Set<string>(),
     old: [] as Acknowledged[],
     promoted: [] as Acknowledged[],
@@ -71,12 +75,7 @@ async function runFork(fork: number) {
   }));
   const keepsOldPrimary = fork % 4 >= 2;
   const split = await splitPostgres(
-    (server) =>
-      createSchemas(
-        server,
-        seeds.map(({ workload }) => workload),
-        fork % 3 === 0,
-      ),
+    (server) => createSchemas(server, seeds, fork % 3 === 0),
     async (server) => {
       for (const seed of seeds) {
         const client = await connect(server);
@@ -96,6 +95,8 @@ async function runFork(fork: number) {
     seed.old.push(...[await seed.commitOpen()].filter((one) => one !== null));
     await play(old, workload, BEFORE_SAVE, seed.old, keepsOldPrimary ? workload.random.below(12) : 25);
     await play(promoted, workload, BEFORE_SAVE, seed.promoted, keepsOldPrimary ? 25 : workload.random.below(12));
+    await seed.payments.play(loser, 4, 8);
+    await seed.payments.play(winner, 0, 2);
     const insert = await (await begin(loser, workload, BEFORE_SAVE, workload.loneInsert()))();
     seed[keepsOldPrimary ? 'promoted' : 'old'].push(insert as Acknowledged);
     if (!workload.rewrites) lone.add(insert);
@@ -111,6 +112,7 @@ async function runFork(fork: number) {
     expect(codes, out + err).toContain(code);
   };
   await beside(succeeds(`${split.applying} --hosts hosts.json`));
+  for (const { payments } of seeds) await payments.play(winner, 0, 1);
   await succeeds('recover reapply lightcone-recovery');
   for (const { workload, base, won } of ledgers)
     expect(faultsOf(base, won, await versionsIn(winner, workload.schema)), 'a dry run').toEqual([]);
@@ -118,6 +120,8 @@ async function runFork(fork: number) {
   await beside(fork % 2 === 0 ? succeeds('recover reapply lightcone-recovery --apply', [0, 3]) : byFile());
   await beside(Promise.resolve());
   await succeeds('recover reapply lightcone-recovery --apply');
+  for (const { payments } of seeds) await payments.play(winner, 8, 8);
+  expect(await runAsRole(split.winner, 'shop', 'pg_dump', '-f', split.stage.path('dump.sql'))).toMatchObject({ code: 0, err: '' });
   return { ledgers, lone, winner, report: `${split.folder}/reapply.jsonl` };
 }
 
@@ -132,7 +136,8 @@ describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs Postg
         for (const xid of outcome.transactions) outcomes.set(xid, outcome);
       }
       const isBack = (one: Acknowledged | null) => ['applied', 'earlier'].includes(outcomes.get(one?.xid ?? 0)?.state ?? '');
-      for (const { workload, base, won, lost } of ledgers) {
+      for (const { workload, payments, base, won, lost } of ledgers) {
+        expect(await payments.misplaced(winner), workload.schema).toEqual([]);
         const unreported = lost.filter((one) => !isBack(one) && !outcomes.get(one.xid)?.reason);
         expect(unreported, workload.schema).toEqual([]);
         expect(faultsOf(base, [...won, ...lost.filter(isBack)], await versionsIn(winner, workload.schema)), workload.schema).toEqual([]);

@@ -7,12 +7,12 @@ import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
 
 const SCHEMA = `CREATE TABLE done (name text); CREATE TABLE refs (n numeric, t text, j jsonb, a int[], b bytea);
   CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY (START 1000) PRIMARY KEY); CREATE SEQUENCE free START 2000;
-  CREATE TABLE invoices (no int); INSERT INTO invoices VALUES (3000); CREATE TABLE labels (no text); INSERT INTO labels VALUES ('L-3500');
+  CREATE TABLE invoices (no int, key uuid PRIMARY KEY DEFAULT gen_random_uuid()); INSERT INTO invoices VALUES (3000); CREATE TABLE labels (no text); INSERT INTO labels VALUES ('L-3500');
   CREATE TABLE counters (name text PRIMARY KEY, n int); INSERT INTO counters VALUES ('early', 4000), ('late', 5000), ('own', 5500);
   CREATE TABLE late (id int PRIMARY KEY); CREATE TABLE parcels (id uuid PRIMARY KEY, "order" int); CREATE TABLE chosen (id serial PRIMARY KEY);
   CREATE TABLE rooms (id int PRIMARY KEY, state text); INSERT INTO rooms VALUES (11), (12), (13), (14); CREATE TABLE stays (room int REFERENCES rooms);
   ${['revoked', 'truncated', 'revoked_late', 'churned'].map((name) => `CREATE TABLE ${name} (name text PRIMARY KEY);`).join(' ')}
-  INSERT INTO churned VALUES ('zoe'); CREATE SEQUENCE used START 8000; SELECT nextval('used')`;
+  INSERT INTO churned VALUES ('zoe'); CREATE SEQUENCE used START 8000`;
 
 const PARCEL = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const ORDER = 'INSERT INTO orders DEFAULT VALUES';
@@ -64,6 +64,8 @@ const CASES: readonly (readonly [sql: string, outcome: string])[] = [
 async function recovered() {
   const split = await splitPostgres([SCHEMA, 'CREATE DATABASE billing'], async (old) => {
     await (await connect(old, 'billing')).query('CREATE TABLE refs (t text)');
+    // The standby skips the numbers that this reserves.
+    await old.sql("SELECT nextval('used')");
   });
   const { loser, winner } = split;
   const xids: number[] = [];

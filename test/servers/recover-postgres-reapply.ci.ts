@@ -138,7 +138,8 @@ async function recovered() {
   const { code, out, err } = await split.lightcone(`${split.applying} --hosts hosts.json`);
   expect(code, out + err).toBe(0);
   await winner.sql(
-    'DELETE FROM names; ALTER TABLE grown ADD more int DEFAULT 7; ALTER TABLE narrowed DROP v; DROP TABLE gone',
+    "UPDATE names SET name = 'anna'",
+    'ALTER TABLE grown ADD more int DEFAULT 7; ALTER TABLE narrowed DROP v; DROP TABLE gone',
     "UPDATE restored SET v = 5; UPDATE restored SET v = 0; UPDATE undone SET v = 5; INSERT INTO posts VALUES ('BOB')",
     "DELETE FROM twins WHERE ctid = '(0,1)'",
     'VACUUM FULL twins',
@@ -157,7 +158,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
       /^NOT put back: 25 of 32 [\s\S]+Dry run, nothing was changed: 7 transactions would be put back, 25 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
     );
     expect(outcomes('reapply-dry-run.jsonl')).toEqual(expected('applied', 'applied', 'applied'));
-    expect(await winner.sql('SELECT concat(count(*), (SELECT count(*) FROM pg_largeobject_metadata)) FROM names')).toBe('00');
+    expect(await winner.sql('SELECT concat(count(*), (SELECT count(*) FROM pg_largeobject_metadata)) FROM names WHERE id = 1')).toBe('00');
 
     // A deferrable constraint does not see a duplicate that is not committed yet.
     const client = await connect(winner);

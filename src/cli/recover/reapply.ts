@@ -41,13 +41,12 @@ function printReport(totals: ReapplyTotals, gaps: readonly string[], report: str
     { title: 'Not put back', lines: totals.examples },
     { title: 'Only in the full copy', lines: gaps.map((gap) => printable(`${gap}.`)) },
   ];
-  const headline = totals.headline(isDryRun, gaps.length);
+  const lines = totals.headline(isDryRun, gaps.length).split('\n');
   const { applied } = totals.transactions;
   const command = `npx lightcone recover ${args.words.map(withoutPassword).map(shellWord).join(' ')} --apply`;
   const filled = sections.filter(({ lines }) => lines?.length !== 0);
-  io.out(
-    `${sectionsAsText(headline, filled, io.width)}\n\nEvery group: ${report}${isDryRun && applied > 0 ? `\n\nTo apply:\n  ${command}` : ''}`,
-  );
+  const text = lines.map((line, i) => sectionsAsText(line, i === lines.length - 1 ? filled : [], io.width)).join('\n');
+  io.out(`${text}\n\nEvery group: ${report}${isDryRun && applied > 0 ? `\n\nTo apply:\n  ${command}` : ''}`);
 }
 
 export async function reapply(args: Arguments, io: Io): Promise<number> {

@@ -1,7 +1,5 @@
 /** The steps that save a PostgreSQL loser's writes, and the proof that it has written nothing since. */
 
-import { basename, dirname, join } from 'node:path';
-import { Journal } from '../journal.ts';
 import type { Side } from '../situation.ts';
 import { Redo, type Step, type StepContext } from '../step.ts';
 import { Tally } from '../tally.ts';
@@ -84,18 +82,6 @@ async function holdUndecided(winner: Server, histories: Histories | null): Promi
 
 const drawnKey = (winner: Server, file: string): string => `numbers drawn from ${file} of ${winner.node}`;
 
-/** A recovery that was undone has drawn numbers too. */
-function drawnNumbers(context: StepContext, winner: Server): Saving['drawnFrom'] {
-  const { folder } = context.files;
-  const journals: Pick<StepContext, 'recall'>[] = [context];
-  for (let number = Number(basename(folder)) - 1; number > 0; number--) {
-    const journal = new Journal(join(dirname(folder), String(number), 'journal.jsonl'));
-    if (!journal.isWithdrawn) break;
-    journals.push(journal);
-  }
-  return (file) => journals.flatMap((journal) => journal.recall<readonly DrawnRange[]>(drawnKey(winner, file)) ?? []);
-}
-
 async function save(context: StepContext, loser: Party, winner: Party): Promise<void> {
   const [server] = loser;
   if (!(await server.holds(`${IS_FENCED} OR pg_is_in_recovery()`)))
@@ -115,7 +101,7 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
     whyUnacknowledged: await findUnacknowledged(context, server, winner[0]),
     folder: context.folderToSave(server.node),
     tally: new Tally(),
-    drawnFrom: drawnNumbers(context, winner[0]),
+    drawnFrom: (file) => context.recall<readonly DrawnRange[]>(drawnKey(winner[0], file)) ?? [],
     pending: [],
     compared: new Set(),
     hasSharedCatalogs: false,

@@ -4,6 +4,7 @@
  * version is replaced twice or without having been made, and then it determines every row.
  */
 import type { Client } from 'pg';
+import { inLetters } from './random.ts';
 import { type Freedom, TABLES, type Workload } from './workload.ts';
 
 export interface Acknowledged {
@@ -31,7 +32,7 @@ let tags = 0;
 /** Runs some statements, with savepoints. Returns the function that commits, which gives null if that failed or changed nothing. */
 export async function begin(client: Client, workload: Workload, freedom: Freedom, only?: string) {
   const { below, chance } = workload.random;
-  await client.query(`BEGIN ISOLATION LEVEL REPEATABLE READ; SET LOCAL ledger.tag = 'tag${++tags}'`);
+  await client.query(`BEGIN ISOLATION LEVEL REPEATABLE READ; SET LOCAL ledger.tag = 'tag${inLetters(++tags)}'`);
   const before = await versionsIn(client, workload.schema);
   await client.query("SET LOCAL lock_timeout = '5ms'");
   const statements: string[] = [];

@@ -1,11 +1,11 @@
 /** Seeded schemas and statements. Every row has a `uid` that it keeps for life, and a trigger gives each of its versions a new `tag`. */
-import { prng } from './random.ts';
+import { inLetters, prng } from './random.ts';
 
 /** Rows from before the fork have keys up to this. */
 const OLD_KEYS = 40;
 const ALL_KEYS = 90;
 
-export const TABLES = ['users', 'orders', 'tickets', 'log'] as const;
+export const TABLES = ['users', 'orders', 'tickets', 'log', 'notes'] as const;
 
 export interface Freedom {
   /** After the save, nobody can know that a key has gone to another row. */
@@ -51,7 +51,7 @@ export class Workload {
         ${isPartitioned ? 'PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF orders FOR VALUES FROM (0) TO (30); CREATE TABLE high PARTITION OF orders DEFAULT' : `; ALTER TABLE orders ADD UNIQUE (seat) ${deferrable()}`};
       CREATE TABLE tickets (id int GENERATED ${pick(['ALWAYS', 'BY DEFAULT'])} AS IDENTITY PRIMARY KEY, ${common},
         "order" int REFERENCES orders ON DELETE ${pick(['CASCADE', 'SET NULL'])} ON UPDATE CASCADE);
-      CREATE TABLE log (${common}); ${TABLES.map(stamp).join(' ')}`,
+      CREATE TABLE log (${common}); CREATE TABLE notes (${common}); ${TABLES.map(stamp).join(' ')}`,
       ...rows.map(
         (id) => `INSERT INTO users (id, uid, name) VALUES (${id}, 'u${id}', 'name${id}');
         INSERT INTO orders (id, uid, seat, buyer, buyer_uid) VALUES (${id}, 'o${id}', ${id}, ${id % 3 === 0 ? `${id}, 'u${id}'` : 'NULL, NULL'});
@@ -62,7 +62,7 @@ export class Workload {
 
   /** A statement that touches nothing that another transaction could. */
   loneInsert(): string {
-    return `INSERT INTO log (uid) VALUES ('lone${++this.#names}')`;
+    return `INSERT INTO notes (uid) VALUES ('lone${inLetters(++this.#names)}')`;
   }
 
   /** It may fail, or change nothing. */
@@ -71,7 +71,7 @@ export class Workload {
     const key = () => 1 + below(chance(0.7) ? OLD_KEYS : ALL_KEYS);
     const newKey = () => (reusesKeys && chance(0.15) ? key() : OLD_KEYS + 1 + below(ALL_KEYS - OLD_KEYS));
     const [uid, name, table, id, other] = [
-      `'new${++this.#names}'`,
+      `'new${inLetters(++this.#names)}'`,
       `'name${below(2 * ALL_KEYS)}'`,
       pick(['users', 'orders']),
       key(),

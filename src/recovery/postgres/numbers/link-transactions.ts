@@ -82,7 +82,7 @@ export async function linkTransactions(databases: readonly LinkedDatabase[]): Pr
       if (transactions.holdOf(writer)?.isFinal === true) return;
       const tokens = table.tokensIn(change);
       if (containsSharedNumber(sharedNumbers, tokens, writer)) return holdShared(comparison, change, writer);
-      for (const [issuer, isShared] of references.issuersOf(table, tokens)) {
+      for (const [issuer, isShared] of references.issuersOf(table, change, tokens)) {
         // The issuer is the last writer of its row. The root of its group is no later than the first writer.
         const root = transactions.rootOf(issuer);
         if (root > writer || root === transactions.rootOf(writer)) continue;

@@ -22,15 +22,17 @@ export class References {
     return hasSharedNumber;
   }
 
-  /** `tokens` come from `table.tokensIn`. Returns, by issuer, whether both sides gave its identifier out. */
-  issuersOf(table: TableIdentifiers, tokens: ReadonlyMap<string, readonly number[]>): ReadonlyMap<number, boolean> {
+  /** Returns, by issuer, whether both sides gave its identifier out. */
+  issuersOf(table: TableIdentifiers, change: RowChange, tokens = table.tokensIn(change)): ReadonlyMap<number, boolean> {
     const issuers = new Map<number, boolean>();
     this.#index.search(tokens.keys(), (entry, parts) => {
       const source = this.#sources[entry] as Source;
-      const isReference = (column: number): boolean => source.table !== table || !source.columns.includes(column);
+      const isShared = this.#isShared.at(entry) === 1;
+      const isReference = (column: number): boolean =>
+        (source.table !== table || !source.columns.includes(column)) && (isShared || !table.isLikelyOwnNumber(change, column));
       if (!parts.some((part) => tokens.get(part)?.some(isReference))) return;
       const issuer = this.#issuers.at(entry);
-      issuers.set(issuer, issuers.get(issuer) === true || this.#isShared.at(entry) === 1);
+      issuers.set(issuer, issuers.get(issuer) === true || isShared);
     });
     return issuers;
   }

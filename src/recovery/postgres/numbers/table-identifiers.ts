@@ -127,6 +127,15 @@ export class TableIdentifiers {
     return withDigits.length > 0 ? withDigits : tokens;
   }
 
+  /** Whether a value is better explained as the row's own number: a key named `id`, or a counter that each update raised by one. */
+  isLikelyOwnNumber({ kind, row, winnerRow, updates }: RowChange, column: number): boolean {
+    const isKey = this.sequences.has(column) || (this.#rowKey.length === 1 && this.#rowKey[0] === column);
+    const [own, other] = [row?.[column] ?? '', winnerRow?.[column] ?? ''];
+    if (!isNumber(own)) return false;
+    if (isKey) return this.#table.columns[column]?.name === 'id';
+    return kind === 'updated' && isNumber(other) && BigInt(own) - BigInt(other) === BigInt(updates);
+  }
+
   /**
    * All tokens of the row, each with the columns in which it may be a new reference. A foreign key says by itself what it refers to,
    * and a key that a sequence fills is the row's own number.

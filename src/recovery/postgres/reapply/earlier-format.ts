@@ -89,7 +89,7 @@ export async function completeEarlierSave(
   });
   await forEachChange((savedTable, change, group) => {
     const table = identifiers.get(savedTable) as TableIdentifiers;
-    for (const [number, isShared] of references.issuersOf(table, table.tokensIn(change))) {
+    for (const [number, isShared] of references.issuersOf(table, change)) {
       const issuer = issuers[number] as LinkedGroup;
       if (issuer === group || !mayPrecede(issuer, group)) continue;
       if (isShared) group.verdict ??= { state: 'skipped', reason: SHARED_NUMBER };
