@@ -32,8 +32,10 @@ describe.skipIf(missingFor('postgres').length > 0)('a save of release 034662f3 (
     const dump = (role: string) => runAsRole(winner, role, 'pg_dump', '-Fc', '-f', stage.path('dump'));
     expect((await dump('shop')).err).toContain('permission denied for large object');
 
-    const { out, err } = await commandIn(stage.folder).lightcone(`recover reapply recovery ${winner.address('postgres')} --apply --json`);
-    expect(err).toBe('');
+    const { code, out, err } = await commandIn(stage.folder).lightcone(
+      `recover reapply recovery ${winner.address('postgres')} --apply --json`,
+    );
+    expect(code, err).toBe(0);
     expect(JSON.parse(out)).toMatchObject({
       transactions: { applied: 2, earlier: 1, skipped: 5, busy: 0 },
       notPutBack: { transactions: { conflict: 2, 'shared-number': 1, dependent: 1, 'deleted-by-winner': 1 } },

@@ -165,7 +165,7 @@ export const sequencesStep = (loser: Server, winner: Server): Step => ({
 
 export const saveStep = (loser: Party, winner: Party): Step => ({
   id: `save ${loser[0].node}`,
-  title: `Save the transactions that only ${loser[0].node} committed, and find their conflicts`,
+  title: `Save the transactions that only ${loser[0].node} committed, and find their conflicts (where both sides used the same sequences or counters, expect few to be put back)`,
   undo: 'unneeded',
   run: (context) => save(context, loser, winner),
 });

@@ -5,6 +5,7 @@
 import { NumberList } from '../number-list.ts';
 
 const [ROOT, NONE] = [0, -1];
+const COMPARED_ENTRIES = 64;
 
 /** 52 bits, from two multiplicative hashes. */
 function hashToken(token: string): number {
@@ -66,12 +67,17 @@ export class IdentifierIndex {
     return child;
   }
 
-  /** Identifiers are numbered from 0, in the order of these calls. */
-  add(tokens: readonly string[]): void {
+  /** Identifiers are numbered from 0, in the order in which they are added. Returns false if a recent identifier makes this one redundant. */
+  add(tokens: readonly string[], isEquivalent: (identifier: number) => boolean = () => false): boolean {
     let node = ROOT;
     for (const token of tokens) node = this.#ensureChild(node, hashToken(token));
+    for (let entry = this.#lastEntries.at(node), left = COMPARED_ENTRIES; entry !== NONE && left > 0; left--) {
+      if (isEquivalent(entry)) return false;
+      entry = this.#previousEntries.at(entry);
+    }
     this.#previousEntries.push(this.#lastEntries.at(node));
     this.#lastEntries.set(node, this.#previousEntries.length - 1);
+    return true;
   }
 
   #childrenAmong(node: number, hashes: ReadonlyMap<number, string>): readonly number[] {

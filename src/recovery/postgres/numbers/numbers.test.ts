@@ -44,6 +44,14 @@ it('the index finds exactly the identifiers whose tokens a row has', () => {
   );
 });
 
+it('equivalent identifiers are stored once, so a search does not grow with their count', () => {
+  const index = new IdentifierIndex();
+  for (let i = 0; i < 100; i++) index.add(['7'], () => true);
+  const found: number[] = [];
+  index.search(['7'], (number) => found.push(number));
+  expect(found).toEqual([0]);
+});
+
 const side = (last: number, logged: bigint, wasPromoted: boolean, step = '1') => ({
   state: { last: String(last), step, cache: '1', start: step },
   log: { lowest: logged, highest: logged, firstTransaction: 0 },

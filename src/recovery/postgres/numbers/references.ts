@@ -13,11 +13,14 @@ export class References {
   define(table: TableIdentifiers, change: RowChange, issuer: number): boolean {
     let hasSharedNumber = false;
     for (const { tokens, source, isShared } of table.introducedBy(change)) {
-      this.#index.add(tokens);
+      hasSharedNumber ||= isShared;
+      // All rows of a large transaction may have the same batch number.
+      const isEquivalent = (entry: number): boolean =>
+        this.#issuers.at(entry) === issuer && this.#sources[entry] === source && this.#isShared.at(entry) === Number(isShared);
+      if (!this.#index.add(tokens, isEquivalent)) continue;
       this.#issuers.push(issuer);
       this.#isShared.push(Number(isShared));
       this.#sources.push(source);
-      hasSharedNumber ||= isShared;
     }
     return hasSharedNumber;
   }

@@ -3,7 +3,7 @@
  * unique key or of a numbered column, or a number that a counter has passed.
  */
 import type { Change } from '../rows/change.ts';
-import type { Table } from '../tables.ts';
+import type { Table, Uniqueness } from '../tables.ts';
 import { isNumber, tokensOf } from './tokens.ts';
 
 export type RowChange = Pick<Change, 'kind' | 'row' | 'winnerRow' | 'collidesWith' | 'updates' | 'winnerUpdates'>;
@@ -58,7 +58,10 @@ export class TableIdentifiers {
   constructor(table: TableShape, numbered: readonly { readonly name: string }[], changedRows: number) {
     const names = table.columns.map(({ name }) => name);
     const indexOf = (name: string | null): number => names.indexOf(name ?? '');
-    const unique = table.unique.filter(({ isExclusion }) => !isExclusion).map(({ parts }) => parts.map(({ column }) => indexOf(column)));
+    // Outside a partial index, any number of rows may have one value. An index that only leaves out nulls or deleted rows still counts.
+    const isIdentifying = ({ isExclusion, predicate }: Uniqueness): boolean =>
+      !isExclusion && (predicate === 'true' || /^\(\S+ IS (NOT )?NULL\)$/.test(predicate));
+    const unique = table.unique.filter(isIdentifying).map(({ parts }) => parts.map(({ column }) => indexOf(column)));
     this.#table = table;
     this.#foreign = new Set(names.filter((name) => isForeignKey(table, name)).map(indexOf));
     this.sequences = new Map(table.sequences.filter(({ isPlain }) => isPlain).map(({ column, oid }) => [indexOf(column), oid]));
