@@ -1,6 +1,6 @@
 /**
- * `lightcone watch` with canaries on healthy clusters of etcd, PostgreSQL and Redis, while threads keep the cores busy. It must
- * wake nobody up: no trouble is a page.
+ * `lightcone watch` on healthy clusters of etcd, PostgreSQL and Redis, while threads keep the cores busy. It must page nobody.
+ * Each system runs twice: with a canary, and without, because a canary's commits would hide a false report of a stall.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,6 +12,7 @@ import { systemNamed } from '../../src/systems/index.ts';
 import { startForTest, type TestRun } from '../../src/systems/testing.ts';
 import { addresses } from '../drills/trouble-drill.ts';
 import { lines, watching } from '../drills/watching.ts';
+import { runLoad } from './watch-load.ts';
 
 const NODES = 3;
 const POLL_MS = 500;
@@ -33,12 +34,17 @@ export async function soakWatch(forMs: number, busy: number): Promise<number> {
   process.once('SIGINT', () => interruption.abort());
   const runs: TestRun[] = [];
   const threads: Worker[] = [];
+  const loads: Promise<number>[] = [];
   try {
     const clusters: { [name: string]: object } = {};
     for (const system of SYSTEMS) {
       const run = await startForTest(systemNamed(system), {}, NODES);
       runs.push(run);
       clusters[system] = { servers: serversOf(system, run), canary: true };
+      const loaded = await startForTest(systemNamed(system), {}, NODES);
+      runs.push(loaded);
+      clusters[`${system}-loaded`] = { servers: serversOf(system, loaded) };
+      loads.push(runLoad(system, serversOf(system, loaded), interruption.signal));
     }
     const folder = (runs[0] as TestRun).directory;
     const file = join(folder, 'watch.json');
@@ -50,8 +56,13 @@ export async function soakWatch(forMs: number, busy: number): Promise<number> {
       while (performance.now() - start < forMs && !interruption.signal.aborted) await sleep(POLL_MS);
       return lines(watch).map((line) => JSON.parse(line) as Seen);
     });
-    return told(seen, performance.now() - start);
+    const code = told(seen, performance.now() - start);
+    interruption.abort();
+    const counts = await Promise.all(loads);
+    console.log(`Completed requests of the load: ${SYSTEMS.map((system, i) => `${system} ${counts[i]}`).join(', ')}.`);
+    return code === exitCodes.pass && counts.includes(0) ? exitCodes.unknown : code;
   } finally {
+    interruption.abort();
     await Promise.all(threads.map((thread) => thread.terminate()));
     for (const run of runs) {
       await run.system.stop();
@@ -64,7 +75,7 @@ function told(seen: readonly Seen[], tookMs: number): number {
   const troubles = seen.flatMap(({ time, cluster, troubles: found = [] }) => found.map((trouble) => ({ time, cluster, ...trouble })));
   const pages = troubles.filter(({ severity }) => severity === 'page');
   for (const { time, cluster, kind, sentence } of troubles) console.log(`  ${time} ${cluster}: ${kind}: ${sentence}`);
-  const changes = seen.filter(({ troubles: found }) => found !== undefined).length - SYSTEMS.length;
+  const changes = seen.filter(({ troubles: found }) => found !== undefined).length - 2 * SYSTEMS.length;
   console.log(
     `${(tookMs / 60_000).toFixed(1)} min: ${changes} changes of who leads or answers, ${troubles.length} troubles, ${pages.length} pages.`,
   );

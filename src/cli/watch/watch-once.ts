@@ -20,13 +20,19 @@ import { recoverCommand, recoverHint } from './recover-hint.ts';
 
 const worstFirst: readonly number[] = [exitCodes.violation, exitCodes.badInput, exitCodes.unknown, exitCodes.pass];
 
+/** Enough polls to confirm a stall. */
+const STALL_POLLS = 6;
+
+const mayBeStalled = ({ views }: Observation): boolean => views.some((view) => hasAnswered(view) && view.mayBeStalled === true);
+
 /** Whether a second primary advances, and whether digests really differ, shows only in a second observation. */
 async function observe(
   { name, look, system: { words, needsMajority, looksForWriters = 1 } }: WatchedCluster,
   timeoutMs: number,
 ): Promise<Observation> {
   const monitor = createMonitor({ cluster: name, collectors: [lookingAt(name, look)], words, needsMajority, timeoutMs });
-  const first = await monitor.look();
+  let first = await monitor.look();
+  for (let polls = 0; polls < STALL_POLLS && mayBeStalled(first); polls++) first = await sleep(EVERY_MS).then(() => monitor.look());
   if (looksForWriters > 1 && first.finding.state !== 'one-truth' && first.views.some(hasAnswered)) {
     let last = first;
     for (let looks = 1; looks < looksForWriters; looks++) last = await sleep(EVERY_MS).then(() => monitor.look());

@@ -196,7 +196,10 @@ it('only voters count towards a majority, including those that are not configure
       { name: 'z', live: false },
     ],
   });
-  expect([problems([primary('a', members(true))], true), problems([primary('a', members(false))], true)]).toEqual([[], ['no-quorum a']]);
+  expect([problems([primary('a', members(true))], true), problems([primary('a', members(false))], true)]).toEqual([
+    ['degraded a'],
+    ['no-quorum a'],
+  ]);
 });
 
 it('a broken link in a cascade is one problem, and a circle follows nobody', () => {

@@ -76,8 +76,7 @@ function dataLoss({ shard: { loss }, servers, words, where }: Scope): readonly P
 }
 
 /** A voter counts as up if it answers, if it only refuses the watcher, or if another server has just heard from it. */
-function noQuorum({ graph, shard, servers, needsMajority, where }: Scope): readonly Problem[] {
-  if (!needsMajority) return [];
+function countVoters({ graph, shard, servers }: Scope): { readonly all: number; readonly up: number; readonly needed: number } {
   const votes = ({ membership = 'voter' }: { readonly membership?: string }): boolean => membership === 'voter' || membership === 'arbiter';
   const heard = servers.filter(isAnswering).flatMap(({ view }) => (view.members ?? []).filter(({ live }) => live === true));
   const isHeard = ({ node, aliases }: GraphServer): boolean =>
@@ -91,7 +90,23 @@ function noQuorum({ graph, shard, servers, needsMajority, where }: Scope): reado
   const others = named.toSorted((a, b) => Number(a.live !== false) - Number(b.live !== false)).slice(nameless);
   const all = voters.length + others.length;
   const up = all - down.length - others.filter(({ live }) => live === false).length;
-  const needed = Math.floor(all / 2) + 1;
+  return { all, up, needed: Math.floor(all / 2) + 1 };
+}
+
+/** Only a member list shows how many voters there are. A silent server has its own alert, and a single voter is not meant to fail over. */
+function noSpareVoter(scope: Scope): readonly Problem[] {
+  const { servers, claimants, needsMajority, words, where } = scope;
+  if (!needsMajority || claimants.length !== 1 || claimants[0]?.view.members === undefined || servers.some(isSilent)) return [];
+  const { all, up, needed } = countVoters(scope);
+  if (all <= 1 || up > needed) return [];
+  const left = `without the ${words.primary}, ${up - 1} of ${all} voters would be left, and an election needs ${needed}`;
+  return about('degraded', servers, `Cannot fail over${where}: ${left}.`);
+}
+
+function noQuorum(scope: Scope): readonly Problem[] {
+  const { servers, needsMajority, where } = scope;
+  if (!needsMajority) return [];
+  const { all, up, needed } = countVoters(scope);
   if (all === 0 || up >= needed) return [];
   return about('no-quorum', servers, `No majority${where}: ${up} of ${all} servers answer, and a write needs ${needed}.`);
 }
@@ -231,7 +246,7 @@ function shardProblems(scope: Scope): readonly Problem[] {
   const [primary] = claimants;
   const replicas =
     primary === undefined || claimants.length > 1 ? [] : servers.filter(isAnswering).flatMap((server) => following(server, primary, scope));
-  return [...loss, ...writability(scope), ...failOver(scope), ...replicas];
+  return [...loss, ...writability(scope), ...failOver(scope), ...replicas, ...noSpareVoter(scope)];
 }
 
 function scopeOf(graph: ReplicationGraph, shard: Shard, words: Words, needsMajority: boolean): Scope {

@@ -158,6 +158,8 @@ export interface Answer {
   readonly commit?: Commit;
   /** A number that grows with each committed write. Report it if `position` also grows without writes. */
   readonly committed?: number;
+  /** Writes wait, and only further polls can show whether any commit ends. */
+  readonly mayBeStalled?: boolean;
   /** Whether it holds no data. Report it if a restart may reset `position` although the data are kept. */
   readonly isEmpty?: boolean;
   /** Whether it has acknowledged writes that are only in memory, so that a crash loses them. */

@@ -19,6 +19,8 @@ export interface Logins<S extends Session> {
   open(timeLeft: () => number): Promise<S>;
   /** Whose limit on connections an error reports, if any. */
   limitIn(error: Refused): 'server' | 'user' | null;
+  /** Whether the old session stays open after this refusal of a new login, for `inspect`. */
+  keepsSessionAfter?(error: Refused): boolean;
 }
 
 export class KeptSession<S extends Session> {
@@ -68,6 +70,17 @@ export class KeptSession<S extends Session> {
     }
   }
 
+  /** Runs `work` in the session that outlasted a refused login, in the rest of that poll's time. Returns null without such a session. */
+  async inspect<T>(work: (session: S) => Promise<T>): Promise<T | null> {
+    if (this.#session?.isOpen !== true) return null;
+    try {
+      return await work(this.#session);
+    } catch (error) {
+      await this.#logOut();
+      throw error;
+    }
+  }
+
   async close(): Promise<void> {
     this.#deadline.begin(LOGOUT_MS);
     await this.#logOut();
@@ -87,8 +100,9 @@ export class KeptSession<S extends Session> {
       this.#renewAtMs = this.#nowMs() + RENEW_MS * (1 + Math.random() / 2);
     } catch (error) {
       const limit = error instanceof Refused && this.#session?.isOpen === true ? this.#logins.limitIn(error) : null;
+      const isKept = error instanceof Refused && this.#logins.keepsSessionAfter?.(error) === true;
       // A server that shuts down may wait for the old session to end.
-      if (limit === null) await this.#logOut();
+      if (limit === null && !isKept) await this.#logOut();
       this.#hasFailedAtLogin = limit !== 'user';
       if (limit !== 'user') throw error;
       this.#isLimited = true;

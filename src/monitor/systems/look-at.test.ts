@@ -174,6 +174,15 @@ it('Patroni: the remembered role of a stopped PostgreSQL makes no primary, and a
   expect(await said({ ...primary, replication: [{ state: 'streaming' }] }, replica)).toMatch(/1 standby agrees\.$/);
   const paused = { ...replica, replication_state: 'streaming', xlog: { replayed_location: 9, paused: true } };
   expect(await said(primary, paused)).toMatch(/has paused its replay of WAL/);
+  const streaming = { ...replica, replication_state: 'streaming' };
+  expect(await said({ ...primary, pause: true }, streaming)).toMatch(/could not fail over: Patroni is paused/);
+  for (const excluded of [
+    { tags: { nofailover: true } },
+    { tags: { failover_priority: 0 } },
+    { watchdog_failed: true },
+    { dcs_last_seen: 1 },
+  ])
+    expect(await said({ ...primary, dcs_last_seen: 100 }, { ...streaming, ...excluded })).toMatch(/could not fail over: every replica/);
   expect(await said({ ...primary, failsafe_mode_is_active: true })).toMatch(/is in failsafe mode/);
   expect(await said({ ...replica, cluster_unlocked: true })).toBe('Nobody leads: every server is a standby.');
 });

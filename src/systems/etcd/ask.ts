@@ -43,6 +43,11 @@ export class EtcdMember {
     return this.#call('cluster/member/list', timeoutMs);
   }
 
+  /** Counts one key with a linearizable read. Returns the answer, or the code of the error. */
+  readLinearizably(timeoutMs: number): Promise<Status | string> {
+    return this.#call('kv/range', timeoutMs, { key: btoa('lightcone/progress'), count_only: true });
+  }
+
   /** The hash of the keys and values up to a revision (0: the newest), or the code of the error. It needs the role `root`. */
   async hash(revision: number, timeoutMs: number): Promise<KeyValueHash | string> {
     const hash = await hashKv(this.#address, revision, this.#login?.token ?? '', timeoutMs);
@@ -63,18 +68,18 @@ export class EtcdMember {
     if (this.#login !== undefined && other.#login !== undefined) this.#login.token = other.#login.token;
   }
 
-  async #call(path: string, timeoutMs: number): Promise<Status | string> {
+  async #call(path: string, timeoutMs: number, body: Status = {}): Promise<Status | string> {
     if (this.#refused !== null && performance.now() < this.#refused.untilMs) return this.#refused.code;
     this.#timeoutMs = timeoutMs;
     const isNew = this.#gateway === null;
     this.#gateway ??= new Gateway(this.#address, () => this.#timeoutMs, { login: this.#login, polls: true });
     try {
-      return await this.#gateway.call(path, {});
+      return await this.#gateway.call(path, body);
     } catch (error) {
       const code = completionOf(error, true).code ?? 'ERROR';
       this.close();
       if (code.startsWith('AUTHENTICATION_FAILED')) this.#refused = { code, untilMs: performance.now() + REFUSED_LOGIN_MS };
-      return !isNew && CLOSED.includes(code) ? await this.#call(path, timeoutMs) : code;
+      return !isNew && CLOSED.includes(code) ? await this.#call(path, timeoutMs, body) : code;
     }
   }
 

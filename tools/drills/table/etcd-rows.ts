@@ -18,6 +18,17 @@ const watchAs = (stage: Stage, members: readonly EtcdServer[], cluster: object, 
 
 const failures: readonly DrillRow[] = [
   {
+    name: 'etcd-two-voters',
+    situation: 'the cluster has only two voters',
+    expected: ticket('degraded', 'degraded', { says: /Cannot fail over/ }),
+    async run(stage) {
+      const all = [await EtcdServer.create(stage), await EtcdServer.create(stage)] as const;
+      await Promise.all(all.map((member) => member.start(all)));
+      await all[0].takesWrites();
+      await watch(stage, all, {}, { startsUnhealthy });
+    },
+  },
+  {
     name: 'etcd-forced-cluster',
     situation: 'a member is restarted with `--force-new-cluster`, and the sides have different terms',
     expected: pages('split-brain', 'split-brain'),

@@ -52,6 +52,29 @@ const failures: readonly DrillRow[] = [
     },
   },
   {
+    name: 'mongodb-nobody-electable',
+    situation: 'both secondaries get priority 0',
+    expected: ticket('degraded', 'degraded', { says: /could not fail over/ }),
+    async run(stage) {
+      const servers = await replicaSet(stage);
+      await watch(stage, servers);
+      const { config } = await servers[0].run({ replSetGetConfig: 1 });
+      for (const member of config.members.slice(1)) member.priority = 0;
+      await servers[0].run({ replSetReconfig: { ...config, version: config.version + 1 } });
+    },
+  },
+  {
+    name: 'mongodb-writes-hang',
+    situation: 'three inserts hang before they reach the oplog (injected)',
+    expected: pages('cannot-write', 'cannot-write', { says: /no commit ends/, withinMs: 20_000 }),
+    async run(stage) {
+      const servers = await replicaSet(stage);
+      await watch(stage, servers);
+      await servers[0].run({ configureFailPoint: 'hangDuringBatchInsert', mode: 'alwaysOn' });
+      for (let i = 0; i < 3; i++) servers[0].run({ insert: 't', documents: [{}] }, { database: 'app' }).catch(() => undefined);
+    },
+  },
+  {
     name: 'mongodb-majority-dead',
     situation: 'two of three members are killed',
     expected: pages('quorum-lost', 'no-quorum'),
@@ -123,7 +146,7 @@ const oddities: readonly DrillRow[] = [
     situation: 'the primary steps down under a canary, beside a hidden member that is delayed',
     expected: quiet(),
     async run(stage) {
-      const servers = await replicaSet(stage, { hidden: true, priority: 0, votes: 0 });
+      const servers = await replicaSet(stage, { hidden: true, priority: 0 });
       // It must have the watcher's user before its delay begins.
       await servers[0].run({ insert: 't', documents: [{}], writeConcern: { w: 3 } }, { database: 'app' });
       const { config } = await servers[0].run({ replSetGetConfig: 1 });

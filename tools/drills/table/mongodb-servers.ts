@@ -39,7 +39,15 @@ export class MongoServer {
       '--setParameter',
       'shutdownTimeoutMillisForSignaledShutdown=0',
     ];
-    await this.#stage.start(this.#name, condaBinary('mongodb') as string, [...place, ...small, ...set, '--keyFile', keyFile]);
+    await this.#stage.start(this.#name, condaBinary('mongodb') as string, [
+      ...place,
+      ...small,
+      ...set,
+      '--keyFile',
+      keyFile,
+      '--setParameter',
+      'enableTestCommands=1',
+    ]);
     await this.until('it answers', () => true);
   }
 

@@ -43,6 +43,16 @@ const failures: readonly PairRow[] = [
     },
   },
   {
+    name: 'writers-pile-up',
+    situation: 'three writers wait for a locked table, and nothing else commits',
+    expected: pages('cannot-write', 'cannot-write', { says: /no commit ends/, withinMs: 20_000 }),
+    async run({ source, watch }) {
+      await watch();
+      await source.hold('LOCK TABLES app.t WRITE');
+      for (let i = 0; i < 3; i++) source.hold(INSERT).catch(() => undefined);
+    },
+  },
+  {
     name: 'ring-both-writable',
     situation: 'two servers replicate from each other, and the passive one becomes writable',
     expected: pages('split-brain', 'split-brain'),

@@ -27,21 +27,30 @@ export const patroniDrills: SystemDrills = {
       async run(stage) {
         const [primary, etcd] = await leader(stage);
         const replica = await member(stage, etcd, '/replica');
-        await request(primary, '/config', { pause: true });
         await watch(stage, primary, replica);
+        await request(primary, '/config', { pause: true });
         const statements = ['ALTER ROLE replicator NOLOGIN', 'SELECT pg_terminate_backend(pid) FROM pg_stat_replication'];
         await tool(stage, 'psql', '-h', HOST, '-p', `${primary.port}`, '-U', USER, ...statements.flatMap((one) => ['-c', one]));
       },
     },
     {
+      name: 'patroni-paused',
+      situation: 'the cluster is paused',
+      expected: ticket('degraded', 'degraded', { says: /Patroni is paused/ }),
+      async run(stage) {
+        const [primary, etcd] = await leader(stage);
+        await watch(stage, primary, await member(stage, etcd, '/replica'));
+        await request(primary, '/config', { pause: true });
+      },
+    },
+    {
       name: 'patroni-standby-cluster',
-      situation: 'a standby cluster, which is then paused',
+      situation: 'a standby cluster',
       expected: quiet('no alert', /standby cluster/),
       async run(stage) {
         const [{ port }, etcd] = await leader(stage);
         const standby = await member(stage, etcd, '/standby-leader', 'copy', { standby_cluster: { host: HOST, port } });
         await watch(stage, standby);
-        await request(standby, '/config', { pause: true });
       },
     },
   ],

@@ -1,4 +1,5 @@
 /** The drills of PostgreSQL. */
+import { writeFileSync } from 'node:fs';
 import { missingPrograms, PASSWORD, PostgresServer } from './postgres-servers.ts';
 import { type DrillRow, pages, quiet, type SystemDrills, ticket } from './row.ts';
 import type { Stage, WatchOptions } from './stage.ts';
@@ -182,6 +183,51 @@ const outages: readonly DrillRow[] = [
     },
   },
   {
+    name: 'postgres-wal-hangs',
+    situation: 'a write of the WAL never returns, and there is no canary',
+    expected: pages('cannot-write', 'cannot-write', { says: /no commit ends/ }),
+    async run(stage) {
+      const [primary, standby] = await pair(stage);
+      await watch(stage, [primary, standby]);
+      await primary.hangWal();
+    },
+  },
+  {
+    name: 'postgres-writers-pile-up',
+    situation: 'three writers wait for a locked table, and nothing else commits',
+    expected: pages('cannot-write', 'cannot-write', { says: /no commit ends/ }),
+    async run(stage) {
+      const [primary, standby] = await pair(stage);
+      await watch(stage, [primary, standby]);
+      primary.runInBackground('BEGIN; LOCK t; SELECT pg_sleep(100)');
+      await primary.until("EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep')");
+      for (let i = 0; i < 3; i++) primary.runInBackground(INSERT);
+    },
+  },
+  {
+    name: 'postgres-admits-nobody',
+    situation: '`pg_hba.conf` rejects everybody, and the watcher may read the rules',
+    expected: pages('cannot-write', 'cannot-write', { says: /admits nobody/, needsHistory: true }),
+    async run(stage) {
+      const [primary, standby] = await pair(stage);
+      await primary.sql('GRANT EXECUTE ON FUNCTION pg_hba_file_rules() TO watcher');
+      await watch(stage, [primary, standby]);
+      await primary.until(WATCHER_STAYS);
+      writeFileSync(`${primary.data}/pg_hba.conf`, 'host all all all reject\nhost all,replication all 127.0.0.1/32 trust\n');
+      await primary.sql('SELECT pg_reload_conf()');
+    },
+  },
+  {
+    name: 'postgres-database-closed',
+    situation: "the application's database allows no connections, and the watcher uses another",
+    expected: pages('cannot-write', 'cannot-write', { says: /closed every database/ }),
+    async run(stage) {
+      const [primary, standby] = await pair(stage);
+      await watch(stage, [primary, standby]);
+      await primary.sql('DROP TABLE t', 'CREATE DATABASE shop ALLOW_CONNECTIONS false');
+    },
+  },
+  {
     name: 'postgres-too-few-standbys',
     situation: 'commits need two standbys, and there is one',
     expected: pages('cannot-write', 'cannot-write'),
@@ -288,6 +334,16 @@ const brokenReplicas: readonly DrillRow[] = [
     },
   },
   {
+    name: 'postgres-standby-lost-its-name',
+    situation: 'one of two synchronous standbys streams under another name',
+    expected: ticket('degraded', 'degraded', { says: /no standby named db3/ }),
+    async run(stage) {
+      const [primary, named] = await pair(stage, "cluster_name = 'db2'");
+      await watch(stage, [primary, named, await primary.standby()]);
+      await primary.set('synchronous_standby_names', 'ANY 1 (db2, db3)');
+    },
+  },
+  {
     name: 'postgres-cascade-broken',
     situation: 'the middle of a cascade loses its link in an idle cluster',
     expected: ticket('replica-detached', 'replica-detached'),
@@ -341,6 +397,19 @@ const watchersProblems: readonly DrillRow[] = [
     },
   },
   {
+    name: 'postgres-rejects-watcher',
+    situation: '`pg_hba.conf` rejects only the watcher',
+    expected: ticket('watcher-problem', 'watcher-problem', { withinMs: 20_000 }),
+    async run(stage) {
+      const [primary, standby] = await pair(stage);
+      await primary.sql('GRANT EXECUTE ON FUNCTION pg_hba_file_rules() TO watcher');
+      await watch(stage, [primary, standby]);
+      await primary.until(WATCHER_STAYS);
+      writeFileSync(`${primary.data}/pg_hba.conf`, 'host all watcher all reject\nhost all,replication all 127.0.0.1/32 trust\n');
+      await primary.sql('SELECT pg_reload_conf()');
+    },
+  },
+  {
     name: 'postgres-without-pg-monitor',
     situation: 'the watcher loses `pg_monitor` after a failover',
     expected: ticket('watcher-problem', 'watcher-problem', { says: /GRANT pg_monitor TO watcher/ }),
@@ -383,6 +452,18 @@ const oddities: readonly DrillRow[] = [
       const last = await middle.standby();
       await Promise.all([middle.follow(primary, 'localhost'), last.follow(middle, 'localhost')]);
       await watch(stage, [last, middle, primary]);
+    },
+  },
+  {
+    name: 'postgres-row-lock',
+    situation: 'a long transaction runs, one session waits for its row, and nothing commits',
+    expected: quiet(),
+    async run(stage) {
+      const [primary, standby] = await pair(stage);
+      await watch(stage, [primary, standby]);
+      primary.runInBackground(INSERT, "UPDATE t SET v = 'y'; SELECT pg_sleep(100)");
+      await primary.until("EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep')");
+      primary.runInBackground("UPDATE t SET v = 'z'");
     },
   },
   {

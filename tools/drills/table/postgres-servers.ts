@@ -169,6 +169,27 @@ export class PostgresServer {
     throw new LightconeError('LC_ENVIRONMENT', `${this.node} answers ${result.code} (${result.message}) to ${texts.join('; ')}`);
   }
 
+  /** Runs statements that may wait until the drill ends. */
+  runInBackground(...texts: readonly string[]): void {
+    this.sql(...texts).catch(() => null);
+  }
+
+  /** Freezes a session during `commit_delay`, when it holds the lock for writing WAL. That has the effect of a disk that hangs. */
+  async hangWal(): Promise<void> {
+    const insert = "INSERT INTO t VALUES ('x')";
+    await this.set('fsync', 'on');
+    this.runInBackground("SET application_name = 'slow'; SET commit_delay = 100000; SET commit_siblings = 0", ...Array(300).fill(insert));
+    await this.until("EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'slow')");
+    const pid = Number(await this.sql("SELECT pid FROM pg_stat_activity WHERE application_name = 'slow'"));
+    await this.#stage.until('a commit waits for the WAL', async () => {
+      process.kill(pid, 'SIGSTOP');
+      this.runInBackground(insert);
+      const waiting = await this.sql('SELECT pg_sleep(0.5)', "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'WALWrite'");
+      if (waiting === '0') process.kill(pid, 'SIGCONT');
+      return waiting !== '0';
+    });
+  }
+
   /** Waits until an SQL condition holds. */
   until(condition: string): Promise<void> {
     return this.#stage.until(`${condition} at ${this.node}`, async () => (await this.sql(`SELECT ${condition}`)) === 't');

@@ -65,6 +65,27 @@ const restored =
 
 const plain: readonly DrillRow[] = [
   {
+    name: 'redis-writers-held',
+    situation: '`CLIENT PAUSE WRITE` holds a writer back, and there is no canary',
+    expected: cannotWrite(/no commit ends|CLIENT PAUSE/),
+    async run(stage) {
+      const [primary, replica] = await pair(stage);
+      await watch(stage, [primary, replica]);
+      await primary.call('CLIENT PAUSE 100000 WRITE');
+      primary.sendAndWait('SET a c');
+    },
+  },
+  {
+    name: 'redis-idle-consumer',
+    situation: 'a consumer blocks on an empty list',
+    expected: quiet(),
+    async run(stage) {
+      const [primary, replica] = await pair(stage);
+      await watch(stage, [primary, replica]);
+      primary.sendAndWait('BLPOP jobs 0');
+    },
+  },
+  {
     name: 'redis-promoted-replica',
     situation: 'a replica is promoted while its primary runs',
     expected: pages('split-brain', 'split-brain'),
@@ -263,6 +284,15 @@ const sentinels: readonly DrillRow[] = [
     },
   },
   {
+    name: 'redis-sentinel-no-candidate',
+    situation: 'the only replica has `replica-priority 0`',
+    expected: ticket('degraded', 'degraded', { says: /could not fail over: .* has replica-priority 0/ }),
+    async run(stage) {
+      const [primary] = await pair(stage, 'replica-priority 0');
+      await watchSentinel(stage, await primary.sentinel(), { discover: true }, { startsUnhealthy });
+    },
+  },
+  {
     name: 'redis-sentinel-only',
     situation: 'only a Sentinel is configured, without `discover`',
     expected: ticket('watcher-problem', 'watcher-problem', { says: /discover: true/ }),
@@ -276,7 +306,7 @@ const clusters: readonly DrillRow[] = [
   {
     name: 'redis-cluster',
     situation: 'a Redis Cluster of three shards moves slot 0, and switches a shard over',
-    expected: quiet('no alert', /each of 3 shards has one primary; 1 replica agrees\.$/),
+    expected: quiet('no alert', /each of 3 shards has one primary; 3 replicas agree\.$/),
     async run(stage) {
       const all = await RedisServer.cluster(stage, user('+info +cluster|info +cluster|nodes'));
       const [from, to, , replica] = all;
@@ -293,13 +323,13 @@ const clusters: readonly DrillRow[] = [
   },
   {
     name: 'redis-cluster-removed-node',
-    situation: 'a replica is removed from a Redis Cluster, and is still configured',
-    expected: quiet('no alert', /each of 3 shards/),
+    situation: "a shard's only replica is removed from a Redis Cluster, and is still configured",
+    expected: ticket('degraded', 'degraded', { says: /no replica can take over from [\d.:]+$/ }),
     async run(stage) {
       const all = await RedisServer.cluster(stage);
       await watch(stage, all);
       const id = await all[3].call('CLUSTER MYID');
-      for (const server of all.slice(0, 3)) await server.call(`CLUSTER FORGET ${id}`);
+      for (const server of all.toSpliced(3, 1)) await server.call(`CLUSTER FORGET ${id}`);
       await all[3].call('CLUSTER RESET SOFT');
     },
   },
@@ -315,11 +345,12 @@ const clusters: readonly DrillRow[] = [
   },
   {
     name: 'redis-cluster-shard-dead',
-    situation: 'a shard that is not configured loses its only server, and the others go on',
+    situation: 'a shard that is not configured loses both its servers, and the others go on',
     expected: cannotWrite(/whose primary has failed/),
     async run(stage) {
-      const [first, second, third, replica] = await RedisServer.cluster(stage, 'cluster-require-full-coverage no');
+      const [first, second, third, replica, , thirdReplica] = await RedisServer.cluster(stage, 'cluster-require-full-coverage no');
       await watch(stage, [first, second, replica]);
+      await thirdReplica.kill();
       await third.kill();
     },
   },

@@ -31,11 +31,11 @@ export class RedisServer {
     return await new RedisServer(stage, await stage.ports.take(), settings, false).start();
   }
 
-  /** Three shards. The first has a replica, which is the fourth server. */
+  /** Three shards. The primaries come first, then their replicas in the same order. */
   static async cluster(
     stage: Stage,
     ...settings: readonly string[]
-  ): Promise<readonly [RedisServer, RedisServer, RedisServer, RedisServer]> {
+  ): Promise<readonly [RedisServer, RedisServer, RedisServer, RedisServer, RedisServer, RedisServer]> {
     const node = async (): Promise<readonly [RedisServer, number]> => {
       const bus = await stage.ports.take();
       return [
@@ -43,20 +43,26 @@ export class RedisServer {
         bus,
       ];
     };
-    const nodes = [await node(), await node(), await node(), await node()] as const;
-    const all = [nodes[0][0], nodes[1][0], nodes[2][0], nodes[3][0]] as const;
+    const nodes = [await node(), await node(), await node(), await node(), await node(), await node()] as const;
+    const all = [nodes[0][0], nodes[1][0], nodes[2][0], nodes[3][0], nodes[4][0], nodes[5][0]] as const;
     for (const [i, range] of ['0 5000', '5001 10000', '10001 16383'].entries()) {
       await all[i]?.call(`CLUSTER SET-CONFIG-EPOCH ${i + 1}`);
       await all[i]?.call(`CLUSTER ADDSLOTSRANGE ${range}`);
     }
     for (const [i, server] of all.entries())
       for (const [{ port }, bus] of nodes.slice(i + 1)) await server.call(`CLUSTER MEET ${HOST} ${port} ${bus}`);
-    const id = await all[0].call('CLUSTER MYID');
-    await stage.until('the replica joins', async () => (await all[3].call(`CLUSTER REPLICATE ${id}`)) === 'OK');
-    await all[3].isLinked();
+    for (const [primary, replica] of [
+      [all[0], all[3]],
+      [all[1], all[4]],
+      [all[2], all[5]],
+    ] as const) {
+      const id = await primary.call('CLUSTER MYID');
+      await stage.until('the replica joins', async () => (await replica.call(`CLUSTER REPLICATE ${id}`)) === 'OK');
+      await replica.isLinked();
+    }
     for (const server of all)
       await stage.until('the nodes agree', async () =>
-        /state:ok.*slave/s.test(`${await server.call('CLUSTER INFO')}${await server.call('CLUSTER NODES')}`),
+        /state:ok(.*slave){3}/s.test(`${await server.call('CLUSTER INFO')}${await server.call('CLUSTER NODES')}`),
       );
     return all;
   }
@@ -101,6 +107,14 @@ export class RedisServer {
 
   async info(): Promise<{ readonly [name: string]: string }> {
     return redisFields(await this.call('INFO'));
+  }
+
+  /** Sends a command from another client, which waits for the reply until the end of the drill. */
+  sendAndWait(command: string): void {
+    const client = new RedisConnection({ host: HOST, port: this.port });
+    this.#stage.atEnd(() => client.close());
+    client.begin(10 * CALL_MS);
+    void client.ask(...command.split(' '));
   }
 
   /** Writes until the end of the drill. */

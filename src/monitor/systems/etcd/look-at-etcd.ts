@@ -5,6 +5,7 @@ import { Renewal } from '../renewal.ts';
 import { isOutage, silenceOf } from '../silence.ts';
 import { type Comparison, EtcdDigests } from './digests.ts';
 import { EtcdPeers } from './peers.ts';
+import { LeaderProgress } from './progress.ts';
 import { type Member, membersOf, type Status, statusOf } from './status.ts';
 import { etcdViews, isStatus } from './views.ts';
 
@@ -50,6 +51,7 @@ export function etcdCollector(members: readonly EtcdAddress[], compareEveryMs?: 
   const connections = new Map(members.map((member) => [member.node, new EtcdMember(member)]));
   const connectionTo = ({ node }: { readonly node: string }): EtcdMember => connections.get(node) as EtcdMember;
   const renewals = members.map((member) => ({ member, renewal: new Renewal(RENEW_MS) }));
+  const progress = members.map(() => new LeaderProgress());
   const lists = new Map<string, MemberList>();
   const peers = new EtcdPeers(members);
   const digests = compareEveryMs === undefined ? null : new EtcdDigests(connections, compareEveryMs);
@@ -90,7 +92,9 @@ export function etcdCollector(members: readonly EtcdAddress[], compareEveryMs?: 
       const borrows = answers[i] === 'RPC_NOT_SUPPORTED_FOR_LEARNER' && lender !== undefined;
       if (borrows) connectionTo(member).borrowToken(connectionTo(lender));
       const told = toldBy(member, borrows ? await connectionTo(member).ask(timeoutMs) : (answers[i] ?? 'ERROR'));
-      return isStatus(told) ? await withMembers(told, isOneSilent, timeoutMs) : told;
+      if (!isStatus(told)) return told;
+      const status = await withMembers(told, isOneSilent, timeoutMs);
+      return { ...status, stall: await (progress[i] as LeaderProgress).observe(status, connectionTo(member), timeoutMs) };
     };
     return await Promise.all(members.map(complete));
   }

@@ -2,6 +2,7 @@
 
 import { FENCE_MEMBER } from '../../graph/fences.ts';
 import { type Json, object } from '../ask-json.ts';
+import type { Stall } from '../stall.ts';
 
 export interface Member {
   /** In decimal digits, like every id here. */
@@ -30,6 +31,7 @@ export interface Status {
   readonly members: readonly Member[];
   /** The error with which it refused to list them. */
   readonly listRefusal?: string;
+  readonly stall?: Stall;
 }
 
 const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);

@@ -1,6 +1,7 @@
 /** Turns the statuses of etcd's members into views. */
 import { FENCED } from '../../graph/fences.ts';
 import type { Answer, NamedMember, Silence, View } from '../../polling/view.ts';
+import { withStall } from '../stall.ts';
 import type { Member, Status } from './status.ts';
 
 const EMPTY_REVISION = 1;
@@ -96,5 +97,9 @@ function silenceAmong(silence: Silence, all: readonly Status[], nodes: readonly 
 export function etcdViews(told: readonly (Status | Silence)[]): readonly View[] {
   const all = told.filter(isStatus);
   const nodes = told.map(({ node }) => node);
-  return told.map((one) => (isStatus(one) ? answerOf(one, all) : silenceAmong(one, all, nodes)));
+  return told.map((one) =>
+    isStatus(one)
+      ? withStall(answerOf(one, all), one.stall ?? 'none', 'linearizable reads hang too: check the disks')
+      : silenceAmong(one, all, nodes),
+  );
 }

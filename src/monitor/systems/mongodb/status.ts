@@ -31,6 +31,7 @@ export interface MemberStatus {
 export interface MemberConfig {
   readonly host: string;
   readonly votes: number;
+  readonly priority?: number;
   readonly arbiterOnly: boolean;
   readonly tags?: { readonly [tag: string]: string };
   readonly secondaryDelaySecs?: number;
@@ -62,6 +63,10 @@ export interface MongoStatus {
   readonly primary: {
     readonly blocked: string | null;
     readonly w: string | number;
+    /** Identifies each write that has run for some seconds. The text changes when the write yields, as a long scan does. */
+    readonly slowWrites?: readonly string[];
+    /** The number of writes that have ended. */
+    readonly endedWrites?: number | undefined;
     /** The commands that it refused, each with its error. The other fields show only what the remaining commands do. */
     readonly refused?: readonly string[];
   } | null;
@@ -82,9 +87,26 @@ const WRITES_BLOCKED = 2;
 export const readClientWrites = async (run: AdminCommand): Promise<number> =>
   ((await run(SERVER_STATUS)) as ServerStatus).opLatencies?.writes.ops ?? 0;
 
-async function whyBlocked(run: AdminCommand): Promise<string | null> {
-  if ((await run({ currentOp: 1, desc: 'fsyncLockWorker' })).fsyncLock === true) return 'holds writes back with fsyncLock';
-  const { connections, repl } = (await run(SERVER_STATUS)) as ServerStatus;
+const SLOW_WRITES = {
+  currentOp: 1,
+  active: true,
+  secs_running: { $gte: 2 },
+  client: { $exists: true },
+  $or: [
+    { op: { $in: ['insert', 'update', 'remove'] } },
+    ...['insert', 'update', 'delete', 'findAndModify', 'bulkWrite', 'commitTransaction'].map((name) => ({
+      [`command.${name}`]: { $exists: true },
+    })),
+  ],
+};
+
+interface CurrentOperations {
+  readonly fsyncLock?: boolean;
+  readonly inprog?: readonly { readonly opid: number; readonly numYields: number }[];
+}
+
+function whyBlocked({ fsyncLock }: CurrentOperations, { connections, repl }: ServerStatus): string | null {
+  if (fsyncLock === true) return 'holds writes back with fsyncLock';
   if (repl?.userWriteBlockMode === WRITES_BLOCKED) return 'blocks the writes of users (setUserWriteBlockMode)';
   return connections !== undefined && connections.available <= 0 ? 'takes no more connections' : null;
 }
@@ -125,5 +147,14 @@ export async function readMongoStatus(hello: Hello, run: AdminCommand): Promise<
       refused.push(`${Object.keys(command)[0]} (${error.code})`);
       return {};
     });
-  return { hello, set, config, primary: { blocked: await whyBlocked(tolerant), w: await defaultWriteConcern(tolerant), refused } };
+  const operations = (await tolerant(SLOW_WRITES)) as CurrentOperations;
+  const server = (await tolerant(SERVER_STATUS)) as ServerStatus;
+  const primary = {
+    blocked: whyBlocked(operations, server),
+    w: await defaultWriteConcern(tolerant),
+    slowWrites: (operations.inprog ?? []).map(({ opid, numYields }) => `${opid} ${numYields}`),
+    endedWrites: server.opLatencies?.writes.ops,
+    refused,
+  };
+  return { hello, set, config, primary };
 }

@@ -55,10 +55,13 @@ it.each([
   ['a dead primary', [down('a'), ...['b', 'c'].map((self) => member(self, 'DOWN SECONDARY SECONDARY'))], 'cannot-write'],
   ['a deposed primary', [member('a', HEALTHY), member('b', 'DOWN PRIMARY SECONDARY', { term: 2 })], 'fail-over'],
   ['a member that was forced to be alone', [member('a', HEALTHY), member('c', 'PRIMARY', { term: 2, hosts: 'c' })], 'split-brain'],
-  ['a write concern over two datacenters', [member('a', 'PRIMARY DOWN SECONDARY', { w: 'both' })], 'one-truth'],
+  ['a write concern over two datacenters, with no voter to spare', [member('a', 'PRIMARY DOWN SECONDARY', { w: 'both' })], 'degraded'],
   ['the same without the second one', [member('a', 'PRIMARY SECONDARY DOWN', { w: 'both' })], 'cannot-write'],
   ['a server that is no replica set', [{ node: 'a', standalone: {}, writes: 0 }], 'watcher-problem'],
   ['a member that was restarted without its set', [member('a', HEALTHY), { node: 'c', standalone: {}, writes: 0 }], 'fail-over'],
+  ['two voters', [member('a', 'PRIMARY SECONDARY')], 'degraded'],
+  ['a single member', [member('a', 'PRIMARY')], 'one-truth'],
+  ['voters of which none can be elected', [member('a', 'PRIMARY RECOVERING ARBITER', { w: 1 })], 'degraded'],
   ['a rollback', [member('a', HEALTHY), member('b', 'PRIMARY ROLLBACK SECONDARY')], 'diverged'],
 ])('%s', (_title, reports, state) => expect(stateOf(new MongoViews().of(reports, 0))).toBe(state));
 

@@ -1,5 +1,6 @@
 /** Turns the status of the members of a MongoDB replica set into views. A position is the time of an oplog entry, in seconds. */
 import type { Answer, Link, Membership, NamedMember, ReportedFault, Silence, View } from '../../polling/view.ts';
+import { PILE_UP, type Stall, StallDetector, withStall } from '../stall.ts';
 import { listed } from '../words.ts';
 import { type Hello, type MemberConfig, type MemberStatus, type MongoStatus, selfOf } from './status.ts';
 import { delayMsOf, Progress, timeOf, unmetConcern } from './write-concern.ts';
@@ -37,13 +38,23 @@ function linkOf({ set }: MongoStatus, state: string): Link {
   return { server, state: 'live', idleMs: Math.max(0, set.date.getTime() - (source?.lastHeartbeatRecv?.getTime() ?? 0)) };
 }
 
+/** A set of one member is not meant to fail over. */
+function whyNoSuccessor(status: MongoStatus): string | null {
+  const isElectable = (member: MemberStatus): boolean => {
+    const { votes = 0, priority = 1 } = configOf(status, member.name) ?? {};
+    return isUp(member) && member.stateStr === 'SECONDARY' && votes > 0 && priority > 0;
+  };
+  if (status.config.members.length === 1 || status.set.members.some(isElectable)) return null;
+  return 'could not fail over: no running secondary has a vote and a priority above 0';
+}
+
 /** Where the default write concern is another, writes that ask for a majority may hang while the others go on. */
 function primaryFields(status: MongoStatus, stuck: ReadonlySet<string>, isDeposed: boolean): Partial<Answer> {
   const { blocked = null, w = 1, refused = [] } = status.primary ?? {};
   if (isDeposed) return { heldBack: 'deposed', commit: { can: 'no', reason: 'has not learned of a newer term' } };
   const reason = blocked ?? unmetConcern(status, w, stuck);
   if (reason !== null) return { commit: { can: 'no', reason } };
-  const lesser = unmetConcern(status, 'majority', stuck);
+  const lesser = unmetConcern(status, 'majority', stuck) ?? whyNoSuccessor(status);
   const doubt = `does not show whether it commits, because it refuses ${listed(refused)}`;
   return {
     commit: refused.length === 0 ? { can: 'yes' } : { can: 'unknown', reason: doubt },
@@ -112,6 +123,7 @@ function isDeposed(status: MongoStatus, all: readonly MongoStatus[]): boolean {
 
 export class MongoViews {
   readonly #progress = new Map<string, Progress>();
+  readonly #stalls = new Map<string, StallDetector>();
   /** The replica set that a member has last shown. */
   #cluster: string | undefined;
 
@@ -132,7 +144,7 @@ export class MongoViews {
       const config = configOf(status, name);
       const progress = (state === 'PRIMARY' ? this.#progress.get(node) : undefined) ?? new Progress();
       this.#progress.set(node, progress);
-      return {
+      const answer: Answer = {
         node,
         cluster: clusterOf(status),
         instance: instanceOf(node, status.hello),
@@ -149,6 +161,14 @@ export class MongoViews {
           ? primaryFields(status, progress.stuck(status, nowMs), isDeposed(status, statuses))
           : secondaryFields(status, state, config)),
       };
+      return withStall(answer, this.#observeWrites(node, status, nowMs), 'see db.currentOp()');
     });
+  }
+
+  #observeWrites(node: string, { primary }: MongoStatus, nowMs: number): Stall {
+    const detector = this.#stalls.get(node) ?? new StallDetector(PILE_UP);
+    this.#stalls.set(node, detector);
+    const { slowWrites = [], endedWrites } = primary ?? {};
+    return detector.observe(endedWrites === undefined ? [] : slowWrites, String(endedWrites), nowMs);
   }
 }

@@ -19,6 +19,14 @@ export interface Channel {
   readonly delayMs: number;
 }
 
+/** A write or a commit that has been running for some seconds. */
+export interface SlowWriter {
+  readonly id: string;
+  readonly state: string;
+  /** Whether the statement is an explicit commit. */
+  readonly isCommit: boolean;
+}
+
 export interface MysqlStatus {
   readonly isMariadb: boolean;
   /** Global variables and status values, in lower case, with `source` and `replica` for `master` and `slave`. */
@@ -31,6 +39,7 @@ export interface MysqlStatus {
   readonly channels: readonly Channel[] | null;
   /** The states of the writes that wait for a lock, or have been running for some seconds. */
   readonly waiting: readonly string[] | null;
+  readonly slowWriters?: readonly SlowWriter[];
   readonly replicas: readonly { readonly serverId: number; readonly address: string | null }[] | null;
   /** The statements that failed for another reason than a privilege. */
   readonly unread?: readonly SkippedComparison[];
@@ -49,7 +58,8 @@ export const STATEMENT_COUNTERS: readonly string[] = [
 ];
 
 const WRITE_COUNTERS = `SHOW GLOBAL STATUS WHERE Variable_name IN ('${[...ROW_COUNTERS, ...STATEMENT_COUNTERS].join("', '")}', 'com_create_temporary_table')`;
-const STATUS = "SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl_semi_sync_%' OR Variable_name = 'Threads_connected'";
+const STATUS =
+  "SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl_semi_sync_%' OR Variable_name IN ('Threads_connected', 'Innodb_os_log_written')";
 /** Without PROCESS the process list silently shows only the user's own sessions. This table needs the same privilege, and refuses. */
 const NEEDS_PROCESS = 'SELECT count(*) FROM information_schema.INNODB_CMP';
 /** Statements that write rows. One that waits for a lock counts at once, because its client may give up soon. */
@@ -57,6 +67,11 @@ const WAITING = `SELECT DISTINCT STATE AS state FROM information_schema.PROCESSL
 WHERE COMMAND IN ('Query', 'Execute') AND USER <> 'system user' AND STATE <> '' AND (TIME >= 3 OR STATE LIKE 'Waiting for % lock')
   AND lower(left(coalesce(INFO, ''), 500)) NOT REGEXP
     '^[[:space:]]*(/[*][^*]*[*]/[[:space:]]*)*(alter|create|drop|rename|truncate|optimize|repair|analyze|flush|lock|backup|grant|revoke|set)[[:space:]]'`;
+const beginsWith = (keywords: string): string =>
+  `lower(left(coalesce(INFO, ''), 500)) REGEXP '^[[:space:]]*(/[*][^*]*[*]/[[:space:]]*)*(${keywords})'`;
+const SLOW_WRITERS = `SELECT ID AS id, STATE AS state, ${beginsWith('commit|xa commit')} AS commits FROM information_schema.PROCESSLIST
+WHERE COMMAND IN ('Query', 'Execute') AND USER <> 'system user' AND TIME >= 2
+  AND ${beginsWith('insert|update|delete|replace|load|call|commit|xa commit')}`;
 
 const modern = (name: string): string => name.toLowerCase().replace('master', 'source').replace('slave', 'replica');
 const withModernNames = (row: MysqlRow): MysqlRow => Object.fromEntries(Object.entries(row).map(([name, value]) => [modern(name), value]));
@@ -126,6 +141,7 @@ export async function readMysqlStatus(session: Pick<MysqlSession, 'query'>): Pro
   const channels = await ask('replication status', statements.channels, true);
   const seesAll = (await ask('process list', NEEDS_PROCESS, true)) !== null;
   const waiting = seesAll ? await ask('process list', WAITING) : null;
+  const slowWriters = (waiting ?? []).length > 0 ? await ask('process list', SLOW_WRITERS) : null;
   const replicas = await ask('list of replicas', statements.replicas, true);
   return {
     isMariadb,
@@ -134,6 +150,11 @@ export async function readMysqlStatus(session: Pick<MysqlSession, 'query'>): Pro
     applied: gtids?.applied ?? '',
     channels: channels?.map(channelOf) ?? null,
     waiting: waiting?.map(({ state }) => state ?? '') ?? null,
+    slowWriters: (slowWriters ?? []).map(({ id, state, commits }) => ({
+      id: String(id),
+      state: state ?? '',
+      isCommit: Number(commits) === 1,
+    })),
     unread,
     replicas:
       replicas?.map(({ server_id: id, host, port }) => ({ serverId: Number(id), address: host ? addressOf(host, port ?? '') : null })) ??

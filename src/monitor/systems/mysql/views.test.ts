@@ -202,3 +202,15 @@ describe('MariaDB, over several seconds', () => {
     expect(roles.at(-1)).toMatchObject({ role: isSecondSource ? 'primary' : 'standby' });
   });
 });
+
+it.each([
+  ['a commit that waits while none ends', 'waiting for handler commit', 1, 0, 'cannot-write'],
+  ['a slow commit while others end', 'waiting for handler commit', 1, 1, 'unverified'],
+  ['one writer behind a lock', 'Waiting for table metadata lock', 1, 0, 'one-truth'],
+  ['three writers behind a lock', 'Waiting for table metadata lock', 3, 0, 'cannot-write'],
+  ['three long statements', 'executing', 3, 0, 'one-truth'],
+])('whether writes have stalled: %s', (_title, state, length, commitsPerSecond, expected) => {
+  const slowWriters = Array.from({ length }, (_, i) => ({ id: String(i), state, isCommit: false }));
+  const polls = [0, 1, 2, 3, 4].map((second) => [{ waiting: [state], slowWriters, logged: `u1:1-${5 + second * commitsPerSecond}` }]);
+  expect(findingOf(...polls).state).toBe(expected);
+});

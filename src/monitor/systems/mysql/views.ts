@@ -4,9 +4,11 @@
  */
 import { mysqlAccount } from '../../../systems/index.ts';
 import type { AccessProblem, Answer, Link, ReportedFault, Silence, SkippedComparison, View } from '../../polling/view.ts';
+import { withStall } from '../stall.ts';
 import { Activity } from './activity.ts';
 import { commitOf, isReadOnly, sourceFaults } from './commit.ts';
 import { historyOf, transactionsIn } from './gtid.ts';
+import { WriterProgress } from './progress.ts';
 import { addressOf, type Channel, GTIDS, isUnread, type MysqlStatus } from './status.ts';
 import { idAlias, instanceOf, type MysqlReport, Topology } from './topology.ts';
 
@@ -17,6 +19,7 @@ const UNKNOWN_IDLE_MS = 60_000;
 
 interface Memory {
   readonly activity: Activity;
+  readonly progress: WriterProgress;
   readonly ownWrites: number;
   readonly wroteAtMs: readonly number[];
   readonly received: string;
@@ -72,7 +75,9 @@ export class MysqlViews {
       if (!('status' in report)) return report;
       if (report.status.channels === null) return hidden(report);
       const follows = sources.includes(report) ? null : this.#linkOf(report, topology, nowMs);
-      return answerOf(report, follows, primary ?? report, topology, (this.#memories.get(report.node) as Memory).activity);
+      const { activity, progress } = this.#memories.get(report.node) as Memory;
+      const answer = answerOf(report, follows, primary ?? report, topology, activity);
+      return withStall(answer, progress.observe(report.status, nowMs), 'see SHOW PROCESSLIST');
     });
   }
 
@@ -89,6 +94,7 @@ export class MysqlViews {
     const wroteAtMs = isReplica ? [...(before?.wroteAtMs ?? []), ...(before !== undefined && own > before.ownWrites ? [nowMs] : [])] : [];
     this.#memories.set(node, {
       activity,
+      progress: before?.progress ?? new WriterProgress(),
       ownWrites: own,
       wroteAtMs: wroteAtMs.filter((atMs) => nowMs - atMs < WRITING.withinMs).slice(-WRITING.observations),
       received,

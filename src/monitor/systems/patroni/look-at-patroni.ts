@@ -11,12 +11,16 @@ import { silenceOf } from '../silence.ts';
 
 /** A standby calls its link streaming until `wal_receiver_timeout`, so that is no proof that the other end runs. */
 const LINK_IDLE_MS = 60_000;
+/** Twice the default `ttl`, which leaves room for the clocks of two members to differ. */
+const DCS_SILENCE_SECONDS = 60;
 
 interface Told {
   readonly node: string;
   readonly status: Json | string;
   /** Whether `synchronous_mode_strict` makes its commits wait for a standby that is not there. */
   readonly waits: boolean;
+  /** Whether `synchronous_mode` is on and no standby is synchronous. */
+  readonly lacksSynchronous: boolean;
   /** The error that kept that from being known. */
   readonly refusal: string | null;
 }
@@ -57,6 +61,31 @@ function faultsOf({ xlog, failsafe_mode_is_active: isFailsafe }: Json): readonly
   ].map((reason) => ({ state: 'degraded', reason }));
 }
 
+/** Follows `is_healthiest_node` (ha.py). The tag `nofailover` takes precedence over `failover_priority`. */
+function isCandidate(replica: Json, leader: Json): boolean {
+  const { nofailover, failover_priority: priority = 1 } = object(replica.tags);
+  const isExcluded = Boolean(nofailover ?? Number(priority) <= 0);
+  const hasLostDcs = Number(leader.dcs_last_seen) - Number(replica.dcs_last_seen) > DCS_SILENCE_SECONDS;
+  return !isExcluded && !hasLostDcs && replica.watchdog_failed !== true;
+}
+
+/** A single member is not meant to fail over, and a replica that is not watched may be a candidate. */
+function whyNoFailover(leader: Json, lacksSynchronous: boolean, all: readonly Json[]): string | null {
+  if (leader.pause === true) return 'Patroni is paused (patronictl resume)';
+  const replicas = all.filter(({ role, xlog }) => role === 'replica' && xlog !== undefined);
+  if (replicas.length === 0) return null;
+  if (lacksSynchronous) return 'synchronous_mode promotes only a synchronous standby, and there is none';
+  const senders = all.flatMap(sendersOf).filter(({ state }) => state === 'streaming');
+  if (senders.length > replicas.length || replicas.some((replica) => isCandidate(replica, leader))) return null;
+  return 'every replica is excluded by its tags, has a failed watchdog, or does not reach the DCS';
+}
+
+function withFailover(view: View, { status, lacksSynchronous }: Told, all: readonly Json[]): View {
+  if (!hasAnswered(view) || view.role !== 'primary') return view;
+  const why = whyNoFailover(object(status), lacksSynchronous, all);
+  return why === null ? view : { ...view, faults: [...(view.faults ?? []), { state: 'degraded', reason: `could not fail over: ${why}` }] };
+}
+
 /** A standby cluster takes no writes by design. Its leader stands in for the primary, unless that is watched too. */
 function asStandbyLeader(view: Answer, own: Json): Answer {
   const isCutOff = showsLink(own) && own.replication_state === undefined;
@@ -90,12 +119,13 @@ async function toldBy(server: ServerAddress, timeoutMs: number): Promise<Told> {
   const config = isPrimary(object(status)) && !isSynchronous ? await askResource(server, '/config', timeoutMs) : {};
   const [settings, refusal] = [object(config), typeof config === 'string' ? config : null];
   const isOn = (value: unknown): boolean => /^(true|on|yes|1|quorum)$/i.test(String(value));
-  return { node: server.node, status, refusal, waits: isOn(settings.synchronous_mode) && isOn(settings.synchronous_mode_strict) };
+  const lacksSynchronous = isOn(settings.synchronous_mode);
+  return { node: server.node, status, refusal, lacksSynchronous, waits: lacksSynchronous && isOn(settings.synchronous_mode_strict) };
 }
 
 /** Returns the view of each member, in the order of the addresses. A member that does not answer within `timeoutMs` is silent. */
 export async function lookAtPatroni(servers: readonly ServerAddress[], timeoutMs: number): Promise<readonly View[]> {
   const told = await Promise.all(servers.map((server) => toldBy(server, timeoutMs)));
   const all = told.map(({ status }) => object(status));
-  return told.map((one) => viewOf(one, all));
+  return told.map((one) => withFailover(viewOf(one, all), one, all));
 }

@@ -16,7 +16,7 @@ export interface Reporter {
 const TOOLS: readonly string[] = ['pg_basebackup', 'pg_receivewal', 'barman_receive_wal', 'barman_streaming_backup'];
 
 const addressOf = (host: string | null, port: number | null): string => `${host?.includes(':') === true ? `[${host}]` : host}:${port}`;
-const isStandbySender = ({ isLogical, state, name }: Sender): boolean => !isLogical && state !== 'backup' && !TOOLS.includes(name);
+export const isStandbySender = ({ isLogical, state, name }: Sender): boolean => !isLogical && state !== 'backup' && !TOOLS.includes(name);
 
 function linkWithoutStream(status: Status): Link {
   const { receiver, source, restoresOnly } = status;

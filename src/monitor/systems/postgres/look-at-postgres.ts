@@ -5,25 +5,40 @@ import { Deadline, identifier, openPostgres, postgresFailure } from '../../../sy
 import { FENCE_DATABASE, FENCE_STANDBY } from '../../graph/fences.ts';
 import type { Answer, Link, ReportedFault, Silence, View } from '../../polling/view.ts';
 import { KeptSession } from '../kept-session.ts';
+import { type Stall, withStall } from '../stall.ts';
 import { listed } from '../words.ts';
+import { type Admission, readAdmission } from './admission.ts';
 import { commitVerdict, statisticsHidden } from './commit.ts';
 import { limitIn, silenceAfter } from './failures.ts';
 import { Links, type Reporter } from './links.ts';
+import { WriterProgress } from './progress.ts';
 import { isUnread, type Status } from './status.ts';
 import { StatusReader } from './status-reader.ts';
 import { Subscribers } from './subscribers.ts';
+import { findMissingStandbys } from './synchronous-names.ts';
 import { historyOf, receivedBy } from './timelines.ts';
 
-type Report = Silence | { readonly node: string; readonly status: Status };
+type Report = Silence | { readonly node: string; readonly status: Status; readonly stall?: Stall };
+
+/** `pg_hba.conf` rejects the login, or the role may not log in. */
+const LOGIN_REJECTED = 'SQL_28000';
 
 const archivingFaults = {
   failing: 'fails to archive its WAL (see pg_stat_archiver and its log)',
   stalled: 'has archived no WAL for a minute although files wait (see archive_command and its log)',
 } as const;
 
-function faultsOf({ isPaused, archiving, isFull }: Status): readonly ReportedFault[] {
+function faultsOf(status: Status): readonly ReportedFault[] {
+  const { isPaused, archiving, isFull, isStandby, areDatabasesClosed } = status;
+  const commits = !isStandby && commitVerdict(status).commit.can !== 'no';
+  const missing = commits ? findMissingStandbys(status) : [];
   const lesser = [...(isPaused ? ['has paused its replay of WAL'] : []), ...(archiving == null ? [] : [archivingFaults[archiving]])];
+  if (missing.length > 0)
+    lesser.push(`has no standby named ${listed(missing)}, which synchronous_standby_names lists (check application_name)`);
   return [
+    ...(commits && areDatabasesClosed === true
+      ? [{ state: 'cannot-write', reason: 'has closed every database of applications to connections' } as const]
+      : []),
     ...(isFull === true ? [{ state: 'cannot-write', reason: 'takes no more connections, except reserved ones' } as const] : []),
     ...(lesser.length === 0 ? [] : [{ state: 'degraded', reason: listed(lesser) } as const]),
   ];
@@ -46,7 +61,7 @@ function withIdentity(report: Report, all: readonly Report[]): Report {
   const { node, status } = report;
   const shown = all.flatMap((other) => ('status' in other && !isUnread(other.status, 'cluster') ? [other.status.cluster] : []));
   const cluster = isUnread(status, 'cluster') ? (shown[0] ?? '') : status.cluster;
-  return { node, status: { ...status, cluster, started: isUnread(status, 'started') ? node : status.started } };
+  return { ...report, status: { ...status, cluster, started: isUnread(status, 'started') ? node : status.started } };
 }
 
 const instanceOf = ({ cluster, started }: Status): string => `${cluster} ${started}`;
@@ -83,6 +98,9 @@ function primaryFields({ status }: Reporter): Partial<Answer> {
     ...(isUnread(status, 'committed') ? {} : { committed: status.committed }),
     ...(status.timeline === null ? {} : { history: historyOf(status) }),
     ...(access.length === 0 ? {} : { access }),
+    ...(status.seesStatistics || access.length > 0
+      ? {}
+      : { notCompared: [{ what: 'waiting writers', reason: `other sessions are hidden (${statisticsHidden(status).grant})` }] }),
   };
 }
 
@@ -137,7 +155,8 @@ export function postgresViews(told: readonly Report[], subscribers = new Subscri
   return reports.map((report) => {
     if (!('status' in report)) return report;
     const reporter = instances.get(instanceOf(report.status)) as Reporter;
-    return { ...withUnread(answerOf(reporter, reporters, links, subscriptions.get(reporter.node)), reporter.status), node: report.node };
+    const answer = withUnread(answerOf(reporter, reporters, links, subscriptions.get(reporter.node)), reporter.status);
+    return { ...withStall(answer, report.stall ?? 'none', 'see wait_event in pg_stat_activity'), node: report.node };
   });
 }
 
@@ -156,6 +175,15 @@ async function statusBehindFence(server: PostgresAddress, reader: StatusReader, 
   }
 }
 
+function withAdmission(silence: Silence, admission: Admission | undefined, user: string): Silence {
+  if (admission === 'nobody') return { node: silence.node, silence: 'admits nobody (pg_hba.conf, or no role may log in)', cause: 'full' };
+  if (admission !== 'hidden') return silence;
+  return {
+    ...silence,
+    silence: `${silence.silence}, and may refuse everybody; to see that, the watcher needs GRANT EXECUTE ON FUNCTION pg_hba_file_rules() TO ${identifier(user)}`,
+  };
+}
+
 /** Keeps a connection to each server until it is closed, and remembers which of them are logical subscribers. */
 export function postgresCollector(servers: readonly PostgresAddress[]): {
   look(timeoutMs: number): Promise<readonly View[]>;
@@ -165,19 +193,29 @@ export function postgresCollector(servers: readonly PostgresAddress[]): {
   const kept = servers.map((server) => ({
     server,
     reader: new StatusReader(identifier(server.login.user)),
+    progress: new WriterProgress(),
     session: new KeptSession({
       open: (timeLeft) => openPostgres(server, server.login, timeLeft),
       limitIn: (error) => limitIn(error, server.login.user),
+      keepsSessionAfter: ({ code }) => code === LOGIN_REJECTED,
     }),
   }));
-  const ask = async ({ server, reader, session }: (typeof kept)[number], timeoutMs: number): Promise<Report> => {
+  // The latest result holds until a login succeeds, because the old session may end before the rules are repaired.
+  const admissions = new Map<string, Admission>();
+  const ask = async ({ server, reader, session, progress }: (typeof kept)[number], timeoutMs: number): Promise<Report> => {
     try {
-      return { node: server.node, status: await session.poll(timeoutMs, ({ read }) => reader.read(read)) };
+      const status = await session.poll(timeoutMs, ({ read }) => reader.read(read));
+      admissions.delete(server.node);
+      return { node: server.node, status, stall: progress.observe(status, performance.now()) };
     } catch (error) {
       const failure = postgresFailure(error);
       const step = session.hasFailedAtLogin ? 'login' : reader.wasSearching ? 'search' : 'query';
-      const status = failure.code === 'SQL_28000' ? await statusBehindFence(server, reader, timeoutMs) : null;
-      return status === null ? silenceAfter(server, error, step) : { node: server.node, status };
+      const silence = silenceAfter(server, error, step);
+      if (failure.code !== LOGIN_REJECTED) return silence;
+      const admission = await session.inspect(({ read }) => readAdmission(read)).catch(postgresFailure);
+      if (typeof admission === 'string') admissions.set(server.node, admission);
+      const status = await statusBehindFence(server, reader, timeoutMs);
+      return status === null ? withAdmission(silence, admissions.get(server.node), server.login.user) : { node: server.node, status };
     }
   };
   return {

@@ -1,9 +1,12 @@
 /** What becomes of the status of PostgreSQL servers in set-ups that the drills on real servers do not have. */
 import { expect, it } from 'vitest';
+import { Random } from '../../../core/index.ts';
 import { findTruth } from '../../graph/one-truth.ts';
 import { commitVerdict, standbysNeeded } from './commit.ts';
 import { postgresViews } from './look-at-postgres.ts';
+import { WriterProgress } from './progress.ts';
 import type { Sender, Status } from './status.ts';
+import { findMissingStandbys, parseStandbyNames } from './synchronous-names.ts';
 import { historyOf, receivedBy } from './timelines.ts';
 
 const status = (more: Partial<Status>): Status => ({
@@ -130,4 +133,45 @@ it('equal timeline numbers alone do not put a detached standby on the same histo
   const [, standby] = postgresViews(reports);
   expect(standby).not.toHaveProperty('history');
   expect(standby).toMatchObject({ notCompared: [{ what: 'history', reason: expect.stringContaining('pg_read_file') }] });
+});
+
+it.each<[string, string, number, (second: number) => Partial<Status>, boolean]>([
+  ['a commit behind a WAL that stands still', 'LWLock:WALWrite', 1, () => ({}), true],
+  ['the same while other transactions roll back', 'IO:WalSync', 1, (second) => ({ ended: second }), true],
+  ['a bulk load that waits for a moving WAL', 'IO:WALWrite', 1, (second) => ({ durable: second }), false],
+  ['a writer in an unknown wait event', 'Future:Event', 1, (second) => ({ position: second }), true],
+  ['two writers behind a row lock', 'Lock:transactionid', 2, () => ({}), false],
+  ['three writers behind a table lock', 'Lock:relation', 3, () => ({}), true],
+  ['a hot row whose writers commit', 'Lock:tuple', 9, (second) => ({ ended: second }), false],
+  ['a parallel bulk load', 'Lock:extend', 9, (second) => ({ position: second * 2 ** 20 }), false],
+  ['long scans', 'IO:DataFileRead', 9, () => ({}), false],
+  ['a parallel query', 'IPC:ExecuteGather', 1, () => ({}), false],
+])('whether writes have stalled: %s', (_title, wait, length, progressAt, isStalled) => {
+  const progress = new WriterProgress();
+  const waitingWriters = Array.from({ length }, (_, i) => ({ statement: String(i), wait, isCommit: false }));
+  const stalls = [0, 3, 4].map((second) =>
+    progress.observe(status({ waitingWriters, ended: 0, durable: 0, ...progressAt(second) }), 1000 * second),
+  );
+  expect(stalls.slice(1)).toEqual(isStalled ? ['suspected', 'confirmed'] : ['none', 'none']);
+});
+
+it.each([
+  ['ANY 1 (a, B)', 'A b', []],
+  ['ANY 1 (a, b)', 'a', ['b']],
+  ['a, own', 'a', []],
+  ['ANY 1 (a, b, c)', 'a b', []],
+  ['ANY 1 (a, b, c)', 'a b walreceiver', ['c']],
+  ['a, *', 'b', []],
+])('the list %s with the standbys %s lacks %j', (synchronousNames, names, missing) => {
+  const senders = names.split(' ').map((name) => sender({ name }));
+  expect(findMissingStandbys(status({ synchronousNames, senders, ownNames: ['own', null] }))).toEqual(missing);
+});
+
+it('quoted standby names are parsed whatever characters they contain', () => {
+  for (let seed = 1; seed <= 200; seed++) {
+    const random = new Random(seed);
+    const names = Array.from({ length: 1 + (seed % 4) }, () => Array.from({ length: 4 }, () => random.pick([...'a1 ,()"-'])).join(''));
+    const list = names.map((name) => `"${name.replaceAll('"', '""')}"`).join(', ');
+    expect(parseStandbyNames(random.pick([list, `ANY 1 (${list})`, `2(${list})`])), `seed ${seed}`).toEqual(names);
+  }
 });

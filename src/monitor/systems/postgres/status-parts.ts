@@ -39,6 +39,19 @@ const IS_FULL = `CASE WHEN NOT standby AND (current_setting('is_superuser')::boo
     OR count(*) FILTER (WHERE datname = current_database()) >= (SELECT nullif(datconnlimit, -1) FROM pg_database WHERE datname = current_database())
     FROM pg_stat_activity WHERE backend_type = 'client backend') END IS TRUE`;
 
+/** `postgres` counts as a database of applications if the watcher finds their tables in it. */
+const ALL_DATABASES_CLOSED = `CASE WHEN (SELECT bool_and(NOT datallowconn OR datconnlimit = 0) FROM pg_database
+    WHERE NOT datistemplate AND datname <> 'postgres')
+  THEN NOT EXISTS (SELECT FROM pg_tables
+    WHERE schemaname NOT IN ('pg_catalog', 'information_schema', 'lightcone') AND tablename <> 'cluster_status') ELSE false END`;
+
+/** A writer has no transaction id yet while it waits for that id, or for the lock on its first table. No query text leaves the server. */
+const WAITING_WRITERS = `CASE WHEN NOT standby THEN (SELECT json_agg(writer) FROM (SELECT concat(pid, ' ', query_start) AS statement,
+    wait_event_type || ':' || wait_event AS wait, query ~* '^[[:space:]]*(commit|end|prepare transaction)' AS "isCommit"
+  FROM pg_stat_activity WHERE backend_type = 'client backend' AND wait_event_type <> 'Client'
+    AND (backend_xid IS NOT NULL OR wait_event ~* '^(WAL|XidGen)'
+      OR wait_event = 'relation' AND pid IN (SELECT pid FROM pg_locks WHERE NOT granted AND mode = 'RowExclusiveLock'))) writer) END`;
+
 const part = (what: string, reads: string, columns: string): Part => ({ what, reads, columns });
 
 export const parts = {
@@ -59,7 +72,17 @@ export const parts = {
   written: part('WAL position', 'pg_current_wal_lsn()', "CASE WHEN NOT standby THEN pg_current_wal_lsn() - '0/0' END AS written"),
   replayed: part('replayed position', 'pg_last_wal_replay_lsn()', "pg_last_wal_replay_lsn() - '0/0' AS replayed"),
   flushed: part('received position', 'pg_last_wal_receive_lsn()', "pg_last_wal_receive_lsn() - '0/0' AS flushed"),
-  committed: part('commits', 'txid_current_snapshot()', 'txid_snapshot_xmax(txid_current_snapshot()) AS committed'),
+  committed: part(
+    'commits',
+    'txid_current_snapshot()',
+    `txid_snapshot_xmax(txid_current_snapshot()) AS committed,
+    txid_snapshot_xmax(txid_current_snapshot()) - (SELECT count(*) FROM txid_snapshot_xip(txid_current_snapshot())) AS ended`,
+  ),
+  durable: part(
+    'flushed position',
+    'pg_current_wal_flush_lsn()',
+    "CASE WHEN NOT standby THEN pg_current_wal_flush_lsn() - '0/0' END AS durable",
+  ),
   writtenTimeline: part(
     'timeline',
     'pg_walfile_name(pg_current_wal_lsn())',
@@ -84,6 +107,8 @@ export const parts = {
     'settings',
     'pg_settings',
     `(SELECT ${SOURCE} FROM settings WHERE name = 'primary_conninfo') AS source,
+    ARRAY[(SELECT setting FROM settings WHERE name = 'cluster_name'),
+      (SELECT ${keyword('setting', 'application_name')} FROM settings WHERE name = 'primary_conninfo')] AS "ownNames",
     coalesce((SELECT setting FROM settings WHERE name = 'primary_conninfo') = ''
       AND (SELECT setting FROM settings WHERE name = 'restore_command') <> '', false) AS "restoresOnly",
     coalesce((SELECT setting::bigint FROM settings WHERE name = 'recovery_min_apply_delay'), 0) AS "delayMs",
@@ -123,6 +148,8 @@ export const parts = {
     CASE WHEN standby THEN EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
       AND wait_event IN ('RecoveryWalStream', 'RecoveryWalAll', 'RecoveryRetrieveRetryInterval')) END AS "awaitsWal"`,
   ),
+  writers: part('waiting writers', 'pg_stat_activity and pg_locks', `${WAITING_WRITERS} AS "waitingWriters"`),
+  closed: part('closed databases', 'pg_database and pg_tables', `${ALL_DATABASES_CLOSED} AS "areDatabasesClosed"`),
   connections: part('free connections', 'pg_stat_activity', `${IS_FULL} AS "isFull"`),
   xidAge: part('age of transaction ids', 'pg_database', '(SELECT max(age(datfrozenxid)) FROM pg_database) AS "oldestXidAge"'),
   archiver: part(
@@ -150,7 +177,7 @@ export const ROLE_TESTS: readonly string[] = ['pg_is_in_recovery()', "current_se
 
 /** `pg_settings` is read once, because each reading formats all settings. */
 const SETTINGS = `WITH settings AS (SELECT name, setting, source FROM pg_settings WHERE name IN
-  ('primary_conninfo', 'restore_command', 'recovery_min_apply_delay', 'default_transaction_read_only', 'synchronous_commit'))`;
+  ('cluster_name', 'primary_conninfo', 'restore_command', 'recovery_min_apply_delay', 'default_transaction_read_only', 'synchronous_commit'))`;
 
 /** A query for one JSON object with `isStandby` and the columns of these parts. */
 export function statusQuery(roleTest: string, names: readonly PartName[]): string {

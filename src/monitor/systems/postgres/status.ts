@@ -36,6 +36,16 @@ export interface Subscription {
   readonly isRunning: boolean;
 }
 
+/** An active session that has written or is about to write, and that is in a wait event. */
+export interface WaitingWriter {
+  /** The process id and the start time of the statement. */
+  readonly statement: string;
+  /** `TYPE:EVENT` */
+  readonly wait: string;
+  /** Whether the statement is an explicit commit. */
+  readonly isCommit: boolean;
+}
+
 export interface Status {
   readonly cluster: string;
   readonly started: string;
@@ -70,6 +80,15 @@ export interface Status {
   readonly synchronousNames: string;
   /** Whether a session has waited for a synchronous standby in a statement that began more than 2 s ago. */
   readonly commitsHang: boolean;
+  readonly waitingWriters?: readonly WaitingWriter[] | null;
+  /** A number that changes when any writing transaction ends, including an old transaction. */
+  readonly ended?: number;
+  /** How far a primary has flushed its WAL. */
+  readonly durable?: number | null;
+  /** The names that this server would have as a standby. */
+  readonly ownNames?: readonly (string | null)[];
+  /** Whether every database of applications is closed to connections. */
+  readonly areDatabasesClosed?: boolean;
   readonly oldestXidAge: number;
   /** The server's values. Null: a setting of the watcher's own role hides it. */
   readonly readOnly: string | null;

@@ -13,6 +13,8 @@ export interface ClusterNode {
   readonly id: string;
   readonly address: string;
   readonly isMyself: boolean;
+  /** Whether the node has neither failed nor set `cluster-replica-no-failover`. */
+  readonly isPromotable: boolean;
   /** The id of a replica's primary. */
   readonly primary: string | null;
   readonly epoch: number;
@@ -30,6 +32,7 @@ export const clusterNodesOf = (text: string): readonly ClusterNode[] =>
       id,
       address: nodeAt(host, port),
       isMyself: flags.includes('myself'),
+      isPromotable: !flags.split(',').some((flag) => ['fail', 'fail?', 'nofailover'].includes(flag)),
       primary: primary === '-' ? null : primary,
       epoch: Number(epoch),
       slots: ranges.map(([first = 0, last = first]) => [first, last] as const),
@@ -76,6 +79,20 @@ function faultsOf(all: readonly Reading[]): readonly ReportedFault[] {
     return [{ state: 'cannot-write', reason: 'knows hash slots without an owner' }];
   const reason = 'knows hash slots whose primary has failed';
   return allSay((info) => Number(info.cluster_slots_fail) > 0) ? [{ state: 'cannot-write', reason }] : [];
+}
+
+/** A replica needs the votes of a majority of the primaries with slots. A cluster without any replica is not meant to fail over. */
+function failoverFaults(nodes: readonly ClusterNode[], readings: readonly Reading[]): readonly ReportedFault[] {
+  const owners = nodes.filter(({ slots }) => slots.length > 0);
+  if (owners.length === 0 || nodes.every(({ primary }) => primary === null)) return [];
+  const degraded = (why: string): readonly ReportedFault[] => [
+    { state: 'degraded', reason: `is in a cluster that could not fail over: ${why}` },
+  ];
+  if (owners.length < 3) return degraded('an election needs at least three primaries with slots');
+  const cutOff = new Set(readings.filter(({ cluster }) => cluster?.info.cluster_state === 'fail').map((reading) => myselfIn(reading)?.id));
+  const covered = new Set(nodes.filter(({ id, isPromotable }) => isPromotable && !cutOff.has(id)).map(({ primary }) => primary));
+  const orphans = owners.filter(({ id }) => !covered.has(id)).map(({ address }) => address);
+  return orphans.length === 0 ? [] : degraded(`no replica can take over from ${listed(orphans.sort())}`);
 }
 
 /** A node that refuses `CLUSTER NODES`, and that no other node places, cannot be compared: primaries of different shards are no rivals. */
@@ -128,7 +145,8 @@ export class ClusterShards {
       const answer = isSpare(head) ? withoutSlots(inShard) : inShard;
       if (view.node !== reporter) return answer;
       const members = [...nodes.values()].map(({ id, address }) => ({ name: id, address, shard: this.#names.get(id) ?? '' }));
-      return { ...answer, members, faults: [...(answer.faults ?? []), ...faultsOf(leading.length > 0 ? leading : [newest])] };
+      const faults = [...faultsOf(leading.length > 0 ? leading : [newest]), ...failoverFaults([...nodes.values()], readings)];
+      return { ...answer, members, faults: [...(answer.faults ?? []), ...faults] };
     });
     return { views: judged, rivals };
   }

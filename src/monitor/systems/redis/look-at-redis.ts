@@ -2,6 +2,7 @@
 
 import type { RedisAddress, ServerAddress } from '../../../systems/index.ts';
 import type { View } from '../../polling/view.ts';
+import { withStall } from '../stall.ts';
 import { ClusterShards, myselfIn } from './cluster.ts';
 import type { Fields } from './commit.ts';
 import { namedServers } from './discovery.ts';
@@ -46,7 +47,11 @@ export class RedisCollector {
     const sources = new Map(holders.filter((one) => !isPrimary(one)).map((one) => [one.node, sourceOf(one, holders, nodes)]));
     const servers = told
       .filter(({ node }) => !this.#sentinels.has(node))
-      .map((one) => (isReading(one) ? replicationView(one, sources, nodes) : one));
+      .map((one) =>
+        isReading(one)
+          ? withStall(replicationView(one, sources, nodes), one.stall ?? 'none', 'see CLIENT LIST, and try CLIENT UNPAUSE')
+          : one,
+      );
     const { views, rivals } = this.#shards.judge(servers, holders);
     for (const node of rivals) this.#readers.get(node)?.forgetNodes();
     const byNode = new Map(views.map((view) => [view.node, view]));

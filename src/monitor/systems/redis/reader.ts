@@ -4,8 +4,10 @@ import type { AccessProblem, Answer, Silence, StoredData, View } from '../../pol
 import { clockReading } from '../clock-reading.ts';
 import { Renewal } from '../renewal.ts';
 import { isOutage, silenceOf, turnsClientsAway } from '../silence.ts';
+import type { Stall } from '../stall.ts';
 import { type ClusterNode, clusterNodesOf } from './cluster.ts';
 import { countOf, type Fields, isNearlyFull, type Writability, writabilityOf } from './commit.ts';
+import { ClientProgress } from './progress.ts';
 import { roleView } from './role.ts';
 import { storedOf } from './stored.ts';
 
@@ -34,6 +36,7 @@ export interface Reading {
   readonly isEmpty: boolean;
   /** Of a primary. */
   readonly stored?: StoredData;
+  readonly stall?: Stall;
   /** It has turned a client away since the previous reading. */
   readonly hasRejected?: boolean;
   /** The commands that it refused. */
@@ -68,6 +71,7 @@ export class RedisReader {
   readonly #address: RedisAddress;
   readonly #connection: RedisConnection;
   readonly #renewal = new Renewal(RENEW_MS);
+  readonly #progress = new ClientProgress();
   /** The commands that were refused in the current reading. */
   #access: AccessProblem[] = [];
   #before: Fields | null = null;
@@ -134,7 +138,8 @@ export class RedisReader {
     const cluster = info.cluster_enabled === '1' ? { cluster: await this.#cluster(info) } : {};
     const leading =
       info.role === 'master' ? { stored, writability: await writabilityOf(info, before, (name) => this.#setting(name), user) } : {};
-    return { node, info, clock, isEmpty, hasRejected, access: this.#access, ...cluster, ...leading };
+    const stall = info.role === 'master' ? await this.#progress.observe(info, () => this.#listClients(), performance.now()) : 'none';
+    return { node, info, clock, isEmpty, hasRejected, stall, access: this.#access, ...cluster, ...leading };
   }
 
   /** `ROLE` does not show shards, so it stands in only at a server that is known to have none. Throws the failure otherwise. */
@@ -178,6 +183,11 @@ export class RedisReader {
       this.#nodes = { key, nodes, untilMs: performance.now() + NODES_MS * (0.5 + Math.random()) };
     }
     return { info, nodes: this.#nodes.nodes };
+  }
+
+  async #listClients(): Promise<string | null> {
+    const result = await this.#connection.ask('CLIENT', 'LIST', 'TYPE', 'normal');
+    return 'reply' in result ? String(result.reply) : null;
   }
 
   async #setting(name: string): Promise<string | null> {

@@ -117,3 +117,19 @@ it('an append-only file has the same size before and after the first restart', (
     storedOf({ aof_enabled: '1', aof_rewrites: '0', aof_current_size, aof_base_size }, null, undefined).logBytes;
   expect([sizeOf('50', '0'), sizeOf('139', '89'), sizeOf('149', '99')]).toEqual([50, 50, 149]);
 });
+
+it.each<[readonly Fields[], string | null]>([
+  [[{}], null],
+  [[{ flags: 'slave,s_down' }, {}], null],
+  [[], 'knows no replica'],
+  [[{ flags: 'slave,disconnected' }], 'out of its reach'],
+  [[{ 'last-ok-ping-reply': '6000' }], 'out of its reach'],
+  [[{ 'slave-priority': '0' }], 'replica-priority 0'],
+  [[{ 'info-refresh': '31000' }], 'does not answer its INFO'],
+  [[{ 'master-link-down-time': '11000' }], 'detached for too long'],
+])('a Sentinel with the replicas %j reports: %s', (fields, reason) => {
+  const primary = { ip: 'a', port: '1', 'num-slaves': String(fields.length), 'down-after-milliseconds': '1000' };
+  const service = { primary, replicas: fields.map((own) => ({ ip: 'b', port: '1', ...own })), hasQuorum: true };
+  const { faults } = sentinelView(readingOf('s:1', {}), service, pairWith({}), [service]);
+  expect(faults).toEqual(reason === null ? [] : [{ state: 'degraded', reason: expect.stringContaining(reason) }]);
+});

@@ -1,5 +1,6 @@
 /** What Sentinels add to the views of their servers. */
 import { type Answer, hasAnswered, type ReportedFault, type View } from '../../polling/view.ts';
+import { listed } from '../words.ts';
 import type { Fields } from './commit.ts';
 import { addressIn, type Reading, type Service } from './reader.ts';
 
@@ -24,6 +25,33 @@ function beliefFaults({ primary }: Service, servers: readonly View[], all: reado
   return [{ state: all.every(misleads) ? 'cannot-write' : 'disagreement', reason }];
 }
 
+/** The limits of `sentinelSelectSlave` (sentinel.c). */
+const PING_VALIDITY_MS = 5000;
+const INFO_VALIDITY_MS = 30_000;
+const LINK_DOWN_FACTOR = 10;
+
+/** Returns null for a replica that `sentinelSelectSlave` accepts. */
+function whyNotPromotable(replica: Fields, primary: Fields): string | null {
+  const isDown = ['s_down', 'o_down', 'disconnected'].some((flag) => has(replica, flag));
+  if (isDown || Number(replica['last-ok-ping-reply']) > PING_VALIDITY_MS) return 'is out of its reach';
+  if ((replica['slave-priority'] ?? replica['replica-priority']) === '0') return 'has replica-priority 0';
+  // `info-refresh` is also 0 before the first reply to INFO, which brings the run id.
+  if (replica.runid === '' || Number(replica['info-refresh']) > INFO_VALIDITY_MS) return 'does not answer its INFO';
+  const isOutdated = Number(replica['master-link-down-time']) > LINK_DOWN_FACTOR * Number(primary['down-after-milliseconds']);
+  return isOutdated ? 'has been detached for too long' : null;
+}
+
+/** Any Sentinel may be elected to lead a failover, and then chooses the replica by its own knowledge. */
+function whyNoFailover({ primary, replicas, hidesReplicas, hasQuorum }: Service, info: Fields): string | null {
+  if (hasQuorum === false) return 'reaches too few others for a failover';
+  if (info.sentinel_tilt === '1') return 'is in TILT mode, and starts no failover';
+  // A replica with `replica-announced no` is counted and may be promoted, but is not listed.
+  if (hidesReplicas === true || Number(primary['num-slaves']) !== replicas.length || has(primary, 'failover_in_progress')) return null;
+  if (replicas.length === 0) return 'could not fail over: it knows no replica';
+  if (replicas.some((replica) => whyNotPromotable(replica, primary) === null)) return null;
+  return `could not fail over: ${listed(replicas.map((replica) => `${addressIn(replica)} ${whyNotPromotable(replica, primary)}`).sort())}`;
+}
+
 /** A Sentinel holds no data. `servers` are the views of those that do, and `all` is what every Sentinel says. */
 export function sentinelView(
   { node, info, clock, access = [] }: Reading,
@@ -31,9 +59,10 @@ export function sentinelView(
   servers: readonly View[],
   all: readonly Service[],
 ): Answer {
-  const { primary, replicas, hasQuorum } = service;
+  const { primary, replicas } = service;
   const faults = [...beliefFaults(service, servers, all)];
-  if (hasQuorum === false) faults.push({ state: 'degraded', reason: 'is a Sentinel that reaches too few others for a failover' });
+  const obstacle = whyNoFailover(service, info);
+  if (obstacle !== null) faults.push({ state: 'degraded', reason: `is a Sentinel that ${obstacle}` });
   if (servers.length === 0 && has(primary, 'o_down')) faults.push({ state: 'cannot-write', reason: 'is a Sentinel whose primary is down' });
   return {
     node,

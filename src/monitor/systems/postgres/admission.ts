@@ -1,0 +1,50 @@
+/**
+ * Whether a PostgreSQL server that refuses the watcher's login admits anybody else, asked in a session that is still open. The first
+ * matching line of `pg_hba.conf` decides, so a line admits a role unless an earlier `reject` covers that line. A pattern or host name
+ * that cannot be evaluated here counts as admitting.
+ */
+import { type PostgresQuery, readCommitted } from '../../../systems/index.ts';
+
+const isLoopback = (address: string): string => `(${address} <<= '127.0.0.0/8' OR ${address} = '::1')`;
+
+const namesRole = (rule: string): string => `EXISTS (SELECT FROM unnest(${rule}.user_name) name WHERE name IN ('all', login.rolname::text)
+  OR left(name, 1) = '+' AND NOT login.rolsuper AND pg_has_role(login.oid, to_regrole(quote_ident(substr(name, 2)))::oid, 'MEMBER'))`;
+
+/** Nearly every file keeps lines for the server's own host. These count only while a client is connected in that way. */
+const IS_USABLE = `CASE WHEN allowing.type = 'local' THEN EXISTS (SELECT FROM clients WHERE client_port = -1 AND NOT rolsuper)
+  WHEN ${isLoopback('allowing.ip')} THEN EXISTS (SELECT FROM clients WHERE ${isLoopback('client_addr')} AND family(client_addr) = family(allowing.ip))
+  ELSE true END`;
+
+const COVERS_ADDRESS = `CASE WHEN rejecting.type = 'local' OR rejecting.address = 'all' THEN true
+  WHEN family(rejecting.ip) = family(allowing.ip)
+    THEN rejecting.mask <= allowing.mask AND (allowing.ip & rejecting.mask) = (rejecting.ip & rejecting.mask)
+  WHEN allowing.ip IS NULL AND family(rejecting.ip) = family(inet_client_addr()) THEN rejecting.mask IN ('0.0.0.0', '::')
+  ELSE rejecting.address = allowing.address END`;
+
+/** The server does not load a file with an invalid line, so such a file proves nothing. */
+const ADMITS_NOBODY = `WITH rules AS (SELECT row_number() OVER () AS place, type, database, user_name, address, auth_method,
+    CASE WHEN netmask IS NOT NULL THEN address::inet END AS ip, netmask::inet AS mask FROM pg_hba_file_rules()),
+  clients AS (SELECT client_addr, client_port, rolsuper FROM pg_stat_activity JOIN pg_roles ON pg_roles.oid = usesysid
+    WHERE backend_type = 'client backend')
+SELECT NOT EXISTS (SELECT FROM rules WHERE type IS NULL) AND NOT EXISTS (
+  SELECT FROM rules allowing, unnest(allowing.database) db, pg_roles login
+  WHERE allowing.auth_method <> 'reject' AND db <> 'replication' AND login.rolcanlogin AND ${IS_USABLE}
+    AND (allowing.type <> 'hostssl' OR current_setting('ssl')::bool)
+    AND (${namesRole('allowing')} OR EXISTS (SELECT FROM unnest(allowing.user_name) name WHERE left(name, 1) = '/'))
+    AND NOT EXISTS (SELECT FROM rules rejecting WHERE rejecting.place < allowing.place AND rejecting.auth_method = 'reject'
+      AND (rejecting.type = allowing.type OR allowing.type <> 'local'
+        AND (rejecting.type = 'host' OR rejecting.type = 'hostnossl' AND NOT current_setting('ssl')::bool))
+      AND rejecting.database && ARRAY['all', db] AND ${namesRole('rejecting')} AND ${COVERS_ADDRESS}))`;
+
+const MAY_READ_RULES = "SELECT has_function_privilege('pg_hba_file_rules()', 'EXECUTE')";
+
+/** `hidden`: the watcher may not read the rules. */
+export type Admission = 'nobody' | 'somebody' | 'hidden';
+
+/** Throws what `read` throws. */
+export async function readAdmission(read: PostgresQuery): Promise<Admission> {
+  const holds = async (query: string): Promise<boolean> => (await read(readCommitted(query)))[0]?.[0] === 't';
+  if (!(await holds(MAY_READ_RULES))) return 'hidden';
+  // The planner overestimates this query, and compiling it would take longer than a poll.
+  return (await holds(`SET LOCAL jit = off; ${ADMITS_NOBODY}`)) ? 'nobody' : 'somebody';
+}
