@@ -55,6 +55,8 @@ const reasons: { readonly [code: string]: string } = {
   TLS_EXPIRED: 'has a certificate that has expired or is not valid yet',
   TLS_WRONG_PURPOSE: 'has a certificate that is not meant for a server',
   TLS_CLIENT_REFUSED: 'wants a valid client certificate from an authority that it trusts (--tls-cert, tls.certificateFile)',
+  TLS_COMMON_NAME:
+    'refuses a client certificate with a common name at its JSON gateway (use a certificate without a CN, and a user and password)',
   TLS_NOT_OFFERED: 'offers no encryption at this port',
   TLS_FAILED: 'ended the TLS handshake: it may offer no encryption at this port, or want a client certificate',
 };

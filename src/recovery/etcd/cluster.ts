@@ -14,8 +14,10 @@ import type { ClusterOptions } from '../clusters.ts';
 import { hasStopped } from '../on-host.ts';
 import { losersOf, type RecoveryPlan, serversIn, winnerOf } from '../plan.ts';
 import { bestBy, movedBy, refusal, type Side } from '../situation.ts';
-import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step } from '../step.ts';
+import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
+import { adviseClientsStep, cancelWatchesStep, clientAdvice, revokeLeasesStep } from './clients.ts';
 import { fenceStep, unfence } from './fence.ts';
+import { checkForcedStep, recallForceWarnings } from './forced.ts';
 import { forkOf } from './hashes.ts';
 import { lockAt } from './lock.ts';
 import { LONG_MS, Member } from './member.ts';
@@ -25,6 +27,7 @@ import { saveStep } from './save.ts';
 import { etcdSides, sharesLog } from './sides.ts';
 
 const etcd = watchedSystem(['http:']);
+const losingNodes = (plan: RecoveryPlan): readonly string[] => losersOf(plan).flatMap(({ node, followers }) => [node, ...followers]);
 
 class EtcdCluster implements RecoverableCluster {
   /** Two logs cannot be compared by their indexes, but their revisions can. */
@@ -140,14 +143,24 @@ class EtcdCluster implements RecoverableCluster {
           replacements.map(({ member }) => entryOf(context, member).ID),
         ),
     };
+    const sides = [winnerOf(plan), ...losers].map(
+      ({ node, followers }) => [this.#member(node), ...followers.map((follower) => this.#member(follower))] as const,
+    );
+    const cancelWatches = cancelWatchesStep(
+      winner,
+      replacements.map(({ member }) => member),
+    );
     return [
-      identifyStep(replacements, heads),
+      identifyStep(replacements, heads, sides),
       ...heads.map((head) => fenceStep(head, isOneLog)),
       ...losers.map((side) => this.#saveStep(side, winner)),
-      ...(isOneLog ? [] : replacements.map(stopStep)),
+      ...(isOneLog ? [] : [cancelWatches, ...replacements.map(stopStep)]),
       ...replacements.map(removeStep),
-      ...(isOneLog ? [reopen] : []),
+      ...(isOneLog ? [reopen, cancelWatches] : []),
+      revokeLeasesStep(winner, heads),
       ...replacements.flatMap((replacement) => [rejoinStep(replacement), promoteStep(replacement)]),
+      adviseClientsStep(losingNodes(plan)),
+      checkForcedStep(sides.flat()),
     ];
   }
 
@@ -178,13 +191,17 @@ class EtcdCluster implements RecoverableCluster {
       : `${plan.keep}, which is to be kept, has other data`;
   }
 
-  prevention(plan: RecoveryPlan): Prevention {
+  prevention(plan: RecoveryPlan, recall: StepContext['recall']): Prevention {
     const count = serversIn(plan).length;
     const isOneLog = losersOf(plan).some((side) => sharesLog(side, winnerOf(plan)));
     const advice = isOneLog
       ? "No quorum prevents altered data. etcd's corruption checks, or `compareEveryMs` in the configuration of `watch`, find them early."
       : 'The quorums were bypassed, as --force-new-cluster does. Before using it, stop every other member and move its data away.';
-    return { advice: [advice], found: raftGroup('etcd', count), proposed: raftGroup('etcd', Math.max(3, count | 1)) };
+    return {
+      advice: [...recallForceWarnings(recall), clientAdvice(losingNodes(plan), recall), advice],
+      found: raftGroup('etcd', count),
+      proposed: raftGroup('etcd', Math.max(3, count | 1)),
+    };
   }
 
   async close(): Promise<void> {

@@ -15,6 +15,10 @@ const keyOf = ({ node }: Member): string => `copied revision of ${node}`;
 export const isCopied = (context: StepContext, member: Member): boolean =>
   context.hasRecordedCopy(member.node) && context.recall(keyOf(member)) === context.recall(`save of ${member.node}`);
 
+/** Returns 0 for a follower that was not copied, because it has nothing beyond its head. */
+export const savedRevisionOf = (context: StepContext, member: Member): number =>
+  context.recall<number>(`save of ${member.node}`) ?? context.recall<number>(keyOf(member)) ?? 0;
+
 /** Returns false if the file is whole, but of another revision. */
 async function recordCopy(context: StepContext, member: Member, file: string, revision: number): Promise<boolean> {
   const path = context.files.path(file);

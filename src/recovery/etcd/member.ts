@@ -2,7 +2,7 @@
 import { type IncomingMessage, request } from 'node:http';
 import { request as requestTls } from 'node:https';
 import { type EtcdAddress, type Json, object } from '../../monitor/index.ts';
-import { EtcdMember, tlsOptions } from '../../systems/index.ts';
+import { Broken, EtcdMember, HttpExchange, tlsOptions } from '../../systems/index.ts';
 import { ServerError } from '../step.ts';
 
 const LARGEST_ANSWER = 64 << 20;
@@ -15,6 +15,7 @@ export interface Listed {
   readonly ID: string;
   readonly name?: string;
   readonly peerURLs: readonly string[];
+  readonly clientURLs?: readonly string[];
   readonly isLearner?: boolean;
 }
 
@@ -94,6 +95,20 @@ export class Member {
   async call(path: string, body: object = {}, timeoutMs = this.#timeoutMs): Promise<Json> {
     for await (const message of this.stream(path, body, timeoutMs)) return message;
     throw new ServerError(this.node, 'NO_ANSWER', `${path} gave no answer`);
+  }
+
+  /** Reads a page outside the gateway, such as `/metrics`. Returns null if the member does not show it. */
+  async readPage(path: string): Promise<string | null> {
+    const http = new HttpExchange(this.address, () => this.#timeoutMs);
+    try {
+      const { status, body } = await http.send('GET', path);
+      return status === 200 ? body : null;
+    } catch (error) {
+      if (error instanceof Broken) return null;
+      throw error;
+    } finally {
+      http.close();
+    }
   }
 
   async members(): Promise<readonly Listed[]> {

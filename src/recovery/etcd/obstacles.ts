@@ -2,6 +2,8 @@
 import { FENCE_MEMBER, listed } from '../../monitor/index.ts';
 import { movedBy, refusal, type Side } from '../situation.ts';
 import { type Assessment, ServerError } from '../step.ts';
+import { MAX_RAISE } from './clients.ts';
+import { type ForceSetting, forceWarnings, mayBeForcedInvisibly, readForceSetting } from './forced.ts';
 import { type Listed, listOf, type Member } from './member.ts';
 import { sharesLog } from './sides.ts';
 
@@ -10,6 +12,9 @@ export interface MemberStatus {
   readonly id: string;
   readonly version: string;
   readonly databaseBytes: number;
+  /** Null if its metrics do not show the quota. */
+  readonly quotaBytes: number | null;
+  readonly forceSetting: ForceSetting;
 }
 
 /** A side as its members report it. */
@@ -31,9 +36,19 @@ export async function checkRights(member: Member): Promise<void> {
   }
 }
 
+async function statusOfMember(member: Member): Promise<MemberStatus> {
+  const quota = Number(/^etcd_server_quota_backend_bytes (\S+)/m.exec((await member.readPage('/metrics')) ?? '')?.[1]);
+  return {
+    node: member.node,
+    ...(await member.header()),
+    quotaBytes: quota > 0 ? quota : null,
+    forceSetting: await readForceSetting(member),
+  };
+}
+
 export async function statusOfSide(side: Side, memberOf: (node: string) => Member): Promise<SideStatus> {
   const [head, members]: [Member, MemberStatus[]] = [memberOf(side.node), []];
-  for (const node of [side.node, ...side.followers]) members.push({ node, ...(await memberOf(node).header()) });
+  for (const node of [side.node, ...side.followers]) members.push(await statusOfMember(memberOf(node)));
   const { alarms } = await head.call('maintenance/alarm', { action: 'GET' });
   return { side, members, list: await head.members(), alarms: listOf(alarms) };
 }
@@ -62,6 +77,39 @@ function alarmObstacles({ side, alarms }: SideStatus, isOneLog: boolean): readon
   ];
 }
 
+/** etcd supports two neighbouring releases in one cluster. A member over its quota raises an alarm that stops the writes of all. */
+function joinObstacles(member: MemberStatus, { side, members }: SideStatus): readonly string[] {
+  const { node, version, quotaBytes } = member;
+  const oldest = Math.min(...members.map(releaseOf));
+  const bytes = Math.max(...members.map(({ databaseBytes }) => databaseBytes));
+  const obstacles: string[] = [];
+  if (releaseOf(member) < oldest)
+    obstacles.push(`${node} runs etcd ${version}, which cannot join the newer cluster of ${side.node}: upgrade it first`);
+  if (releaseOf(member) > oldest + 1)
+    obstacles.push(`${node} runs etcd ${version}, more than one release ahead of the cluster of ${side.node}: upgrade that cluster first`);
+  if (quotaBytes !== null && quotaBytes <= bytes)
+    obstacles.push(
+      `${node} has a quota of ${quotaBytes} bytes, and the database of ${side.node} has ${bytes}: raise its --quota-backend-bytes first`,
+    );
+  return obstacles;
+}
+
+const isLocalOnly = ({ peerURLs }: Listed): boolean => peerURLs.every((url) => /\/\/(localhost|127\.[\d.]+|\[::1\]|0\.0\.0\.0):/.test(url));
+
+/** A joining member finds its peers in `--initial-cluster`, by their names and peer addresses. */
+function addressObstacles(staying: readonly Listed[], replaced: readonly Listed[]): readonly string[] {
+  const names = [...staying, ...replaced].map(nameOf);
+  const repeated = new Set(names.filter((name, i) => names.indexOf(name) !== i));
+  const unreachable = replaced.every(isLocalOnly) ? [] : staying.filter(isLocalOnly);
+  return [
+    ...[...repeated].map((name) => `several members have the name ${name}: restart them with a different --name each`),
+    ...unreachable.map(
+      (entry) =>
+        `other hosts cannot reach the member ${nameOf(entry)} at ${entry.peerURLs.join()}: correct that with \`etcdctl member update\``,
+    ),
+  ];
+}
+
 export function obstaclesIfKept(kept: SideStatus, losers: readonly SideStatus[]): readonly string[] {
   const obstacles: string[] = [];
   const replaced: Listed[] = [];
@@ -71,11 +119,11 @@ export function obstaclesIfKept(kept: SideStatus, losers: readonly SideStatus[])
       const entry = list.find(({ ID }) => ID === member.id);
       if (entry === undefined) obstacles.push(`${member.node} is in no member list: stop it, and leave its address out`);
       else replaced.push(entry);
-      if (releaseOf(member) < oldest)
-        obstacles.push(
-          `${member.node} runs etcd ${member.version}, which cannot join the newer cluster of ${kept.side.node}: upgrade it first`,
-        );
+      obstacles.push(...joinObstacles(member, kept));
     }
+  for (const { node, version } of [kept, ...losers].flatMap(({ members }) => members))
+    if (!/^3\.\d+\./.test(version))
+      obstacles.push(`${node} reports the version ${version}, and \`recover\` knows only etcd 3: replace the members by hand`);
   if (oldest < 304) obstacles.push(`the cluster of ${kept.side.node} is older than etcd 3.4, and cannot add a learner: upgrade it first`);
   const staying = kept.list.filter(({ ID }) => replaced.every((entry) => entry.ID !== ID));
   for (const entry of staying) {
@@ -88,13 +136,38 @@ export function obstaclesIfKept(kept: SideStatus, losers: readonly SideStatus[])
       );
   }
   const isOneLog = losers.some(({ side }) => sharesLog(side, kept.side));
-  return [...obstacles, ...learnerObstacles(staying, replaced), ...alarmObstacles(kept, isOneLog)];
+  const connected = staying.filter(({ ID }) => kept.members.some(({ id }) => id === ID));
+  return [
+    ...obstacles,
+    ...addressObstacles(connected, replaced),
+    ...learnerObstacles(staying, replaced),
+    ...alarmObstacles(kept, isOneLog),
+  ];
 }
 
 /** The snapshot, and a share of it for the keys that differ, which are written with both values. */
 function bytesToSave({ side, members }: SideStatus, hasCopy: boolean): number {
   const size = members[0]?.databaseBytes ?? 0;
   return Math.ceil(size * (Number(!hasCopy) + Math.min(1, (2 * (movedBy(side) ?? side.position)) / Math.max(1, side.position))));
+}
+
+function forceNotes(all: readonly SideStatus[]): readonly string[] {
+  const heads = all.flatMap(({ members }) => members[0]?.id ?? []);
+  return all.flatMap(({ members, list }) => {
+    const mayBeHidden = mayBeForcedInvisibly(
+      list,
+      heads,
+      members.map(({ forceSetting }) => forceSetting),
+    );
+    return members.flatMap(({ node, forceSetting }) => forceWarnings(node, forceSetting, mayBeHidden));
+  });
+}
+
+function clientNote(all: readonly SideStatus[]): string {
+  const revisions = all.map(({ side }) => side.position);
+  const note = 'afterwards, restart the clients of the losing side, which may hold discarded values';
+  if (Math.max(...revisions) - Math.min(...revisions) <= MAX_RAISE) return note;
+  return `${note}; if the loser is more than ${MAX_RAISE} revisions ahead, not even its watchers get an error`;
 }
 
 export function findObstacles(
@@ -115,6 +188,8 @@ export function findObstacles(
     ),
     bytesToSave: Object.fromEntries(all.map((one) => [one.side.node, bytesToSave(one, hasCopy)])),
     notes: [
+      ...forceNotes(all),
+      clientNote(all),
       ...(isHidden
         ? ['a compaction hides the fork, so every key that differs is saved as undecided, and nothing shows which side wrote it']
         : []),

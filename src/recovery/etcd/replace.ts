@@ -4,9 +4,10 @@ import { object, type ReplicationGraph } from '../../monitor/index.ts';
 import { INTACT } from '../journal.ts';
 import { checkOnce, hasStopped, onHost } from '../on-host.ts';
 import { refusal } from '../situation.ts';
-import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
+import { type Pending, Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { isCopied } from './copy.ts';
 import { refusesWrites } from './fence.ts';
+import { readForceSetting, rememberForced } from './forced.ts';
 import { areEqualAt } from './hashes.ts';
 import type { Listed, Member } from './member.ts';
 import { checkUnchanged } from './save.ts';
@@ -28,21 +29,26 @@ const keyOf = ({ node }: Member): string => `member ${node}`;
 export const entryOf = (context: StepContext, member: Member): Listed => context.recall<Listed>(keyOf(member)) as Listed;
 
 /** It is read while all still run: the members of a side that has lost its majority answer few questions. */
-export const identifyStep = (replacements: readonly Replacement[], heads: readonly Member[]): Step => ({
+export const identifyStep = (
+  replacements: readonly Replacement[],
+  heads: readonly Member[],
+  sides: Parameters<typeof rememberForced>[1],
+): Step => ({
   id: 'note the members',
-  title: 'Note the names and peer addresses of the members that are replaced',
+  title: 'Note the names and addresses of the members that are replaced',
   undo: 'unneeded',
   async run(context) {
     const listed = (await Promise.all(heads.map((head) => head.members()))).flat();
     for (const { member, winner } of replacements) {
       const { id } = await member.header();
-      const { ID, name = '', peerURLs = [], isLearner = false } = listed.find((one) => one.ID === id) ?? { ID: id };
+      const { ID, name = '', peerURLs = [], clientURLs = [], isLearner = false } = listed.find((one) => one.ID === id) ?? { ID: id };
       if (peerURLs.length === 0) throw refusal(`${member.node} is in no member list: stop it, and leave its address out`);
       if (context.hasHostCommand(member.node, 'replace'))
         for (const one of [{ name, peerURLs }, ...(await winner.members())])
           checkedValues({ name: one.name ?? '', peerUrls: one.peerURLs.join() });
-      context.remember(keyOf(member), { ID, name, peerURLs, isLearner });
+      context.remember(keyOf(member), { ID, name, peerURLs, clientURLs, isLearner });
     }
+    await rememberForced(context, sides);
   },
 });
 
@@ -149,7 +155,9 @@ async function rejoin(context: StepContext, { member, winner }: Replacement): Pr
   });
   const hasJoined = async (): Promise<true | string> =>
     ((await winner.members()).find(hasPeersOf(old))?.name ?? '') !== '' ||
-    'it has not joined: see its log, and whether it reaches its peers';
+    ((await readForceSetting(member)) === 'flag'
+      ? 'it has not joined, and is still forced: stop it, remove --force-new-cluster, and start it with an empty folder'
+      : 'it has not joined: see its log, and whether it reaches its peers');
   if ((await hasJoined()) === true) return;
   // The data folder outlives the removal, and is given up only now.
   const emptied = `emptied ${member.node}`;
@@ -158,6 +166,8 @@ async function rejoin(context: StepContext, { member, winner }: Replacement): Pr
   const initialCluster = members.flatMap((listed) => listed.peerURLs.map((url) => `${nameOf(listed)}=${url}`)).join();
   const values = { name: old.name ?? '', peerUrls: old.peerURLs.join(), initialCluster };
   const start = ['etcd', '--name', values.name, '--initial-advertise-peer-urls', values.peerUrls, '--initial-cluster', initialCluster];
+  const clientUrls = old.clientURLs?.join() ?? '';
+  if (clientUrls !== '') start.push('--advertise-client-urls', clientUrls);
   const printed = [[...start, '--initial-cluster-state', 'existing', '--data-dir', 'DATA_FOLDER', 'OTHER_FLAGS']];
   if (!context.hasHostCommand(member.node, 'replace')) {
     const request = `Run this on the host of ${member.node}, with its folder and its other flags, but never --force-new-cluster`;
@@ -198,18 +208,43 @@ async function checkRevision(learner: Member, winner: Member): Promise<void> {
   );
 }
 
+/** Clients and scripts find a member by its name and addresses. The journal of an earlier release has no client addresses. */
+function checkIdentity({ node }: Member, old: Listed, now: Listed): void {
+  const flags = [
+    ['--name', old.name, now.name],
+    ['--advertise-client-urls', old.clientURLs?.toSorted().join(), now.clientURLs?.toSorted().join()],
+  ] as const;
+  for (const [flag, before = '', after = ''] of flags)
+    if (before !== '' && before !== after)
+      throw refusal(
+        `${node} came back with ${flag} ${JSON.stringify(after)}: restart it with ${JSON.stringify(before)}, and run the same command again`,
+      );
+}
+
+/** Reports the entries that a learner lacks, so that the wait goes on while the learner catches up. */
+async function lagOf(learner: Member, winner: Member, text: string): Promise<Pending> {
+  const applied = async (member: Member): Promise<number> => Number((await member.call('maintenance/status')).raftAppliedIndex ?? 0);
+  return { text, remaining: (await applied(winner)) - (await applied(learner)) };
+}
+
 /** A learner does not answer HashKV, so it is compared as a voter. */
 async function promote(context: StepContext, { member, winner, leader }: Replacement): Promise<void> {
   const old = entryOf(context, member);
   member.forgetLogin();
+  checkIdentity(member, old, (await winner.members()).find(hasPeersOf(old)) ?? old);
   if (old.isLearner === true) return context.say(`${member.node} was a learner, and stays one. A learner cannot be compared.`);
   await context.until(`${member.node} has caught up and is promoted`, async () => {
     const listed = (await winner.members()).find(hasPeersOf(old));
     if (listed === undefined) throw new ServerError(member.node, 'NOT_LISTED', 'it is no member');
     if (listed.isLearner !== true) return true;
     await checkRevision(member, winner);
-    await (await leader()).call('cluster/member/promote', { ID: listed.ID });
-    return 'it is still a learner';
+    try {
+      await (await leader()).call('cluster/member/promote', { ID: listed.ID });
+      return 'it is still a learner';
+    } catch (error) {
+      if (!(error instanceof ServerError)) throw error;
+      return await lagOf(member, winner, error.message).catch(() => error.message);
+    }
   });
   await context.until(`${member.node} can be compared`, async () => {
     const { revision } = await winner.header();

@@ -5,6 +5,7 @@ import { merged } from '../merge.ts';
 import type { FileWriter } from '../saved-files.ts';
 import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { Tally } from '../tally.ts';
+import { leasesKeyOf } from './clients.ts';
 import { adoptCopy, copySide, isCopied } from './copy.ts';
 import { refusesWrites } from './fence.ts';
 import { type Listed, LONG_MS, listOf, type Member, TOO_LARGE } from './member.ts';
@@ -79,6 +80,7 @@ async function writeKeys(
 ): Promise<readonly [Tally, Revisions]> {
   const [tally, revisions] = [new Tally(), new Revisions()];
   let count = 0;
+  const leases = new Set<string>();
   for await (const pairs of merged(entriesOf(loser), entriesOf(winner))) {
     count += pairs.length;
     context.progress(`comparing the keys of ${loser.node}: ${count.toLocaleString('en')}`);
@@ -86,6 +88,7 @@ async function writeKeys(
       const [own = null, other = null] = pair.map((row) => row && (JSON.parse(row[1] as string) as Entry));
       const [change, conflict = null] = differenceOf(own, other, fork) ?? [];
       if (change === undefined) continue;
+      if (own?.lease !== undefined) leases.add(own.lease);
       const key = (own ?? other)?.key ?? '';
       const saved: SavedKey = { key: shown(key), change, conflict, loser: versionOf(own), winner: versionOf(other) };
       file.write(`${JSON.stringify(saved)}\n`);
@@ -93,6 +96,11 @@ async function writeKeys(
       tally.count('keys', change, conflict, () => Buffer.from(key, 'base64').toString());
     }
   }
+  const alive = leases.size === 0 ? [] : listOf<{ readonly ID: string }>((await winner.call('lease/leases', {}, LONG_MS)).leases);
+  context.remember(
+    leasesKeyOf(loser),
+    alive.map(({ ID }) => ID).filter((ID) => leases.has(ID)),
+  );
   return [tally, revisions];
 }
 

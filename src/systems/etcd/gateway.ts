@@ -107,6 +107,8 @@ export class Gateway {
   async #send(path: string, body: Json, token?: string): Promise<Json> {
     const headers = token === undefined || token === '' ? {} : { authorization: token };
     const answer = await this.#http.send('POST', `/v3/${path}`, JSON.stringify(body), headers);
+    // With logins on, the gateway refuses such a certificate in plain text (embed/serve.go).
+    if (answer.status === 400 && answer.body.startsWith('CommonName of client')) throw new Broken('TLS_COMMON_NAME', true);
     const json = object(jsonAnswer(answer.body));
     if (answer.status === 200) return json;
     const message = text(json.message ?? json.error);

@@ -1,0 +1,45 @@
+/** What `lightcone recover` does for the watchers and lease holders of a losing etcd member, and about a member that stays forced. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { commandIn } from '../../src/cli/testing.ts';
+import { findBinary } from '../../src/systems/index.ts';
+import { commandsFor, forceNewCluster, nodeOf } from '../../tools/drills/recover/etcd-scenes.ts';
+import { EtcdServer, etcdProgram } from '../../tools/drills/table/etcd-servers.ts';
+import { stageOfTest } from '../support/split-postgres.ts';
+
+const etcdctl = findBinary({ binary: 'etcdctl', package: 'etcd-client' });
+
+describe.skipIf(etcdProgram === null || etcdctl === null)('recover on etcd (needs etcd and etcdctl)', { timeout: 240_000 }, () => {
+  it.for(['loser', 'winner'])('clients learn of discarded values if the %s has the higher revision', async (ahead) => {
+    const stage = stageOfTest();
+    const all = await EtcdServer.cluster(stage);
+    const [winner, , loser] = all;
+    for (const ID of [1, 2, 3]) await loser.call('lease/grant', { ID, TTL: 3600 });
+    await loser.call('kv/put', { key: btoa('kept'), lease: 2 });
+    await forceNewCluster(stage, loser);
+    await loser.takesWrites();
+    for (const lease of [1, 2]) await loser.call('kv/put', { key: btoa(`lock ${lease}`), lease });
+    for (let i = 0; i < 60; i++) await (ahead === 'loser' ? loser : winner).put('filler', 'x');
+    const revision = await loser.put('config', 'discarded');
+    await stage.start('client', etcdctl as string, ['--endpoints', loser.url, 'watch', 'config', '--rev', String(revision)]);
+    const clientSees = (text: string) =>
+      stage.until(`the client sees "${text}"`, () => readFileSync(stage.path('client.log'), 'utf8').includes(text));
+    await clientSees('discarded');
+
+    const hosts = commandsFor(stage, loser);
+    if (ahead === 'loser') (hosts[nodeOf(loser)] as { start: string[] }).start.push('--force-new-cluster');
+    stage.write('hosts.json', JSON.stringify({ recover: 1, hosts }));
+    const flags = `--apply --keep ${nodeOf(winner)} --hosts hosts.json --wait 90s --timeout 20s`;
+    const { code, out, err } = await commandIn(stage.folder).started(`recover ${all.map(({ url }) => url).join(' ')} ${flags}`).ended;
+    expect(code, out + err).toBe(0);
+
+    await clientSees('required revision has been compacted');
+    const { leases } = await winner.call('lease/leases');
+    expect((leases as { ID: string }[]).map(({ ID }) => ID).sort()).toEqual(['2', '3']);
+    expect(out).toContain('the lease 2 has lost keys');
+    const { kvs } = await winner.call('kv/range', { key: btoa('k'), range_end: btoa('m') });
+    expect(kvs).toMatchObject([{ key: btoa('kept') }]);
+    const warnings = out.split('\n').filter((line) => line.includes('remove --force-new-cluster'));
+    expect(warnings).toEqual(ahead === 'loser' ? [expect.stringContaining(`${nodeOf(loser)} runs with`)] : []);
+  });
+});
