@@ -60,7 +60,10 @@ describe.skipIf(!hasPostgres)('watching PostgreSQL (needs its server: npx lightc
   it('a user without any rights may ask, and its own settings are not taken for those of the server', async () => {
     await execute('CREATE ROLE guest LOGIN');
     const [code, sentence] = await watched(address.replace('postgres@', 'guest@'));
-    expect([code, sentence]).toEqual([0, expect.stringMatching(/^One truth: \S+ \(timeline 1\) is the primary\.$/)]);
+    expect([code, sentence]).toEqual([
+      0,
+      expect.stringMatching(/^One truth: \S+ \(timeline 1\) is the primary\. .* waiting writers: .*\(GRANT pg_monitor TO guest\)\.$/),
+    ]);
     await execute('ALTER ROLE guest SET default_transaction_read_only = on');
     expect(await watched(address.replace('postgres@', 'guest@'))).toEqual([
       3,
