@@ -1,6 +1,8 @@
 /** The systems that can be recovered, by the scheme of an address. */
+
 import { LightconeError } from '../core/index.ts';
 import type { Access } from '../monitor/index.ts';
+import type { HostCommands } from './host-commands.ts';
 import type { SavedRecoveryActions } from './saved-recovery.ts';
 import type { RecoverableCluster } from './step.ts';
 
@@ -11,6 +13,8 @@ export interface ClusterOptions extends Access {
   readonly hasCopy: boolean;
   /** A person states that the servers were one cluster, although they do not show it. */
   readonly isSameCluster: boolean;
+  /** The commands of `--hosts`, on which some obstacles depend. */
+  readonly hosts?: HostCommands;
 }
 
 type Open = (addresses: readonly string[], options: ClusterOptions) => RecoverableCluster;

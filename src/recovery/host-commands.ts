@@ -6,6 +6,7 @@ const actions = {
   stop: 'stops the server',
   rewind: 'PostgreSQL: runs `pg_rewind --write-recovery-conf` against `{keepHost}` and `{keepPort}`',
   replace: "moves the server's data folder away; for PostgreSQL, it then runs `pg_basebackup --write-recovery-conf`",
+  configure: "PostgreSQL: runs `sh {script}` as the server's user, which puts its own configuration back before the start",
   start: 'starts the server, and ends',
 } as const;
 
@@ -13,7 +14,17 @@ export type HostAction = keyof typeof actions;
 export type HostCommands = { readonly [node: string]: { readonly [action in HostAction]?: readonly string[] } };
 
 /** The names that may stand in braces in an argument. The last three are for etcd. */
-const placeholders: readonly string[] = ['host', 'port', 'keepHost', 'keepPort', 'copyFolder', 'name', 'peerUrls', 'initialCluster'];
+const placeholders: readonly string[] = [
+  'host',
+  'port',
+  'keepHost',
+  'keepPort',
+  'copyFolder',
+  'script',
+  'name',
+  'peerUrls',
+  'initialCluster',
+];
 /** `${name}` is left to the shell that the command may start. */
 const PLACEHOLDER = /(?<!\$)\{([A-Za-z]+)\}/g;
 

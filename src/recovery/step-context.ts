@@ -8,7 +8,7 @@ import { poll } from './poll.ts';
 import type { RecoveryFolder } from './recovery-folder.ts';
 import { fileNameOf } from './saved-files.ts';
 import { refusal } from './situation.ts';
-import type { Check, SavedCopy, SavedWrites, StepContext } from './step.ts';
+import { AND_THEN, type Check, type SavedCopy, type SavedWrites, type StepContext } from './step.ts';
 
 /** How long a server may make no progress, unless the user says otherwise. */
 const STALLED_MS = 120_000;
@@ -119,7 +119,7 @@ export class JournalledContext implements StepContext {
 
   async askOperator(request: string, commands: readonly (readonly string[])[], check: Check): Promise<void> {
     this.say(`Waiting for you. ${request}:`);
-    for (const words of commands) this.say(`  $ ${words.map(shellWord).join(' ')}`);
+    for (const words of commands) this.say(`  $ ${words.map((word) => (word === AND_THEN ? '&&' : shellWord(word))).join(' ')}`);
     await this.#poll('the commands above have been run', check, this.#surroundings.waitMs ?? Number.POSITIVE_INFINITY);
   }
 

@@ -1,14 +1,10 @@
 /** `lightcone recover` on two PostgreSQL primaries: its plan, its refusals, its undo, and the steps that a person runs. */
-import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { Started } from '../../src/cli/testing.ts';
-import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
 import { missingPrograms, PASSWORD, PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
+import { allText, obey, SECRET } from '../support/postgres-operator.ts';
 import { splitPostgres } from '../support/split-postgres.ts';
 
-const SECRET = 'not-for-print';
 const USERS = 'CREATE TABLE users (id serial PRIMARY KEY, name text UNIQUE)';
 
 async function withAlice(...more: readonly string[]) {
@@ -16,29 +12,6 @@ async function withAlice(...more: readonly string[]) {
   for (const server of [split.loser, split.winner]) await server.sql("INSERT INTO users (name) VALUES ('alice')");
   return split;
 }
-
-/** Runs each command that the recovery prints, as its text says, until the recovery ends. */
-async function obey(recovery: Started, change = (line: string) => line) {
-  const env = { ...process.env, PATH: `${dirname(postgresTool('psql'))}:${process.env.PATH}`, PGPASSWORD: SECRET };
-  let done = 0;
-  const run = () => {
-    const lines = [...recovery.out().matchAll(/^ +\$ (.*)\n/gm)].map(([, line = '']) => change(line));
-    for (const line of lines.slice(done)) {
-      const isOnHost = !/^psql|full-copy/.test(line);
-      const [program = '', ...args] = [...(isOnHost ? AS_OWNER : []), 'sh', '-c', line];
-      expect(spawnSync(program, args, { env, cwd: '/', stdio: 'ignore' }).status, line).toBe(0);
-    }
-    done = lines.length;
-  };
-  recovery.child.stdout?.on('data', run);
-  return await recovery.ended;
-}
-
-const allText = (folder: string) =>
-  readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && !entry.parentPath.includes('full-copy'))
-    .map((entry) => readFileSync(join(entry.parentPath, entry.name), 'utf8'))
-    .join();
 
 describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs PostgreSQL and PgBouncer)', { timeout: 180_000 }, () => {
   it('the plan changes nothing, and unsafe requests are refused', async () => {
@@ -118,7 +91,7 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
   it('the printed commands work, and a server that comes back as a primary is fenced and saved again', async () => {
     const { loser, started, applying, rows } = await withAlice();
     const { code, out, err } = await obey(started(`${applying} --wait 60s`), (line) =>
-      line.startsWith('pg_rewind') ? line.replace(' --write-recovery-conf', '') : line,
+      line.startsWith('pg_rewind') ? line.replace(/ --write-recovery-conf.*/, '') : line,
     );
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/\$ pg_rewind [\s\S]+has come back as a primary[\s\S]+Fenced: [\s\S]+\$ pg_basebackup /);

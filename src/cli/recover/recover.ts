@@ -150,7 +150,7 @@ async function recover(args: Arguments, io: Io): Promise<number> {
   if (args.has('apply') && !args.has('keep'))
     throw usageError('--apply needs --keep NODE, because a person must choose the side: run the command without --apply to see the sides');
   const hosts = await hostCommands(args.text('hosts'));
-  const cluster = await openCluster(args.positionals, clusterOptions(args, io));
+  const cluster = await openCluster(args.positionals, { ...clusterOptions(args, io), hosts });
   try {
     return await (args.has('apply') || args.has('undo') ? act : printPlan)(cluster, hosts, args, io);
   } finally {

@@ -1,4 +1,5 @@
 /** A PostgreSQL cluster, with or without Patroni: its addresses, its assessment, and the order of its steps. */
+
 import { LightconeError } from '../../core/index.ts';
 import {
   distinctServers,
@@ -15,6 +16,7 @@ import { changeAmongPrimaries, losersOf, type RecoveryPlan, winnerOf } from '../
 import { type Evidence, evidenceIn, movedBy, refusal, sidesOf } from '../situation.ts';
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
 import { checkSavesStep, unlessResynced } from './before-discard.ts';
+import { configureStep } from './configuration/restore.ts';
 import { copyStep } from './copy/copy-step.ts';
 import { fenceStep } from './fence.ts';
 import { inspect } from './inspect.ts';
@@ -84,7 +86,13 @@ class PostgresCluster implements RecoverableCluster {
       ({ name, address, namedBy }) => `${namedBy} has the standby ${address ?? name}, which was not named and is left alone`,
     );
     const obstacles = findings.flatMap((one) => one.obstacles);
-    const inspected = { graph, sides, hasCopy: this.#options.hasCopy, serverAt: (node: string) => this.#server(node) };
+    const inspected = {
+      graph,
+      sides,
+      hasCopy: this.#options.hasCopy,
+      hosts: this.#options.hosts ?? {},
+      serverAt: (node: string) => this.#server(node),
+    };
     // These queries need a supported version, and the right to see the servers' settings.
     const bySide = findings.every(({ isReadable }) => isReadable) ? await inspectSides(inspected) : { notes: [] };
     return {
@@ -119,7 +127,7 @@ class PostgresCluster implements RecoverableCluster {
       ...(patroni === null ? [] : [patroni.confirmStep()]),
       ...each(resyncs, stopStep),
       checkSavesStep(heads),
-      ...resyncs.flatMap((resync) => [resyncStep(resync), compareStep(resync), reopenStep(resync)]),
+      ...resyncs.flatMap((resync) => [resyncStep(resync), configureStep(resync), compareStep(resync), reopenStep(resync)]),
       restoreWinnerStep(winner),
       ...(patroni === null ? [] : [patroni.resumeStep(winner)]),
     ];

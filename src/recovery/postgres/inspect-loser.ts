@@ -1,14 +1,11 @@
 /** What would keep a server from being fenced, copied or resynced if its side loses. It only reads. */
 import { FENCE_DATABASE } from '../../monitor/index.ts';
-import { ServerError } from '../step.ts';
 import { MAY_READ_WAL, MAY_REPLICATE } from './copy/obtain-backup.ts';
 import { UNLOGGED_RELATIONS } from './copy/unlogged.ts';
 import { HAS_TARGET } from './replay.ts';
 import { IS_SUPERUSER, type Server } from './server.ts';
 import { isRefusal, TOO_MANY_CONNECTIONS, withSession } from './session.ts';
-import { literal } from './sql-text.ts';
 
-const PROGRAM_FAILED = '38000';
 const WITHOUT_COPY = 'or copy it yourself and add --have-copy';
 
 const texts = async (server: Server, query: string): Promise<readonly string[]> =>
@@ -19,12 +16,6 @@ const FILE_ERRORS = `SELECT format('line %s of %s', line_number, current_setting
   UNION ALL SELECT format('line %s of %s', sourceline, sourcefile) FROM pg_file_settings
     WHERE error IS NOT NULL AND error <> 'setting could not be applied' AND error NOT LIKE '%without restarting%'`;
 
-const succeedsAt = (server: Server, command: string): Promise<boolean> =>
-  server.run([`COPY (SELECT WHERE false) TO PROGRAM ${literal(command)}`]).then(
-    () => true,
-    (error: unknown) => (error instanceof ServerError && error.reason === PROGRAM_FAILED ? false : Promise.reject(error)),
-  );
-
 /** The fence keeps all WAL, and a copy begins and ends with a new segment. A server that cannot write its WAL shuts down. */
 const SPARE_SEGMENTS = 3;
 
@@ -32,13 +23,13 @@ const SPARE_SEGMENTS = 3;
 async function spaceObstacles(server: Server): Promise<readonly string[]> {
   const [size] = await texts(server, "SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'");
   const kilobytes = (SPARE_SEGMENTS * Number(size)) / 1024;
-  const isFull = await succeedsAt(server, `df -Pk pg_wal/. | awk 'NR == 2 && $4 < ${kilobytes} { full = 1 } END { exit !full }'`);
+  const isFull = await server.succeeds(`df -Pk pg_wal/. | awk 'NR == 2 && $4 < ${kilobytes} { full = 1 } END { exit !full }'`);
   return isFull ? [`${server.node} has less than ${kilobytes / 1024} MB free for its WAL, and would shut down: free some space there`] : [];
 }
 
 /** No function of SQL shows the permissions of a file, so the server's shell is asked. Null: it has none that answers. */
 async function canWriteRules(server: Server): Promise<boolean | null> {
-  const succeeds = (command: string): Promise<boolean> => succeedsAt(server, command);
+  const succeeds = (command: string): Promise<boolean> => server.succeeds(command);
   const [path = ''] = await texts(server, "SELECT current_setting('hba_file')");
   const file = `'${path.replaceAll("'", "'\\''")}'`;
   const backup = `${file}.lightcone`;

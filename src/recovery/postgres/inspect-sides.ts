@@ -1,10 +1,13 @@
 /** For each side that can be kept: what would make that recovery fail, what it could save only in the copy, and the space that it needs. */
+
 import { isAnswering, type ReplicationGraph } from '../../monitor/index.ts';
+import type { HostCommands } from '../host-commands.ts';
 import { movedBy, type Side } from '../situation.ts';
 import type { Assessment } from '../step.ts';
+import { inspectConfiguration } from './configuration/obstacles.ts';
 import { copyBytesOf, MAY_READ_WAL } from './copy/obtain-backup.ts';
 import { copyObstacles, fenceObstacles, fileObstacles, replayObstacles } from './inspect-loser.ts';
-import { type StartSettings, startProblems, startSettingsOf, winnerObstacles } from './inspect-winner.ts';
+import { winnerObstacles } from './inspect-winner.ts';
 import type { Server } from './server.ts';
 import { isRefusal, TOO_MANY_CONNECTIONS, withSession } from './session.ts';
 import { WalFiles } from './wal/wal-files.ts';
@@ -16,6 +19,7 @@ export interface Inspected {
   readonly graph: ReplicationGraph;
   readonly sides: readonly Side[];
   readonly hasCopy: boolean;
+  readonly hosts: HostCommands;
   serverAt(node: string): Server;
 }
 
@@ -91,21 +95,18 @@ export async function inspectSides(inspected: Inspected): Promise<Findings> {
   const winners = sides.filter(({ leads }) => leads);
   const losers = sides.filter((side) => winners.some((winner) => winner !== side));
   const ifLost = await bySide((side) => obstaclesIfLost(inspected, side), losers);
-  const settings = new Map(
-    await Promise.all(sides.flatMap(membersOf).map(async (node) => [node, await startSettingsOf(serverAt(node))] as const)),
-  );
-  const settingsAt = (node: string): StartSettings => settings.get(node) as StartSettings;
   const notes = [...(await bySide(({ node }) => closedDatabases(serverAt(node)), winners)).values()].flat();
   const obstaclesIfKept: { [node: string]: readonly string[] } = {};
   for (const winner of winners) {
     const others = sides.filter((side) => side !== winner);
-    const starts = others.flatMap(membersOf).map((node) => startProblems(node, settingsAt(node), winner.node, settingsAt(winner.node)));
+    const resynced = others.flatMap(membersOf).map(serverAt);
+    const configuration = await inspectConfiguration(resynced, serverAt(winner.node), inspected.hosts);
     obstaclesIfKept[winner.node] = [
       ...others.flatMap(({ node }) => ifLost.get(node) ?? []),
-      ...(await winnerObstacles(serverAt(winner.node), starts.length)),
-      ...starts.flatMap(({ obstacles }) => obstacles),
+      ...(await winnerObstacles(serverAt(winner.node), resynced.length)),
+      ...configuration.obstacles,
     ];
-    notes.push(...starts.flatMap((start) => start.notes.map((note) => `unless the resync brings another value along, ${note}`)));
+    notes.push(...configuration.notes);
     for (const other of others.filter((side) => !side.leads || sides.indexOf(side) > sides.indexOf(winner)))
       notes.push(...(await walNotes(inspected, other, winner)));
   }

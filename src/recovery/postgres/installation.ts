@@ -1,6 +1,8 @@
 /** How a server is installed on its host, and so how it is started again. */
+import { shellWord } from '../../report/index.ts';
 import { onHost } from '../on-host.ts';
 import type { StepContext } from '../step.ts';
+import { mayBeSecret, profileOf, settingOf } from './configuration/profile.ts';
 import type { Server } from './server.ts';
 
 /** What the printed commands need, read while the server runs. A user without `pg_monitor` sees no paths. */
@@ -10,16 +12,23 @@ export interface Installation {
   readonly canRewind: boolean;
 }
 
-const setting = (name: string): string => `(SELECT setting FROM pg_settings WHERE name = '${name}')`;
+/** A service manager may have given these in ways that `pg_settings` does not show as the command line. */
+const ALWAYS_PRINTED = ['port', 'listen_addresses', 'config_file', 'hba_file', 'ident_file', 'unix_socket_directories'];
 
-/** The winner's files replace this server's, so what makes it itself goes on the command line. */
-const INSTALLATION = `SELECT coalesce(${setting('data_directory')}, 'DATA_FOLDER') AS folder,
-  (SELECT string_agg(format('-c %s=''%s''', name, replace(setting, '''', '''\\''''')), ' ' ORDER BY name) FROM pg_settings
-    WHERE name IN ('port', 'listen_addresses', 'config_file', 'hba_file', 'ident_file', 'unix_socket_directories')) AS options,
-  (${setting('wal_log_hints')} = 'on' OR ${setting('data_checksums')} = 'on') AND ${setting('full_page_writes')} = 'on' AS "canRewind"`;
+export async function installationOf(server: Server): Promise<Installation> {
+  const profile = await profileOf(server);
+  const isOn = (name: string): boolean => settingOf(profile, name) === 'on';
+  const options = [...profile.settings.values()]
+    .filter((setting) => ALWAYS_PRINTED.includes(setting.name) || (setting.origin === 'command line' && !mayBeSecret(setting)))
+    .map(({ name, value }) => `-c ${shellWord(`${name}=${value}`)}`);
+  return {
+    folder: settingOf(profile, 'data_directory') || 'DATA_FOLDER',
+    options: options.join(' '),
+    canRewind: (isOn('wal_log_hints') || isOn('data_checksums')) && isOn('full_page_writes'),
+  };
+}
 
-export const installationOf = async (server: Server): Promise<Installation> =>
-  (await server.use((session) => session.objects<Installation>(INSTALLATION)))[0] as Installation;
+export const stopCommand = ({ folder }: Installation): readonly string[] => ['pg_ctl', 'stop', '-D', folder, '-m', 'fast'];
 
 export const installationKey = (node: string): string => `installation of ${node}`;
 

@@ -1,8 +1,11 @@
 /** The steps that keep a resynced standby closed until it is compared, and admit its roles one by one. */
+
 import { following } from '../on-host.ts';
 import type { Step, StepContext } from '../step.ts';
 import { closedRoles, withRules } from './access-rules.ts';
 import { compareTables } from './compare.ts';
+import { dropKeptConfiguration, keptConfiguration } from './configuration/keep.ts';
+import { NO_TARGET } from './configuration/standby-settings.ts';
 import { unfence } from './fence.ts';
 import { liftDelay, restoringDelay } from './replay.ts';
 import type { Resync } from './resync.ts';
@@ -46,8 +49,10 @@ async function reopen(context: StepContext, { server, winner, look }: Resync): P
     await admitBelow(server, `${stage.at(-1)?.[0]}::bigint + 1`);
     context.say(`Admitted to ${server.node}: ${stage.map(([, name]) => name).join(', ')}.`);
   }
-  // A resync brings the winner's settings along, unless the user's command keeps the server's own.
-  const restored = restoring(context, (await server.holds(IS_FENCED)) ? server.node : winner.node, [SLOT]);
+  // After a stop by an earlier release, the resync may have brought the winner's settings along.
+  const hasOwnSettings = keptConfiguration(context, server.node) !== null || (await server.holds(IS_FENCED));
+  const restored = restoring(context, hasOwnSettings ? server.node : winner.node, [SLOT, ...Object.keys(NO_TARGET)]);
+  await dropKeptConfiguration(context, server);
   await unfence(server, [...restored, ...restoringDelay(context, server.node)], context);
 }
 

@@ -1,14 +1,21 @@
 /** The step that turns a stopped server of the losing side into a standby of the winner: `pg_rewind` or a new copy, and a start. */
+
 import { isAnswering, type ReplicationGraph } from '../../monitor/index.ts';
 import { isFailedCommand } from '../host-process.ts';
 import { INTACT } from '../journal.ts';
 import { following, hasStopped, onHost } from '../on-host.ts';
-import type { Side } from '../situation.ts';
-import { Redo, type Step, type StepContext } from '../step.ts';
+import { refusal, type Side } from '../situation.ts';
+import { type Pending, Redo, type Step, type StepContext } from '../step.ts';
 import { CHECK_STEP, hasStartedDiscard, mayDiscard, resyncKey } from './before-discard.ts';
+import { keptConfiguration } from './configuration/keep.ts';
+import { restoreBeforeStart } from './configuration/restore.ts';
+import { provideSlot } from './configuration/role.ts';
+import { fenceStep } from './fence.ts';
 import { type Installation, installationKey, startCommand } from './installation.ts';
+import { resyncCommands } from './resync-commands.ts';
 import { cameBackKey, hasComeBack, saveResultOf } from './save.ts';
 import { IS_FENCED, type Server } from './server.ts';
+import { clearRecoveryTarget } from './winner-settings.ts';
 
 export interface Resync {
   /** The loser, or one of its followers. */
@@ -33,30 +40,22 @@ function againstRewind(context: StepContext, resync: Resync): string | null {
 }
 
 /** Whether it follows the winner. A server that came back as an open primary is a new split brain, which is fenced and saved anew. */
-async function follows(context: StepContext, { server, side, winner, look }: Resync): Promise<true | string> {
+async function follows(context: StepContext, { server, side, winner, look }: Resync): Promise<true | Pending> {
   const graph = await look();
   const isPrimary = graph.servers.filter(isAnswering).some(({ node, role }) => node === server.node && role === 'primary');
   if (isPrimary && server.node === side.node && side.leads && !(await server.holds(IS_FENCED))) {
     context.remember(cameBackKey(server.node), true);
     throw new Redo(`fence ${server.node}`, `${server.node} has come back as a primary, because standby.signal is missing`);
   }
-  return following(graph, server.node, winner.node);
-}
-
-async function printedCommands({ winner }: Resync, installation: Installation, isRewind: boolean): Promise<readonly (readonly string[])[]> {
-  const { folder } = installation;
-  const { host, port } = winner.address;
-  const quote = (value: string): string => (/^[\w.:-]+$/.test(value) ? value : `'${value.replace(/['\\]/g, '\\$&')}'`);
-  const source = `host=${quote(host)} port=${port} user=${quote(await winner.administrator())} dbname=postgres`;
-  const replace = [
-    ['pg_basebackup', '-d', source, '-D', `${folder}.new`, '-c', 'fast', '--write-recovery-conf'],
-    ['mv', '-T', folder, `${folder}.lost`],
-    ['mv', '-T', `${folder}.new`, folder],
-  ];
-  return [
-    ...(isRewind ? [['pg_rewind', '-D', folder, '--source-server', source, '--write-recovery-conf']] : replace),
-    startCommand(installation),
-  ];
+  if (isPrimary && !(server.node === side.node && side.leads)) {
+    await fenceStep(server).run(context);
+    throw refusal(`${server.node} has come up as a primary, and is fenced: use --replan to save and resync it as a side of its own`);
+  }
+  const text = following(graph, server.node, winner.node);
+  const [own, target] = [server, winner].map(
+    ({ node }) => graph.servers.filter(isAnswering).find((one) => one.node === node)?.view.position,
+  );
+  return text === true || isPrimary || own === undefined || target === undefined ? text : { text, remaining: target - own };
 }
 
 /** Returns whether the configured command has succeeded. The writes are saved, so a new copy may follow a rewind that failed. */
@@ -94,7 +93,7 @@ async function checkpoint(context: StepContext, { winner, winnerSide }: Resync):
 async function resynchronise(context: StepContext, resync: Resync): Promise<void> {
   const { server, side, look } = resync;
   const { node } = server;
-  const check = (): Promise<true | string> => follows(context, resync);
+  const check = (): Promise<true | Pending> => follows(context, resync);
   if ((await check()) === true) return;
   if (!mayDiscard(context, resync)) {
     if (context.recall(resyncKey(side.node)) === undefined) context.remember(INTACT, side.node);
@@ -104,6 +103,10 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   const wasTold = context.recall(resyncKey(node)) === snapshot;
   await checkNotRunning(context, resync, wasTold);
   if (context.recall(replacedKey(node)) !== snapshot) await context.verifySaved();
+  const kept = keptConfiguration(context, node);
+  // An earlier release has prepared the winner without clearing its target.
+  await clearRecoveryTarget(context, resync.winner);
+  await provideSlot(context, resync.winner, kept?.slot ?? '');
   if (!wasTold) {
     await checkpoint(context, resync);
     context.remember(resyncKey(node), snapshot);
@@ -118,10 +121,11 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   let isDone = against === null && context.hasHostCommand(node, 'rewind') && (await rewound(context, node));
   if (!isDone && context.hasHostCommand(node, 'replace')) isDone = await context.runHostCommand(node, 'replace').then(() => true);
   if (isDone) context.remember(replacedKey(node), snapshot);
-  if (isDone) return await onHost(context, node, 'start', [startCommand(installation)], check);
+  if (isDone)
+    return await onHost(context, node, 'start', [...(await restoreBeforeStart(context, resync)), startCommand(installation)], check);
   await context.askOperator(
     `Run this on the host of ${node}, as the owner of its files`,
-    await printedCommands(resync, installation, against === null),
+    await resyncCommands(resync.winner, installation, kept, against === null),
     check,
   );
 }
@@ -132,7 +136,7 @@ export const resyncStep = (resync: Resync): Step => ({
     resync.side.epoch === resync.winnerSide.epoch
       ? 'copy it anew, because the timeline numbers are equal'
       : 'pg_rewind, or a new copy if that cannot work'
-  }, then start it`,
+  }, then restore its own configuration and start it`,
   undo: 'irreversible',
   discards: true,
   run: (context) => resynchronise(context, resync),

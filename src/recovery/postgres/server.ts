@@ -8,6 +8,7 @@ import { literal } from './sql-text.ts';
 
 /** The only role that the fence admits to the applications' databases. It exists only on the loser, and goes with its data. */
 export const RESCUER = 'lightcone_recover';
+export const PROGRAM_FAILED = '38000';
 export const IS_SUPERUSER = "current_setting('is_superuser') = 'on'";
 export const IS_FENCED = `current_setting('synchronous_standby_names') = '${FENCE_STANDBY}'`;
 /** It changes nothing and needs no privilege, but writes WAL. So its commit flushes everything before it. */
@@ -85,6 +86,14 @@ export class Server {
 
   holds(condition: string): Promise<boolean> {
     return this.use((session) => session.holds(condition));
+  }
+
+  /** Whether a command of the server's shell exits with 0. It needs a superuser. */
+  succeeds(command: string): Promise<boolean> {
+    return this.run([`COPY (SELECT WHERE false) TO PROGRAM ${literal(command)}`]).then(
+      () => true,
+      (error: unknown) => (error instanceof ServerError && error.reason === PROGRAM_FAILED ? false : Promise.reject(error)),
+    );
   }
 
   /** The database of the kept session. */

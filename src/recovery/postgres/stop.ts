@@ -1,13 +1,16 @@
 /** The step that stops a server of a losing side, once all that it has is saved and copied. */
+
 import { isAnswering } from '../../monitor/index.ts';
 import { hasStopped, onHost } from '../on-host.ts';
 import { refusal } from '../situation.ts';
 import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
+import { resyncKey } from './before-discard.ts';
+import { dropKeptConfiguration, keepConfiguration, keptConfiguration } from './configuration/keep.ts';
 import { checkSaveFormat, hasCurrentCopy } from './copy/copy-step.ts';
-import { type Installation, installationKey, installationOf, startAgain } from './installation.ts';
+import { type Installation, installationKey, installationOf, startAgain, stopCommand } from './installation.ts';
 import { hasReplayedAll } from './replay.ts';
 import type { Resync } from './resync.ts';
-import { checkUnchanged, saveResultOf } from './save.ts';
+import { checkUnchanged, hasComeBack, saveResultOf } from './save.ts';
 
 const LOGICAL_SLOTS = "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE slot_type = 'logical'";
 
@@ -52,7 +55,13 @@ async function checkBeforeStop(context: StepContext, resync: Resync): Promise<vo
     if (!hasCopy && !hasCurrentCopy(context, node)) throw new Redo(`copy ${node}`, `${node} has no verified copy`);
     await checkFollowers(context, resync);
   }
-  context.remember(installationKey(node), await installationOf(server));
+  // A server that has come back from a resync may have the winner's files.
+  const mayBeReplaced =
+    context.recall(resyncKey(node)) !== undefined && (keptConfiguration(context, node) !== null || hasComeBack(context, node));
+  if (!mayBeReplaced) {
+    context.remember(installationKey(node), await installationOf(server));
+    await keepConfiguration(context, resync);
+  }
   const slots = await server.use((session) => session.value(LOGICAL_SLOTS));
   if (slots !== null) context.say(`The logical slots of ${node} end here, so their consumers must start anew at the winner: ${slots}.`);
 }
@@ -75,13 +84,18 @@ async function stop(context: StepContext, resync: Resync): Promise<void> {
     return state;
   };
   server.close();
-  const { folder } = context.recall<Installation>(installationKey(node)) as Installation;
-  await onHost(context, node, 'stop', [['pg_ctl', 'stop', '-D', folder, '-m', 'fast']], isStopped);
+  const installation = context.recall<Installation>(installationKey(node)) as Installation;
+  await onHost(context, node, 'stop', [stopCommand(installation)], isStopped);
+}
+
+async function undoStop(context: StepContext, { server }: Resync): Promise<void> {
+  await startAgain(context, server);
+  await dropKeptConfiguration(context, server);
 }
 
 export const stopStep = (resync: Resync): Step => ({
   id: `stop ${resync.server.node}`,
   title: `Stop ${resync.server.node} (on its host)${resync.server.node === resync.side.node ? ', if it has committed nothing since the save' : ''}`,
-  undo: { title: `start ${resync.server.node}`, run: (context) => startAgain(context, resync.server) },
+  undo: { title: `start ${resync.server.node}`, run: (context) => undoStop(context, resync) },
   run: (context) => stop(context, resync),
 });

@@ -1,5 +1,8 @@
-/** The two settings that the winner has for the time of a recovery. */
+/** The settings that the winner has for the time of a recovery. */
+
 import type { Step, StepContext } from '../step.ts';
+import { profileOf } from './configuration/profile.ts';
+import { targetOverrides } from './configuration/standby-settings.ts';
 import { IS_SUPERUSER, type Server } from './server.ts';
 import { changing, restoring } from './settings.ts';
 
@@ -15,12 +18,22 @@ async function restore(context: StepContext, winner: Server): Promise<void> {
   if (statements.length > 0) await winner.run([...statements, 'SELECT pg_reload_conf()']);
 }
 
+/**
+ * A winner from a point-in-time recovery still has its target. A loser that is started with the winner's files would promote itself
+ * there, so the files lack the target until the recovery ends.
+ */
+export async function clearRecoveryTarget(context: StepContext, winner: Server): Promise<void> {
+  if (!(await winner.holds(IS_SUPERUSER))) return;
+  await winner.run(await changing(context, winner, targetOverrides(await profileOf(winner))));
+}
+
 /** `movedBy`: the bytes that the winner has written since the fork. */
 export const prepareWinnerStep = (winner: Server, movedBy: number): Step => ({
   id: `prepare ${winner.node}`,
-  title: `Raise wal_keep_size of ${winner.node}, so that its WAL since the fork stays, and clear its ${SLOT}`,
+  title: `Raise wal_keep_size of ${winner.node}, so that its WAL since the fork stays, and clear its ${SLOT} and any recovery target`,
   undo: { title: `restore the settings of ${winner.node}`, run: (context) => restore(context, winner) },
   async run(context) {
+    await clearRecoveryTarget(context, winner);
     const megabytes = Math.ceil(movedBy / 2 ** 20) + SPARE_WAL_MB;
     const keepsLess = await winner.holds(`setting::bigint < ${megabytes} FROM pg_settings WHERE name = 'wal_keep_size'`);
     const hasSlot = await winner.holds(`current_setting('${SLOT}') <> ''`);

@@ -1,0 +1,118 @@
+/** What would keep the losers from following a winner with their own configuration. It only reads. */
+import { shellWord } from '../../../report/index.ts';
+import type { HostCommands } from '../../host-commands.ts';
+import { installationOf } from '../installation.ts';
+import { IS_SUPERUSER, type Server } from '../server.ts';
+import { leadsTo, listsStandby, parseConninfo } from './conninfo.ts';
+import { type Profile, profileOf, settingOf } from './profile.ts';
+import { isOnThisHost } from './same-host.ts';
+import { FIND_PLACE } from './scripts.ts';
+import { overrideObstacles, targetOverrides, unsafeToInherit } from './standby-settings.ts';
+
+interface Party {
+  readonly server: Server;
+  readonly profile: Profile;
+}
+
+type Commands = HostCommands[string];
+
+const TOOLS = 'find grep sed cp sync';
+
+async function hostObstacles({ server, profile }: Party): Promise<readonly string[]> {
+  if (!(await server.holds(IS_SUPERUSER))) return [];
+  if (!(await server.succeeds(`for tool in ${TOOLS}; do command -v $tool >/dev/null || exit 1; done; ${FIND_PLACE}`)))
+    return [
+      `${server.node} cannot put its configuration aside: give its user sh, ${TOOLS.replaceAll(' ', ', ')}, and the right to write /var/tmp or the parent of its data folder`,
+    ];
+  const trigger = settingOf(profile, 'promote_trigger_file');
+  if (trigger === '' || !(await server.succeeds(`test -e ${shellWord(trigger)}`))) return [];
+  return [`${server.node} would promote itself, because its promote_trigger_file exists: remove ${trigger}`];
+}
+
+/** Host commands without `configure` start a remote server with the winner's files. */
+async function firstStartObstacles({ server, profile }: Party, winner: Party, commands: Commands): Promise<readonly string[]> {
+  const { start, rewind, replace, configure } = commands;
+  if (configure !== undefined || start === undefined || (rewind ?? replace) === undefined) return [];
+  if (await isOnThisHost(server, settingOf(profile, 'data_directory'))) return [];
+  const names = [...unsafeToInherit(profile, winner.profile)];
+  if (!(await winner.server.holds(IS_SUPERUSER))) names.push(...Object.keys(targetOverrides(winner.profile)));
+  const mayLoseWalFolder = replace !== undefined && !replace.join(' ').includes('--waldir');
+  if (mayLoseWalFolder && (await server.holds(IS_SUPERUSER)) && (await server.succeeds('test -L pg_wal'))) names.push('WAL folder');
+  if (names.length === 0) return [];
+  return [
+    `the command \`start\` would start ${server.node} without its own ${names.join(', ')}: add a command \`configure\` that runs \`sh {script}\` on its host as the server's user, or leave \`start\` out`,
+  ];
+}
+
+/** A command that calls a script of the user's own cannot be judged. */
+async function tablespaceObstacles({ server, profile }: Party, { rewind, replace = [] }: Commands): Promise<readonly string[]> {
+  const text = replace.join(' ');
+  if (!text.includes('pg_basebackup') || /pg_basebackup.*\s(-T|--tablespace-mapping)/s.test(text)) return [];
+  const ignored = Object.values(profile.tablespaces).filter((path) => !text.includes(path));
+  if (ignored.length === 0 || (rewind !== undefined && (await installationOf(server)).canRewind)) return [];
+  return [
+    `the command \`replace\` of ${server.node} ignores its tablespaces in ${ignored.join(', ')}: move them away and map them with --tablespace-mapping, or leave \`replace\` out`,
+  ];
+}
+
+function conninfoObstacles({ profile }: Party, winner: Server): readonly string[] {
+  const setting = profile.settings.get('primary_conninfo');
+  if (setting?.origin !== 'command line' || leadsTo(parseConninfo(setting.value), winner.address)) return [];
+  return [
+    `${profile.node} has primary_conninfo on its command line, so it would not follow ${winner.node}: move that into a file, and restart it`,
+  ];
+}
+
+async function slotObstacles(losers: readonly Party[], winner: Party): Promise<readonly string[]> {
+  const rows = await winner.server.use((session) =>
+    session.rows("SELECT slot_name, active OR slot_type <> 'physical' FROM pg_replication_slots"),
+  );
+  const isTaken = new Map(rows.map(([name, taken]) => [name, taken === 't']));
+  const { node } = winner.server;
+  const obstacles: string[] = [];
+  for (const { profile } of losers) {
+    const slot = settingOf(profile, 'primary_slot_name');
+    if (slot === '') continue;
+    if (isTaken.get(slot) === true)
+      obstacles.push(`${profile.node} would share the slot ${slot} of ${node} with another consumer: change its primary_slot_name`);
+    isTaken.set(slot, true);
+  }
+  if (isTaken.size > Number(settingOf(winner.profile, 'max_replication_slots')))
+    obstacles.push(`${node} needs ${isTaken.size} replication slots: raise max_replication_slots, or drop a slot`);
+  return obstacles;
+}
+
+/** Which standbys are synchronous is the winner's setting, and stays. */
+async function roleNotes({ server }: Party, winner: Profile): Promise<readonly string[]> {
+  const rows = await server.use((session) => session.rows("SELECT application_name FROM pg_stat_replication WHERE sync_state <> 'async'"));
+  const listed = settingOf(winner, 'synchronous_standby_names');
+  return rows
+    .filter(([name]) => !listsStandby(listed, '*') && !listsStandby(listed, name ?? ''))
+    .map(
+      ([name]) =>
+        `if ${winner.node} is kept, the standby ${name} is no longer synchronous, unless you add it to synchronous_standby_names there`,
+    );
+}
+
+export async function inspectConfiguration(
+  servers: readonly Server[],
+  kept: Server,
+  hosts: HostCommands,
+): Promise<{ readonly obstacles: readonly string[]; readonly notes: readonly string[] }> {
+  const partyOf = async (server: Server): Promise<Party> => ({ server, profile: await profileOf(server) });
+  const [winner, losers] = await Promise.all([partyOf(kept), Promise.all(servers.map(partyOf))]);
+  const obstacles = [...(await slotObstacles(losers, winner))];
+  const notes: string[] = [];
+  for (const loser of losers) {
+    const commands = hosts[loser.server.node] ?? {};
+    obstacles.push(
+      ...overrideObstacles(loser.profile, winner.profile),
+      ...conninfoObstacles(loser, kept),
+      ...(await hostObstacles(loser)),
+      ...(await firstStartObstacles(loser, winner, commands)),
+      ...(await tablespaceObstacles(loser, commands)),
+    );
+    notes.push(...(await roleNotes(loser, winner.profile)));
+  }
+  return { obstacles, notes };
+}

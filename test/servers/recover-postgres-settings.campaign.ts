@@ -1,0 +1,131 @@
+/** A resync replaces the data and keeps the server, whichever commands carry it out. */
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { AS_OWNER, commandsFor, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
+import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
+import { missingFor } from '../../tools/drills/table/programs.ts';
+import { asOwner, drawPostgresSettings } from '../support/drawn-postgres-settings.ts';
+import { allText, obey, SECRET } from '../support/postgres-operator.ts';
+import { splitPostgres } from '../support/split-postgres.ts';
+
+type Split = Awaited<ReturnType<typeof splitPostgres>>;
+
+/** A `configure` that does nothing stands for a remote host without that command. */
+const WAYS = {
+  rewind: {},
+  replace: { rewind: undefined },
+  printed: { stop: undefined, rewind: undefined, replace: undefined, start: undefined },
+  'restored after the start': { configure: ['true'] },
+  configure: { rewind: undefined, configure: [...AS_OWNER, 'sh', '{script}'] },
+};
+
+function writeHosts({ stage }: Split, servers: readonly PostgresServer[], changes: object) {
+  const hosts = servers.map(({ node, port, data }) => [node, { ...Object.values(commandsFor(stage, port, data))[0], ...changes }]);
+  stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: Object.fromEntries(hosts) }));
+}
+
+async function recover({ started, applying, folder }: Split, more = '') {
+  const { code, out, err } = await obey(started(`${applying} --hosts hosts.json --wait 60s --timeout 20s ${more}`.trim()));
+  expect(code, out + err).toBe(0);
+  expect(out + err + allText(folder)).not.toContain(SECRET);
+  return out;
+}
+
+describe.skipIf(missingFor('postgres').length > 0)(
+  'the configuration of a resynced server (needs PostgreSQL)',
+  { timeout: 240_000 },
+  () => {
+    const ways = Object.entries(WAYS);
+    it.for(Array.from({ length: 20 }, (_, i) => [i + 1, ...(ways[i % ways.length] as [string, object])] as const))(
+      'seed %i, %s: the losers keep their settings and roles',
+      async ([seed, , changes]) => {
+        const split = await splitPostgres([], undefined, seed % 4 >= 2);
+        const followers = seed % 3 === 0 ? [await split.loser.standby()] : [];
+        const faults = await drawPostgresSettings(seed, { ...split, followers });
+        writeHosts(split, [split.loser, ...followers], changes);
+        await recover(split, followers.map((follower) => follower.address('postgres')).join(' '));
+        expect(await faults()).toEqual([]);
+      },
+    );
+
+    it('layout: the printed copy keeps a tablespace and a WAL folder, and a host command that ignores the tablespace is refused', async () => {
+      const split = await splitPostgres([
+        'SET allow_in_place_tablespaces = on',
+        "CREATE TABLESPACE fast LOCATION ''",
+        'ALTER TABLE t SET TABLESPACE fast',
+      ]);
+      const { loser, winner } = split;
+      for (const server of [loser, winner]) {
+        await server.sql(`INSERT INTO t VALUES ('${server.port}')`, 'ALTER SYSTEM SET full_page_writes = off');
+        await server.stop();
+        asOwner(
+          'cd "$1"; for path in pg_tblspc/* pg_wal; do to="$1 $(dirname $path)=x"; mv $path "$to"; ln -s "$to" $path; done',
+          server.data,
+        );
+        await server.start();
+      }
+      expect((await split.lightcone(`${split.applying} --hosts hosts.json`)).err).toMatch(/nothing was changed.*ignores its tablespaces/s);
+      writeHosts(split, [loser], WAYS.printed);
+      await recover(split);
+      expect(await loser.sql("SELECT pg_tablespace_location(oid) FROM pg_tablespace WHERE spcname = 'fast'")).toBe(
+        `${loser.data} pg_tblspc=x`,
+      );
+      expect(readlinkSync(`${loser.data}/pg_wal`)).toBe(`${loser.data} .=x`);
+      expect(await loser.sql('SELECT v FROM t')).toBe(`${winner.port}`);
+    });
+
+    it("layout: a loser with Debian's folders keeps its files and its command line", async () => {
+      const split = await splitPostgres([]);
+      const { loser, winner } = split;
+      await winner.set('work_mem', '9MB');
+      await loser.set('synchronous_standby_names', 'partner');
+      await loser.stop();
+      asOwner(
+        `mkdir "$1-etc"; cd "$1"; mv postgresql.conf pg_hba.conf pg_ident.conf "$1-etc"; echo "data_directory = '$1'" >> "$1-etc/postgresql.conf"
+      "$2" start -D "$1-etc" -l "$1.debian" -o "-p $3 -c cluster_name=15/main -c 'archive_cleanup_command=true ${SECRET}'"`,
+        ...[loser.data, postgresTool('pg_ctl'), `${loser.port}`],
+      );
+      const names = ['work_mem', 'synchronous_standby_names', 'cluster_name', 'archive_cleanup_command', 'hba_file'];
+      const state = async () => [
+        readFileSync(`${loser.data}-etc/pg_hba.conf`, 'utf8'),
+        ...(await Promise.all(names.map((name) => loser.sql(`SHOW ${name}`)))),
+      ];
+      const before = await state();
+      writeHosts(split, [loser], WAYS.printed);
+      await recover(split);
+      expect(await state()).toEqual(before);
+    });
+
+    it('role: a loser that follows under another name stays fenced', async () => {
+      const split = await splitPostgres([], undefined, true);
+      const { loser, winner } = split;
+      await loser.set('primary_conninfo', `host=127.0.0.1 port=${winner.port} user=postgres application_name=db2`);
+      await winner.set('synchronous_standby_names', 'db2');
+      writeHosts(split, [loser], {
+        configure: [...AS_OWNER, 'sh', '-c', `sh {script} && sed -i s/=db2/=other/ ${loser.data}/postgresql.auto.conf`],
+      });
+      expect((await split.lightcone(`${split.applying} --hosts hosts.json --wait 15s`)).err).toContain('has no synchronous standby db2');
+      await expect(loser.sql('SELECT 1')).rejects.toThrow('SQL_28000');
+      asOwner('sed -i s/=other/=db2/ "$1/postgresql.auto.conf"; "$2" reload -D "$1"', loser.data, postgresTool('pg_ctl'));
+      await recover(split);
+      expect(await winner.sql('SELECT sync_state FROM pg_stat_replication')).toBe('sync');
+    });
+
+    it('role: an outdated login is replaced, a slot in use is refused, and an undo leaves no kept folder', async () => {
+      const split = await splitPostgres([]);
+      const { stage, loser, winner, lightcone } = split;
+      await loser.set('primary_conninfo', `host=127.0.0.1 port=${loser.port} user=dropped application_name=db1`);
+      await loser.set('primary_slot_name', 'feed');
+      await winner.sql("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
+      expect((await lightcone(split.applying)).err).toContain('would share the slot feed');
+      await loser.set('primary_slot_name', '');
+      const keptFolders = () => readdirSync(stage.folder).filter((name) => name.startsWith('lightcone-configuration'));
+      expect((await lightcone(`${split.applying} --wait 3s`)).out).toContain('$ pg_ctl stop');
+      expect(keptFolders()).toHaveLength(1);
+      expect((await lightcone(`recover ${split.addresses} --undo`)).code).toBe(0);
+      expect(keptFolders()).toEqual([]);
+      expect(await recover(split)).toContain('refuses the login');
+      expect(await winner.sql("SELECT usename || ' ' || application_name FROM pg_stat_replication")).toBe('postgres db1');
+    });
+  },
+);
