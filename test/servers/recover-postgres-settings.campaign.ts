@@ -1,5 +1,5 @@
 /** A resync replaces the data and keeps the server, whichever commands carry it out. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { AS_OWNER, commandsFor, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
 import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
@@ -24,9 +24,10 @@ function writeHosts({ stage }: Split, servers: readonly PostgresServer[], change
   stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: Object.fromEntries(hosts) }));
 }
 
-async function recover({ started, applying, folder }: Split, more = '') {
-  const { code, out, err } = await obey(started(`${applying} --hosts hosts.json --wait 60s --timeout 20s ${more}`.trim()));
-  expect(code, out + err).toBe(0);
+async function recover({ started, applying, folder, stage }: Split, more = '') {
+  const { code, out, err } = await obey(started(`${applying} --hosts hosts.json --wait 30s --timeout 20s ${more}`.trim()));
+  const logs = globSync(`${stage.folder}/{*.restarted,*/start.log}`).map((path) => readFileSync(path, 'utf8').slice(-2000));
+  expect(code, [out, err, ...logs].join('\n')).toBe(0);
   expect(out + err + allText(folder)).not.toContain(SECRET);
   return out;
 }

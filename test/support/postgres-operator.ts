@@ -17,7 +17,8 @@ export async function obey(recovery: Started, change = (line: string) => line) {
     for (const line of lines.slice(done)) {
       const isOnHost = !/^psql|full-copy/.test(line);
       const [program = '', ...args] = [...(isOnHost ? AS_OWNER : []), 'sh', '-c', line];
-      expect(spawnSync(program, args, { env, cwd: '/', stdio: 'ignore' }).status, line).toBe(0);
+      const { status, stderr } = spawnSync(program, args, { env, cwd: '/', stdio: ['ignore', 'ignore', 'pipe'] });
+      expect(status, `${line}\n${stderr}`).toBe(0);
     }
     done = lines.length;
   };

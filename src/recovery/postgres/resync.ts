@@ -15,6 +15,7 @@ import { type Installation, installationKey, startCommand } from './installation
 import { resyncCommands } from './resync-commands.ts';
 import { cameBackKey, hasComeBack, saveResultOf } from './save.ts';
 import { IS_FENCED, type Server } from './server.ts';
+import { lacksWalKey } from './stop.ts';
 import { clearRecoveryTarget } from './winner-settings.ts';
 
 export interface Resync {
@@ -34,6 +35,7 @@ function againstRewind(context: StepContext, resync: Resync): string | null {
   if (side.epoch === winnerSide.epoch) return 'both sides have the same timeline number, so pg_rewind would change nothing';
   if (hasComeBack(context, server.node)) return 'it has been a primary again since';
   if (!saveResultOf(context, side.node).hasWal) return 'the WAL since the fork is not known to be complete';
+  if (context.recall(lacksWalKey(server.node)) === true) return 'its pg_wal does not reach back to the fork';
   return context.recall<Installation>(installationKey(resync.server.node))?.canRewind === true
     ? null
     : 'pg_rewind needs wal_log_hints or data checksums';

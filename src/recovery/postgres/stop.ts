@@ -46,6 +46,17 @@ async function mayBeStopping(context: StepContext, { server: { node }, look }: R
   return !context.hasHostCommand(node, 'stop') || context.hasStartedHostCommand(node, 'stop') || (await hasStopped(look, node)) === true;
 }
 
+export const lacksWalKey = (node: string): string => `WAL of the fork is missing at ${node}`;
+
+/** `pg_rewind` reads the server's own WAL, which a follower may have recycled, or never had. */
+async function lacksWalOfFork({ server, side, winner }: Resync): Promise<boolean> {
+  const fork = side.forks[winner.node]?.position;
+  if (fork === undefined) return false;
+  const hex = (from: number): string => `('x' || substr(name, ${from}, 8))::bit(32)::bigint`;
+  const start = `(${hex(9)} << 32) + ${hex(17)} * pg_size_bytes(current_setting('wal_segment_size'))`;
+  return await server.holds(`min(${start}) >= ${fork} FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$'`);
+}
+
 async function checkBeforeStop(context: StepContext, resync: Resync): Promise<void> {
   const { server, side, hasCopy } = resync;
   const { node } = server;
@@ -60,6 +71,7 @@ async function checkBeforeStop(context: StepContext, resync: Resync): Promise<vo
     context.recall(resyncKey(node)) !== undefined && (keptConfiguration(context, node) !== null || hasComeBack(context, node));
   if (!mayBeReplaced) {
     context.remember(installationKey(node), await installationOf(server));
+    context.remember(lacksWalKey(node), await lacksWalOfFork(resync));
     await keepConfiguration(context, resync);
   }
   const slots = await server.use((session) => session.value(LOGICAL_SLOTS));
