@@ -40,8 +40,14 @@ describe.skipIf(missingFor('postgres').length > 0)(
     it.for(Array.from({ length: 20 }, (_, i) => [i + 1, ...(ways[i % ways.length] as [string, object])] as const))(
       'seed %i, %s: the losers keep their settings and roles',
       async ([seed, , changes]) => {
-        const split = await splitPostgres([], undefined, seed % 4 >= 2);
-        const followers = seed % 3 === 0 ? [await split.loser.standby()] : [];
+        const keepsOldPrimary = seed % 4 >= 2;
+        const followers: PostgresServer[] = [];
+        const addFollower = async (primary: PostgresServer) => {
+          if (seed % 3 === 0) followers.push(await primary.standby());
+        };
+        const split = await splitPostgres([], keepsOldPrimary ? undefined : addFollower, keepsOldPrimary);
+        // A follower that is made after the fork lacks the WAL for a rewind.
+        if (keepsOldPrimary) await addFollower(split.loser);
         const faults = await drawPostgresSettings(seed, { ...split, followers });
         writeHosts(split, [split.loser, ...followers], changes);
         await recover(split, followers.map((follower) => follower.address('postgres')).join(' '));
@@ -51,6 +57,7 @@ describe.skipIf(missingFor('postgres').length > 0)(
 
     it('layout: the printed copy keeps a tablespace and a WAL folder, and a host command that ignores the tablespace is refused', async () => {
       const split = await splitPostgres([
+        'ALTER SYSTEM SET allow_in_place_tablespaces = on',
         'SET allow_in_place_tablespaces = on',
         "CREATE TABLESPACE fast LOCATION ''",
         'ALTER TABLE t SET TABLESPACE fast',
@@ -116,6 +123,9 @@ describe.skipIf(missingFor('postgres').length > 0)(
       const split = await splitPostgres([]);
       const { stage, loser, winner, lightcone } = split;
       await loser.set('primary_conninfo', `host=127.0.0.1 port=${loser.port} user=dropped application_name=db1`);
+      await winner.sql('CREATE ROLE dropped LOGIN REPLICATION');
+      expect((await lightcone(split.applying)).err).toContain('does not admit the role dropped');
+      await winner.sql('DROP ROLE dropped');
       await loser.set('primary_slot_name', 'feed');
       await winner.sql("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
       expect((await lightcone(split.applying)).err).toContain('would share the slot feed');

@@ -50,6 +50,7 @@ async function follows(context: StepContext, { server, side, winner, look }: Res
     throw new Redo(`fence ${server.node}`, `${server.node} has come back as a primary, because standby.signal is missing`);
   }
   if (isPrimary && !(server.node === side.node && side.leads)) {
+    context.remember(cameBackKey(server.node), true);
     await fenceStep(server).run(context);
     throw refusal(`${server.node} has come up as a primary, and is fenced: use --replan to save and resync it as a side of its own`);
   }

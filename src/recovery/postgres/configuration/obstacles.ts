@@ -63,6 +63,20 @@ function conninfoObstacles({ profile }: Party, winner: Server): readonly string[
   ];
 }
 
+/** A role that cannot replicate at all is an outdated login, which the resync replaces. Groups and patterns are taken to match. */
+const IS_SHUT_OUT = `EXISTS (SELECT FROM pg_roles WHERE rolname = $1::text AND rolcanlogin AND (rolsuper OR rolreplication))
+  AND bool_and(name NOT IN ('all', $1::text) AND name !~ '^[+/]')
+  FROM pg_hba_file_rules, unnest(user_name) name WHERE 'replication' = ANY(database) AND auth_method <> 'reject'`;
+
+async function loginObstacles({ profile }: Party, winner: Server): Promise<readonly string[]> {
+  const user = parseConninfo(settingOf(profile, 'primary_conninfo')).get('user');
+  if (user === undefined || !(await winner.holds(IS_SUPERUSER))) return [];
+  if (!(await winner.use((session) => session.holds(IS_SHUT_OUT, [user])))) return [];
+  return [
+    `${winner.node} does not admit the role ${user}, as which ${profile.node} replicates: add a line for \`replication\` to its pg_hba.conf`,
+  ];
+}
+
 async function slotObstacles(losers: readonly Party[], winner: Party): Promise<readonly string[]> {
   const rows = await winner.server.use((session) =>
     session.rows("SELECT slot_name, active OR slot_type <> 'physical' FROM pg_replication_slots"),
@@ -108,6 +122,7 @@ export async function inspectConfiguration(
     obstacles.push(
       ...overrideObstacles(loser.profile, winner.profile),
       ...conninfoObstacles(loser, kept),
+      ...(await loginObstacles(loser, kept)),
       ...(await hostObstacles(loser)),
       ...(await firstStartObstacles(loser, winner, commands)),
       ...(await tablespaceObstacles(loser, commands)),

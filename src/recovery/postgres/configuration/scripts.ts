@@ -95,7 +95,11 @@ ${LIST_FILES}
 list_files > "$kept/listed"
 while IFS= read -r file; do
   if [ -d "$file" ] && [ ! -L "$file" ]; then mkdir "$kept/files/$file"
-  elif [ -L "$file" ] || [ -r "$file" ]; then cp -pP "$file" "$kept/files/$file"; [ -L "$file" ] || sync "$kept/files/$file"
+  elif [ -L "$file" ]; then cp -P "$file" "$kept/files/$file"
+  elif [ -r "$file" ]; then
+    # PostgreSQL accepts a key that its group can read only if root owns the key.
+    cp -p "$file" "$kept/files/$file"; [ -O "$file" ] || chmod go= "$kept/files/$file"
+    sync "$kept/files/$file"
   else continue
   fi
   printf '%s\n' "$file"

@@ -37,5 +37,7 @@ it("a start with the winner's files is in doubt for any differing start setting 
   expect(unsafeToInherit(winner, winner)).toEqual([]);
   expect(unsafeToInherit(debian, winner)).toEqual([]);
   expect(unsafeToInherit(debian, profile({ port: '2' }, { origin: 'altered' }))).toEqual(['port']);
+  const targeted = profile({ recovery_target_name: 'x' }, { origin: 'outside' }, '/etc/postgresql.conf');
+  expect(unsafeToInherit(targeted, winner)).toEqual(['recovery_target_name']);
   expect(unsafeToInherit(winner, debian)).toEqual(['config_file']);
 });

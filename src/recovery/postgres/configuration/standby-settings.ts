@@ -61,9 +61,11 @@ export function unsafeToInherit(own: Profile, winner: Profile): readonly string[
     settingOf(profile, 'config_file').startsWith(`${settingOf(profile, 'data_directory')}/`);
   const losesMainFile = hasMainFileInData(own);
   if (losesMainFile && !hasMainFileInData(winner)) return ['config_file'];
+  const ownTargets = targetOverrides(own);
   const isUnsafe = (mine: Setting): boolean => {
     const { name, origin, context, isText } = mine;
     const theirs = winner.settings.get(name);
+    if (origin === 'outside' && name in ownTargets) return true;
     if (theirs === undefined || origin === 'command line' || HARMLESS.test(name)) return false;
     const isReplaced = losesMainFile || origin === 'altered' || theirs.origin === 'altered';
     const isInherited = theirs.origin === 'altered' || (losesMainFile && theirs.origin !== 'command line');
