@@ -15,6 +15,8 @@ export interface ClusterOptions extends Access {
   readonly isSameCluster: boolean;
   /** The commands of `--hosts`, on which some obstacles depend. */
   readonly hosts?: HostCommands;
+  /** A person stores the new roles of Redis servers that cannot rewrite a configuration file. */
+  readonly hasManualRoles?: boolean;
 }
 
 type Open = (addresses: readonly string[], options: ClusterOptions) => RecoverableCluster;

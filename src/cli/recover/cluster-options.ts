@@ -16,6 +16,7 @@ export function clusterOptions(args: Arguments, io: Io): ClusterOptions {
     timeoutMs: timeout === undefined ? TIMEOUT_MS : parseTime('timeout', timeout),
     hasCopy: args.has('have-copy'),
     isSameCluster: args.has('same-cluster'),
+    hasManualRoles: args.has('manual-roles'),
     sentinelPassword: io.environment.REDIS_SENTINEL_PASSWORD,
   };
 }

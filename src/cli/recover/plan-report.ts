@@ -24,7 +24,7 @@ const CARRIED: readonly string[] = ['hosts', 'folder', 'timeout', 'wait', 'tls-c
 
 export function applyCommand(args: Arguments, keep: string, fingerprint: string | null): string {
   const carried = CARRIED.flatMap((name) => (args.has(name) ? [`--${name}`, args.text(name) as string] : []));
-  const flags = ['tls', 'have-copy', 'same-cluster', 'replan'].filter((name) => args.has(name)).map((name) => `--${name}`);
+  const flags = ['tls', 'have-copy', 'same-cluster', 'manual-roles', 'replan'].filter((name) => args.has(name)).map((name) => `--${name}`);
   const expect = fingerprint === null ? [] : ['--expect', fingerprint];
   const words = [...args.positionals.map(withoutPassword), ...carried, ...flags, '--apply', '--keep', keep, ...expect];
   return `npx lightcone recover ${words.map(shellWord).join(' ')}`;

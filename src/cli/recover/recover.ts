@@ -200,6 +200,11 @@ export const recoverVerb: Verb = {
     },
     { name: 'folder', kind: 'text', value: 'FOLDER', summary: 'where the journal, the saved writes and the review go', default: FOLDER },
     { name: 'have-copy', kind: 'flag', summary: 'you take a full copy of the losing side in another way, so none is taken or verified' },
+    {
+      name: 'manual-roles',
+      kind: 'flag',
+      summary: 'Redis: you store the new roles yourself, where no configuration file can be rewritten',
+    },
     { name: 'same-cluster', kind: 'flag', summary: 'Redis: the servers were one cluster, although a restart has erased the signs of it' },
     {
       name: 'undo',

@@ -18,6 +18,7 @@ import { fenceStep, replicasNeeded } from './fence.ts';
 import { lockAt } from './lock.ts';
 import { findObstacles } from './obstacles.ts';
 import { compareStep, prepareStep, type Resync, reopenStep, resyncStep, settleStep } from './resync.ts';
+import { checkFilesStep } from './roles.ts';
 import { saveStep } from './save.ts';
 import { Sentinels } from './sentinels.ts';
 import { Server } from './server.ts';
@@ -38,6 +39,11 @@ class RedisCluster implements RecoverableCluster {
     this.#sentinels = ofKind(true).length === 0 ? null : new Sentinels(ofKind(true), ofKind(false));
     this.nodes = this.#all.map(({ node }) => node);
     this.#options = options;
+  }
+
+  /** Sentinel corrects the role of a server that has restarted. */
+  get #reliesOnFiles(): boolean {
+    return this.#sentinels === null && this.#options.hasManualRoles !== true;
   }
 
   #server(node: string): Server {
@@ -89,6 +95,7 @@ class RedisCluster implements RecoverableCluster {
       sides,
       sentinels: this.#sentinels,
       hasCopy: this.#options.hasCopy,
+      reliesOnFiles: this.#reliesOnFiles,
       serverOf: (node) => this.#server(node),
     });
     return { sides, evidence: [...chosen, ...evidenceIn(graph, sides, null)], ...found, notes: [...notes, ...found.notes] };
@@ -109,6 +116,7 @@ class RedisCluster implements RecoverableCluster {
       ),
     );
     return [
+      ...(this.#reliesOnFiles ? [checkFilesStep(serversIn(plan).map((node) => this.#server(node)))] : []),
       ...(sentinels === null ? [] : [sentinels.pauseStep()]),
       ...losers.filter(({ leads }) => leads).map(({ node }) => fenceStep(this.#server(node))),
       ...losers.map((side) => saveStep(this.#server(side.node), side, winner, this.#options.hasCopy)),

@@ -43,6 +43,7 @@ export async function* transactionsIn(
   pieces: AsyncIterable<Buffer>,
   database: number | null,
   onSelect: (database: number) => void = () => undefined,
+  onWait: () => void = () => undefined,
 ): AsyncGenerator<Transaction> {
   const parser = new CommandParser();
   let [selected, isOpen] = [database, false];
@@ -50,6 +51,8 @@ export async function* transactionsIn(
   for await (const piece of pieces)
     for (const command of parser.push(piece)) {
       const name = nameOf(command);
+      // A primary asks its replicas for their offsets whenever a client blocks in WAIT or WAITAOF.
+      if (name === 'REPLCONF' && nameOf(command.slice(1)) === 'GETACK') onWait();
       if (name === 'SELECT') {
         selected = Number(command[1]);
         onSelect(selected);

@@ -7,18 +7,24 @@ import { type Group, type GroupKey, reasonOf } from './groups.ts';
 import { statesOf } from './key-state.ts';
 import { canBeBuilt } from './large-values.ts';
 import { Link } from './link.ts';
+import { BOTH_WROTE } from './reasons.ts';
 import type { Server } from './server.ts';
 import { MOST_KEYS } from './staged-group.ts';
+import { PARALLEL_READS, ValueReader } from './value-reader.ts';
 import type { WinnerWrites } from './winner-writes.ts';
 
 const TOO_LARGE = 'its value is too large to be put back without blocking the winner';
 
-function holdWritten(groups: readonly Group[], writes: WinnerWrites): void {
+export function holdWritten(groups: readonly Group[], writes: WinnerWrites): void {
   let doubt = writes.sweeping === null ? null : `the winner ran ${writes.sweeping}, which may touch any key`;
   if (writes.hasGap) doubt = "not checked, because the winner's commands since the fork cannot be read from its backlog";
   for (const group of groups) {
     group.reason ??= doubt;
-    for (const key of group.keys) if (writes.has(key)) key.conflict = 'both sides wrote this key';
+    for (const key of group.keys) {
+      if (!writes.has(key)) continue;
+      key.conflict = BOTH_WROTE;
+      key.atFork = undefined;
+    }
   }
 }
 
@@ -31,6 +37,20 @@ async function readStates(
   const keys = groups.flatMap((group) => (reasonOf(group) === null ? group.keys : []));
   const states = await Link.use(server, (link) => statesOf(link, keys, progress));
   for (const [i, state] of states.entries()) (keys[i] as GroupKey)[side] = state;
+}
+
+/** A key that the winner has not written is there as it was at the fork. */
+async function readPresence(link: Link, groups: readonly Group[], progress: () => Promise<void>): Promise<void> {
+  const reader = new ValueReader(link);
+  const keys = groups.flatMap((group) => group.keys.filter(({ conflict }) => conflict === null));
+  const read = async (key: GroupKey): Promise<void> => {
+    const type = key.winner?.type ?? (await reader.read(key.database, ['TYPE', key.key]));
+    if (type !== undefined) key.atFork = type === 'none' ? 'absent' : 'present';
+  };
+  for (let at = 0; at < keys.length; at += PARALLEL_READS) {
+    await progress();
+    await Promise.all(keys.slice(at, at + PARALLEL_READS).map(read));
+  }
 }
 
 function isTooLarge(key: SavedKey): boolean {
@@ -57,6 +77,7 @@ export async function findConflicts(
   await writes.catchUp(progress);
   holdWritten(groups, writes);
   await readStates(winner, 'winner', groups, followWinner);
+  await Link.use(winner, (link) => readPresence(link, groups, followWinner));
   await readStates(loser, 'loser', groups, followWinner);
   await writes.catchUp(progress);
   holdWritten(groups, writes);

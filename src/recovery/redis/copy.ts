@@ -23,16 +23,34 @@ async function recordCopy(context: StepContext, { node }: Server, file: string):
 async function download(context: StepContext, loser: Server, file: string): Promise<Point> {
   const received = createHash('sha256');
   let bytes = 0;
-  const progress = (): void => context.progress(`copying ${loser.node}: ${Math.round(bytes / 2 ** 20)} MB`);
+  const stalled = new AbortController();
+  const progress = (): void => {
+    stalled.signal.throwIfAborted();
+    context.progress(`copying ${loser.node}: ${Math.round(bytes / 2 ** 20)} MB`);
+  };
   const before = pointOf(await loser.info());
-  const [id, offset] = await context.files.write(file, (writer) => {
+  const [id, offset] = await context.files.write(file, async (writer) => {
     const take = (piece: Buffer): void => {
       bytes += piece.length;
       received.update(piece);
       writer.write(piece);
       progress();
     };
-    return fullCopy(loser, take, progress);
+    let hasEnded = false;
+    // A server whose snapshot hangs keeps the connection alive for ever.
+    const watchdog = context
+      .until(`${loser.node} sends its snapshot`, async () => {
+        if (hasEnded || bytes > 0) return true;
+        const keys = Number((await loser.info()).current_save_keys_processed ?? 0);
+        return { text: `it has written ${keys} keys`, remaining: -keys };
+      })
+      .catch((error: unknown) => stalled.abort(error));
+    try {
+      return await fullCopy(loser, take, progress);
+    } finally {
+      hasEnded = true;
+      await watchdog;
+    }
   });
   // The file may have no checksum of its own.
   if ((await context.files.digest(file, progress)) !== received.digest('hex'))

@@ -1,7 +1,8 @@
 /**
- * The file from which `reapply` works, format 1: arrays of binary strings, as in Redis' protocol. `SAVE json` comes first. Each
+ * The file from which `reapply` works, format 2: arrays of binary strings, as in Redis' protocol. `SAVE json` comes first. Each
  * `GROUP json` is followed by the records `VALUE index name arguments`: the commands, without their key, that build the last value of
  * the group's key with that index. Commands would not do: one may take long, or hold a deadline that a later one had extended.
+ * A group follows the groups that it needs. Format 1 has no `needs`.
  */
 import { createReadStream } from 'node:fs';
 import { LightconeError } from '../../core/index.ts';
@@ -13,7 +14,7 @@ import type { Piece } from './large-values.ts';
 import type { StreamPosition } from './winner-writes.ts';
 
 export const GROUP_FILE = 'groups.bin';
-const VERSION = 1;
+const VERSION = 2;
 
 export interface SaveHeader {
   /** Names this save in the keys that `reapply` writes. */
@@ -38,6 +39,8 @@ export interface SavedGroup {
   /** Why it is held back. It has no keys then. */
   readonly reason: string | null;
   readonly keys: readonly SavedKey[];
+  /** The numbers of the groups that must be put back first. A group without transactions only stands for those that it needs. */
+  readonly needs?: readonly number[];
 }
 
 export type Value = readonly [index: number, piece: Piece];
@@ -47,6 +50,9 @@ export function actionOf({ winner, loser }: SavedKey): 'keep' | 'delete' | 'set'
   if (/^(none|string|list|set|zset|hash)$/.test(loser.type) && areEqual(winner, loser)) return 'keep';
   return loser.type === 'none' ? 'delete' : 'set';
 }
+
+/** Whether the group may bring back a key or an element that the winner has created and deleted, which values cannot show. */
+export const mayRevive = ({ keys }: SavedGroup): boolean => keys.some((key) => actionOf(key) === 'set' && key.winner.type !== 'string');
 
 export const writeHeader = (file: FileWriter, header: SaveHeader): void =>
   file.write(encoded(['SAVE', JSON.stringify({ version: VERSION, ...header })]));
@@ -73,14 +79,14 @@ export class GroupReader {
   }
 
   /** Throws LC_FILE for a file of a later release. */
-  static async read<T>(path: string, work: (header: SaveHeader, reader: GroupReader) => Promise<T>): Promise<T> {
+  static async read<T>(path: string, work: (header: SaveHeader, reader: GroupReader, version: number) => Promise<T>): Promise<T> {
     const reader = new GroupReader(path);
     try {
       await reader.#advance();
       const { version, ...header } = JSON.parse(String((await reader.#advance())?.[1])) as SaveHeader & { readonly version: number };
-      if (version !== VERSION)
+      if (version !== 1 && version !== VERSION)
         throw new LightconeError('LC_FILE', `${path} has version ${version}, not ${VERSION}: update lightcone`, { path });
-      return await work(header, reader);
+      return await work(header, reader, version);
     } finally {
       await reader.#records.return(undefined);
     }

@@ -6,19 +6,20 @@
 import { hash } from 'node:crypto';
 import type { FileWriter } from '../saved-files.ts';
 import { encoded, type Word } from './commands.ts';
-import { actionOf, GroupReader, type SavedGroup } from './group-file.ts';
+import { actionOf, GroupReader, mayRevive, type SavedGroup } from './group-file.ts';
 import { costOf, DEADLINE_TOLERANCE_MS, SCRIPT_BUDGET, STATE_FUNCTIONS, STILL_SMALL_BYTES } from './key-state.ts';
+import { CHANGED, MAY_REVIVE, NEEDS_HELD_ID, NOT_RESTORED } from './reasons.ts';
+import { checkRemovals, type Removals } from './removals.ts';
 
 export const SKIPPED = 'ERR skipped, because ';
-export const CHANGED = 'it has changed since it was saved';
-export const NOT_RESTORED = 'the winner cannot restore the saved value of';
+const NO_REMOVALS = ':no-removals';
 /** While a client waits, the server collects all that it has sent in one buffer. */
 const LARGEST_FILE = 64 << 20;
 
 /** In database 0. */
 export const markerOf = (id: string): string => `lightcone:reapplied:${id}`;
 
-/** The arguments are the marker, the group, the mode, and nine for each key. */
+/** The arguments are the marker, the group, the mode, the groups that it needs, and nine for each key. */
 export const SCRIPT = `${STATE_FUNCTIONS}local marker, group = ARGV[1], ARGV[2]
 redis.call('SELECT', 0)
 if redis.call('GETBIT', marker, group) == 1 then return redis.status_reply('earlier') end
@@ -26,7 +27,7 @@ local function skipped(reason, key)
   return redis.error_reply('${SKIPPED}' .. reason .. string.format('%q', key.name:sub(1, 200)):gsub('%c', ' '))
 end
 local keys = {}
-for at = 4, #ARGV, 9 do
+for at = 5, #ARGV, 9 do
   local key = { database = ARGV[at], name = ARGV[at + 1], action = ARGV[at + 6], deadline = ARGV[at + 7], value = ARGV[at + 8] }
   local earlier, deadline = tonumber(ARGV[at + 5]), tonumber(key.deadline)
   if deadline > 0 and deadline <= now then key.action = 'delete' end
@@ -38,6 +39,13 @@ for at = 4, #ARGV, 9 do
   if not isSame and not hasExpiredOnBoth then return skipped('${CHANGED}: ', key) end
   key.staged = marker .. ':staged:' .. at
   if key.action ~= 'keep' then keys[#keys + 1] = key end
+end
+redis.call('SELECT', 0)
+for needed in ARGV[4]:gmatch('%d+') do
+  if redis.call('GETBIT', marker, needed) == 0 then return redis.error_reply('${SKIPPED}${NEEDS_HELD_ID}') end
+end
+if ARGV[3] == 'apply-if-no-removals' and redis.call('EXISTS', marker .. '${NO_REMOVALS}') == 0 then
+  return redis.error_reply('${SKIPPED}${MAY_REVIVE}: use lightcone recover reapply, which reads its backlog')
 end
 if ARGV[3] == 'check' then return redis.status_reply('applied') end
 local function failed(reply) return type(reply) == 'table' and reply.err end
@@ -82,39 +90,56 @@ export const fitsScript = (group: SavedGroup): boolean =>
   group.keys.every(({ winner, loser }) => !winner.isLarge && !loser.isLarge) && costOfGroup(group) <= SCRIPT_BUDGET;
 
 /** The command for the group that `reader` has read last. A key without a value expired while it was saved. */
-export async function scriptCall(id: string, group: SavedGroup, reader: GroupReader, mode: 'check' | 'apply'): Promise<readonly Word[]> {
+export async function scriptCall(
+  id: string,
+  group: SavedGroup,
+  reader: GroupReader,
+  mode: 'check' | 'apply' | 'apply-if-no-removals',
+  needs: readonly number[] = [],
+): Promise<readonly Word[]> {
   const values = new Map<number, Word | undefined>();
   for await (const [index, [, , payload]] of reader.values()) values.set(index, payload);
   const args = group.keys.flatMap((one, index) => {
     const { type, length, digest, deadline } = one.winner;
     return [one.database, one.key, type, length, digest ?? '', deadline, actionOf(one), one.loser.deadline, values.get(index) ?? ''];
   });
-  return ['EVALSHA', SCRIPT_HASH, 0, markerOf(id), group.number, mode, ...args];
+  return ['EVALSHA', SCRIPT_HASH, 0, markerOf(id), group.number, mode, needs.join(' '), ...args];
 }
 
 /** Returns how many transactions the file puts back, and how many it leaves to `reapply`. */
-export function writeReapplyFile(groupFile: string, file: FileWriter, progress: () => void): Promise<readonly [number, number]> {
+export function writeReapplyFile(
+  groupFile: string,
+  removals: Removals | null,
+  file: FileWriter,
+  progress: () => void,
+): Promise<readonly [number, number]> {
   return GroupReader.read(groupFile, async ({ id }, reader) => {
     let [included, omitted, cost, bytes] = [0, 0, 0, 0];
     file.write(encoded(['SCRIPT', 'LOAD', SCRIPT]));
+    if (removals !== null) file.write(encoded(checkRemovals(removals, markerOf(id) + NO_REMOVALS)));
+    const inFile = new Set<number>();
     for await (const group of reader.groups()) {
       progress();
       if (group.reason !== null) continue;
-      if (!fitsScript(group) || bytes > LARGEST_FILE) {
+      const { needs = [] } = group;
+      if (!fitsScript(group) || bytes > LARGEST_FILE || needs.length > SCRIPT_BUDGET || !needs.every((number) => inFile.has(number))) {
         omitted += group.transactions.length;
         continue;
       }
       // A server runs all the commands that it has read from a client before it turns to the next, unless one of them waits.
-      cost += costOfGroup(group);
+      cost += costOfGroup(group) + needs.length;
       if (cost > SCRIPT_BUDGET) {
         file.write(encoded(['WAIT', 1_000_000, 1]));
         cost = costOfGroup(group);
       }
-      const command = encoded(await scriptCall(id, group, reader, 'apply'));
+      const command = encoded(await scriptCall(id, group, reader, mayRevive(group) ? 'apply-if-no-removals' : 'apply', needs));
+      inFile.add(group.number);
       file.write(command);
       bytes += command.length;
       included += group.transactions.length;
     }
+    file.write(encoded(['SELECT', 0]));
+    file.write(encoded(['UNLINK', markerOf(id) + NO_REMOVALS]));
     const rest = `${SKIPPED}they are too large for this file: ${omitted} of the transactions need \`lightcone recover reapply\``;
     if (omitted > 0) file.write(encoded(['EVAL', 'return redis.error_reply(ARGV[1])', 0, rest]));
     return [included, omitted];

@@ -2,7 +2,7 @@
  * Sorts the loser's transactions into groups that share no key. Only a key's last value can be saved, so a group is put back whole or
  * not at all. A command's source keys count too. What a script or a client only read is not in the stream, and links nothing.
  */
-import { nameOf, type Transaction } from './commands.ts';
+import { type Command, nameOf, type Transaction } from './commands.ts';
 import type { KeyState } from './key-state.ts';
 import type { KeyFinder, Place } from './keys.ts';
 
@@ -11,6 +11,10 @@ export interface GroupKey extends Place {
   command: string;
   /** Whether any of the loser's commands was DEL or UNLINK. */
   wasDeleted: boolean;
+  /** Whether the loser's first command shows that the key existed at the fork. */
+  readonly wasPresent: boolean;
+  /** Known only if the winner has not written the key. */
+  atFork?: 'present' | 'absent' | undefined;
   conflict: string | null;
   /** What the sides held at the save. They are read only if the group may be put back. */
   winner?: KeyState;
@@ -19,13 +23,28 @@ export interface GroupKey extends Place {
 
 export interface Group {
   /** From 1, as are the transactions. */
-  readonly number: number;
+  number: number;
   readonly transactions: number[];
   readonly keys: GroupKey[];
   writes: number;
   /** Why it is held back, if none of its keys is in conflict. */
   reason: string | null;
+  /** The groups that gave out an id that this group contains. */
+  needs?: Set<Group>;
 }
+
+export interface KeyedWrite {
+  /** From 0. */
+  readonly transaction: number;
+  readonly group: Group;
+  readonly command: Command;
+  readonly keys: readonly GroupKey[];
+}
+
+/** These reach the stream only if their key exists. */
+const NEEDS_KEY = /^(P?EXPIRE(AT)?|PERSIST|[LR]POP|ZPOPM..|[LSZ]REM|[HX]DEL|LSET)$/;
+
+const idOf = ({ database, key }: Place): string => `${database} ${key.toString('latin1')}`;
 
 export const reasonOf = ({ keys, reason }: Group): string | null => keys.find(({ conflict }) => conflict !== null)?.conflict ?? reason;
 
@@ -56,12 +75,15 @@ export class Groups {
   }
 
   #link(transaction: number, database: number, key: Buffer, command: string): void {
-    const id = `${database} ${key.toString('latin1')}`;
+    const id = idOf({ database, key });
     const known = this.#keys.get(id);
     const wasDeleted = command === 'DEL' || command === 'UNLINK';
     if (known === undefined) {
       // The key is copied, because it is a part of a larger buffer.
-      this.#keys.set(id, { key: { database, key: Buffer.from(key), command, wasDeleted, conflict: null }, transaction });
+      this.#keys.set(id, {
+        key: { database, key: Buffer.from(key), command, wasDeleted, wasPresent: NEEDS_KEY.test(command), conflict: null },
+        transaction,
+      });
       return;
     }
     known.key.command = command;
@@ -100,7 +122,29 @@ export class Groups {
       byTransaction.push(group);
     }
     for (const { key, transaction } of this.#keys.values()) byTransaction[transaction]?.keys.push(key);
-    this.#keys.clear();
     return [groups, byTransaction];
+  }
+
+  keyAt(place: Place): GroupKey | undefined {
+    return this.#keys.get(idOf(place))?.key;
+  }
+
+  /** Goes through the transactions that were added again, and finds the group and the keys of each write. */
+  async *keyedWrites(
+    transactions: AsyncIterable<Transaction>,
+    byTransaction: readonly Group[],
+    progress: () => void | Promise<void>,
+  ): AsyncGenerator<KeyedWrite> {
+    let transaction = 0;
+    for await (const writes of transactions) {
+      await progress();
+      for (const write of writes) {
+        const keys = ((await this.#finder.placesOf(write)) ?? []).flatMap(({ database, key }) =>
+          (database === null ? this.#databases : [database]).flatMap((one) => this.keyAt({ database: one, key }) ?? []),
+        );
+        yield { transaction, group: byTransaction[transaction] as Group, command: write.command, keys };
+      }
+      transaction++;
+    }
   }
 }

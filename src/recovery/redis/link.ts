@@ -11,6 +11,8 @@ import type { Server } from './server.ts';
 const SILENT_MS = 60_000;
 
 export class Link {
+  /** Awaited after each exchange of `send`, with the size of the request. */
+  afterSend: ((bytes: number) => Promise<void>) | null = null;
   readonly #node: string;
   readonly #socket: Socket;
   readonly #pieces: AsyncIterator<Buffer>;
@@ -92,12 +94,14 @@ export class Link {
   /** Sends the commands together, and returns their replies, also those that are errors. */
   async send(commands: readonly (readonly Word[])[]): Promise<readonly Reply[]> {
     const replies: Reply[] = [];
-    this.#socket.write(Buffer.concat(commands.map(encoded)));
+    const request = Buffer.concat(commands.map(encoded));
+    this.#socket.write(request);
     try {
       while (replies.length < commands.length) replies.push(...this.#parser.push(await this.piece()));
     } catch (error) {
       throw error instanceof NotReplies ? new ServerError(this.#node, 'NOT_RESP', 'its answer is not that of Redis') : error;
     }
+    await this.afterSend?.(request.length);
     return replies;
   }
 

@@ -2,12 +2,14 @@
 import { listed } from '../../monitor/index.ts';
 import { movedBy, type Side } from '../situation.ts';
 import type { Assessment } from '../step.ts';
+import { findIncompatibilities } from './compatibility.ts';
 import { isInBacklog } from './replication-link.ts';
 import { lacksPasswordFor } from './resync.ts';
 import { grantFor, missingRights, TO_COMPARE, TO_LOCK, TO_READ_STREAM } from './rights.ts';
+import { STORE_ROLES_YOURSELF, warnOfStartOptions } from './roles.ts';
 import { offsetOf, surplusOf } from './saved-point.ts';
 import type { Sentinels } from './sentinels.ts';
-import { databasesIn, type Fields, listOf, type Server } from './server.ts';
+import { type Fields, listOf, type Server } from './server.ts';
 
 /** The spooled stream, and the three files that are made of it. */
 const FILE_BYTES_PER_STREAM_BYTE = 10;
@@ -17,21 +19,9 @@ export interface Survey {
   readonly sides: readonly Side[];
   readonly sentinels: Sentinels | null;
   readonly hasCopy: boolean;
+  /** Whether only the configuration files give the servers their roles after a restart. */
+  readonly reliesOnFiles: boolean;
   serverOf(node: string): Server;
-}
-
-/** The version of the snapshots that a server writes and reads, where that is known. Valkey says that it is Redis 7.2. */
-function formatOf({ redis_version = '' }: Fields): number | null {
-  const [major = 0, minor = 0] = redis_version.split('.').map(Number);
-  if (major === 7) return 10 + Math.min(2, minor / 2);
-  return major === 5 || major === 6 ? 9 : major === 8 && minor <= 4 ? 12 : null;
-}
-
-function cannotLoad(reader: Fields, writer: Fields): boolean {
-  const [own, other] = [formatOf(reader), formatOf(writer)];
-  const isLatest = ({ redis_version = '' }: Fields): boolean => Number.parseInt(redis_version, 10) >= 8;
-  // Valkey 9 reads Redis' format only up to version 11, and writes that for the replicas that need it.
-  return own !== null && (other === null ? isLatest(writer) && own < 12 : own < other);
 }
 
 class Findings {
@@ -102,7 +92,10 @@ class Findings {
     ]);
     if (byHand.length > 0)
       this.notes.add(`some commands at ${node} will be left to an administrator, unless you ${grantFor(server, byHand)}`);
-    if (info.config_file === '') this.notes.add(`${node} has no configuration file, so its role will not survive a restart`);
+    if (info.config_file !== '') return;
+    const noFile = `${node} has no configuration file, so its role will not survive a restart`;
+    if (this.#survey.reliesOnFiles) this.obstacles.add(`${noFile}: ${STORE_ROLES_YOURSELF}`);
+    else this.notes.add(noFile);
   }
 
   async examineSentinel(sentinel: Server): Promise<void> {
@@ -134,18 +127,19 @@ class Findings {
       this.notes.add(`if ${winner.node} is kept, an administrator will be asked to copy ${own.node} with redis-cli --rdb`);
   }
 
-  /** A replica drops its data before it finds that it cannot load the new ones. */
   async #resyncObstacles(server: Server, winner: Server): Promise<readonly string[]> {
-    const [own, other] = [await server.info(), await winner.info()];
-    const [databases, highest] = [await server.setting('databases'), Math.max(0, ...databasesIn(other))];
-    if ((await lacksPasswordFor(server, winner)) !== false)
-      this.notes.add(`if ${winner.node} is kept, ${server.node} needs its password in masterauth, and now has none or another`);
+    const lacksPassword = await lacksPasswordFor(server, winner);
+    const needsPassword = `if ${winner.node} is kept, ${server.node} needs its password in masterauth`;
+    if (lacksPassword === null) this.notes.add(`${needsPassword}, which this user cannot read`);
+    const databases = await server.setting('databases');
+    if (Number(databases) < Number(await winner.setting('databases')))
+      this.notes.add(`${server.node} has only ${databases} databases: raise \`databases\` there before ${winner.node} uses more`);
     return [
-      ...(cannotLoad(own, other)
-        ? [`${server.node} is too old to load the data of ${winner.node}: copy it with redis-cli --rdb, and upgrade it`]
-        : []),
-      ...(Number(databases) <= highest
-        ? [`${server.node} has ${databases} databases, but ${winner.node} uses database ${highest}: raise \`databases\` there`]
+      ...(await findIncompatibilities(server, winner)),
+      ...(lacksPassword === true
+        ? [
+            `${needsPassword}, for a masteruser that may run PSYNC: run CONFIG SET masterauth there, with an empty value if none is asked for`,
+          ]
         : []),
     ];
   }
@@ -166,6 +160,8 @@ class Findings {
   async obstaclesIfKept(kept: Side): Promise<readonly string[]> {
     const { sides, sentinels, serverOf } = this.#survey;
     const [winner, found]: [Server, string[]] = [serverOf(kept.node), []];
+    const warning = warnOfStartOptions(winner, await winner.info());
+    if (warning !== null) this.notes.add(warning);
     for (const side of sides.filter((one) => one !== kept)) {
       const head = serverOf(side.node);
       await this.#noteWhatIsLost(side, kept);

@@ -5,10 +5,13 @@ import { redisServersAt } from '../../monitor/index.ts';
 import { OWNER_ONLY, onDisk } from '../saved-files.ts';
 import type { ReapplyRequest } from '../saved-recovery.ts';
 import { refusal } from '../situation.ts';
-import { GROUP_FILE, GroupReader, type SavedGroup, type SaveHeader } from './group-file.ts';
-import { CHANGED, fitsScript, markerOf, SCRIPT, SKIPPED, scriptCall } from './group-script.ts';
+import { useCheckpoints } from './checkpoints.ts';
+import { upgradeGroups } from './format-1.ts';
+import { GROUP_FILE, GroupReader, mayRevive, type SavedGroup, type SaveHeader } from './group-file.ts';
+import { fitsScript, markerOf, SCRIPT, SKIPPED, scriptCall } from './group-script.ts';
 import { Link } from './link.ts';
 import { lockAt } from './lock.ts';
+import { CHANGED, causeOf, MAY_REVIVE, NEEDS_HELD_ID } from './reasons.ts';
 import { ReplyError } from './replies.ts';
 import { KEPT_HISTORY } from './resync.ts';
 import { grantFor, missingRights, TO_COMPARE, TO_REAPPLY } from './rights.ts';
@@ -66,12 +69,20 @@ async function runScript(link: Link, id: string, group: SavedGroup, reader: Grou
   throw link.errorOf(`the script of group ${group.number}`, reply);
 }
 
-async function conflictSinceSave(link: Link, writes: WinnerWrites, { keys }: SavedGroup): Promise<Verdict | null> {
+async function conflictSinceSave(link: Link, writes: WinnerWrites, group: SavedGroup): Promise<Verdict | null> {
   if (writes.sweeping !== null) return ['skipped', `the winner has run ${writes.sweeping} since the save, which may touch any key`];
-  const written = keys.filter((key) => writes.has(key));
+  const written = group.keys.filter((key) => writes.has(key));
   const nowMs = written.length === 0 ? 0 : await timeAt(link);
   const changed = written.find((key) => !hasExpiredOnBoth(key, nowMs));
-  return changed === undefined ? null : ['skipped', `${CHANGED}: ${quoted(changed)}`];
+  if (changed !== undefined) return ['skipped', `${CHANGED}: ${quoted(changed)}`];
+  return writes.hasGap && mayRevive(group) ? ['skipped', `${MAY_REVIVE}, which its backlog no longer reaches`] : null;
+}
+
+/** Null: every group that this group needs was put back. */
+function checkNeeds({ needs = [] }: SavedGroup, states: ReadonlyMap<number, Verdict[0]>): Verdict | null {
+  const found = needs.map((number) => states.get(number) ?? 'skipped');
+  if (found.includes('skipped')) return ['skipped', NEEDS_HELD_ID];
+  return found.includes('busy') ? ['busy', 'it contains a number or id from a write that was postponed'] : null;
 }
 
 /** An estimate of memory may be low, and a client's commands take some too. */
@@ -117,21 +128,31 @@ async function reapplySave(request: ReapplyRequest, server: Server, link: Link, 
   });
   await link.call(['SCRIPT', 'LOAD', SCRIPT]);
   const room = new Room(server);
-  await GroupReader.read(path, async ({ id }, reader) => {
-    for await (const group of reader.groups()) {
+  const states = new Map<number, Verdict[0]>();
+  useCheckpoints(path, writes, await server.info(), isDryRun);
+  // An interruption must not stop the removal of temporary keys, so this reports no progress.
+  if (!isDryRun) link.afterSend = (bytes) => writes.catchUpIfDue(() => undefined, bytes);
+  await GroupReader.read(path, async ({ id }, reader, version) => {
+    for await (const group of version === 1 ? upgradeGroups(request, server, node, path, reader.groups()) : reader.groups()) {
       progress();
+      if (group.transactions.length === 0) {
+        states.set(group.number, checkNeeds(group, states)?.[0] ?? 'applied');
+        continue;
+      }
       await writes.catchUpIfDue(progress);
       const staged = fitsScript(group) ? null : new StagedGroup(link, id, group, progress);
       const known: Verdict | null =
-        group.reason === null
-          ? (applied.verdictOn(group) ?? (await conflictSinceSave(link, writes, group)) ?? (await room.verdictOn(group, isDryRun)))
-          : ['skipped', group.reason];
+        applied.verdictOn(group) ??
+        (group.reason === null
+          ? ((await conflictSinceSave(link, writes, group)) ?? checkNeeds(group, states) ?? (await room.verdictOn(group, isDryRun)))
+          : ['skipped', group.reason]);
       if (known !== null && !isDryRun) await staged?.removeStaged();
       const [state, reason] =
         known ??
         (await (staged === null ? runScript(link, id, group, reader, isDryRun) : isDryRun ? staged.check() : staged.apply(reader)));
       if (!isDryRun && (state === 'applied' || state === 'earlier')) applied.note(group);
       const { number, databases, transactions } = group;
+      states.set(number, state);
       request.report({
         node,
         database: `database ${databases.join(' and ') || 0}`,
@@ -140,6 +161,7 @@ async function reapplySave(request: ReapplyRequest, server: Server, link: Link, 
         writes: group.writes,
         state,
         reason,
+        cause: state === 'skipped' ? causeOf(reason ?? '') : undefined,
       });
       done++;
     }

@@ -2,14 +2,21 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { INTACT } from '../journal.ts';
 import { refusal } from '../situation.ts';
-import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
+import { type Pending, Redo, ServerError, type Step, type StepContext } from '../step.ts';
+import { findReplicationPort } from './compatibility.ts';
 import { unfence } from './fence.ts';
+import { persistRole, warnOfStartOptions } from './roles.ts';
 import { checkFollowers, checkSaved, type Point, pointOf } from './saved-point.ts';
 import { restorePriority, type Sentinels } from './sentinels.ts';
 import { type Fields, Server } from './server.ts';
 
 /** A busy primary is rarely at the same offset as its replica. */
 const COMPARISONS = 20;
+/** Each full sync makes the winner fork. Some of them may be for other replicas. */
+const MOST_FAILED_SYNCS = 5;
+/** A replica of this port stays read-only, and reaches no server. */
+const NO_PORT = '0';
+const DETACH_ATTEMPTS = 100;
 
 /** The journal's key for the winner's history at the end. A first replica may have given it a new id since the save. */
 export const KEPT_HISTORY = 'kept history';
@@ -25,15 +32,64 @@ export interface Resync {
   readonly sentinels: Sentinels | null;
 }
 
-async function follows(server: Server, winner: Server): Promise<true | string> {
+async function follows(server: Server, winner: Server): Promise<true | Pending> {
   const [own, other] = [await server.info(), await winner.info()];
   if (own.role === 'master') return 'it is still a primary';
   if (own.master_link_status === 'up') return own.master_replid === other.master_replid || `it follows another history than ${winner.node}`;
-  const copied = own.master_sync_read_bytes ?? own.loading_loaded_bytes;
-  return copied === undefined ? 'its link is down: see its log' : `it has copied ${copied} bytes`;
+  if (own.master_sync_in_progress !== '1' && own.loading !== '1' && other.rdb_bgsave_in_progress !== '1')
+    return 'its link is down: see its log';
+  // The total is not known in advance, so the work that is done counts downwards. Each phase starts below the previous phase.
+  const phases = [other.current_save_keys_processed, own.master_sync_read_bytes, own.loading_loaded_bytes].map((done) => Number(done ?? 0));
+  const phase = phases.findLastIndex((done) => done > 0);
+  const text = phase < 1 ? `${winner.node} has sent no snapshot yet` : `it has ${phase === 1 ? 'copied' : 'loaded'} ${phases[phase]} bytes`;
+  return { text, remaining: -(phase * 2 ** 48 + (phases[phase] ?? 0)) };
 }
 
-/** Whether the winner accepts this login. */
+/** A replica that cannot load a snapshot asks for the next at once, so a failed resync detaches it. */
+async function awaitFullSync(context: StepContext, { server, winner }: Resync, before: Fields): Promise<void> {
+  let syncs = 0;
+  try {
+    await context.until(`${server.node} follows ${winner.node}`, async () => {
+      const state = await follows(server, winner);
+      const { sync_full, connected_slaves } = await winner.info();
+      syncs = Number(sync_full) - Number(before.sync_full);
+      if (state === true || syncs - Number(connected_slaves) < MOST_FAILED_SYNCS) return state;
+      throw refusal(
+        `${server.node} does not follow ${winner.node} after ${syncs} full syncs: correct the cause in its log, and run the same command again`,
+      );
+    });
+  } catch (error) {
+    // After Ctrl-C, a first attempt may go on.
+    if (syncs > 1 || !context.signal.aborted) await detach(context, server);
+    throw error;
+  }
+}
+
+async function detach(context: StepContext, server: Server): Promise<void> {
+  const command = ['REPLICAOF', '127.0.0.1', NO_PORT];
+  // A server refuses the command while it loads a snapshot.
+  for (let attempt = 0; attempt < DETACH_ATTEMPTS; attempt++, await sleep(10)) {
+    try {
+      if ((await server.info()).role === 'master') return;
+      await server.call(...command);
+      return context.say(`${server.node} stays read-only, and asks for no more full syncs until the recovery is resumed.`);
+    } catch (error) {
+      if (!(error instanceof ServerError)) throw error;
+      if (error.reason !== 'LOADING') break;
+    }
+  }
+  context.say(`${server.node} may keep asking for full syncs. To stop that: ${server.typed(command).join(' ')}`);
+}
+
+/** Also true where the winner does not say: before Redis 7, or without the right to ACL DRYRUN. */
+async function mayReplicate(winner: Server, user: string): Promise<boolean> {
+  const reply = await winner
+    .tryCall('ACL', 'DRYRUN', user, 'PSYNC', '?', '-1')
+    .catch((error: unknown) => (error instanceof ServerError && error.reason === 'ERR' ? undefined : Promise.reject(error)));
+  return reply === undefined || String(reply) === 'OK';
+}
+
+/** Whether the winner accepts this login for replication. */
 async function admits(winner: Server, user: string, password: string): Promise<boolean> {
   const { user: _user, password: _password, ...anonymous } = winner.address;
   const stranger = new Server(anonymous, winner.timeoutMs);
@@ -41,7 +97,7 @@ async function admits(winner: Server, user: string, password: string): Promise<b
     if (password !== '') await stranger.call('AUTH', ...(user === '' ? [] : [user]), password);
     // A user for replication need not have the right to PING.
     else await stranger.call('PING');
-    return true;
+    return await mayReplicate(winner, password === '' || user === '' ? 'default' : user);
   } catch (error) {
     // A server that cannot write its snapshot refuses PING, but only after the login.
     if (error instanceof ServerError && error.reason === 'MISCONF') return true;
@@ -72,9 +128,8 @@ async function askForPassword(context: StepContext, { server, winner }: Resync):
 
 async function resynchronise(context: StepContext, resync: Resync): Promise<void> {
   const { server, winner, isHead, followers, hasCopy, sentinels } = resync;
-  const check = (): Promise<true | string> => follows(server, winner);
   // A follower may have the winner's history already, but only by way of its old primary.
-  if (isHead && (await check()) === true) return;
+  if (isHead && (await follows(server, winner)) === true) return;
   const info = await server.info();
   const isUnderWay = info.role !== 'master' && context.recall(`resync of ${server.node}`) === true;
   if (isHead) await context.verifySaved();
@@ -88,14 +143,16 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
     });
   }
   context.remember(`resync of ${server.node}`, true);
-  if (context.hasHostCommand(server.node, 'replace')) await context.runHostCommand(server.node, 'replace');
+  const before = await winner.info();
+  if (context.hasHostCommand(server.node, 'replace') && info.master_port !== NO_PORT) await context.runHostCommand(server.node, 'replace');
   else {
     // Sentinel recognises a replica of its primary only by its own address for that.
-    const { ip = winner.address.host, port = String(winner.address.port) } = (await sentinels?.entryOf(winner)) ?? {};
+    const { ip = winner.address.host, port = (await findReplicationPort(server, winner)) ?? String(winner.address.port) } =
+      (await sentinels?.entryOf(winner)) ?? {};
     const isReplica = async (): Promise<true | string> => (await server.info()).master_port === port || 'it does not name the winner yet';
     await server.asAdministrator(context, [['REPLICAOF', ip, port]], isReplica);
   }
-  await context.until(`${server.node} follows ${winner.node}`, check);
+  await awaitFullSync(context, resync, before);
 }
 
 /**
@@ -127,12 +184,20 @@ const keyCounts = (info: Fields): string =>
     .flatMap(([name, value]) => (/^db\d+$/.test(name) ? [`${name} ${value.split(',')[0]}`] : []))
     .join(', ');
 
+/** A restart before the role was stored, or a person, may have taken the resync back. */
+async function checkFollows(server: Server, winner: Server): Promise<void> {
+  if ((await follows(server, winner)) !== true) throw new Redo(`resync ${server.node}`, `${server.node} no longer follows ${winner.node}`);
+}
+
 async function compare(context: StepContext, { server, winner }: Resync): Promise<void> {
+  await checkFollows(server, winner);
   const target = Number((await winner.info()).master_repl_offset);
   await context.until(`${server.node} has caught up`, async () => {
     const state = await follows(server, winner);
     const left = target - Number((await server.info()).slave_repl_offset);
-    return state === true ? left <= 0 || `${left} bytes are left` : state;
+    return state === true
+      ? left <= 0 || { text: `${left} bytes are left`, remaining: left }
+      : 'it no longer follows the winner: see its log';
   });
   for (let attempt = 0; attempt < COMPARISONS; attempt++, await sleep(10)) {
     const [other, own] = [await winner.info(), await server.info()];
@@ -153,21 +218,12 @@ export const compareStep = (resync: Resync): Step => ({
   run: (context) => compare(context, resync),
 });
 
-/** A server must not come back from a restart in its old role. */
-async function persistRole(context: StepContext, server: Server): Promise<void> {
-  await server.call('CONFIG', 'REWRITE').catch((error: unknown) => {
-    if (!(error instanceof ServerError) || !/^(ERR|NOPERM|UNKNOWN_COMMAND)$/.test(error.reason)) throw error;
-    context.say(
-      `${server.node} cannot rewrite its configuration: give it its new role there yourself, or a restart brings back the old one.`,
-    );
-  });
-}
-
-export const reopenStep = ({ server, isHead }: Resync): Step => ({
+export const reopenStep = ({ server, winner, isHead }: Resync): Step => ({
   id: `reopen ${server.node}`,
   title: `Remove the fence of ${server.node}, store its role, and make its clients connect again`,
   undo: 'unneeded',
   async run(context) {
+    await checkFollows(server, winner);
     await unfence(server, context);
     await restorePriority(context, server);
     await persistRole(context, server);
@@ -182,8 +238,13 @@ export const settleStep = (winner: Server, followers: readonly Server[]): Step =
   title: `Store in the configuration of ${winner.node} that it is the primary`,
   undo: 'unneeded',
   async run(context) {
-    for (const server of followers) await restorePriority(context, server);
+    for (const server of followers) {
+      await restorePriority(context, server);
+      await persistRole(context, server);
+    }
     await persistRole(context, winner);
+    const warning = warnOfStartOptions(winner, await winner.info());
+    if (warning !== null) context.say(`${warning}.`);
     context.remember(KEPT_HISTORY, pointOf(await winner.info()));
   },
 });

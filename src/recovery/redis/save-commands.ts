@@ -7,22 +7,30 @@ import type { FileWriter } from '../saved-files.ts';
 import type { SavedWrites, StepContext } from '../step.ts';
 import type { Tally } from '../tally.ts';
 import { selectedAfter, type Transaction, transactionsIn } from './commands.ts';
-import { findConflicts } from './conflicts.ts';
+import { findConflicts, holdWritten } from './conflicts.ts';
+import { linkDependencies } from './dependencies.ts';
 import { actionOf, GROUP_FILE, type SavedKey, type SaveHeader, writeGroup, writeHeader, writeValue } from './group-file.ts';
+import { orderGroups } from './group-order.ts';
 import { writeReapplyFile } from './group-script.ts';
-import { type Group, type GroupKey, Groups, reasonOf } from './groups.ts';
+import { type Group, type GroupKey, Groups, type KeyedWrite, reasonOf } from './groups.ts';
 import { heldGroup } from './held-groups.ts';
 import { KeyFinder } from './keys.ts';
 import { readLargeValue } from './large-values.ts';
 import { Link } from './link.ts';
+import { UNACKNOWLEDGED } from './reasons.ts';
+import { readRemovals } from './removals.ts';
 import { backlog } from './replication-link.ts';
 import { isUnreadable, offsetOf } from './saved-point.ts';
 import { databasesIn, type Fields, type Server } from './server.ts';
+import { ValueReader } from './value-reader.ts';
 import { WinnerWrites } from './winner-writes.ts';
 
 /** How far before the fork the last SELECT is looked for. */
 const LOOK_BACK_BYTES = 16 << 20;
 const EVICTED = 'the loser has evicted keys, and its backlog shows an eviction as a deletion';
+const WAITED = `${UNACKNOWLEDGED}: a client blocked in WAIT or WAITAOF after it, and may have repeated it at the winner`;
+
+type KeyedWrites = (progress: () => Promise<void>) => AsyncIterable<KeyedWrite>;
 
 export interface Saving {
   readonly context: StepContext;
@@ -67,9 +75,10 @@ async function writeCommands(
 }
 
 async function writeGroups(link: Link, groups: readonly Group[], file: FileWriter, progress: () => void): Promise<void> {
-  for (const { number, transactions, writes, reason, keys: all } of groups) {
+  for (const { number, transactions, writes, reason, keys: all, needs: sources = [] } of groups) {
     const keys = reason === null ? (all as readonly SavedKey[]) : [];
-    writeGroup(file, { number, databases: [...new Set(all.map(({ database }) => database))], transactions, writes, reason, keys });
+    const needs = reason === null ? [...new Set([...sources].map((source) => source.number))] : [];
+    writeGroup(file, { number, databases: [...new Set(all.map(({ database }) => database))], transactions, writes, reason, keys, needs });
     for (const [index, one] of keys.entries()) {
       progress();
       if (actionOf(one) !== 'set') continue;
@@ -101,7 +110,33 @@ function countGroups({ loser, winner, tally }: Saving, groups: readonly Group[])
   );
 }
 
-async function saveGroups(saving: Saving, groups: readonly Group[], fork: Fork, info: Fields): Promise<void> {
+async function traceIds(
+  { context, loser, winner }: Saving,
+  groups: readonly Group[],
+  own: KeyedWrites,
+  writes: WinnerWrites,
+): Promise<void> {
+  const progress = (): void => context.progress(`tracing the ids that ${loser.node} gave out`);
+  const followWinner = (): Promise<void> => {
+    progress();
+    return writes.catchUpIfDue(progress);
+  };
+  await Link.use(loser, (loserLink) =>
+    Link.use(winner, (winnerLink) => {
+      const readers = { loser: new ValueReader(loserLink), winner: new ValueReader(winnerLink) };
+      return linkDependencies(groups, () => own(followWinner), {
+        read: (side, database, command) => readers[side].read(database, command),
+        async refresh() {
+          await writes.catchUp(progress);
+          holdWritten(groups, writes);
+        },
+      });
+    }),
+  );
+  holdWritten(groups, writes);
+}
+
+async function saveGroups(saving: Saving, unordered: readonly Group[], own: KeyedWrites, fork: Fork, info: Fields): Promise<void> {
   const { context, loser, winner, folder, files } = saving;
   const progress = (): void => context.progress(`reading the keys that ${loser.node} has written`);
   const writes = new WinnerWrites(winner, {
@@ -109,11 +144,14 @@ async function saveGroups(saving: Saving, groups: readonly Group[], fork: Fork, 
     offset: fork.position,
     database: await databaseAt(winner, fork, await winner.info()),
   });
-  await findConflicts(groups, [loser, winner], writes, progress);
+  const removals = await readRemovals(winner);
+  await findConflicts(unordered, [loser, winner], writes, progress);
+  if (unordered.some((group) => reasonOf(group) === null)) await traceIds(saving, unordered, own, writes);
   // An evicted key would look like one that a transaction has deleted.
   const doubt = (await loser.info()).evicted_keys === info.evicted_keys ? null : 'the loser evicted keys while they were read';
   const mayBeEvicted = (one: GroupKey): boolean => info.evicted_keys !== '0' && one.wasDeleted;
-  for (const group of groups) group.reason = reasonOf(group) ?? doubt ?? (group.keys.some(mayBeEvicted) ? EVICTED : null);
+  for (const group of unordered) group.reason = reasonOf(group) ?? doubt ?? (group.keys.some(mayBeEvicted) ? EVICTED : null);
+  const groups = orderGroups(unordered);
   const run = (await winner.info()).run_id ?? '';
   const header: SaveHeader = {
     id: randomBytes(8).toString('hex'),
@@ -128,7 +166,7 @@ async function saveGroups(saving: Saving, groups: readonly Group[], fork: Fork, 
   });
   await countGroups(saving, groups);
   const [included, omitted] = await context.files.write(pipeFile, (file) =>
-    writeReapplyFile(context.files.path(groupFile), file, progress),
+    writeReapplyFile(context.files.path(groupFile), removals, file, progress),
   );
   files.push({
     path: groupFile,
@@ -150,17 +188,24 @@ export async function saveCommands(saving: Saving, fork: Fork, info: Fields): Pr
     const used = [...new Set([...databasesIn(info), ...databasesIn(await winner.info())])];
     // Most applications use one database. If only one has keys on either side, it is assumed.
     const assumed = used.length > 1 ? null : (used[0] ?? 0);
-    const own = (database: number | null): AsyncIterable<Transaction> =>
-      transactionsIn(createReadStream(context.files.path(spool)), database);
+    const own = (database: number | null, onWait?: () => void): AsyncIterable<Transaction> =>
+      transactionsIn(createReadStream(context.files.path(spool)), database, undefined, onWait);
     const sorter = new Groups(new KeyFinder(loser), assumed === null ? used : [assumed]);
     let isGuessed = false;
-    for await (const transaction of own(known)) {
+    let [count, unacknowledged] = [0, 0];
+    // The stream shows neither who waited nor the result, so the doubt covers every earlier transaction.
+    const noteWait = (): void => {
+      unacknowledged = count;
+    };
+    for await (const transaction of own(known, noteWait)) {
+      count++;
       context.progress(`reading the commands of ${loser.node}`);
       isGuessed ||= transaction[0]?.database === null;
       await sorter.add(transaction);
     }
     const [groups, byTransaction] = sorter.settle();
-    await saveGroups(saving, groups, fork, info);
+    for (const group of byTransaction.slice(0, unacknowledged)) group.reason ??= WAITED;
+    await saveGroups(saving, groups, (progress) => sorter.keyedWrites(own(known), byTransaction, progress), fork, info);
     await context.files.write(allFile, (file) => writeCommands(own(known ?? assumed), byTransaction, file, tally));
     files.unshift({ path: allFile, use: 'every command since the fork, with its conflict' });
     if (isGuessed)

@@ -3,6 +3,9 @@ import type { RedisAddress } from '../../monitor/index.ts';
 import { RedisConnection, type RedisReply, redisFields } from '../../systems/index.ts';
 import { ServerError, type StepContext } from '../step.ts';
 
+/** The position of the subcommands in an entry of COMMAND. */
+const SUBCOMMANDS = 9;
+
 export type Fields = { readonly [name: string]: string };
 
 /** The user may not run the command, or the server has renamed it. */
@@ -49,6 +52,14 @@ export class Server {
   /** Undefined: this user may not read it. */
   async setting(name: string): Promise<string | undefined> {
     return redisFields((await this.tryCall('CONFIG', 'GET', name)) ?? null)[name];
+  }
+
+  /** The names of the commands that change data, as INFO spells them. Undefined: this user may not list them. */
+  async writeCommands(): Promise<readonly string[] | undefined> {
+    const reply = await this.tryCall('COMMAND');
+    if (reply === undefined) return undefined;
+    const entries = listOf(reply).flatMap((entry) => [entry, ...listOf(listOf(entry)[SUBCOMMANDS])]);
+    return entries.map(listOf).flatMap(([name, , flags]) => (listOf(flags).includes('write') ? [String(name).toLowerCase()] : []));
   }
 
   /** The command as a person types it. */

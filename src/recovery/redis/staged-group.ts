@@ -5,10 +5,11 @@
 import { ServerError } from '../step.ts';
 import type { Word } from './commands.ts';
 import { actionOf, type GroupReader, type SavedGroup, type SavedKey } from './group-file.ts';
-import { CHANGED, markerOf, NOT_RESTORED } from './group-script.ts';
+import { markerOf } from './group-script.ts';
 import { areEqual, haveEqualValues, type KeyState, statesOf } from './key-state.ts';
 import type { Place } from './keys.ts';
 import type { Link } from './link.ts';
+import { CHANGED, NOT_RESTORED } from './reasons.ts';
 import { itemsOf, ReplyError } from './replies.ts';
 
 /** The swap takes some microseconds for each key. */

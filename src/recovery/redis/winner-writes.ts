@@ -5,17 +5,27 @@ import { transactionsIn } from './commands.ts';
 import { namesIn } from './groups.ts';
 import { KeyFinder, type Place } from './keys.ts';
 import { backlog } from './replication-link.ts';
-import { isUnreadable, offsetOf } from './saved-point.ts';
+import { isUnreadable, offsetOf, passesThrough } from './saved-point.ts';
 import type { Server } from './server.ts';
 
 /** Often enough that a busy winner's backlog does not run over. */
 const CATCH_UP_MS = 1000;
+/** The share of the backlog that `reapply` may fill before it is read. */
+const BACKLOG_SHARE = 1 / 8;
 
 /** Where a stream was left. A null database is unknown, and stands for all. */
 export interface StreamPosition {
   readonly id: string;
   readonly offset: number;
   readonly database: number | null;
+}
+
+/** What was read of a stream without a gap, as JSON. */
+export interface Checkpoint {
+  readonly position: StreamPosition;
+  readonly sweeping: string | null;
+  /** The keys that were first seen since the previous checkpoint. */
+  readonly written: readonly (readonly [key: Fact, database: number | null])[];
 }
 
 const factOfKey = (key: Buffer): Fact => factOf(hash('sha1', key));
@@ -26,11 +36,13 @@ export class WinnerWrites {
   hasGap = false;
   /** The names of commands that may have touched any key. */
   sweeping: string | null = null;
+  onCheckpoint: ((checkpoint: Checkpoint) => void) | null = null;
   readonly #winner: Server;
   readonly #finder: KeyFinder;
   /** For each key of interest, the databases in which it was written. */
   readonly #written = new Map<Fact, Set<number | null> | null>();
   #readAtMs = Number.NEGATIVE_INFINITY;
+  #bytesUntilDue = 0;
 
   constructor(winner: Server, from: StreamPosition) {
     this.position = from;
@@ -48,7 +60,22 @@ export class WinnerWrites {
     return databases != null && (databases.has(database) || databases.has(null));
   }
 
+  /** Returns whether the key is tracked, and was not known to be written. */
+  #note(fact: Fact, database: number | null): boolean {
+    const databases = this.#written.get(fact);
+    if (databases === undefined || databases?.has(database) === true) return false;
+    this.#written.set(fact, (databases ?? new Set<number | null>()).add(database));
+    return true;
+  }
+
+  resume({ position, sweeping, written }: Checkpoint): void {
+    this.position = position;
+    this.sweeping = sweeping;
+    for (const [fact, database] of written) this.#note(fact, database);
+  }
+
   async catchUp(progress: () => void): Promise<void> {
+    const written: Checkpoint['written'][number][] = [];
     const info = await this.#winner.info();
     let { database } = this.position;
     const pieces = backlog(this.#winner, this.position.id, this.position.offset, offsetOf(info));
@@ -63,7 +90,7 @@ export class WinnerWrites {
           if (places === null) this.sweeping ??= namesIn(transaction);
           for (const place of places ?? []) {
             const fact = factOfKey(place.key);
-            if (this.#written.has(fact)) this.#written.set(fact, (this.#written.get(fact) ?? new Set<number | null>()).add(place.database));
+            if (this.#note(fact, place.database)) written.push([fact, place.database]);
           }
         }
       }
@@ -72,12 +99,15 @@ export class WinnerWrites {
       [this.hasGap, database] = [true, null];
     }
     // Without a backlog, writes do not move the offset.
-    if (info.repl_backlog_active !== '1') this.hasGap = true;
+    if (info.repl_backlog_active !== '1' || !passesThrough(info, this.position.id, this.position.offset)) this.hasGap = true;
     this.position = { id: info.master_replid ?? '', offset: offsetOf(info), database };
     this.#readAtMs = performance.now();
+    this.#bytesUntilDue = Number(info.repl_backlog_size) * BACKLOG_SHARE;
+    if (!this.hasGap) this.onCheckpoint?.({ position: this.position, sweeping: this.sweeping, written });
   }
 
-  async catchUpIfDue(progress: () => void): Promise<void> {
-    if (performance.now() - this.#readAtMs > CATCH_UP_MS) await this.catchUp(progress);
+  async catchUpIfDue(progress: () => void, sentBytes = 0): Promise<void> {
+    this.#bytesUntilDue -= sentBytes;
+    if (this.#bytesUntilDue < 0 || performance.now() - this.#readAtMs > CATCH_UP_MS) await this.catchUp(progress);
   }
 }

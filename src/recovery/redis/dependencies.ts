@@ -1,0 +1,137 @@
+/**
+ * Links each write to the earlier writes that may have given out an id that it contains. An id comes from a counter, from the name of
+ * a key that may be new, or from a member. If its source is not put back, the winner has given the id out too, or may do so later.
+ * Redis has no schema, so equal numbers count as the same id.
+ */
+import { isUtf8 } from 'node:buffer';
+import { type Command, nameOf } from './commands.ts';
+import { type Allocation, CHANGES_DEADLINE, Counters, type CounterValues } from './counters.ts';
+import type { Group, GroupKey, KeyedWrite } from './groups.ts';
+import { findIds, findIdsInKey, findReferences, isNumber, RangeBlocks } from './identifiers.ts';
+
+/** More sources of one id are joined in a group without writes, which keeps the number of links linear. */
+const MOST_SOURCES = 8;
+const LONGEST_NAME = 256;
+const [UNKNOWN_NUMBER, ANY_COUNTER] = ['unknown number', 'any counter'];
+/** Their arguments are amounts, positions or options, which are not stored. */
+const STORES_NO_ARGUMENT = /^((IN|DE)CRBY|[LX]TRIM|[LR]POP|ZPOPM..|MOVE|COPY|RENAME(NX)?|DEL|UNLINK|\w+STORE)$/;
+
+/** The words after the first key that may be data. */
+function dataOf(command: Command): Command {
+  const name = nameOf(command);
+  if (CHANGES_DEADLINE.test(name) || (STORES_NO_ARGUMENT.test(name) && name !== 'RESTORE')) return [];
+  if (name === 'ZINCRBY') return command.slice(3);
+  return /^(SET|HINCRBY|SETBIT)$/.test(name) ? command.slice(2, 3) : command.slice(2);
+}
+
+class Sources {
+  readonly junctions: Group[] = [];
+  readonly #byId = new Map<string, Group[]>();
+  readonly #blocks = new RangeBlocks();
+  readonly #seenKeys = new Set<GroupKey>();
+  readonly #groupCount: number;
+
+  constructor(groupCount: number) {
+    this.#groupCount = groupCount;
+  }
+
+  #add(id: string, group: Group): void {
+    let sources = this.#byId.get(id) ?? [];
+    if (sources.includes(group)) return;
+    if (sources.length === MOST_SOURCES) {
+      const number = this.#groupCount + this.junctions.length + 1;
+      const junction: Group = { number, transactions: [], keys: [], writes: 0, reason: null, needs: new Set(sources) };
+      this.junctions.push(junction);
+      sources = [junction];
+    }
+    this.#byId.set(id, [...sources, group]);
+  }
+
+  #find(id: string): readonly Group[] {
+    const names = isNumber(id) ? [UNKNOWN_NUMBER, ...this.#blocks.containing(BigInt(id))] : [id];
+    return names.flatMap((name) => this.#byId.get(name) ?? []);
+  }
+
+  addAllocation({ range }: Allocation, group: Group): void {
+    for (const id of range === null ? [UNKNOWN_NUMBER] : this.#blocks.cover(...range)) this.#add(id, group);
+    this.#add(ANY_COUNTER, group);
+  }
+
+  linkReferences({ group, command, keys }: KeyedWrite): void {
+    const link = (id: string): void => {
+      for (const source of this.#find(id)) {
+        if (source === group) continue;
+        group.needs ??= new Set();
+        group.needs.add(source);
+      }
+    };
+    for (const word of [...keys.map(({ key }) => key), ...dataOf(command)]) {
+      const text = word.toString('latin1');
+      // A binary encoding may hide any number.
+      if (!isUtf8(word) || word.some((byte) => byte < 9)) link(ANY_COUNTER);
+      if (text.length <= LONGEST_NAME) link(`key ${text}`);
+      for (const id of findReferences(text)) link(id);
+    }
+  }
+
+  addNames({ group, command, keys }: KeyedWrite): void {
+    let [isCollection, isContested] = [false, false];
+    for (const key of keys) {
+      const name = key.key.toString('latin1');
+      const ids = findIdsInKey(name);
+      isCollection ||= ids.length === 0;
+      isContested ||= key.atFork === undefined;
+      if (/^(DEL|UNLINK)$/.test(nameOf(command))) continue;
+      if (this.#seenKeys.has(key) || key.atFork === 'present' || key.wasPresent) continue;
+      this.#seenKeys.add(key);
+      for (const id of ids) this.#add(id, group);
+      if (ids.length === 0 && name.includes(':')) this.#add(`key ${name}`, group);
+    }
+    for (const word of dataOf(command)) {
+      const text = word.length <= LONGEST_NAME ? word.toString('latin1') : '';
+      if (!isCollection && !(isContested && isNumber(text))) continue;
+      // An index repeats ids that have a source already.
+      for (const id of findIds(text)) if (isContested || this.#find(id).length === 0) this.#add(id, group);
+    }
+  }
+}
+
+/** An MSET is a SET for each key. */
+function splitWrite(write: KeyedWrite): readonly KeyedWrite[] {
+  const { command, keys } = write;
+  if (!/^MSET(NX|EX)?$/.test(nameOf(command))) return [write];
+  const byName = Map.groupBy(keys, ({ key }) => key.toString('latin1'));
+  const writes: KeyedWrite[] = [];
+  for (let at = nameOf(command) === 'MSETEX' ? 2 : 1; at + 1 < command.length; at += 2) {
+    const [key, value] = command.slice(at, at + 2) as [Buffer, Buffer];
+    writes.push({ ...write, command: [Buffer.from('SET'), key, value], keys: byName.get(key.toString('latin1')) ?? [] });
+  }
+  return writes;
+}
+
+/** Sets the `needs` of the groups. Returns the groups without writes that it has added, each after those that it needs. */
+export async function linkDependencies(
+  groups: readonly Group[],
+  writes: () => AsyncIterable<KeyedWrite>,
+  values: CounterValues,
+): Promise<readonly Group[]> {
+  const counters = new Counters();
+  for await (const write of writes())
+    for (const { transaction, command, keys } of splitWrite(write)) {
+      const words = command.map((word) => word.toString('latin1'));
+      for (const key of keys) counters.add(transaction, key, command, words);
+    }
+  const allocations = await counters.allocations(values);
+  const groupOf = new Map(groups.flatMap((group) => group.keys.map((key) => [key, group] as const)));
+  const sources = new Sources(groups.length);
+  let next = 0;
+  for await (const write of writes()) {
+    for (let due = allocations[next]; due !== undefined && due.since <= write.transaction; due = allocations[++next])
+      sources.addAllocation(due, groupOf.get(due.key) as Group);
+    for (const part of splitWrite(write)) {
+      sources.linkReferences(part);
+      sources.addNames(part);
+    }
+  }
+  return sources.junctions;
+}
