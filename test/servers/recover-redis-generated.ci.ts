@@ -1,21 +1,62 @@
 /**
- * Random transactions on both sides of a fork of Redis, a recovery, and a reapply, judged by a ledger that knows nothing of `recover`.
+ * Random settings and transactions on both sides of Redis, a recovery, and a reapply, judged by a ledger that knows nothing of `recover`.
  * Several seeds share a pair of servers, because each recovery leaves a healthy pair.
  */
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runInProcess } from '../../src/cli/testing.ts';
+import { redisFields } from '../../src/systems/index.ts';
 import { type RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
 import type { Stage } from '../../tools/drills/table/stage.ts';
 import { byLevel } from '../support/level.ts';
 import { type Contents, Dice, type Entry, Ledger, populate, randomPlan } from '../support/redis-ledger.ts';
+import { Shop } from '../support/redis-shop.ts';
 import { catchUp, clientOf, nodeOf, pipeReapplyFile, redisPair } from '../support/split-redis.ts';
 
 const SEEDS = byLevel({ test: 3, all: 300 });
 const SEEDS_PER_PAIR = byLevel({ test: 3, all: 20 });
 /** Without pings, only writes move the offset. */
 const SETTINGS = ['repl-ping-replica-period 3600', 'repl-timeout 7200', 'repl-backlog-size 32mb'];
+
+const CHOICES = {
+  appendonly: ['no', 'yes'],
+  maxmemory: ['0', '500mb', '1gb'],
+  'maxmemory-policy': ['noeviction', 'allkeys-lru'],
+  'replica-priority': ['0', '10', '100'],
+  'min-replicas-max-lag': ['0', '3', '10'],
+  'repl-diskless-sync': ['no', 'yes'],
+  'repl-diskless-load': ['disabled', 'swapdb'],
+  'hash-max-listpack-entries': ['0', '128'],
+  rdbcompression: ['no', 'yes'],
+  'lazyfree-lazy-user-del': ['no', 'yes'],
+  masteruser: ['first', 'second'],
+};
+const LOGINS = [
+  'masteruser first',
+  'masterauth secret',
+  ...CHOICES.masteruser.map((user) => `user ${user} on >secret +psync +replconf +ping`),
+];
+
+async function settingsOf(server: RedisServer) {
+  const { replicaof: _new, slaveof: _old, ...settings } = redisFields(await server.call('CONFIG GET *'));
+  return { ...settings, users: await server.call('ACL USERS') };
+}
+
+/** Takes a backup of the winner, restarts both servers, and checks their roles and the loser's settings. */
+async function checkServers(stage: Stage, winner: RedisServer, loser: RedisServer, settings: object) {
+  expect(await settingsOf(loser)).toEqual(settings);
+  const run = (program: string, ...args: string[]) => spawnSync(join(dirname(redisProgram as string), program), args, { encoding: 'utf8' });
+  const backup = stage.path('backup.rdb');
+  expect(run('redis-cli', '-p', `${winner.port}`, '--rdb', backup).status).toBe(0);
+  expect(run('redis-check-rdb', backup).stdout).toContain('RDB looks OK');
+  for (const server of [loser, winner]) await server.kill();
+  for (const server of [winner, loser]) await server.start();
+  await loser.isLinked();
+  expect([(await winner.info()).role, (await loser.info()).master_port]).toEqual(['master', `${winner.port}`]);
+  expect(await settingsOf(loser)).toEqual(settings);
+}
 
 type Outcome = { transactions: number[]; state: string; reason: string | null };
 
@@ -31,7 +72,7 @@ async function reapply(folder: string, isDryRun: boolean) {
 
 const differing = (a: Contents, b: Contents) => [...new Set([...a.keys(), ...b.keys()])].filter((key) => a.get(key) !== b.get(key));
 
-/** The keys that are linked with one of the winner's by any chain of transactions. Nothing else has a reason to be held back. */
+/** The keys that are linked with one of the winner's by any chain of transactions. Only an id is another reason to hold back. */
 function contested(lost: readonly Entry[], kept: readonly Entry[]) {
   const keys = new Set(kept.flatMap((entry) => entry.keys));
   for (const key of keys) for (const entry of lost) if (entry.keys.includes(key)) for (const other of entry.keys) keys.add(other);
@@ -51,6 +92,10 @@ interface Evidence {
 function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded }: Evidence) {
   expect(outcomes.map(({ number }) => number)).toEqual(lost.map((_, i) => i + 1));
   const [doubtful, putBack, leftOut] = [contested(lost, kept), new Set<string>(), new Set<string>()];
+  const withIds = contested(
+    lost,
+    lost.filter(({ commands }) => /\d|payment:/.test(String(commands))),
+  );
   for (const [i, entry] of lost.entries()) {
     const { state, reason } = outcomes[i] as Outcome & { number: number };
     const label = `transaction ${i + 1}, ${state} (${reason}): ${JSON.stringify(entry)}`;
@@ -59,7 +104,7 @@ function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded
     // A stream cannot be built in pieces if entries that are pending in a group were trimmed away.
     if (!isBack && !reason?.endsWith(' exactly'))
       expect(
-        entry.keys.some((key) => doubtful.has(key)),
+        entry.keys.some((key) => (reason?.startsWith('it contains a number') ? withIds : doubtful).has(key)),
         label,
       ).toBe(true);
     for (const key of entry.changed) expect(after.get(key) === (isBack ? loser : before).get(key), `${key} of ${label}`).toBe(true);
@@ -74,6 +119,15 @@ function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded
   expect(differing(before, after).filter((key) => !putBack.has(key) || guarded.includes(key))).toEqual([]);
 }
 
+/** The winner creates and deletes a key that the loser has created, which leaves no trace in its values. */
+async function createAndDelete(winner: Ledger, ofLoser: Contents) {
+  const present = await winner.readAll();
+  const key = [...ofLoser.keys()].sort().findLast((one) => !present.has(one) && !one.includes('order:')) ?? '0 none';
+  const [database, name] = key.split(' ');
+  for (const line of [`SET ${name} 1`, `DEL ${name}`])
+    await winner.run({ database: Number(database), commands: [line.split(' ')], form: 'plain', keys: [key] });
+}
+
 /** Returns the winner, the loser, and how many of how many transactions were put back. */
 async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica: RedisServer) {
   const dice = new Dice(seed);
@@ -84,12 +138,20 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   const write = async (ledger: Ledger, count: number) => {
     for (let i = 0; i < count; i++) await ledger.run(randomPlan(dice, hasFieldDeadlines));
   };
+  for (const server of [winner, loser])
+    for (const [name, values] of Object.entries(CHOICES)) await server.call(`CONFIG SET ${name} ${dice.pick(values)}`);
+  const shop = new Shop(dice);
   await primary.call('FLUSHALL');
+  await shop.open(clients[primary === loser ? 0 : 1]);
   await populate(clients[primary === loser ? 0 : 1], dice);
   await catchUp(stage, replica, primary);
   await replica.call('REPLICAOF NO ONE');
+  await shop.sell(clients[0], own, 2 + dice.below(2));
+  await shop.sell(clients[1], other, dice.pick([0, 0, 1]));
   await write(own, 20 + dice.below(30));
   await write(other, 1 + dice.below(6));
+  await loser.call(`CONFIG SET min-replicas-to-write ${dice.below(2)}`);
+  const settings = await settingsOf(loser);
   const ofLoser = await own.readAll();
   const [root, folder] = [stage.path(`seed-${seed}`), stage.path(`seed-${seed}/1`)];
   const recovery = runInProcess(
@@ -97,22 +159,17 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   );
   for (const marker of ['"step":"save', '"type":"saved"']) {
     await stage.until('the recovery goes on', () => readFileSync(join(folder, 'journal.jsonl'), 'utf8').includes(marker));
-    await write(other, 2);
+    await write(other, seed % 6 === 3 ? 0 : 2);
   }
   const { code, out, err } = await recovery;
   expect(code, out + err).toBe(0);
-  await write(other, dice.below(5));
-  // The winner creates and deletes a key that the loser has created, which leaves no trace in its values.
+  await shop.sell(clients[1], other, dice.pick([0, 0, 1]));
   const usesFile = seed % 3 === 0;
-  const present = await other.readAll();
-  const [database, name] = ([...ofLoser.keys()].find((key) => !present.has(key)) ?? '0 none').split(' ') as [string, string];
-  for (const command of usesFile
-    ? []
-    : [
-        ['SET', name, 1],
-        ['DEL', name],
-      ])
-    await other.run({ database: Number(database), commands: [command], form: 'plain', keys: [`${database} ${name}`] });
+  // After any deletion at the winner, the file puts back very little.
+  if (seed % 6 !== 3) {
+    await write(other, dice.below(5));
+    await createAndDelete(other, ofLoser);
+  }
   const before = await other.readAll();
   await reapply(folder, true);
   expect(differing(before, await other.readAll()), 'a dry run').toEqual([]);
@@ -121,8 +178,11 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   const after = await other.readAll();
   // The file sees only values, so for it a key that is again as the loser found it counts as unchanged.
   const changesOf = (key: string) => other.entries.filter(({ changed }) => changed.includes(key)).length;
-  const guarded = other.entries.flatMap(({ changed }) => changed).filter((key) => !usesFile || changesOf(key) === 1);
+  const guarded = other.entries.flatMap(({ changed }) => changed).filter((key) => !usesFile || changesOf(key) === 1 || !before.has(key));
   judge({ lost: own.entries, kept: other.entries, outcomes, contents: [ofLoser, before, after], guarded });
+  expect(await shop.findViolations(clients[1])).toEqual([]);
+  await shop.sell(clients[1], other, 3);
+  expect(await shop.findViolations(clients[1]), 'after further orders').toEqual([]);
   for (const [database, name] of differing(before, after).map((key) => key.split(' ') as [string, string]))
     await clients[1].pipeline().select(database).del(name).exec();
   const emptied = await other.readAll();
@@ -130,13 +190,17 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   expect((await reapply(folder, false)).filter(({ state }) => state === 'applied')).toEqual([]);
   expect(differing(emptied, await other.readAll()), 'a second reapply').toEqual([]);
   for (const client of clients) client.disconnect();
+  await checkServers(stage, winner, loser, settings);
+  await loser.call('CONFIG SET min-replicas-to-write 0');
   return [winner, loser, outcomes.filter(({ reason }) => reason === null).length, outcomes.length] as const;
 }
 
 describe.skipIf(redisProgram === null)('random transactions on both sides of Redis (needs redis-server)', { timeout: 1_800_000 }, () => {
   for (let first = 1; first <= SEEDS; first += SEEDS_PER_PAIR)
-    it(`seeds ${first} to ${first + SEEDS_PER_PAIR - 1}: each is put back whole or reported, and no deleted key returns`, async () => {
-      let { stage, loser: primary, winner: replica } = await redisPair(...SETTINGS);
+    it(`seeds ${first} to ${first + SEEDS_PER_PAIR - 1}: each is put back whole or reported, and no deleted key returns`, async ({
+      annotate,
+    }) => {
+      let { stage, loser: primary, winner: replica } = await redisPair(...SETTINGS, ...LOGINS);
       let [putBack, all] = [0, 0];
       for (let seed = first; seed < first + SEEDS_PER_PAIR; seed++) {
         const result = await runSeed(stage, seed, primary, replica).catch((error: Error) => {
@@ -144,6 +208,7 @@ describe.skipIf(redisProgram === null)('random transactions on both sides of Red
         });
         [primary, replica, putBack, all] = [result[0], result[1], putBack + result[2], all + result[3]];
       }
+      await annotate(`${putBack} of ${all} were put back`);
       expect(putBack / all, `${putBack} of ${all} were put back`).toBeGreaterThan(0.4);
       expect(all - putBack).toBeGreaterThan(0);
     });

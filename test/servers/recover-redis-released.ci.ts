@@ -1,14 +1,16 @@
 /**
- * A recovery of Redis that release 0343bf1b left interrupted after its save. The test puts live servers into the recorded state, and
+ * Recoveries of Redis that earlier releases wrote. Each test puts live servers into the recorded state, and
  * replaces the recorded ports, ids and positions with theirs. The saved files keep their bytes, so that their checksums hold.
  */
 import { appendFileSync, cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { runInProcess } from '../../src/cli/testing.ts';
 import { FENCE_REPLICAS } from '../../src/monitor/index.ts';
-import { savedRecoveryIn } from '../../src/recovery/index.ts';
-import { redisProgram } from '../../tools/drills/table/redis-servers.ts';
-import { nodeOf, redisPair } from '../support/split-redis.ts';
+import { savedRecoveryActions, savedRecoveryIn } from '../../src/recovery/index.ts';
+import { RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
+import { stageOfTest } from '../support/split-postgres.ts';
+import { clientOf, nodeOf, redisPair } from '../support/split-redis.ts';
 
 async function interruptedPair() {
   const pair = await redisPair();
@@ -62,5 +64,42 @@ describe.skipIf(redisProgram === null)('a Redis recovery of release 0343bf1b (ne
     const { code, out, err } = await recover('--apply');
     expect(code, out + err).toBe(0);
     expect(copies()).toEqual([`saved/127.0.0.1+${loser.port}/dump.rdb`]);
+  });
+});
+
+describe.skipIf(redisProgram === null)('a Redis recovery of release 034662f3 (needs redis-server)', { timeout: 120_000 }, () => {
+  it('opens with its copy and its ledger, and is put back by the current rules', async () => {
+    const stage = stageOfTest();
+    const folder = stage.path('recovery');
+    cpSync(new URL('../released/recovery-2/redis', import.meta.url), folder, { recursive: true });
+    cpSync(new URL('../released/recovery-2/redis-winner.rdb', import.meta.url), stage.path('dump.rdb'));
+    const winner = await RedisServer.primary(stage, `dir ${stage.folder}`);
+    const loser = await winner.replica();
+    const saved = savedRecoveryIn(folder);
+    for (const { digests } of saved.journal.kept) expect(await saved.files.firstChanged(digests, () => {})).toBe(null);
+    const port = await stage.ports.take();
+    for (const { copy } of saved.journal.copies) {
+      const opened = await savedRecoveryActions.redis?.openCopy?.({ folder: saved, copy, port, environment: process.env, progress() {} });
+      stage.atEnd(() => opened?.close());
+    }
+    const keys = ['note', 'greeting', 'ids', 'order:41', 'payment:ann'];
+    expect(await clientOf(stage, { port }).mget(keys)).toEqual(['kept', 'hello', '41', 'ann', '41']);
+
+    const node = '127.0.0.1:31351';
+    const remember = (key: string, value: unknown) =>
+      appendFileSync(join(folder, 'journal.jsonl'), `${JSON.stringify({ at: new Date().toISOString(), type: 'fact', key, value })}\n`);
+    remember('addresses', { [node]: `redis://${nodeOf(loser)}` });
+    const { master_replid: id, master_repl_offset: offset } = await winner.info();
+    const checkpoint = { position: { id, offset: Number(offset), database: 0 }, sweeping: null, written: [] };
+    writeFileSync(join(folder, 'saved/127.0.0.1+31351/winner-writes.jsonl'), `${JSON.stringify(checkpoint)}\n`);
+    const reapply = async () => JSON.parse((await runInProcess(`recover reapply ${folder} redis://${nodeOf(winner)} --apply --json`)).out);
+    // A loser that has restarted cannot show that no client waited.
+    expect((await reapply()).notPutBack.transactions).toEqual({ conflict: 2, unacknowledged: 2 });
+    remember(`save of ${node}`, { run: (await loser.info()).run_id });
+    expect(await reapply()).toMatchObject({
+      transactions: { applied: 1, earlier: 1 },
+      notPutBack: { transactions: { conflict: 2, 'shared-number': 1 } },
+    });
+    expect(await clientOf(stage, winner).mget(keys)).toEqual(['kept', 'hello', '41', 'bob', null]);
   });
 });

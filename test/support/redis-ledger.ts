@@ -10,6 +10,8 @@ type Words = readonly (string | number)[];
 export const DATABASES = [0, 1, 7];
 const TYPES = ['string', 'list', 'set', 'zset', 'hash', 'stream'] as const;
 const KEYS_PER_TYPE = 9;
+/** Names have no digits, which `reapply` would take for ids. */
+const letter = (index: number) => (index < 26 ? String.fromCharCode(97 + index) : String(index));
 const FAR_MS = 4_000_000_000_000;
 
 export class Dice {
@@ -45,7 +47,7 @@ const line = (text: string): Words => text.split(' ');
 
 /** `key` names a key of the command's database, and `far` one of another. */
 function commandsOf(dice: Dice, key: (type: string) => string, far: (name: string) => number, hasFieldDeadlines: boolean) {
-  const v = () => `v${dice.below(6)}`;
+  const v = () => `v${letter(dice.below(6))}`;
   const [s, l, t, z, h, x] = TYPES.map((type) => () => key(type)) as [Name, Name, Name, Name, Name, Name];
   const any = () => key(dice.pick(TYPES));
   const same = (make: (a: string, b: string) => string) => () => {
@@ -99,7 +101,7 @@ function commandsOf(dice: Dice, key: (type: string) => string, far: (name: strin
 export function randomPlan(dice: Dice, hasFieldDeadlines: boolean): Plan {
   const [database, keys] = [dice.pick(DATABASES), new Set<string>()];
   const key = (type: string) => {
-    const name = `${type}:${dice.below(KEYS_PER_TYPE)}`;
+    const name = `${type}:${letter(dice.below(KEYS_PER_TYPE))}`;
     keys.add(`${database} ${name}`);
     return name;
   };
@@ -119,13 +121,15 @@ export async function populate(client: Redis, dice: Dice) {
   const pipeline = client.pipeline();
   for (const database of DATABASES)
     for (let i = 0; i < KEYS_PER_TYPE - 2; i++) {
-      const members = () => Array.from({ length: dice.below(25) === 0 ? 1200 : 3 }, (_, n) => `v${n}`);
-      pipeline.select(database).set(`string:${i}`, dice.below(40) === 0 ? 'x'.repeat(300_000) : i);
-      pipeline.rpush(`list:${i}`, ...members()).sadd(`set:${i}`, members());
-      pipeline.zadd(`zset:${i}`, ...members().flatMap((name, n) => [n / 3, name]));
-      pipeline.hset(`hash:${i}`, ...members().flatMap((name, n) => [name, n]));
-      for (const name of members()) pipeline.xadd(`stream:${i}`, '*', 'f', name);
-      pipeline.xgroup('CREATE', `stream:${i}`, 'g', 0).xreadgroup('GROUP', 'g', 'first', 'COUNT', 1, 'STREAMS', `stream:${i}`, '>');
+      const members = () => Array.from({ length: dice.below(25) === 0 ? 1200 : 3 }, (_, n) => `v${letter(n)}`);
+      pipeline.select(database).set(`string:${letter(i)}`, dice.below(40) === 0 ? 'x'.repeat(300_000) : i);
+      pipeline.rpush(`list:${letter(i)}`, ...members()).sadd(`set:${letter(i)}`, members());
+      pipeline.zadd(`zset:${letter(i)}`, ...members().flatMap((name, n) => [n / 3, name]));
+      pipeline.hset(`hash:${letter(i)}`, ...members().flatMap((name, n) => [name, n]));
+      for (const name of members()) pipeline.xadd(`stream:${letter(i)}`, '*', 'f', name);
+      pipeline
+        .xgroup('CREATE', `stream:${letter(i)}`, 'g', 0)
+        .xreadgroup('GROUP', 'g', 'first', 'COUNT', 1, 'STREAMS', `stream:${letter(i)}`, '>');
     }
   await pipeline.exec();
 }

@@ -8,7 +8,7 @@ import type { StepContext } from '../step.ts';
 import { defectOfRdb } from './rdb.ts';
 import { fullCopy } from './replication-link.ts';
 import { type Point, pointOf } from './saved-point.ts';
-import { isDenied, type Server } from './server.ts';
+import { isDenied, Server } from './server.ts';
 
 const COPY = 'dump.rdb';
 export const COPY_USE = 'all its data; `lightcone recover open` serves them read-only';
@@ -37,12 +37,13 @@ async function download(context: StepContext, loser: Server, file: string): Prom
       progress();
     };
     let hasEnded = false;
+    const observer = new Server(loser.address, loser.timeoutMs);
     // A server whose snapshot hangs keeps the connection alive for ever.
     const watchdog = context
       .until(`${loser.node} sends its snapshot`, async () => {
         if (hasEnded || bytes > 0) return true;
-        const keys = Number((await loser.info()).current_save_keys_processed ?? 0);
-        return { text: `it has written ${keys} keys`, remaining: -keys };
+        const keys = Number((await observer.info()).current_save_keys_processed ?? 0);
+        return { text: `it has written ${keys} keys`, remaining: Number.MAX_SAFE_INTEGER - keys };
       })
       .catch((error: unknown) => stalled.abort(error));
     try {
@@ -50,6 +51,7 @@ async function download(context: StepContext, loser: Server, file: string): Prom
     } finally {
       hasEnded = true;
       await watchdog;
+      observer.close();
     }
   });
   // The file may have no checksum of its own.

@@ -100,7 +100,11 @@ class Sources {
 function splitWrite(write: KeyedWrite): readonly KeyedWrite[] {
   const { command, keys } = write;
   if (!/^MSET(NX|EX)?$/.test(nameOf(command))) return [write];
-  const byName = Map.groupBy(keys, ({ key }) => key.toString('latin1'));
+  const byName = new Map<string, GroupKey[]>();
+  for (const key of new Set(keys)) {
+    const name = key.key.toString('latin1');
+    byName.set(name, [...(byName.get(name) ?? []), key]);
+  }
   const writes: KeyedWrite[] = [];
   for (let at = nameOf(command) === 'MSETEX' ? 2 : 1; at + 1 < command.length; at += 2) {
     const [key, value] = command.slice(at, at + 2) as [Buffer, Buffer];

@@ -69,7 +69,10 @@ async function prepareUpgrade(
   const holdAll = (reason: string) => (group: SavedGroup) => [{ ...group, reason: group.reason ?? reason }];
   if (await mayHaveWaited(request, node)) return holdAll(WAITS_UNKNOWN);
   const progress = (): void => request.progress(`reading the commands of ${node}`);
-  const saved = await GroupReader.read(path, (_, reader) => Array.fromAsync(reader.groups()));
+  const saved: SavedGroup[] = [];
+  await GroupReader.read(path, async (_, reader) => {
+    for await (const group of reader.groups()) saved.push(group);
+  });
   const transactions = (): AsyncIterable<Transaction> => readTransactions(join(dirname(path), 'commands.jsonl'));
   const sorter = new Groups(new KeyFinder(winner), saved[0]?.databases ?? []);
   for await (const transaction of transactions()) {

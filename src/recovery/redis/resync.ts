@@ -42,7 +42,7 @@ async function follows(server: Server, winner: Server): Promise<true | Pending> 
   const phases = [other.current_save_keys_processed, own.master_sync_read_bytes, own.loading_loaded_bytes].map((done) => Number(done ?? 0));
   const phase = phases.findLastIndex((done) => done > 0);
   const text = phase < 1 ? `${winner.node} has sent no snapshot yet` : `it has ${phase === 1 ? 'copied' : 'loaded'} ${phases[phase]} bytes`;
-  return { text, remaining: -(phase * 2 ** 48 + (phases[phase] ?? 0)) };
+  return { text, remaining: (phases.length - phase) * 2 ** 48 - (phases[phase] ?? 0) };
 }
 
 /** A replica that cannot load a snapshot asks for the next at once, so a failed resync detaches it. */
