@@ -67,10 +67,12 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
       input,
       encoding: 'utf8',
     });
-    expect(replay.stdout).toContain('errors: 3');
+    expect(replay.stdout).toContain('errors: 6');
+    // An EXPIRE may delete, so the file leaves the three new keys to the command.
+    expect(replay.stderr.match(/created and deleted/g)).toHaveLength(3);
     expect(replay.stderr).toContain('1 of the transactions need `lightcone recover reapply`');
     expect((await runInProcess(`recover reapply ${folder} --apply`)).out).toContain(
-      '1 transaction put back, 5 put back earlier, 7 skipped',
+      '4 transactions put back, 2 put back earlier, 7 skipped',
     );
     expect(replay.stderr).toContain('skipped, because it has changed since it was saved: "raced"');
     expect(await other.mget('session', 'raced', 'moved')).toEqual(['kept', 'winner', null]);

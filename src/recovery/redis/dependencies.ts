@@ -65,11 +65,12 @@ class Sources {
         group.needs.add(source);
       }
     };
+    const names = new Set(keys.map(({ key }) => key.toString('latin1')));
     for (const word of [...keys.map(({ key }) => key), ...dataOf(command)]) {
       const text = word.toString('latin1');
       // A binary encoding may hide any number.
       if (!isUtf8(word) || word.some((byte) => byte < 9)) link(ANY_COUNTER);
-      if (text.length <= LONGEST_NAME) link(`key ${text}`);
+      if (text.length <= LONGEST_NAME && !names.has(text)) link(`key ${text}`);
       for (const id of findReferences(text)) link(id);
     }
   }
