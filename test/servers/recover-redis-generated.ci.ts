@@ -94,7 +94,7 @@ function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded
   const [doubtful, putBack, leftOut] = [contested(lost, kept), new Set<string>(), new Set<string>()];
   const withIds = contested(
     lost,
-    lost.filter(({ commands }) => /\d|payment:/.test(String(commands))),
+    lost.filter(({ commands }) => /\d|payment:|XADD/.test(String(commands))),
   );
   for (const [i, entry] of lost.entries()) {
     const { state, reason } = outcomes[i] as Outcome & { number: number };

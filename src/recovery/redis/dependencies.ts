@@ -14,12 +14,17 @@ const MOST_SOURCES = 8;
 const LONGEST_NAME = 256;
 const [UNKNOWN_NUMBER, ANY_COUNTER] = ['unknown number', 'any counter'];
 /** Their arguments are amounts, positions or options, which are not stored. */
-const STORES_NO_ARGUMENT = /^((IN|DE)CRBY|[LX]TRIM|[LR]POP|ZPOPM..|MOVE|COPY|RENAME(NX)?|DEL|UNLINK|\w+STORE)$/;
+const STORES_NO_ARGUMENT = /^((IN|DE)CRBY|[LX]TRIM|X(CLAIM|GROUP|ACK|SETID|DEL)|[LR]POP|ZPOPM..|MOVE|COPY|RENAME(NX)?|DEL|UNLINK|\w+STORE)$/;
 
 /** The words after the first key that may be data. */
 function dataOf(command: Command): Command {
   const name = nameOf(command);
   if (CHANGES_DEADLINE.test(name) || (STORES_NO_ARGUMENT.test(name) && name !== 'RESTORE')) return [];
+  if (name === 'XADD') {
+    // The id follows the options. Its sequence number, which is mostly 0, identifies nothing by itself.
+    const at = command.findIndex((word, i) => i > 1 && /^\d+-\d+$/.test(word.toString('latin1')));
+    if (at > 0) return [Buffer.from(String(command[at]).replace(/(?<=^\d{13})-\d+$/, '')), ...command.slice(at + 1)];
+  }
   if (name === 'ZINCRBY') return command.slice(3);
   return /^(SET|HINCRBY|SETBIT)$/.test(name) ? command.slice(2, 3) : command.slice(2);
 }
