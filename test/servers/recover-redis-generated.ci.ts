@@ -66,7 +66,9 @@ async function reapply(folder: string, isDryRun: boolean) {
   expect(code, out + err).toBe(0);
   const lines = readFileSync(join(folder, isDryRun ? 'reapply-dry-run.jsonl' : 'reapply.jsonl'), 'utf8').split('\n');
   const outcomes = lines.slice(0, -1).map((line) => JSON.parse(line) as Outcome);
-  const all = outcomes.flatMap(({ transactions, state, reason }) => transactions.map((number) => ({ number, state, reason })));
+  const all = outcomes.flatMap(({ transactions, state, reason }) =>
+    transactions.map((number) => ({ number, transactions, state, reason })),
+  );
   return all.sort((a, b) => a.number - b.number);
 }
 
@@ -97,14 +99,17 @@ function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded
     lost.filter(({ commands }) => /\d|payment:|XADD/.test(String(commands))),
   );
   for (const [i, entry] of lost.entries()) {
-    const { state, reason } = outcomes[i] as Outcome & { number: number };
+    const { transactions, state, reason } = outcomes[i] as Outcome & { number: number };
     const label = `transaction ${i + 1}, ${state} (${reason}): ${JSON.stringify(entry)}`;
     const isBack = state === 'applied' || state === 'earlier';
     if (!isBack) expect(reason, label).toBeTypeOf('string');
+    // Transactions whose ids refer to each other form one group, and share its conflicts.
+    const sharesConflict = transactions.some((number) => lost[number - 1]?.keys.some((key) => doubtful.has(key)));
+    const isHeldById = sharesConflict || reason?.startsWith('it contains a number');
     // A stream cannot be built in pieces if entries that are pending in a group were trimmed away.
     if (!isBack && !reason?.endsWith(' exactly'))
       expect(
-        entry.keys.some((key) => (reason?.startsWith('it contains a number') ? withIds : doubtful).has(key)),
+        entry.keys.some((key) => doubtful.has(key) || (isHeldById && withIds.has(key))),
         label,
       ).toBe(true);
     for (const key of entry.changed) expect(after.get(key) === (isBack ? loser : before).get(key), `${key} of ${label}`).toBe(true);

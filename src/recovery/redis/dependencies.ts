@@ -14,7 +14,8 @@ const MOST_SOURCES = 8;
 const LONGEST_NAME = 256;
 const [UNKNOWN_NUMBER, ANY_COUNTER] = ['unknown number', 'any counter'];
 /** Their arguments are amounts, positions or options, which are not stored. */
-const STORES_NO_ARGUMENT = /^((IN|DE)CRBY|[LX]TRIM|X(CLAIM|GROUP|ACK|SETID|DEL)|[LR]POP|ZPOPM..|MOVE|COPY|RENAME(NX)?|DEL|UNLINK|\w+STORE)$/;
+const STORES_NO_ARGUMENT =
+  /^((IN|DE)CRBY|[LX]TRIM|X(CLAIM|GROUP|ACK|SETID|DEL)|[LR]POP|ZPOPM..|MOVE|COPY|RENAME(NX)?|DEL|UNLINK|\w+STORE)$/;
 
 /** The words after the first key that may be data. */
 function dataOf(command: Command): Command {
