@@ -9,6 +9,7 @@ import { about, accountsOf, type BankCommand, type BankEvent, bank } from '../..
 import {
   type Event,
   type EventStore,
+  eventId,
   importEvents,
   type OpenOptions,
   openEngine,
@@ -78,6 +79,24 @@ async function expectShop(where: string, order: readonly number[]): Promise<void
   expect(await (where.endsWith('.db') ? verifyFile : verifyDatabase)(where)).toEqual({ events: order.length + 1, problem: null });
 }
 
+/** The samples have the amounts 1, 2 and 4. The subscription mail has had 1 and 2, and the cursor stands after 1. */
+async function expectIdentities(where: string, engine: 'file' | 'postgres'): Promise<void> {
+  const { ids, cursor } = JSON.parse(sample('events-2-identities/identities.json').toString())[engine];
+  const store = open(where);
+  const events = await all(store.read());
+  expect([cents(events), events.map(eventId)]).toEqual([[1, 2, 4], ids]);
+  const follower = store.follow({}, { cursor });
+  expect((await follower.next()).value).toEqual(events[1]);
+  await follower.return();
+  await store.append('ann', paid(8));
+  expect(cents(await delivered(store, 'mail', 2))).toEqual([4, 8]);
+}
+
+it('a file of 034662f3 keeps the ids of its events, its checkpoint and its cursors', async () => {
+  writeFileSync(join(folder, 'identities.db'), gunzipSync(sample('events-2-identities/shop.db.gz')));
+  await expectIdentities(join(folder, 'identities.db'), 'file');
+});
+
 describe('files that c06e937 wrote', () => {
   it('a store opens whole and continues', async () => {
     writeFileSync(join(folder, 'shop.db'), gunzipSync(sample('events-1-shop.db.gz')));
@@ -123,6 +142,10 @@ describe.skipIf(!hasPostgres)('PostgreSQL (needs its server: npx lightcone docto
       const address = await database();
       await importEvents(address, eachOf(sample('events-2-shop.jsonl').toString().split('\n')));
       await expectShop(address, [1, 2, 4, 8, 16]);
+    });
+
+    it('a dump of 034662f3 keeps the ids of its events, its checkpoint and its cursors', async () => {
+      await expectIdentities(await database(sample('events-2-identities/shop.sql').toString()), 'postgres');
     });
 
     it('events that c06e937 appended after a restore move behind the older ones', async () => {

@@ -55,10 +55,12 @@ it('a run that release c06e937 saved repeats on the stand-in', async () => {
 });
 
 it.each([
-  ['write-ahead-log', 'write-ahead-log/hasty.ts'],
-  ['locked-notes', 'locked-notes/program.ts'],
-  ['write-skew', 'races/write-skew/program.ts'],
-])('the run of %s that release 0343bf1b saved repeats its violation', async (name, example) => {
+  ['write-ahead-log', '0343bf1b', 'write-ahead-log/hasty.ts'],
+  ['locked-notes', '0343bf1b', 'locked-notes/program.ts'],
+  ['write-skew', '0343bf1b', 'races/write-skew/program.ts'],
+  ['job-twice', '034662f3', 'races/job-twice/program.ts'],
+  ['lost-lock', '034662f3', 'replicas/lost-lock/program.ts'],
+])('the run of %s that release %s saved repeats its violation', async (name, _release, example) => {
   const file = `test/released/program-runs-1/${name}.json`;
   const saved = JSON.parse(readFileSync(join(root, file), 'utf8'));
   const { code, out } = await lightcone(`simulate ./examples/${example} --scenario ${file} --json`);
