@@ -23,8 +23,15 @@ async function freePorts(count: number): Promise<number[]> {
 }
 
 /** The machine with the folder `name`. `port` is its own among `ports`. */
-async function up(name: string, port: number | undefined, ports: readonly number[], restore?: string) {
-  const options = { dir: `${root}/${name}`, port, peers: ports.map((each) => `127.0.0.1:${each}`), restore, electionTimeoutMs: 300 };
+async function up(name: string, port: number | undefined, ports: readonly number[], restore?: string, abandoned?: string[]) {
+  const options = {
+    abandoned,
+    dir: `${root}/${name}`,
+    port,
+    peers: ports.map((each) => `127.0.0.1:${each}`),
+    restore,
+    electionTimeoutMs: 300,
+  };
   const folder = await ClusterFolder.open(options, { nodes: 3, port: 2379 });
   const [stopper, client] = [new AbortController(), new RawClient(`http://127.0.0.1:${port}`)];
   let said = '';
@@ -42,7 +49,18 @@ async function up(name: string, port: number | undefined, ports: readonly number
   onTestFinished(stop);
   const says = (text: string) => expect.poll(() => said, PATIENT).toContain(text);
   const listed = async () => (await client.call(methods.memberList, {})).members?.map(({ ID, peerURLs }) => `${ID} ${peerURLs}`);
-  return { client, stop, says, listed, said: () => said, page: (path: string) => fetch(`http://127.0.0.1:${port}${path}`) };
+  const price = async () => (await client.call(methods.range, { key: 'price' })).kvs?.[0]?.value;
+  const setPrice = (value: string) => client.call(methods.put, { key: 'price', value });
+  return {
+    price,
+    setPrice,
+    client,
+    stop,
+    says,
+    listed,
+    said: () => said,
+    page: (path: string) => fetch(`http://127.0.0.1:${port}${path}`),
+  };
 }
 type Machine = Awaited<ReturnType<typeof up>>;
 
@@ -130,4 +148,95 @@ it('with --restore in the command, a folder of the old store gives way to the re
   const renamed = await up('returned', ports[2], ports, `${backup}-renamed`);
   await renamed.says('is ready');
   expect([renamed.said(), setAside('returned').length]).toEqual([expect.stringContaining('the store of its folder is running'), 1]);
+});
+
+const storeIdOf = (member: string): string => JSON.parse(readFileSync(`${root}/${member}/member.json`, 'utf8')).clusterId;
+
+/** Three stopped machines whose store has this price. */
+async function stoppedStore(name: string, ports: readonly number[], price: string): Promise<void> {
+  const machines = await upAll(name, ports);
+  await machines[0].setPrice(price);
+  await Promise.all(machines.map((machine) => machine.price()));
+  await stopAll(machines);
+}
+
+it('a lost store stops when its successor calls from a new address, stays down without it, and then joins it', SLOW, async () => {
+  const [a, b, c, d] = (await freePorts(4)) as [number, number, number, number];
+  await stoppedStore('ancestor', [a, b, c], 'old');
+  await writeFile(`${root}/ancestor.backup`, (await backUpFolder(`${root}/ancestor/0`, () => {})).bytes);
+  await stopAll(await upAll('successor', [d], `${root}/ancestor.backup`));
+  let successor = await up('successor/0', d, [b, c, d]);
+  await successor.says('is ready');
+  await successor.setPrice('new');
+  const first = await up('ancestor/1', b, [a, b, c]);
+  await first.says('was restored from its backup, and has replaced it');
+  await stopAll([successor, first]);
+
+  const returned = [await up('ancestor/1', b, [b, c, d]), await up('ancestor/2', c, [b, c, d])];
+  await Promise.all(returned.map(({ says }) => says('and does not serve')));
+  expect([...setAside('ancestor/1'), ...setAside('ancestor/2')]).toEqual([]);
+  successor = await up('successor/0', d, [b, c, d]);
+  await Promise.all(returned.map(({ says }) => says('is ready')));
+  expect(await Promise.all(returned.map(({ price }) => price()))).toEqual(['new', 'new']);
+  expect(setAside('successor/0')).toEqual([]);
+});
+
+it('a blank store stops when the first volume returns, and joins the store with the data', SLOW, async () => {
+  const ports = await freePorts(3);
+  await stoppedStore('volume', ports, '42');
+  const blank = await upAll('unmounted', ports);
+  await blank[0].stop();
+  await up('volume/0', ports[0], ports);
+  await expect.poll(() => blank[1].said() + blank[2].said(), PATIENT).toContain('this store has no data');
+  await blank[1].stop();
+  await up('volume/1', ports[1], ports);
+  await expect.poll(blank[2].said, PATIENT).toMatch(/as member 4[\s\S]*is ready/);
+  await expect.poll(blank[2].price, PATIENT).toBe('42');
+  expect([...setAside('volume/0'), ...setAside('volume/1')]).toEqual([]);
+});
+
+it('a folder with writes, intact or damaged, gives way to an unrelated majority only with --abandon', SLOW, async () => {
+  const ports = await freePorts(3);
+  await stoppedStore('kept', ports, 'kept');
+  const id = storeIdOf('kept/0/n1');
+  const others = await upAll('unrelated', ports);
+  await others[1].setPrice('unrelated');
+  await others[0].stop();
+  const intact = await up('kept/0', ports[0], ports);
+  await intact.says(`--abandon ${id}`);
+  await expect.poll(async () => (await others[1].page('/health/consensus')).text(), PATIENT).toContain(`holds store ${id}`);
+  await intact.stop();
+  for (const name of ['member.json', 'founding']) writeFileSync(`${root}/kept/0/n1/${name}`, '');
+  const damaged = await up('kept/0', ports[0], ports);
+  await damaged.says(`keeps its folder of store ${id}`);
+  await damaged.stop();
+  expect(setAside('kept/0')).toEqual([]);
+  const abandoned = await up('kept/0', ports[0], ports, undefined, [id]);
+  await abandoned.says('is ready');
+  expect([await abandoned.price(), setAside('kept/0').length]).toEqual(['unrelated', 1]);
+});
+
+it('the folders and the backup of release 034662f3 open whole, and the operator chooses between their two stores', SLOW, async () => {
+  cpSync(`${import.meta.dirname}/../released/store-peers-1`, `${root}/released`, { recursive: true });
+  const ports = await freePorts(3);
+  const expectSample = async ({ client, price }: Machine): Promise<void> => {
+    expect(await price()).toBe('2');
+    expect((await client.call(methods.range, { key: 'price', revision: 2 })).kvs).toMatchObject([{ value: '1' }]);
+    expect((await client.call(methods.range, { key: 'leased' })).kvs).toMatchObject([{ value: 'held', lease: 7n }]);
+  };
+  const released = await upAll('released', ports);
+  await Promise.all(released.map(expectSample));
+  await stopAll(released);
+  const [restored] = await upAll('from-released', ports.slice(0, 1), `${root}/released/offline.backup`);
+  await expectSample(restored);
+
+  const start = (abandoned: string[]) => Promise.all([1, 2].map((at) => up(`released/${at}`, ports[at], ports, undefined, abandoned)));
+  const inDoubt = await start([]);
+  await Promise.all(inDoubt.map(({ says }) => says('was restored later, and may have replaced it')));
+  await Promise.all(inDoubt.map(({ says }) => says('and does not serve')));
+  await stopAll([restored, ...inDoubt]);
+  const resumed = await start([storeIdOf('from-released/0/n1')]);
+  await Promise.all(resumed.map(({ says }) => says('is ready')));
+  await Promise.all(resumed.map(expectSample));
+  expect([...setAside('released/1'), ...setAside('released/2')]).toEqual([]);
 });

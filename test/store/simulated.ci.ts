@@ -20,7 +20,13 @@ it(`${seeds} seeds with the faults of machines and operators keep one cluster, o
   if (seeds > 100) expect((await run(1, 50)).hash).toBe((await run(1, 50)).hash);
 });
 
-const released = ['empty-first-member-founds', 'lock-checked-on-a-timer', 'restore-grants-at-once'];
+const released = [
+  'empty-first-member-founds',
+  'lock-checked-on-a-timer',
+  'restore-grants-at-once',
+  'restored-store-yields',
+  'blank-majority-displaces-data',
+];
 
 it.each(byLevel({ test: released, all: Object.keys(mutants) }))('the mutant %s is found', async (name) => {
   const { seed, invariant } = mutants[name] as (typeof mutants)[string];

@@ -30,6 +30,12 @@ function tlsFiles(args: Arguments): TlsFiles | undefined {
   return undefined;
 }
 
+function parseStoreId(text: string): string {
+  if (!/^[\da-f]{1,16}$/i.test(text))
+    throw usageError(`--abandon ${JSON.stringify(text)} is not the id of a store: give the hexadecimal id from the log`);
+  return BigInt(`0x${text}`).toString(16);
+}
+
 function describe(event: MemberEvent, pid: number | undefined): string | null {
   switch (event.kind) {
     case 'log':
@@ -133,6 +139,10 @@ async function run(args: Arguments, io: Io): Promise<number> {
     peers: args.texts('peers').flatMap((list) => list.split(',')),
     restore: args.text('restore'),
     restoreWaitSeconds: args.integer('restore-wait-s'),
+    abandoned: args
+      .texts('abandon')
+      .flatMap((ids) => ids.split(','))
+      .map(parseStoreId),
     tls: tlsFiles(args),
     electionTimeoutMs: args.integer('election-timeout-ms'),
     quotaBytes: quotaMb * MB,
@@ -180,6 +190,13 @@ export const upVerb: Verb = {
     { name: 'join', kind: 'text', value: 'URL', repeats: true, summary: 'a member of a running store, to which these are added' },
     { name: 'restore', kind: 'text', value: 'FILE', excludes: ['join'], summary: 'begin a new store with the data of a backup' },
     integer('restore-wait-s', [0, 86_400], 'how long a restored store grants no lock; default: its longest lock, at least 60'),
+    {
+      name: 'abandon',
+      kind: 'text',
+      value: 'ID',
+      repeats: true,
+      summary: 'where two stores have met: give up this store, and rename its folders',
+    },
     {
       name: 'host',
       kind: 'text',

@@ -4,7 +4,7 @@
  */
 
 import { randomInt } from 'node:crypto';
-import { type HostJournal, NodeHost, type OrderingIndication, type Reply, type RequestMode, type Value } from '../../core/index.ts';
+import { type HostJournal, NodeHost, type OrderingIndication, Reader, type Reply, type RequestMode, type Value } from '../../core/index.ts';
 import { SystemClock } from '../../host/index.ts';
 import {
   changeOf,
@@ -24,6 +24,8 @@ import { applyChange, type Roster, type RosterChange, rosterOf } from './roster.
 export class MemberRaft extends Raft {
   /** False while this member may have forgotten votes or entries. It then takes no part in elections. Not state: the member sets it. */
   mayVote = true;
+  /** True while a starting member looks for a store that has replaced its own. It then elects nobody. Not state: the member sets it. */
+  isSurveying = false;
 
   /** Unlike the `compact` request, this neither drops entries nor rewrites the log. */
   offerSnapshot(snapshot: Snapshot): void {
@@ -46,14 +48,22 @@ export class MemberRaft extends Raft {
     return differs(index, logTerm) || entries.some((entry, at) => differs(index + 1 + at, entry.term));
   }
 
+  get joinsElections(): boolean {
+    return this.mayVote && !this.isSurveying;
+  }
+
   protected override mayCampaign(): boolean {
-    return this.mayVote && super.mayCampaign();
+    return this.joinsElections && super.mayCampaign();
   }
 
   /** The outcome of every transfer is reported. */
   protected override snapshotSeemsLost(): boolean {
     return false;
   }
+}
+
+export function* commandsOf({ op }: Entry): Generator<Uint8Array> {
+  if (op instanceof Uint8Array) for (const reader = new Reader(op); reader.at < reader.end; ) yield reader.blob();
 }
 
 export interface ConsensusEvents {
@@ -124,13 +134,19 @@ export class Consensus {
   }
 
   receive(from: number, message: RaftMessage): void {
-    if (!this.raft.mayVote && (message.type === messageTypes.vote || message.type === messageTypes.preVote)) return;
+    if (!this.raft.joinsElections && (message.type === messageTypes.vote || message.type === messageTypes.preVote)) return;
     this.#guard(() => this.#host.message(from, message));
   }
 
   /** Appends a copy of `op` on the leader. Returns the code of a refusal, or null. */
   propose(session: number, id: number, op: Uint8Array): string | null {
     return this.#request('write', session, id, op);
+  }
+
+  /** The commands that the log has after `index`, committed or not. */
+  *commandsAfter(index: number): Generator<Uint8Array> {
+    const { log } = this.raft;
+    for (let at = Math.max(index + 1, log.first); at <= log.last; at++) yield* commandsOf(log.entry(at));
   }
 
   /** Asks for a ReadIndex. Returns the code of a refusal, or null. */

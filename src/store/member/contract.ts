@@ -1,5 +1,6 @@
 /** What a member needs from its owner, and what it reports. */
 import type { Files } from '../../host/index.ts';
+import type { Ancestry } from './ancestry.ts';
 import type { MemberFolder } from './folder.ts';
 import type { Founding } from './inquiry.ts';
 
@@ -19,6 +20,8 @@ export interface MemberMachine<Result> {
   restore(): { add(slice: Uint8Array): void; finish(): void };
   /** The approximate size of a snapshot. A snapshot is due when the log has outgrown it. */
   readonly sizeBytes: number;
+  /** Where the state comes from. `unapplied`: the further commands of the log, which may have been acknowledged. */
+  ancestry?(unapplied: Iterable<Uint8Array>): Ancestry;
 }
 
 export interface MemberInfo {
@@ -62,8 +65,10 @@ export interface MemberOptions<Result> {
   readonly bootstrap: MemberBootstrap;
   /** It is told to founders that are late. */
   readonly founding?: Founding | undefined;
-  /** Where the other members are expected. They are asked while there is no leader, in case the roster's addresses are outdated. */
+  /** Where the other members are expected. Members that have moved, and other stores, are looked for there. */
   readonly neighbourUrls?: readonly string[] | undefined;
+  /** The ids of stores that the operator has given up. This member does not stop for them. */
+  readonly abandoned?: readonly string[] | undefined;
   /** The roster may have an earlier `peerUrl`, which the member then corrects. */
   readonly hasMoved?: boolean | undefined;
   /** With it, the member corrects any other address that the roster has for it. It first calls this, which throws to forbid the move. */

@@ -62,6 +62,8 @@ function fenced(files: Files, check: () => void): Files {
   };
 }
 
+export type FolderFiles = Pick<MemberFolder, 'dir' | 'files'>;
+
 export class MemberFolder {
   readonly dir: string;
   /** Its writes fail once another process has taken the folder. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Reader, Writer } from '../../core/index.ts';
 import { writeAtomically } from '../../durable-write/index.ts';
 import { crc32, readWholeFile } from '../../host/index.ts';
-import type { MemberFolder } from './folder.ts';
+import type { FolderFiles, MemberFolder } from './folder.ts';
 import { IDENTITY_FILE } from './identity.ts';
 import { type Founding, foundingSchema } from './inquiry.ts';
 import { KEEP_FOLDER, unusableFolder } from './options.ts';
@@ -41,7 +41,7 @@ export function writeFounding({ dir, files }: MemberFolder, founding: Founding):
   return writeAtomically(files, join(dir, FOUNDING_FILE), (file) => file.write(w.take(), 0));
 }
 
-export async function readFounding({ dir, files }: MemberFolder): Promise<Founding | undefined> {
+export async function readFounding({ dir, files }: FolderFiles): Promise<Founding | undefined> {
   try {
     return foundingSchema.read(new Reader(await readWholeFile(files, join(dir, FOUNDING_FILE))));
   } catch {

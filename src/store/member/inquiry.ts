@@ -2,8 +2,9 @@
  * Questions on the peer port, from a machine that is no member yet or cannot find its cluster. A connection carries one question
  * and its answer. The side that accepted a connection may ask, too, in place of its hello: it does not know the caller's address.
  */
-import { schema } from '../../core/index.ts';
+import { type Reader, schema } from '../../core/index.ts';
 import { clearTimeout, setTimeout } from '../../real-time/index.ts';
+import { profileSchema, type StoreProfile, UNKNOWN_ANCESTRY } from './ancestry.ts';
 import { Connection, type FrameHandler, frameKinds } from './connection.ts';
 import type { MemberInfo, MemberTls } from './contract.ts';
 import { type Connect, connector } from './peer-port.ts';
@@ -22,11 +23,30 @@ export interface Founding {
   readonly revision: string;
 }
 
-export type Question =
+/** The store in the folder of a machine, whether its member runs or not. */
+export interface FolderReport {
+  /** The address that the machine takes for its own. */
+  readonly peerUrl: string;
+  readonly store: StoreProfile;
+  /** The store that has replaced `store`. */
+  readonly successor: StoreProfile | null;
+}
+
+/** A member that asks also tells of its own store, because the other machine may not know its address. */
+interface Introduction {
+  /** The address that the member meant to reach. */
+  readonly to: string;
+  readonly folder: FolderReport;
+}
+
+type PlainQuestion =
   /** `confirms`: the asker founds a cluster if every answer is `empty`. */
   | { readonly type: 'status'; readonly confirms: boolean }
   | { readonly type: 'remove'; readonly clusterId: string; readonly id: number }
   | { readonly type: 'add'; readonly clusterId: string; readonly peerUrl: string };
+
+/** `introduction`, and the `folder` of an answer, come last in their frames, where earlier releases ignore them. */
+export type Question = PlainQuestion & { readonly introduction?: Introduction };
 
 export interface EmptyAnswer extends Omit<Founding, 'clusterId' | 'tickets'> {
   readonly type: 'empty';
@@ -50,17 +70,18 @@ export interface MemberAnswer {
 
 /** The reason follows the address of the machine in a sentence. */
 export type NoAnswer = { readonly type: 'none'; readonly reason: string };
-export type PeerAnswer = EmptyAnswer | MemberAnswer | NoAnswer;
+type PlainAnswer = EmptyAnswer | MemberAnswer | NoAnswer;
+export type PeerAnswer = PlainAnswer & { readonly folder?: FolderReport };
 
 const { uint, text, bool, list, struct } = schema;
 const planFields = { peerUrls: list(text), backup: text, revision: text };
 export const foundingSchema = struct<Founding>({ clusterId: text, tickets: list(text), ...planFields });
-export const questionSchema = schema.union<Question>({
+const questionSchema = schema.union<PlainQuestion>({
   status: struct({ confirms: bool }),
   remove: struct({ clusterId: text, id: uint }),
   add: struct({ clusterId: text, peerUrl: text }),
 });
-export const answerSchema = schema.union<PeerAnswer>({
+const answerSchema = schema.union<PlainAnswer>({
   empty: struct({ peerUrl: text, ticket: text, ...planFields }),
   member: struct({
     peerUrl: text,
@@ -72,6 +93,31 @@ export const answerSchema = schema.union<PeerAnswer>({
   }),
   none: struct({ reason: text }),
 });
+const reportSchema = struct<FolderReport>({ peerUrl: text, store: profileSchema, successor: schema.optional(profileSchema) });
+const introductionSchema = struct<Introduction>({ to: text, folder: reportSchema });
+
+export function readQuestion(body: Reader): Question {
+  const question = questionSchema.read(body);
+  return body.at < body.end ? { ...question, introduction: introductionSchema.read(body) } : question;
+}
+
+function readAnswer(body: Reader): PeerAnswer {
+  const answer = answerSchema.read(body);
+  return body.at < body.end ? { ...answer, folder: reportSchema.read(body) } : answer;
+}
+
+/** The store of the machine that has answered. A member of an earlier release does not tell its ancestry. */
+export function profileOf(answer: MemberAnswer): StoreProfile;
+export function profileOf(answer: PeerAnswer): StoreProfile | undefined;
+export function profileOf(answer: PeerAnswer): StoreProfile | undefined {
+  if (answer.folder !== undefined || answer.type !== 'member') return answer.folder?.store;
+  return {
+    ...UNKNOWN_ANCESTRY,
+    id: answer.clusterId,
+    memberUrls: answer.members.map(({ peerUrl }) => peerUrl),
+    isServing: answer.hasQuorum,
+  };
+}
 
 export const STATUS: Question = { type: 'status', confirms: false };
 export const noAnswer = (reason: string): NoAnswer => ({ type: 'none', reason });
@@ -87,14 +133,17 @@ export function askOn(connection: Connection, question: Question, timeoutMs: num
     };
     connection.established = true;
     connection.handler = {
-      frame: (kind, body) => (kind === frameKinds.answer ? settle(answerSchema.read(body)) : undefined),
+      frame: (kind, body) => (kind === frameKinds.answer ? settle(readAnswer(body)) : undefined),
       closed(problem) {
         const cause = (problem as NodeJS.ErrnoException | null)?.code ?? problem?.message;
         settle(noAnswer(cause === undefined ? 'closed the connection' : `cannot be reached (${cause})`));
         closed(problem);
       },
     };
-    connection.send(frameKinds.question, (w) => questionSchema.write(w, question));
+    connection.send(frameKinds.question, (w) => {
+      questionSchema.write(w, question);
+      if (question.introduction) introductionSchema.write(w, question.introduction);
+    });
   });
 }
 
@@ -115,8 +164,9 @@ async function askWhoeverAnswers(connect: Connect, peerUrl: string, question: Qu
  */
 export async function ask(connect: Connect, peerUrl: string, question: Question, timeoutMs: number): Promise<PeerAnswer> {
   const answer = await askWhoeverAnswers(connect, peerUrl, question, timeoutMs);
-  if (answer.type === 'none' || isSameAddress(answer.peerUrl, peerUrl)) return answer;
-  return noAnswer(`leads to the machine ${answer.peerUrl} (check DNS, and that all machines write the addresses alike)`);
+  const answeredBy = answer.type === 'none' ? answer.folder?.peerUrl : answer.peerUrl;
+  if (answeredBy === undefined || isSameAddress(answeredBy, peerUrl)) return answer;
+  return noAnswer(`leads to the machine ${answeredBy} (check DNS, and that all machines write the addresses alike)`);
 }
 
 /** The status of whatever machine is at `peerUrl` now. */
@@ -125,5 +175,8 @@ export async function askPeer(peerUrl: string, tls: MemberTls | undefined, timeo
 }
 
 export function sendAnswer(connection: Connection, answer: PeerAnswer): void {
-  connection.send(frameKinds.answer, (w) => answerSchema.write(w, answer));
+  connection.send(frameKinds.answer, (w) => {
+    answerSchema.write(w, answer);
+    if (answer.folder) reportSchema.write(w, answer.folder);
+  });
 }

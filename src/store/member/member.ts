@@ -4,6 +4,7 @@ import { LightconeError, type Reader } from '../../core/index.ts';
 import { isChange, messageSchema, messageTypes, type RaftMessage } from '../../protocols/raft/index.ts';
 import { clearInterval, nextTick, performance, setImmediate, setInterval, setTimeout } from '../../real-time/index.ts';
 import { Administration } from './administration.ts';
+import { UNKNOWN_ANCESTRY } from './ancestry.ts';
 import { Applier, checkBatch } from './applier.ts';
 import { type BarrierCallback, Barriers } from './barriers.ts';
 import { callSafely } from './callbacks.ts';
@@ -12,7 +13,6 @@ import { Consensus, MemberRaft, raftConfig } from './consensus.ts';
 import { MemberError, type MemberErrorReason, type MemberInfo, type MemberOptions, type MemberStats } from './contract.ts';
 import { MemberFolder } from './folder.ts';
 import { dropTicket } from './founding-files.ts';
-import type { MemberAnswer } from './inquiry.ts';
 import { Neighbours } from './neighbours.ts';
 import { checkOptions, describeDiskError, KEEP_FOLDER, unusableFolder } from './options.ts';
 import { PeerPort } from './peer-port.ts';
@@ -21,6 +21,8 @@ import { MAX_COMMAND_BYTES, type ProposalCallback, Proposals } from './proposals
 import { applyChange, findMember, isSameAddress, parsePeerUrl, type RosterChange, votersOf } from './roster.ts';
 import { Snapshots } from './snapshots.ts';
 import { MemberStorage } from './storage.ts';
+import { saveStoreId } from './store-id.ts';
+import { type Suspension, suspensionError, writeSuspension } from './suspension.ts';
 
 const TICKS_PER_ELECTION_TIMEOUT = 10;
 /** How often the lock is checked, and what is known of the peers' folders is saved. */
@@ -86,6 +88,7 @@ export class Member<Result> {
       const storage = await MemberStorage.open({ dir, files: folder.files, segmentBytes, bootstrap, machine, onFailure });
       member = new Member(options, folder, port, storage);
       if (options.folder !== undefined) await dropTicket(folder);
+      await saveStoreId(folder, member.clusterId.toString(16));
       await member.#start();
       return member;
     } catch (error) {
@@ -174,7 +177,8 @@ export class Member<Result> {
       peers: this.#peers,
       electionTimeoutMs: this.#electionTimeoutMs,
       isRunning: (id) => this.#administration.isRunning(id),
-      outvoted: (by) => this.#outvoted(by),
+      ancestry: () => this.#options.machine.ancestry?.(this.#consensus.commandsAfter(this.#applier.index)) ?? UNKNOWN_ANCESTRY,
+      suspend: (suspension) => this.#suspend(suspension),
     });
   }
 
@@ -198,6 +202,11 @@ export class Member<Result> {
   /** Ascending by id. This member's own name and URLs show before they are replicated. */
   get members(): readonly MemberInfo[] {
     return applyChange(this.#consensus.roster, this.#publication).members;
+  }
+
+  /** One sentence for each machine that holds another store where a member of this store is expected. */
+  get conflicts(): readonly string[] {
+    return this.#neighbours.conflicts;
   }
 
   get diskBytes(): number {
@@ -319,8 +328,17 @@ export class Member<Result> {
       log,
     });
     this.#ticker = setInterval(() => this.#tick(), this.#electionTimeoutMs / TICKS_PER_ELECTION_TIMEOUT);
-    this.#campaignEarly(0);
+    void this.#surveyBeforeElections();
     void this.#publish();
+  }
+
+  /** Two returning members would otherwise elect a leader and grant a lock before they hear that their store was replaced. */
+  async #surveyBeforeElections(): Promise<void> {
+    const { raft } = this.#consensus;
+    raft.isSurveying = true;
+    await this.#neighbours.survey();
+    raft.isSurveying = false;
+    if (this.#state === 'running') this.#campaignEarly(0);
   }
 
   /** The address that the roster has for this member, if that is not its own. */
@@ -399,15 +417,19 @@ export class Member<Result> {
     if (!opening) void stopped.then(() => callSafely(this.#options.onFailure, error));
   }
 
-  #refuseFolder(why: string, data?: object): void {
+  #refuseFolder(why: string): void {
     const { dir } = this.#options;
     const text = `${dir} cannot be used: ${why}; ${KEEP_FOLDER}`;
-    if (this.#state !== 'stopped') this.#fail(unusableFolder(dir, text, data), this.#storage.markRefused(text));
+    if (this.#state !== 'stopped') this.#fail(unusableFolder(dir, text), this.#storage.markRefused(text));
   }
 
-  #outvoted({ clusterId, members }: MemberAnswer): void {
-    const why = `it holds store ${this.clusterId.toString(16)}, but the running store ${clusterId} has a member at ${this.peerUrl}`;
-    this.#refuseFolder(why, { outvotedBy: members.map(({ peerUrl }) => peerUrl) });
+  #suspend(suspension: Suspension): void {
+    if (this.#state === 'stopped') return;
+    const { dir, log } = this.#options;
+    const written = writeSuspension(this.#folder, suspension).catch((error: Error) =>
+      log(`cannot record that its store has stopped, so do not start it again: ${describeDiskError(error, dir).message}`),
+    );
+    this.#fail(suspensionError(dir, this.clusterId.toString(16), suspension), written);
   }
 
   #diverged(leader: number): void {
@@ -443,7 +465,7 @@ export class Member<Result> {
     this.#peers.tick();
     this.#snapshots.tick();
     this.#checkStanding();
-    if (this.leader === 0 && this.#ticks % TICKS_PER_ELECTION_TIMEOUT === 0) void this.#neighbours.search();
+    if (this.#ticks % TICKS_PER_ELECTION_TIMEOUT === 0) void this.#neighbours.survey();
     if (this.#ticks <= TICKS_PER_ELECTION_TIMEOUT) this.#campaignEarly(this.#ticks >> 1);
     if (log.blocked) this.#barriers.failBeyond(this.#consensus.raft.applied, 'disk-full');
     this.#proposals.tick();

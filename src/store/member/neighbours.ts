@@ -1,35 +1,55 @@
 /**
  * A member's dealings with machines that are not connected to it as peers: it answers their questions, looks for members that have
- * moved, and finds out when its address belongs to another cluster.
+ * moved, and finds other stores at the addresses of its own.
  */
-import { clearTimeout, setTimeout } from '../../real-time/index.ts';
+import { clearTimeout, performance, setTimeout } from '../../real-time/index.ts';
+import { type Ancestry, adviseOnConflict, descendsFrom, includesAddress, type StoreProfile } from './ancestry.ts';
 import { MemberError, type MemberOptions } from './contract.ts';
-import { type MemberAnswer, noAnswer, type PeerAnswer, type Question, STATUS } from './inquiry.ts';
+import { type FolderReport, noAnswer, type PeerAnswer, profileOf, type Question, STATUS } from './inquiry.ts';
 import type { Member } from './member.ts';
 import type { Peers } from './peers.ts';
+import { isSameAddress } from './roster.ts';
+import { findSuspension, type Suspension } from './suspension.ts';
 
-export interface NeighboursOptions extends Pick<MemberOptions<unknown>, 'founding' | 'neighbourUrls'> {
+/** Another store is reported for this many election timeouts after it was last seen. */
+const CONFLICT_TIMEOUTS = 3;
+/** A question must fit into the first frame of a connection. An answer has all restores. */
+const INTRODUCED_RESTORES = 32;
+
+export interface NeighboursOptions extends Pick<MemberOptions<unknown>, 'founding' | 'neighbourUrls' | 'abandoned' | 'log'> {
   readonly member: Pick<Member<unknown>, 'id' | 'clusterId' | 'peerUrl' | 'leader' | 'members' | 'barrier' | 'addMember' | 'removeMember'>;
   readonly peers: Peers;
   readonly electionTimeoutMs: number;
   isRunning(id: number): boolean;
-  /** A working majority of another cluster counts this address as one of its members. */
-  outvoted(by: MemberAnswer): void;
+  ancestry(): Ancestry;
+  suspend(suspension: Suspension): void;
 }
 
 export class Neighbours {
   readonly #options: NeighboursOptions;
   readonly #clusterId: string;
-  #isSearching = false;
+  /** The addresses whose answer is awaited. */
+  readonly #asking = new Set<string>();
+  /** By the address at which another store was seen. */
+  readonly #conflicts = new Map<string, { readonly text: string; readonly untilMs: number }>();
 
   constructor(options: NeighboursOptions) {
     this.#options = options;
     this.#clusterId = options.member.clusterId.toString(16);
   }
 
+  /** One sentence for each machine that holds another store, with what to do. */
+  get conflicts(): string[] {
+    for (const [url, { untilMs }] of this.#conflicts) if (untilMs < performance.now()) this.#conflicts.delete(url);
+    return Array.from(this.#conflicts.values(), ({ text }) => text);
+  }
+
   /** It never rejects. */
   async answer(question: Question): Promise<PeerAnswer> {
     const { member, isRunning } = this.#options;
+    const { introduction } = question;
+    if (introduction !== undefined && isSameAddress(introduction.to, member.peerUrl))
+      void this.#meet(introduction.folder.peerUrl, { ...noAnswer('asks'), folder: introduction.folder });
     if (question.type === 'status') return this.#status(await this.#hasQuorum());
     if (question.clusterId !== this.#clusterId) return noAnswer('belongs to another store now');
     try {
@@ -45,34 +65,70 @@ export class Neighbours {
     }
   }
 
-  /** A member of another cluster has dialled this one, which is alone in its own. */
-  calledBy(answer: PeerAnswer): void {
-    if (this.#claimsAddress(answer) && this.#options.member.members.length === 1) this.#options.outvoted(answer);
+  /** A member of another store has dialled this member. An ancestor of an earlier release stops only when it is told that it was removed. */
+  calledBy(answer: PeerAnswer): 'refuse' | 'dismiss' {
+    // Stale DNS can lead the members of any store here.
+    if (answer.type !== 'member' || !includesAddress(profileOf(answer).memberUrls, this.#options.member.peerUrl)) return 'refuse';
+    void this.#meet(answer.peerUrl, answer);
+    return answer.folder === undefined && descendsFrom(this.#profile, answer.clusterId) ? 'dismiss' : 'refuse';
   }
 
-  /** For a member without a leader. */
-  async search(): Promise<void> {
-    const { peers, neighbourUrls = [], electionTimeoutMs, outvoted } = this.#options;
-    if (this.#isSearching) return;
-    this.#isSearching = true;
-    const answers = await Promise.all(
-      neighbourUrls.map(async (url) => {
-        const answer = await peers.ask(url, STATUS, 2 * electionTimeoutMs);
-        if (answer.type === 'member' && answer.clusterId === this.#clusterId) peers.suggestAddress(answer.id, url);
-        return answer;
-      }),
-    );
-    this.#isSearching = false;
-    const claims = answers.filter((answer) => this.#claimsAddress(answer));
-    if (2 * claims.length > neighbourUrls.length + 1) outvoted(claims[0] as MemberAnswer);
+  /** Asks at every address where a member is expected and none is connected. Without a leader, the roster may be outdated, so it asks at all. */
+  async survey(): Promise<void> {
+    const { member, peers, neighbourUrls = [] } = this.#options;
+    const others = member.members.filter(({ id }) => id !== member.id);
+    const connected = member.leader === 0 ? [] : others.filter(({ id }) => peers.isConnected(id));
+    const skipped = new Set([member.peerUrl, ...this.#asking, ...connected.map(({ peerUrl }) => peerUrl)]);
+    const expected = new Set([...neighbourUrls, ...others.map(({ peerUrl }) => peerUrl)]);
+    await Promise.all([...expected].filter((url) => !skipped.has(url)).map((url) => this.#visit(url)));
   }
 
-  #claimsAddress(answer: PeerAnswer): answer is MemberAnswer {
-    if (answer.type !== 'member' || !answer.hasQuorum || answer.clusterId === this.#clusterId) return false;
-    return answer.members.some(({ peerUrl }) => peerUrl === this.#options.member.peerUrl);
+  async #visit(url: string): Promise<void> {
+    const { member, peers, electionTimeoutMs } = this.#options;
+    const own = this.#profile;
+    const folder = this.#report({ ...own, restores: own.restores?.slice(-INTRODUCED_RESTORES) ?? null });
+    this.#asking.add(url);
+    const answer = await peers.ask(url, { ...STATUS, introduction: { to: url, folder } }, 2 * electionTimeoutMs);
+    this.#asking.delete(url);
+    if (member.leader === 0 && answer.type === 'member' && answer.clusterId === this.#clusterId) peers.suggestAddress(answer.id, url);
+    await this.#meet(url, answer);
   }
 
-  #status(hasQuorum: boolean): MemberAnswer {
+  async #meet(url: string, answer: PeerAnswer): Promise<void> {
+    const { abandoned = [], suspend } = this.#options;
+    const own = this.#profile;
+    let suspension = findSuspension(own, answer, abandoned);
+    // A member that is catching up knows neither the data nor the ancestry of its store.
+    if (suspension !== undefined && suspension.reason !== 'successor' && own.isBlank && own.isServing)
+      suspension = (await this.#hasQuorum()) ? findSuspension(this.#profile, answer, abandoned) : undefined;
+    const other = profileOf(answer);
+    if (suspension !== undefined) suspend(suspension);
+    else if (other !== undefined && other.id !== own.id) this.#noteConflict(url, other);
+    else this.#conflicts.delete(url);
+  }
+
+  #noteConflict(url: string, other: StoreProfile): void {
+    const { electionTimeoutMs, log } = this.#options;
+    const ownId = this.#clusterId;
+    const text = descendsFrom(this.#profile, other.id)
+      ? `${url} holds store ${other.id}, which this store has replaced: it joins this store if it runs this release with the same --peers`
+      : `${url} holds ${other.isBlank ? 'the blank ' : ''}store ${other.id}, and this member store ${ownId}: ${adviseOnConflict(ownId, other.id)}`;
+    if (!this.conflicts.includes(text)) log(text);
+    this.#conflicts.set(url, { text, untilMs: performance.now() + CONFLICT_TIMEOUTS * electionTimeoutMs });
+  }
+
+  get #profile(): StoreProfile {
+    const { member, ancestry } = this.#options;
+    const { members } = member;
+    const isServing = member.leader !== 0 || members.every(({ id, learner }) => id === member.id || learner);
+    return { ...ancestry(), id: this.#clusterId, memberUrls: members.map(({ peerUrl }) => peerUrl), isServing };
+  }
+
+  #report(store: StoreProfile): FolderReport {
+    return { peerUrl: this.#options.member.peerUrl, store, successor: null };
+  }
+
+  #status(hasQuorum: boolean): PeerAnswer {
     const { member, founding } = this.#options;
     const clusterId = this.#clusterId;
     return {
@@ -83,6 +139,7 @@ export class Neighbours {
       members: member.members,
       hasQuorum,
       founding: founding?.clusterId === clusterId ? founding : null,
+      folder: this.#report(this.#profile),
     };
   }
 

@@ -9,7 +9,7 @@ import type { Reader, Writer } from '../../core/index.ts';
 import { nextTick, performance } from '../../real-time/index.ts';
 import { Connection, type FrameHandler, frameKinds } from './connection.ts';
 import { type Hello, helloSchema, helloTo, judgeHello, type Refusal, refusalSchema, removal } from './handshake.ts';
-import { ask, askOn, type PeerAnswer, type Question, questionSchema, STATUS, sendAnswer } from './inquiry.ts';
+import { ask, askOn, type PeerAnswer, type Question, readQuestion, STATUS, sendAnswer } from './inquiry.ts';
 import type { PeerPort } from './peer-port.ts';
 import { findMember, parsePeerUrl, type Roster } from './roster.ts';
 import type { MemberStorage } from './storage.ts';
@@ -24,8 +24,8 @@ export interface PeerEvents {
   removed(): void;
   staleFolder(why: string): void;
   answer(question: Question): Promise<PeerAnswer>;
-  /** What a caller from another cluster has said about that cluster. */
-  calledBy(answer: PeerAnswer): void;
+  /** What a caller from another cluster has said about that cluster. `dismiss`: the caller is told that it was removed. */
+  calledBy(answer: PeerAnswer): 'refuse' | 'dismiss';
   log(line: string): void;
 }
 
@@ -194,7 +194,7 @@ export class Peers {
     const frame = (kind: number, body: Reader): void => {
       if (kind === frameKinds.refusal) this.#refused(connection, where, refusalSchema.read(body), dialled || hello !== null);
       else if (hello === null && kind === frameKinds.question)
-        void this.#events.answer(questionSchema.read(body)).then((answer) => sendAnswer(connection, answer));
+        void this.#events.answer(readQuestion(body)).then((answer) => sendAnswer(connection, answer));
       else if (hello === null) {
         if (kind !== frameKinds.hello) throw new Error('it did not start with a hello');
         hello = helloSchema.read(body);
@@ -234,16 +234,16 @@ export class Peers {
     else {
       this.#report(`refused the peer at ${where}: ${verdict.refusal.text}`);
       const isStranger = !dialled && hello.clusterId !== this.#storage.identity.clusterId.toString(16);
-      if (isStranger && this.#events.roster().members.length === 1) void this.#askStranger(connection, verdict.refusal);
+      if (isStranger) void this.#askStranger(connection, verdict.refusal);
       else this.#refuse(connection, verdict.refusal);
     }
   }
 
-  /** A member that is alone may have founded a second cluster after the loss of its disk. */
+  /** A member of an earlier release does not introduce its store unasked. */
   async #askStranger(connection: Connection, refusal: Refusal): Promise<void> {
     const answer = await askOn(connection, STATUS, CALLER_TIMEOUT_MS);
-    this.#refuse(connection, refusal);
-    if (this.#running) this.#events.calledBy(answer);
+    const removed = this.#running && this.#events.calledBy(answer) === 'dismiss';
+    this.#refuse(connection, { ...refusal, removed });
   }
 
   /** `believed`: the sender has checked the cluster id of this member. */

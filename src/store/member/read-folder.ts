@@ -1,7 +1,7 @@
 /** Reads the state of a member that is not running, without changing its data. */
 import { join } from 'node:path';
-import { Reader } from '../../core/index.ts';
 import { type Files, isDiskFull, SegmentedLog, systemFiles } from '../../host/index.ts';
+import { commandsOf } from './consensus.ts';
 import type { MemberMachine } from './contract.ts';
 import { lockMember } from './folder.ts';
 import { LogReplay } from './log-records.ts';
@@ -30,20 +30,31 @@ const readOnlyFiles: Files = {
   syncDirectory: nothing,
 };
 
-async function replay(dir: string, machine: MemberMachine<unknown>): Promise<LogPosition> {
+async function replay(dir: string, machine: MemberMachine<unknown>): Promise<LogPosition | null> {
   const log = new LogReplay();
   const options = { dir: join(dir, 'log'), files: readOnlyFiles, onRecord: log.add.bind(log), onFailure() {} };
   await (await SegmentedLog.open(options)).close();
-  if (log.state === null || log.state.snapshotIndex === 0)
-    throw unusableFolder(dir, `${dir} has no data: its log is empty, or its member never caught up`);
+  if (log.state === null) throw unusableFolder(dir, `${dir} has no data: its log is empty`);
+  if (log.state.snapshotIndex === 0) return null;
   const { snapshotIndex, snapshotTerm } = log.state;
   const restore = machine.restore();
   for await (const slice of readSnapshotFile(systemFiles, snapshotPath(dir, snapshotIndex), snapshotIndex)) restore.add(slice);
   restore.finish();
   const { first, entries } = log.checkpoint(log.state);
   const later = entries.slice(snapshotIndex + 1 - first);
-  for (const { op } of later) if (op instanceof Uint8Array) for (const r = new Reader(op); r.at < r.end; ) machine.apply(r.blob());
+  for (const entry of later) for (const command of commandsOf(entry)) machine.apply(command);
   return { term: later.at(-1)?.term ?? snapshotTerm, index: snapshotIndex + later.length };
+}
+
+/** `readFolder` for a caller that holds the folder. Returns null for a member that joined and never got any data. */
+export async function replayFolder(dir: string, machine: MemberMachine<unknown>): Promise<LogPosition | null> {
+  try {
+    return await replay(dir, machine);
+  } catch (error) {
+    const { code, path = dir } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT') throw unusableFolder(path, `${path} is missing`);
+    throw describeDiskError(error, dir);
+  }
 }
 
 /**
@@ -56,11 +67,9 @@ export async function readFolder(dir: string, machine: MemberMachine<unknown>): 
     throw describeDiskError(error, dir);
   });
   try {
-    return await replay(dir, machine);
-  } catch (error) {
-    const { code, path = dir } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') throw unusableFolder(path, `${path} is missing`);
-    throw describeDiskError(error, dir);
+    const position = await replayFolder(dir, machine);
+    if (position === null) throw unusableFolder(dir, `${dir} has no data: its member never caught up`);
+    return position;
   } finally {
     lock?.release();
   }

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { performance } from '../../real-time/index.ts';
 import { Connection, frameKinds } from './connection.ts';
 import type { MemberTls } from './contract.ts';
-import { ask, askOn, noAnswer, type PeerAnswer, type Question, questionSchema, STATUS, sendAnswer } from './inquiry.ts';
+import { ask, askOn, noAnswer, type PeerAnswer, type Question, readQuestion, STATUS, sendAnswer } from './inquiry.ts';
 import { addressOf } from './options.ts';
 import { PeerPort } from './peer-port.ts';
 
@@ -41,7 +41,7 @@ export class Vacancy {
     socket.setTimeout(Math.max(SILENT_CONNECTION_MS, this.#timeoutMs), () => socket.destroy());
     const connection: Connection = new Connection(socket, {
       frame: (kind, body) => {
-        if (kind === frameKinds.question) sendAnswer(connection, this.answer(questionSchema.read(body)));
+        if (kind === frameKinds.question) sendAnswer(connection, this.answer(readQuestion(body)));
         if (kind === frameKinds.hello) void this.#askCaller(connection);
         else connection.end();
       },

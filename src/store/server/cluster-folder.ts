@@ -307,7 +307,7 @@ export class ClusterFolder {
   }
 
   configOf(place: Place): ServerConfig {
-    const { dir, join: asked = [], tls, electionTimeoutMs, quotaBytes, keepRevisions, restoreWaitSeconds } = this.#options;
+    const { dir, join: asked = [], tls, electionTimeoutMs, quotaBytes, keepRevisions, restoreWaitSeconds, abandoned } = this.#options;
     const { found, places, join: joined } = this.#layout;
     const siblings = places.filter((other) => other !== place);
     const others = [...siblings.map(({ clientUrl }) => clientUrl), ...(asked.length > 0 ? asked : joined)];
@@ -323,6 +323,7 @@ export class ClusterFolder {
       quotaBytes,
       keepRevisions,
       restoreWaitSeconds,
+      abandoned,
       ...this.#peerSettings,
     };
   }

@@ -30,6 +30,8 @@ export interface ServerSettings {
   readonly keepRevisions?: number | undefined;
   /** How long a restored store grants no lock. Default: the longest lock that the backup knows of, and at least 60. */
   readonly restoreWaitSeconds?: number | undefined;
+  /** The ids of the stores that the operator gives up, in hexadecimal. */
+  readonly abandoned?: readonly string[] | undefined;
 }
 
 export interface NewCluster {

@@ -81,7 +81,7 @@ export function healthPages(store: ReplicatedStore, electionTimeoutMs: number, l
   };
   const consensus = async (): Promise<Page> => {
     // Not in `/health`, by which a load balancer would drop every member of a store that still serves.
-    const problems = [...(await findProblems(store, electionTimeoutMs)), ...lostMembers.problems];
+    const problems = [...(await findProblems(store, electionTimeoutMs)), ...lostMembers.problems, ...member.conflicts];
     const { peers } = member.stats;
     return jsonPage(problems.length === 0 ? 200 : 503, {
       healthy: problems.length === 0,

@@ -1,14 +1,21 @@
 /** Connects the pure state machine to a member: it decodes commands, encodes snapshots, and frees compacted memory between them. */
 import { setImmediate } from '../../real-time/index.ts';
 import { decode, encode } from '../etcd/index.ts';
-import type { MemberMachine } from '../member/index.ts';
+import type { Ancestry, MemberMachine } from '../member/index.ts';
 import { type Answer, Command, restorePart, SnapshotPart, StoreState, takeSnapshot } from '../state/index.ts';
 
 /** About five milliseconds. */
 const SWEEP_STEPS = 5000;
 
+function mayWriteKey(command: Uint8Array): boolean {
+  const { put, txn } = decode(Command, command);
+  return put !== undefined || txn !== undefined;
+}
+
 export class StoreMachine implements MemberMachine<Answer> {
   state = new StoreState();
+  /** Snapshots and backups name this store, so that a restore knows its ancestor. */
+  storeId: bigint | undefined;
   /** Called soon after commands were applied, and before the history that they compacted is freed. */
   onChange: () => void = () => {};
   /** Called when a snapshot has replaced `state`. */
@@ -26,8 +33,14 @@ export class StoreMachine implements MemberMachine<Answer> {
     return this.state.apply(decode(Command, command));
   }
 
+  ancestry(unapplied: Iterable<Uint8Array>): Ancestry {
+    const { gaps, revision } = this.state.keys;
+    const restores = gaps.map(({ storeId, before }) => ({ from: storeId === 0n ? '' : storeId.toString(16), revision: before }));
+    return { restores, isBlank: revision === 1 && ![...unapplied].some(mayWriteKey) };
+  }
+
   snapshot(): ReturnType<MemberMachine<Answer>['snapshot']> {
-    const snapshot = takeSnapshot(this.state);
+    const snapshot = takeSnapshot(this.state, this.storeId);
     return {
       next() {
         const part = snapshot.next();

@@ -1,12 +1,12 @@
 /**
- * Keeps one member running. A folder that is damaged, outdated or of another store is replaced by a new member, but only while a
- * majority works without it, and it is renamed, never deleted.
+ * Keeps one member running. A folder that cannot run is replaced by a new member, but only while a majority works without it, and
+ * only if that is its own store or a store that may replace it. The folder is renamed, never deleted.
  */
-import type { LightconeError } from '../../core/index.ts';
 import { systemFiles } from '../../host/index.ts';
-import { isUnusableFolder, MemberFolder, reservePath } from '../member/index.ts';
+import { endSuspension, isUnusableFolder, MemberFolder, reservePath, suspensionOf } from '../member/index.ts';
 import { readTls, type ServerConfig } from './config.ts';
 import { withNewcomer } from './start-up.ts';
+import { StoppedFolder } from './stopped-folder.ts';
 import { StoreServer } from './store-server.ts';
 
 export interface ServiceEvents {
@@ -17,15 +17,13 @@ export interface ServiceEvents {
   ready(): void;
 }
 
-/** Why a server has ended. */
-interface Ending {
-  /** Absent: it was removed from its cluster. */
-  readonly error?: Error | undefined;
-  /** Nothing was ever written to its store. */
-  readonly isBlank?: boolean;
-}
-
-async function serve(config: ServerConfig, events: ServiceEvents, signal: AbortSignal, rejoinAt?: readonly string[]): Promise<Ending> {
+/** Returns why the server has failed, or undefined if it was stopped or removed from its cluster. */
+async function serve(
+  config: ServerConfig,
+  events: ServiceEvents,
+  signal: AbortSignal,
+  rejoinAt?: readonly string[],
+): Promise<Error | undefined> {
   let end = (_error?: Error): void => {};
   const ended = new Promise<Error | undefined>((resolve) => {
     end = resolve;
@@ -39,33 +37,56 @@ async function serve(config: ServerConfig, events: ServiceEvents, signal: AbortS
     const error = await ended;
     await server.close();
     events.serving(undefined);
-    return { error, isBlank: server.store.state.keys.revision === 1 };
+    return error;
   } catch (error) {
-    return { error: error as Error };
+    return error as Error;
   } finally {
     signal.removeEventListener('abort', stop);
   }
 }
 
-/** The machines whose majority may replace this member. Without `--peers`, only a blank second store gives way by itself. */
-function judgesOf({ origin }: ServerConfig, { error, isBlank }: Ending): readonly string[] | undefined {
+const listedPeers = ({ origin }: ServerConfig): readonly string[] | undefined =>
+  'peers' in origin && origin.peers.length > 1 ? origin.peers : undefined;
+
+/** The machines whose majority may replace this member. */
+function judgesOf(config: ServerConfig, error: Error | undefined): readonly string[] | undefined {
   if (error !== undefined && !isUnusableFolder(error)) return undefined;
-  if ('peers' in origin && origin.peers.length > 1) return origin.peers;
-  return isBlank ? ((error as LightconeError | undefined)?.data.outvotedBy as readonly string[] | undefined) : undefined;
+  return listedPeers(config) ?? suspensionOf(error)?.by.memberUrls;
 }
 
-/** False if the member was removed on purpose: no other has taken its address since. */
-async function setAside(config: ServerConfig, judges: readonly string[], { error }: Ending, { log }: ServiceEvents, signal: AbortSignal) {
+/** Waits until the folder can be set aside or resumed. */
+async function settleFolder(
+  config: ServerConfig,
+  judges: readonly string[],
+  error: Error | undefined,
+  { log }: ServiceEvents,
+  signal: AbortSignal,
+): Promise<'start-again' | 'stay-down'> {
   const folder = await MemberFolder.take(config.dir);
   try {
+    const stopped = await StoppedFolder.read(folder, config);
+    // Without `--peers`, nothing says that this machine belongs with the other store.
+    if (listedPeers(config) === undefined && !stopped.store.isBlank && !stopped.isAbandoned) return 'stay-down';
     if (error !== undefined) log(error.message.split('; ')[0] as string);
-    const options = { config, tls: config.tls && readTls(config.tls), signal, log };
-    const { members } = await withNewcomer(options, (newcomer) => newcomer.waitForMajority(judges));
-    if (error === undefined && !members.some(({ peerUrl }) => peerUrl === config.peerUrl)) return false;
+    const suspension = suspensionOf(error);
+    const own = stopped.answer(suspension ? `holds the stopped store ${stopped.store.id}` : 'has a folder that cannot be used', suspension);
+    const decision = await withNewcomer({ config, tls: config.tls && readTls(config.tls), signal, log }, (newcomer) =>
+      newcomer.askUntil(judges, own, (answers) => stopped.decideOnReplacement(answers, suspension)),
+    );
+    if (decision.action === 'resume') {
+      await endSuspension(folder);
+      log(`resumes store ${stopped.store.id}, because no machine holds store ${suspension?.by.id} any more`);
+      return 'start-again';
+    }
+    const { clusterId, members } = decision.working;
+    // The member was removed on purpose, if no other member has taken its address since.
+    if (error === undefined && !members.some(({ peerUrl }) => peerUrl === config.peerUrl)) return 'stay-down';
     const path = await folder.setAside();
     log(`moved its folder to ${path}, and joins as a new member`);
+    if (clusterId !== stopped.store.id && !stopped.store.isBlank)
+      log(`${path} may have writes that store ${clusterId} lacks: \`config backup FILE --dir\` saves them`);
     await systemFiles.remove(reservePath(path));
-    return true;
+    return 'start-again';
   } finally {
     folder.release();
   }
@@ -75,11 +96,11 @@ async function setAside(config: ServerConfig, judges: readonly string[], { error
 export async function runMember(config: ServerConfig, events: ServiceEvents, signal: AbortSignal): Promise<'stopped' | 'removed'> {
   try {
     for (let judges: readonly string[] | undefined; !signal.aborted; ) {
-      const ending = await serve(config, events, signal, judges);
+      const error = await serve(config, events, signal, judges);
       if (signal.aborted) break;
-      judges = judgesOf(config, ending);
-      if (judges !== undefined && (await setAside(config, judges, ending, events, signal))) continue;
-      if (ending.error !== undefined) throw ending.error;
+      judges = judgesOf(config, error);
+      if (judges !== undefined && (await settleFolder(config, judges, error, events, signal)) === 'start-again') continue;
+      if (error !== undefined) throw error;
       return 'removed';
     }
   } catch (error) {

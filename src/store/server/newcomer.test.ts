@@ -5,6 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { freePeerUrl, TestCluster, until } from '../member/testing.ts';
 import { addressOf } from './addresses.ts';
 import { Newcomer } from './newcomer.ts';
+import { StoppedFolder } from './stopped-folder.ts';
 
 const freeUrls = async (count: number): Promise<string[]> => (await Promise.all(Array.from({ length: count }, freePeerUrl))).sort();
 
@@ -50,9 +51,12 @@ it('a machine neither joins nor gives up its folder for another store to which t
   const [own, spare, stale] = (await freeUrls(3)) as [string, string, string];
   await forward(stale, (await (await otherStore(1)).startAll()).at(1).member.peerUrl);
   const text = `${stale} leads to the machine`;
+  const folder = new StoppedFolder({ id: '1', memberUrls: [spare], isServing: false, restores: [], isBlank: true }, { peerUrl: spare });
   const outcomes = await Promise.all([
     waitsFor(text, own, (newcomer) => newcomer.foundOrJoin([own, stale], 'ticket', undefined)),
-    waitsFor(text, spare, (newcomer) => newcomer.waitForMajority([spare, stale])),
+    waitsFor(text, spare, (newcomer) =>
+      newcomer.askUntil([spare, stale], folder.answer('waits'), (answers) => folder.decideOnReplacement(answers, undefined)),
+    ),
   ]);
   expect(outcomes).toEqual([expect.stringContaining(text), expect.stringContaining(text)]);
 });

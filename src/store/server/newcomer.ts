@@ -7,7 +7,6 @@ import { performance, setTimeout } from '../../real-time/index.ts';
 import {
   type EmptyAnswer,
   type Founding,
-  type MemberAnswer,
   type MemberBootstrap,
   type MemberTls,
   noAnswer,
@@ -15,6 +14,7 @@ import {
   Vacancy,
 } from '../member/index.ts';
 import { addressOf, isLoopback } from './addresses.ts';
+import { type Answers, describeAnswer, describeAnswers, findWorking } from './answers.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, listenUrlOf, type ServerConfig } from './config.ts';
 import { digestOf, leastRevision } from './restore.ts';
 
@@ -33,23 +33,6 @@ export interface NewcomerOptions {
   readonly tls: MemberTls | undefined;
   readonly signal: AbortSignal | undefined;
   log(line: string): void;
-}
-
-type Answers = readonly (readonly [url: string, answer: PeerAnswer])[];
-
-function describe([url, answer]: Answers[number]): string {
-  if (answer.type === 'none') return `${url} ${answer.reason}`;
-  if (answer.type === 'empty') return `${url} is empty`;
-  return `${url} is a member of store ${answer.clusterId}${answer.hasQuorum ? '' : ', without a majority'}`;
-}
-
-/** A member with a quorum. If the machines belong to several clusters, most must belong to its one. */
-function findWorking(answers: Answers): readonly [string, MemberAnswer] | undefined {
-  const members = answers.filter((pair): pair is [string, MemberAnswer] => pair[1].type === 'member');
-  return members.find(([, { clusterId, hasQuorum }]) => {
-    const count = members.filter(([, other]) => other.clusterId === clusterId).length;
-    return hasQuorum && (count === members.length || 2 * count > answers.length + 1);
-  });
 }
 
 export class Newcomer {
@@ -120,27 +103,13 @@ export class Newcomer {
     }
   }
 
-  /** For a folder that cannot be used. It resolves once a majority works without it. */
-  async waitForMajority(peerUrls: readonly string[]): Promise<MemberAnswer> {
-    this.#vacancy.answer = () => noAnswer('has a folder that cannot be used');
+  /** For a machine with a folder that does not run. It tells others `own`, and asks them until `decide` returns no reason for waiting. */
+  async askUntil<T extends object>(peerUrls: readonly string[], own: PeerAnswer, decide: (answers: Answers) => T | string): Promise<T> {
+    this.#vacancy.answer = () => own;
     for (;;) {
-      const answers = await this.#askAll(peerUrls);
-      const working = findWorking(answers);
-      if (working !== undefined) return working[1];
-      await this.#wait(`keeps its folder until the others have a majority: ${answers.map(describe).join('; ')}`);
-    }
-  }
-
-  /** For an intact folder of store `own`, with a command that asks for a restore. Another store counts only if most peers run it. */
-  async findRunningStore(peerUrls: readonly string[], own: string): Promise<string> {
-    this.#vacancy.answer = () => noAnswer('holds a store that was not restored from its --restore');
-    for (;;) {
-      const answers = await this.#askAll(peerUrls);
-      const running = findWorking(answers)?.[1].clusterId;
-      const count = answers.filter(([, answer]) => answer.type === 'member' && answer.clusterId === running).length;
-      if (running !== undefined && (running === own || 2 * count > peerUrls.length)) return running;
-      const found = `holds a store already, and waits until the others have a majority: ${answers.map(describe).join('; ')}`;
-      await this.#wait(`${found}; to start that store, leave out --restore; to restore, give every machine a new folder`);
+      const outcome = decide(await this.#askAll(peerUrls));
+      if (typeof outcome !== 'string') return outcome;
+      await this.#wait(outcome);
     }
   }
 
@@ -188,8 +157,8 @@ export class Newcomer {
   async #join(answers: Answers): Promise<MemberBootstrap | string> {
     const { config, log } = this.#options;
     const { peerUrl } = config;
-    const working = findWorking(answers);
-    if (working === undefined) return `waits for a majority: ${answers.map(describe).join('; ')}; ${NO_MAJORITY}`;
+    const working = findWorking(answers, config.abandoned);
+    if (working === undefined) return `waits for a majority: ${describeAnswers(answers)}; ${NO_MAJORITY}`;
     const [url, { clusterId, members }] = working;
     const earlier = members.find((member) => member.peerUrl === peerUrl);
     if (earlier !== undefined) {
@@ -197,11 +166,11 @@ export class Newcomer {
         answers.find(([, other]) => other.type === 'member' && other.clusterId === clusterId && other.id === earlier.id) ?? [];
       if (movedTo !== undefined) return `waits until member ${earlier.id}, which has moved to ${movedTo}, has corrected the member list`;
       const removal = await this.#vacancy.ask(url, { type: 'remove', clusterId, id: earlier.id });
-      if (removal.type !== 'member') return `cannot replace member ${earlier.id} yet: ${describe([url, removal])}`;
+      if (removal.type !== 'member') return `cannot replace member ${earlier.id} yet: ${describeAnswer([url, removal])}`;
       log(`removed member ${earlier.id}, which had this address and whose folder is gone`);
     }
     const answer = await this.#vacancy.ask(url, { type: 'add', clusterId, peerUrl });
-    if (answer.type !== 'member') return `cannot join yet: ${describe([url, answer])}`;
+    if (answer.type !== 'member') return `cannot join yet: ${describeAnswer([url, answer])}`;
     const id = answer.members.find((member) => member.peerUrl === peerUrl)?.id ?? 0;
     log(`joins store ${clusterId} as member ${id}`);
     return { clusterId: BigInt(`0x${clusterId}`), id, members: answer.members, join: true };
@@ -241,5 +210,5 @@ function explain(answers: Answers, own: EmptyAnswer | undefined): string | undef
   const [url] = answers.find(([, answer]) => own !== undefined && answer.type === 'empty' && !agrees(answer, own)) ?? [];
   if (url !== undefined)
     return `begins no store, because ${url} has other peers or another backup: give all the same --peers and --restore`;
-  return `waits, because a new store begins only when every peer has answered that it is empty: ${answers.map(describe).join('; ')}`;
+  return `waits, because a new store begins only when every peer has answered that it is empty: ${describeAnswers(answers)}`;
 }

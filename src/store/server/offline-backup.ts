@@ -3,13 +3,13 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import { systemFiles } from '../../host/index.ts';
-import { backupStream, hasMember, isUnusableFolder, type LogPosition, readFolder, readIdentity } from '../member/index.ts';
+import { backupStream, hasMember, isUnusableFolder, type LogPosition, readFolder, readStoreId, readSuspension } from '../member/index.ts';
 import { StoreMachine } from './machine.ts';
 
 export interface OfflineBackup {
   /** The folder of the member that is furthest ahead. */
   readonly dir: string;
-  /** In hexadecimal. Null if `member.json` is lost or damaged. */
+  /** In hexadecimal. Null if every file that has the id is lost or damaged. */
   readonly clusterId: string | null;
   readonly revision: number;
   readonly position: LogPosition;
@@ -42,8 +42,8 @@ interface Source extends Pick<OfflineBackup, 'dir' | 'clusterId' | 'revision'> {
 }
 
 async function describeSource(dir: string, { state: { keys } }: StoreMachine): Promise<Source> {
-  const identity = await readIdentity(systemFiles, dir).catch(() => null);
-  return { dir, clusterId: identity?.clusterId.toString(16) ?? null, revision: keys.revision, restoredAt: keys.gaps.at(-1)?.before ?? 0 };
+  const clusterId = (await readStoreId({ dir, files: systemFiles })) ?? null;
+  return { dir, clusterId, revision: keys.revision, restoredAt: keys.gaps.at(-1)?.before ?? 0 };
 }
 
 /** Terms begin again after a restore, so a folder from before it would often seem to be ahead. */
@@ -68,6 +68,10 @@ export async function backUpFolder(dir: string, warn: (line: string) => void): P
       const position = await readFolder(member, machine);
       const source = await describeSource(member, machine);
       sources.push(source);
+      if (source.clusterId !== null) machine.storeId = BigInt(`0x${source.clusterId}`);
+      // A damaged note must not keep the data from being saved.
+      const suspension = await readSuspension({ dir: member, files: systemFiles }).catch(() => undefined);
+      if (suspension) warn(`the store of ${member} has stopped for store ${suspension.by.id}, whose writes this backup lacks`);
       if (best === undefined || (position.term - best.position.term || position.index - best.position.index) > 0)
         best = { ...source, position, bytes: backupStream(machine) };
     } catch (error) {

@@ -2,6 +2,7 @@
 import { LightconeError } from '../../core/index.ts';
 import {
   askPeer,
+  endSuspension,
   type Founding,
   holdsMember,
   isUnusableFolder,
@@ -11,9 +12,12 @@ import {
   type MemberOptions,
   readFounding,
   readIdentity,
+  readSuspension,
+  suspensionError,
   ticketOf,
   unusableFolder,
   writeFounding,
+  writeSuspension,
 } from '../member/index.ts';
 import type { Answer } from '../state/index.ts';
 import { addressOf, findFreePorts } from './addresses.ts';
@@ -22,6 +26,7 @@ import { joinCluster } from './join.ts';
 import type { StoreMachine } from './machine.ts';
 import { Newcomer, type NewcomerOptions } from './newcomer.ts';
 import { digestOf, restoreBackup } from './restore.ts';
+import { StoppedFolder } from './stopped-folder.ts';
 
 const RESUME: MemberBootstrap = { clusterId: 0n, id: 0, members: [], join: false };
 const OLD_ADDRESS_MS = 1000;
@@ -97,13 +102,33 @@ async function checkMoved({ config: { dir }, tls }: StartUp, folder: MemberFolde
     throw new LightconeError('LC_USAGE', `${dir} is a copy of the member that runs at ${movedFrom}: to move it, stop that one first`);
 }
 
+/** A store that has stopped for another store stays down, unless the operator has given up that other store. */
+async function checkSuspended({ config: { dir, abandoned = [] }, log }: StartUp, folder: MemberFolder): Promise<void> {
+  const storeId = (await readIdentity(folder.files, dir)).clusterId.toString(16);
+  const suspension = await readSuspension(folder);
+  if (abandoned.includes(storeId)) {
+    const advice = 'start with the --peers of the store that goes on, or move this folder aside';
+    throw unusableFolder(dir, `${dir} holds store ${storeId}, which --abandon gives up; ${advice}`, { suspension });
+  }
+  if (suspension === undefined) return;
+  if (!abandoned.includes(suspension.by.id)) throw suspensionError(dir, storeId, suspension);
+  await endSuspension(folder);
+  log(`resumes store ${storeId}, because --abandon gives up store ${suspension.by.id}`);
+}
+
 /** Resuming at once could revive a store that a restore has replaced, or hide that the restore has not happened. */
 async function checkRestored(start: StartUp, folder: MemberFolder): Promise<void> {
   const { origin, dir, mayPredateRestore } = start.config;
   if (!mayPredateRestore || !('peers' in origin)) return;
-  const own = (await readIdentity(folder.files, dir)).clusterId.toString(16);
-  const running = await withNewcomer(start, (newcomer) => newcomer.findRunningStore(origin.peers, own));
-  if (running !== own) throw unusableFolder(dir, `${dir} holds store ${own}, but most peers run store ${running}`);
+  const stopped = await StoppedFolder.read(folder, start.config);
+  const own = stopped.answer('holds a store that was not restored from its --restore');
+  const decision = await withNewcomer(start, (newcomer) =>
+    newcomer.askUntil(origin.peers, own, (answers) => stopped.decideOnRestore(answers)),
+  );
+  if (decision.action === 'suspend') {
+    await writeSuspension(folder, decision.suspension);
+    throw suspensionError(dir, stopped.store.id, decision.suspension);
+  }
   start.log(`does not restore ${origin.restore}, because the store of its folder is running`);
 }
 
@@ -119,6 +144,7 @@ export async function openMember(
   const folder = await MemberFolder.take(dir);
   try {
     const resumes = await holdsMember(folder, 'peers' in config.origin);
+    if (resumes) await checkSuspended(start, folder);
     if (resumes) await checkRestored(start, folder);
     if (resumes) await checkMoved(start, folder, movedFrom);
     const bootstrap = resumes
@@ -138,6 +164,7 @@ export async function openMember(
       bootstrap,
       founding: await readFounding(folder),
       neighbourUrls: neighboursOf(config),
+      abandoned: config.abandoned,
       hasMoved: movedFrom !== undefined,
       checkMove: 'peers' in config.origin ? (fromUrl) => checkMoved(start, folder, fromUrl) : undefined,
       electionTimeoutMs,

@@ -69,6 +69,7 @@ export class StoreServer {
     };
     const startUp = { config, machine, tls, signal, rejoinAt, log: events.log };
     const member = await openMember(startUp, { onLeader, onRemoved: stop, onFailure: stop });
+    machine.storeId = member.clusterId;
     server = new StoreServer(config, member, machine, events.log);
     try {
       // What answers at the address of one of its members may be a second store, which must not keep this one from starting.

@@ -36,8 +36,8 @@ export const Command = message({
 });
 export type Command = ValueOf<typeof Command>;
 
-/** The revisions between `after` and `before`, which a restore skipped. The cluster that was lost may have used them. */
-const RevisionGap = message({ after: int(1), before: int(2) });
+/** The revisions between `after` and `before`, which a restore skipped. The store that was lost, `storeId`, may have used them. */
+const RevisionGap = message({ after: int(1), before: int(2), storeId: id(3) });
 
 const SnapshotHead = message({
   revision: int(1),
@@ -48,6 +48,8 @@ const SnapshotHead = message({
   longestLockSeconds: int(6),
   lockWaitSeconds: int(7),
   restoredRenewals: int(8),
+  /** Absent in the first snapshot of a store, and in those of earlier releases. */
+  storeId: id(9),
 });
 
 /** `isCounted`: the head's `longestLockSeconds` covers this lease if it held a lock. Earlier releases did not record that. */

@@ -15,6 +15,8 @@ export const sizeOf = ({ key, value }: Version): number => key.length + value.le
 export interface Gap {
   readonly after: number;
   readonly before: number;
+  /** The id of the store whose backup was restored. 0: the backup did not tell it. */
+  readonly storeId: bigint;
 }
 
 /** The versions up to a revision, in an order that all members share. */

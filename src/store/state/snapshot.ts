@@ -14,7 +14,7 @@ export interface Snapshot {
 }
 
 /** The parts show the state of this moment, whenever they are read. */
-export function takeSnapshot(state: StoreState): Snapshot {
+export function takeSnapshot(state: StoreState, storeId = state.snapshotOf): Snapshot {
   const { revision, compacted, gaps } = state.keys;
   const pinned = state.keys.pin(revision);
   const leases = Array.from(state.leases.values(), ({ id, ttlSeconds, renewal }) => ({
@@ -25,7 +25,7 @@ export function takeSnapshot(state: StoreState): Snapshot {
   }));
   const { renewals, alarms, longestLockSeconds, lockWaitSeconds, restoredRenewals } = state;
   const first: SnapshotPart[] = [
-    { head: { revision, compacted, gaps, renewals, alarms, longestLockSeconds, lockWaitSeconds, restoredRenewals } },
+    { head: { revision, compacted, gaps, renewals, alarms, longestLockSeconds, lockWaitSeconds, restoredRenewals, storeId } },
   ];
   for (let at = 0; at < leases.length; at += LEASES_PER_PART) first.push({ leases: leases.slice(at, at + LEASES_PER_PART) });
   return {
@@ -43,7 +43,8 @@ export function restorePart(state: StoreState, { head, leases = [], versions = [
   if (head) {
     state.keys.revision = head.revision ?? 0;
     state.keys.compacted = head.compacted ?? 0;
-    state.keys.gaps = (head.gaps ?? []).map(({ after = 0, before = 0 }) => ({ after, before }));
+    state.keys.gaps = (head.gaps ?? []).map(({ after = 0, before = 0, storeId = 0n }) => ({ after, before, storeId }));
+    state.snapshotOf = head.storeId ?? 0n;
     state.renewals = head.renewals ?? 0;
     state.longestLockSeconds = head.longestLockSeconds ?? 0;
     state.restoredRenewals = head.restoredRenewals ?? 0;
@@ -64,7 +65,8 @@ export function restorePart(state: StoreState, { head, leases = [], versions = [
  * Some hold locks that the backup lacks, so no lock is granted until those have expired.
  */
 export function continueAt(state: StoreState, revision: number): void {
-  state.keys.gaps = [...state.keys.gaps, { after: state.keys.revision, before: revision }];
+  state.keys.gaps = [...state.keys.gaps, { after: state.keys.revision, before: revision, storeId: state.snapshotOf }];
+  state.snapshotOf = 0n;
   state.keys.revision = revision;
   state.alarms = [];
   state.restoredRenewals = state.renewals;

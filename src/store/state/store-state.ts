@@ -76,6 +76,8 @@ export class StoreState {
   lockWaitSeconds = 0;
   /** Leases up to this renewal are from a backup, and run out: a client that could renew one would keep a lock that the backup lacks. */
   restoredRenewals = 0;
+  /** The id of the store from whose snapshot or backup this state was read. 0: unknown. */
+  snapshotOf = 0n;
   /** Tells the server when to restart a lease's timer. It must not change the state. */
   onRenewal: (lease: Lease) => void = () => {};
   /** Whether the current command has begun a new revision. */

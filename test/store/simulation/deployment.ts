@@ -10,6 +10,7 @@ import { type Machine, SimulatedProcess, Violation, world } from './world.ts';
 
 export const FOLDER = '/data/member';
 const peerUrlOf = ({ host }: Machine): string => `http://${host}:2380`;
+export const storeIdOn = (disk: Disk): string => JSON.parse(String(disk.file(`${FOLDER}/member.json`).bytes)).clusterId;
 
 export class Deployment {
   readonly machines: readonly Machine[];
@@ -19,6 +20,15 @@ export class Deployment {
   readonly damaged = new Set<Disk>();
   /** The `--restore` of the command. Nobody ever takes it out again. */
   restore: string | undefined;
+  /** The `--abandon` of the command, which also stays. */
+  readonly abandoned: string[] = [];
+  /** The machine whose `--peers` names only itself. */
+  alone: Machine | undefined;
+  /** Machines that have failed, and start nothing until they are repaired. */
+  readonly failed = new Set<Machine>();
+  /** Disks with acknowledged writes, and the only store that each may join. */
+  readonly guarded = new Map<Disk, string>();
+  onLog: ((line: string) => void) | undefined;
   readonly #note: (line: string) => void;
   readonly #stoppers = new Map<SimulatedProcess, AbortController>();
   readonly #ready = new Set<SimulatedProcess>();
@@ -44,6 +54,7 @@ export class Deployment {
 
   /** `isApart`: in another container, beside a process that still has the folder. */
   start(machine: Machine, isApart = this.#usesContainers): void {
+    if (this.failed.has(machine)) return;
     const process = new SimulatedProcess(machine, isApart ? `container ${world().random.u32()}` : machine.host);
     const stopper = new AbortController();
     machine.process = process;
@@ -53,6 +64,10 @@ export class Deployment {
       this.#note(`${machine.host} ${line}`);
       if (/damaged|is missing|lost its records/.test(line) && !this.damaged.has(process.disk))
         world().fail(new Violation('one-writer', line));
+      const [joined, kept] = [/^joins store (\w+)/.exec(line)?.[1], this.guarded.get(process.disk)];
+      if (joined && kept && joined !== kept)
+        world().fail(new Violation('folder-kept', `${machine.host} gave up store ${kept} for ${joined}`));
+      world().after(0, () => this.onLog?.(line), null);
     };
     const ended = (how: string): void => {
       log(`ends: ${how}`);
@@ -87,13 +102,21 @@ export class Deployment {
 
   /** The machine comes back with another disk: an empty one, or one with `data`. */
   replaceDisk(machine: Machine, downMs: number, data?: Directory): void {
+    this.mount(machine, downMs, new Disk(this.backups, data));
+  }
+
+  mount(machine: Machine, downMs: number, disk: Disk): void {
     for (const process of this.processes) if (process.machine === machine) this.kill(process, downMs, true);
-    machine.disk = new Disk(this.backups, data);
+    machine.disk = disk;
+  }
+
+  isReady({ process }: Machine): boolean {
+    return process !== null && this.#ready.has(process);
   }
 
   /** Whether every machine runs a voter that has caught up, and the store lists just those. */
   async isWhole(): Promise<boolean> {
-    const areReady = (): boolean => this.machines.every(({ process }) => process !== null && this.#ready.has(process));
+    const areReady = (): boolean => this.machines.every((machine) => this.isReady(machine));
     if (!areReady()) return false;
     const lists = await Promise.all(this.machines.map(({ process }) => call(process, methods.memberList, { linearizable: true })));
     const expected = this.machines.map(peerUrlOf).sort().join();
@@ -113,7 +136,16 @@ export class Deployment {
     const before = this.#addresses.get(machine.disk) ?? { peerUrl, movedFrom: undefined };
     const movedFrom = before.peerUrl === peerUrl ? before.movedFrom : before.peerUrl;
     this.#addresses.set(machine.disk, { peerUrl, movedFrom });
-    const origin = { peers: this.machines.map(peerUrlOf).sort(), restore: this.restore };
-    return { ...this.#settings, name: machine.host, dir: FOLDER, clientUrl: `http://${machine.host}:2379`, peerUrl, movedFrom, origin };
+    const origin = { peers: machine === this.alone ? [peerUrl] : this.machines.map(peerUrlOf).sort(), restore: this.restore };
+    return {
+      ...this.#settings,
+      name: machine.host,
+      dir: FOLDER,
+      clientUrl: `http://${machine.host}:2379`,
+      peerUrl,
+      movedFrom,
+      origin,
+      abandoned: [...this.abandoned],
+    };
   }
 }

@@ -9,6 +9,8 @@ export interface Mutant {
 }
 
 const NO_COPY = ['member/folder.ts', 'await folder.#shutOutEarlierHolders();', ''] as const;
+const STOP_RULE = 'if (own.id === other.id || descendsFrom(own, other.id)) return undefined;';
+const REPLACE_RULE = 'return own.isBlank || descendsFrom(other, own.id)';
 
 export const mutants: { readonly [name: string]: Mutant } = {
   'empty-first-member-founds': {
@@ -59,7 +61,42 @@ export const mutants: { readonly [name: string]: Mutant } = {
     about: "an empty machine is counted twice, because the third one's name leads to it",
     invariant: 'one-cluster',
     seed: 5,
-    edits: [['member/inquiry.ts', 'isSameAddress(answer.peerUrl, peerUrl)', 'true']],
+    edits: [['member/inquiry.ts', 'isSameAddress(answeredBy, peerUrl)', 'true']],
+  },
+  'restored-store-yields': {
+    about: 'a restored store gives way to the store that it has replaced, because that has more members',
+    invariant: 'one-cluster',
+    seed: 15,
+    edits: [
+      [
+        'member/ancestry.ts',
+        STOP_RULE,
+        `if (descendsFrom(other, own.id) && own.memberUrls.length > other.memberUrls.length) return undefined;
+        if (descendsFrom(own, other.id) && other.isServing) return 'outnumbered';
+        ${STOP_RULE}`,
+      ],
+      ['member/ancestry.ts', REPLACE_RULE, `${REPLACE_RULE} || descendsFrom(own, other.id)`],
+    ],
+  },
+  'blank-majority-displaces-data': {
+    about: 'a folder with data is set aside for a blank store that has a majority',
+    invariant: 'folder-kept',
+    seed: 107,
+    edits: [
+      [
+        'member/ancestry.ts',
+        STOP_RULE,
+        `${STOP_RULE}
+        if (own.isBlank || other.isBlank) return other.isServing && !own.isServing ? 'outnumbered' : undefined;`,
+      ],
+      ['member/ancestry.ts', REPLACE_RULE, `${REPLACE_RULE} || other.isBlank`],
+    ],
+  },
+  'ancestor-forgets-its-successor': {
+    about: 'a store that has met its successor serves again after a restart',
+    invariant: 'one-cluster',
+    seed: 14,
+    edits: [['server/start-up.ts', 'await readSuspension(folder)', 'undefined']],
   },
   'empty-majority-founds': {
     about: 'two empty machines of three found a store without the third',

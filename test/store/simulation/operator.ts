@@ -8,16 +8,20 @@ import { backUpFolder } from '../../../src/store/server/index.ts';
 import { SnapshotPart } from '../../../src/store/state/index.ts';
 import { call } from './client-port.ts';
 import { Clients } from './clients.ts';
-import { Deployment, FOLDER } from './deployment.ts';
+import { Deployment, FOLDER, storeIdOn } from './deployment.ts';
 import { type Directory, Disk, Inode } from './disk.ts';
 import { type Machine, SimulatedProcess, Violation, world } from './world.ts';
 
 const DAY_MS = 86_400_000;
+/** Cut links, stale names and freezes have ended after this time. */
+const LONGEST_FAULT_MS = 15_000;
 const RECOVERY_MS = 150_000;
 
 interface Backup {
   readonly path: string;
   readonly keys: readonly string[];
+  /** The store of the backup, and its ancestors. */
+  readonly stores: readonly string[];
   readonly term: number;
   readonly index: number;
 }
@@ -31,6 +35,10 @@ export class Operator {
   readonly #count: (fault: string) => void;
   #backup: Backup | undefined;
   #copy: { readonly machine: Machine; readonly data: Directory } | undefined;
+  #ancestors: readonly string[] = [];
+  /** The disks of machines that run without their volumes. The clients stay away from those. */
+  readonly #unmounted = new Set<Disk>();
+  #calmAtMs = 0;
   #hasLostDisk = false;
   #names = 0;
 
@@ -38,7 +46,7 @@ export class Operator {
     this.#note = note;
     this.#count = count;
     this.#store = new Deployment(note);
-    this.clients = new Clients(() => [...this.#store.processes]);
+    this.clients = new Clients(() => [...this.#store.processes].filter(({ disk }) => !this.#unmounted.has(disk)));
   }
 
   async run(): Promise<void> {
@@ -62,6 +70,8 @@ export class Operator {
       ['new address', (machine) => (below(2) === 0 ? this.#move(machine) : this.#exchangeAddresses(machine))],
       ['two empty disks, then a restore', (machine) => this.#loseMajority(machine)],
       ['restore', () => this.#restoreEarlier()],
+      ['machines return after a restore', (machine) => this.#returnAfterRestore(machine)],
+      ['start without volumes', () => this.#startWithoutVolumes()],
     ];
     // Each seed has a few kinds, so that those meet each other often.
     const kinds = random.shuffle(faults).slice(0, random.between(2, 5));
@@ -71,6 +81,7 @@ export class Operator {
       this.#note(`-- ${name} (${machine.host})`);
       this.#count(name);
       await inject(machine);
+      this.#calmAtMs = world().nowMs + LONGEST_FAULT_MS;
     }
     await this.#checkRecovery();
   }
@@ -173,7 +184,21 @@ export class Operator {
     this.#copy ??= { machine, data: machine.disk.data.copy() };
     await world().sleep(below(4000));
     await this.#beforeLoss();
-    this.#store.replaceDisk(this.#copy.machine, below(2000), this.#copy.data.copy());
+    const { machine: owner, data } = this.#copy;
+    const running = storeIdOn(owner.disk);
+    this.#store.replaceDisk(owner, below(2000), data.copy());
+    const copied = storeIdOn(owner.disk);
+    if (copied !== running && !this.#ancestors.includes(copied) && !this.#store.abandoned.includes(copied)) await this.#abandon(owner);
+  }
+
+  /** The machine holds a store that the running store does not descend from, so it must keep its folder until it is told otherwise. */
+  async #abandon(machine: Machine): Promise<void> {
+    const id = storeIdOn(machine.disk);
+    this.#store.guarded.set(machine.disk, id);
+    await world().sleep(below(10_000));
+    this.#store.guarded.delete(machine.disk);
+    this.#store.abandoned.push(id);
+    for (const process of this.#store.processes) this.#store.kill(process, below(2000));
   }
 
   async #remove(machine: Machine): Promise<void> {
@@ -221,7 +246,7 @@ export class Operator {
       // After the header, each slice follows its own.
       const slices = parts.filter((_, at) => at > 0 && at % 2 === 0);
       const keys = slices.flatMap((slice) => decode(SnapshotPart, slice).versions?.map(({ key = '' }) => key) ?? []);
-      return { path, keys: keys.filter((key) => key.startsWith('w/')), ...position };
+      return { path, keys: keys.filter((key) => key.startsWith('w/')), stores: [...this.#ancestors, storeIdOn(disk)], ...position };
     };
     const process = new SimulatedProcess({ ...machine, disk }, 'operator');
     const done = (resolve: (backup: Backup) => void) => (backup: Backup) => world().after(0, () => resolve(backup), null);
@@ -255,11 +280,76 @@ export class Operator {
     this.#restore(this.#backup);
   }
 
-  #restore({ path, keys }: Backup): void {
+  async #untilWritten(): Promise<void> {
+    const { writes } = this.clients;
+    await this.#until('a write is acknowledged', () => this.clients.writes > writes);
+  }
+
+  /** Two machines fail, and the third is restored alone. The two return with their old disks, and can reach the restored store. */
+  async #returnAfterRestore(survivor: Machine): Promise<void> {
+    const store = this.#store;
+    await world().sleep(Math.max(0, this.#calmAtMs - world().nowMs));
+    await this.#beforeLoss();
+    const others = store.machines.filter((machine) => machine !== survivor);
+    for (const machine of others) store.failed.add(machine);
+    this.#killAll();
+    const backup = await this.#backUp(survivor);
+    store.alone = survivor;
+    this.#restore(backup, [survivor]);
+    await this.#untilWritten();
+    store.guarded.set(survivor.disk, storeIdOn(survivor.disk));
+    store.alone = undefined;
+    if (below(2) === 0) store.kill(survivor.process, below(1000));
+    await this.#until('the restored member is ready', () => store.isReady(survivor));
+    await world().sleep(below(10_000));
+    if (below(2) === 0) store.onLog = (line) => line.includes('has stopped serving') && this.#restartWithout(survivor);
+    store.failed.clear();
+    for (const machine of others) world().after(below(world().random.pick([1, 3000])), () => machine.process ?? store.start(machine));
+    await this.#whole();
+    store.onLog = undefined;
+    // The survivor gets its usual command back.
+    store.kill(survivor.process, below(1000));
+  }
+
+  /** Only their memory of the restored store now keeps the returned machines from serving. */
+  #restartWithout(survivor: Machine): void {
+    this.#store.onLog = undefined;
+    this.#store.kill(survivor.process, 15_000, true);
+    this.#killAll();
+  }
+
+  /** All machines found another store, which may be restored or get a write. The volumes return at once or one by one. */
+  async #startWithoutVolumes(): Promise<void> {
+    const store = this.#store;
+    await this.#untilWritten();
+    await this.#beforeLoss();
+    const volumes = world().random.shuffle(store.machines.map((machine) => ({ machine, volume: machine.disk })));
+    for (const { machine, volume } of volumes) {
+      store.guarded.set(volume, storeIdOn(volume));
+      store.replaceDisk(machine, below(1000));
+      this.#unmounted.add(machine.disk);
+    }
+    await this.#whole();
+    const isWritten = below(2) === 0 && (await call(world().random.pick(store.machines).process, methods.put, { key: 'stray' })) !== null;
+    await this.#whole();
+    if (isWritten) for (const { disk } of store.machines) store.guarded.set(disk, storeIdOn(disk));
+    const pauseMs = world().random.pick([1, 3000, 12_000]);
+    for (const { machine, volume } of volumes) {
+      if (isWritten && machine === volumes.at(-1)?.machine && below(2) === 0) await this.#abandon(machine);
+      else store.mount(machine, below(1000), volume);
+      await world().sleep(below(pauseMs));
+    }
+    await this.#whole();
+    this.#unmounted.clear();
+  }
+
+  #restore({ path, keys, stores }: Backup, machines = this.#store.machines): void {
     const clockOffsetMs = world().random.pick([0, 0, -DAY_MS, DAY_MS]);
     this.#note(`-- restores ${path}, with clocks ${clockOffsetMs} ms ahead`);
     this.#store.restore = path;
-    for (const machine of this.#store.machines) {
+    this.#ancestors = stores;
+    this.#store.guarded.clear();
+    for (const machine of machines) {
       this.#store.replaceDisk(machine, below(1000));
       machine.clockOffsetMs = clockOffsetMs;
     }

@@ -1,0 +1,70 @@
+/** A store that has stopped for another store is suspended. Its folders remember that in the file `suspended`. */
+import { join } from 'node:path';
+import { LightconeError, Reader, Writer } from '../../core/index.ts';
+import { writeAtomically } from '../../durable-write/index.ts';
+import { readWholeFile } from '../../host/index.ts';
+import {
+  adviseOnConflict,
+  descendsFrom,
+  findStopReason,
+  profileSchema,
+  type StopReason,
+  type StoreProfile,
+  stopReasons,
+} from './ancestry.ts';
+import type { FolderFiles } from './folder.ts';
+import { type PeerAnswer, profileOf } from './inquiry.ts';
+import { unusableFolder } from './options.ts';
+import { retryWithReserve } from './reserve.ts';
+
+const SUSPENSION_FILE = 'suspended';
+
+export interface Suspension {
+  readonly reason: StopReason;
+  readonly by: StoreProfile;
+}
+
+/** What follows for store `own` from the answer of another machine, which may also pass on the news of a successor. */
+export function findSuspension(own: StoreProfile, answer: PeerAnswer, abandoned: readonly string[]): Suspension | undefined {
+  const successor = answer.folder?.successor;
+  for (const by of [successor && descendsFrom(successor, own.id) ? successor : undefined, profileOf(answer)]) {
+    const reason = by && !abandoned.includes(by.id) ? findStopReason(own, by) : undefined;
+    if (by && reason) return { reason, by };
+  }
+  return undefined;
+}
+
+export function suspensionError(dir: string, storeId: string, suspension: Suspension): LightconeError {
+  const { reason, by } = suspension;
+  const found = `${dir} holds store ${storeId}, which has stopped serving: store ${by.id} at ${by.memberUrls.join(', ')} ${stopReasons[reason]}`;
+  return unusableFolder(dir, `${found}; keep this folder, and ${adviseOnConflict(storeId, by.id)}`, { suspension });
+}
+
+export const suspensionOf = (error: unknown): Suspension | undefined =>
+  error instanceof LightconeError ? (error.data.suspension as unknown as Suspension | undefined) : undefined;
+
+export async function writeSuspension({ dir, files }: FolderFiles, { reason, by }: Suspension): Promise<void> {
+  const writer = new Writer();
+  writer.text(reason);
+  profileSchema.write(writer, by);
+  const bytes = writer.take();
+  await retryWithReserve([dir], () => writeAtomically(files, join(dir, SUSPENSION_FILE), (file) => file.write(bytes, 0)));
+}
+
+export async function readSuspension({ dir, files }: FolderFiles): Promise<Suspension | undefined> {
+  if (!(await files.list(dir)).includes(SUSPENSION_FILE)) return undefined;
+  const path = join(dir, SUSPENSION_FILE);
+  const reader = new Reader(await readWholeFile(files, path));
+  try {
+    const reason = reader.text();
+    if (Object.hasOwn(stopReasons, reason)) return { reason: reason as StopReason, by: profileSchema.read(reader) };
+  } catch {
+    // Reported below.
+  }
+  throw unusableFolder(path, `${path} is damaged; delete this file only if no other store has replaced the store of this folder`);
+}
+
+export async function endSuspension({ dir, files }: FolderFiles): Promise<void> {
+  await files.remove(join(dir, SUSPENSION_FILE));
+  await files.syncDirectory(dir);
+}

@@ -1,0 +1,106 @@
+/** Decides from the answers of the other machines what becomes of a folder whose member does not run. */
+import {
+  adviseOnConflict,
+  findSuspension,
+  isSameAddress,
+  isUnusableFolder,
+  type MemberAnswer,
+  type MemberFolder,
+  mayReplace,
+  noAnswer,
+  type PeerAnswer,
+  profileOf,
+  readStoreId,
+  replayFolder,
+  type StoreProfile,
+  type Suspension,
+  UNKNOWN_ANCESTRY,
+} from '../member/index.ts';
+import { type Answers, describeAnswers, findWorking } from './answers.ts';
+import type { ServerConfig } from './config.ts';
+import { StoreMachine } from './machine.ts';
+
+type Resume = { readonly action: 'resume' };
+type Suspend = { readonly action: 'suspend'; readonly suspension: Suspension };
+type Replace = { readonly action: 'replace'; readonly working: MemberAnswer };
+
+/** The methods that decide return a string, the reason for waiting, while they cannot. */
+export class StoppedFolder {
+  /** Its id is empty if damage has erased it. */
+  readonly store: StoreProfile;
+  readonly #peerUrl: string;
+  readonly #abandoned: readonly string[];
+
+  /** Reads the whole log, because entries beyond the stored commit index may have been acknowledged. */
+  static async read(folder: MemberFolder, config: ServerConfig): Promise<StoppedFolder> {
+    const machine = new StoreMachine();
+    const ancestry = await replayFolder(folder.dir, machine).then(
+      () => machine.ancestry([]),
+      (error) => {
+        if (!isUnusableFolder(error)) throw error;
+        return UNKNOWN_ANCESTRY;
+      },
+    );
+    const id = (await readStoreId(folder)) ?? '';
+    return new StoppedFolder({ ...ancestry, id, memberUrls: [config.peerUrl], isServing: false }, config);
+  }
+
+  constructor(store: StoreProfile, { peerUrl, abandoned = [] }: Pick<ServerConfig, 'peerUrl' | 'abandoned'>) {
+    this.store = store;
+    this.#peerUrl = peerUrl;
+    this.#abandoned = abandoned;
+  }
+
+  get isAbandoned(): boolean {
+    return this.#abandoned.includes(this.store.id);
+  }
+
+  /** What this machine tells those that ask. */
+  answer(reason: string, suspension?: Suspension): PeerAnswer {
+    if (this.isAbandoned || this.store.id === '') return noAnswer(reason);
+    const successor = suspension?.reason === 'successor' ? suspension.by : null;
+    return { ...noAnswer(reason), folder: { peerUrl: this.#peerUrl, store: this.store, successor } };
+  }
+
+  /** For a folder that is damaged, outdated, removed, abandoned or suspended. */
+  decideOnReplacement(answers: Answers, suspension: Suspension | undefined): Resume | Replace | string {
+    const { store } = this;
+    if (suspension !== undefined && this.#isOver(suspension, answers)) return { action: 'resume' };
+    const working = findWorking(answers, this.#abandoned)?.[1];
+    const isOwn = working?.clusterId === store.id;
+    if (
+      working !== undefined &&
+      (isOwn ? suspension === undefined || store.isBlank : mayReplace(store, profileOf(working), this.#abandoned))
+    )
+      return { action: 'replace', working };
+    const found = describeAnswers(answers);
+    const otherId = isOwn || working === undefined ? suspension?.by.id : working.clusterId;
+    if (otherId === undefined || this.isAbandoned) return `keeps its folder until the others have a majority: ${found}`;
+    if (store.id === '') return `keeps its folder, which no longer tells its store: ${found}; to join store ${otherId}, move it aside`;
+    return `keeps its folder of store ${store.id}, and does not serve: ${found}; ${adviseOnConflict(store.id, otherId)}`;
+  }
+
+  /** For an intact folder that was not begun with the backup that the command names. */
+  decideOnRestore(answers: Answers): Resume | Suspend | string {
+    for (const [, answer] of answers) {
+      const suspension = findSuspension(this.store, answer, this.#abandoned);
+      // The folder's other members are not known here, so their number decides nothing.
+      if (suspension !== undefined && suspension.reason !== 'outnumbered') return { action: 'suspend', suspension };
+    }
+    const running = findWorking(answers, this.#abandoned)?.[1].clusterId;
+    if (running === this.store.id) return { action: 'resume' };
+    const found = `holds a store already, and waits until the others have a majority: ${describeAnswers(answers)}`;
+    const alternative =
+      running === undefined ? 'to restore, give every machine a new folder' : `to join store ${running}, add --abandon ${this.store.id}`;
+    return `${found}; to start that store, leave out --restore; ${alternative}`;
+  }
+
+  /** A silent machine may still run the other store, so each of that store's addresses must show a folder of this store. */
+  #isOver({ reason, by }: Suspension, answers: Answers): boolean {
+    if (reason === 'successor' || this.isAbandoned) return false;
+    const holdsOwnStore = (url: string): boolean =>
+      answers.some(([asked, answer]) => isSameAddress(asked, url) && profileOf(answer)?.id === this.store.id);
+    const isGone = answers.every(([, answer]) => profileOf(answer)?.id !== by.id);
+    return isGone && by.memberUrls.every((url) => isSameAddress(url, this.#peerUrl) || holdsOwnStore(url));
+  }
+}
