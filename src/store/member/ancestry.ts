@@ -56,7 +56,9 @@ export const includesAddress = (urls: readonly string[], url: string): boolean =
 
 function mayBeRelated(own: StoreProfile, other: StoreProfile): boolean {
   const ancestors = [...ancestorsOf(own), ...ancestorsOf(other)];
-  return other.restores === null || ancestors.includes('') || ancestorsOf(own).some((id) => descendsFrom(other, id));
+  return (
+    own.restores === null || other.restores === null || ancestors.includes('') || ancestorsOf(own).some((id) => descendsFrom(other, id))
+  );
 }
 
 /** Why `own` must stop serving now that it has met `other`. Two stores never stop each other. */
