@@ -32,3 +32,4 @@ export const healthy = (atMs: number, more: Partial<Observation> = {}): Observat
 
 export const splitBrain = (atMs: number, more: Partial<Observation> = {}): Observation =>
   observed(atMs, [server('a', 'primary'), server('b', 'primary', 2), server('c', 'standby', 2)], more);
+export { readAdmission } from './systems/postgres/admission.ts';

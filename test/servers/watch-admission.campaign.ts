@@ -1,7 +1,7 @@
 /** Which rules of `pg_hba.conf` admit nobody. The server shows the file as it is on disk, so no rule has to be loaded. */
 import { writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { readAdmission } from '../../src/monitor/systems/postgres/admission.ts';
+import { readAdmission } from '../../src/monitor/testing.ts';
 import { withPostgres } from '../../src/systems/index.ts';
 import { missingPrograms, PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { stageOfTest } from '../support/split-postgres.ts';

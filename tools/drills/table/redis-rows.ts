@@ -324,7 +324,7 @@ const clusters: readonly DrillRow[] = [
   {
     name: 'redis-cluster-removed-node',
     situation: "a shard's only replica is removed from a Redis Cluster, and is still configured",
-    expected: ticket('degraded', 'degraded', { says: /no replica can take over from [\d.:]+$/ }),
+    expected: ticket('degraded', 'degraded', { says: /no replica can take over from [\d.]+:\d+\./ }),
     async run(stage) {
       const all = await RedisServer.cluster(stage);
       await watch(stage, all);
