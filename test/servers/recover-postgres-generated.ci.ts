@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
 import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
+import { drawPostgresSettings } from '../support/drawn-postgres-settings.ts';
 import { runAsRole } from '../support/dump-postgres.ts';
 import { type Acknowledged, begin, faultsOf, runChore, validate, versionsIn } from '../support/ledger/ledger.ts';
 import { Payments } from '../support/ledger/payments.ts';
@@ -64,7 +65,7 @@ async function whileWriting<T>(winner: Client, ledgers: readonly { workload: Wor
   return await work;
 }
 
-async function runFork(fork: number) {
+async function writeOnBothSides(fork: number) {
   const seeds = Array.from({ length: SEEDS_OF_A_FORK }, (_, i) => ({
     workload: new Workload(1 + fork * SEEDS_OF_A_FORK + i),
     payments: new Payments(1 + fork * SEEDS_OF_A_FORK + i),
@@ -106,13 +107,20 @@ async function runFork(fork: number) {
     won: keepsOldPrimary ? seed.old : seed.promoted,
     lost: keepsOldPrimary ? seed.promoted : seed.old,
   }));
+  return { split, ledgers, lone };
+}
+
+async function runFork(fork: number) {
+  const { split, ledgers, lone } = await writeOnBothSides(fork);
+  const configurationFaults = await drawPostgresSettings(fork, split);
+  const winner = await connect(split.winner);
   const beside = <T>(work: Promise<T>) => whileWriting(winner, ledgers, work);
   const succeeds = async (line: string, codes = [0]) => {
     const { code, out, err } = await split.lightcone(line);
     expect(codes, out + err).toContain(code);
   };
   await beside(succeeds(`${split.applying} --hosts hosts.json`));
-  for (const { payments } of seeds) await payments.play(winner, 0, 1);
+  for (const { payments } of ledgers) await payments.play(winner, 0, 1);
   await succeeds('recover reapply lightcone-recovery');
   for (const { workload, base, won } of ledgers)
     expect(faultsOf(base, won, await versionsIn(winner, workload.schema)), 'a dry run').toEqual([]);
@@ -120,16 +128,16 @@ async function runFork(fork: number) {
   await beside(fork % 2 === 0 ? succeeds('recover reapply lightcone-recovery --apply', [0, 3]) : byFile());
   await beside(Promise.resolve());
   await succeeds('recover reapply lightcone-recovery --apply');
-  for (const { payments } of seeds) await payments.play(winner, 8, 8);
+  for (const { payments } of ledgers) await payments.play(winner, 8, 8);
   expect(await runAsRole(split.winner, 'shop', 'pg_dump', '-f', split.stage.path('dump.sql'))).toMatchObject({ code: 0, err: '' });
-  return { ledgers, lone, winner, report: `${split.folder}/reapply.jsonl` };
+  return { ledgers, lone, winner, configurationFaults, report: `${split.folder}/reapply.jsonl` };
 }
 
 describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs PostgreSQL)', { timeout: 300_000 }, () => {
   it.for(Array.from({ length: FORKS }, (_, fork) => [1 + fork * SEEDS_OF_A_FORK, (fork + 1) * SEEDS_OF_A_FORK, fork] as const))(
     'seeds %i to %i: each transaction is put back whole or reported, and all constraints hold',
     async ([, , fork]) => {
-      const { ledgers, lone, winner, report } = await runFork(fork);
+      const { ledgers, lone, winner, configurationFaults, report } = await runFork(fork);
       const outcomes = new Map<number, { state: string; reason: string | null }>();
       for (const line of readFileSync(report, 'utf8').trim().split('\n')) {
         const outcome = JSON.parse(line);
@@ -148,6 +156,7 @@ describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs Postg
       expect([...lone].filter((one) => !isBack(one)).map((one) => outcomes.get(one?.xid ?? 0))).toEqual([]);
       expect(all.filter(isBack).length / all.length).toBeGreaterThan(0.1);
       expect(all.filter(isBack).length).toBeLessThan(all.length);
+      expect(await configurationFaults()).toEqual([]);
     },
   );
 });

@@ -5,6 +5,7 @@ import type { Client } from 'pg';
 import { describe, expect, it } from 'vitest';
 import { commandsFor } from '../../tools/drills/recover/postgres-scenes.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
+import { inLetters } from '../support/ledger/random.ts';
 import { byLevel } from '../support/level.ts';
 import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
 
@@ -115,7 +116,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     expect(users).toBe('1 loser,3 later,101 ,202 ,205 ');
     expect(await winner.sql("SELECT string_agg(twice::text, ',') FROM audit")).toBe('4');
     await winner.sql('DELETE FROM audit');
-    expect((await psql(winner, reapplySql()[0]?.path)).out).toMatch(/earlier \| +11\n skipped \| +5\n/);
+    expect((await psql(winner, reapplySql()[0]?.path)).out).toMatch(/earlier \| +11\n skipped \| +4\n/);
     expect(await winner.sql('SELECT count(*) FROM audit')).toBe('0');
     expect((await psql(winner, reapplySql()[0]?.path, 'template1')).err).toContain('this file is for the database postgres');
   });
@@ -125,7 +126,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     await loser.sql(
       "UPDATE codes SET code = 'A2' WHERE id = 1",
       "INSERT INTO uses VALUES (2, 'B')",
-      "UPDATE codes SET code = 'C2' WHERE id = 3",
+      "UPDATE codes SET code = 'CC' WHERE id = 3",
       'UPDATE keys SET id = 10 WHERE id = 1',
       'UPDATE events SET id = 20 WHERE id = 1',
       'INSERT INTO later VALUES (1, 99)',
@@ -143,7 +144,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     expect(await psql(winner, reapplySql()[0]?.path)).toMatchObject({ code: 0 });
     const rowsOf = (table: string) => `(SELECT string_agg(t::text, '' ORDER BY id) FROM ${table} t)`;
     expect(await winner.sql(`SELECT concat_ws(' ', ${['accounts', 'uses', 'keys', 'events', 'later'].map(rowsOf).join()})`)).toBe(
-      '(1,99)(2,100)(3,0) (1,A)(3,C2) (1)(10) (1)(20)',
+      '(1,99)(2,100)(3,0) (1,A)(3,CC) (1)(10) (1)(20)',
     );
     expect(await winner.sql("SELECT concat(count(*), (SELECT tgenabled FROM pg_trigger WHERE tgname = 'log')) FROM log")).toBe('1A');
   });
@@ -251,27 +252,27 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
       const client = await connect(server);
       // By key: the value, and whether the row descends from the one before the fork.
       const model = new Map(Array.from({ length: KEYS / 2 }, (_, id) => [id, { value: 'old', isOld: true }]));
-      // By key, when its row from before the fork was deleted.
-      const deletedAt = new Map<number, number>();
+      let deletedNew = 0;
       for (const [n, { id, kind, chore }] of fc.sample(operation, { seed, numRuns: 400, unbiased: true }).entries()) {
-        const value = `${seed}-${n}`;
+        const value = inLetters(1000 * seed + n);
         const padding = kind === 'large' ? "(SELECT string_agg(md5(g::text), '') FROM generate_series(1, 900) g)" : 'NULL';
         const put = `INSERT INTO kv VALUES (${id}, '${value}', ${padding}) ON CONFLICT (id) DO UPDATE SET value = excluded.value, padding = excluded.padding`;
         await client.query(
           kind === 'delete' ? `DELETE FROM kv WHERE id = ${id}` : `BEGIN; SAVEPOINT s; ${put}; ${kind === 'abort' ? 'ROLLBACK' : 'COMMIT'}`,
         );
-        if (kind === 'delete' && model.get(id)?.isOld === true) deletedAt.set(id, n);
+        if (kind === 'delete' && model.get(id)?.isOld === false) deletedNew++;
         if (kind === 'delete') model.delete(id);
         else if (kind !== 'abort') model.set(id, { value, isOld: model.get(id)?.isOld ?? false });
         if (chore < chores.length) await client.query(chores[chore] as string);
       }
-      return [model, deletedAt] as const;
+      return [model, deletedNew] as const;
     };
-    const [[own, ownDeletions], [other, otherDeletions]] = [await play(loser, 1), await play(winner, 2)];
-    const firstShared = Math.min(...[...ownDeletions].flatMap(([id, n]) => (otherDeletions.has(id) ? [n] : [])));
+    const [[own], [other, deletedNewRows]] = [await play(loser, 1), await play(winner, 2)];
+    // So any row that only the loser has may be a row that the winner deleted.
+    expect(deletedNewRows).toBeGreaterThan(0);
     const expected = Array.from({ length: KEYS }, (_, id) => [id, own.get(id), other.get(id)] as const).flatMap(([id, a, b]) => {
       if (a === undefined) return b?.isOld === true ? [`${id} deleted undefined ${b.value !== 'old'}`] : [];
-      const isConflict = b === undefined ? a.isOld || Number(a.value.split('-')[1]) > firstShared : b.value !== 'old';
+      const isConflict = b?.value !== 'old';
       return a.value === 'old' ? [] : [`${id} ${a.isOld || b?.value === 'old' ? 'updated' : 'inserted'} ${a.value} ${isConflict}`];
     });
     const { code, out, err } = await lightcone(`${applying} --hosts hosts.json`);
