@@ -35,6 +35,7 @@ export async function soakWatch(forMs: number, busy: number): Promise<number> {
   const runs: TestRun[] = [];
   const threads: Worker[] = [];
   const loads: Promise<number>[] = [];
+  const loadedServers = new Map<string, readonly string[]>();
   try {
     const clusters: { [name: string]: object } = {};
     for (const system of SYSTEMS) {
@@ -44,7 +45,7 @@ export async function soakWatch(forMs: number, busy: number): Promise<number> {
       const loaded = await startForTest(systemNamed(system), {}, NODES);
       runs.push(loaded);
       clusters[`${system}-loaded`] = { servers: serversOf(system, loaded) };
-      loads.push(runLoad(system, serversOf(system, loaded), interruption.signal));
+      loadedServers.set(system, serversOf(system, loaded));
     }
     const folder = (runs[0] as TestRun).directory;
     const file = join(folder, 'watch.json');
@@ -53,6 +54,7 @@ export async function soakWatch(forMs: number, busy: number): Promise<number> {
     console.log(`Watching ${Object.keys(clusters).join(', ')} for ${forMs / 60_000} min next to ${busy} busy threads.`);
     const start = performance.now();
     const seen = await watching(folder, `--json --config ${file}`, interruption.signal, async (watch) => {
+      for (const [system, servers] of loadedServers) loads.push(runLoad(system, servers, interruption.signal));
       while (performance.now() - start < forMs && !interruption.signal.aborted) await sleep(POLL_MS);
       return lines(watch).map((line) => JSON.parse(line) as Seen);
     });
