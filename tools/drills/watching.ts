@@ -5,6 +5,8 @@ import { LightconeError } from '../../src/core/index.ts';
 
 const LOOK_MS = 5;
 export const START_MS = 20_000;
+/** On busy cores, loading the command alone can take longer than `START_MS`. */
+const LAUNCH_MS = 120_000;
 
 export const lines = (watch: Started): readonly string[] => watch.out().split('\n').slice(0, -1);
 
@@ -27,7 +29,7 @@ export async function seen(watch: Started, text: string, withinMs: number, signa
 export async function watching<T>(folder: string, words: string, signal: AbortSignal, work: (watch: Started) => Promise<T>): Promise<T> {
   const watch = commandIn(folder).started(`watch ${words}`);
   try {
-    if ((await seen(watch, 'One truth', START_MS, signal)) === null)
+    if ((await seen(watch, 'One truth', LAUNCH_MS, signal)) === null)
       throw new LightconeError('LC_ENVIRONMENT', `the watch does not see one truth before the drill: ${watch.out()}`);
     return await work(watch);
   } finally {
