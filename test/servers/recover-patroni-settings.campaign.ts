@@ -1,4 +1,4 @@
-/** The resync of a member of Patroni. Patroni is paused before the fork, so the test does not race against it. */
+/** The resync of a member of Patroni. Patroni is paused before the fork and may not rewind, so the test does not race against it. */
 import { expect, it } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
 import { commandsFor } from '../../tools/drills/recover/postgres-scenes.ts';
@@ -7,7 +7,7 @@ import { connect, stageOfTest } from '../support/split-postgres.ts';
 
 it.skipIf(missingForPatroni().length > 0)('a resynced member keeps its name and slot (needs Patroni)', { timeout: 400_000 }, async () => {
   const stage = stageOfTest();
-  const [winner, etcd] = await leader(stage, { postgresql: { use_pg_rewind: true } });
+  const [winner, etcd] = await leader(stage);
   const loser = await member(stage, etcd, '/replica');
   const client = await connect(winner);
   const query = 'SELECT application_name, usename, slot_name FROM pg_stat_replication JOIN pg_replication_slots ON active_pid = pid';

@@ -11,7 +11,7 @@ import { keptConfiguration } from './configuration/keep.ts';
 import { restoreBeforeStart } from './configuration/restore.ts';
 import { provideSlot } from './configuration/role.ts';
 import { fenceStep } from './fence.ts';
-import { type Installation, installationKey, startCommand } from './installation.ts';
+import { type Installation, installationKey, startCommand, stopCommand } from './installation.ts';
 import { resyncCommands } from './resync-commands.ts';
 import { cameBackKey, hasComeBack, saveResultOf } from './save.ts';
 import { IS_FENCED, type Server } from './server.ts';
@@ -93,6 +93,19 @@ async function checkpoint(context: StepContext, { winner, winnerSide }: Resync):
   if ((await isCurrent()) !== true) await winner.asSuperuser(context, 'checkpoint', ['CHECKPOINT'], isCurrent);
 }
 
+/** Patroni, even if paused, may start the server first, and then the command fails. */
+async function start(context: StepContext, resync: Resync, installation: Installation): Promise<void> {
+  const { node } = resync.server;
+  const check = (): Promise<true | Pending> => follows(context, resync);
+  const printed = [...(await restoreBeforeStart(context, resync)), startCommand(installation)];
+  try {
+    await onHost(context, node, 'start', printed, check);
+  } catch (error) {
+    if (!isFailedCommand(error) || (await hasStopped(resync.look, node)) === true) throw error;
+    await context.until(`${node}, whose command \`start\` has failed, follows the winner`, check);
+  }
+}
+
 async function resynchronise(context: StepContext, resync: Resync): Promise<void> {
   const { server, side, look } = resync;
   const { node } = server;
@@ -122,10 +135,17 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   if (against !== null) context.say(`${node} needs a new copy: ${against}.`);
   const installation = context.recall<Installation>(installationKey(resync.server.node)) as Installation;
   let isDone = against === null && context.hasHostCommand(node, 'rewind') && (await rewound(context, node));
+  const replacesNext = !isDone && context.hasHostCommand(node, 'replace') && !context.hasStartedHostCommand(node, 'replace');
+  if (replacesNext && (await hasStopped(look, node)) !== true) {
+    // A rewind also fails if a service manager has started the server again, and a running server must keep its folder.
+    if ((await check()) === true) return;
+    context.forgetHostCommand(node, 'stop');
+    server.close();
+    await onHost(context, node, 'stop', [stopCommand(installation)], () => hasStopped(look, node));
+  }
   if (!isDone && context.hasHostCommand(node, 'replace')) isDone = await context.runHostCommand(node, 'replace').then(() => true);
   if (isDone) context.remember(replacedKey(node), snapshot);
-  if (isDone)
-    return await onHost(context, node, 'start', [...(await restoreBeforeStart(context, resync)), startCommand(installation)], check);
+  if (isDone) return await start(context, resync, installation);
   await context.askOperator(
     `Run this on the host of ${node}, as the owner of its files`,
     await resyncCommands(resync.winner, installation, kept, against === null),
