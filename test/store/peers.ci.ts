@@ -237,6 +237,11 @@ it('the folders and the backup of release 034662f3 open whole, and the operator 
   await stopAll([restored, ...inDoubt]);
   const resumed = await start([storeIdOf('from-released/0/n1')]);
   await Promise.all(resumed.map(({ says }) => says('is ready')));
-  await Promise.all(resumed.map(expectSample));
+  await stopAll(resumed);
+
+  const withoutOption = await start([]);
+  await (await up('from-released/0', ports[0], ports)).says('was started with an --abandon that gives it up');
+  await Promise.all(withoutOption.map(({ says }) => says('is ready')));
+  await Promise.all(withoutOption.map(expectSample));
   expect([...setAside('released/1'), ...setAside('released/2')]).toEqual([]);
 });

@@ -3,6 +3,8 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Reader, Writer } from '../../core/index.ts';
 import { findStopReason, mayReplace, profileSchema, type StoreProfile } from './ancestry.ts';
+import { noAnswer } from './inquiry.ts';
+import { findSuspension } from './suspension.ts';
 
 const urls = (hosts: string) => [...hosts].map((host) => `http://${host}:2380`);
 const store = (id: string, hosts: string, fields: Partial<StoreProfile> = {}): StoreProfile => ({
@@ -10,6 +12,8 @@ const store = (id: string, hosts: string, fields: Partial<StoreProfile> = {}): S
   memberUrls: urls(hosts),
   isServing: true,
   restores: [],
+  foundedAt: 0,
+  abandoned: [],
   isBlank: false,
   ...fields,
 });
@@ -36,7 +40,22 @@ it.each([
   ['a store meets a later restore of the same backup', successor, sibling, 'later-restore', false],
   ['a store meets a left-over folder of a later restore', successor, idle(sibling), undefined, false],
   ['a store meets the restore of a backup without an id', original, store('7', 'a', restored('', 100)), 'later-restore', false],
-  ['a store meets the restore of an unrelated store', original, store('7', 'a', restored('99', 100)), undefined, false],
+  ['a store meets the restore of an unrelated store at another address', original, store('7', 'x', restored('99', 100)), undefined, false],
+  [
+    'an accidental store meets the later restore of the real store',
+    store('7', 'abc', { foundedAt: 50 }),
+    successor,
+    'later-restore',
+    false,
+  ],
+  ['a restored store meets the accidental store before it', successor, store('7', 'abc', { foundedAt: 50 }), undefined, false],
+  [
+    'a store meets a restore from before its founding',
+    store('7', 'abc', { foundedAt: 150 }),
+    store('8', 'a', restored('', 100)),
+    undefined,
+    false,
+  ],
   ['a restored store meets a majority of an earlier release', successor, earlierRelease, undefined, false],
   ['a member with data meets a blank majority', idle(original), blank, undefined, false],
   ['a blank majority meets a member with data', blank, idle(original), 'blank', true],
@@ -44,11 +63,17 @@ it.each([
   ['a lone second store meets the store that lists its address', store('7', 'a'), original, 'outnumbered', false],
   ['a lone store is named by mistake in the --peers of another', store('7', 'x'), original, undefined, false],
 ])('%s', (_, own, other, reason, isReplaceable) => {
-  expect([findStopReason(own, other), mayReplace(own, other, [])]).toEqual([reason, isReplaceable]);
+  expect([findStopReason(own, other), mayReplace(own, other)]).toEqual([reason, isReplaceable]);
 });
 
-it('--abandon gives up only the store that it names', () => {
-  expect([mayReplace(successor, sibling, ['2']), mayReplace(sibling, successor, ['2'])]).toEqual([true, false]);
+it('an abandoned successor stops, and its ancestor goes on', () => {
+  const chosen = { ...original, abandoned: [successor.id] };
+  expect([findStopReason(successor, chosen), findStopReason(chosen, successor)]).toEqual(['abandoned', undefined]);
+});
+
+it('a machine that answers under another address stops only its ancestors', () => {
+  const answer = { ...noAnswer('leads elsewhere'), misdirectedTo: sibling };
+  expect([findSuspension(original, answer)?.reason, findSuspension(successor, answer)]).toEqual(['successor', undefined]);
 });
 
 const profiles = (id: string, ancestors: readonly string[]) =>
@@ -56,12 +81,13 @@ const profiles = (id: string, ancestors: readonly string[]) =>
     .record({
       memberUrls: fc.subarray(urls('abcd'), { minLength: 1 }),
       isServing: fc.boolean(),
+      foundedAt: fc.integer({ min: 0, max: 2 ** 52 }),
       isBlank: fc.boolean(),
       restores: fc.option(
         fc.array(fc.record({ from: fc.constantFrom('', ...ancestors), revision: fc.integer({ min: 2, max: 2 ** 52 }) }), { maxLength: 2 }),
       ),
     })
-    .map((fields) => ({ ...fields, id, restores: fields.isBlank ? [] : fields.restores }));
+    .map((fields) => ({ ...fields, id, abandoned: [], restores: fields.isBlank ? [] : fields.restores }));
 
 it('two stores never stop each other, and two that serve with different numbers of members at a shared address never both go on', () => {
   const property = fc.property(profiles('1', ['8', '9']), profiles('2', ['1', '9']), (first, second) => {

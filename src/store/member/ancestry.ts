@@ -25,21 +25,33 @@ export interface StoreProfile extends Ancestry {
   readonly memberUrls: readonly string[];
   /** The store has a leader, or needs no other member to elect a leader. */
   readonly isServing: boolean;
+  /** When the store was founded, on the scale of the revisions of restores. Only the founders of `--peers` know it; otherwise 0. */
+  readonly foundedAt: number;
+  /** The stores that the operator has given up for this store. */
+  readonly abandoned: readonly string[];
 }
 
 export const UNKNOWN_ANCESTRY: Ancestry = { restores: null, isBlank: false };
+
+/** The profile of a store of which nothing else is known. */
+export function bareProfile(id: string, memberUrls: readonly string[]): StoreProfile {
+  return { ...UNKNOWN_ANCESTRY, id, memberUrls, isServing: false, foundedAt: 0, abandoned: [] };
+}
 
 const { uint, text, bool, list, optional, struct } = schema;
 export const profileSchema = struct<StoreProfile>({
   id: text,
   memberUrls: list(text),
   isServing: bool,
+  foundedAt: uint,
+  abandoned: list(text),
   restores: optional(list(struct<Restore>({ from: text, revision: uint }))),
   isBlank: bool,
 });
 
 /** Each text follows the name of the other store. */
 export const stopReasons = {
+  abandoned: 'was started with an --abandon that gives it up',
   successor: 'was restored from its backup, and has replaced it',
   'later-restore': 'was restored later, and may have replaced it',
   blank: 'has members at the same addresses, while this store has no data',
@@ -49,6 +61,7 @@ export type StopReason = keyof typeof stopReasons;
 
 const ancestorsOf = ({ restores }: Ancestry): string[] => (restores ?? []).map(({ from }) => from);
 const restoredAt = ({ restores }: Ancestry): number => restores?.at(-1)?.revision ?? 0;
+const isRestoredAfter = (store: StoreProfile, other: StoreProfile): boolean => restoredAt(store) > (restoredAt(other) || other.foundedAt);
 
 export const descendsFrom = (store: Ancestry, id: string): boolean => id !== '' && ancestorsOf(store).includes(id);
 
@@ -61,23 +74,25 @@ function mayBeRelated(own: StoreProfile, other: StoreProfile): boolean {
   );
 }
 
-/** Why `own` must stop serving now that it has met `other`. Two stores never stop each other. */
+/** Why `own` must stop serving now that it has met `other`. Two stores stop each other only if each has abandoned the other. */
 export function findStopReason(own: StoreProfile, other: StoreProfile): StopReason | undefined {
-  if (own.id === other.id || descendsFrom(own, other.id)) return undefined;
+  if (own.id === other.id) return undefined;
+  if (other.abandoned.includes(own.id)) return 'abandoned';
+  if (own.abandoned.includes(other.id) || descendsFrom(own, other.id)) return undefined;
   if (descendsFrom(other, own.id)) return 'successor';
   if (other.isBlank && !own.isBlank) return undefined;
   const sharesAddress = own.memberUrls.some((url) => includesAddress(other.memberUrls, url));
   // A member without a leader may only seem blank, because it is behind.
   if (own.isBlank && sharesAddress && (own.isServing ? !other.isBlank : other.isServing)) return 'blank';
   if (!other.isServing) return undefined;
-  if (mayBeRelated(own, other) && restoredAt(own) !== restoredAt(other))
-    return restoredAt(own) < restoredAt(other) ? 'later-restore' : undefined;
+  if (isRestoredAfter(own, other)) return undefined;
+  if (isRestoredAfter(other, own) && (sharesAddress || mayBeRelated(own, other))) return 'later-restore';
   return sharesAddress && own.memberUrls.length < other.memberUrls.length ? 'outnumbered' : undefined;
 }
 
-/** Whether a folder of store `own` may be set aside, so that its machine can join another store. */
-export function mayReplace(own: StoreProfile, other: StoreProfile, abandoned: readonly string[]): boolean {
-  return own.isBlank || descendsFrom(other, own.id) || abandoned.includes(own.id);
+/** Whether a folder of store `own` may be set aside without the operator's word, so that its machine can join another store. */
+export function mayReplace(own: StoreProfile, other: StoreProfile): boolean {
+  return own.isBlank || descendsFrom(other, own.id);
 }
 
 export function adviseOnConflict(ownId: string, otherId: string): string {

@@ -1,4 +1,4 @@
-export { type Ancestry, adviseOnConflict, mayReplace, type StoreProfile, UNKNOWN_ANCESTRY } from './ancestry.ts';
+export { type Ancestry, adviseOnConflict, bareProfile, mayReplace, type StoreProfile, UNKNOWN_ANCESTRY } from './ancestry.ts';
 export {
   type MemberBootstrap,
   MemberError,
@@ -19,7 +19,7 @@ export { type LogPosition, readFolder, replayFolder } from './read-folder.ts';
 export { reservePath, retryWithReserve } from './reserve.ts';
 export { isSameAddress } from './roster.ts';
 export { backupStream, readBackup } from './snapshot-file.ts';
-export { readStoreId } from './store-id.ts';
+export { readAbandoned, readStoreId, rememberAbandoned } from './store-id.ts';
 export {
   endSuspension,
   findSuspension,

@@ -4,7 +4,7 @@
  */
 import { type Reader, schema } from '../../core/index.ts';
 import { clearTimeout, setTimeout } from '../../real-time/index.ts';
-import { profileSchema, type StoreProfile, UNKNOWN_ANCESTRY } from './ancestry.ts';
+import { bareProfile, profileSchema, type StoreProfile } from './ancestry.ts';
 import { Connection, type FrameHandler, frameKinds } from './connection.ts';
 import type { MemberInfo, MemberTls } from './contract.ts';
 import { type Connect, connector } from './peer-port.ts';
@@ -19,7 +19,7 @@ export interface Founding {
   readonly peerUrls: readonly string[];
   /** The digest of the backup that the cluster starts from, or empty. */
   readonly backup: string;
-  /** The least revision of a restored cluster, in decimal. */
+  /** The least revision of a restored cluster, in decimal. It follows the clock, so for any other cluster it dates the founding. */
   readonly revision: string;
 }
 
@@ -28,8 +28,8 @@ export interface FolderReport {
   /** The address that the machine takes for its own. */
   readonly peerUrl: string;
   readonly store: StoreProfile;
-  /** The store that has replaced `store`. */
-  readonly successor: StoreProfile | null;
+  /** The store for which `store` has stopped. */
+  readonly stoppedFor: StoreProfile | null;
 }
 
 /** A member that asks also tells of its own store, because the other machine may not know its address. */
@@ -71,7 +71,11 @@ export interface MemberAnswer {
 /** The reason follows the address of the machine in a sentence. */
 export type NoAnswer = { readonly type: 'none'; readonly reason: string };
 type PlainAnswer = EmptyAnswer | MemberAnswer | NoAnswer;
-export type PeerAnswer = PlainAnswer & { readonly folder?: FolderReport };
+export type PeerAnswer = PlainAnswer & {
+  readonly folder?: FolderReport;
+  /** The store of a machine that has answered under another address. It counts only as a successor. */
+  readonly misdirectedTo?: StoreProfile | undefined;
+};
 
 const { uint, text, bool, list, struct } = schema;
 const planFields = { peerUrls: list(text), backup: text, revision: text };
@@ -93,7 +97,7 @@ const answerSchema = schema.union<PlainAnswer>({
   }),
   none: struct({ reason: text }),
 });
-const reportSchema = struct<FolderReport>({ peerUrl: text, store: profileSchema, successor: schema.optional(profileSchema) });
+const reportSchema = struct<FolderReport>({ peerUrl: text, store: profileSchema, stoppedFor: schema.optional(profileSchema) });
 const introductionSchema = struct<Introduction>({ to: text, folder: reportSchema });
 
 export function readQuestion(body: Reader): Question {
@@ -111,12 +115,8 @@ export function profileOf(answer: MemberAnswer): StoreProfile;
 export function profileOf(answer: PeerAnswer): StoreProfile | undefined;
 export function profileOf(answer: PeerAnswer): StoreProfile | undefined {
   if (answer.folder !== undefined || answer.type !== 'member') return answer.folder?.store;
-  return {
-    ...UNKNOWN_ANCESTRY,
-    id: answer.clusterId,
-    memberUrls: answer.members.map(({ peerUrl }) => peerUrl),
-    isServing: answer.hasQuorum,
-  };
+  const memberUrls = answer.members.map(({ peerUrl }) => peerUrl);
+  return { ...bareProfile(answer.clusterId, memberUrls), isServing: answer.hasQuorum };
 }
 
 export const STATUS: Question = { type: 'status', confirms: false };
@@ -166,7 +166,8 @@ export async function ask(connect: Connect, peerUrl: string, question: Question,
   const answer = await askWhoeverAnswers(connect, peerUrl, question, timeoutMs);
   const answeredBy = answer.type === 'none' ? answer.folder?.peerUrl : answer.peerUrl;
   if (answeredBy === undefined || isSameAddress(answeredBy, peerUrl)) return answer;
-  return noAnswer(`leads to the machine ${answeredBy} (check DNS, and that all machines write the addresses alike)`);
+  const reason = `leads to the machine ${answeredBy} (check DNS, and that all machines write the addresses alike)`;
+  return { ...noAnswer(reason), misdirectedTo: answer.folder?.store };
 }
 
 /** The status of whatever machine is at `peerUrl` now. */

@@ -25,6 +25,7 @@ import { saveStoreId } from './store-id.ts';
 import { type Suspension, suspensionError, writeSuspension } from './suspension.ts';
 
 const TICKS_PER_ELECTION_TIMEOUT = 10;
+const CONFLICT_WAIT_TICKS = 5 * TICKS_PER_ELECTION_TIMEOUT;
 /** How often the lock is checked, and what is known of the peers' folders is saved. */
 const CHECK_EVERY_MS = 1000;
 const SNAPSHOT_AFTER_BYTES = 16 * 1024 * 1024;
@@ -337,6 +338,9 @@ export class Member<Result> {
     const { raft } = this.#consensus;
     raft.isSurveying = true;
     await this.#neighbours.survey();
+    // Another store may be starting too, and shows that it runs only once it has a leader.
+    while (this.#state === 'running' && this.#neighbours.awaitsRival && this.#ticks < CONFLICT_WAIT_TICKS)
+      await sleep(this.#electionTimeoutMs / TICKS_PER_ELECTION_TIMEOUT);
     raft.isSurveying = false;
     if (this.#state === 'running') this.#campaignEarly(0);
   }

@@ -3,7 +3,7 @@
  * moved, and finds other stores at the addresses of its own.
  */
 import { clearTimeout, performance, setTimeout } from '../../real-time/index.ts';
-import { type Ancestry, adviseOnConflict, descendsFrom, includesAddress, type StoreProfile } from './ancestry.ts';
+import { type Ancestry, adviseOnConflict, descendsFrom, findStopReason, includesAddress, type StoreProfile } from './ancestry.ts';
 import { MemberError, type MemberOptions } from './contract.ts';
 import { type FolderReport, noAnswer, type PeerAnswer, profileOf, type Question, STATUS } from './inquiry.ts';
 import type { Member } from './member.ts';
@@ -26,6 +26,8 @@ export interface NeighboursOptions extends Pick<MemberOptions<unknown>, 'foundin
 }
 
 export class Neighbours {
+  /** A member of another store was met, for which this store would stop if that store had a leader. */
+  awaitsRival = false;
   readonly #options: NeighboursOptions;
   readonly #clusterId: string;
   /** The addresses whose answer is awaited. */
@@ -48,8 +50,11 @@ export class Neighbours {
   async answer(question: Question): Promise<PeerAnswer> {
     const { member, isRunning } = this.#options;
     const { introduction } = question;
-    if (introduction !== undefined && isSameAddress(introduction.to, member.peerUrl))
-      void this.#meet(introduction.folder.peerUrl, { ...noAnswer('asks'), folder: introduction.folder });
+    if (introduction !== undefined) {
+      const { to, folder } = introduction;
+      const news = isSameAddress(to, member.peerUrl) ? { folder } : { misdirectedTo: folder.store };
+      void this.#meet(folder.peerUrl, { ...noAnswer('asks'), ...news });
+    }
     if (question.type === 'status') return this.#status(await this.#hasQuorum());
     if (question.clusterId !== this.#clusterId) return noAnswer('belongs to another store now');
     try {
@@ -65,12 +70,16 @@ export class Neighbours {
     }
   }
 
-  /** A member of another store has dialled this member. An ancestor of an earlier release stops only when it is told that it was removed. */
+  /** A member of another store has dialled this member. A member of an earlier release stops only when it is told that it was removed. */
   calledBy(answer: PeerAnswer): 'refuse' | 'dismiss' {
     // Stale DNS can lead the members of any store here.
     if (answer.type !== 'member' || !includesAddress(profileOf(answer).memberUrls, this.#options.member.peerUrl)) return 'refuse';
     void this.#meet(answer.peerUrl, answer);
-    return answer.folder === undefined && descendsFrom(this.#profile, answer.clusterId) ? 'dismiss' : 'refuse';
+    const own = this.#profile;
+    const reason = answer.folder === undefined ? findStopReason(profileOf(answer), own) : undefined;
+    // Such a member renames its folder if this store lists its address, and doubt does not justify that.
+    const keepsFolder = !includesAddress(own.memberUrls, answer.peerUrl);
+    return reason === 'successor' || (reason !== undefined && keepsFolder) ? 'dismiss' : 'refuse';
   }
 
   /** Asks at every address where a member is expected and none is connected. Without a leader, the roster may be outdated, so it asks at all. */
@@ -95,13 +104,14 @@ export class Neighbours {
   }
 
   async #meet(url: string, answer: PeerAnswer): Promise<void> {
-    const { abandoned = [], suspend } = this.#options;
+    const { suspend } = this.#options;
     const own = this.#profile;
-    let suspension = findSuspension(own, answer, abandoned);
+    let suspension = findSuspension(own, answer);
     // A member that is catching up knows neither the data nor the ancestry of its store.
     if (suspension !== undefined && suspension.reason !== 'successor' && own.isBlank && own.isServing)
-      suspension = (await this.#hasQuorum()) ? findSuspension(this.#profile, answer, abandoned) : undefined;
+      suspension = (await this.#hasQuorum()) ? findSuspension(this.#profile, answer) : undefined;
     const other = profileOf(answer);
+    if (answer.type === 'member' && findStopReason(own, { ...profileOf(answer), isServing: true })) this.awaitsRival = true;
     if (suspension !== undefined) suspend(suspension);
     else if (other !== undefined && other.id !== own.id) this.#noteConflict(url, other);
     else this.#conflicts.delete(url);
@@ -118,14 +128,15 @@ export class Neighbours {
   }
 
   get #profile(): StoreProfile {
-    const { member, ancestry } = this.#options;
+    const { member, ancestry, founding, abandoned = [] } = this.#options;
     const { members } = member;
     const isServing = member.leader !== 0 || members.every(({ id, learner }) => id === member.id || learner);
-    return { ...ancestry(), id: this.#clusterId, memberUrls: members.map(({ peerUrl }) => peerUrl), isServing };
+    const foundedAt = founding?.clusterId === this.#clusterId ? Number(founding.revision) : 0;
+    return { ...ancestry(), id: this.#clusterId, memberUrls: members.map(({ peerUrl }) => peerUrl), isServing, foundedAt, abandoned };
   }
 
   #report(store: StoreProfile): FolderReport {
-    return { peerUrl: this.#options.member.peerUrl, store, successor: null };
+    return { peerUrl: this.#options.member.peerUrl, store, stoppedFor: null };
   }
 
   #status(hasQuorum: boolean): PeerAnswer {

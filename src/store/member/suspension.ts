@@ -24,11 +24,13 @@ export interface Suspension {
   readonly by: StoreProfile;
 }
 
-/** What follows for store `own` from the answer of another machine, which may also pass on the news of a successor. */
-export function findSuspension(own: StoreProfile, answer: PeerAnswer, abandoned: readonly string[]): Suspension | undefined {
-  const successor = answer.folder?.successor;
-  for (const by of [successor && descendsFrom(successor, own.id) ? successor : undefined, profileOf(answer)]) {
-    const reason = by && !abandoned.includes(by.id) ? findStopReason(own, by) : undefined;
+/** What follows for store `own` from the answer of another machine. A stopped member of `own` passes on what has stopped it. */
+export function findSuspension(own: StoreProfile, answer: PeerAnswer): Suspension | undefined {
+  const { folder, misdirectedTo } = answer;
+  const passedOn = folder?.store.id === own.id ? folder.stoppedFor : null;
+  const successor = misdirectedTo && descendsFrom(misdirectedTo, own.id) ? misdirectedTo : null;
+  for (const by of [profileOf(answer), passedOn, successor]) {
+    const reason = by && findStopReason(own, by);
     if (by && reason) return { reason, by };
   }
   return undefined;

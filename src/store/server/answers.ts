@@ -17,7 +17,7 @@ export const describeAnswers = (answers: Answers): string => answers.map(describ
  */
 export function findWorking(answers: Answers, abandoned: readonly string[] = []): readonly [string, MemberAnswer] | undefined {
   const counts = (member: MemberAnswer): boolean =>
-    !abandoned.includes(member.clusterId) && !answers.some(([, other]) => findSuspension(profileOf(member), other, abandoned));
+    !abandoned.includes(member.clusterId) && !answers.some(([, other]) => findSuspension(profileOf(member), other));
   const members = answers.filter((pair): pair is [string, MemberAnswer] => pair[1].type === 'member' && counts(pair[1]));
   return members.find(([, { clusterId, hasQuorum }]) => {
     const count = members.filter(([, other]) => other.clusterId === clusterId).length;

@@ -51,7 +51,7 @@ interface Layout {
 }
 
 /** What the other machines add to the configuration of the members. Only `peers` gives an origin. */
-type PeerSettings = Partial<Pick<ServerConfig, 'origin' | 'listenHost' | 'mayPredateRestore'>>;
+type PeerSettings = Partial<Pick<ServerConfig, 'origin' | 'listenHost' | 'mayPredateRestore' | 'hasStandingRestore'>>;
 
 const refuse = (message: string): LightconeError => new LightconeError('LC_USAGE', message);
 
@@ -232,7 +232,8 @@ async function layoutAmongPeers(old: Layout | null, options: FolderOptions, defa
   // One of two peers can have no majority without the other.
   if (peers.length < 3) checkRestore(old, options);
   const layout = { ...old, found: undefined, places: [movedTo(old.places[0] as Place, clientUrl, peerUrl)] };
-  return [layout, { ...settings, mayPredateRestore: isOtherBackup(old, options) }];
+  const mayPredateRestore = isOtherBackup(old, options);
+  return [layout, { ...settings, mayPredateRestore, hasStandingRestore: restore !== undefined && !mayPredateRestore }];
 }
 
 /** Without any member's data, a layout is kept only for what it says must happen: a restore, or joining others. */

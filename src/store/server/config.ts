@@ -73,6 +73,8 @@ export interface ServerConfig extends ServerSettings {
     | { readonly peers: readonly string[]; readonly restore?: string | undefined };
   /** The member in `dir` was not begun with the backup of `origin`, so it may be of the store that the restore has replaced. */
   readonly mayPredateRestore?: boolean | undefined;
+  /** The member in `dir` has run with this `--restore` before. A start without volumes then restores, although nobody meant to. */
+  readonly hasStandingRestore?: boolean | undefined;
 }
 
 export function listenUrlOf(config: ServerConfig, port: 'client' | 'peer'): string {

@@ -3,7 +3,7 @@
  * only if that is its own store or a store that may replace it. The folder is renamed, never deleted.
  */
 import { systemFiles } from '../../host/index.ts';
-import { endSuspension, isUnusableFolder, MemberFolder, reservePath, suspensionOf } from '../member/index.ts';
+import { endSuspension, isUnusableFolder, MemberFolder, type PeerAnswer, reservePath, suspensionOf } from '../member/index.ts';
 import { readTls, type ServerConfig } from './config.ts';
 import { withNewcomer } from './start-up.ts';
 import { StoppedFolder } from './stopped-folder.ts';
@@ -69,7 +69,8 @@ async function settleFolder(
     if (listedPeers(config) === undefined && !stopped.store.isBlank && !stopped.isAbandoned) return 'stay-down';
     if (error !== undefined) log(error.message.split('; ')[0] as string);
     const suspension = suspensionOf(error);
-    const own = stopped.answer(suspension ? `holds the stopped store ${stopped.store.id}` : 'has a folder that cannot be used', suspension);
+    const own = (): PeerAnswer =>
+      stopped.answer(suspension ? `holds the stopped store ${stopped.store.id}` : 'has a folder that cannot be used', suspension);
     const decision = await withNewcomer({ config, tls: config.tls && readTls(config.tls), signal, log }, (newcomer) =>
       newcomer.askUntil(judges, own, (answers) => stopped.decideOnReplacement(answers, suspension)),
     );

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
+import { bareProfile } from '../member/index.ts';
 import { freePeerUrl, TestCluster, until } from '../member/testing.ts';
 import { addressOf } from './addresses.ts';
 import { Newcomer } from './newcomer.ts';
@@ -51,11 +52,15 @@ it('a machine neither joins nor gives up its folder for another store to which t
   const [own, spare, stale] = (await freeUrls(3)) as [string, string, string];
   await forward(stale, (await (await otherStore(1)).startAll()).at(1).member.peerUrl);
   const text = `${stale} leads to the machine`;
-  const folder = new StoppedFolder({ id: '1', memberUrls: [spare], isServing: false, restores: [], isBlank: true }, { peerUrl: spare });
+  const folder = new StoppedFolder({ ...bareProfile('1', [spare]), isBlank: true }, { peerUrl: spare });
   const outcomes = await Promise.all([
     waitsFor(text, own, (newcomer) => newcomer.foundOrJoin([own, stale], 'ticket', undefined)),
     waitsFor(text, spare, (newcomer) =>
-      newcomer.askUntil([spare, stale], folder.answer('waits'), (answers) => folder.decideOnReplacement(answers, undefined)),
+      newcomer.askUntil(
+        [spare, stale],
+        () => folder.answer('waits'),
+        (answers) => folder.decideOnReplacement(answers, undefined),
+      ),
     ),
   ]);
   expect(outcomes).toEqual([expect.stringContaining(text), expect.stringContaining(text)]);

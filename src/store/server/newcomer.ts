@@ -16,7 +16,7 @@ import {
 import { addressOf, isLoopback } from './addresses.ts';
 import { type Answers, describeAnswer, describeAnswers, findWorking } from './answers.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, listenUrlOf, type ServerConfig } from './config.ts';
-import { digestOf, leastRevision } from './restore.ts';
+import { digestOf, leastRevision, revisionByClock } from './restore.ts';
 
 /** The pause between two rounds of questions, in election time-outs. */
 const PAUSE_TIMEOUTS = 0.2;
@@ -69,7 +69,7 @@ export class Newcomer {
     // A backup that cannot be read must not keep a machine from joining its store.
     const backup = restore === undefined ? '' : await digestOf(restore).catch((error: Error) => error);
     for (;;) {
-      const revision = String(restore === undefined ? 0 : await leastRevision(restore));
+      const revision = String(restore === undefined ? revisionByClock() : await leastRevision(restore));
       const own = backup instanceof Error ? undefined : ({ type: 'empty', peerUrl, ticket, peerUrls, backup, revision } as const);
       this.#vacancy.answer = (question) => {
         if (question.type === 'status' && question.confirms) this.#confirmations++;
@@ -104,8 +104,12 @@ export class Newcomer {
   }
 
   /** For a machine with a folder that does not run. It tells others `own`, and asks them until `decide` returns no reason for waiting. */
-  async askUntil<T extends object>(peerUrls: readonly string[], own: PeerAnswer, decide: (answers: Answers) => T | string): Promise<T> {
-    this.#vacancy.answer = () => own;
+  async askUntil<T extends object>(
+    peerUrls: readonly string[],
+    own: () => PeerAnswer,
+    decide: (answers: Answers) => T | string,
+  ): Promise<T> {
+    this.#vacancy.answer = own;
     for (;;) {
       const outcome = decide(await this.#askAll(peerUrls));
       if (typeof outcome !== 'string') return outcome;

@@ -24,8 +24,10 @@ async function readMark(backup: string): Promise<number> {
 
 const above = (floor: number, wanted: number): number => (wanted > floor ? wanted : floor + REVISION_STEP);
 
+export const revisionByClock = (): number => Date.now() * REVISIONS_PER_MS;
+
 /** By this machine's clock and the earlier restores that it knows. */
-export const leastRevision = async (backup: string): Promise<number> => above(await readMark(backup), Date.now() * REVISIONS_PER_MS);
+export const leastRevision = async (backup: string): Promise<number> => above(await readMark(backup), revisionByClock());
 
 /** @throws LC_FILE if the file cannot be read */
 export async function digestOf(backup: string): Promise<string> {
@@ -51,7 +53,7 @@ export async function restoreBackup(backup: string, machine: StoreMachine, least
   const revision = above(machine.state.keys.revision, least);
   continueAt(machine.state, revision);
   // The clock will pass a revision that is ahead of it, and must not be trusted just then.
-  const isAhead = revision > Date.now() * REVISIONS_PER_MS + REVISION_STEP / 2;
+  const isAhead = revision > revisionByClock() + REVISION_STEP / 2;
   const mark = Buffer.from(`${Math.max(await readMark(backup), revision + (isAhead ? REVISION_STEP : 0))}\n`);
   const path = markPath(backup);
   await writeAtomically(systemFiles, path, (file) => file.write(mark, 0), `${path}.${randomInt(2 ** 47)}${TEMPORARY}`).catch(

@@ -10,9 +10,11 @@ import {
   type MemberBootstrap,
   MemberFolder,
   type MemberOptions,
+  type PeerAnswer,
   readFounding,
   readIdentity,
   readSuspension,
+  rememberAbandoned,
   suspensionError,
   ticketOf,
   unusableFolder,
@@ -121,7 +123,7 @@ async function checkRestored(start: StartUp, folder: MemberFolder): Promise<void
   const { origin, dir, mayPredateRestore } = start.config;
   if (!mayPredateRestore || !('peers' in origin)) return;
   const stopped = await StoppedFolder.read(folder, start.config);
-  const own = stopped.answer('holds a store that was not restored from its --restore');
+  const own = (): PeerAnswer => stopped.answer('holds a store that was not restored from its --restore');
   const decision = await withNewcomer(start, (newcomer) =>
     newcomer.askUntil(origin.peers, own, (answers) => stopped.decideOnRestore(answers)),
   );
@@ -164,7 +166,7 @@ export async function openMember(
       bootstrap,
       founding: await readFounding(folder),
       neighbourUrls: neighboursOf(config),
-      abandoned: config.abandoned,
+      abandoned: await rememberAbandoned(folder, config.abandoned ?? []),
       hasMoved: movedFrom !== undefined,
       checkMove: 'peers' in config.origin ? (fromUrl) => checkMoved(start, folder, fromUrl) : undefined,
       electionTimeoutMs,

@@ -1,6 +1,7 @@
 /** Decides from the answers of the other machines what becomes of a folder whose member does not run. */
 import {
   adviseOnConflict,
+  bareProfile,
   findSuspension,
   isSameAddress,
   isUnusableFolder,
@@ -10,6 +11,7 @@ import {
   noAnswer,
   type PeerAnswer,
   profileOf,
+  readAbandoned,
   readStoreId,
   replayFolder,
   type StoreProfile,
@@ -29,7 +31,9 @@ export class StoppedFolder {
   /** Its id is empty if damage has erased it. */
   readonly store: StoreProfile;
   readonly #peerUrl: string;
-  readonly #abandoned: readonly string[];
+  readonly #hasStandingRestore: boolean;
+  /** The store for which this store has stopped, if it answered in the last round. */
+  #rival: StoreProfile | undefined;
 
   /** Reads the whole log, because entries beyond the stored commit index may have been acknowledged. */
   static async read(folder: MemberFolder, config: ServerConfig): Promise<StoppedFolder> {
@@ -42,36 +46,37 @@ export class StoppedFolder {
       },
     );
     const id = (await readStoreId(folder)) ?? '';
-    return new StoppedFolder({ ...ancestry, id, memberUrls: [config.peerUrl], isServing: false }, config);
+    const given = config.abandoned ?? [];
+    // Giving up this store revokes what was given up for it.
+    const abandoned = given.includes(id) ? given : [...(await readAbandoned(folder)), ...given];
+    return new StoppedFolder({ ...bareProfile(id, [config.peerUrl]), ...ancestry, abandoned }, config);
   }
 
-  constructor(store: StoreProfile, { peerUrl, abandoned = [] }: Pick<ServerConfig, 'peerUrl' | 'abandoned'>) {
+  constructor(store: StoreProfile, { peerUrl, hasStandingRestore = false }: Pick<ServerConfig, 'peerUrl' | 'hasStandingRestore'>) {
     this.store = store;
     this.#peerUrl = peerUrl;
-    this.#abandoned = abandoned;
+    this.#hasStandingRestore = hasStandingRestore;
   }
 
   get isAbandoned(): boolean {
-    return this.#abandoned.includes(this.store.id);
+    return this.store.abandoned.includes(this.store.id);
   }
 
   /** What this machine tells those that ask. */
   answer(reason: string, suspension?: Suspension): PeerAnswer {
     if (this.isAbandoned || this.store.id === '') return noAnswer(reason);
-    const successor = suspension?.reason === 'successor' ? suspension.by : null;
-    return { ...noAnswer(reason), folder: { peerUrl: this.#peerUrl, store: this.store, successor } };
+    const stoppedFor = suspension?.reason === 'successor' ? suspension.by : (this.#rival ?? null);
+    return { ...noAnswer(reason), folder: { peerUrl: this.#peerUrl, store: this.store, stoppedFor } };
   }
 
   /** For a folder that is damaged, outdated, removed, abandoned or suspended. */
   decideOnReplacement(answers: Answers, suspension: Suspension | undefined): Resume | Replace | string {
     const { store } = this;
+    this.#rival = answers.map(([, answer]) => profileOf(answer)).find((other) => other !== undefined && other.id === suspension?.by.id);
     if (suspension !== undefined && this.#isOver(suspension, answers)) return { action: 'resume' };
-    const working = findWorking(answers, this.#abandoned)?.[1];
+    const working = findWorking(answers, this.store.abandoned)?.[1];
     const isOwn = working?.clusterId === store.id;
-    if (
-      working !== undefined &&
-      (isOwn ? suspension === undefined || store.isBlank : mayReplace(store, profileOf(working), this.#abandoned))
-    )
+    if (working !== undefined && (isOwn ? suspension === undefined || store.isBlank : this.#mayGiveWayTo(working)))
       return { action: 'replace', working };
     const found = describeAnswers(answers);
     const otherId = isOwn || working === undefined ? suspension?.by.id : working.clusterId;
@@ -83,11 +88,11 @@ export class StoppedFolder {
   /** For an intact folder that was not begun with the backup that the command names. */
   decideOnRestore(answers: Answers): Resume | Suspend | string {
     for (const [, answer] of answers) {
-      const suspension = findSuspension(this.store, answer, this.#abandoned);
+      const suspension = findSuspension(this.store, answer);
       // The folder's other members are not known here, so their number decides nothing.
       if (suspension !== undefined && suspension.reason !== 'outnumbered') return { action: 'suspend', suspension };
     }
-    const running = findWorking(answers, this.#abandoned)?.[1].clusterId;
+    const running = findWorking(answers, this.store.abandoned)?.[1].clusterId;
     if (running === this.store.id) return { action: 'resume' };
     const found = `holds a store already, and waits until the others have a majority: ${describeAnswers(answers)}`;
     const alternative =
@@ -95,12 +100,16 @@ export class StoppedFolder {
     return `${found}; to start that store, leave out --restore; ${alternative}`;
   }
 
+  #mayGiveWayTo(working: MemberAnswer): boolean {
+    if (this.isAbandoned) return true;
+    return this.#hasStandingRestore ? this.store.isBlank : mayReplace(this.store, profileOf(working));
+  }
+
   /** A silent machine may still run the other store, so each of that store's addresses must show a folder of this store. */
   #isOver({ reason, by }: Suspension, answers: Answers): boolean {
-    if (reason === 'successor' || this.isAbandoned) return false;
+    if (reason === 'successor' || reason === 'abandoned' || this.isAbandoned) return false;
     const holdsOwnStore = (url: string): boolean =>
       answers.some(([asked, answer]) => isSameAddress(asked, url) && profileOf(answer)?.id === this.store.id);
-    const isGone = answers.every(([, answer]) => profileOf(answer)?.id !== by.id);
-    return isGone && by.memberUrls.every((url) => isSameAddress(url, this.#peerUrl) || holdsOwnStore(url));
+    return this.#rival === undefined && by.memberUrls.every((url) => isSameAddress(url, this.#peerUrl) || holdsOwnStore(url));
   }
 }

@@ -9,7 +9,7 @@ export interface Mutant {
 }
 
 const NO_COPY = ['member/folder.ts', 'await folder.#shutOutEarlierHolders();', ''] as const;
-const STOP_RULE = 'if (own.id === other.id || descendsFrom(own, other.id)) return undefined;';
+const STOP_RULE = 'if (own.id === other.id) return undefined;';
 const REPLACE_RULE = 'return own.isBlank || descendsFrom(other, own.id)';
 
 export const mutants: { readonly [name: string]: Mutant } = {
