@@ -95,7 +95,7 @@ export function mayReplace(own: StoreProfile, other: StoreProfile): boolean {
   return own.isBlank || descendsFrom(other, own.id);
 }
 
-export function adviseOnConflict(ownId: string, otherId: string): string {
-  const choices = `--abandon ${ownId} to go on with store ${otherId}, or with --abandon ${otherId} to go on with store ${ownId}`;
+export function adviseOnConflict(firstId: string, secondId: string): string {
+  const choices = `--abandon ${firstId} to go on with store ${secondId}, or with --abandon ${secondId} to go on with store ${firstId}`;
   return `start every machine with its own volume, or else with ${choices}`;
 }

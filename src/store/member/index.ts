@@ -1,4 +1,13 @@
-export { type Ancestry, adviseOnConflict, bareProfile, mayReplace, type StoreProfile, UNKNOWN_ANCESTRY } from './ancestry.ts';
+export {
+  type Ancestry,
+  adviseOnConflict,
+  bareProfile,
+  descendsFrom,
+  includesAddress,
+  mayReplace,
+  type StoreProfile,
+  UNKNOWN_ANCESTRY,
+} from './ancestry.ts';
 export {
   type MemberBootstrap,
   MemberError,

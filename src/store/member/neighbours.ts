@@ -122,7 +122,7 @@ export class Neighbours {
     const ownId = this.#clusterId;
     const text = descendsFrom(this.#profile, other.id)
       ? `${url} holds store ${other.id}, which this store has replaced: it joins this store if it runs this release with the same --peers`
-      : `${url} holds ${other.isBlank ? 'the blank ' : ''}store ${other.id}, and this member store ${ownId}: ${adviseOnConflict(ownId, other.id)}`;
+      : `${url} holds ${other.isBlank ? 'the blank ' : ''}store ${other.id}, and this member store ${ownId}: ${adviseOnConflict(other.id, ownId)}`;
     if (!this.conflicts.includes(text)) log(text);
     this.#conflicts.set(url, { text, untilMs: performance.now() + CONFLICT_TIMEOUTS * electionTimeoutMs });
   }

@@ -76,7 +76,7 @@ async function settleFolder(
     );
     if (decision.action === 'resume') {
       await endSuspension(folder);
-      log(`resumes store ${stopped.store.id}, because no machine holds store ${suspension?.by.id} any more`);
+      log(`resumes store ${stopped.store.id}, because store ${suspension?.by.id} is gone or abandoned`);
       return 'start-again';
     }
     const { clusterId, members } = decision.working;

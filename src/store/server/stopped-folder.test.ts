@@ -36,3 +36,17 @@ it('a member that has stopped in doubt stops its peers while it sees the rival, 
   expect(findSuspension(own, folder.answer('waits', suspension))).toBeUndefined();
   expect(folder.decideOnReplacement(answersOf(own), suspension)).toEqual({ action: 'resume' });
 });
+
+it('a restored store resumes when the addresses of its rival hold its ancestor', () => {
+  const folder = new StoppedFolder({ ...restoredFrom('1'), memberUrls: [peerUrl] }, { peerUrl });
+  const suspension = { reason: 'outnumbered', by: bareProfile('3', [peerUrl, otherUrl]) } as const;
+  expect(folder.decideOnReplacement(answersOf({ ...own, id: '4' }), suspension)).toContain('does not serve');
+  expect(folder.decideOnReplacement(answersOf(own), suspension)).toEqual({ action: 'resume' });
+});
+
+it('a machine that was down resumes when its store tells that the successor was abandoned', () => {
+  const answers = answersOf({ ...own, abandoned: ['2'] });
+  expect(new StoppedFolder(own, { peerUrl }).decideOnReplacement(answers, { reason: 'successor', by: restoredFrom('1') })).toEqual({
+    action: 'resume',
+  });
+});

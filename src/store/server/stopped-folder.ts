@@ -2,8 +2,9 @@
 import {
   adviseOnConflict,
   bareProfile,
+  descendsFrom,
   findSuspension,
-  isSameAddress,
+  includesAddress,
   isUnusableFolder,
   type MemberAnswer,
   type MemberFolder,
@@ -105,11 +106,13 @@ export class StoppedFolder {
     return this.#hasStandingRestore ? this.store.isBlank : mayReplace(this.store, profileOf(working));
   }
 
-  /** A silent machine may still run the other store, so each of that store's addresses must show a folder of this store. */
   #isOver({ reason, by }: Suspension, answers: Answers): boolean {
-    if (reason === 'successor' || reason === 'abandoned' || this.isAbandoned) return false;
-    const holdsOwnStore = (url: string): boolean =>
-      answers.some(([asked, answer]) => isSameAddress(asked, url) && profileOf(answer)?.id === this.store.id);
-    return this.#rival === undefined && by.memberUrls.every((url) => isSameAddress(url, this.#peerUrl) || holdsOwnStore(url));
+    if (this.isAbandoned || this.#rival !== undefined) return false;
+    const stores = answers.map(([url, answer]) => ({ url, id: '', ...profileOf(answer) }));
+    if (stores.some(({ id, abandoned }) => id === this.store.id && abandoned?.includes(by.id))) return true;
+    if (reason === 'successor' || reason === 'abandoned') return false;
+    // A silent machine may still run the other store, so each of its addresses must show this store or an ancestor.
+    const reclaimed = stores.filter(({ id }) => id === this.store.id || descendsFrom(this.store, id)).map(({ url }) => url);
+    return by.memberUrls.every((url) => includesAddress([this.#peerUrl, ...reclaimed], url));
   }
 }
