@@ -187,6 +187,30 @@ it('Patroni: the remembered role of a stopped PostgreSQL makes no primary, and a
   expect(await said({ ...replica, cluster_unlocked: true })).toBe('Nobody leads: every server is a standby.');
 });
 
+const lagging = { xlog: { received_location: 1, replayed_location: 1 } };
+it.each<[string, object, object[], number, boolean]>([
+  ['a replica beyond the default lag', {}, [lagging], 0, false],
+  ['a replica within the configured lag', { maximum_lag_on_failover: 1e7 }, [lagging], 0, true],
+  ['a replica that only replays late', {}, [{ xlog: { received_location: 5e6, replayed_location: 1 } }], 0, true],
+  ['an excluded replica beside a backup stream', {}, [{ tags: { nofailover: true } }], 0, false],
+  ['an excluded replica beside a member that is not watched', {}, [{ tags: { nofailover: true } }], 1, true],
+  ['an excluded synchronous standby', { synchronous_mode: true }, [{ sync_standby: true, watchdog_failed: true }, {}], 0, false],
+  ['a quorum standby', { synchronous_mode: 'quorum' }, [{ quorum_standby: true }, {}], 0, true],
+])('whether Patroni could fail over with %s', async (_title, config, replicas, unwatched, canFailOver) => {
+  const replication = ['sync', 'async'].map((sync_state) => ({ state: 'streaming', sync_state }));
+  const answers = [
+    { role: 'primary', xlog: { location: 5e6 }, replication },
+    ...replicas.map((more) => ({ role: 'replica', replication_state: 'streaming', xlog: { replayed_location: 5e6 }, ...more })),
+  ];
+  const members = Array.from({ length: answers.length + unwatched }, () => ({}));
+  const ports = await Promise.all(
+    answers.map((answer, i) =>
+      http({ '/patroni': { timeline: 1, patroni: { name: `n${i}` }, ...answer }, '/config': config, '/cluster': { members } }),
+    ),
+  );
+  expect(findTruth(await look('patroni', ports)).sentence).toMatch(canFailOver ? /^One truth/ : /could not fail over/);
+});
+
 it.each(['redis', 'zookeeper', 'nats', 'patroni', 'http'])('%s: what is no such server is told in words', async (scheme) => {
   const [view] = await look(scheme, [await tcp('hello\r\n\r\n')]);
   expect(view).toMatchObject({ silence: expect.stringMatching(/is not a server of this kind|hung up without an answer/) });

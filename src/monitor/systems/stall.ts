@@ -1,5 +1,5 @@
 /**
- * Detects writes that wait while the server completes none. A single poll cannot tell a stall from a busy server, so the same writes
+ * Detects writes that wait while the server completes none. A single poll cannot tell a stall from a busy server, so writes
  * must be seen waiting in every poll for several seconds, with no progress in between.
  */
 import type { Answer } from '../polling/view.ts';

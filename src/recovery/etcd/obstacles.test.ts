@@ -32,6 +32,7 @@ it.for([
   ['a loser two releases ahead', kept, sideOf(['c'], [entry('c')], { version: '3.7.0' }), 'more than one release ahead'],
   ['an unknown version', kept, sideOf(['c'], [entry('c')], { version: 'dev' }), 'knows only etcd 3'],
   ['a quota below the kept data', kept, sideOf(['c'], [entry('c')], { quotaBytes: 50 }), 'quota of 50 bytes'],
+  ['no room to raise the revision', loser, { ...kept, side: { ...kept.side, position: 900 } }, 'no room for the 899 writes'],
   ['a repeated name', kept, sideOf(['c'], [entry('c', { name: 'a' })]), 'several members have the name a'],
   ['a local peer address', sideOf(['a'], [entry('a', { peerURLs: ['http://localhost:2380'] })]), loser, 'other hosts cannot reach'],
   ['a loser in no member list', sideOf(['a'], [entry('a')]), sideOf(['c'], []), 'in no member list'],

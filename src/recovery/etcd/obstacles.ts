@@ -94,6 +94,20 @@ function joinObstacles(member: MemberStatus, { side, members }: SideStatus): rea
   return obstacles;
 }
 
+/** A generous estimate of what one write of the temporary key adds to the database. */
+const BYTES_PER_REVISION = 200;
+
+/** Raising the revision must not cause a NOSPACE alarm, which would stop the writes of the kept side. */
+function raiseObstacles({ side, members }: SideStatus, losers: readonly SideStatus[]): readonly string[] {
+  const lead = Math.max(...losers.map((loser) => loser.side.position)) - side.position;
+  if (lead <= 0 || lead > MAX_RAISE) return [];
+  return members
+    .filter(({ databaseBytes, quotaBytes }) => quotaBytes !== null && databaseBytes + lead * BYTES_PER_REVISION >= quotaBytes)
+    .map(
+      ({ node }) => `${node} has no room for the ${lead} writes that raise its revision: defragment it, or raise its --quota-backend-bytes`,
+    );
+}
+
 const isLocalOnly = ({ peerURLs }: Listed): boolean => peerURLs.every((url) => /\/\/(localhost|127\.[\d.]+|\[::1\]|0\.0\.0\.0):/.test(url));
 
 /** A joining member finds its peers in `--initial-cluster`, by their names and peer addresses. */
@@ -141,6 +155,7 @@ export function obstaclesIfKept(kept: SideStatus, losers: readonly SideStatus[])
     ...obstacles,
     ...addressObstacles(connected, replaced),
     ...learnerObstacles(staying, replaced),
+    ...raiseObstacles(kept, losers),
     ...alarmObstacles(kept, isOneLog),
   ];
 }

@@ -13,9 +13,13 @@ import { silenceOf } from '../silence.ts';
 const LINK_IDLE_MS = 60_000;
 /** Twice the default `ttl`, which leaves room for the clocks of two members to differ. */
 const DCS_SILENCE_SECONDS = 60;
+/** The default of `maximum_lag_on_failover`. */
+const MAXIMUM_LAG_BYTES = 2 ** 20;
 
 interface Told {
-  readonly node: string;
+  readonly server: ServerAddress;
+  /** A leader's `/config`. */
+  readonly config: Json | string;
   readonly status: Json | string;
   /** Whether `synchronous_mode_strict` makes its commits wait for a standby that is not there. */
   readonly waits: boolean;
@@ -26,6 +30,7 @@ interface Told {
 }
 
 const isPrimary = ({ role, xlog }: Json): boolean => patroniFields.leads.includes(role) && xlog !== undefined;
+const isOn = (value: unknown): boolean => /^(true|on|yes|1|quorum)$/i.test(String(value));
 const sendersOf = ({ replication }: Json): readonly Json[] => (Array.isArray(replication) ? replication.map(object) : []);
 const receivedBy = ({ xlog }: Json): number => Number(object(xlog).location ?? object(xlog).received_location ?? 0);
 
@@ -61,28 +66,46 @@ function faultsOf({ xlog, failsafe_mode_is_active: isFailsafe }: Json): readonly
   ].map((reason) => ({ state: 'degraded', reason }));
 }
 
+const positionOf = (member: Json): number => Math.max(receivedBy(member), Number(object(member.xlog).replayed_location ?? 0));
+
 /** Follows `is_healthiest_node` (ha.py). The tag `nofailover` takes precedence over `failover_priority`. */
-function isCandidate(replica: Json, leader: Json): boolean {
+function whyExcluded(replica: Json, { status, config }: Told): string | null {
+  const leader = object(status);
+  const { synchronous_mode: mode, maximum_lag_on_failover: maximumLag = MAXIMUM_LAG_BYTES } = object(config);
   const { nofailover, failover_priority: priority = 1 } = object(replica.tags);
-  const isExcluded = Boolean(nofailover ?? Number(priority) <= 0);
-  const hasLostDcs = Number(leader.dcs_last_seen) - Number(replica.dcs_last_seen) > DCS_SILENCE_SECONDS;
-  return !isExcluded && !hasLostDcs && replica.watchdog_failed !== true;
+  if (nofailover ?? Number(priority) <= 0) return 'is excluded by its tags';
+  if (replica.watchdog_failed === true) return 'has a failed watchdog';
+  if (Number(leader.dcs_last_seen) - Number(replica.dcs_last_seen) > DCS_SILENCE_SECONDS) return 'does not reach the DCS';
+  if (isPrimary(leader) && isOn(mode) && replica.sync_standby !== true && replica.quorum_standby !== true) return 'is not synchronous';
+  const isLagging = typeof config !== 'string' && positionOf(leader) - positionOf(replica) > Number(maximumLag);
+  return isLagging ? 'is further behind than maximum_lag_on_failover' : null;
+}
+
+/** Backups and logical subscribers stream too, so only `/cluster` tells. It reads the DCS, and is asked only if a stream is unexplained. */
+async function mayHaveOtherReplicas(leader: Told, replicas: readonly Told[], timeoutMs: number): Promise<boolean> {
+  const senders = [leader, ...replicas].flatMap(({ status }) => sendersOf(object(status))).filter(({ state }) => state === 'streaming');
+  if (senders.length <= replicas.length) return false;
+  const { members } = object(await askResource(leader.server, '/cluster', timeoutMs));
+  return !Array.isArray(members) || members.length > replicas.length + 1;
 }
 
 /** A single member is not meant to fail over, and a replica that is not watched may be a candidate. */
-function whyNoFailover(leader: Json, lacksSynchronous: boolean, all: readonly Json[]): string | null {
-  if (leader.pause === true) return 'Patroni is paused (patronictl resume)';
-  const replicas = all.filter(({ role, xlog }) => role === 'replica' && xlog !== undefined);
+async function whyNoFailover(leader: Told, all: readonly Told[], timeoutMs: number): Promise<string | null> {
+  if (object(leader.status).pause === true) return 'Patroni is paused (patronictl resume)';
+  const replicas = all.filter(({ status }) => object(status).role === 'replica' && object(status).xlog !== undefined);
   if (replicas.length === 0) return null;
-  if (lacksSynchronous) return 'synchronous_mode promotes only a synchronous standby, and there is none';
-  const senders = all.flatMap(sendersOf).filter(({ state }) => state === 'streaming');
-  if (senders.length > replicas.length || replicas.some((replica) => isCandidate(replica, leader))) return null;
-  return 'every replica is excluded by its tags, has a failed watchdog, or does not reach the DCS';
+  if (leader.lacksSynchronous) return 'synchronous_mode promotes only a synchronous standby, and there is none';
+  if (replicas.some(({ status }) => whyExcluded(object(status), leader) === null)) return null;
+  // A replica that answered before a busy leader only seems to lag, so each is asked again.
+  const askAgain = async ({ server, status }: Told): Promise<string | null> =>
+    whyExcluded({ ...object(status), ...object(await askJson(server, patroniFields.path, timeoutMs)) }, leader);
+  const [hasOthers, ...reasons] = await Promise.all([mayHaveOtherReplicas(leader, replicas, timeoutMs), ...replicas.map(askAgain)]);
+  return hasOthers || reasons.includes(null) ? null : `every replica ${[...new Set(reasons)].join(' or ')}`;
 }
 
-function withFailover(view: View, { status, lacksSynchronous }: Told, all: readonly Json[]): View {
+async function withFailover(view: View, own: Told, all: readonly Told[], timeoutMs: number): Promise<View> {
   if (!hasAnswered(view) || view.role !== 'primary') return view;
-  const why = whyNoFailover(object(status), lacksSynchronous, all);
+  const why = await whyNoFailover(own, all, timeoutMs);
   return why === null ? view : { ...view, faults: [...(view.faults ?? []), { state: 'degraded', reason: `could not fail over: ${why}` }] };
 }
 
@@ -98,7 +121,7 @@ function asStandbyLeader(view: Answer, own: Json): Answer {
   };
 }
 
-function viewOf({ node, status: own, waits, refusal }: Told, all: readonly Json[]): View {
+function viewOf({ server: { node }, status: own, waits, refusal }: Told, all: readonly Json[]): View {
   if (typeof own === 'string') return silenceOf(node, own);
   if (own.patroni !== undefined && own.xlog === undefined)
     return { node, silence: `runs Patroni, but its PostgreSQL does not answer (${String(own.state)})`, cause: 'full' };
@@ -116,16 +139,17 @@ function viewOf({ node, status: own, waits, refusal }: Told, all: readonly Json[
 async function toldBy(server: ServerAddress, timeoutMs: number): Promise<Told> {
   const status = await askJson(server, patroniFields.path, timeoutMs);
   const isSynchronous = sendersOf(object(status)).some(({ sync_state }) => sync_state === 'sync' || sync_state === 'quorum');
-  const config = isPrimary(object(status)) && !isSynchronous ? await askResource(server, '/config', timeoutMs) : {};
-  const [settings, refusal] = [object(config), typeof config === 'string' ? config : null];
-  const isOn = (value: unknown): boolean => /^(true|on|yes|1|quorum)$/i.test(String(value));
-  const lacksSynchronous = isOn(settings.synchronous_mode);
-  return { node: server.node, status, refusal, lacksSynchronous, waits: lacksSynchronous && isOn(settings.synchronous_mode_strict) };
+  const leads = isPrimary(object(status));
+  const config = leads || object(status).role === 'standby_leader' ? await askResource(server, '/config', timeoutMs) : {};
+  const mayWait = leads && !isSynchronous;
+  const [settings, refusal] = [object(config), mayWait && typeof config === 'string' ? config : null];
+  const lacksSynchronous = mayWait && isOn(settings.synchronous_mode);
+  return { server, config, status, refusal, lacksSynchronous, waits: lacksSynchronous && isOn(settings.synchronous_mode_strict) };
 }
 
 /** Returns the view of each member, in the order of the addresses. A member that does not answer within `timeoutMs` is silent. */
 export async function lookAtPatroni(servers: readonly ServerAddress[], timeoutMs: number): Promise<readonly View[]> {
   const told = await Promise.all(servers.map((server) => toldBy(server, timeoutMs)));
   const all = told.map(({ status }) => object(status));
-  return told.map((one) => withFailover(viewOf(one, all), one, all));
+  return await Promise.all(told.map((one) => withFailover(viewOf(one, all), one, told, timeoutMs)));
 }

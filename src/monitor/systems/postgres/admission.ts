@@ -1,5 +1,5 @@
 /**
- * Whether a PostgreSQL server that refuses the watcher's login admits anybody else, asked in a session that is still open. The first
+ * Whether a PostgreSQL server admits anybody, or anybody but the watcher, asked in a session that is still open. The first
  * matching line of `pg_hba.conf` decides, so a line admits a role unless an earlier `reject` covers that line. A pattern or host name
  * that cannot be evaluated here counts as admitting.
  */
@@ -22,19 +22,27 @@ const COVERS_ADDRESS = `CASE WHEN rejecting.type = 'local' OR rejecting.address 
   ELSE rejecting.address = allowing.address END`;
 
 /** The server does not load a file with an invalid line, so such a file proves nothing. */
-const ADMITS_NOBODY = `WITH rules AS (SELECT row_number() OVER () AS place, type, database, user_name, address, auth_method,
+const admitsNone = (
+  counts: string,
+): string => `WITH rules AS (SELECT row_number() OVER () AS place, type, database, user_name, address, auth_method,
     CASE WHEN netmask IS NOT NULL THEN address::inet END AS ip, netmask::inet AS mask FROM pg_hba_file_rules()),
   clients AS (SELECT client_addr, client_port, rolsuper FROM pg_stat_activity JOIN pg_roles ON pg_roles.oid = usesysid
     WHERE backend_type = 'client backend')
 SELECT NOT EXISTS (SELECT FROM rules WHERE type IS NULL) AND NOT EXISTS (
   SELECT FROM rules allowing, unnest(allowing.database) db, pg_roles login
-  WHERE allowing.auth_method <> 'reject' AND db <> 'replication' AND login.rolcanlogin AND ${IS_USABLE}
+  WHERE allowing.auth_method <> 'reject' AND db <> 'replication' AND login.rolcanlogin AND ${counts}
     AND (allowing.type <> 'hostssl' OR current_setting('ssl')::bool)
     AND (${namesRole('allowing')} OR EXISTS (SELECT FROM unnest(allowing.user_name) name WHERE left(name, 1) = '/'))
     AND NOT EXISTS (SELECT FROM rules rejecting WHERE rejecting.place < allowing.place AND rejecting.auth_method = 'reject'
       AND (rejecting.type = allowing.type OR allowing.type <> 'local'
         AND (rejecting.type = 'host' OR rejecting.type = 'hostnossl' AND NOT current_setting('ssl')::bool))
       AND rejecting.database && ARRAY['all', db] AND ${namesRole('rejecting')} AND ${COVERS_ADDRESS}))`;
+
+/** The planner overestimates these queries, and compiling one would take longer than a poll. */
+const NO_JIT = 'SET LOCAL jit = off;';
+
+/** No refusal backs this verdict, so a local line for an ordinary role counts even while no client uses it. */
+export const ADMITS_ONLY_WATCHER = `${NO_JIT} ${admitsNone(`login.rolname <> current_user AND (NOT login.rolsuper OR ${IS_USABLE})`)}`;
 
 const MAY_READ_RULES = "SELECT has_function_privilege('pg_hba_file_rules()', 'EXECUTE')";
 
@@ -45,6 +53,5 @@ export type Admission = 'nobody' | 'somebody' | 'hidden';
 export async function readAdmission(read: PostgresQuery): Promise<Admission> {
   const holds = async (query: string): Promise<boolean> => (await read(readCommitted(query)))[0]?.[0] === 't';
   if (!(await holds(MAY_READ_RULES))) return 'hidden';
-  // The planner overestimates this query, and compiling it would take longer than a poll.
-  return (await holds(`SET LOCAL jit = off; ${ADMITS_NOBODY}`)) ? 'nobody' : 'somebody';
+  return (await holds(`${NO_JIT} ${admitsNone(IS_USABLE)}`)) ? 'nobody' : 'somebody';
 }

@@ -39,6 +39,9 @@ function faultsOf(status: Status): readonly ReportedFault[] {
     ...(commits && areDatabasesClosed === true
       ? [{ state: 'cannot-write', reason: 'has closed every database of applications to connections' } as const]
       : []),
+    ...(commits && status.admitsOnlyWatcher === true
+      ? [{ state: 'cannot-write', reason: 'admits nobody but the watcher (pg_hba.conf)' } as const]
+      : []),
     ...(isFull === true ? [{ state: 'cannot-write', reason: 'takes no more connections, except reserved ones' } as const] : []),
     ...(lesser.length === 0 ? [] : [{ state: 'degraded', reason: listed(lesser) } as const]),
   ];

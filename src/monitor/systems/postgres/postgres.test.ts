@@ -6,6 +6,7 @@ import { commitVerdict, standbysNeeded } from './commit.ts';
 import { postgresViews } from './look-at-postgres.ts';
 import { WriterProgress } from './progress.ts';
 import type { Sender, Status } from './status.ts';
+import { StatusReader } from './status-reader.ts';
 import { findMissingStandbys, parseStandbyNames } from './synchronous-names.ts';
 import { historyOf, receivedBy } from './timelines.ts';
 
@@ -165,6 +166,34 @@ it.each([
 ])('the list %s with the standbys %s lacks %j', (synchronousNames, names, missing) => {
   const senders = names.split(' ').map((name) => sender({ name }));
   expect(findMissingStandbys(status({ synchronousNames, senders, ownNames: ['own', null] }))).toEqual(missing);
+});
+
+it('no absent name is taken for a primary that has another application_name', () => {
+  const senders = ['a', 'b'].map((name) => sender({ name }));
+  expect(findMissingStandbys(status({ synchronousNames: 'ANY 1 (a, b, c)', senders, ownNames: ['', 'p'] }))).toEqual(['c']);
+});
+
+it.each([
+  [1, 'none'],
+  [2, 'confirmed'],
+])('cancelled commits that need %i of two standbys, of which one is frozen: the stall is %s', (needed, expected) => {
+  const progress = new WriterProgress();
+  const stalls = [0, 2, 4].map((second) => {
+    const senders = [0, second].map((confirmed) => sender({ sync: 'quorum', confirmed }));
+    const waitingWriters = [{ statement: String(second), wait: 'IPC:SyncRep', isCommit: true }];
+    return progress.observe(status({ synchronousNames: `ANY ${needed} (*)`, senders, waitingWriters, ended: second }), 1000 * second);
+  });
+  expect(stalls.at(-1)).toBe(expected);
+});
+
+it('long statements that each wait briefly for a synchronous standby do not hang', async () => {
+  const reader = new StatusReader('watcher');
+  const hangs: boolean[] = [];
+  for (const statement of ['a', 'b', 'b']) {
+    const columns = { commitsHang: true, waitingWriters: [{ statement, wait: 'IPC:SyncRep' }] };
+    hangs.push((await reader.read(async () => [[JSON.stringify(columns)]])).commitsHang);
+  }
+  expect(hangs).toEqual([true, false, true]);
 });
 
 it('quoted standby names are parsed whatever characters they contain', () => {

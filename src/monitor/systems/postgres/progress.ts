@@ -3,6 +3,7 @@
  * future releases, except those in which a long query does its own work (manual, "Wait Events").
  */
 import { PILE_UP, type Stall, StallDetector, worstStall } from '../stall.ts';
+import { standbysNeeded } from './commit.ts';
 import type { Status, WaitingWriter } from './status.ts';
 
 /** Background processes write a little WAL even during a stall. A bulk load writes much more. */
@@ -20,20 +21,32 @@ function classifyWait({ wait, isCommit }: WaitingWriter): 'own-work' | 'contenti
   return /:WAL/i.test(wait) ? 'wal' : 'server';
 }
 
+/** The position that enough synchronous standbys have confirmed. */
+function confirmedPosition({ senders, synchronousNames }: Status): number | undefined {
+  const positions = senders.filter(({ sync }) => sync === 'sync' || sync === 'quorum').flatMap(({ confirmed }) => confirmed ?? []);
+  return positions.sort((a, b) => b - a)[standbysNeeded(synchronousNames) - 1];
+}
+
 export class WriterProgress {
   readonly #wal = new StallDetector();
+  readonly #standbys = new StallDetector();
   readonly #server = new StallDetector();
   readonly #contention = new StallDetector(PILE_UP);
 
-  observe(status: Pick<Status, 'waitingWriters' | 'ended' | 'durable' | 'position'>, nowMs: number): Stall {
+  observe(status: Status, nowMs: number): Stall {
     const { waitingWriters, ended, durable, position } = status;
     if (ended === undefined && durable === undefined) return 'none';
+    // Clients that time out and try again continue the same stall, so waits are counted whichever statement is in them.
     const waitingFor = (kind: ReturnType<typeof classifyWait>): readonly string[] =>
-      (waitingWriters ?? []).filter((writer) => classifyWait(writer) === kind).map(({ statement, wait }) => `${statement} ${wait}`);
+      (waitingWriters ?? []).filter((writer) => classifyWait(writer) === kind).map(({ wait }, i) => (kind === 'server' ? wait : String(i)));
+    const confirmed = confirmedPosition(status);
+    const unconfirmed = confirmed === undefined ? [] : waitingFor('server').filter((wait) => wait === 'IPC:SyncRep');
     const progress = `${ended ?? durable} ${Math.floor(position / BULK_WAL_BYTES)}`;
     return worstStall(
       // Rollbacks and asynchronous commits end even while the WAL cannot be flushed.
       this.#wal.observe(waitingFor('wal'), String(durable ?? progress), nowMs),
+      // A commit whose wait for a standby is cancelled still ends locally.
+      this.#standbys.observe(unconfirmed, String(confirmed), nowMs),
       this.#server.observe(waitingFor('server'), progress, nowMs),
       this.#contention.observe(waitingFor('contention'), progress, nowMs),
     );

@@ -45,12 +45,13 @@ const ALL_DATABASES_CLOSED = `CASE WHEN (SELECT bool_and(NOT datallowconn OR dat
   THEN NOT EXISTS (SELECT FROM pg_tables
     WHERE schemaname NOT IN ('pg_catalog', 'information_schema', 'lightcone') AND tablename <> 'cluster_status') ELSE false END`;
 
-/** A writer has no transaction id yet while it waits for that id, or for the lock on its first table. No query text leaves the server. */
+/** A writer has no transaction id yet while it waits for that id, or to lock its first table or row. No query text leaves the server. */
 const WAITING_WRITERS = `CASE WHEN NOT standby THEN (SELECT json_agg(writer) FROM (SELECT concat(pid, ' ', query_start) AS statement,
     wait_event_type || ':' || wait_event AS wait, query ~* '^[[:space:]]*(commit|end|prepare transaction)' AS "isCommit"
   FROM pg_stat_activity WHERE backend_type = 'client backend' AND wait_event_type <> 'Client'
-    AND (backend_xid IS NOT NULL OR wait_event ~* '^(WAL|XidGen)'
-      OR wait_event = 'relation' AND pid IN (SELECT pid FROM pg_locks WHERE NOT granted AND mode = 'RowExclusiveLock'))) writer) END`;
+    AND (backend_xid IS NOT NULL OR wait_event ~* '^(WAL|XidGen|transactionid|tuple)'
+      OR wait_event = 'relation' AND pid IN (SELECT pid FROM pg_locks
+        WHERE NOT granted AND mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock', 'ShareLock')))) writer) END`;
 
 const part = (what: string, reads: string, columns: string): Part => ({ what, reads, columns });
 
@@ -67,7 +68,8 @@ export const parts = {
     'optional grants',
     'has_function_privilege()',
     `has_function_privilege('pg_read_file(text)', 'EXECUTE') AS "readsFiles", has_function_privilege('pg_ls_waldir()', 'EXECUTE') AS "listsWal",
-    has_function_privilege('pg_show_all_file_settings()', 'EXECUTE') AS "readsConfiguration"`,
+    has_function_privilege('pg_show_all_file_settings()', 'EXECUTE') AS "readsConfiguration",
+    has_function_privilege('pg_hba_file_rules()', 'EXECUTE') AND NOT current_setting('is_superuser')::bool AS "isGrantedRules"`,
   ),
   written: part('WAL position', 'pg_current_wal_lsn()', "CASE WHEN NOT standby THEN pg_current_wal_lsn() - '0/0' END AS written"),
   replayed: part('replayed position', 'pg_last_wal_replay_lsn()', "pg_last_wal_replay_lsn() - '0/0' AS replayed"),
@@ -75,7 +77,7 @@ export const parts = {
   committed: part(
     'commits',
     'txid_current_snapshot()',
-    `txid_snapshot_xmax(txid_current_snapshot()) AS committed,
+    `txid_snapshot_xmax(txid_current_snapshot()) AS committed, txid_current_snapshot()::text AS snapshot,
     txid_snapshot_xmax(txid_current_snapshot()) - (SELECT count(*) FROM txid_snapshot_xip(txid_current_snapshot())) AS ended`,
   ),
   durable: part(
@@ -124,7 +126,9 @@ export const parts = {
     'WAL senders',
     'pg_stat_replication',
     `(SELECT coalesce(json_agg(sender), '[]') FROM (SELECT application_name AS name, host(client_addr) AS client, state, sync_state AS sync,
-        slot_name AS slot, coalesce(slot_type = 'logical', false) AS "isLogical"
+        slot_name AS slot, coalesce(slot_type = 'logical', false) AS "isLogical",
+        CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN replay_lsn WHEN 'remote_write' THEN write_lsn
+          ELSE flush_lsn END - '0/0' AS confirmed
       FROM pg_stat_replication LEFT JOIN pg_replication_slots ON active_pid = pid) sender) AS senders`,
   ),
   slots: part(
@@ -166,6 +170,8 @@ export const extras = {
   walFiles: { what: 'WAL files', reads: 'pg_ls_waldir()' },
   historyFile: { what: 'timeline history', reads: 'pg_read_file()' },
   fileSettings: { what: 'configuration files', reads: 'pg_show_all_file_settings()' },
+  outcomes: { what: 'rollbacks', reads: 'txid_status()' },
+  rules: { what: 'rules for logins', reads: 'pg_hba_file_rules()' },
   backlog: { what: 'WAL that waits for archiving', reads: 'pg_ls_archive_statusdir()' },
 } as const;
 
@@ -193,6 +199,14 @@ export const replayedTimelineQuery = (
 FROM pg_ls_waldir(), (SELECT setting::bigint AS size FROM pg_settings WHERE name = 'wal_segment_size') segment
 WHERE CASE WHEN name ~ '^[0-9A-F]{24}$' THEN ('x' || substring(name FROM 9 FOR 8))::bit(32)::bigint * (4294967296 / segment.size)
   + ('x' || substring(name FROM 17))::bit(32)::bigint = ${position - 1} / segment.size END`;
+
+/** Whether a writing transaction has committed between two snapshots. The search ends at the first commit. */
+export function hasCommittedQuery(earlier: string, later: string): string {
+  const [from, to] = [earlier, later].map((snapshot) => `'${snapshot.replace(/[^\d:,]/g, '')}'::txid_snapshot`);
+  return `SELECT EXISTS (SELECT FROM (SELECT txid_snapshot_xip(${from}) AS id
+    UNION ALL SELECT generate_series(txid_snapshot_xmax(${from}), txid_snapshot_xmax(${to}) - 1)) ids
+  WHERE CASE WHEN txid_visible_in_snapshot(id, ${to}) THEN txid_status(id) = 'committed' END)`;
+}
 
 export const fileSettingQuery = (name: string, otherwise: string): string =>
   `SELECT coalesce((SELECT lower(setting) FROM pg_show_all_file_settings() WHERE name = '${name}' AND applied), '${otherwise}')`;

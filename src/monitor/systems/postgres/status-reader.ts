@@ -4,11 +4,13 @@
  * server's log.
  */
 import { type PostgresQuery, readCommitted, StatementError } from '../../../systems/index.ts';
+import { ADMITS_ONLY_WATCHER } from './admission.ts';
 import type { Status, Unread } from './status.ts';
 import {
   ARCHIVE_BACKLOG_QUERY,
   extras,
   fileSettingQuery,
+  hasCommittedQuery,
   type PartName,
   parts,
   type ReadName,
@@ -21,6 +23,7 @@ const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 60_000;
 /** Listing a long backlog is slow. */
 const BACKLOG_MS = 10_000;
+const RULES_MS = 5000;
 
 /** The columns of all parts. */
 export interface Columns extends Omit<Status, 'position' | 'timeline' | 'promotedAt' | 'historyFile' | 'archiving' | 'unread'> {
@@ -34,6 +37,9 @@ export interface Columns extends Omit<Status, 'position' | 'timeline' | 'promote
   readonly readsFiles: boolean;
   readonly listsWal: boolean;
   readonly readsConfiguration: boolean;
+  /** False for a superuser, whose role the applications may share. */
+  readonly isGrantedRules?: boolean;
+  readonly snapshot?: string;
 }
 
 /** Placeholders for the columns of refused parts. They are no facts: `Status.unread` says which do not count. */
@@ -98,6 +104,8 @@ export class StatusReader {
   readonly #refusals = new Map<ReadName, Refusal>();
   #roleTest = ROLE_TESTS[0] as string;
   #backlog = { exists: false, untilMs: 0 };
+  #rules = { admitOnlyWatcher: false, untilMs: 0 };
+  #previous: Columns | null = null;
   #isSearching = false;
 
   /** `user`: the watcher's role, as an identifier. */
@@ -124,8 +132,13 @@ export class StatusReader {
         known === null && readsConfiguration && !isStandby ? await extra('fileSettings', fileSettingQuery(name, otherwise)) : null;
       return value === null ? known : normal(value);
     };
+    this.#previous = await compareWithPrevious(found, this.#previous, (text) => extra('outcomes', text));
+    const readsRules = found.isGrantedRules === true && !isStandby;
+    if (readsRules && performance.now() >= this.#rules.untilMs)
+      this.#rules = { admitOnlyWatcher: (await extra('rules', ADMITS_ONLY_WATCHER)) === 't', untilMs: performance.now() + RULES_MS };
     return {
-      ...found,
+      ...this.#previous,
+      admitsOnlyWatcher: readsRules && this.#rules.admitOnlyWatcher,
       position: (isStandby ? replayed : found.written) ?? 0,
       timeline,
       // The replayed position is also set after crash recovery, but the received one only after streaming.
@@ -217,6 +230,25 @@ export class StatusReader {
     const unread = { name, what, reason: `reading ${reads} is refused (${error.code}${grant})` };
     this.#refusals.set(name, { unread, waitMs, retryAtMs: performance.now() + waitMs });
   }
+}
+
+const awaitingStandby = ({ waitingWriters }: Columns): readonly string[] =>
+  (waitingWriters ?? []).filter(({ wait }) => wait === 'IPC:SyncRep').map(({ statement }) => statement);
+
+/** One reading shows neither whether the ended transactions committed, nor whether a long statement has only begun to wait. */
+async function compareWithPrevious(
+  found: Columns,
+  previous: Columns | null,
+  ask: (text: string) => Promise<string | null>,
+): Promise<Columns> {
+  if (previous?.started !== found.started) return found;
+  const [waited, waiting] = [awaitingStandby(previous), new Set(awaitingStandby(found))];
+  const areReleased = waited.length > 0 && !waited.some((statement) => waiting.has(statement));
+  const current = { ...found, commitsHang: found.commitsHang && !areReleased };
+  const { snapshot, ended } = previous;
+  if (found.waitingWriters == null || found.snapshot === undefined || snapshot === undefined || ended === undefined) return current;
+  const lacksCommits = snapshot === found.snapshot || (await ask(hasCommittedQuery(snapshot, found.snapshot))) === 'f';
+  return lacksCommits ? { ...current, ended } : current;
 }
 
 /** Throws SyntaxError if the answer is not PostgreSQL's. */

@@ -28,6 +28,8 @@ export interface Sender {
   readonly sync: string | null;
   readonly slot: string | null;
   readonly isLogical: boolean;
+  /** The position that the standby has confirmed, at the level of `synchronous_commit`. */
+  readonly confirmed?: number | null;
 }
 
 export interface Subscription {
@@ -81,7 +83,7 @@ export interface Status {
   /** Whether a session has waited for a synchronous standby in a statement that began more than 2 s ago. */
   readonly commitsHang: boolean;
   readonly waitingWriters?: readonly WaitingWriter[] | null;
-  /** A number that changes when any writing transaction ends, including an old transaction. */
+  /** A number that changes when any writing transaction commits. While writers wait, rollbacks do not change it. */
   readonly ended?: number;
   /** How far a primary has flushed its WAL. */
   readonly durable?: number | null;
@@ -89,6 +91,7 @@ export interface Status {
   readonly ownNames?: readonly (string | null)[];
   /** Whether every database of applications is closed to connections. */
   readonly areDatabasesClosed?: boolean;
+  readonly admitsOnlyWatcher?: boolean;
   readonly oldestXidAge: number;
   /** The server's values. Null: a setting of the watcher's own role hides it. */
   readonly readOnly: string | null;

@@ -23,5 +23,6 @@ export function findMissingStandbys(status: Status): readonly string[] {
   const missing = absent.filter((name) => ownNames.every((own) => own?.toLowerCase() !== name));
   const hasSpare = names.length - absent.length > standbysNeeded(synchronousNames);
   const areAllListed = senders.filter(isStandbySender).every(({ name }) => names.includes(name.toLowerCase()));
-  return absent.length === 1 && hasSpare && areAllListed ? [] : missing;
+  const [, applicationName] = ownNames;
+  return applicationName == null && absent.length === 1 && hasSpare && areAllListed ? [] : missing;
 }
