@@ -1,4 +1,4 @@
-/** What `lightcone recover` does for the watchers and lease holders of a losing etcd member, and about a member that stays forced. */
+/** What `lightcone recover` does for the clients of a losing etcd member, and about a member that is forced or does not start. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
@@ -10,6 +10,24 @@ import { stageOfTest } from '../support/split-postgres.ts';
 const etcdctl = findBinary({ binary: 'etcdctl', package: 'etcd-client' });
 
 describe.skipIf(etcdProgram === null || etcdctl === null)('recover on etcd (needs etcd and etcdctl)', { timeout: 240_000 }, () => {
+  it('a new member that ended before it joined is started again by the next run', async () => {
+    const stage = stageOfTest();
+    const all = await EtcdServer.cluster(stage);
+    const [winner, , loser] = all;
+    await forceNewCluster(stage, loser);
+    await loser.takesWrites();
+    await winner.takesWrites();
+    const commands = commandsFor(stage, loser)[nodeOf(loser)] as object;
+    const recover = (changed: object) => {
+      stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: { [nodeOf(loser)]: { ...commands, ...changed } } }));
+      const flags = `--apply --keep ${nodeOf(winner)} --hosts hosts.json --wait 20s --timeout 20s`;
+      return commandIn(stage.folder).started(`recover ${all.map(({ url }) => url).join(' ')} ${flags}`).ended;
+    };
+    expect((await recover({ start: ['true'] })).err).toContain('it has not joined');
+    const { code, out, err } = await recover({});
+    expect(code, out + err).toBe(0);
+  });
+
   it.for(['loser', 'winner'])('clients learn of discarded values if the %s has the higher revision', async (ahead) => {
     const stage = stageOfTest();
     const all = await EtcdServer.cluster(stage);

@@ -1,5 +1,6 @@
 /** The steps that replace an etcd member: stop and remove it, add it again as a learner with an empty folder, compare, promote. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LightconeError } from '../../core/index.ts';
 import { object, type ReplicationGraph } from '../../monitor/index.ts';
 import { INTACT } from '../journal.ts';
 import { checkOnce, hasStopped, onHost } from '../on-host.ts';
@@ -144,7 +145,7 @@ function checkedValues(values: { readonly [name: string]: string }): { readonly 
   return values;
 }
 
-async function rejoin(context: StepContext, { member, winner }: Replacement): Promise<void> {
+async function rejoin(context: StepContext, { member, winner, look }: Replacement): Promise<void> {
   const old = entryOf(context, member);
   let members: readonly Listed[] = [];
   await context.until(`${member.node} is added as a learner`, async () => {
@@ -175,7 +176,12 @@ async function rejoin(context: StepContext, { member, winner }: Replacement): Pr
   }
   await context.runHostCommand(member.node, 'replace', checkedValues(values));
   context.remember(emptied, old.ID);
-  await onHost(context, member.node, 'start', printed, hasJoined, values);
+  await onHost(context, member.node, 'start', printed, hasJoined, values).catch(async (error: unknown) => {
+    // A new member that reaches no peer ends itself, so the next run must start it again.
+    if (error instanceof LightconeError && error.code === 'LC_TIMEOUT' && (await hasStopped(look, member.node)) === true)
+      context.forgetHostCommand(member.node, 'start');
+    throw error;
+  });
 }
 
 export const rejoinStep = (replacement: Replacement): Step => ({
