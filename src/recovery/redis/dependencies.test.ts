@@ -69,6 +69,35 @@ describe('ids that link Redis writes', () => {
     expect(putBack(await analyse(lines, 'order:42'))).toEqual(['order:77']);
   });
 
+  it.each(['%2242%22', '\\u002242\\u0022', 'INV2026000042', btoa('[[42],{}]'), `{"body":"${btoa('{"f\xc3\xbcr":42}')}"}`, '\u0081*'])(
+    'a number is found in the encoded value %j',
+    async (value) => {
+      const lines = ['SET order:42 ann', `SET payment ${value}`, 'SET time #1798509140042'];
+      expect(putBack(await analyse(lines, 'order:42'))).toEqual(['time']);
+    },
+  );
+
+  it.each(['shop:1:order42', 'order:A42:items', 'order42:items', 'app2:v3:seat:42C'])('the key %s gives out its number', async (key) => {
+    expect(putBack(await analyse([`SET ${key} ann`, 'SET payment #42', 'SET app2:v3:note x'], key))).toEqual(['app2:v3:note']);
+  });
+
+  it.each(['HSET shop:7:orders 42 ann', 'SADD orders 42', 'ZADD shop:7:orders 1.5 42', 'SREM hall:7:seats A42'])(
+    'a write needs the member of %s, which the winner may give out after the save',
+    async (line) => {
+      const [, collection, payment] = await analyse(['SET user:42 x', line, 'SET payment #42'], null);
+      expect([...(payment?.needs ?? [])].map(({ number }) => number)).toContain(collection?.number);
+    },
+  );
+
+  it('a number is found in Base64 at every alignment', () => {
+    for (let seed = 1; seed <= 14; seed++) {
+      const number = String((seed * 2654435761) % 1_000_003);
+      const text = JSON.stringify({ pad: '?'.repeat(2 ** seed + seed), number });
+      for (const encoded of [btoa(text), Buffer.from(text).toString('base64url'), encodeURIComponent(btoa(text.slice(-50)))])
+        expect(new Set(findReferences(encoded)).has(number), `seed ${seed}`).toBe(true);
+    }
+  });
+
   it('a number that was used before its counter was stored is held back', async () => {
     expect(putBack(await analyse(['SET order:41 x', 'SET ids 41', 'SET order:42 x', 'SET ids 42'], 'ids'))).toEqual([]);
   });

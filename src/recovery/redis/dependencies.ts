@@ -3,16 +3,15 @@
  * a key that may be new, or from a member. If its source is not put back, the winner has given the id out too, or may do so later.
  * Redis has no schema, so equal numbers count as the same id.
  */
-import { isUtf8 } from 'node:buffer';
 import { type Command, nameOf } from './commands.ts';
 import { type Allocation, CHANGES_DEADLINE, Counters, type CounterValues } from './counters.ts';
 import type { Group, GroupKey, KeyedWrite } from './groups.ts';
-import { findIds, findIdsInKey, findReferences, isNumber, RangeBlocks } from './identifiers.ts';
+import { findIds, findIdsInKey, findNumbersInName, findReferences, isBinary, isNumber, RangeBlocks } from './identifiers.ts';
 
 /** More sources of one id are joined in a group without writes, which keeps the number of links linear. */
 const MOST_SOURCES = 8;
 const LONGEST_NAME = 256;
-const [UNKNOWN_NUMBER, ANY_COUNTER] = ['unknown number', 'any counter'];
+const [UNKNOWN_NUMBER, ANY_NUMBER] = ['unknown number', 'any number'];
 /** Their arguments are amounts, positions or options, which are not stored. */
 const STORES_NO_ARGUMENT =
   /^((IN|DE)CRBY|[LX]TRIM|X(CLAIM|GROUP|ACK|SETID|DEL)|[LR]POP|ZPOPM..|MOVE|COPY|RENAME(NX)?|DEL|UNLINK|\w+STORE)$/;
@@ -28,6 +27,14 @@ function dataOf(command: Command): Command {
   }
   if (name === 'ZINCRBY') return command.slice(3);
   return /^(SET|HINCRBY|SETBIT)$/.test(name) ? command.slice(2, 3) : command.slice(2);
+}
+
+/** The fields or members that a command adds to a collection, or takes from a pool. */
+function membersOf(command: Command): Command {
+  const [name, words] = [nameOf(command), command.slice(2)];
+  if (/^(SADD|[SZ]REM|[LR]PUSHX?)$/.test(name)) return words;
+  if (/^HM?SET(NX|EX)?$/.test(name)) return words.filter((_, i) => (words.length - i) % 2 === 0);
+  return name === 'ZADD' ? words.filter((_, i) => (words.length - i) % 2 === 1) : [];
 }
 
 class Sources {
@@ -53,6 +60,11 @@ class Sources {
     this.#byId.set(id, [...sources, group]);
   }
 
+  #addId(id: string, group: Group): void {
+    this.#add(id, group);
+    if (isNumber(id)) this.#add(ANY_NUMBER, group);
+  }
+
   #find(id: string): readonly Group[] {
     const names = isNumber(id) ? [UNKNOWN_NUMBER, ...this.#blocks.containing(BigInt(id))] : [id];
     return names.flatMap((name) => this.#byId.get(name) ?? []);
@@ -60,7 +72,7 @@ class Sources {
 
   addAllocation({ range }: Allocation, group: Group): void {
     for (const id of range === null ? [UNKNOWN_NUMBER] : this.#blocks.cover(...range)) this.#add(id, group);
-    this.#add(ANY_COUNTER, group);
+    this.#add(ANY_NUMBER, group);
   }
 
   linkReferences({ group, command, keys }: KeyedWrite): void {
@@ -75,24 +87,30 @@ class Sources {
     for (const word of [...keys.map(({ key }) => key), ...dataOf(command)]) {
       const text = word.toString('latin1');
       // A binary encoding may hide any number.
-      if (!isUtf8(word) || word.some((byte) => byte < 9)) link(ANY_COUNTER);
+      if (isBinary(word)) link(ANY_NUMBER);
       if (text.length <= LONGEST_NAME && !names.has(text)) link(`key ${text}`);
       for (const id of findReferences(text)) link(id);
     }
   }
 
   addNames({ group, command, keys }: KeyedWrite): void {
-    let [isCollection, isContested] = [false, false];
+    let [isCollection, isContested, isKnownToWinner] = [false, false, false];
     for (const key of keys) {
       const name = key.key.toString('latin1');
       const ids = findIdsInKey(name);
       isCollection ||= ids.length === 0;
       isContested ||= key.atFork === undefined;
+      isKnownToWinner ||= key.atFork !== 'absent' || ids.every(isNumber);
       if (/^(DEL|UNLINK)$/.test(nameOf(command))) continue;
       if (this.#seenKeys.has(key) || key.atFork === 'present' || key.wasPresent) continue;
       this.#seenKeys.add(key);
-      for (const id of ids) this.#add(id, group);
+      for (const id of [...ids, ...findNumbersInName(name)]) this.#addId(id, group);
       if (ids.length === 0 && name.includes(':')) this.#add(`key ${name}`, group);
+    }
+    // The winner may give out the same member after the save, unless the key is new and has a random name.
+    for (const member of isKnownToWinner ? membersOf(command) : []) {
+      const text = member.length <= LONGEST_NAME ? member.toString('latin1') : '';
+      if (/^[\w:#/-]+$/.test(text)) for (const id of findNumbersInName(text)) this.#addId(id, group);
     }
     for (const word of dataOf(command)) {
       const text = word.length <= LONGEST_NAME ? word.toString('latin1') : '';

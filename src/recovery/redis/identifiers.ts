@@ -1,4 +1,5 @@
 /** Finds the numbers and other ids in keys and values, and indexes ranges of numbers. */
+import { isUtf8 } from 'node:buffer';
 
 /** The digits within a UUID or a hash are not numbers. */
 const HEX_ID = '[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?=\\d{0,127}[a-f])(?![a-f]{1,3}\\d{1,40}(?![0-9a-z]))[0-9a-f]{16,128}';
@@ -6,17 +7,50 @@ const WORDS = new RegExp(`(${HEX_ID})(?![0-9a-z])|[0-9a-z]+`, 'gi');
 const [SHORTEST_RANDOM_ID, LONGEST_ID] = [16, 128];
 /** The ends of a range are rounded outwards to this many bits of its length. */
 const RANGE_PRECISION_BITS = 7;
+const [SHORTEST_BASE64, MOST_ENCODINGS] = [8, 3];
+const ESCAPES = /(?:%|\\u00|\\x)([0-9a-f]{2})/gi;
+const UNIX_TIME = /^1[5-9]\d{8}(\d{3})*$/;
 
 export const isNumber = (text: string): boolean => /^\d{1,40}$/.test(text);
 export const parseInteger = (text: string): bigint | null => (/^-?\d{1,40}$/.test(text) ? BigInt(text) : null);
 const withoutPadding = (digits: string): string => digits.replace(/^0+(?=\d)/, '');
 
+export const isBinary = (bytes: Buffer): boolean => !isUtf8(bytes) || bytes.some((byte) => byte < 9);
+
+/** The texts that escapes or Base64 hide in a text. */
+function* decode(text: string): Generator<string> {
+  const unescaped = text.replace(ESCAPES, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+  if (unescaped !== text) yield unescaped;
+  for (const [word] of text.matchAll(/[\w+/-]+={0,2}/g)) {
+    if (word.length < SHORTEST_BASE64 && !word.endsWith('=')) continue;
+    const bytes = Buffer.from(word, 'base64');
+    if (!isBinary(bytes)) yield bytes.toString('latin1');
+  }
+}
+
+/** The number itself, and each padded number of four or more digits with which it ends: 42 in 2026000042. */
+function* readDigits(digits: string): Generator<string> {
+  const number = withoutPadding(digits);
+  yield number;
+  if (number.length < 6 || !isNumber(number) || UNIX_TIME.test(number)) return;
+  for (const { index } of number.matchAll(/0+(?=[1-9])/g)) if (number.length - index >= 4) yield withoutPadding(number.slice(index));
+}
+
 /** Everything in a text that may refer to an id. */
-export function* findReferences(text: string): Generator<string> {
+export function* findReferences(text: string, encodings = MOST_ENCODINGS): Generator<string> {
   for (const [word, hex] of text.matchAll(WORDS)) {
     if (word.length >= SHORTEST_RANDOM_ID && word.length <= LONGEST_ID && !isNumber(word)) yield word;
-    if (hex === undefined) for (const [digits] of word.matchAll(/\d+/g)) yield withoutPadding(digits);
+    if (hex === undefined) for (const [digits] of word.matchAll(/\d+/g)) yield* readDigits(digits);
   }
+  if (encodings > 0) for (const decoded of decode(text)) yield* findReferences(decoded, encodings - 1);
+}
+
+/** The numbers in a name, also beside letters, as in `seat:A42`. A namespace (`app2:`) and a version (`v2:`) identify nothing. */
+export function findNumbersInName(name: string): string[] {
+  return [...name.replace(/^[a-z]+\d(?=:)|\bv\d+(?=:)/g, '').matchAll(WORDS)].flatMap(([word]) => {
+    const digits = /^[a-z]*(\d{1,40})[a-z]*$/i.exec(word)?.[1];
+    return digits === undefined ? [] : [withoutPadding(digits)];
+  });
 }
 
 /** The ids that stand alone in a text: 6 in `order:6`, but not 2 in `v2:orders`. */
