@@ -1,5 +1,5 @@
 /** What `lightcone recover` refuses or holds back on Redis because it cannot show it to be safe. */
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { redisProgram } from '../../tools/drills/table/redis-servers.ts';
 import { catchUp, clientOf, pipeReapplyFile, redisPair } from '../support/split-redis.ts';
@@ -97,6 +97,26 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     expect(unwrapped(result)).toContain(`${winner.port} was promoted: if its command line`);
   });
 
+  it('a role that this user may not store is awaited from an administrator', async () => {
+    const { stage, loser, own, fork, recover } = await redisPair('user admin on >secret +@all');
+    await fork();
+    await own.acl('SETUSER', 'default', '-config|rewrite');
+    expect(unwrapped(await recover('--apply --wait 8s'))).toMatch(/CONFIG REWRITE.*LC_TIMEOUT.*has not stored its role/);
+    await clientOf(stage, loser).pipeline().auth('admin', 'secret').config('REWRITE').exec();
+    expect((await recover('--apply')).code).toBe(0);
+  });
+
+  it('the plan says that a rewrite stores passwords, and --manual-roles leaves the files alone', async () => {
+    const { loser, own, fork, recover } = await redisPair('user copier on >secret +@all');
+    await fork();
+    await own.config('SET', 'masteruser', 'copier', 'masterauth', 'secret');
+    const file = (await loser.info()).config_file as string;
+    const before = readFileSync(file, 'utf8');
+    expect(unwrapped(await recover(''))).toContain('CONFIG REWRITE stores passwords');
+    expect(unwrapped(await recover('--apply --manual-roles'))).toMatch(/If the command line of any server.*Recovered/);
+    expect(readFileSync(file, 'utf8')).toBe(before);
+  });
+
   it('a loser that cannot store the snapshot is detached and stays read-only, and the recovery resumes', async () => {
     const { stage, loser, own, other, fork, recover } = await redisPair();
     await fork();
@@ -108,6 +128,9 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     expect((await recover('--apply')).err).toMatch(/does not follow .* full syncs/);
     expect(await loser.info()).toMatchObject({ role: 'slave', master_port: '0' });
     rmSync(snapshot, { recursive: true });
+    await loser.kill();
+    await loser.start();
+    expect((await loser.info()).role).toBe('slave');
     expect((await recover('--apply')).code).toBe(0);
     expect(await own.mget('lost', 'kept')).toEqual([null, '1']);
   });

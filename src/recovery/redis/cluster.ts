@@ -18,7 +18,7 @@ import { fenceStep, replicasNeeded } from './fence.ts';
 import { lockAt } from './lock.ts';
 import { findObstacles } from './obstacles.ts';
 import { compareStep, prepareStep, type Resync, reopenStep, resyncStep, settleStep } from './resync.ts';
-import { checkFilesStep } from './roles.ts';
+import { checkFilesStep, type RoleSource } from './roles.ts';
 import { saveStep } from './save.ts';
 import { Sentinels } from './sentinels.ts';
 import { Server } from './server.ts';
@@ -42,8 +42,9 @@ class RedisCluster implements RecoverableCluster {
   }
 
   /** Sentinel corrects the role of a server that has restarted. */
-  get #reliesOnFiles(): boolean {
-    return this.#sentinels === null && this.#options.hasManualRoles !== true;
+  get #roles(): RoleSource {
+    if (this.#options.hasManualRoles === true) return 'operator';
+    return this.#sentinels === null ? 'file' : 'sentinel';
   }
 
   #server(node: string): Server {
@@ -95,7 +96,7 @@ class RedisCluster implements RecoverableCluster {
       sides,
       sentinels: this.#sentinels,
       hasCopy: this.#options.hasCopy,
-      reliesOnFiles: this.#reliesOnFiles,
+      reliesOnFiles: this.#roles === 'file',
       serverOf: (node) => this.#server(node),
     });
     return { sides, evidence: [...chosen, ...evidenceIn(graph, sides, null)], ...found, notes: [...notes, ...found.notes] };
@@ -112,11 +113,12 @@ class RedisCluster implements RecoverableCluster {
           hasCopy: this.#options.hasCopy,
           winner,
           sentinels,
+          roles: this.#roles,
         }),
       ),
     );
     return [
-      ...(this.#reliesOnFiles ? [checkFilesStep(serversIn(plan).map((node) => this.#server(node)))] : []),
+      ...(this.#roles === 'file' ? [checkFilesStep(serversIn(plan).map((node) => this.#server(node)))] : []),
       ...(sentinels === null ? [] : [sentinels.pauseStep()]),
       ...losers.filter(({ leads }) => leads).map(({ node }) => fenceStep(this.#server(node))),
       ...losers.map((side) => saveStep(this.#server(side.node), side, winner, this.#options.hasCopy)),
@@ -126,6 +128,7 @@ class RedisCluster implements RecoverableCluster {
       settleStep(
         winner,
         winnerOf(plan).followers.map((node) => this.#server(node)),
+        this.#roles,
       ),
       ...(sentinels === null ? [] : [sentinels.resumeStep(winner)]),
     ];

@@ -92,6 +92,10 @@ class Findings {
     ]);
     if (byHand.length > 0)
       this.notes.add(`some commands at ${node} will be left to an administrator, unless you ${grantFor(server, byHand)}`);
+    if (this.#survey.reliesOnFiles && ((await server.setting('requirepass')) || (await server.setting('masterauth'))))
+      this.notes.add(
+        `CONFIG REWRITE stores passwords from the command line too, and may leave the file readable by all: to avoid that, ${STORE_ROLES_YOURSELF}`,
+      );
     if (info.config_file !== '') return;
     const noFile = `${node} has no configuration file, so its role will not survive a restart`;
     if (this.#survey.reliesOnFiles) this.obstacles.add(`${noFile}: ${STORE_ROLES_YOURSELF}`);

@@ -5,7 +5,7 @@ import { refusal } from '../situation.ts';
 import { type Pending, Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { findReplicationPort } from './compatibility.ts';
 import { unfence } from './fence.ts';
-import { persistRole, warnOfStartOptions } from './roles.ts';
+import { forgetRewrites, persistRole, type RoleSource, tryRewrite, warnOfStartOptions } from './roles.ts';
 import { checkFollowers, checkSaved, type Point, pointOf } from './saved-point.ts';
 import { restorePriority, type Sentinels } from './sentinels.ts';
 import { type Fields, Server } from './server.ts';
@@ -17,6 +17,8 @@ const MOST_FAILED_SYNCS = 5;
 /** A replica of this port stays read-only, and reaches no server. */
 const NO_PORT = '0';
 const DETACH_ATTEMPTS = 100;
+/** The most that `follows` reports as remaining. */
+const WORK_PER_SYNC = 2 ** 50;
 
 /** The journal's key for the winner's history at the end. A first replica may have given it a new id since the save. */
 export const KEPT_HISTORY = 'kept history';
@@ -30,6 +32,7 @@ export interface Resync {
   readonly hasCopy: boolean;
   readonly winner: Server;
   readonly sentinels: Sentinels | null;
+  readonly roles: RoleSource;
 }
 
 async function follows(server: Server, winner: Server): Promise<true | Pending> {
@@ -46,14 +49,17 @@ async function follows(server: Server, winner: Server): Promise<true | Pending> 
 }
 
 /** A replica that cannot load a snapshot asks for the next at once, so a failed resync detaches it. */
-async function awaitFullSync(context: StepContext, { server, winner }: Resync, before: Fields): Promise<void> {
+export async function awaitFullSync(context: StepContext, { server, winner }: Resync, before: Fields): Promise<void> {
   let syncs = 0;
   try {
     await context.until(`${server.node} follows ${winner.node}`, async () => {
-      const state = await follows(server, winner);
       const { sync_full, connected_slaves } = await winner.info();
+      const state = await follows(server, winner);
       syncs = Number(sync_full) - Number(before.sync_full);
-      if (state === true || syncs - Number(connected_slaves) < MOST_FAILED_SYNCS) return state;
+      // A further attempt starts from its first byte, which must count as progress.
+      const later = Math.max(0, MOST_FAILED_SYNCS + 1 - syncs) * WORK_PER_SYNC;
+      if (state === true || syncs - Number(connected_slaves) < MOST_FAILED_SYNCS)
+        return typeof state === 'object' ? { ...state, remaining: state.remaining + later } : state;
       throw refusal(
         `${server.node} does not follow ${winner.node} after ${syncs} full syncs: correct the cause in its log, and run the same command again`,
       );
@@ -143,6 +149,7 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
     });
   }
   context.remember(`resync of ${server.node}`, true);
+  forgetRewrites(context, server);
   const before = await winner.info();
   if (context.hasHostCommand(server.node, 'replace') && info.master_port !== NO_PORT) await context.runHostCommand(server.node, 'replace');
   else {
@@ -152,6 +159,8 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
     const isReplica = async (): Promise<true | string> => (await server.info()).master_port === port || 'it does not name the winner yet';
     await server.asAdministrator(context, [['REPLICAOF', ip, port]], isReplica);
   }
+  // A restart during the sync must not bring back an open primary. The file is rewritten again without the fence.
+  if (resync.roles !== 'operator') await tryRewrite(server);
   await awaitFullSync(context, resync, before);
 }
 
@@ -218,7 +227,7 @@ export const compareStep = (resync: Resync): Step => ({
   run: (context) => compare(context, resync),
 });
 
-export const reopenStep = ({ server, winner, isHead }: Resync): Step => ({
+export const reopenStep = ({ server, winner, isHead, roles }: Resync): Step => ({
   id: `reopen ${server.node}`,
   title: `Remove the fence of ${server.node}, store its role, and make its clients connect again`,
   undo: 'unneeded',
@@ -226,25 +235,28 @@ export const reopenStep = ({ server, winner, isHead }: Resync): Step => ({
     await checkFollows(server, winner);
     await unfence(server, context);
     await restorePriority(context, server);
-    await persistRole(context, server);
+    await persistRole(context, server, roles);
     if (isHead && (await server.tryCall('CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes')) === undefined)
       context.say(`This user may not disconnect the clients of ${server.node}: their writes fail there until they connect again.`);
   },
 });
 
 /** A winner that was promoted by hand still has `replicaof` in its file. */
-export const settleStep = (winner: Server, followers: readonly Server[]): Step => ({
+export const settleStep = (winner: Server, followers: readonly Server[], roles: RoleSource): Step => ({
   id: `store role ${winner.node}`,
   title: `Store in the configuration of ${winner.node} that it is the primary`,
   undo: 'unneeded',
   async run(context) {
     for (const server of followers) {
       await restorePriority(context, server);
-      await persistRole(context, server);
+      await persistRole(context, server, roles);
     }
-    await persistRole(context, winner);
+    await persistRole(context, winner, roles);
     const warning = warnOfStartOptions(winner, await winner.info());
     if (warning !== null) context.say(`${warning}.`);
+    context.say(
+      `If the command line of any server has --replicaof, that overrides the stored role: it must name ${winner.node}, which must have none.`,
+    );
     context.remember(KEPT_HISTORY, pointOf(await winner.info()));
   },
 });
