@@ -12,11 +12,22 @@ const SCHEMA = `CREATE TABLE done (name text); CREATE TABLE refs (n numeric, t t
   CREATE TABLE late (id int PRIMARY KEY); CREATE TABLE parcels (id uuid PRIMARY KEY, "order" int); CREATE TABLE chosen (id serial PRIMARY KEY);
   CREATE TABLE rooms (id int PRIMARY KEY, state text); INSERT INTO rooms VALUES (11), (12), (13), (14); CREATE TABLE stays (room int REFERENCES rooms);
   ${['revoked', 'truncated', 'revoked_late', 'churned'].map((name) => `CREATE TABLE ${name} (name text PRIMARY KEY);`).join(' ')}
-  INSERT INTO churned VALUES ('zoe'); CREATE SEQUENCE used START 8000`;
+  INSERT INTO churned VALUES ('zoe'); CREATE SEQUENCE used START 8000; CREATE SEQUENCE pooled START 9000 INCREMENT 50;
+  CREATE TABLE yearly (day date, no int, key uuid DEFAULT gen_random_uuid()); INSERT INTO yearly VALUES ('2020-03-03', 12001), ('2020-04-04', 12002), ('2021-01-01', 12000);
+  CREATE TABLE drafts (no text); INSERT INTO drafts VALUES ('D-13000'); CREATE TABLE options (name text PRIMARY KEY, v jsonb);
+  INSERT INTO options VALUES ('numbers', '{"last": 14000}'); CREATE TABLE tickets (shop int, no int, PRIMARY KEY (shop, no));
+  INSERT INTO tickets SELECT g, 15000 FROM generate_series(1, 200) g; ANALYZE tickets;
+  CREATE TABLE members (name text, is_gone boolean); CREATE UNIQUE INDEX ON members (name) WHERE NOT is_gone; INSERT INTO members VALUES ('kim', true)`;
 
 const PARCEL = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const ORDER = 'INSERT INTO orders DEFAULT VALUES';
 const INVOICE = 'INSERT INTO invoices SELECT max(no) + 1 FROM invoices';
+const ON_BOTH_SIDES = [
+  "INSERT INTO yearly VALUES ('2021-02-02', 12001)",
+  "INSERT INTO drafts VALUES ('D-13001')",
+  `UPDATE options SET v = '{"last": 14001}'`,
+  'INSERT INTO tickets VALUES (150, 15001)',
+] as const;
 const count = (name: string) => `UPDATE counters SET n = n + 1 WHERE name = '${name}'`;
 const refer = (column: string, value: string | number) => `INSERT INTO refs (${column}) VALUES (${value})`;
 
@@ -59,6 +70,19 @@ const CASES: readonly (readonly [sql: string, outcome: string])[] = [
   ["INSERT INTO truncated VALUES ('bob')", 'deleted-by-winner'],
   ["INSERT INTO revoked_late VALUES ('eve')", 'deleted-by-winner'],
   ["DELETE FROM churned; INSERT INTO churned VALUES ('max')", 'back'],
+  [refer('n', "nextval('pooled') - 20"), 'shared-number'],
+  [ON_BOTH_SIDES[0], 'shared-number'],
+  [refer('n', 12001), 'dependent'],
+  ["INSERT INTO yearly VALUES ('2021-02-03', 12002)", 'back'],
+  ["INSERT INTO drafts VALUES ('draft')", 'back'],
+  [ON_BOTH_SIDES[1], 'shared-number'],
+  [ON_BOTH_SIDES[2], 'conflict'],
+  [refer('n', 14001), 'shared-number'],
+  [refer('t', "'before 15001'"), 'shared-number'],
+  [ON_BOTH_SIDES[3], 'conflict'],
+  [refer('n', 15001), 'shared-number'],
+  ["INSERT INTO members VALUES ('joe', false)", 'deleted-by-winner'],
+  ["INSERT INTO members VALUES ('kim', false)", 'back'],
 ];
 
 async function recovered() {
@@ -77,6 +101,8 @@ async function recovered() {
     `${ORDER}; SELECT nextval('free'), nextval('used'); ${INVOICE}; ${count('early')}`,
     "SELECT FROM rooms WHERE id = 11 FOR UPDATE; SELECT FROM rooms WHERE id = 13 FOR SHARE; UPDATE rooms SET state = 'shut' WHERE id IN (12, 14)",
     "INSERT INTO revoked VALUES ('ann'); INSERT INTO truncated VALUES ('bob')",
+    `SELECT nextval('pooled'); ${ON_BOTH_SIDES.join('; ')}`,
+    "INSERT INTO members VALUES ('joe', false); UPDATE members SET is_gone = true WHERE name = 'joe'",
     'DELETE FROM revoked; TRUNCATE truncated',
   );
   const { code, out, err } = await split.lightcone(`${split.applying} --hosts hosts.json`);

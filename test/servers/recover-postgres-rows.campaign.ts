@@ -116,7 +116,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     expect(users).toBe('1 loser,3 later,101 ,202 ,205 ');
     expect(await winner.sql("SELECT string_agg(twice::text, ',') FROM audit")).toBe('4');
     await winner.sql('DELETE FROM audit');
-    expect((await psql(winner, reapplySql()[0]?.path)).out).toMatch(/earlier \| +11\n skipped \| +4\n/);
+    expect((await psql(winner, reapplySql()[0]?.path)).out).toMatch(/earlier \| +11\n skipped \| +3\n/);
     expect(await winner.sql('SELECT count(*) FROM audit')).toBe('0');
     expect((await psql(winner, reapplySql()[0]?.path, 'template1')).err).toContain('this file is for the database postgres');
   });

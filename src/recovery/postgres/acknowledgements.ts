@@ -14,7 +14,12 @@ import type { Transactions } from './wal/transactions.ts';
 export interface ReplicationState {
   /** How many standbys a commit waits for. */
   readonly needed: number;
-  readonly standbys: readonly { readonly position: number; readonly connectedMs: number }[];
+  /** `rank` is the place in the list of names, or 0 in a quorum. */
+  readonly standbys: readonly { readonly position: number; readonly connectedMs: number; readonly rank?: number }[];
+  /** Whether `*` gives several standbys one rank. */
+  readonly hasWildcard?: boolean;
+  /** `wal_sender_timeout`: how long commits wait for a standby that is cut off. 0 means forever. */
+  readonly timeoutMs?: number;
   /** When the configuration was last loaded, if it names no synchronous standby. */
   readonly asynchronousSinceMs: number | null;
   /** ALTER SYSTEM has emptied `synchronous_standby_names`, which releases the commits that wait. */
@@ -30,6 +35,9 @@ interface Interruptions {
 
 export const UNCONFIRMED = `${UNACKNOWLEDGED}, because no synchronous standby is known to have confirmed it in time`;
 const INTERRUPTED = `${UNACKNOWLEDGED}, because it was under way when the loser was fenced`;
+const CRASHED = `${UNACKNOWLEDGED}, because it was among the last before the loser crashed`;
+/** The time that a healthy server may take from a commit record to its answer. */
+const ANSWER_MS = 1000;
 
 const milliseconds = (time: string): string => `floor(extract(epoch FROM ${time}) * 1000)`;
 
@@ -39,13 +47,19 @@ const STATE = `SELECT setting AS names, ${milliseconds('pg_conf_load_time()')} A
     (SELECT reset_val NOT IN ('off', 'local') FROM pg_settings WHERE name = 'synchronous_commit')
       OR EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) entry WHERE starts_with(entry, 'synchronous_commit='))
       OR EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep') AS "commitsWait",
-    ARRAY(SELECT json_build_object('position', flush_lsn - '0/0', 'connectedMs', ${milliseconds('backend_start')})
-      FROM pg_stat_replication WHERE sync_priority > 0 AND flush_lsn IS NOT NULL) AS standbys
+    ARRAY(SELECT json_build_object('position', flush_lsn - '0/0', 'connectedMs', ${milliseconds('backend_start')},
+        'rank', CASE WHEN sync_state = 'quorum' THEN 0 ELSE sync_priority END)
+      FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum') AND flush_lsn IS NOT NULL) AS standbys,
+    (SELECT setting::int FROM pg_settings WHERE name = 'wal_sender_timeout') AS "timeoutMs"
   FROM pg_settings WHERE name = 'synchronous_standby_names'`;
+
+/** The recovery after a crash resets the statistics, and a clean restart keeps them. */
+const LAST_CRASH = `SELECT ${milliseconds('stats_reset')} FROM pg_stat_archiver`;
 
 interface StateRow extends Pick<ReplicationState, 'standbys' | 'wasCleared'> {
   readonly names: string;
   readonly loadedMs: number;
+  readonly timeoutMs: number;
   readonly commitsWait: boolean;
 }
 
@@ -56,10 +70,12 @@ const interruptionsOf = (context: StepContext, node: string): Interruptions =>
 
 async function readState(server: Server): Promise<ReplicationState> {
   const [row] = await server.use((session) => session.objects<StateRow>(STATE));
-  const { names, loadedMs, commitsWait, standbys, wasCleared } = row as StateRow;
+  const { names, loadedMs, commitsWait, standbys, wasCleared, timeoutMs } = row as StateRow;
   return {
     needed: commitsWait && names !== FENCE_STANDBY ? standbysNeeded(names) : 0,
     standbys,
+    hasWildcard: names.includes('*'),
+    timeoutMs,
     asynchronousSinceMs: commitsWait && names === '' ? loadedMs : null,
     wasCleared,
   };
@@ -89,11 +105,32 @@ export async function recordSessionsEnded(context: StepContext, server: Server):
   });
 }
 
-/** A synchronous winner suggests that the loser was synchronous too, until its configuration was last loaded. */
-export function isConfirmed(state: ReplicationState, isWinnerSynchronous: boolean, position: number, timeMs: number): boolean {
-  const { needed, standbys, asynchronousSinceMs, wasCleared } = state;
-  if (asynchronousSinceMs !== null && (wasCleared || isWinnerSynchronous)) return timeMs >= asynchronousSinceMs;
-  return standbys.filter((standby) => standby.position > position && standby.connectedMs <= timeMs).length >= needed;
+/** What the loser's commits show as a whole. */
+interface CommitEvidence {
+  readonly firstMs: number;
+  readonly lastBeforeCrashMs: number;
+  /** The winner is synchronous, or the WAL shows a commit that waited. */
+  readonly wasSynchronous: boolean;
+}
+
+function evidenceOf(transactions: Transactions, crashMs: number, isWinnerSynchronous: boolean): CommitEvidence {
+  let lastBeforeCrashMs = 0;
+  for (let number = 0; number < transactions.count; number++)
+    if (transactions.timeMsOf(number) < crashMs) lastBeforeCrashMs = Math.max(lastBeforeCrashMs, transactions.timeMsOf(number));
+  // A busy server always has commits that wait for the disk, but the next commit then follows at once.
+  const hasWaited = transactions.lingering.some(
+    ({ number, next }) => (transactions.timeMsOf(next) || Number.POSITIVE_INFINITY) - transactions.timeMsOf(number) > ANSWER_MS,
+  );
+  return { firstMs: transactions.timeMsOf(0), lastBeforeCrashMs, wasSynchronous: isWinnerSynchronous || hasWaited };
+}
+
+/** A standby that was cut off at the fork keeps its rank until it times out. Until then, the standbys behind it release no commit. */
+export function isConfirmed(state: ReplicationState, evidence: CommitEvidence, position: number, timeMs: number): boolean {
+  const { needed, standbys, asynchronousSinceMs, wasCleared, hasWildcard = false, timeoutMs = 0 } = state;
+  if (asynchronousSinceMs !== null && (wasCleared || evidence.wasSynchronous)) return timeMs >= asynchronousSinceMs;
+  const haveOthersTimedOut = timeoutMs > 0 && timeMs > evidence.firstMs + 2 * timeoutMs;
+  const awaited = standbys.filter(({ rank = 0 }) => rank === 0 || (rank <= needed && !hasWildcard) || haveOthersTimedOut);
+  return awaited.filter((standby) => standby.position > position && standby.connectedMs <= timeMs).length >= needed;
 }
 
 /** Returns a function that says why a commit may not have been acknowledged, or gives null. */
@@ -111,9 +148,13 @@ export async function findUnacknowledged(
   const isWinnerSynchronous = (await readState(winner)).needed > 0;
   const { xids, periods } = interruptionsOf(context, loser.node);
   const open = new Set<number | null>(xids);
+  const crashMs = Number(await loser.use((session) => session.value(LAST_CRASH)));
+  let evidence: CommitEvidence | undefined;
   return (transactions, transaction) => {
+    evidence ??= evidenceOf(transactions, crashMs, isWinnerSynchronous);
     const timeMs = transactions.timeMsOf(transaction);
-    if (!isConfirmed(state, isWinnerSynchronous, transactions.positionOf(transaction), timeMs)) return UNCONFIRMED;
+    if (!isConfirmed(state, evidence, transactions.positionOf(transaction), timeMs)) return UNCONFIRMED;
+    if (timeMs > 0 && timeMs < crashMs && evidence.lastBeforeCrashMs - timeMs <= ANSWER_MS) return CRASHED;
     const isDuringFence = periods.some(({ fromMs, untilMs }) => fromMs <= timeMs && timeMs <= (untilMs ?? timeMs));
     return isDuringFence || open.has(transactions.xidOf(transaction)) ? INTERRUPTED : null;
   };

@@ -7,7 +7,7 @@ import { SHARED_NUMBER } from '../reapply/skip-causes.ts';
 import type { Comparison } from '../rows/change.ts';
 import type { Spool, SpooledChange } from '../rows/spool.ts';
 import { labelOf, type Table } from '../tables.ts';
-import { References } from './references.ts';
+import { ANY_TIME, References } from './references.ts';
 import { isWithin, type Range } from './shared-ranges.ts';
 import type { TableIdentifiers } from './table-identifiers.ts';
 import { isNumber } from './tokens.ts';
@@ -83,6 +83,7 @@ export async function linkTransactions(databases: readonly LinkedDatabase[]): Pr
       const tokens = table.tokensIn(change);
       if (containsSharedNumber(sharedNumbers, tokens, writer)) return holdShared(comparison, change, writer);
       for (const [issuer, isShared] of references.issuersOf(table, change, tokens)) {
+        if (issuer === ANY_TIME) return holdShared(comparison, change, writer);
         // The issuer is the last writer of its row. The root of its group is no later than the first writer.
         const root = transactions.rootOf(issuer);
         if (root > writer || root === transactions.rootOf(writer)) continue;

@@ -1,13 +1,14 @@
 /**
  * Finds columns that number their rows without a unique index, such as an invoice number from `max() + 1`. No constraint notices
  * that the winner has given out the same value, so a reapply looks for it. A column counts if a sequence fills it, or if the loser's
- * new values are nearly consecutive and no older row has them.
+ * new values are nearly consecutive and no older row has them, in the whole table or within a scope.
  */
-import type { Session } from '../session.ts';
+import type { Row, Session } from '../session.ts';
 import { literal, quoted } from '../sql-text.ts';
 import { sourceOf, type Table } from '../tables.ts';
+import { findScopes, SCOPE_LENGTH, type Scope } from './scopes.ts';
 import { isForeignKey, type RowChange, type TableShape } from './table-identifiers.ts';
-import { isTimeType } from './tokens.ts';
+import { isTimeType, LONGEST_SERIAL, serialOf } from './tokens.ts';
 
 /** The loser's new values begin with `prefix`, and their last numbers lie from `low` to `high`. */
 export interface NumberedColumn {
@@ -15,6 +16,8 @@ export interface NumberedColumn {
   readonly prefix: string;
   readonly low: string;
   readonly high: string;
+  /** Equal values collide only if their rows share one of these. Absent: they always do. */
+  readonly scopes?: readonly Scope[];
 }
 
 interface Series {
@@ -24,6 +27,8 @@ interface Series {
   /** The greatest common divisor of the differences. */
   step: bigint;
   rows: number;
+  /** The rows with the highest numbers, which the fewest other scopes have reached. */
+  samples: { readonly number: bigint; readonly row: Row }[];
 }
 
 interface Candidate extends NumberedColumn {
@@ -32,8 +37,7 @@ interface Candidate extends NumberedColumn {
   readonly hasSequence: boolean;
 }
 
-const LONGEST_VALUE = 100;
-const LAST_NUMBER = /(?<!\d)(\d+)\D*$/;
+const SAMPLES = 8;
 
 const gcd = (a: bigint, b: bigint): bigint => (b === 0n ? a : gcd(b, a % b));
 
@@ -44,7 +48,7 @@ export function isInRangeSql({ columns }: TableShape, { name, prefix, low, high 
   if (prefix === '' && /^(smallint|integer|bigint)$/.test(columns.find((column) => column.name === name)?.type ?? ''))
     return `${value} ${range}`;
   const text = `(${value}::text COLLATE "C")`;
-  return `CASE WHEN starts_with(${text}, ${literal(prefix)}) AND length(${text}) <= ${4 * LONGEST_VALUE}
+  return `CASE WHEN starts_with(${text}, ${literal(prefix)}) AND length(${text}) <= ${4 * LONGEST_SERIAL}
     THEN substring(${text} FROM '([0-9]+)[^0-9]*$')::numeric ${range} END`;
 }
 
@@ -64,7 +68,7 @@ export class ColumnSurvey {
   changedRows = 0;
   hasCollision = false;
   readonly #table: TableShape;
-  /** By column. A column is removed at its first value without a number. */
+  /** By column. Null: no new value has a number. */
   readonly #series = new Map<number, Series | null>();
   readonly #writers = new Set<number>();
 
@@ -84,14 +88,15 @@ export class ColumnSurvey {
     this.hasCollision ||= collidesWith !== null;
     for (const [column, known] of this.#series) {
       const value = row?.[column] ?? null;
-      if (value === null || (kind !== 'inserted' && winnerRow?.[column] !== null)) continue;
-      const match = value.length > LONGEST_VALUE ? null : LAST_NUMBER.exec(value);
-      if (match === null) {
-        this.#series.delete(column);
-        continue;
+      const serial = serialOf(value);
+      if (row === null || value === null || serial === null) continue;
+      if (kind !== 'inserted' && (winnerRow === null || serialOf(winnerRow[column] ?? null) !== null)) continue;
+      const { prefix, number } = serial;
+      const series: Series = known ?? { prefix, low: number, high: number, step: 0n, rows: 0, samples: [] };
+      if (number > (series.samples[SAMPLES - 1]?.number ?? 0n)) {
+        const sample = { number, row: row.map((text) => text?.slice(0, SCOPE_LENGTH) ?? null) };
+        series.samples = [...series.samples, sample].sort((a, b) => Number(b.number - a.number)).slice(0, SAMPLES);
       }
-      const number = BigInt(match[1] as string);
-      const series = known ?? { prefix: value.slice(0, match.index), low: number, high: number, step: 0n, rows: 0 };
       while (!value.startsWith(series.prefix)) series.prefix = [...series.prefix].slice(0, -1).join('');
       if (series.step !== 1n) series.step = gcd(series.step, number > series.low ? number - series.low : series.low - number);
       if (number < series.low) series.low = number;
@@ -99,6 +104,18 @@ export class ColumnSurvey {
       series.rows++;
       this.#series.set(column, series);
       this.#writers.add(writer);
+    }
+  }
+
+  /** Every column whose new values have numbers, with some of its new rows. */
+  *sampled(): Generator<readonly [NumberedColumn, readonly Row[]]> {
+    for (const [column, series] of this.#series) {
+      if (series === null) continue;
+      const { prefix, low, high, samples } = series;
+      yield [
+        { name: this.#table.columns[column]?.name ?? '', prefix, low: String(low), high: String(high) },
+        samples.map(({ row }) => row),
+      ];
     }
   }
 
@@ -118,7 +135,7 @@ export class ColumnSurvey {
 }
 
 /** Keeps the candidates that begin a numbering or continue that of the older rows. It scans the loser's table at most once. */
-export async function confirmNumbered(loser: Session, table: Table, { candidates }: ColumnSurvey): Promise<readonly NumberedColumn[]> {
+async function confirmCandidates(loser: Session, table: Table, { candidates }: ColumnSurvey): Promise<readonly NumberedColumn[]> {
   const count = (column: NumberedColumn): string => `count(*) FILTER (WHERE ${isInRangeSql(table, column)})`;
   const conditions = candidates.map((candidate) => {
     const { low, high, step, rows, hasSequence } = candidate;
@@ -131,4 +148,14 @@ export async function confirmNumbered(loser: Session, table: Table, { candidates
   const needsScan = candidates.some(({ hasSequence }) => !hasSequence);
   const [answers] = needsScan ? await loser.rows(`SELECT ${conditions.join(', ')} FROM ${sourceOf(table)} t`) : [];
   return candidates.filter((_, i) => answers?.[i] !== 'f').map(({ name, prefix, low, high }) => ({ name, prefix, low, high }));
+}
+
+export async function confirmNumbered(loser: Session, table: Table, survey: ColumnSurvey): Promise<readonly NumberedColumn[]> {
+  const numbered = [...(await confirmCandidates(loser, table, survey))];
+  for (const [column, samples] of survey.sampled()) {
+    if (numbered.some(({ name }) => name === column.name)) continue;
+    const scopes = await findScopes(loser, table, column.name, samples);
+    if (scopes.length > 0) numbered.push({ ...column, scopes });
+  }
+  return numbered;
 }

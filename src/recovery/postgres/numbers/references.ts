@@ -3,16 +3,20 @@ import { NumberList } from '../number-list.ts';
 import { IdentifierIndex } from './identifier-index.ts';
 import type { RowChange, Source, TableIdentifiers } from './table-identifiers.ts';
 
+/** The issuer of a shared number that a client may have computed and used before it wrote the row that introduces it. */
+export const ANY_TIME = -1;
+
 export class References {
   readonly #index = new IdentifierIndex();
   readonly #issuers = new NumberList(Int32Array);
   readonly #isShared = new NumberList(Uint8Array);
   readonly #sources: Source[] = [];
 
-  /** `issuer` is the number of a transaction or group. Returns whether the row has a number that both sides gave out. */
-  define(table: TableIdentifiers, change: RowChange, issuer: number): boolean {
+  /** `writer` is the number of a transaction or group. Returns whether the row has a number that both sides gave out. */
+  define(table: TableIdentifiers, change: RowChange, writer: number): boolean {
     let hasSharedNumber = false;
-    for (const { tokens, source, isShared } of table.introducedBy(change)) {
+    for (const { tokens, source, isShared, isComputed } of table.introducedBy(change)) {
+      const issuer = isShared && isComputed ? ANY_TIME : writer;
       hasSharedNumber ||= isShared;
       // All rows of a large transaction may have the same batch number.
       const isEquivalent = (entry: number): boolean =>

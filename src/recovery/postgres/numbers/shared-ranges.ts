@@ -46,7 +46,11 @@ export function sharedRanges(loser: SequenceSide, winner: SequenceSide, drawn: r
     low = max(low, last + step);
   }
   ranges.push([low, high]);
-  return ranges.filter(([from, to]) => from <= to).map(([from, to]) => (to < 0n ? [-to, -from] : [max(from, 1n), to]));
+  // With a step above 1, a value may stand for the block below it or above it, which a client gives out from memory.
+  return ranges
+    .filter(([from, to]) => from <= to)
+    .map(([from, to]): Range => [from - step + 1n, to + step - 1n])
+    .map(([from, to]) => (to < 0n ? [-to, -from] : [max(from, 1n), to]));
 }
 
 export const isWithin = (ranges: readonly Range[], number: bigint): boolean =>

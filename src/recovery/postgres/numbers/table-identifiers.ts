@@ -4,7 +4,8 @@
  */
 import type { Change } from '../rows/change.ts';
 import type { Table, Uniqueness } from '../tables.ts';
-import { isNumber, tokensOf } from './tokens.ts';
+import type { Scope } from './scopes.ts';
+import { isNumber, serialOf, tokensOf } from './tokens.ts';
 
 export type RowChange = Pick<Change, 'kind' | 'row' | 'winnerRow' | 'collidesWith' | 'updates' | 'winnerUpdates'>;
 export type TableShape = Pick<Table, 'columns' | 'key' | 'unique' | 'foreignKeys' | 'sequences' | 'estimatedRows'>;
@@ -20,12 +21,18 @@ export interface Identifier {
   readonly source: Source;
   /** It has a number that the winner has given out too. */
   readonly isShared: boolean;
+  /** No sequence or counter gave it out, so the WAL does not show when the client got it. */
+  readonly isComputed?: boolean;
 }
 
 /** A larger table has a counter for each customer or project, whose numbers mean something only together with the row's key. */
 const MOST_GLOBAL_COUNTERS = 100;
 /** The most numbers that a counter is taken to give out in blocks. */
 const MOST_BLOCK_NUMBERS = 10_000n;
+/** Further rows with one number are referred to only together with their scope, which keeps the dependencies linear. */
+const MOST_REPEATS = 100;
+/** A longer document is not taken for a counter. */
+const LONGEST_COUNTER = 1000;
 /** The 42 of `42`, `INV-42` or `A0042`, but not of the name `ann42`. */
 const SERIAL_PART = /(?:^|[^a-z\d]|(?<!\d)0)(\d{1,19})$/;
 
@@ -47,7 +54,9 @@ function counterStart({ kind, updates, winnerUpdates }: RowChange, own: bigint, 
 
 export class TableIdentifiers {
   readonly #table: TableShape;
-  readonly #keys: readonly Source[];
+  /** Only a numbered column has `scopes`. */
+  readonly #keys: readonly (Source & { readonly scopes?: readonly number[] })[];
+  readonly #repeats = new Map<string, number>();
   readonly #counters: readonly Source[];
   readonly #rowKey: readonly number[];
   readonly #hasGlobalCounters: boolean;
@@ -55,7 +64,7 @@ export class TableIdentifiers {
   /** By column, the oid of the sequence that fills it. */
   readonly sequences: ReadonlyMap<number, number>;
 
-  constructor(table: TableShape, numbered: readonly { readonly name: string }[], changedRows: number) {
+  constructor(table: TableShape, numbered: readonly { readonly name: string; readonly scopes?: readonly Scope[] }[], changedRows: number) {
     const names = table.columns.map(({ name }) => name);
     const indexOf = (name: string | null): number => names.indexOf(name ?? '');
     // Outside a partial index, any number of rows may have one value. An index that only leaves out nulls or deleted rows still counts.
@@ -65,9 +74,14 @@ export class TableIdentifiers {
     this.#table = table;
     this.#foreign = new Set(names.filter((name) => isForeignKey(table, name)).map(indexOf));
     this.sequences = new Map(table.sequences.filter(({ isPlain }) => isPlain).map(({ column, oid }) => [indexOf(column), oid]));
-    this.#keys = [...unique, ...numbered.map(({ name }) => [indexOf(name)])]
-      .filter((columns) => !columns.includes(-1) && !columns.every((column) => this.#foreign.has(column)))
-      .map((columns) => ({ table: this, columns }));
+    this.#keys = [
+      ...unique.map((columns) => ({ table: this, columns })),
+      ...numbered.map(({ name, scopes = [] }) => ({
+        table: this,
+        columns: [indexOf(name)],
+        scopes: scopes.map((scope) => indexOf(scope.name)),
+      })),
+    ].filter(({ columns }) => !columns.includes(-1) && !columns.every((column) => this.#foreign.has(column)));
     this.#rowKey = (table.key ?? []).map(indexOf);
     this.#counters = [...names.keys()]
       .filter((column) => !this.#foreign.has(column) && !this.sequences.has(column) && !this.#rowKey.includes(column))
@@ -88,32 +102,52 @@ export class TableIdentifiers {
     if (row === null) return;
     const rival = change.collidesWith ?? change.winnerRow;
     for (const source of this.#keys) {
-      const { columns } = source;
+      const { columns, scopes } = source;
+      if (scopes !== undefined && serialOf(row[columns[0] as number] ?? null) === null) continue;
       if (columns.some((column) => row[column] === null) || !columns.some((column) => this.#isWritten(change, column))) continue;
       const tokens = columns.flatMap((column) => this.#tokens(change, column));
       const collides = columns.every((column) => row[column] === rival?.[column]);
       const serialColumn = collides ? columns.findLast((i) => !this.#foreign.has(i) && SERIAL_PART.test(row[i] ?? '')) : undefined;
       const serial = serialColumn === undefined ? undefined : this.#tokens(change, serialColumn).findLast(isNumber);
-      // Each number of a composite key collides once for each customer, so only a small table gives the bare number.
-      const isBare = serial !== undefined && (columns.length === 1 || this.#hasGlobalCounters);
-      if (tokens.length > 0) yield { tokens: isBare ? [serial] : tokens, source, isShared: serial !== undefined };
+      if (scopes?.[0] !== undefined && this.#countRepeat(tokens.join()) > MOST_REPEATS) tokens.push(...this.#tokens(change, scopes[0]));
+      if (serial !== undefined) yield { tokens: [serial], source, isShared: true, isComputed: !this.sequences.has(serialColumn as number) };
+      else if (tokens.length > 0) yield { tokens, source, isShared: false };
     }
     if (change.kind !== 'inserted' || this.sequences.size === 0) yield* this.#counted(change);
+  }
+
+  #countRepeat(value: string): number {
+    const count = (this.#repeats.get(value) ?? 0) + 1;
+    this.#repeats.set(value, count);
+    return count;
+  }
+
+  /** The numbers of a value that may be counters: an integer, the end of `INV-0042`, or the integers of a JSON document. */
+  #countersIn(row: RowChange['row'], column: number): readonly string[] {
+    const [type, value] = [this.#table.columns[column]?.type ?? '', row?.[column] ?? ''];
+    if (isNumber(value)) return [value];
+    if (value.length > LONGEST_COUNTER) return [];
+    const isLabel = /^(text|character)/.test(type) && SERIAL_PART.test(value);
+    return isLabel || /^jsonb?$/.test(type)
+      ? tokensOf(type, value)
+          .slice(isLabel ? -1 : 0)
+          .filter(isNumber)
+      : [];
   }
 
   *#counted(change: RowChange): Generator<Identifier> {
     if ((change.updates === 0 && change.winnerRow === null) || (!this.#hasGlobalCounters && this.#rowKey.length === 0)) return;
     for (const source of this.#counters) {
       const column = source.columns[0] as number;
-      const [own, other] = [change.row?.[column] ?? '', change.winnerRow?.[column] ?? ''];
-      if (!isNumber(own)) continue;
-      const last = BigInt(own);
-      const start = this.#startOf(change, last, isNumber(other) ? BigInt(other) : null);
-      if (start === null) continue;
-      const scope = this.#hasGlobalCounters ? [] : this.#scopeOf(change);
-      // The start counts too, because a counter may store the next number instead of the last.
-      for (let number = start > 1n ? start : 1n; number <= last; number++)
-        yield { tokens: [String(number), ...scope], source, isShared: change.winnerUpdates !== null };
+      const others = this.#countersIn(change.winnerRow, column).map(BigInt);
+      for (const [i, last] of this.#countersIn(change.row, column).map(BigInt).entries()) {
+        const start = this.#startOf(change, last, others[i] ?? null);
+        if (start === null) continue;
+        const scope = this.#hasGlobalCounters ? [] : this.#scopeOf(change);
+        // The start counts too, because a counter may store the next number instead of the last.
+        for (let number = start > 1n ? start : 1n; number <= last; number++)
+          yield { tokens: [String(number), ...scope], source, isShared: change.winnerUpdates !== null };
+      }
     }
   }
 

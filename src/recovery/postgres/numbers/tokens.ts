@@ -10,6 +10,16 @@ export const isTimeType = (type: string): boolean => TIME_TYPE.test(type);
 /** Whether a token is a whole number that `bigint` may hold. */
 export const isNumber = (token: string): boolean => /^\d{1,19}$/.test(token);
 
+export const LONGEST_SERIAL = 100;
+
+/** The last number of a short value. A placeholder such as `draft` or 0 has none. */
+export function serialOf(value: string | null): { readonly prefix: string; readonly digits: string; readonly number: bigint } | null {
+  const match = value === null || value.length > LONGEST_SERIAL ? null : /(?<!\d)(\d+)\D*$/.exec(value);
+  const digits = match?.[1] ?? '0';
+  const number = BigInt(digits);
+  return match === null || number === 0n ? null : { prefix: match.input.slice(0, match.index), digits, number };
+}
+
 function tokensInText(text: string): string[] {
   const unescaped = text.replace(/\\u([0-9a-fA-F]{4})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
   const tokens = unescaped.toLowerCase().replace(UUID, '$1$2$3$4$5').match(TOKEN) ?? [];

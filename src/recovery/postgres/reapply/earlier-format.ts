@@ -4,7 +4,7 @@
  */
 import { linesIn } from '../../json-lines.ts';
 import { ColumnSurvey } from '../numbers/numbered-columns.ts';
-import { References } from '../numbers/references.ts';
+import { ANY_TIME, References } from '../numbers/references.ts';
 import { type RowChange, TableIdentifiers, type TableShape } from '../numbers/table-identifiers.ts';
 import type { Row } from '../session.ts';
 import { sqlNameOf, type Table } from '../tables.ts';
@@ -91,7 +91,7 @@ export async function completeEarlierSave(
     const table = identifiers.get(savedTable) as TableIdentifiers;
     for (const [number, isShared] of references.issuersOf(table, change)) {
       const issuer = issuers[number] as LinkedGroup;
-      if (issuer === group || !mayPrecede(issuer, group)) continue;
+      if (number !== ANY_TIME && (issuer === group || !mayPrecede(issuer, group))) continue;
       if (isShared) group.verdict ??= { state: 'skipped', reason: SHARED_NUMBER };
       else if (issuer.dependents.at(-1) !== group) issuer.dependents.push(group);
     }

@@ -163,6 +163,9 @@ BEGIN
     own.state := coalesce(missing.state, 'skipped');
     own.reason := format('it needs group %s, which was not put back', missing.needed);
   ELSE
+    IF NOT is_dry THEN
+      PERFORM pg_temp.lightcone_scan(ARRAY(SELECT DISTINCT table_id FROM pg_temp.lightcone_changes WHERE group_id = number));
+    END IF;
     own.reason := CASE WHEN own.writes = (SELECT count(*) FROM pg_temp.lightcone_changes WHERE group_id = number)
       THEN pg_temp.lightcone_put_back(number) ELSE 'some of its rows are missing from the file' END;
     own.state := CASE WHEN own.reason IS NULL THEN 'applied' ELSE 'skipped' END;

@@ -183,11 +183,10 @@ async function readHeader(groupsPath: string): Promise<SavedFile> {
   return { saved, groupsPath, rowsPath: `${groupsPath.slice(0, -GROUPS_FILE.length)}${ROWS_FILE}` };
 }
 
-/** A group with a verdict in `links` is not tried. */
-async function* groupsIn({ saved, groupsPath }: SavedFile, links: GroupLinks | null = null): AsyncGenerator<SavedGroup> {
+async function* groupsIn({ saved, groupsPath }: SavedFile, links: GroupLinks | null = null, pass = 0): AsyncGenerator<SavedGroup> {
   const lines = linesIn<SavedGroup>(groupsPath);
   await lines.next();
-  for await (const group of lines) yield links?.get(saved.database, group.group).verdict == null ? group : { ...group, isTried: false };
+  for await (const group of lines) yield links?.inPass(saved.database, group, pass) ?? group;
 }
 
 async function reapplyFile(
@@ -250,14 +249,20 @@ async function reapplySave(request: ReapplyRequest, server: Server, { node, file
   const files: SavedFile[] = [];
   for (const { path } of paths) if (path.endsWith(GROUPS_FILE)) files.push(await readHeader(request.folder.files.path(path)));
   const links = await linkGroups(request, server, node, files);
-  for (const file of files) {
-    const { database } = file.saved;
-    await reapplyFile(request, server, file, groupsIn(file, links), ({ group, transactions, writes }, ownState, ownReason) => {
-      const { state, reason } = links?.get(database, group).verdict ?? { state: ownState, reason: ownReason };
-      const cause = state === 'skipped' ? causeOf(reason ?? '') : undefined;
-      request.report({ node, database, group, transactions, writes, state, reason, cause });
-    });
-  }
+  const passes = links?.schedule(request.isDryRun) ?? 1;
+  for (let pass = 0; pass < passes; pass++)
+    for (const file of files) {
+      const { database } = file.saved;
+      if (pass > 0 && !links?.all.some((group) => group.database === database && group.pass === pass)) continue;
+      await reapplyFile(request, server, file, groupsIn(file, links, pass), ({ group, transactions, writes }, ownState, ownReason) => {
+        const linked = links?.get(database, group);
+        if (linked !== undefined && linked.pass !== pass) return;
+        const { state, reason } = linked?.verdict ?? { state: ownState, reason: ownReason };
+        if (linked !== undefined) linked.state = state;
+        const cause = state === 'skipped' ? causeOf(reason ?? '') : undefined;
+        request.report({ node, database, group, transactions, writes, state, reason, cause });
+      });
+    }
 }
 
 export async function reapplyPostgres(request: ReapplyRequest): Promise<void> {

@@ -7,7 +7,7 @@ import { collisionOf, indexValuesOf } from '../rows/constraints.ts';
 import { dollarQuoted, literal, quoted } from '../sql-text.ts';
 import { type Column, type ForeignKey, labelOf, layoutOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
 import { DELETED_BY_WINNER, SHARED_NUMBER } from './skip-causes.ts';
-import { type CheckedTable, winnerChecksSql } from './winner-checks.ts';
+import { type CheckedTable, lacksStatisticsSql, mayHaveDeletedSql, takenKeys, winnerChecksSql } from './winner-checks.ts';
 
 /** A table as the saved files name it. Its rows have their values in the order of `columns`. */
 export interface SavedTable extends CheckedTable {
@@ -142,11 +142,17 @@ class TableSql {
 
   /** The rules that no constraint enforces. `number` is that of the table. */
   #checkIdentity(number: number): readonly string[] {
-    const revived = `IF ${OLD} IS NULL AND EXISTS (SELECT FROM pg_temp.lightcone_deletions WHERE table_id = ${number})
-  THEN RETURN ${literal(DELETED_BY_WINNER)}; END IF;`;
-    const taken = (this.#saved.numbered ?? []).map(
-      ({ name }) => `IF ${this.#differs([name])} AND EXISTS (SELECT FROM pg_temp.lightcone_taken
-    WHERE (table_id, name, value) = (${number}, ${literal(name)}, ${this.#text(NEW, name)})) THEN RETURN ${literal(SHARED_NUMBER)}; END IF;`,
+    const revived = `IF ${OLD} IS NULL AND ${lacksStatisticsSql(this.#saved)}
+  THEN RETURN ${literal(`${DELETED_BY_WINNER}, because this server's statistics do not reach back to the save`)}; END IF;
+  IF ${OLD} IS NULL AND ${mayHaveDeletedSql(this.#saved, this.#table.oid)} THEN RETURN ${literal(DELETED_BY_WINNER)}; END IF;`;
+    const taken = takenKeys(this.#saved, number, (name) => this.#text(NEW, name)).map(
+      ([{ name }, key]) => `IF ${this.#differs([name])} THEN
+    INSERT INTO pg_temp.lightcone_taken VALUES (${key}, true) ON CONFLICT DO NOTHING;
+    IF NOT FOUND THEN
+      PERFORM FROM pg_temp.lightcone_taken WHERE (table_id, numbering, value, scope) = (${key}) AND NOT is_put_back;
+      IF FOUND THEN RETURN ${literal(SHARED_NUMBER)}; END IF;
+    END IF;
+  END IF;`,
     );
     const serials = this.#table.sequences.filter(({ isPlain, column }) => isPlain && this.#saved.columns.includes(column));
     const reserved = serials.map(

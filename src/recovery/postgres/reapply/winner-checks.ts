@@ -1,17 +1,21 @@
 /**
- * What a reapply asks the winner about a table before the first group, because no constraint would show it: which of the loser's
+ * What a reapply asks the winner about a table, because no constraint would show it: which of the loser's
  * numbers the winner has given out, and whether it may have created and deleted a row since the save. A deleted row leaves no trace
  * that SQL can read, so the table's statistics stand in for it.
  */
 import { isInRangeSql, type NumberedColumn } from '../numbers/numbered-columns.ts';
+import { type Scope, scopeSql } from '../numbers/scopes.ts';
+import { LONGEST_SERIAL } from '../numbers/tokens.ts';
 import type { Session } from '../session.ts';
-import { dollarQuoted, literal, quoted } from '../sql-text.ts';
+import { literal, quoted } from '../sql-text.ts';
 import { sourceOf, type Table } from '../tables.ts';
 
 /** The winner's counters of rows, just before the save. */
 export interface Activity {
   readonly inserted: number;
   readonly deleted: number;
+  /** When the counters began. A crash, a reset and another server each give another epoch. */
+  readonly epoch?: string;
 }
 
 export interface CheckedTable {
@@ -23,40 +27,78 @@ export interface CheckedTable {
   readonly hasCollision?: boolean;
 }
 
-export const WINNER_CHECK_TABLES = `CREATE TEMP TABLE lightcone_taken (table_id int, name text, value text, PRIMARY KEY (table_id, name, value));
-CREATE TEMP TABLE lightcone_deletions (table_id int PRIMARY KEY);
+const EPOCH = `(SELECT concat(extract(epoch FROM stats_reset), ' ', extract(epoch FROM pg_stat_get_db_stat_reset_time(d.oid)))
+  FROM pg_stat_archiver, pg_database d WHERE datname = current_database())`;
+
+/**
+ * The winner's clients go on taking numbers, so a group repeats the scans of its tables. A scan rests as long as it took, which keeps the
+ * time linear without an index. It may fail if the table's definition has changed, but then the table's groups are skipped anyway.
+ */
+export const WINNER_CHECK_TABLES = `CREATE TEMP TABLE lightcone_taken (table_id int, numbering int, value text COLLATE "C", scope text COLLATE "C", is_put_back boolean,
+  PRIMARY KEY (table_id, numbering, value, scope));
+CREATE TEMP TABLE lightcone_scans (table_id int PRIMARY KEY, statements text, due timestamptz);
+CREATE FUNCTION pg_temp.lightcone_scan(tables int[]) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE scan record; began timestamptz;
+BEGIN
+  FOR scan IN SELECT * FROM pg_temp.lightcone_scans WHERE table_id = ANY(tables) AND due <= clock_timestamp() LOOP
+    began := clock_timestamp();
+    BEGIN EXECUTE scan.statements;
+    EXCEPTION WHEN undefined_table OR undefined_column OR undefined_function OR invalid_schema_name THEN NULL;
+    END;
+    UPDATE pg_temp.lightcone_scans SET due = clock_timestamp() + (clock_timestamp() - began) WHERE table_id = scan.table_id;
+  END LOOP;
+END $$;
 DO $$ BEGIN
-  PERFORM set_config('lightcone.has_statistics', current_setting('track_counts'), false);
+  PERFORM set_config('lightcone.statistics', CASE WHEN current_setting('track_counts')::boolean THEN ${EPOCH} ELSE 'off' END, false);
   -- The writes of this session, even those of a dry run, must not count as the winner's in the next run.
   BEGIN SET track_counts = off; EXCEPTION WHEN insufficient_privilege THEN NULL; END;
 END $$;
 `;
 
-const ACTIVITIES = "SELECT oid, pg_stat_get_tuples_inserted(oid), pg_stat_get_tuples_deleted(oid) FROM pg_class WHERE relkind = 'r'";
+const ACTIVITIES = `SELECT oid, pg_stat_get_tuples_inserted(oid), pg_stat_get_tuples_deleted(oid), ${EPOCH} FROM pg_class WHERE relkind = 'r'`;
 
 export async function readActivities(winner: Session): Promise<ReadonlyMap<number, Activity>> {
   const rows = await winner.rows(ACTIVITIES);
-  return new Map(rows.map(([oid, inserted, deleted]) => [Number(oid), { inserted: Number(inserted), deleted: Number(deleted) }]));
-}
-
-/** A counter is 0 after a reset. A new file may come from TRUNCATE. Without `activity`, the table's whole past counts. */
-function mayHaveDeletedSql({ activity, hasCollision, file }: CheckedTable, oid: number): string {
-  const hasMoved = (counter: keyof Activity): string =>
-    `pg_stat_get_tuples_${counter}(${oid}) NOT IN (0, ${Number(activity?.[counter] ?? 0)})`;
-  const hasNewFile = `pg_relation_filenode(${oid}) <> ${activity === undefined ? oid : Number(file)}`;
-  return `NOT current_setting('lightcone.has_statistics')::boolean
-    OR ${hasCollision === true ? 'true' : hasMoved('inserted')} AND (${hasMoved('deleted')} OR ${hasNewFile})`;
-}
-
-/** If the table's definition has changed since the SQL file was written, the scan may fail, and the table's groups are skipped anyway. */
-export function winnerChecksSql(saved: CheckedTable, table: Table, number: number): string {
-  const scans = (saved.numbered ?? []).map(
-    (column) =>
-      `DO ${dollarQuoted(`BEGIN
-  INSERT INTO pg_temp.lightcone_taken SELECT DISTINCT ${number}, ${literal(column.name)}, concat(t.${quoted(column.name)}) COLLATE "C"
-    FROM ${sourceOf(table)} t WHERE ${isInRangeSql(table, column)};
-EXCEPTION WHEN undefined_table OR undefined_column OR undefined_function OR invalid_schema_name THEN NULL;
-END`)};\n`,
+  return new Map(
+    rows.map(([oid, inserted, deleted, epoch]) => [
+      Number(oid),
+      { inserted: Number(inserted), deleted: Number(deleted), epoch: epoch ?? '' },
+    ]),
   );
-  return `${scans.join('')}INSERT INTO pg_temp.lightcone_deletions SELECT ${number} WHERE ${mayHaveDeletedSql(saved, table.oid)};\n`;
+}
+
+export const lacksStatisticsSql = ({ activity }: CheckedTable): string =>
+  `current_setting('lightcone.statistics') ${activity?.epoch === undefined ? "= 'off'" : `<> ${literal(activity.epoch)}`}`;
+
+/** A new file may come from TRUNCATE. Without `activity`, the table's whole past counts. */
+export function mayHaveDeletedSql({ activity, hasCollision, file }: CheckedTable, oid: number): string {
+  const hasMoved = (counter: 'inserted' | 'deleted'): string =>
+    `pg_stat_get_tuples_${counter}(${oid}) <> ${Number(activity?.[counter] ?? 0)}`;
+  const hasNewFile = `pg_relation_filenode(${oid}) <> ${activity === undefined ? oid : Number(file)}`;
+  return `${hasCollision === true ? 'true' : hasMoved('inserted')} AND (${hasMoved('deleted')} OR ${hasNewFile})`;
+}
+
+/** Each numbering of table `number`, with a row's key in `lightcone_taken`. `sqlOf` gives the row's value in a column. */
+export function takenKeys(
+  saved: CheckedTable,
+  number: number,
+  sqlOf: (name: string) => string,
+): readonly (readonly [NumberedColumn, string])[] {
+  const scopesOf = ({ name, scopes }: NumberedColumn): readonly Scope[] => scopes ?? [{ name, length: 0 }];
+  return (saved.numbered ?? [])
+    .flatMap((column) => scopesOf(column).map((scope) => ({ column, scope })))
+    .map(({ column, scope }, i) => [
+      column,
+      `${number}, ${i}, ${scopeSql(sqlOf(column.name), 4 * LONGEST_SERIAL)}, ${scopeSql(sqlOf(scope.name), scope.length)}`,
+    ]);
+}
+
+export function winnerChecksSql(saved: CheckedTable, table: Table, number: number): string {
+  const scans = takenKeys(saved, number, (name) => `t.${quoted(name)}`).map(
+    ([column, key]) =>
+      `INSERT INTO pg_temp.lightcone_taken SELECT ${key}, false FROM ${sourceOf(table)} t WHERE ${isInRangeSql(table, column)} ON CONFLICT DO NOTHING;`,
+  );
+  if (scans.length === 0) return '';
+  return `INSERT INTO pg_temp.lightcone_scans VALUES (${number}, ${literal(scans.join(' '))}, '-infinity');
+DO $$ BEGIN PERFORM pg_temp.lightcone_scan(ARRAY[${number}]); END $$;\n`;
 }

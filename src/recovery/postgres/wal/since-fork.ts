@@ -95,7 +95,12 @@ export class SinceFork implements WalListener {
     else if (position >= this.#fork) this.#creators.set(file, null);
   }
 
-  running(): void {}
+  running(xids: readonly number[]): void {
+    for (const xid of xids) {
+      const number = this.transactions.numberOf(xid);
+      if (number !== null) this.transactions.lingering.push({ number, next: this.transactions.count });
+    }
+  }
 
   ended({ xid, isCommit, subtransactions, dropped, timeMs }: TransactionEnd, position: number): void {
     const xids = [xid, ...subtransactions];

@@ -16,6 +16,8 @@ const PAGE_BITS = 12;
 export const stronger = (a: Hold | null, b: Hold | null): Hold | null => (a === null || (!a.isFinal && b?.isFinal === true) ? b : a);
 
 export class Transactions {
+  /** Transactions that the WAL lists as running after their commit record. `next` is the first to commit after that list. */
+  readonly lingering: { readonly number: number; readonly next: number }[] = [];
   readonly #xids: number[] = [];
   readonly #timesMs: number[] = [];
   readonly #positions: number[] = [];
