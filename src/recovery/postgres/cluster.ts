@@ -109,7 +109,7 @@ class PostgresCluster implements RecoverableCluster {
     const { hasCopy } = this.#options;
     const resyncs = losers.flatMap((side) =>
       [side.node, ...side.followers].map(
-        (node): Resync => ({ server: this.#server(node), side, winner, winnerSide, hasCopy, look: this.look }),
+        (node): Resync => ({ server: this.#server(node), side, winner, winnerSide, hasCopy, patroni: this.#patroni, look: this.look }),
       ),
     );
     const heads = resyncs.filter(({ server, side }) => server.node === side.node);

@@ -1,14 +1,32 @@
 /**
- * Patroni, which demotes a second primary within one cycle and rewinds it in the next. While it is paused, it starts, stops and demotes
- * nothing. It gives up the leader lock of a stopped server, and a running primary takes a free lock (ha.py).
+ * Patroni, which demotes a second primary within one cycle and rewinds it in the next. While it is paused, it gives up the leader lock of a
+ * stopped server, and a running primary takes a free lock. The pause has two gaps (`follow` and `_run_cycle` in ha.py): a server that
+ * exits in the middle of a cycle is restarted as a standby, and a rewind that Patroni has considered is still carried out.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Json, object, type ServerAddress } from '../../monitor/index.ts';
 import { Broken, HttpExchange } from '../../systems/index.ts';
-import { ServerError, type Step, type StepContext } from '../step.ts';
+import { type Check, ServerError, type Step, type StepContext } from '../step.ts';
 import type { Server } from './server.ts';
 
 const WAS_PAUSED = 'Patroni was paused';
 const STARTED = 'SELECT floor(1000 * extract(epoch FROM pg_postmaster_start_time()))';
+const CHANGED_SETTINGS = 'settings of Patroni before the pause';
+const DISCARDING = ['use_pg_rewind', 'remove_data_directory_on_diverged_timelines'];
+/** A cycle of a member that reaches its server is shorter than this. */
+const CYCLE_MS = 2000;
+
+/** The patch that keeps a paused Patroni from discarding data and leaves time for a stop between two cycles, and the patch that undoes it. */
+function patchesFor(config: Json): { readonly during: Json; readonly after: Json } {
+  const postgresql = object(config.postgresql ?? {});
+  const enabled = DISCARDING.filter((name) => postgresql[name]);
+  const loopWait = Math.min(10, Math.floor(Number(config.ttl ?? 30) / 3));
+  const patch = (seconds: unknown, valueFor: (name: string) => unknown): Json => ({
+    ...(Number(config.loop_wait) < loopWait ? { loop_wait: seconds } : {}),
+    ...(enabled.length > 0 ? { postgresql: Object.fromEntries(enabled.map((name) => [name, valueFor(name)])) } : {}),
+  });
+  return { during: patch(loopWait, () => false), after: patch(config.loop_wait, (name) => postgresql[name]) };
+}
 
 export class Patroni {
   readonly #members: readonly ServerAddress[];
@@ -87,11 +105,11 @@ export class Patroni {
     );
   }
 
-  async #setPause(pause: boolean): Promise<void> {
+  async #patch(changes: Json): Promise<void> {
     // A member that loses a race for the configuration's key answers with an error.
     for (const [i, member] of this.#members.entries())
       try {
-        return void (await this.#ask(member, 'PATCH', '/config', JSON.stringify({ pause: pause ? true : null })));
+        return void (await this.#ask(member, 'PATCH', '/config', JSON.stringify(changes)));
       } catch (error) {
         if (i === this.#members.length - 1) throw error;
       }
@@ -103,9 +121,39 @@ export class Patroni {
     return late === undefined || `${late.node} has not seen it yet`;
   }
 
+  /** A PATCH that changes nothing makes a member run its cycle now. Returns at the start of the gap before the next cycle. */
+  async runCycle(): Promise<void> {
+    await Promise.allSettled(this.#members.map((member) => this.#ask(member, 'PATCH', '/config', '{"pause":true}')));
+    await sleep(CYCLE_MS);
+  }
+
+  /** A check that holds once every member knows whether its server runs, and a further cycle has not changed that. */
+  idleCheck(): Check {
+    let previous: readonly unknown[] | null = null;
+    return async () => {
+      // A cycle must not meet a server that is still exiting.
+      await (previous === null ? sleep(2 * CYCLE_MS) : this.runCycle());
+      const states = await Promise.all(this.#members.map(async (member) => (await this.#ask(member, 'GET', '/patroni')).state));
+      const busy = states.findIndex((state, i) => state !== previous?.[i] || (state !== 'running' && state !== 'stopped'));
+      previous = states;
+      return busy < 0 || `${this.#members[busy]?.node} shows the state "${states[busy]}"`;
+    };
+  }
+
+  async #pause(context: StepContext): Promise<void> {
+    const config = await this.#askAny('GET', '/config');
+    const { during, after } = patchesFor(config);
+    if (context.recall(WAS_PAUSED) === undefined) context.remember(WAS_PAUSED, config.pause === true);
+    context.remember(CHANGED_SETTINGS, { ...context.recall<Json>(CHANGED_SETTINGS), ...after });
+    await this.#patch({ ...during, pause: true });
+    if (Object.keys(during).length > 0)
+      context.say(`Until this recovery ends, Patroni has ${JSON.stringify(during)} instead of ${JSON.stringify(after)}.`);
+  }
+
   async #resume(context: StepContext): Promise<void> {
-    if (context.recall(WAS_PAUSED) === true) return context.say('Patroni was paused before this recovery, and stays paused.');
-    await this.#setPause(false);
+    const [wasPaused, settings] = [context.recall(WAS_PAUSED) === true, context.recall<Json>(CHANGED_SETTINGS)];
+    await this.#patch({ ...settings, pause: wasPaused ? true : null });
+    if (wasPaused) return context.say('Patroni was paused before this recovery, and stays paused.');
     await context.until('every member of Patroni has resumed', () => this.#allShow(false));
   }
 
@@ -115,10 +163,7 @@ export class Patroni {
       id: 'pause Patroni',
       title: 'Pause Patroni, which would rewind one side within seconds',
       undo: { title: 'resume Patroni', resumesAutomation: true, run: (context) => this.#resume(context) },
-      run: async (context) => {
-        if (context.recall(WAS_PAUSED) === undefined) context.remember(WAS_PAUSED, (await this.#askAny('GET', '/config')).pause === true);
-        await this.#setPause(true);
-      },
+      run: (context) => this.#pause(context),
     };
   }
 

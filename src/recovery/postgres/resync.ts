@@ -6,15 +6,18 @@ import { INTACT } from '../journal.ts';
 import { following, hasStopped, onHost } from '../on-host.ts';
 import { refusal, type Side } from '../situation.ts';
 import { type Pending, Redo, type Step, type StepContext } from '../step.ts';
+import { closedRoles, withRules } from './access-rules.ts';
 import { CHECK_STEP, hasStartedDiscard, mayDiscard, resyncKey } from './before-discard.ts';
 import { keptConfiguration } from './configuration/keep.ts';
 import { restoreBeforeStart } from './configuration/restore.ts';
 import { provideSlot } from './configuration/role.ts';
 import { fenceStep } from './fence.ts';
 import { type Installation, installationKey, startCommand, stopCommand } from './installation.ts';
+import type { Patroni } from './patroni.ts';
 import { resyncCommands } from './resync-commands.ts';
 import { cameBackKey, hasComeBack, saveResultOf } from './save.ts';
-import { IS_FENCED, type Server } from './server.ts';
+import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
+import { APPLICATION } from './session.ts';
 import { lacksWalKey } from './stop.ts';
 import { clearRecoveryTarget } from './winner-settings.ts';
 
@@ -26,6 +29,7 @@ export interface Resync {
   readonly winnerSide: Side;
   /** A person states that a full copy exists. */
   readonly hasCopy: boolean;
+  readonly patroni: Patroni | null;
   look(): Promise<ReplicationGraph>;
 }
 
@@ -86,6 +90,22 @@ async function checkNotRunning(context: StepContext, { server, look }: Resync, w
   throw new Redo(`stop ${node}`, `${node} is running again`);
 }
 
+const IS_REWIND_SOURCE = `EXISTS (SELECT FROM pg_stat_activity WHERE application_name <> '${APPLICATION}' AND query ~ 'pg_read_binary_file.path, begin')`;
+
+/** Patroni may be about to start the stopped server, and a start in the middle of a rewind damages the files. */
+async function awaitPatroni(context: StepContext, { server, winner, patroni, look }: Resync): Promise<void> {
+  if (patroni === null || context.recall(resyncKey(server.node)) !== undefined) return;
+  const isIdle = patroni.idleCheck();
+  await context.until(`Patroni leaves ${server.node} alone`, async () => {
+    if ((await hasStopped(look, server.node)) !== true) {
+      if (!(await server.holds('pg_is_in_recovery()'))) return true;
+      // Patroni restarts a standby in every cycle until it can log in.
+      if (await server.holds(`${IS_FENCED} AND ${IS_SUPERUSER}`)) await server.run(withRules(closedRoles('NOT rolsuper')));
+    }
+    return (await winner.holds(IS_REWIND_SOURCE)) ? `a pg_rewind is reading ${winner.node}` : await isIdle();
+  });
+}
+
 /** Before 16, pg_rewind reads the timeline from the control file, which only a checkpoint after the promotion updates. */
 async function checkpoint(context: StepContext, { winner, winnerSide }: Resync): Promise<void> {
   const isCurrent = async (): Promise<true | string> =>
@@ -110,6 +130,7 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   const { server, side, look } = resync;
   const { node } = server;
   const check = (): Promise<true | Pending> => follows(context, resync);
+  await awaitPatroni(context, resync);
   if ((await check()) === true) return;
   if (!mayDiscard(context, resync)) {
     if (context.recall(resyncKey(side.node)) === undefined) context.remember(INTACT, side.node);

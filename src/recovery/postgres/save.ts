@@ -32,7 +32,7 @@ const SAID_GAPS = 5;
 const SNAPSHOT = 'SELECT txid_current_snapshot()';
 export const DATABASES = "SELECT datname, datallowconn FROM pg_database WHERE datname <> 'template0' ORDER BY datname";
 const PREPARED = "SELECT format('the prepared transaction %L in %I, which is undecided', gid, database) FROM pg_prepared_xacts";
-/** The settings that a resync replaces with the winner's, without those that may hold a password, and without those of the fence. */
+/** The server's own settings, without those that may hold a password, and without those of the fence. */
 const SETTINGS = `SELECT format('%s = %L  # %s', name, setting, sourcefile) FROM pg_file_settings
   WHERE starts_with(sourcefile, current_setting('data_directory')) AND name !~* 'conninfo|password|passphrase|secret|_command$'
     AND NOT (sourcefile LIKE '%auto.conf' AND name = ANY($1)) ORDER BY seqno`;
@@ -69,7 +69,7 @@ async function saveConfiguration({ context, folder, files }: Saving, server: Ser
     value === null ? [] : [`${name} = ${literal(value)}  # ALTER SYSTEM`],
   );
   await context.files.writeText(`${folder}/settings.conf`, [...rows.flat(), ...fenced].map((line) => `${line}\n`).join(''));
-  files.push({ path: `${folder}/settings.conf`, use: "its own settings, which a resync replaces with the winner's" });
+  files.push({ path: `${folder}/settings.conf`, use: 'its own settings before the resync' });
 }
 
 /** A transaction that was prepared before the fork is on the winner too, which may still commit it. */

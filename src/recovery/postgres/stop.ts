@@ -96,6 +96,7 @@ async function stop(context: StepContext, resync: Resync): Promise<void> {
     return state;
   };
   server.close();
+  if (context.hasHostCommand(node, 'stop') && (await hasStopped(look, node)) !== true) await resync.patroni?.runCycle();
   const installation = context.recall<Installation>(installationKey(node)) as Installation;
   await onHost(context, node, 'stop', [stopCommand(installation)], isStopped);
 }
