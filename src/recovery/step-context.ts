@@ -8,7 +8,7 @@ import { poll } from './poll.ts';
 import type { RecoveryFolder } from './recovery-folder.ts';
 import { fileNameOf } from './saved-files.ts';
 import { refusal } from './situation.ts';
-import { AND_THEN, type Check, type SavedCopy, type SavedWrites, type StepContext } from './step.ts';
+import type { Check, SavedCopy, SavedWrites, StepContext } from './step.ts';
 
 /** How long a server may make no progress, unless the user says otherwise. */
 const STALLED_MS = 120_000;
@@ -18,6 +18,9 @@ const MIN_COMMAND_MS = 10_000;
 /** Names from a server must not control a terminal. */
 export const printable = (text: string): string =>
   text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+export const commandText = (words: readonly string[]): string =>
+  words.map((word) => (word.startsWith('\0') ? word.slice(1) : shellWord(word))).join(' ');
 
 export interface Surroundings {
   readonly hosts: HostCommands;
@@ -119,7 +122,7 @@ export class JournalledContext implements StepContext {
 
   async askOperator(request: string, commands: readonly (readonly string[])[], check: Check): Promise<void> {
     this.say(`Waiting for you. ${request}:`);
-    for (const words of commands) this.say(`  $ ${words.map((word) => (word === AND_THEN ? '&&' : shellWord(word))).join(' ')}`);
+    for (const words of commands) this.say(`  $ ${commandText(words)}`);
     await this.#poll('the commands above have been run', check, this.#surroundings.waitMs ?? Number.POSITIVE_INFINITY);
   }
 

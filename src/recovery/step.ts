@@ -66,8 +66,9 @@ export interface SavedWrites {
 export type Pending = string | { readonly text: string; readonly remaining: number };
 export type Check = () => Promise<true | Pending>;
 
-/** Stands for the shell's `&&` in a printed command. No real argument contains a NUL. */
+/** The shell's operators in a printed command. No real argument contains a NUL. */
 export const AND_THEN = '\0&&';
+export const WITH_INPUT = '\0<';
 
 export interface StepContext {
   readonly files: SavedFiles;

@@ -122,7 +122,7 @@ describe.skipIf(missingFor('postgres').length > 0)(
     it('role: an outdated login is replaced, a slot in use is refused, and an undo leaves no kept folder', async () => {
       const split = await splitPostgres([]);
       const { stage, loser, winner, lightcone } = split;
-      await loser.set('primary_conninfo', `host=127.0.0.1 port=${loser.port} user=dropped application_name=db1`);
+      await loser.set('primary_conninfo', `host=127.0.0.1 port=${loser.port} user=dropped sslmode=allow application_name=db1`);
       await winner.sql('CREATE ROLE dropped LOGIN REPLICATION');
       expect((await lightcone(split.applying)).err).toContain('does not admit the role dropped');
       await winner.sql('DROP ROLE dropped');
@@ -137,6 +137,46 @@ describe.skipIf(missingFor('postgres').length > 0)(
       expect(keptFolders()).toEqual([]);
       expect(await recover(split)).toContain('refuses the login');
       expect(await winner.sql("SELECT usename || ' ' || application_name FROM pg_stat_replication")).toBe('postgres db1');
+      expect(await loser.sql('SHOW primary_conninfo')).toMatch(/sslmode=allow application_name=db1$/);
+    });
+
+    it('before the discard: a password file without the winner and an archive with the losing timeline are obstacles', async () => {
+      const split = await splitPostgres([`CREATE ROLE copier LOGIN REPLICATION PASSWORD '${SECRET}'`], undefined, true);
+      const { loser, winner, lightcone } = split;
+      const addPassword = (node: string) =>
+        asOwner('umask 077; echo "$2" >> "$1.pass"', loser.data, `${node}:replication:copier:${SECRET}`);
+      addPassword(loser.node);
+      asOwner('echo "host replication copier 127.0.0.1/32 md5" >> "$1/pg_hba.conf"', winner.data);
+      await winner.sql('SELECT pg_reload_conf()');
+      asOwner('mkdir "$1.archive"; cp "$1"/pg_wal/*.history "$1.archive"', loser.data);
+      await loser.set('primary_conninfo', `host=127.0.0.1 port=${loser.port} user=copier passfile=${loser.data}.pass`);
+      await loser.set('restore_command', `cp ${loser.data}.archive/%f %p`);
+      const refusal = async () => (await lightcone(`${split.applying} --wait 1s`)).err;
+      expect.soft(await refusal()).toMatch(/nothing was changed.*to its password file/s);
+      addPassword(winner.node);
+      expect(await refusal()).toMatch(/nothing was changed.*move 00000002.history out/s);
+      asOwner('rm "$1".archive/*', loser.data);
+      expect(await recover(split)).toContain(`instead of host=127.0.0.1 port=${loser.port}`);
+      expect(await winner.sql('SELECT usename FROM pg_stat_replication')).toBe('copier');
+    });
+
+    it('before the discard: a kept folder that ends with the server stops host commands and printed commands', async () => {
+      const split = await splitPostgres([]);
+      const { stage, loser, lightcone } = split;
+      const applying = `${split.applying} --hosts hosts.json --wait 5s`;
+      const hide = '"$1" stop -m fast -D "$2"; mkdir "$2.gone"; mv "$2"/../lightcone-configuration-* "$2.gone"';
+      writeHosts(split, [loser], { ...WAYS.configure, stop: [...AS_OWNER, 'sh', '-c', hide, 'sh', postgresTool('pg_ctl'), loser.data] });
+      expect((await lightcone(applying)).err).toContain('cannot run a script in');
+      writeHosts(split, [loser], WAYS.printed);
+      const { out } = await lightcone(applying);
+      const [copy = '', rewind = '', start = ''] = [...out.matchAll(/(?:in its place:|^ +\$) (.*)/gm)].map(([, line]) => line);
+      const run = (line: string) => asOwner(`PATH=$(dirname "$1"):$PATH; ${line}`, postgresTool('pg_ctl'));
+      for (const line of [copy, rewind]) expect(() => run(line)).toThrow('restore.sh');
+      expect(readdirSync(loser.data)).not.toContain('backup_label');
+      asOwner('mv "$1".gone/* "$2"', loser.data, stage.folder);
+      expect(() => run(start)).toThrow('could not start server');
+      for (const line of [copy, start]) run(line);
+      expect(await lightcone(`${split.applying} --wait 30s`)).toMatchObject({ code: 0 });
     });
   },
 );

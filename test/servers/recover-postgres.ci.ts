@@ -91,7 +91,7 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
   it('the printed commands work, and a server that comes back as a primary is fenced and saved again', async () => {
     const { loser, started, applying, rows } = await withAlice();
     const { code, out, err } = await obey(started(`${applying} --wait 60s`), (line) =>
-      line.startsWith('pg_rewind') ? line.replace(/ --write-recovery-conf.*/, '') : line,
+      line.startsWith('pg_rewind') ? line.replace(/ --write-recovery-conf.*/, '') : line.replace('/after-restore/', '/'),
     );
     expect(code, out + err).toBe(0);
     expect(out).toMatch(/\$ pg_rewind [\s\S]+has come back as a primary[\s\S]+Fenced: [\s\S]+\$ pg_basebackup /);

@@ -5,6 +5,7 @@ import type { HostCommands } from '../host-commands.ts';
 import { movedBy, type Side } from '../situation.ts';
 import type { Assessment } from '../step.ts';
 import { inspectConfiguration } from './configuration/obstacles.ts';
+import { archiveObstacles } from './configuration/probes.ts';
 import { copyBytesOf, MAY_READ_WAL } from './copy/obtain-backup.ts';
 import { copyObstacles, fenceObstacles, fileObstacles, replayObstacles } from './inspect-loser.ts';
 import { winnerObstacles } from './inspect-winner.ts';
@@ -101,10 +102,14 @@ export async function inspectSides(inspected: Inspected): Promise<Findings> {
     const others = sides.filter((side) => side !== winner);
     const resynced = others.flatMap(membersOf).map(serverAt);
     const configuration = await inspectConfiguration(resynced, serverAt(winner.node), inspected.hosts);
+    const archives = await Promise.all(
+      others.flatMap((side) => membersOf(side).map((node) => archiveObstacles(serverAt(node), side.epoch ?? 1, winner.epoch ?? 1))),
+    );
     obstaclesIfKept[winner.node] = [
       ...others.flatMap(({ node }) => ifLost.get(node) ?? []),
       ...(await winnerObstacles(serverAt(winner.node), resynced.length)),
       ...configuration.obstacles,
+      ...archives.flat(),
     ];
     notes.push(...configuration.notes);
     for (const other of others.filter((side) => !side.leads || sides.indexOf(side) > sides.indexOf(winner)))

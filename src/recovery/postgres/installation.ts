@@ -32,13 +32,13 @@ export const stopCommand = ({ folder }: Installation): readonly string[] => ['pg
 
 export const installationKey = (node: string): string => `installation of ${node}`;
 
-export const startCommand = ({ folder, options }: Installation): readonly string[] => [
+export const startCommand = ({ folder, options }: Installation, logFolder = folder): readonly string[] => [
   'pg_ctl',
   'start',
   '-D',
   folder,
   '-l',
-  `${folder}/start.log`,
+  `${logFolder}/start.log`,
   '-o',
   options,
 ];

@@ -1,18 +1,19 @@
 /** The commands that a person runs to resync a stopped server. */
-import { AND_THEN } from '../step.ts';
+import { AND_THEN, WITH_INPUT } from '../step.ts';
 import { type KeptConfiguration, sourceOf } from './configuration/keep.ts';
 import { profileOf } from './configuration/profile.ts';
 import { restoreScriptOf } from './configuration/restore.ts';
+import { RESTORED_LINK } from './configuration/scripts.ts';
 import { type Installation, startCommand } from './installation.ts';
 import type { Server } from './server.ts';
 
 type Command = readonly string[];
 
-const moveAway = (path: string): Command => ['mv', '-T', path, `${path}.lost`];
-
 /** `pg_basebackup` needs empty folders, and would put each tablespace where the winner has it. */
 async function copyCommands(winner: Server, folder: string, kept: KeptConfiguration | null): Promise<readonly Command[]> {
   const source = await sourceOf(winner);
+  const suffix = new Date().toISOString().replace(/\D/g, '').slice(0, 14);
+  const moveAway = (path: string): Command => ['mv', '-T', path, `${path}.lost-${suffix}`];
   const backup = (target: string): Command => ['pg_basebackup', '-d', source, '-D', target, '-c', 'fast', '--write-recovery-conf'];
   const tablespaces = Object.entries(kept?.tablespaces ?? {});
   // The restore script moves the WAL into its folder, which may be a mount point that cannot be moved away.
@@ -26,16 +27,22 @@ async function copyCommands(winner: Server, folder: string, kept: KeptConfigurat
   return [...[...outside, folder].map(moveAway), [...backup(folder), ...mappings]];
 }
 
-export async function resyncCommands(
+/** The log's path exists only after the restore script has succeeded, so a start with other files fails. */
+export const startIfRestored = (installation: Installation, kept: KeptConfiguration | null): Command =>
+  startCommand(installation, kept === null ? installation.folder : `${kept.folder}/${RESTORED_LINK}`);
+
+/** One line that ends at its first failure. It does not begin if the restore script is gone, because that file is its input. */
+export async function resyncCommand(
   winner: Server,
-  installation: Installation,
+  { folder }: Installation,
   kept: KeptConfiguration | null,
   isRewind: boolean,
-): Promise<readonly Command[]> {
-  const { folder } = installation;
-  const commands = isRewind
+): Promise<Command> {
+  const [first = [], ...others] = isRewind
     ? [['pg_rewind', '-D', folder, '--source-server', await sourceOf(winner), '--write-recovery-conf']]
     : await copyCommands(winner, folder, kept);
-  const restore = kept === null ? [] : [AND_THEN, 'sh', restoreScriptOf(kept)];
-  return [...commands.slice(0, -1), [...(commands.at(-1) as Command), ...restore], startCommand(installation)];
+  const rest = others.flatMap((command) => [AND_THEN, ...command]);
+  if (kept === null) return [...first, ...rest];
+  const script = restoreScriptOf(kept);
+  return [...first, WITH_INPUT, script, ...rest, AND_THEN, 'sh', script];
 }

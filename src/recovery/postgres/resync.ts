@@ -6,15 +6,16 @@ import { INTACT } from '../journal.ts';
 import { following, hasStopped, onHost } from '../on-host.ts';
 import { refusal, type Side } from '../situation.ts';
 import { type Pending, Redo, type Step, type StepContext } from '../step.ts';
+import { commandText } from '../step-context.ts';
 import { closedRoles, withRules } from './access-rules.ts';
 import { CHECK_STEP, hasStartedDiscard, mayDiscard, resyncKey } from './before-discard.ts';
 import { keptConfiguration } from './configuration/keep.ts';
 import { restoreBeforeStart } from './configuration/restore.ts';
 import { provideSlot } from './configuration/role.ts';
 import { fenceStep } from './fence.ts';
-import { type Installation, installationKey, startCommand, stopCommand } from './installation.ts';
+import { type Installation, installationKey, stopCommand } from './installation.ts';
 import type { Patroni } from './patroni.ts';
-import { resyncCommands } from './resync-commands.ts';
+import { resyncCommand, startIfRestored } from './resync-commands.ts';
 import { cameBackKey, hasComeBack, saveResultOf } from './save.ts';
 import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
 import { APPLICATION } from './session.ts';
@@ -93,8 +94,8 @@ async function checkNotRunning(context: StepContext, { server, look }: Resync, w
 const IS_REWIND_SOURCE = `EXISTS (SELECT FROM pg_stat_activity WHERE application_name <> '${APPLICATION}' AND query ~ 'pg_read_binary_file.path, begin')`;
 
 /** Patroni may be about to start the stopped server, and a start in the middle of a rewind damages the files. */
-async function awaitPatroni(context: StepContext, { server, winner, patroni, look }: Resync): Promise<void> {
-  if (patroni === null || context.recall(resyncKey(server.node)) !== undefined) return;
+async function awaitPatroni(context: StepContext, { server, side, winner, patroni, look }: Resync): Promise<void> {
+  if (patroni === null || context.recall(resyncKey(server.node)) === saveResultOf(context, side.node).snapshot) return;
   const isIdle = patroni.idleCheck();
   await context.until(`Patroni leaves ${server.node} alone`, async () => {
     if ((await hasStopped(look, server.node)) !== true) {
@@ -117,7 +118,8 @@ async function checkpoint(context: StepContext, { winner, winnerSide }: Resync):
 async function start(context: StepContext, resync: Resync, installation: Installation): Promise<void> {
   const { node } = resync.server;
   const check = (): Promise<true | Pending> => follows(context, resync);
-  const printed = [...(await restoreBeforeStart(context, resync)), startCommand(installation)];
+  const restore = await restoreBeforeStart(context, resync);
+  const printed = [...restore, startIfRestored(installation, restore.length > 0 ? keptConfiguration(context, node) : null)];
   try {
     await onHost(context, node, 'start', printed, check);
   } catch (error) {
@@ -167,9 +169,13 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   if (!isDone && context.hasHostCommand(node, 'replace')) isDone = await context.runHostCommand(node, 'replace').then(() => true);
   if (isDone) context.remember(replacedKey(node), snapshot);
   if (isDone) return await start(context, resync, installation);
+  if (against === null) {
+    const copy = commandText(await resyncCommand(resync.winner, installation, kept, false));
+    context.say(`If the rewind below fails, as it does without the WAL of the last common checkpoint, run this in its place: ${copy}`);
+  }
   await context.askOperator(
     `Run this on the host of ${node}, as the owner of its files`,
-    await resyncCommands(resync.winner, installation, kept, against === null),
+    [await resyncCommand(resync.winner, installation, kept, against === null), startIfRestored(installation, kept)],
     check,
   );
 }

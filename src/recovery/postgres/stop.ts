@@ -6,6 +6,7 @@ import { refusal } from '../situation.ts';
 import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { resyncKey } from './before-discard.ts';
 import { dropKeptConfiguration, keepConfiguration, keptConfiguration } from './configuration/keep.ts';
+import { checkKeptAfterStop } from './configuration/restore.ts';
 import { checkSaveFormat, hasCurrentCopy } from './copy/copy-step.ts';
 import { type Installation, installationKey, installationOf, startAgain, stopCommand } from './installation.ts';
 import { hasReplayedAll } from './replay.ts';
@@ -99,6 +100,7 @@ async function stop(context: StepContext, resync: Resync): Promise<void> {
   if (context.hasHostCommand(node, 'stop') && (await hasStopped(look, node)) !== true) await resync.patroni?.runCycle();
   const installation = context.recall<Installation>(installationKey(node)) as Installation;
   await onHost(context, node, 'stop', [stopCommand(installation)], isStopped);
+  await checkKeptAfterStop(context, node);
 }
 
 async function undoStop(context: StepContext, { server }: Resync): Promise<void> {

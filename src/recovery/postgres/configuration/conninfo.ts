@@ -34,6 +34,9 @@ export function formatConninfo(values: { readonly [keyword: string]: string | nu
     .join(' ');
 }
 
+export const optionsMatching = (conninfo: Conninfo, keywords: RegExp): { readonly [keyword: string]: string } =>
+  Object.fromEntries([...conninfo].filter(([keyword]) => keywords.test(keyword)));
+
 /** Whether the connection string leads to this primary. With several hosts, libpq must have been told to look for a primary. */
 export function leadsTo(conninfo: Conninfo, primary: { readonly host: string; readonly port: number }): boolean {
   const hosts = (conninfo.get('hostaddr') ?? conninfo.get('host') ?? '').split(',');

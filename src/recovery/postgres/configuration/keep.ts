@@ -5,7 +5,7 @@ import type { Resync } from '../resync.ts';
 import type { Server } from '../server.ts';
 import { withSession } from '../session.ts';
 import { literal } from '../sql-text.ts';
-import { type Conninfo, formatConninfo, leadsTo, listsStandby, PAIR, parseConninfo } from './conninfo.ts';
+import { type Conninfo, formatConninfo, leadsTo, listsStandby, optionsMatching, PAIR, parseConninfo } from './conninfo.ts';
 import { commandLineOf, mayBeSecret, type Profile, profileOf, settingOf } from './profile.ts';
 import { DROP, KEEP, STATE, scriptStatement } from './scripts.ts';
 import { standbyOverrides } from './standby-settings.ts';
@@ -33,11 +33,18 @@ export const currentSetting = async (server: Server, name: string): Promise<stri
   (await server.use((session) => session.value('SELECT current_setting($1, true)', [name]))) ?? '';
 
 /** The connection string of the printed commands. */
-export const sourceOf = async (winner: Server): Promise<string> =>
-  formatConninfo({ host: winner.address.host, port: winner.address.port, user: await winner.administrator(), dbname: 'postgres' });
+export async function sourceOf(winner: Server): Promise<string> {
+  const { host, port, tls } = winner.address;
+  // The file of trusted authorities on the server's host is not known. libpq verifies against its default file if that exists.
+  const encryption = tls === undefined || tls.optional !== undefined ? {} : { sslmode: 'require' };
+  return formatConninfo({ host, port, user: await winner.administrator(), dbname: 'postgres', ...encryption });
+}
+
+/** The options that protect a connection, whoever logs in. */
+const PROTECTION = /^(sslmode|sslrootcert|sslcrl|sslcrldir|ssl_m.._protocol_version|channel_binding|gssencmode)$/;
 
 /** A primary may have a `primary_conninfo` from years ago. */
-async function isOutdatedLogin(conninfo: Conninfo, winner: Server): Promise<boolean> {
+export async function isOutdatedLogin(conninfo: Conninfo, winner: Server): Promise<boolean> {
   const [user, password] = [conninfo.get('user'), conninfo.get('password')];
   if (user === undefined) return false;
   const mayReplicate = `EXISTS (SELECT FROM pg_roles WHERE rolname = ${literal(user)} AND rolcanlogin AND (rolsuper OR rolreplication))`;
@@ -67,13 +74,19 @@ async function conninfoVariables(context: StepContext, own: Profile, winner: Ser
   const text = settingOf(own, 'primary_conninfo');
   const conninfo = parseConninfo(text);
   const isOutdated = await isOutdatedLogin(conninfo, winner);
-  if (isOutdated)
-    context.say(`${winner.node} refuses the login in the primary_conninfo of ${own.node}, which gets the login of the resync.`);
+  if (isOutdated) context.say(`${winner.node} refuses the login in the primary_conninfo of ${own.node}.`);
   if (isOutdated || conninfo.size === 0) {
-    const option = standbyName === '' ? '' : ` ${formatConninfo({ application_name: standbyName })}`;
+    context.say(`${own.node} will replicate with the login of the resync, whose password may stay in its postgresql.auto.conf.`);
+    const options = formatConninfo({
+      ...optionsMatching(conninfo, PROTECTION),
+      ...(standbyName === '' ? {} : { application_name: standbyName }),
+    });
+    const option = options === '' ? '' : ` ${options}`;
     return { login: "'resync'", own_conninfo: "''", name_option: escapedSql(literal(option)) };
   }
   if (leadsTo(conninfo, winner.address)) return { login: "'unchanged'", own_conninfo: escapedSql(CONNINFO), name_option: "''" };
+  const address = formatConninfo(optionsMatching(conninfo, /^(host|hostaddr|port)$/));
+  context.say(`The primary_conninfo of ${own.node} gets the fixed address of ${winner.node} instead of ${address || 'the default'}.`);
   if (/^postgres(ql)?:/.test(text)) return { login: "'unchanged'", own_conninfo: escapedSql(readdressedUri(winner)), name_option: "''" };
   return { login: "'own'", own_conninfo: escapedSql(WITHOUT_ADDRESS), name_option: "''" };
 }

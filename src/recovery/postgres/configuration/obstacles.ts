@@ -4,6 +4,7 @@ import type { HostCommands } from '../../host-commands.ts';
 import { installationOf } from '../installation.ts';
 import { IS_SUPERUSER, type Server } from '../server.ts';
 import { leadsTo, listsStandby, parseConninfo } from './conninfo.ts';
+import { replicationObstacles } from './probes.ts';
 import { type Profile, profileOf, settingOf } from './profile.ts';
 import { isOnThisHost } from './same-host.ts';
 import { FIND_PLACE } from './scripts.ts';
@@ -30,10 +31,18 @@ async function hostObstacles({ server, profile }: Party): Promise<readonly strin
 }
 
 /** Host commands without `configure` start a remote server with the winner's files. */
-async function firstStartObstacles({ server, profile }: Party, winner: Party, commands: Commands): Promise<readonly string[]> {
-  const { start, rewind, replace, configure } = commands;
-  if (configure !== undefined || start === undefined || (rewind ?? replace) === undefined) return [];
-  if (await isOnThisHost(server, settingOf(profile, 'data_directory'))) return [];
+async function startsUnrestored({ server, profile }: Party, { start, rewind, replace, configure }: Commands): Promise<boolean> {
+  if (configure !== undefined || start === undefined || (rewind ?? replace) === undefined) return false;
+  return !(await isOnThisHost(server, settingOf(profile, 'data_directory')));
+}
+
+/** Whether a command visibly leaves a data folder that starts as a primary. */
+export const leavesPrimary = (command: readonly string[] = []): boolean =>
+  /\bpg_(rewind|basebackup)\s/.test(command.join(' ')) && !/\s-[a-zA-Z]*R|--write-recovery-conf|standby\.signal/.test(command.join(' '));
+
+async function firstStartObstacles({ server, profile }: Party, winner: Party, { rewind, replace }: Commands): Promise<readonly string[]> {
+  if (leavesPrimary(rewind) || leavesPrimary(replace))
+    return [`${server.node} would start as an open primary: add --write-recovery-conf to its commands \`rewind\` and \`replace\``];
   const names = [...unsafeToInherit(profile, winner.profile)];
   if (!(await winner.server.holds(IS_SUPERUSER))) names.push(...Object.keys(targetOverrides(winner.profile)));
   const mayLoseWalFolder = replace !== undefined && !replace.join(' ').includes('--waldir');
@@ -119,12 +128,18 @@ export async function inspectConfiguration(
   const notes: string[] = [];
   for (const loser of losers) {
     const commands = hosts[loser.server.node] ?? {};
+    if (await startsUnrestored(loser, commands)) {
+      obstacles.push(...(await firstStartObstacles(loser, winner, commands)));
+      notes.push(
+        `if ${loser.server.node} loses, its first start has the winner's files and may admit readers: a command \`configure\` prevents that`,
+      );
+    }
+    const shutOut = await loginObstacles(loser, kept);
     obstacles.push(
       ...overrideObstacles(loser.profile, winner.profile),
       ...conninfoObstacles(loser, kept),
-      ...(await loginObstacles(loser, kept)),
+      ...(shutOut.length > 0 ? shutOut : await replicationObstacles(loser.server, kept, commands)),
       ...(await hostObstacles(loser)),
-      ...(await firstStartObstacles(loser, winner, commands)),
       ...(await tablespaceObstacles(loser, commands)),
     );
     notes.push(...(await roleNotes(loser, winner.profile)));

@@ -3,6 +3,7 @@
  * runs the script, and is restarted.
  */
 import { basename } from 'node:path';
+import { isFailedCommand } from '../../host-process.ts';
 import { hasStopped, onHost } from '../../on-host.ts';
 import { refusal } from '../../situation.ts';
 import { ServerError, type Step, type StepContext } from '../../step.ts';
@@ -17,6 +18,19 @@ import { runIfLocal } from './same-host.ts';
 import { RESTORE_SCRIPT, STATE, scriptStatement } from './scripts.ts';
 
 export const restoreScriptOf = ({ folder }: KeptConfiguration): string => `${folder}/${RESTORE_SCRIPT}`;
+
+/** A container's layer or a private /var/tmp may end with the server. The file of variables is a script that changes nothing. */
+export async function checkKeptAfterStop(context: StepContext, node: string): Promise<void> {
+  const kept = keptConfiguration(context, node);
+  if (kept === null || !context.hasHostCommand(node, 'configure')) return;
+  await context.runHostCommand(node, 'configure', { script: `${kept.folder}/variables` }).catch((error: unknown) => {
+    if (!isFailedCommand(error)) throw error;
+    throw refusal(
+      `the command \`configure\` cannot run a script in ${kept.folder} while ${node} is stopped (its log is in ${context.files.path('commands')}): correct the command, or use --undo and give the server a lasting, writable parent of its data folder`,
+    );
+  });
+  context.forgetHostCommand(node, 'configure');
+}
 
 /** Returns the commands that are left for a person to run before the start. */
 export async function restoreBeforeStart(

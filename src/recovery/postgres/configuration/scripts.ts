@@ -8,6 +8,8 @@ import { literal } from '../sql-text.ts';
 /** A custom setting that tells any user how far the scripts are: `kept:FOLDER`, then `restored:NAME`. */
 export const STATE = 'lightcone.configuration';
 export const RESTORE_SCRIPT = 'restore.sh';
+/** A link to the data folder, which the restore script makes in the kept folder when it has succeeded. */
+export const RESTORED_LINK = 'after-restore';
 
 /** Sets `place` to a folder that the server may write, and that outlives its data folder. */
 export const FIND_PLACE = 'for place in "$(dirname "$(pwd -P)")" /var/tmp ""; do [ -w "$place" ] && break; done; [ -n "$place" ]';
@@ -37,7 +39,8 @@ const LIST_FILES = String.raw`list_files() {
  */
 const RESTORE = String.raw`set -e; umask 077
 kept=$(cd "$(dirname "$0")" && pwd); . "$kept/variables"; cd "$data"
-if grep -qsF "${STATE} = 'restored:$name'" postgresql.auto.conf; then exit 0; fi
+if grep -qsF "${STATE} = 'restored:$name'" postgresql.auto.conf; then exec ln -sfn "$data" "$kept/${RESTORED_LINK}"; fi
+rm -f "$kept/${RESTORED_LINK}"
 [ -f backup_label ] || [ -f standby.signal ] || { echo "$data has not been rewound or copied: do that first" >&2; exit 1; }
 ${LIST_FILES}
 written= written_slot=
@@ -81,7 +84,8 @@ fi
   printf "${STATE} = 'restored:%s'\n" "$name"
 } > postgresql.auto.conf.new
 rm -f recovery.signal; touch standby.signal
-sync postgresql.auto.conf.new; mv postgresql.auto.conf.new postgresql.auto.conf`;
+sync postgresql.auto.conf.new; mv postgresql.auto.conf.new postgresql.auto.conf
+ln -s "$data" "$kept/${RESTORED_LINK}"`;
 
 /** A repeated run builds its folder beside the earlier folder, which so stays whole if the server stops meanwhile. */
 export const KEEP = String.raw`${FIND_PLACE}
