@@ -68,7 +68,7 @@ export class ClusterCheck {
     if (id !== this.#accepted && agree <= against)
       throw new AttemptFailed(
         broken(
-          `it belongs to ${id === UNTOLD ? 'a cluster that does not tell its id' : `cluster ${id.toString(16)}`}, which has no majority of the endpoints (those of one member count once): correct the endpoints`,
+          `it belongs to ${id === UNTOLD ? 'a cluster that does not tell its id' : `cluster ${id.toString(16)}`}, which has no majority of the endpoints (those of one member count once): correct the endpoints, or restart this client if the store was restored`,
           false,
         ),
       );

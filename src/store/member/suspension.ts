@@ -39,7 +39,9 @@ export function findSuspension(own: StoreProfile, answer: PeerAnswer): Suspensio
 export function suspensionError(dir: string, storeId: string, suspension: Suspension): LightconeError {
   const { reason, by } = suspension;
   const found = `${dir} holds store ${storeId}, which has stopped serving: store ${by.id} at ${by.memberUrls.join(', ')} ${stopReasons[reason]}`;
-  return unusableFolder(dir, `${found}; keep this folder, and ${adviseOnConflict(storeId, by.id)}`, { suspension });
+  const toJoin = `start with --peers to join store ${by.id}, or with --abandon ${by.id} to go on with store ${storeId}`;
+  const advice = reason === 'successor' ? toJoin : adviseOnConflict(storeId, by.id);
+  return unusableFolder(dir, `${found}; keep this folder, and ${advice}`, { suspension });
 }
 
 export const suspensionOf = (error: unknown): Suspension | undefined =>

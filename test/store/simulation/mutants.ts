@@ -16,7 +16,7 @@ export const mutants: { readonly [name: string]: Mutant } = {
   'empty-first-member-founds': {
     about: 'the first machine founds a store whenever its folder is empty, and the others join it',
     invariant: 'one-cluster',
-    seed: 14,
+    seed: 103,
     edits: [
       [
         'server/start-up.ts',
@@ -30,43 +30,43 @@ export const mutants: { readonly [name: string]: Mutant } = {
   'lock-checked-on-a-timer': {
     about: 'a process that thaws writes on until its next check of the lock',
     invariant: 'one-writer',
-    seed: 395,
+    seed: 927,
     edits: [NO_COPY, ['member/folder.ts', '(this.#lock?.isInPlace ?? true)', 'true']],
   },
   'lock-checked-before-writes': {
     about: 'the lock is checked around each write, but the new holder writes to the same file',
     invariant: 'one-writer',
-    seed: 568,
+    seed: 1973,
     edits: [NO_COPY],
   },
   'restore-grants-at-once': {
     about: 'a restored store grants a lock while a holder from before is unaborted',
     invariant: 'one-holder',
-    seed: 300,
+    seed: 728,
     edits: [['state/snapshot.ts', 'Math.max(MIN_LOCK_WAIT_SECONDS, state.longestLockSeconds)', '0']],
   },
   'restore-trusts-the-clock': {
     about: 'the revision of a restored store follows from the clock alone',
     invariant: 'rising-tokens',
-    seed: 181,
+    seed: 24,
     edits: [['server/restore.ts', '(wanted > floor ? wanted : floor + REVISION_STEP)', 'wanted']],
   },
   'restore-drops-history': {
     about: 'the revisions that a restore skips count as writes for --keep-revisions',
     invariant: 'history-stays',
-    seed: 30,
+    seed: 3,
     edits: [['state/keyspace.ts', 'revision -= before - after;', 'revision -= 0;']],
   },
   'any-machine-may-answer': {
     about: "an empty machine is counted twice, because the third one's name leads to it",
     invariant: 'one-cluster',
-    seed: 5,
+    seed: 38,
     edits: [['member/inquiry.ts', 'isSameAddress(answeredBy, peerUrl)', 'true']],
   },
   'restored-store-yields': {
     about: 'a restored store gives way to the store that it has replaced, because that has more members',
     invariant: 'one-cluster',
-    seed: 15,
+    seed: 21,
     edits: [
       [
         'member/ancestry.ts',
