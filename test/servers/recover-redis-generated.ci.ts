@@ -94,9 +94,13 @@ interface Evidence {
 function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded }: Evidence) {
   expect(outcomes.map(({ number }) => number)).toEqual(lost.map((_, i) => i + 1));
   const [doubtful, putBack, leftOut] = [contested(lost, kept), new Set<string>(), new Set<string>()];
+  // After a pop from a key that ends up empty, any write may contain the element.
+  const firstPop = lost.findIndex(
+    ({ commands, keys }) => /LM?POP|LMOVE|ZPOP/.test(String(commands)) && keys.some((key) => !loser.has(key)),
+  );
   const withIds = contested(
     lost,
-    lost.filter(({ commands }) => /\d|payment:|XADD/.test(String(commands))),
+    lost.filter(({ commands }, i) => /\d|payment:|XADD/.test(String(commands)) || (firstPop >= 0 && i >= firstPop)),
   );
   for (const [i, entry] of lost.entries()) {
     const { transactions, state, reason } = outcomes[i] as Outcome & { number: number };

@@ -5,15 +5,17 @@
  */
 import { type Command, nameOf, type Word } from './commands.ts';
 import type { GroupKey } from './groups.ts';
-import { findIdsInKey, parseInteger } from './identifiers.ts';
+import { findIds, findIdsInKey, isCode, isNumber, parseInteger } from './identifiers.ts';
 import { PARALLEL_READS } from './value-reader.ts';
+
+/** The form of an id whose value is unknown. Any write may contain an unknown code. */
+export type UnknownId = 'unknown number' | 'unknown random id' | 'unknown code';
 
 export interface Allocation {
   /** The first transaction, from 0, that may have known these numbers. */
   readonly since: number;
   readonly key: GroupKey;
-  /** Null: it may be any number. */
-  readonly range: readonly [first: bigint, last: bigint] | null;
+  readonly range: readonly [first: bigint, last: bigint] | UnknownId;
 }
 
 /** Resolves to null for a missing value, and to undefined for a value that cannot be read. */
@@ -97,7 +99,11 @@ function listAllocations({ key, steps }: Run, start: bigint | null): Allocation[
     if (kind === 'add') {
       value = before === null || amount === null ? null : before + amount;
       if (amount !== null)
-        allocations.push({ since: transaction, key, range: value === null ? null : [amount > 0n ? value - amount + 1n : value, value] });
+        allocations.push({
+          since: transaction,
+          key,
+          range: value === null ? 'unknown number' : [amount > 0n ? value - amount + 1n : value, value],
+        });
       continue;
     }
     value = amount;
@@ -113,11 +119,20 @@ function listAllocations({ key, steps }: Run, start: bigint | null): Allocation[
   return allocations;
 }
 
+/** What a pop gave out, judged by a remaining element. Null: the key holds no ids. */
+function classifyPool(sample: string): UnknownId | null {
+  if (/^([a-z]+[-:_])?\d+$/i.test(sample)) return 'unknown number';
+  if (!isCode(sample)) return null;
+  return findIds(sample).every(isNumber) ? 'unknown code' : 'unknown random id';
+}
+
 export class Counters {
   readonly #current = new Map<GroupKey, { readonly start: Run['start']; readonly runs: Map<string, Run> }>();
   readonly #runs: Run[] = [];
   readonly #unknown: Allocation[] = [];
   readonly #popped = new Set<GroupKey>();
+  /** The keys whose first command was a pop, which took an element from before the fork. */
+  readonly #poppedFirst = new Set<GroupKey>();
 
   /** `words` are the command's words as Latin-1. */
   add(transaction: number, key: GroupKey, command: Command, words: readonly string[]): void {
@@ -125,19 +140,20 @@ export class Counters {
     const changes = parseChanges(name, words, key.key.toString('latin1'));
     const current = this.#current.get(key) ?? { start: 'fork', runs: new Map<string, Run>() };
     if (changes === null) {
-      if (/INCR|DECR|BITFIELD/.test(name)) this.#unknown.push({ since: transaction, key, range: null });
+      if (/INCR|DECR|BITFIELD/.test(name)) this.#unknown.push({ since: transaction, key, range: 'unknown number' });
       for (const run of current.runs.values()) run.isLast = false;
       this.#current.set(key, { start: /^(DEL|UNLINK)$/.test(name) ? 'empty' : 'unknown', runs: new Map() });
       return;
     }
     for (const { kind, read, amount } of changes) {
       const run = current.runs.get(read.join(' ')) ?? { key, read, start: current.start, steps: [], isLast: true };
+      if (kind === 'pop' && !this.#current.has(key)) this.#poppedFirst.add(key);
+      this.#current.set(key, current);
       if (kind === 'store' && amount === null && run.steps.length === 0) continue;
       if (kind === 'pop') this.#popped.add(key);
       if (run.steps.length === 0) this.#runs.push(run);
       run.steps.push({ transaction, kind, amount });
       current.runs.set(read.join(' '), run);
-      this.#current.set(key, current);
     }
   }
 
@@ -145,11 +161,12 @@ export class Counters {
     const { key, steps } = run;
     const { kind, transaction } = steps[0] as Run['steps'][number];
     if (kind === 'pop') {
-      // The stream does not show what was popped. The remaining elements show whether the key is a pool of numbers.
+      // The stream does not show what was popped. The remaining elements show whether the key is a pool of ids.
       if (key.atFork === 'absent') return [];
       const sample = (await readCounter(run, 'winner', read)) ?? (await readCounter(run, 'loser', read));
-      const isPool = typeof sample === 'string' ? /^([a-z]+[-:_])?\d+$/i.test(sample) : key.wasPresent;
-      return isPool ? [{ since: transaction, key, range: null }] : [];
+      const ifEmptied = key.wasPresent || this.#poppedFirst.has(key) ? 'unknown code' : null;
+      const range = typeof sample === 'string' ? classifyPool(sample) : ifEmptied;
+      return range === null ? [] : [{ since: transaction, key, range }];
     }
     // A position identifies an element only in a list that never shrinks.
     if (run.read[0] === 'LLEN' && (this.#popped.has(key) || !run.isLast || run.start === 'unknown')) return [];

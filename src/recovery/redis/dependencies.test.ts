@@ -64,6 +64,37 @@ describe('ids that link Redis writes', () => {
     },
   );
 
+  it.each(['SREM pool', 'ZREM pool', 'HDEL pool', 'LREM pool 1', 'SMOVE pool used'])(
+    'a code that %s takes holds back the later writes with that code',
+    async (take) => {
+      for (const code of ['SAVEX', 'save-me', 'X7K2P', 'gr\xc3\xbcn']) {
+        const json = JSON.stringify({ save: code });
+        const uses = [`SET plain ${code}`, `SET owner:${code} ann`, `SET json ${json}`, `SET encoded ${btoa(json)}`, 'SET binary \u0081*'];
+        expect(putBack(await analyse([`${take} ${code}`, ...uses, 'SET other save-you'], 'pool')), code).toEqual(['other']);
+      }
+    },
+  );
+
+  it.each([
+    ['SAVEY', []],
+    [null, []],
+    [UUID.replace('0c', 'ff'), ['coupon']],
+    ['{"job":"mail"}', ['coupon', 'voucher']],
+  ])('a pop that leaves %j holds back the later writes that may contain its code', async (remaining, expected) => {
+    for (const pop of ['LPOP pool', 'ZPOPMIN pool', 'RPOPLPUSH pool used']) {
+      const lines = ['SET earlier x', pop, 'SET coupon SAVEX', `SET voucher ${UUID}`];
+      expect(putBack(await analyse(lines, 'pool', remaining)), pop).toEqual(['earlier', ...expected]);
+    }
+  });
+
+  it('a code is found between any words, including its own beginning', async () => {
+    for (let seed = 1; seed <= 60; seed++) {
+      const draw = (salt: number) => [...((seed * salt) % 997).toString(3)].map((digit) => ['ab', 'C', 'def'][Number(digit)]).join('-');
+      const lines = [`SREM pool ${draw(31)}`, `SET use ${draw(57)}/${draw(31)},${draw(91)}`, 'SET other x'];
+      expect(putBack(await analyse(lines, 'pool')), `seed ${seed}`).toEqual(['other']);
+    }
+  });
+
   it('a key that both sides created holds back a chain of references', async () => {
     const lines = ['SET order:42 ann', `SET payment:${UUID} 42`, `SET receipt:ann ${UUID}`, 'SADD mails receipt:ann', 'SET order:77 bob'];
     expect(putBack(await analyse(lines, 'order:42'))).toEqual(['order:77']);

@@ -4,14 +4,17 @@
  * Redis has no schema, so equal numbers count as the same id.
  */
 import { type Command, nameOf } from './commands.ts';
-import { type Allocation, CHANGES_DEADLINE, Counters, type CounterValues } from './counters.ts';
+import { type Allocation, CHANGES_DEADLINE, Counters, type CounterValues, type UnknownId } from './counters.ts';
 import type { Group, GroupKey, KeyedWrite } from './groups.ts';
-import { findIds, findIdsInKey, findNumbersInName, findReferences, isBinary, isNumber, RangeBlocks } from './identifiers.ts';
+import { Codes, findIds, findIdsInKey, findNumbersInName, findReferences, isBinary, isCode, isNumber, RangeBlocks } from './identifiers.ts';
 
 /** More sources of one id are joined in a group without writes, which keeps the number of links linear. */
 const MOST_SOURCES = 8;
 const LONGEST_NAME = 256;
-const [UNKNOWN_NUMBER, ANY_NUMBER] = ['unknown number', 'any number'];
+const ANY_NUMBER = 'any number';
+const UNKNOWN_NUMBER: UnknownId = 'unknown number';
+const UNKNOWN_RANDOM_ID: UnknownId = 'unknown random id';
+const UNKNOWN_CODE: UnknownId = 'unknown code';
 /** Their arguments are amounts, positions or options, which are not stored. */
 const STORES_NO_ARGUMENT =
   /^((IN|DE)CRBY|[LX]TRIM|X(CLAIM|GROUP|ACK|SETID|DEL)|[LR]POP|ZPOPM..|MOVE|COPY|RENAME(NX)?|DEL|UNLINK|\w+STORE)$/;
@@ -37,10 +40,18 @@ function membersOf(command: Command): Command {
   return name === 'ZADD' ? words.filter((_, i) => (words.length - i) % 2 === 1) : [];
 }
 
+/** The members that a command takes by name. The stream has SPOP as SREM. The fields of a record are no pool. */
+function takenBy(command: Command, isCollection: boolean): Command {
+  const name = nameOf(command);
+  if (/^(LREM|SMOVE)$/.test(name)) return command.slice(3);
+  return /^[SZ]REM$/.test(name) || (name === 'HDEL' && isCollection) ? command.slice(2) : [];
+}
+
 class Sources {
   readonly junctions: Group[] = [];
   readonly #byId = new Map<string, Group[]>();
   readonly #blocks = new RangeBlocks();
+  readonly #codes = new Codes();
   readonly #seenKeys = new Set<GroupKey>();
   readonly #groupCount: number;
 
@@ -71,7 +82,7 @@ class Sources {
   }
 
   addAllocation({ range }: Allocation, group: Group): void {
-    for (const id of range === null ? [UNKNOWN_NUMBER] : this.#blocks.cover(...range)) this.#add(id, group);
+    for (const id of typeof range === 'string' ? [range] : this.#blocks.cover(...range)) this.#add(id, group);
     this.#add(ANY_NUMBER, group);
   }
 
@@ -83,13 +94,18 @@ class Sources {
         group.needs.add(source);
       }
     };
+    link(UNKNOWN_CODE);
     const names = new Set(keys.map(({ key }) => key.toString('latin1')));
     for (const word of [...keys.map(({ key }) => key), ...dataOf(command)]) {
       const text = word.toString('latin1');
       // A binary encoding may hide any number.
       if (isBinary(word)) link(ANY_NUMBER);
       if (text.length <= LONGEST_NAME && !names.has(text)) link(`key ${text}`);
-      for (const id of findReferences(text)) link(id);
+      for (const code of this.#codes.find(text)) link(code);
+      for (const id of findReferences(text)) {
+        link(id);
+        if (!isNumber(id)) link(UNKNOWN_RANDOM_ID);
+      }
     }
   }
 
@@ -111,6 +127,10 @@ class Sources {
     for (const member of isKnownToWinner ? membersOf(command) : []) {
       const text = member.length <= LONGEST_NAME ? member.toString('latin1') : '';
       if (/^[\w:#/-]+$/.test(text)) for (const id of findNumbersInName(text)) this.#addId(id, group);
+    }
+    for (const member of keys.some(({ atFork }) => atFork !== 'absent') ? takenBy(command, isCollection) : []) {
+      const text = member.toString('latin1');
+      if (isCode(text)) for (const id of [this.#codes.add(text), ANY_NUMBER]) this.#add(id, group);
     }
     for (const word of dataOf(command)) {
       const text = word.length <= LONGEST_NAME ? word.toString('latin1') : '';

@@ -68,6 +68,37 @@ export function findIdsInKey(key: string): string[] {
   return ids.length > 0 || suffix === undefined ? ids : [withoutPadding(suffix)];
 }
 
+/** A short text that is not a document, such as a job in JSON. Words of one or two small letters occur in most texts. */
+export const isCode = (text: string): boolean => text.length <= LONGEST_ID && !/^([[{]|[a-z]{0,2}$)/.test(text);
+
+const splitWords = (text: string): readonly string[] => text.toLowerCase().match(/[0-9a-z]+|[\x80-\xff]/g) ?? [];
+
+/** Finds known codes in texts. A code is a sequence of words, in any case and with any punctuation. */
+export class Codes {
+  readonly #prefixes = new Set<string>();
+
+  /** Returns the name under which the code is found. */
+  add(code: string): string {
+    let name = 'code';
+    for (const word of splitWords(code)) {
+      name += ` ${word}`;
+      this.#prefixes.add(name);
+    }
+    return name;
+  }
+
+  /** The names of the codes in a text, and of their beginnings. */
+  *find(text: string, encodings = MOST_ENCODINGS): Generator<string> {
+    if (this.#prefixes.size === 0) return;
+    let open: readonly string[] = [];
+    for (const word of splitWords(text)) {
+      open = ['code', ...open].map((name) => `${name} ${word}`).filter((name) => this.#prefixes.has(name));
+      yield* open;
+    }
+    if (encodings > 0) for (const decoded of decode(text)) yield* this.find(decoded, encodings - 1);
+  }
+}
+
 const nameBlock = (level: bigint, index: bigint): string => (level === 0n ? String(index) : `${level}/${index}`);
 
 /** Covers ranges with a few aligned blocks, so that the cost of a range does not depend on its length. Signs are ignored. */
