@@ -1,5 +1,5 @@
 /** What `lightcone recover` does for the clients of a losing etcd member, and about a member that is forced or does not start. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
 import { findBinary } from '../../src/systems/index.ts';
@@ -26,6 +26,35 @@ describe.skipIf(etcdProgram === null || etcdctl === null)('recover on etcd (need
     expect((await recover({ start: ['true'] })).err).toContain('it has not joined');
     const { code, out, err } = await recover({});
     expect(code, out + err).toBe(0);
+  });
+
+  it("the winner's history is copied before the compaction, and a resumed run keeps that copy", async () => {
+    const stage = stageOfTest();
+    const all = await EtcdServer.cluster(stage);
+    const [winner, , loser] = all;
+    await forceNewCluster(stage, loser);
+    await loser.takesWrites();
+    await winner.takesWrites();
+    for (const value of ['overwritten value', 'current value']) await winner.put('config', value);
+    for (let i = 0; i < 10; i++) await loser.put('filler', 'x');
+    stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: { [nodeOf(loser)]: { stop: ['false'] } } }));
+    const flags = `--apply --keep ${nodeOf(winner)} --hosts hosts.json --timeout 20s`;
+    const recover = () => commandIn(stage.folder).started(`recover ${all.map(({ url }) => url).join(' ')} ${flags}`).ended;
+    const folder = stage.path('lightcone-recovery/1');
+    const histories = () =>
+      readdirSync(`${folder}/saved`).flatMap((name) => (name.includes('.history-') ? [readFileSync(`${folder}/saved/${name}`)] : []));
+
+    const { out, err } = await recover();
+    expect(out, err).toContain('is compacted up to');
+    const copied = histories();
+    expect(copied.map((bytes) => bytes.includes('overwritten value'))).toEqual([true]);
+    expect(out).toContain('The compaction cannot be undone');
+
+    // The journal of a run that was killed just after the compaction.
+    const journal = readFileSync(`${folder}/journal.jsonl`, 'utf8');
+    writeFileSync(`${folder}/journal.jsonl`, journal.slice(0, journal.lastIndexOf('\n', journal.indexOf('is compacted up to')) + 1));
+    expect((await recover()).out).toContain('is compacted up to');
+    expect(histories()).toEqual(copied);
   });
 
   it.for(['loser', 'winner'])('clients learn of discarded values if the %s has the higher revision', async (ahead) => {

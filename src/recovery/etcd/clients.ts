@@ -5,7 +5,7 @@
  */
 import { listed } from '../../monitor/index.ts';
 import { ServerError, type Step, type StepContext } from '../step.ts';
-import { savedRevisionOf } from './copy.ts';
+import { copyHistory, savedRevisionOf } from './copy.ts';
 import { base64, listOf, type Member } from './member.ts';
 
 /** A running cluster gains one revision for each write, and each write takes space in its database. */
@@ -33,7 +33,7 @@ const ignoring =
     if (!(error instanceof ServerError && reason.test(error.reason))) throw error;
   };
 
-async function cancelWatches(context: StepContext, winner: Member, losers: readonly Member[]): Promise<void> {
+async function cancelWatches(context: StepContext, winner: Member, losers: readonly Member[], hasCopy: boolean): Promise<void> {
   const highest = Math.max(...losers.map((loser) => savedRevisionOf(context, loser)));
   // A watch may still start at the compacted revision itself.
   const revision = highest + 2;
@@ -41,14 +41,16 @@ async function cancelWatches(context: StepContext, winner: Member, losers: reado
   context.remember(COMPACTED, lead <= MAX_RAISE);
   if (lead > MAX_RAISE) return context.say(`The loser is ${lead} revisions ahead, which is too far. ${winner.node} is left as it is.`);
   await raiseRevision(context, winner, revision);
+  // Clients write during the raise too, so only now does a snapshot hold all that the compaction discards.
+  if (!hasCopy) await copyHistory(context, winner, revision);
   await winner.call('kv/compaction', { revision }).catch(ignoring(/has been compacted/));
   context.say(`${winner.node} is compacted up to revision ${revision}.`);
 }
 
 /** It precedes the loser's stop where possible: clients then move to the winner at once, and a compaction cancels no watch that has resumed. */
-export const cancelWatchesStep = (winner: Member, losers: readonly Member[]): Step => ({
+export const cancelWatchesStep = (winner: Member, losers: readonly Member[], hasCopy: boolean): Step => ({
   id: 'cancel watches',
-  title: `Raise the revision of ${winner.node} above the loser's and compact its history up to there, so that the loser's watchers read again`,
+  title: `Raise the revision of ${winner.node} above the loser's, ${hasCopy ? 'take no snapshot of it (--have-copy)' : 'save a verified snapshot of it'}, and compact its history, so that the loser's watchers read again. The compaction cannot be undone`,
   undo: {
     title: 'only delete its temporary key; the compacted history does not come back',
     run: (context) =>
@@ -58,7 +60,7 @@ export const cancelWatchesStep = (winner: Member, losers: readonly Member[]): St
         () => context.say(`${winner.node} may still have the key lightcone/raise-revision: delete it.`),
       ),
   },
-  run: (context) => cancelWatches(context, winner, losers),
+  run: (context) => cancelWatches(context, winner, losers, hasCopy),
 });
 
 /** A lease from before the fork stays valid at the winner, so its holder would not notice that a lock or registration is gone. */

@@ -149,6 +149,7 @@ class EtcdCluster implements RecoverableCluster {
     const cancelWatches = cancelWatchesStep(
       winner,
       replacements.map(({ member }) => member),
+      this.#options.hasCopy,
     );
     return [
       identifyStep(replacements, heads, sides),

@@ -1,4 +1,5 @@
-/** Takes and verifies the snapshots of a losing side of etcd. They are taken behind the fence, so that they hold every write. */
+/** Takes and verifies the snapshots of etcd. A loser's are taken behind the fence, so that they hold every write. */
+import { existsSync } from 'node:fs';
 import { earlierFile } from '../earlier-save.ts';
 import { fileNameOf } from '../saved-files.ts';
 import { refusal } from '../situation.ts';
@@ -31,7 +32,7 @@ async function recordCopy(context: StepContext, member: Member, file: string, re
   return true;
 }
 
-async function takeSnapshot(context: StepContext, member: Member, file: string, revision: number): Promise<string> {
+async function download(context: StepContext, member: Member, file: string): Promise<void> {
   await context.files.write(file, async (writer) => {
     let size = 0;
     for await (const { blob = '' } of member.stream('maintenance/snapshot', {}, LONG_MS)) {
@@ -41,6 +42,27 @@ async function takeSnapshot(context: StepContext, member: Member, file: string, 
       context.progress(`taking a snapshot of ${member.node}: ${Math.round(size / 2 ** 20)} MB`);
     }
   });
+}
+
+/** Copies the winner's history up to `revision`. A whole snapshot from an interrupted run is kept: the compaction may have followed it. */
+export async function copyHistory(context: StepContext, winner: Member, revision: number): Promise<void> {
+  const file = `saved/${fileNameOf(winner.node)}.history-${revision}.db`;
+  const path = context.files.path(file);
+  const findProblem = async (): Promise<string | null> => {
+    const found = await revisionOfSnapshot(path, () => context.progress(`verifying the snapshot of ${winner.node}`));
+    if (typeof found === 'string') return found;
+    return found < revision ? `it ends before revision ${revision}` : null;
+  };
+  if (!existsSync(path) || (await findProblem()) !== null) {
+    await download(context, winner, file);
+    const problem = await findProblem();
+    if (problem !== null) throw refusal(`the snapshot ${path} is unusable (${problem}): check the disk, and run the same command again`);
+  }
+  context.say(`The history of ${winner.node} is in the verified snapshot ${file}.`);
+}
+
+async function takeSnapshot(context: StepContext, member: Member, file: string, revision: number): Promise<string> {
+  await download(context, member, file);
   if (!(await recordCopy(context, member, file, revision)))
     throw refusal(`the snapshot of ${member.node} does not hold its revision ${revision}: run the same command again`);
   return file;

@@ -160,10 +160,14 @@ export function obstaclesIfKept(kept: SideStatus, losers: readonly SideStatus[])
   ];
 }
 
-/** The snapshot, and a share of it for the keys that differ, which are written with both values. */
-function bytesToSave({ side, members }: SideStatus, hasCopy: boolean): number {
+/** The snapshot, and a share of it for the keys that differ, which are written with both values. Any other side may win, and is copied too. */
+function bytesToSave({ side, members }: SideStatus, all: readonly SideStatus[], hasCopy: boolean): number {
+  const winnerSizes = hasCopy ? [] : all.filter((other) => other.side !== side).map((other) => other.members[0]?.databaseBytes ?? 0);
   const size = members[0]?.databaseBytes ?? 0;
-  return Math.ceil(size * (Number(!hasCopy) + Math.min(1, (2 * (movedBy(side) ?? side.position)) / Math.max(1, side.position))));
+  return (
+    Math.max(0, ...winnerSizes) +
+    Math.ceil(size * (Number(!hasCopy) + Math.min(1, (2 * (movedBy(side) ?? side.position)) / Math.max(1, side.position))))
+  );
 }
 
 function forceNotes(all: readonly SideStatus[]): readonly string[] {
@@ -201,7 +205,7 @@ export function findObstacles(
         ),
       ]),
     ),
-    bytesToSave: Object.fromEntries(all.map((one) => [one.side.node, bytesToSave(one, hasCopy)])),
+    bytesToSave: Object.fromEntries(all.map((one) => [one.side.node, bytesToSave(one, all, hasCopy)])),
     notes: [
       ...forceNotes(all),
       clientNote(all),
