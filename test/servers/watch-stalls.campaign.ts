@@ -34,6 +34,15 @@ describe.skipIf(missingPrograms().length > 0)('watch (needs PostgreSQL)', { time
     expect(await verdict()).toMatch(/^One truth/);
   });
 
+  it("a watcher that shares the application's role may be the only role admitted", async () => {
+    const server = await PostgresServer.primary(stageOfTest());
+    await server.sql('GRANT INSERT ON t TO watcher; GRANT EXECUTE ON FUNCTION pg_hba_file_rules() TO watcher');
+    writeFileSync(`${server.data}/pg_hba.conf`, 'host all watcher all md5\n');
+    expect(await watch(server)()).toMatch(/^One truth.*is the primary\.$/);
+    await server.sql('REVOKE INSERT ON t FROM watcher');
+    expect(await watch(server)()).toMatch(/admits nobody but the watcher/);
+  });
+
   it('a primary that admits only the watcher cannot write', async () => {
     const server = await PostgresServer.primary(stageOfTest());
     await server.sql('CREATE ROLE app LOGIN; GRANT EXECUTE ON FUNCTION pg_hba_file_rules() TO watcher');

@@ -41,8 +41,16 @@ SELECT NOT EXISTS (SELECT FROM rules WHERE type IS NULL) AND NOT EXISTS (
 /** The planner overestimates these queries, and compiling one would take longer than a poll. */
 const NO_JIT = 'SET LOCAL jit = off;';
 
+/** Whether applications may use the watcher's role. Of another database, only the fact that the role has tables or grants there is visible. */
+const IS_APPLICATION_ROLE = `(EXISTS (SELECT FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+    WHERE relkind IN ('r', 'p', 'v') AND nspname !~ '^(pg_|lightcone$)' AND relname <> 'cluster_status'
+      AND has_table_privilege(pg_class.oid, 'INSERT, UPDATE, DELETE'))
+  OR EXISTS (SELECT FROM pg_shdepend JOIN pg_database ON pg_database.oid = dbid WHERE datname <> current_database()
+    AND classid = 'pg_class'::regclass AND refclassid = 'pg_authid'::regclass AND pg_has_role(refobjid, 'MEMBER')))`;
+
 /** No refusal backs this verdict, so a local line for an ordinary role counts even while no client uses it. */
-export const ADMITS_ONLY_WATCHER = `${NO_JIT} ${admitsNone(`login.rolname <> current_user AND (NOT login.rolsuper OR ${IS_USABLE})`)}`;
+export const ADMITS_ONLY_WATCHER = `${NO_JIT} ${admitsNone(`login.rolname <> current_user AND (NOT login.rolsuper OR ${IS_USABLE})`)}
+  AND NOT ${IS_APPLICATION_ROLE}`;
 
 const MAY_READ_RULES = "SELECT has_function_privilege('pg_hba_file_rules()', 'EXECUTE')";
 
