@@ -33,6 +33,9 @@ export class StallDetector {
   }
 }
 
+/** Identifies waiters only by their number, so that clients that time out and try again continue the same stall. */
+export const anyWaiters = (length: number): readonly string[] => Array.from({ length }, (_, i) => String(i));
+
 export function worstStall(...stalls: readonly Stall[]): Stall {
   if (stalls.includes('confirmed')) return 'confirmed';
   return stalls.includes('suspected') ? 'suspected' : 'none';

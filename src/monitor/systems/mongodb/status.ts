@@ -48,6 +48,15 @@ export interface ReplicaSetStatus {
   readonly members: readonly MemberStatus[];
 }
 
+/** An entry of `currentOp`: a write that waits, or has run for some seconds. */
+export interface SlowWrite {
+  readonly opid: number;
+  readonly numYields: number;
+  readonly writeConflicts?: number;
+  readonly waitingForLock?: boolean;
+  readonly waitingForFlowControl?: boolean;
+}
+
 export interface MongoStatus {
   readonly hello: Hello;
   readonly set: ReplicaSetStatus;
@@ -63,10 +72,7 @@ export interface MongoStatus {
   readonly primary: {
     readonly blocked: string | null;
     readonly w: string | number;
-    /** Identifies each write that has run for some seconds. The text changes when the write yields, as a long scan does. */
-    readonly slowWrites?: readonly string[];
-    /** The number of writes that have ended. */
-    readonly endedWrites?: number | undefined;
+    readonly slowWrites?: readonly SlowWrite[];
     /** The commands that it refused, each with its error. The other fields show only what the remaining commands do. */
     readonly refused?: readonly string[];
   } | null;
@@ -90,7 +96,9 @@ export const readClientWrites = async (run: AdminCommand): Promise<number> =>
 const SLOW_WRITES = {
   currentOp: 1,
   active: true,
-  secs_running: { $gte: 2 },
+  $and: [
+    { $or: [{ secs_running: { $gte: 2 } }, { waitingForLock: true }, { waitingForFlowControl: true }, { writeConflicts: { $gt: 0 } }] },
+  ],
   client: { $exists: true },
   $or: [
     { op: { $in: ['insert', 'update', 'remove'] } },
@@ -102,7 +110,7 @@ const SLOW_WRITES = {
 
 interface CurrentOperations {
   readonly fsyncLock?: boolean;
-  readonly inprog?: readonly { readonly opid: number; readonly numYields: number }[];
+  readonly inprog?: readonly SlowWrite[];
 }
 
 function whyBlocked({ fsyncLock }: CurrentOperations, { connections, repl }: ServerStatus): string | null {
@@ -152,8 +160,7 @@ export async function readMongoStatus(hello: Hello, run: AdminCommand): Promise<
   const primary = {
     blocked: whyBlocked(operations, server),
     w: await defaultWriteConcern(tolerant),
-    slowWrites: (operations.inprog ?? []).map(({ opid, numYields }) => `${opid} ${numYields}`),
-    endedWrites: server.opLatencies?.writes.ops,
+    slowWrites: operations.inprog ?? [],
     refused,
   };
   return { hello, set, config, primary };

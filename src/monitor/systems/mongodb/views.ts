@@ -1,7 +1,8 @@
 /** Turns the status of the members of a MongoDB replica set into views. A position is the time of an oplog entry, in seconds. */
 import type { Answer, Link, Membership, NamedMember, ReportedFault, Silence, View } from '../../polling/view.ts';
-import { PILE_UP, type Stall, StallDetector, withStall } from '../stall.ts';
+import { type Stall, withStall } from '../stall.ts';
 import { listed } from '../words.ts';
+import { WriterProgress } from './progress.ts';
 import { type Hello, type MemberConfig, type MemberStatus, type MongoStatus, selfOf } from './status.ts';
 import { delayMsOf, Progress, timeOf, unmetConcern } from './write-concern.ts';
 
@@ -123,7 +124,7 @@ function isDeposed(status: MongoStatus, all: readonly MongoStatus[]): boolean {
 
 export class MongoViews {
   readonly #progress = new Map<string, Progress>();
-  readonly #stalls = new Map<string, StallDetector>();
+  readonly #stalls = new Map<string, WriterProgress>();
   /** The replica set that a member has last shown. */
   #cluster: string | undefined;
 
@@ -165,10 +166,9 @@ export class MongoViews {
     });
   }
 
-  #observeWrites(node: string, { primary }: MongoStatus, nowMs: number): Stall {
-    const detector = this.#stalls.get(node) ?? new StallDetector(PILE_UP);
+  #observeWrites(node: string, { primary, set }: MongoStatus, nowMs: number): Stall {
+    const detector = this.#stalls.get(node) ?? new WriterProgress();
     this.#stalls.set(node, detector);
-    const { slowWrites = [], endedWrites } = primary ?? {};
-    return detector.observe(endedWrites === undefined ? [] : slowWrites, String(endedWrites), nowMs);
+    return detector.observe(primary?.slowWrites ?? [], timeOf(set.optimes.appliedOpTime), nowMs);
   }
 }

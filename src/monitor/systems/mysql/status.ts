@@ -40,6 +40,8 @@ export interface MysqlStatus {
   /** The states of the writes that wait for a lock, or have been running for some seconds. */
   readonly waiting: readonly string[] | null;
   readonly slowWriters?: readonly SlowWriter[];
+  /** The number of writes that wait for a locked table or row, however briefly. */
+  readonly blockedWriters?: number;
   readonly replicas: readonly { readonly serverId: number; readonly address: string | null }[] | null;
   /** The statements that failed for another reason than a privilege. */
   readonly unread?: readonly SkippedComparison[];
@@ -59,7 +61,7 @@ export const STATEMENT_COUNTERS: readonly string[] = [
 
 const WRITE_COUNTERS = `SHOW GLOBAL STATUS WHERE Variable_name IN ('${[...ROW_COUNTERS, ...STATEMENT_COUNTERS].join("', '")}', 'com_create_temporary_table')`;
 const STATUS =
-  "SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl_semi_sync_%' OR Variable_name IN ('Threads_connected', 'Innodb_os_log_written')";
+  "SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl_semi_sync_%' OR Variable_name IN ('Threads_connected', 'Innodb_os_log_written', 'Innodb_row_lock_current_waits', 'Key_write_requests')";
 /** Without PROCESS the process list silently shows only the user's own sessions. This table needs the same privilege, and refuses. */
 const NEEDS_PROCESS = 'SELECT count(*) FROM information_schema.INNODB_CMP';
 /** Statements that write rows. One that waits for a lock counts at once, because its client may give up soon. */
@@ -72,6 +74,12 @@ const beginsWith = (keywords: string): string =>
 const SLOW_WRITERS = `SELECT ID AS id, STATE AS state, ${beginsWith('commit|xa commit')} AS commits FROM information_schema.PROCESSLIST
 WHERE COMMAND IN ('Query', 'Execute') AND USER <> 'system user' AND TIME >= 2
   AND ${beginsWith('insert|update|delete|replace|load|call|commit|xa commit')}`;
+/** A row counts only if some transaction has held locks for a while: workers that poll a job queue take turns without a commit. */
+const BLOCKED_WRITERS = `SELECT count(*) AS blocked FROM information_schema.PROCESSLIST
+LEFT JOIN information_schema.INNODB_TRX ON trx_mysql_thread_id = ID
+WHERE USER <> 'system user' AND ${beginsWith('insert|update|delete|replace|load|call')}
+  AND (STATE LIKE 'Waiting for % metadata lock' OR trx_state = 'LOCK WAIT' AND (TIME >= 2 OR trx_wait_started - INTERVAL 2 SECOND >=
+    (SELECT min(holder.trx_started) FROM information_schema.INNODB_TRX holder WHERE holder.trx_rows_locked > 0)))`;
 
 const modern = (name: string): string => name.toLowerCase().replace('master', 'source').replace('slave', 'replica');
 const withModernNames = (row: MysqlRow): MysqlRow => Object.fromEntries(Object.entries(row).map(([name, value]) => [modern(name), value]));
@@ -142,6 +150,8 @@ export async function readMysqlStatus(session: Pick<MysqlSession, 'query'>): Pro
   const seesAll = (await ask('process list', NEEDS_PROCESS, true)) !== null;
   const waiting = seesAll ? await ask('process list', WAITING) : null;
   const slowWriters = (waiting ?? []).length > 0 ? await ask('process list', SLOW_WRITERS) : null;
+  const hasLockWaits = waiting !== null && (waiting.length > 0 || Number(values.innodb_row_lock_current_waits ?? 0) !== 0);
+  const lockWaits = hasLockWaits ? await ask('lock waits', BLOCKED_WRITERS) : null;
   const replicas = await ask('list of replicas', statements.replicas, true);
   return {
     isMariadb,
@@ -155,6 +165,7 @@ export async function readMysqlStatus(session: Pick<MysqlSession, 'query'>): Pro
       state: state ?? '',
       isCommit: Number(commits) === 1,
     })),
+    blockedWriters: Number(lockWaits?.[0]?.blocked ?? 0),
     unread,
     replicas:
       replicas?.map(({ server_id: id, host, port }) => ({ serverId: Number(id), address: host ? addressOf(host, port ?? '') : null })) ??
