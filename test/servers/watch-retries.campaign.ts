@@ -65,3 +65,22 @@ it.skipIf(condaBinary('mongodb') === null)('retries behind a document or a colle
   await session.abortTransaction();
   await drop;
 });
+
+it.skipIf(!isInstalled('mariadb'))(
+  'workers that poll an empty queue beside an old transaction are healthy (needs mariadb)',
+  LIMIT,
+  async () => {
+    const server = await MysqlServer.start(stageOfTest(), 'mariadb');
+    await server.sql('CREATE TABLE app.jobs SELECT 1 AS v');
+    await server.hold('BEGIN', INSERT, 'SELECT * FROM app.t FOR UPDATE', 'DO sleep(3)');
+    const turn = ['BEGIN', 'UPDATE app.jobs SET v = 2 WHERE v = 0', 'DO sleep(0.05)', 'COMMIT'];
+    for (let i = 0; i < 6; i++) server.hold(...Array.from({ length: 200 }, () => turn).flat()).catch(() => null);
+    const addresses = [server.address()];
+    const { look, close } = watchedSystem(addresses).asking(addresses, { environment: { MYSQL_PWD: PASSWORD } });
+    onTestFinished(() => close?.());
+    for (let poll = 0; poll < 8; poll++) {
+      await server.sql('DO sleep(1)');
+      expect(findTruth(await look(10_000)).sentence).toMatch(/^One truth/);
+    }
+  },
+);

@@ -74,12 +74,12 @@ const beginsWith = (keywords: string): string =>
 const SLOW_WRITERS = `SELECT ID AS id, STATE AS state, ${beginsWith('commit|xa commit')} AS commits FROM information_schema.PROCESSLIST
 WHERE COMMAND IN ('Query', 'Execute') AND USER <> 'system user' AND TIME >= 2
   AND ${beginsWith('insert|update|delete|replace|load|call|commit|xa commit')}`;
-/** A row counts only if some transaction has held locks for a while: workers that poll a job queue take turns without a commit. */
+/** A short wait for a row counts only if all lock holders are old: workers that poll an empty queue take turns without writing. */
 const BLOCKED_WRITERS = `SELECT count(*) AS blocked FROM information_schema.PROCESSLIST
 LEFT JOIN information_schema.INNODB_TRX ON trx_mysql_thread_id = ID
 WHERE USER <> 'system user' AND ${beginsWith('insert|update|delete|replace|load|call')}
   AND (STATE LIKE 'Waiting for % metadata lock' OR trx_state = 'LOCK WAIT' AND (TIME >= 2 OR trx_wait_started - INTERVAL 2 SECOND >=
-    (SELECT min(holder.trx_started) FROM information_schema.INNODB_TRX holder WHERE holder.trx_rows_locked > 0)))`;
+    (SELECT max(holder.trx_started) FROM information_schema.INNODB_TRX holder WHERE holder.trx_rows_locked > 0 AND holder.trx_state <> 'LOCK WAIT')))`;
 
 const modern = (name: string): string => name.toLowerCase().replace('master', 'source').replace('slave', 'replica');
 const withModernNames = (row: MysqlRow): MysqlRow => Object.fromEntries(Object.entries(row).map(([name, value]) => [modern(name), value]));
