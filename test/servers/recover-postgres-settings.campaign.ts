@@ -1,12 +1,12 @@
 /** A resync replaces the data and keeps the server, whichever commands carry it out. */
 import { globSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { AS_OWNER, commandsFor, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
-import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
+import { PASSWORD, type PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
 import { asOwner, drawPostgresSettings } from '../support/drawn-postgres-settings.ts';
 import { allText, obey, SECRET } from '../support/postgres-operator.ts';
-import { splitPostgres } from '../support/split-postgres.ts';
+import { connect, splitPostgres } from '../support/split-postgres.ts';
 
 type Split = Awaited<ReturnType<typeof splitPostgres>>;
 
@@ -30,6 +30,12 @@ async function recover({ started, applying, folder, stage }: Split, more = '') {
   expect(code, [out, err, ...logs].join('\n')).toBe(0);
   expect(out + err + allText(folder)).not.toContain(SECRET);
   return out;
+}
+
+async function planOf({ started, addresses, winner }: Split, more = '') {
+  const { out } = await started(`recover ${addresses} --keep ${winner.node} --timeout 20s --json${more}`, { PGPASSWORD: PASSWORD }).ended;
+  const { obstacles, notes } = JSON.parse(out) as { obstacles: string[]; notes: string[] };
+  return { obstacles: obstacles.join('\n'), notes: notes.join('\n') };
 }
 
 describe.skipIf(missingFor('postgres').length > 0)(
@@ -158,6 +164,42 @@ describe.skipIf(missingFor('postgres').length > 0)(
       asOwner('rm "$1".archive/*', loser.data);
       expect(await recover(split)).toContain(`instead of host=127.0.0.1 port=${loser.port}`);
       expect(await winner.sql('SELECT usename FROM pg_stat_replication')).toBe('copier');
+    });
+
+    it('plan: a replication login is admitted, refused, or named as not verified', async () => {
+      const split = await splitPostgres([]);
+      const { loser, winner } = split;
+      expect(JSON.stringify(await planOf(split))).not.toContain(`login of ${loser.node}`);
+      expect.soft((await planOf(split, ' --hosts hosts.json')).notes).toMatch(/not verified, because your commands/);
+      const monitored = { ...split, addresses: `${loser.address()} ${winner.address()}` };
+      expect.soft((await planOf(monitored)).notes).toMatch(/not verified, because this user is no superuser/);
+      const patroni = await connect(loser);
+      await patroni.query("SET application_name = 'Patroni'");
+      expect.soft((await planOf(split)).notes).toMatch(/not verified, because Patroni/);
+      await patroni.query('RESET application_name');
+      asOwner('sed -i s/all,replication/all/ "$1/pg_hba.conf"', winner.data);
+      await winner.sql('SELECT pg_reload_conf()');
+      expect.soft((await planOf(split)).obstacles).toContain(`${loser.node} would replicate as postgres`);
+      await loser.set('primary_conninfo', 'host=127.0.0.1 user=postgres sslmode=require');
+      expect.soft((await planOf(split)).obstacles).toContain(`${loser.node} cannot log in`);
+      await loser.set('primary_conninfo', 'host=127.0.0.1 user=postgres service=missing');
+      expect((await planOf(split)).notes).toMatch(/not verified, because psql on its host/);
+    });
+
+    it('plan: a folder that the printed copy cannot move is an obstacle if no rewind will do', async () => {
+      const split = await splitPostgres([]);
+      const { loser } = split;
+      const disk = `${loser.data}-disk`;
+      asOwner('mkdir -p "$1/space"; chmod 500 "$1"', disk);
+      onTestFinished(() => void asOwner('chmod 700 "$1"', disk));
+      await loser.sql(`CREATE TABLESPACE fast LOCATION '${disk}/space'`);
+      const fault = expect.stringContaining(`cannot move ${disk}/space away`);
+      expect.soft(await planOf(split)).toEqual({ obstacles: '', notes: fault });
+      asOwner('touch "$1/server.key" "$2/server.key"; chmod 400 "$1/server.key"', loser.data, split.winner.data);
+      expect(await planOf(split)).toEqual({ obstacles: fault, notes: expect.stringContaining('cannot overwrite server.key') });
+      asOwner('chmod 700 "$1"', disk);
+      writeHosts(split, [loser], WAYS.printed);
+      expect(await recover(split)).toContain('needs a new copy: pg_rewind cannot overwrite server.key');
     });
 
     it('before the discard: a kept folder that ends with the server stops host commands and printed commands', async () => {

@@ -7,6 +7,7 @@ import type { Assessment } from '../step.ts';
 import { inspectConfiguration } from './configuration/obstacles.ts';
 import { archiveObstacles } from './configuration/probes.ts';
 import { copyBytesOf, MAY_READ_WAL } from './copy/obtain-backup.ts';
+import { inspectFolders } from './inspect-folders.ts';
 import { copyObstacles, fenceObstacles, fileObstacles, replayObstacles } from './inspect-loser.ts';
 import { winnerObstacles } from './inspect-winner.ts';
 import type { Server } from './server.ts';
@@ -105,13 +106,21 @@ export async function inspectSides(inspected: Inspected): Promise<Findings> {
     const archives = await Promise.all(
       others.flatMap((side) => membersOf(side).map((node) => archiveObstacles(serverAt(node), side.epoch ?? 1, winner.epoch ?? 1))),
     );
+    const folders = await Promise.all(
+      others.flatMap((side) =>
+        membersOf(side).map((node) =>
+          inspectFolders(serverAt(node), serverAt(winner.node), side.epoch === winner.epoch, inspected.hosts[node]),
+        ),
+      ),
+    );
     obstaclesIfKept[winner.node] = [
       ...others.flatMap(({ node }) => ifLost.get(node) ?? []),
       ...(await winnerObstacles(serverAt(winner.node), resynced.length)),
       ...configuration.obstacles,
       ...archives.flat(),
+      ...folders.flatMap(({ obstacles }) => obstacles),
     ];
-    notes.push(...configuration.notes);
+    notes.push(...configuration.notes, ...folders.flatMap((remarks) => remarks.notes));
     for (const other of others.filter((side) => !side.leads || sides.indexOf(side) > sides.indexOf(winner)))
       notes.push(...(await walNotes(inspected, other, winner)));
   }

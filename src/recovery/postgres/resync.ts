@@ -19,7 +19,7 @@ import { resyncCommand, startIfRestored } from './resync-commands.ts';
 import { cameBackKey, hasComeBack, saveResultOf } from './save.ts';
 import { IS_FENCED, IS_SUPERUSER, type Server } from './server.ts';
 import { APPLICATION } from './session.ts';
-import { lacksWalKey } from './stop.ts';
+import { lacksWalKey, unwritableKey } from './stop.ts';
 import { clearRecoveryTarget } from './winner-settings.ts';
 
 export interface Resync {
@@ -41,6 +41,9 @@ function againstRewind(context: StepContext, resync: Resync): string | null {
   if (hasComeBack(context, server.node)) return 'it has been a primary again since';
   if (!saveResultOf(context, side.node).hasWal) return 'the WAL since the fork is not known to be complete';
   if (context.recall(lacksWalKey(server.node)) === true) return 'its pg_wal does not reach back to the fork';
+  const unwritable = context.recall<readonly string[]>(unwritableKey(server.node)) ?? [];
+  // The user's own command may put such files aside.
+  if (unwritable.length > 0 && !context.hasHostCommand(server.node, 'rewind')) return `pg_rewind cannot overwrite ${unwritable.join(', ')}`;
   return context.recall<Installation>(installationKey(resync.server.node))?.canRewind === true
     ? null
     : 'pg_rewind needs wal_log_hints or data checksums';

@@ -8,6 +8,7 @@ import { resyncKey } from './before-discard.ts';
 import { dropKeptConfiguration, keepConfiguration, keptConfiguration } from './configuration/keep.ts';
 import { checkKeptAfterStop } from './configuration/restore.ts';
 import { checkSaveFormat, hasCurrentCopy } from './copy/copy-step.ts';
+import { filesAgainstRewind } from './inspect-folders.ts';
 import { type Installation, installationKey, installationOf, startAgain, stopCommand } from './installation.ts';
 import { hasReplayedAll } from './replay.ts';
 import type { Resync } from './resync.ts';
@@ -47,6 +48,7 @@ async function mayBeStopping(context: StepContext, { server: { node }, look }: R
   return !context.hasHostCommand(node, 'stop') || context.hasStartedHostCommand(node, 'stop') || (await hasStopped(look, node)) === true;
 }
 
+export const unwritableKey = (node: string): string => `files that pg_rewind cannot overwrite at ${node}`;
 export const lacksWalKey = (node: string): string => `WAL of the fork is missing at ${node}`;
 
 /** `pg_rewind` reads the server's own WAL, which a follower may have recycled, or never had. */
@@ -73,6 +75,7 @@ async function checkBeforeStop(context: StepContext, resync: Resync): Promise<vo
   if (!mayBeReplaced) {
     context.remember(installationKey(node), await installationOf(server));
     context.remember(lacksWalKey(node), await lacksWalOfFork(resync));
+    context.remember(unwritableKey(node), await filesAgainstRewind(server, resync.winner));
     await keepConfiguration(context, resync);
   }
   const slots = await server.use((session) => session.value(LOGICAL_SLOTS));

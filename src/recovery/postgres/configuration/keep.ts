@@ -41,7 +41,7 @@ export async function sourceOf(winner: Server): Promise<string> {
 }
 
 /** The options that protect a connection, whoever logs in. */
-const PROTECTION = /^(sslmode|sslrootcert|sslcrl|sslcrldir|ssl_m.._protocol_version|channel_binding|gssencmode)$/;
+export const PROTECTION = /^(sslmode|sslrootcert|sslcrl|sslcrldir|ssl_m.._protocol_version|channel_binding|gssencmode)$/;
 
 /** A primary may have a `primary_conninfo` from years ago. */
 export async function isOutdatedLogin(conninfo: Conninfo, winner: Server): Promise<boolean> {

@@ -4,7 +4,7 @@ import type { HostCommands } from '../../host-commands.ts';
 import { installationOf } from '../installation.ts';
 import { IS_SUPERUSER, type Server } from '../server.ts';
 import { leadsTo, listsStandby, parseConninfo } from './conninfo.ts';
-import { replicationObstacles } from './probes.ts';
+import { inspectReplication, type Remarks } from './probes.ts';
 import { type Profile, profileOf, settingOf } from './profile.ts';
 import { isOnThisHost } from './same-host.ts';
 import { FIND_PLACE } from './scripts.ts';
@@ -117,11 +117,7 @@ async function roleNotes({ server }: Party, winner: Profile): Promise<readonly s
     );
 }
 
-export async function inspectConfiguration(
-  servers: readonly Server[],
-  kept: Server,
-  hosts: HostCommands,
-): Promise<{ readonly obstacles: readonly string[]; readonly notes: readonly string[] }> {
+export async function inspectConfiguration(servers: readonly Server[], kept: Server, hosts: HostCommands): Promise<Remarks> {
   const partyOf = async (server: Server): Promise<Party> => ({ server, profile: await profileOf(server) });
   const [winner, losers] = await Promise.all([partyOf(kept), Promise.all(servers.map(partyOf))]);
   const obstacles = [...(await slotObstacles(losers, winner))];
@@ -135,14 +131,15 @@ export async function inspectConfiguration(
       );
     }
     const shutOut = await loginObstacles(loser, kept);
+    const replication = await inspectReplication(loser.server, kept, commands);
     obstacles.push(
       ...overrideObstacles(loser.profile, winner.profile),
       ...conninfoObstacles(loser, kept),
-      ...(shutOut.length > 0 ? shutOut : await replicationObstacles(loser.server, kept, commands)),
+      ...(shutOut.length > 0 ? shutOut : replication.obstacles),
       ...(await hostObstacles(loser)),
       ...(await tablespaceObstacles(loser, commands)),
     );
-    notes.push(...(await roleNotes(loser, winner.profile)));
+    notes.push(...replication.notes, ...(await roleNotes(loser, winner.profile)));
   }
   return { obstacles, notes };
 }

@@ -3,9 +3,14 @@ import type { HostCommands } from '../../host-commands.ts';
 import { ServerError } from '../../step.ts';
 import { IS_SUPERUSER, PROGRAM_FAILED, type Server } from '../server.ts';
 import { literal } from '../sql-text.ts';
-import { formatConninfo, leadsTo, optionsMatching, parseConninfo } from './conninfo.ts';
-import { currentSetting, isOutdatedLogin } from './keep.ts';
+import { type Conninfo, formatConninfo, leadsTo, optionsMatching, parseConninfo } from './conninfo.ts';
+import { currentSetting, isOutdatedLogin, PROTECTION } from './keep.ts';
 import { scriptStatement } from './scripts.ts';
+
+export interface Remarks {
+  readonly obstacles: readonly string[];
+  readonly notes: readonly string[];
+}
 
 const scriptFails = (server: Server, script: string, variables: { readonly [name: string]: string }): Promise<boolean> =>
   server.run([scriptStatement(script, variables)]).then(
@@ -13,36 +18,58 @@ const scriptFails = (server: Server, script: string, variables: { readonly [name
     (error: unknown) => (error instanceof ServerError && error.reason === PROGRAM_FAILED ? true : Promise.reject(error)),
   );
 
-/** Only a refusal fails. The fence must not wait until the sides can reach each other. */
-const LOG_IN = `answer=$(LC_ALL=C "$programs/psql" -Xw -d "$conninfo" -c IDENTIFY_SYSTEM 2>&1 </dev/null) || case $answer in
-  *'no password supplied'*|*'password authentication failed'*) [ -n "$has_password" ] || exit 1;;
-  *pg_hba.conf*) exit 1;;
-esac`;
+/** It succeeds if the login has the outcome `expected`. */
+const LOG_IN = `outcome=admitted
+answer=$(LC_ALL=C "$programs/psql" -Xw -d "$conninfo" -c IDENTIFY_SYSTEM 2>&1 </dev/null) || case $answer in
+  *'no password supplied'*|*'password authentication failed'*) [ -n "$has_password" ] || outcome=refused;;
+  *pg_hba.conf*|*certificate*|*'private key'*|*'SSL was required'*|*'authentication failed'*) outcome=refused;;
+  *) outcome=unknown;;
+esac
+[ $outcome = "$expected" ]`;
 
 /** Patroni writes a new login and password file for each leader. */
 const HAS_PATRONI = "EXISTS (SELECT FROM pg_stat_activity WHERE application_name LIKE 'Patroni%')";
 
-/** A password of `primary_conninfo` is left out, because the host's list of processes would show it. `isOutdatedLogin` tries it. */
-export async function replicationObstacles(
-  server: Server,
-  winner: Server,
-  { rewind, replace }: HostCommands[string],
-): Promise<readonly string[]> {
-  const own = parseConninfo(await currentSetting(server, 'primary_conninfo'));
-  const isAddressKnown = leadsTo(own, winner.address) || ((rewind ?? replace)?.join(' ').includes('{keepHost}') ?? true);
-  if (own.size === 0 || own.has('sslpassword') || !isAddressKnown) return [];
-  if (!(await server.holds(`${IS_SUPERUSER} AND NOT ${HAS_PATRONI}`))) return [];
+/** A password is left out, because the host's list of processes would show it. `isOutdatedLogin` tries it. */
+async function loginVariables(own: Conninfo, keepsLogin: boolean, winner: Server): Promise<Record<string, string>> {
   const { host, port } = winner.address;
-  const login = optionsMatching(own, /^(user|passfile|service|channel_binding|(ssl|gss|krb)\w+)$/);
-  const isRefused = await scriptFails(server, LOG_IN, {
+  const keepsAddress = keepsLogin && own.has('hostaddr') && leadsTo(own, winner.address);
+  // Beside `hostaddr`, `host` is the name that the certificate and the password file must have.
+  const name = keepsAddress ? own.get('host')?.split(',')[own.get('hostaddr')?.split(',').indexOf(host) ?? 0] : undefined;
+  const address = name === undefined ? { host, port } : { host: name, hostaddr: host, port };
+  const login = keepsLogin
+    ? optionsMatching(own, /^(user|passfile|service|channel_binding|(ssl|gss|krb)\w+)$/)
+    : { ...optionsMatching(own, PROTECTION), user: await winner.administrator() };
+  return {
     programs: "(SELECT setting FROM pg_config WHERE name = 'BINDIR')",
-    conninfo: literal(formatConninfo({ ...login, host, port, dbname: 'replication', replication: 'true', connect_timeout: 2 })),
-    has_password: literal(own.has('password') ? 'yes' : ''),
+    conninfo: literal(formatConninfo({ ...login, ...address, dbname: 'replication', replication: 'true', connect_timeout: 2 })),
+    has_password: literal(own.has('password') || !keepsLogin ? 'yes' : ''),
+  };
+}
+
+/** Only a refusal is an obstacle. The fence must not wait until the sides can reach each other. */
+export async function inspectReplication(server: Server, winner: Server, { rewind, replace }: HostCommands[string]): Promise<Remarks> {
+  const unverified = (reason: string): Remarks => ({
+    obstacles: [],
+    notes: [`if ${winner.node} is kept, the replication login of ${server.node} there is not verified, because ${reason}`],
   });
-  if (!isRefused || (await isOutdatedLogin(own, winner))) return [];
-  return [
-    `${server.node} cannot log in at ${winner.node} with its primary_conninfo: add ${winner.node} to its password file, or its host to the lines for \`replication\` in the winner's pg_hba.conf`,
-  ];
+  if (!(await server.holds(IS_SUPERUSER))) return unverified('this user is no superuser');
+  if (await server.holds(HAS_PATRONI)) return unverified('Patroni writes that login');
+  const own = parseConninfo(await currentSetting(server, 'primary_conninfo'));
+  const keepsLogin = own.size > 0 && !(await isOutdatedLogin(own, winner));
+  const command = (rewind ?? replace)?.join(' ');
+  if (command !== undefined && !keepsLogin) return unverified('your commands choose that login');
+  if (command?.includes('{keepHost}') === false && !leadsTo(own, winner.address)) return unverified('your commands choose the address');
+  if (keepsLogin && own.has('sslpassword')) return unverified('its key needs a password');
+  const variables = await loginVariables(own, keepsLogin, winner);
+  const hasOutcome = async (expected: string): Promise<boolean> =>
+    !(await scriptFails(server, LOG_IN, { ...variables, expected: literal(expected) }));
+  if (await hasOutcome('unknown')) return unverified('psql on its host is missing, or gets no connection to the winner');
+  if (!(await hasOutcome('refused'))) return { obstacles: [], notes: [] };
+  const obstacle = keepsLogin
+    ? `${server.node} cannot log in at ${winner.node} with its primary_conninfo: add ${winner.node} to its password file, or its host to the lines for \`replication\` in the winner's pg_hba.conf, or make its TLS options and the certificates fit that address`
+    : `${server.node} would replicate as ${await winner.administrator()}, which ${winner.node} refuses: give it a primary_conninfo with your replication login, or add a line for \`replication\` to the winner's pg_hba.conf`;
+  return { obstacles: [obstacle], notes: [] };
 }
 
 /** PostgreSQL removes a file of this name before it restores a history file there. */
