@@ -66,13 +66,13 @@ it.skipIf(condaBinary('mongodb') === null)('retries behind a document or a colle
   await drop;
 });
 
-it.skipIf(!isInstalled('mariadb'))(
-  'workers that poll an empty queue beside an old transaction are healthy (needs mariadb)',
+it.skipIf(!isInstalled('mysql'))(
+  'workers that poll an empty queue beside an old transaction are healthy (needs mysql)',
   LIMIT,
   async () => {
-    const server = await MysqlServer.start(stageOfTest(), 'mariadb');
-    await server.sql('CREATE TABLE app.jobs SELECT 1 AS v');
-    await server.hold('BEGIN', INSERT, 'SELECT * FROM app.t FOR UPDATE', 'DO sleep(3)');
+    const server = await MysqlServer.start(stageOfTest(), 'mysql');
+    await server.sql('CREATE TABLE app.jobs SELECT 1 AS v', INSERT);
+    await server.hold('BEGIN', 'SELECT * FROM app.t FOR UPDATE', 'DO sleep(3)');
     const turn = ['BEGIN', 'UPDATE app.jobs SET v = 2 WHERE v = 0', 'DO sleep(0.05)', 'COMMIT'];
     for (let i = 0; i < 6; i++) server.hold(...Array.from({ length: 200 }, () => turn).flat()).catch(() => null);
     const addresses = [server.address()];
