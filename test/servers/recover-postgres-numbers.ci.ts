@@ -5,6 +5,21 @@ import { missingFor } from '../../tools/drills/table/programs.ts';
 import { byLevel } from '../support/level.ts';
 import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
 
+/** Each table has a unique index on names. The winner creates a row and then updates it, before or after the save. */
+const UPDATED_ROWS = [
+  ['renamed', '(name)', "name = 'gone'", 'deleted-by-winner'],
+  ['anonymised', '(lower(name))', "name = 'gone'", 'deleted-by-winner'],
+  ['hidden', '(name) WHERE note IS NULL', "note = 'gone'", 'deleted-by-winner'],
+  ['erased', '(name) WHERE note IS NULL', "name = NULL, note = 'gone'", 'deleted-by-winner'],
+  ['annotated', '(name)', "note = 'seen'", 'back'],
+] as const;
+const updatedTables = (...times: readonly string[]) =>
+  times.flatMap((time) => UPDATED_ROWS.map(([name, index, set, outcome]) => ({ table: `${name}_${time}`, index, set, outcome })));
+const UPDATED_TABLES = updatedTables('before', 'around', 'after');
+const insertName = (table: string) => `INSERT INTO ${table} VALUES ('${table}')`;
+const createRows = (...times: readonly string[]) => updatedTables(...times).map(({ table }) => insertName(table));
+const updateRows = (...times: readonly string[]) => updatedTables(...times).map(({ table, set }) => `UPDATE ${table} SET ${set}`);
+
 const SCHEMA = `CREATE TABLE done (name text); CREATE TABLE refs (n numeric, t text, j jsonb, a int[], b bytea);
   CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY (START 1000) PRIMARY KEY); CREATE SEQUENCE free START 2000;
   CREATE TABLE invoices (no int, key uuid PRIMARY KEY DEFAULT gen_random_uuid()); INSERT INTO invoices VALUES (3000); CREATE TABLE labels (no text); INSERT INTO labels VALUES ('L-3500');
@@ -17,7 +32,11 @@ const SCHEMA = `CREATE TABLE done (name text); CREATE TABLE refs (n numeric, t t
   CREATE TABLE drafts (no text); INSERT INTO drafts VALUES ('D-13000'); CREATE TABLE options (name text PRIMARY KEY, v jsonb);
   INSERT INTO options VALUES ('numbers', '{"last": 14000}'); CREATE TABLE tickets (shop int, no int, PRIMARY KEY (shop, no));
   INSERT INTO tickets SELECT g, 15000 FROM generate_series(1, 200) g; ANALYZE tickets;
-  CREATE TABLE members (name text, is_gone boolean); CREATE UNIQUE INDEX ON members (name) WHERE NOT is_gone; INSERT INTO members VALUES ('kim', true)`;
+  CREATE TABLE members (name text, is_gone boolean); CREATE UNIQUE INDEX ON members (name) WHERE NOT is_gone;
+  CREATE TABLE former (LIKE members INCLUDING ALL); INSERT INTO former VALUES ('kim', true), ('lee', false);
+  CREATE TABLE details (id int PRIMARY KEY); CREATE TABLE tasks (name text PRIMARY KEY, state text); CREATE INDEX ON tasks (state);
+  CREATE TABLE tenants (id int PRIMARY KEY, n int); INSERT INTO tenants SELECT g, 100 * g FROM generate_series(201, 400) g; ANALYZE tenants;
+  ${UPDATED_TABLES.map(({ table, index }) => `CREATE TABLE ${table} (name text, note text); CREATE UNIQUE INDEX ON ${table} ${index};`).join(' ')}`;
 
 const PARCEL = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const ORDER = 'INSERT INTO orders DEFAULT VALUES';
@@ -29,6 +48,7 @@ const ON_BOTH_SIDES = [
   'INSERT INTO tickets VALUES (150, 15001)',
 ] as const;
 const count = (name: string) => `UPDATE counters SET n = n + 1 WHERE name = '${name}'`;
+const countTenants = (condition: string) => `UPDATE tenants SET n = n + 1 WHERE id ${condition}`;
 const refer = (column: string, value: string | number) => `INSERT INTO refs (${column}) VALUES (${value})`;
 
 /** The loser's transactions in their order, each with its cause or `back`. */
@@ -82,7 +102,22 @@ const CASES: readonly (readonly [sql: string, outcome: string])[] = [
   [ON_BOTH_SIDES[3], 'conflict'],
   [refer('n', 15001), 'shared-number'],
   ["INSERT INTO members VALUES ('joe', false)", 'deleted-by-winner'],
-  ["INSERT INTO members VALUES ('kim', false)", 'back'],
+  ["INSERT INTO former VALUES ('kim', false)", 'back'],
+  ['INSERT INTO details VALUES (1000)', 'shared-number'],
+  ['INSERT INTO details VALUES (1001)', 'back'],
+  ['INSERT INTO details VALUES (3001)', 'dependent'],
+  ['INSERT INTO details VALUES (6001)', 'dependent'],
+  [countTenants('= 201'), 'conflict'],
+  [refer('n', 20101), 'shared-number'],
+  [countTenants('= 202'), 'conflict'],
+  [refer('n', 20201), 'dependent'],
+  [countTenants('> 202'), 'back'],
+  [refer('n', 20301), 'back'],
+  ["INSERT INTO tasks VALUES ('sweep')", 'back'],
+  ...UPDATED_TABLES.map(({ table, outcome }): [string, string] => {
+    if (outcome === 'back') return [`INSERT INTO ${table} VALUES ('pat')`, outcome];
+    return [insertName(table), table.endsWith('around') ? 'conflict' : outcome];
+  }),
 ];
 
 async function recovered() {
@@ -104,11 +139,19 @@ async function recovered() {
     `SELECT nextval('pooled'); ${ON_BOTH_SIDES.join('; ')}`,
     "INSERT INTO members VALUES ('joe', false); UPDATE members SET is_gone = true WHERE name = 'joe'",
     'DELETE FROM revoked; TRUNCATE truncated',
+    `${countTenants('= 201')}; UPDATE former SET is_gone = true WHERE name = 'lee'`,
+    ...createRows('before', 'around'),
+    ...updateRows('before'),
+    "INSERT INTO tasks VALUES ('wash'); UPDATE tasks SET state = 'begun'",
   );
+  await winner.until("pg_stat_get_tuples_updated('tasks'::regclass) = 1");
   const { code, out, err } = await split.lightcone(`${split.applying} --hosts hosts.json`);
   expect(code, out + err).toBe(0);
   await winner.sql(
     `${count('late')}; INSERT INTO late VALUES (6001); INSERT INTO labels VALUES ('L-3501')`,
+    countTenants('= 202'),
+    ...createRows('after'),
+    ...updateRows('around', 'after'),
     "INSERT INTO revoked_late VALUES ('eve'); DELETE FROM revoked_late",
   );
   await winner.until("pg_stat_get_tuples_deleted('revoked_late'::regclass) = 1");

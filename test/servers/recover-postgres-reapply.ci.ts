@@ -28,6 +28,7 @@ const keyed = [
 ];
 const SCHEMA = `${keyed.map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY, v numeric); INSERT INTO ${name} VALUES (1, 0);`).join(' ')}
   CREATE TABLE names (id int PRIMARY KEY, name text UNIQUE); CREATE TABLE seats (id int PRIMARY KEY, seat text UNIQUE DEFERRABLE);
+  INSERT INTO names VALUES (31, 'amy');
   CREATE TABLE ranks (id int PRIMARY KEY, rank int UNIQUE); INSERT INTO ranks SELECT g, g FROM generate_series(1, 9) g;
   CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
   CREATE TABLE logins (name text COLLATE any_case PRIMARY KEY); INSERT INTO logins VALUES ('bob');
@@ -43,8 +44,8 @@ const SCHEMA = `${keyed.map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY,
 const LOSER = [
   'DELETE FROM jobs; INSERT INTO credits VALUES (2, 10)',
   ...['locked', 'grown', 'narrowed', 'gone'].map((name) => `UPDATE ${name} SET v = 1.25`),
-  "INSERT INTO names VALUES (1, 'ann')",
-  "INSERT INTO seats VALUES (1, '12A')",
+  "UPDATE names SET name = 'ann'; INSERT INTO names VALUES (32, 'abe')",
+  "INSERT INTO seats VALUES (41, '12A')",
   Array.from({ length: 9 }, (_, i) => `UPDATE ranks SET rank = rank + 1 WHERE id = ${9 - i}`).join('; '),
   'UPDATE with_ddl SET v = 1; CREATE VIEW added AS SELECT 1',
   'CREATE TEMP TABLE scratch (id int) ON COMMIT DROP; UPDATE with_temp SET v = 1',
@@ -66,7 +67,7 @@ const LOSER = [
   'UPDATE migrated SET v = 100',
   'DELETE FROM may',
   'ALTER TABLE converted ALTER v TYPE numeric USING v + 100',
-  'INSERT INTO swapped VALUES (2, 20)',
+  'INSERT INTO swapped VALUES (52, 20)',
   'INSERT INTO numbered DEFAULT VALUES',
 ];
 
@@ -135,10 +136,11 @@ async function recovered() {
   await loser.sql("COMMIT PREPARED 'p'", "COMMIT PREPARED 'q'");
   for (const statements of LOSER) xids.add(Number(await loser.sql(`${statements}; SELECT txid_current()`)));
   await winner.sql("COMMIT PREPARED 'q'", "DELETE FROM notes; DELETE FROM jobs; DELETE FROM revived; INSERT INTO names VALUES (2, 'ann')");
+  await winner.until("pg_stat_get_tuples_inserted('names'::regclass) = 1");
   const { code, out, err } = await split.lightcone(`${split.applying} --hosts hosts.json`);
   expect(code, out + err).toBe(0);
   await winner.sql(
-    "UPDATE names SET name = 'anna'",
+    "UPDATE names SET name = 'anna' WHERE id = 2",
     'ALTER TABLE grown ADD more int DEFAULT 7; ALTER TABLE narrowed DROP v; DROP TABLE gone',
     "UPDATE restored SET v = 5; UPDATE restored SET v = 0; UPDATE undone SET v = 5; INSERT INTO posts VALUES ('BOB')",
     "DELETE FROM twins WHERE ctid = '(0,1)'",
@@ -158,7 +160,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
       /^NOT put back: 25 of 32 [\s\S]+Dry run, nothing was changed: 7 transactions would be put back, 25 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
     );
     expect(outcomes('reapply-dry-run.jsonl')).toEqual(expected('applied', 'applied', 'applied'));
-    expect(await winner.sql('SELECT concat(count(*), (SELECT count(*) FROM pg_largeobject_metadata)) FROM names WHERE id = 1')).toBe('00');
+    expect(await winner.sql('SELECT concat(count(*), (SELECT count(*) FROM pg_largeobject_metadata)) FROM names WHERE id = 32')).toBe('00');
 
     // A deferrable constraint does not see a duplicate that is not committed yet.
     const client = await connect(winner);

@@ -177,6 +177,15 @@ export const layoutOf = ({ oid, within, columns }: Table, names: readonly string
 export const hasNewRules = (winner: Table, loser: Table | undefined): boolean =>
   winner.rules.some((rule) => loser?.rules.includes(rule) !== true);
 
+/** The unique indexes whose values an update may take from a row. A key that is a UUID or comes from a sequence is taken to stay. */
+export function renamableIndexesOf({ unique, key, columns, sequences }: Table): readonly Uniqueness[] {
+  const isSurrogate = (name: string | null): boolean =>
+    key?.length === 1 &&
+    key[0] === name &&
+    (sequences.some(({ column }) => column === name) || columns.some((column) => column.name === name && column.type === 'uuid'));
+  return unique.filter(({ isExclusion, parts }) => !isExclusion && !parts.some(({ column }) => isSurrogate(column)));
+}
+
 const qualified = (alias: string, names: readonly string[]): string => names.map((name) => `${alias}.${quoted(name)}`).join(', ');
 const namesOf = ({ columns }: Table): readonly string[] => columns.map(({ name }) => name);
 

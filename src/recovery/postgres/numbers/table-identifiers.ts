@@ -8,7 +8,7 @@ import type { Scope } from './scopes.ts';
 import { isNumber, serialOf, tokensOf } from './tokens.ts';
 
 export type RowChange = Pick<Change, 'kind' | 'row' | 'winnerRow' | 'collidesWith' | 'updates' | 'winnerUpdates'>;
-export type TableShape = Pick<Table, 'columns' | 'key' | 'unique' | 'foreignKeys' | 'sequences' | 'estimatedRows'>;
+export type TableShape = Pick<Table, 'columns' | 'key' | 'unique' | 'foreignKeys' | 'sequences'>;
 
 /** The columns that an identifier comes from. The same value in these columns of another row is no reference. */
 export interface Source {
@@ -25,7 +25,7 @@ export interface Identifier {
   readonly isComputed?: boolean;
 }
 
-/** A larger table has a counter for each customer or project, whose numbers mean something only together with the row's key. */
+/** With more changed rows, a table is not searched for counters that give out blocks or whose rows have no key. */
 const MOST_GLOBAL_COUNTERS = 100;
 /** The most numbers that a counter is taken to give out in blocks. */
 const MOST_BLOCK_NUMBERS = 10_000n;
@@ -86,7 +86,7 @@ export class TableIdentifiers {
     this.#counters = [...names.keys()]
       .filter((column) => !this.#foreign.has(column) && !this.sequences.has(column) && !this.#rowKey.includes(column))
       .map((column) => ({ table: this, columns: [column] }));
-    this.#hasGlobalCounters = Math.max(changedRows, table.estimatedRows) <= MOST_GLOBAL_COUNTERS;
+    this.#hasGlobalCounters = changedRows <= MOST_GLOBAL_COUNTERS;
   }
 
   #tokens({ row }: RowChange, column: number): readonly string[] {
@@ -143,12 +143,18 @@ export class TableIdentifiers {
       for (const [i, last] of this.#countersIn(change.row, column).map(BigInt).entries()) {
         const start = this.#startOf(change, last, others[i] ?? null);
         if (start === null) continue;
-        const scope = this.#hasGlobalCounters ? [] : this.#scopeOf(change);
         // The start counts too, because a counter may store the next number instead of the last.
-        for (let number = start > 1n ? start : 1n; number <= last; number++)
-          yield { tokens: [String(number), ...scope], source, isShared: change.winnerUpdates !== null };
+        for (let number = start > 1n ? start : 1n; number <= last; number++) yield this.#counterIdentifier(change, source, String(number));
       }
     }
+  }
+
+  /** If too many rows have given out a shared number to follow each, it holds back the writes of any time. */
+  #counterIdentifier(change: RowChange, source: Source, number: string): Identifier {
+    const isShared = change.winnerUpdates !== null;
+    const isFrequent = !this.#hasGlobalCounters && this.#countRepeat(`${source.columns[0]} ${isShared} ${number}`) > MOST_REPEATS;
+    if (isShared) return { tokens: [number], source, isShared, isComputed: isFrequent };
+    return { tokens: isFrequent ? [number, ...this.#scopeOf(change)] : [number], source, isShared };
   }
 
   /** Without a key, the winner's version of an updated row cannot be found. */
@@ -164,12 +170,11 @@ export class TableIdentifiers {
     return withDigits.length > 0 ? withDigits : tokens;
   }
 
-  /** Whether a value is better explained as the row's own number: a key named `id`, or a counter that each update raised by one. */
+  /** Whether a value is better explained as the row's own number: an `id` that a sequence fills, or a counter that each update raised by one. */
   isLikelyOwnNumber({ kind, row, winnerRow, updates }: RowChange, column: number): boolean {
-    const isKey = this.sequences.has(column) || (this.#rowKey.length === 1 && this.#rowKey[0] === column);
     const [own, other] = [row?.[column] ?? '', winnerRow?.[column] ?? ''];
     if (!isNumber(own)) return false;
-    if (isKey) return this.#table.columns[column]?.name === 'id';
+    if (this.sequences.has(column)) return this.#table.columns[column]?.name === 'id';
     return kind === 'updated' && isNumber(other) && BigInt(own) - BigInt(other) === BigInt(updates);
   }
 

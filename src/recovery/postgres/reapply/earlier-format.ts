@@ -29,7 +29,7 @@ function shapeOf(saved: SavedTable, current: Table | undefined): TableShape {
     (name) =>
       current?.columns.find((column) => column.name === name) ?? { number: 0, name, type: 'text', isGenerated: false, isFixed: false },
   );
-  return { key: null, unique: [], foreignKeys: [], sequences: [], estimatedRows: 0, ...current, columns };
+  return { key: null, unique: [], foreignKeys: [], sequences: [], ...current, columns };
 }
 
 function changeOf({ columns }: SavedTable, { change: kind, row, winner, conflict }: SavedRow, { saved }: LinkedGroup): RowChange {

@@ -6,8 +6,15 @@
 import { collisionOf, indexValuesOf } from '../rows/constraints.ts';
 import { dollarQuoted, literal, quoted } from '../sql-text.ts';
 import { type Column, type ForeignKey, labelOf, layoutOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
-import { DELETED_BY_WINNER, SHARED_NUMBER } from './skip-causes.ts';
-import { type CheckedTable, lacksStatisticsSql, mayHaveDeletedSql, takenKeys, winnerChecksSql } from './winner-checks.ts';
+import { DELETED_BY_WINNER, RENAMED_BY_WINNER, SHARED_NUMBER } from './skip-causes.ts';
+import {
+  type CheckedTable,
+  lacksStatisticsSql,
+  mayHaveDeletedSql,
+  mayHaveRenamedSql,
+  takenKeys,
+  winnerChecksSql,
+} from './winner-checks.ts';
 
 /** A table as the saved files name it. Its rows have their values in the order of `columns`. */
 export interface SavedTable extends CheckedTable {
@@ -144,7 +151,8 @@ class TableSql {
   #checkIdentity(number: number): readonly string[] {
     const revived = `IF ${OLD} IS NULL AND ${lacksStatisticsSql(this.#saved)}
   THEN RETURN ${literal(`${DELETED_BY_WINNER}, because this server's statistics do not reach back to the save`)}; END IF;
-  IF ${OLD} IS NULL AND ${mayHaveDeletedSql(this.#saved, this.#table.oid)} THEN RETURN ${literal(DELETED_BY_WINNER)}; END IF;`;
+  IF ${OLD} IS NULL AND ${mayHaveDeletedSql(this.#saved, this.#table.oid)} THEN RETURN ${literal(DELETED_BY_WINNER)}; END IF;
+  IF ${OLD} IS NULL AND ${mayHaveRenamedSql(this.#saved, this.#table)} THEN RETURN ${literal(RENAMED_BY_WINNER)}; END IF;`;
     const taken = takenKeys(this.#saved, number, (name) => this.#text(NEW, name)).map(
       ([{ name }, key]) => `IF ${this.#differs([name])} THEN
     INSERT INTO pg_temp.lightcone_taken VALUES (${key}, true) ON CONFLICT DO NOTHING;

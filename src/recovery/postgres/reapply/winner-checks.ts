@@ -1,6 +1,6 @@
 /**
  * What a reapply asks the winner about a table, because no constraint would show it: which of the loser's
- * numbers the winner has given out, and whether it may have created and deleted a row since the save. A deleted row leaves no trace
+ * numbers the winner has given out, and whether it may have created and then deleted or renamed a row since the save. A deleted row leaves no trace
  * that SQL can read, so the table's statistics stand in for it.
  */
 import { isInRangeSql, type NumberedColumn } from '../numbers/numbered-columns.ts';
@@ -8,12 +8,14 @@ import { type Scope, scopeSql } from '../numbers/scopes.ts';
 import { LONGEST_SERIAL } from '../numbers/tokens.ts';
 import type { Session } from '../session.ts';
 import { literal, quoted } from '../sql-text.ts';
-import { sourceOf, type Table } from '../tables.ts';
+import { renamableIndexesOf, sourceOf, type Table } from '../tables.ts';
 
 /** The winner's counters of rows, just before the save. */
 export interface Activity {
   readonly inserted: number;
   readonly deleted: number;
+  /** The updates that were not heap-only, and so may have changed an indexed value. */
+  readonly reindexed?: number;
   /** When the counters began. A crash, a reset and another server each give another epoch. */
   readonly epoch?: string;
 }
@@ -55,14 +57,17 @@ DO $$ BEGIN
 END $$;
 `;
 
-const ACTIVITIES = `SELECT oid, pg_stat_get_tuples_inserted(oid), pg_stat_get_tuples_deleted(oid), ${EPOCH} FROM pg_class WHERE relkind = 'r'`;
+const reindexedSql = (oid: number | 'oid'): string => `pg_stat_get_tuples_updated(${oid}) - pg_stat_get_tuples_hot_updated(${oid})`;
+
+const ACTIVITIES = `SELECT oid, pg_stat_get_tuples_inserted(oid), pg_stat_get_tuples_deleted(oid), ${reindexedSql('oid')}, ${EPOCH}
+  FROM pg_class WHERE relkind = 'r'`;
 
 export async function readActivities(winner: Session): Promise<ReadonlyMap<number, Activity>> {
   const rows = await winner.rows(ACTIVITIES);
   return new Map(
-    rows.map(([oid, inserted, deleted, epoch]) => [
+    rows.map(([oid, inserted, deleted, reindexed, epoch]) => [
       Number(oid),
-      { inserted: Number(inserted), deleted: Number(deleted), epoch: epoch ?? '' },
+      { inserted: Number(inserted), deleted: Number(deleted), reindexed: Number(reindexed), epoch: epoch ?? '' },
     ]),
   );
 }
@@ -76,6 +81,12 @@ export function mayHaveDeletedSql({ activity, hasCollision, file }: CheckedTable
     `pg_stat_get_tuples_${counter}(${oid}) <> ${Number(activity?.[counter] ?? 0)}`;
   const hasNewFile = `pg_relation_filenode(${oid}) <> ${activity === undefined ? oid : Number(file)}`;
   return `${hasCollision === true ? 'true' : hasMoved('inserted')} AND (${hasMoved('deleted')} OR ${hasNewFile})`;
+}
+
+export function mayHaveRenamedSql({ activity }: CheckedTable, table: Table): string {
+  if (renamableIndexesOf(table).length === 0) return 'false';
+  return `pg_stat_get_tuples_inserted(${table.oid}) <> ${Number(activity?.inserted ?? 0)}
+    AND ${reindexedSql(table.oid)} <> ${Number(activity?.reindexed ?? 0)}`;
 }
 
 /** Each numbering of table `number`, with a row's key in `lightcone_taken`. `sqlOf` gives the row's value in a column. */

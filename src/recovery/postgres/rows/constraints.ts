@@ -87,8 +87,8 @@ async function checkUniqueness(comparison: Comparison, table: Table, changes: re
       else if (change.conflict === null) {
         obstruct(change, `another row of the winner has this value of ${index.name}`);
         change.collidesWith = values;
-        // The winner's row may leave a partial index by a soft delete, which no statistics show.
-        change.mayFitLater = index.predicate === 'true';
+        // Both rows may stand for the same thing, which must not return when the winner renames or soft-deletes its row.
+        change.mayFitLater = index.predicate === 'true' && (index.isExclusion || change.kind !== 'inserted');
       }
   }
 }

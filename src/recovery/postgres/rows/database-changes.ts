@@ -5,7 +5,7 @@
 
 import { GaveWay, givingWay } from '../give-way.ts';
 import { ColumnSurvey } from '../numbers/numbered-columns.ts';
-import { DELETED_BY_WINNER } from '../reapply/skip-causes.ts';
+import { DELETED_BY_WINNER, RENAMED_BY_WINNER } from '../reapply/skip-causes.ts';
 import { isRefusal, type Session } from '../session.ts';
 import { haveSameShape, labelOf, sourceOf, type Table } from '../tables.ts';
 import { databaseOf } from '../wal/since-fork.ts';
@@ -144,6 +144,7 @@ export class DatabaseChanges {
     const doubt = failure ?? obstacle ?? (isUndecided ? UNEXPLAINED : history.doubt(uncontested));
     this.#judgeWriters(table, history, writers, doubt);
     if (history.hasWinnerDeletedNewRow) this.#hold(inserters, `${labelOf(table)}: ${DELETED_BY_WINNER}`);
+    else if (history.mayWinnerHaveRenamedNewRow(other ?? table)) this.#hold(inserters, `${labelOf(table)}: ${RENAMED_BY_WINNER}`);
     history.holdLockConflicts(labelOf(table));
     for (const { locks } of history.loser.histories)
       for (const { transaction, writer } of locks) if (writer !== undefined) comparison.graph.dependsOn(transaction, writer);

@@ -4,10 +4,11 @@
  * row may have any `xmin`. Then all transactions that wrote the table go together, and what is in doubt is a conflict.
  */
 
+import { renamableIndexesOf, type Table } from '../tables.ts';
 import { type FileHistory, INSERTED } from '../wal/file-history.ts';
 import type { Histories } from '../wal/histories.ts';
 import type { SinceFork } from '../wal/since-fork.ts';
-import { tupleAt } from '../wal/wal-records.ts';
+import { MAY_CHANGE_INDEX, MAY_CHANGE_KEY, tupleAt } from '../wal/wal-records.ts';
 import { classifyByPlace, classifyRewritten, type Verdict } from './classify.ts';
 
 export const UNEXPLAINED = 'its rows differ in a way that the WAL does not explain';
@@ -191,6 +192,17 @@ export class TableHistory {
     const { histories, isRewritten } = this.winner;
     if (histories.some(({ deletedNewRows }) => deletedNewRows > 0)) return true;
     return isRewritten && this.#found.winnerVersions < histories.reduce((sum, { liveVersions }) => sum + liveVersions, 0);
+  }
+
+  /** Whether a row that the winner created may have lost a unique value, which is then unknown. A rewrite makes new rows look old. */
+  mayWinnerHaveRenamedNewRow(table: Table): boolean {
+    const { histories } = this.winner;
+    const indexes = renamableIndexesOf(table);
+    if (indexes.length === 0) return false;
+    const areKeys = indexes.every(({ predicate, parts }) => predicate === 'true' && parts.every(({ column }) => column !== null));
+    const least = areKeys ? MAY_CHANGE_KEY : MAY_CHANGE_INDEX;
+    const hasCopiedNewRows = histories.slice(1).some(({ hasInserts }) => hasInserts);
+    return histories.some(({ indexChanges: { newRows, oldRows } }) => newRows >= least || (hasCopiedNewRows && oldRows >= least));
   }
 
   /** After every key was classified: why none of the table's transactions may be put back, or null. */

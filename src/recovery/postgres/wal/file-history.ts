@@ -1,5 +1,5 @@
 /** What the committed transactions of one side did to one file of a table since the fork. A row version is known by its place. */
-import { TUPLES_PER_BLOCK } from './wal-records.ts';
+import { KEEPS_INDEXES, TUPLES_PER_BLOCK } from './wal-records.ts';
 
 /** The origin of a row that was inserted after the fork. No version has this place. */
 export const INSERTED = 0;
@@ -56,6 +56,9 @@ export class FileHistory {
   readonly lockModes = new TupleMap();
   /** Rows that were both inserted and deleted after the fork. */
   deletedNewRows = 0;
+  /** The greatest change of indexes by an update, of rows that were inserted after the fork and of old rows. */
+  readonly indexChanges = { newRows: KEEPS_INDEXES, oldRows: KEEPS_INDEXES };
+  hasInserts = false;
   replacedOldRows = 0;
   deletedOldRows = 0;
   /** The new versions that have not been updated or deleted. */
@@ -78,10 +81,13 @@ export class FileHistory {
   }
 
   /** Transactions must come in the order of their commits. Returns the one that wrote the replaced version, if that is new. */
-  write(transaction: number, replaced: number, tuple: number): number | undefined {
+  write(transaction: number, replaced: number, tuple: number, indexChange: number): number | undefined {
     if (this.transactions.at(-1) !== transaction) this.transactions.push(transaction);
     const earlier = replaced === 0 ? undefined : this.writers.get(replaced);
     const origin = earlier === undefined ? replaced : (this.origins.get(replaced) as number);
+    const age = origin === INSERTED ? 'newRows' : 'oldRows';
+    this.indexChanges[age] = Math.max(this.indexChanges[age], indexChange);
+    this.hasInserts ||= replaced === 0;
     // An update often locks its row first. The write then stands for the lock.
     const lock = this.locks.at(-1);
     if (replaced !== 0 && lock?.transaction === transaction && lock.origin === origin && lock.writer === earlier) this.locks.pop();

@@ -4,12 +4,14 @@
  */
 import { FileHistory } from './file-history.ts';
 import { Transactions } from './transactions.ts';
-import { precedes, type TransactionEnd, UnreadableWal, type WalListener } from './wal-records.ts';
+import { KEEPS_INDEXES, MAY_CHANGE_KEY, precedes, type TransactionEnd, UnreadableWal, type WalListener } from './wal-records.ts';
 
 /** About 24 bytes each. Beyond this, only the full copy has the loser's writes. */
 const MOST_WRITES = 30_000_000;
 /** A waiting write is four numbers: its place in the log, its file, the replaced version and the new one. With neither, it created the file. */
 const WRITE_FIELDS = 4;
+/** The place in the log is multiplied by this, and the write's change of indexes is added. */
+const INDEX_CHANGES = MAY_CHANGE_KEY + 1;
 /** These take the place of the new version in a waiting write that only locks a row. */
 const [EXCLUSIVE_LOCK, SHARED_LOCK] = [-1, -2];
 const EMPTY = new FileHistory();
@@ -62,12 +64,12 @@ export class SinceFork implements WalListener {
     this.#horizon = horizon;
   }
 
-  written(xid: number, file: string, replaced: number, tuple: number): void {
+  written(xid: number, file: string, replaced: number, tuple: number, indexChange = KEEPS_INDEXES): void {
     if (++this.#writes > MOST_WRITES) throw new UnreadableWal(`it has more than ${MOST_WRITES.toLocaleString('en')} writes of rows`);
     if (!this.#fileNumbers.has(file)) this.#fileNumbers.set(file, this.#fileNames.push(file) - 1);
     const writes = this.#waiting.get(xid) ?? [];
     this.#waiting.set(xid, writes);
-    writes.push(this.#writes, this.#fileNumbers.get(file) as number, replaced, tuple);
+    writes.push(this.#writes * INDEX_CHANGES + indexChange, this.#fileNumbers.get(file) as number, replaced, tuple);
   }
 
   locked(xid: number, file: string, tuple: number, isExclusive: boolean): void {
@@ -119,10 +121,10 @@ export class SinceFork implements WalListener {
     for (const { node, until } of this.#shared) if (position < until) this.transactions.hold(transaction, `it is saved from ${node} too`);
     if (dropped.length > 0) this.#dropped.set(transaction, dropped);
     for (let at = 0; at < writes.length; at += WRITE_FIELDS)
-      this.#commit(transaction, fileAt(at), writes[at + 2] as number, writes[at + 3] as number);
+      this.#commit(transaction, fileAt(at), writes[at + 2] as number, writes[at + 3] as number, (writes[at] as number) % INDEX_CHANGES);
   }
 
-  #commit(transaction: number, file: string, replaced: number, tuple: number): void {
+  #commit(transaction: number, file: string, replaced: number, tuple: number, indexChange: number): void {
     if (replaced === 0 && tuple === 0) {
       this.#creators.set(file, transaction);
       return;
@@ -132,7 +134,7 @@ export class SinceFork implements WalListener {
       this.historyOf(file).lock(transaction, replaced, tuple === EXCLUSIVE_LOCK);
       return;
     }
-    const earlier = this.historyOf(file).write(transaction, replaced, tuple);
+    const earlier = this.historyOf(file).write(transaction, replaced, tuple, indexChange);
     if (earlier !== undefined && earlier !== transaction) this.transactions.join(earlier, transaction);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Reads WAL files that have left `pg_wal`, from the folders that `restore_command` and `archive_command` name. The commands are never
- * run, and never printed, because they may contain secrets. A segment counts only if its header has this cluster's identifier.
+ * Reads WAL files that have left `pg_wal`, from the folders that `restore_command` and `archive_command` name. The commands are not run
+ * here, and never printed, because they may contain secrets. A segment counts only if its header has this cluster's identifier.
  */
 import { gunzipSync } from 'node:zlib';
 import { isRefusal, type Session } from '../session.ts';

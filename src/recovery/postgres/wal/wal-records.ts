@@ -26,10 +26,16 @@ export interface TransactionEnd {
   readonly timeMs: number;
 }
 
+/**
+ * What an update may have changed. A heap-only update keeps every indexed value. The server marks a change of a key, but takes only
+ * unique indexes without expression and predicate for keys (heap_update, RelationGetIndexAttrBitmap).
+ */
+export const [KEEPS_INDEXES, MAY_CHANGE_INDEX, MAY_CHANGE_KEY] = [0, 1, 2];
+
 /** A file is named `DATABASE/RELFILENODE`. `position` is where the record begins. */
 export interface WalListener {
   /** An insert has no version that it `replaced`, and a deletion has no new `tuple`. These are then 0. */
-  written(xid: number, file: string, replaced: number, tuple: number): void;
+  written(xid: number, file: string, replaced: number, tuple: number, indexChange?: number): void;
   /** SELECT FOR UPDATE or FOR SHARE. The weaker lock of a foreign key's check is not reported. */
   locked?(xid: number, file: string, tuple: number, isExclusive: boolean): void;
   /** A sequence has reserved its numbers up to `value`, or was set to it. */
@@ -54,6 +60,7 @@ const [CONTINUES, LONG_HEADER, OVERWRITES_CONTINUATION] = [0x1, 0x2, 0x8];
 const [XLOG, XACT, STORAGE, STANDBY, HEAP2, HEAP, SEQUENCE] = [0, 1, 2, 8, 9, 10, 15];
 /** FOR SHARE sets both bits. */
 const [LOCK, EXCLUSIVE_BIT, KEY_SHARE_BIT] = [0x60, 0x04, 0x08];
+const KEYS_UPDATED_BIT = 0x10;
 const [FILE_NAME_BYTES, TUPLE_HEADER_LENGTH_OFFSET] = [12, 22];
 const [CREATE, RUNNING_XACTS, DELETE, IS_WITHDRAWN] = [0x10, 0x10, 0x10, 0x08];
 const [COMMIT, ABORT, COMMIT_PREPARED, ABORT_PREPARED, HAS_INFO] = [0x00, 0x20, 0x30, 0x40, 0x80];
@@ -115,8 +122,11 @@ function reportTuples(record: Buffer, xid: number, version: number, listener: Wa
   else if (operation === LOCK) {
     const bits = record.readUInt8(main + 6);
     if (bits & EXCLUSIVE_BIT) listener.locked?.(xid, file, tupleAt(block, offset(4)), !(bits & KEY_SHARE_BIT));
-  } else if (operation !== DELETE) listener.written(xid, file, tupleAt(source.block, offset(4)), tupleAt(block, offset(12)));
-  else if (record.readUInt8(main + 7) & IS_WITHDRAWN) listener.withdrawn(xid, file, tupleAt(block, offset(4)));
+  } else if (operation !== DELETE) {
+    const marked = record.readUInt8(main + 6) & KEYS_UPDATED_BIT ? MAY_CHANGE_KEY : MAY_CHANGE_INDEX;
+    const indexChange = operation === HOT_UPDATE ? KEEPS_INDEXES : marked;
+    listener.written(xid, file, tupleAt(source.block, offset(4)), tupleAt(block, offset(12)), indexChange);
+  } else if (record.readUInt8(main + 7) & IS_WITHDRAWN) listener.withdrawn(xid, file, tupleAt(block, offset(4)));
   else listener.written(xid, file, tupleAt(block, offset(4)), 0);
 }
 
