@@ -8,6 +8,7 @@ import { ANY_TIME, References } from '../numbers/references.ts';
 import { type RowChange, TableIdentifiers, type TableShape } from '../numbers/table-identifiers.ts';
 import type { Row } from '../session.ts';
 import { sqlNameOf, type Table } from '../tables.ts';
+import { precedes } from '../wal/wal-records.ts';
 import type { GroupLinks, LinkedGroup } from './group-links.ts';
 import type { NamedRow, SavedDatabase, SavedRow } from './saved-groups.ts';
 import { SHARED_NUMBER } from './skip-causes.ts';
@@ -47,9 +48,14 @@ function changeOf({ columns }: SavedTable, { change: kind, row, winner, conflict
   };
 }
 
-/** Only the time of a group's last commit is known. */
-const mayPrecede = ({ saved: issuer }: LinkedGroup, { saved: reader }: LinkedGroup): boolean =>
-  issuer.transactions.length > 1 || (issuer.committedAt !== null && issuer.committedAt <= (reader.committedAt ?? ''));
+/** Only the time of a group's last commit is known. Within a millisecond, a transaction is later if both its id and its group's number are. */
+function mayPrecede({ saved: issuer, database }: LinkedGroup, { saved: reader, database: readerDatabase }: LinkedGroup): boolean {
+  if (issuer.transactions.length > 1) return true;
+  if (issuer.committedAt === null) return false;
+  if (issuer.committedAt !== reader.committedAt) return issuer.committedAt < (reader.committedAt ?? '');
+  if (database !== readerDatabase || reader.transactions.length > 1 || issuer.group < reader.group) return true;
+  return !precedes(reader.transactions[0] ?? 0, issuer.transactions[0] ?? 0);
+}
 
 /** Adds the references to `links`, and the numbered columns to each file's tables. */
 export async function completeEarlierSave(
