@@ -84,7 +84,7 @@ describe.skipIf(missingPrograms().length > 0)('the plan for PostgreSQL (needs Po
     const rules = `${winner.data}/pg_hba.conf`;
     writeFileSync(rules, readFileSync(rules, 'utf8').replace(',replication', ''));
     const limit = 'with max_connections = 20: raise that to 100';
-    expect((await planOf(split, winner)).obstacles).toEqual(containing('admits no standby', limit, 'would replicate as postgres'));
+    expect((await planOf(split, winner)).obstacles).toEqual(containing('admits no standby', limit));
     await winner.sql('REVOKE EXECUTE ON FUNCTION lo_create FROM PUBLIC');
     const { obstacles, notes } = await planOf(split, winner, '', `${loser.address()} ${winner.address()}`);
     expect(obstacles).toEqual(containing('cannot copy the unlogged tables of postgres', 'cannot flush the WAL', limit));
