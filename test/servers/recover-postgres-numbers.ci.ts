@@ -36,7 +36,7 @@ const SCHEMA = `CREATE TABLE done (name text); CREATE TABLE refs (n numeric, t t
   CREATE TABLE former (LIKE members INCLUDING ALL); INSERT INTO former VALUES ('kim', true), ('lee', false);
   CREATE TABLE details (id int PRIMARY KEY); CREATE TABLE tasks (name text PRIMARY KEY, state text); CREATE INDEX ON tasks (state);
   CREATE TABLE tenants (id int PRIMARY KEY, n int); INSERT INTO tenants SELECT g, 100 * g FROM generate_series(201, 400) g; ANALYZE tenants;
-  ${UPDATED_TABLES.map(({ table, index }) => `CREATE TABLE ${table} (name text, note text); CREATE UNIQUE INDEX ON ${table} ${index};`).join(' ')}`;
+  ${UPDATED_TABLES.map(({ table, index }) => `CREATE TABLE ${table} (name text, note text, id uuid PRIMARY KEY DEFAULT gen_random_uuid()); CREATE UNIQUE INDEX ON ${table} ${index};`).join(' ')}`;
 
 const PARCEL = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const ORDER = 'INSERT INTO orders DEFAULT VALUES';
