@@ -9,7 +9,7 @@ export const rootOf = (args: Arguments): string => args.text('folder') ?? FOLDER
 function spaceObstacles({ bytesToSave = {} }: Assessment, keep: string, root: string): readonly string[] {
   const needed = Object.entries(bytesToSave).reduce((sum, [node, bytes]) => (node === keep ? sum : sum + bytes), 0);
   const lack = lackOfSpace(root, needed);
-  const advice = 'free some space, choose another --folder, or copy the losing side elsewhere and add --have-copy';
+  const advice = 'free some space, choose another --folder, or copy the losing side (for etcd, both sides) elsewhere and add --have-copy';
   return lack === null ? [] : [`the copy needs ${lack}: ${advice}`];
 }
 

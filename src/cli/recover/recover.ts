@@ -199,7 +199,11 @@ export const recoverVerb: Verb = {
       summary: 'the commands that stop, rewind and start each server; default: they are printed for you',
     },
     { name: 'folder', kind: 'text', value: 'FOLDER', summary: 'where the journal, the saved writes and the review go', default: FOLDER },
-    { name: 'have-copy', kind: 'flag', summary: 'you take a full copy of the losing side in another way, so none is taken or verified' },
+    {
+      name: 'have-copy',
+      kind: 'flag',
+      summary: 'you copy the losing side (for etcd, both) in another way, so no copy is taken or verified',
+    },
     {
       name: 'manual-roles',
       kind: 'flag',

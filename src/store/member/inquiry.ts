@@ -45,8 +45,13 @@ type PlainQuestion =
   | { readonly type: 'remove'; readonly clusterId: string; readonly id: number }
   | { readonly type: 'add'; readonly clusterId: string; readonly peerUrl: string };
 
-/** `introduction`, and the `folder` of an answer, come last in their frames, where earlier releases ignore them. */
-export type Question = PlainQuestion & { readonly introduction?: Introduction };
+/** These fields, and the `folder` of an answer, come last in their frames, where earlier releases ignore them. */
+export type Question = PlainQuestion & {
+  /** For `status`. */
+  readonly introduction?: Introduction;
+  /** For `remove`: a learner is then added here, also if the asker dies. An address without a member looks like a deliberate removal. */
+  readonly replacementUrl?: string;
+};
 
 export interface EmptyAnswer extends Omit<Founding, 'clusterId' | 'tickets'> {
   readonly type: 'empty';
@@ -102,7 +107,10 @@ const introductionSchema = struct<Introduction>({ to: text, folder: reportSchema
 
 export function readQuestion(body: Reader): Question {
   const question = questionSchema.read(body);
-  return body.at < body.end ? { ...question, introduction: introductionSchema.read(body) } : question;
+  if (body.at === body.end) return question;
+  return question.type === 'remove'
+    ? { ...question, replacementUrl: body.text() }
+    : { ...question, introduction: introductionSchema.read(body) };
 }
 
 function readAnswer(body: Reader): PeerAnswer {
@@ -143,6 +151,7 @@ export function askOn(connection: Connection, question: Question, timeoutMs: num
     connection.send(frameKinds.question, (w) => {
       questionSchema.write(w, question);
       if (question.introduction) introductionSchema.write(w, question.introduction);
+      if (question.replacementUrl) w.text(question.replacementUrl);
     });
   });
 }

@@ -61,9 +61,10 @@ export class Neighbours {
       if (question.type === 'remove') {
         if (isRunning(question.id)) return noAnswer(`still hears from member ${question.id}, which has this address`);
         await member.removeMember(question.id);
-        return this.#status(true);
       }
-      const { id } = await member.addMember({ peerUrl: question.peerUrl, learner: true });
+      const peerUrl = question.type === 'add' ? question.peerUrl : question.replacementUrl;
+      if (peerUrl === undefined) return this.#status(true);
+      const { id } = await member.addMember({ peerUrl, learner: true });
       return member.members.some((other) => other.id === id) ? this.#status(true) : noAnswer('is behind its leader');
     } catch (error) {
       return noAnswer(`cannot change the members now (${error instanceof MemberError ? error.message : error})`);

@@ -165,15 +165,18 @@ export class Newcomer {
     if (working === undefined) return `waits for a majority: ${describeAnswers(answers)}; ${NO_MAJORITY}`;
     const [url, { clusterId, members }] = working;
     const earlier = members.find((member) => member.peerUrl === peerUrl);
+    let answer: PeerAnswer | undefined;
     if (earlier !== undefined) {
       const [movedTo] =
         answers.find(([, other]) => other.type === 'member' && other.clusterId === clusterId && other.id === earlier.id) ?? [];
       if (movedTo !== undefined) return `waits until member ${earlier.id}, which has moved to ${movedTo}, has corrected the member list`;
-      const removal = await this.#vacancy.ask(url, { type: 'remove', clusterId, id: earlier.id });
+      const removal = await this.#vacancy.ask(url, { type: 'remove', clusterId, id: earlier.id, replacementUrl: peerUrl });
       if (removal.type !== 'member') return `cannot replace member ${earlier.id} yet: ${describeAnswer([url, removal])}`;
       log(`removed member ${earlier.id}, which had this address and whose folder is gone`);
+      // A member of an earlier release only removes.
+      if (removal.folder !== undefined) answer = removal;
     }
-    const answer = await this.#vacancy.ask(url, { type: 'add', clusterId, peerUrl });
+    answer ??= await this.#vacancy.ask(url, { type: 'add', clusterId, peerUrl });
     if (answer.type !== 'member') return `cannot join yet: ${describeAnswer([url, answer])}`;
     const id = answer.members.find((member) => member.peerUrl === peerUrl)?.id ?? 0;
     log(`joins store ${clusterId} as member ${id}`);

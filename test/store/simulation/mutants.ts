@@ -98,6 +98,15 @@ export const mutants: { readonly [name: string]: Mutant } = {
     seed: 14,
     edits: [['server/start-up.ts', 'await readSuspension(folder)', 'undefined']],
   },
+  'replacement-in-two-requests': {
+    about: 'a machine dies between removing its old member and adding a new member, and its volume then counts as removed on purpose',
+    invariant: 'recovers',
+    seed: 6659,
+    edits: [
+      ['server/newcomer.ts', ', replacementUrl: peerUrl', ''],
+      ['server/newcomer.ts', 'if (removal.folder !== undefined) answer = removal;', ''],
+    ],
+  },
   'empty-majority-founds': {
     about: 'two empty machines of three found a store without the third',
     invariant: 'one-cluster',
@@ -108,6 +117,7 @@ export const mutants: { readonly [name: string]: Mutant } = {
         "if (tickets.includes('')) return undefined;",
         "if (tickets.every((ticket) => ticket === '')) return undefined;",
       ],
+      ['server/newcomer.ts', '(answer as EmptyAnswer).revision', '(answer as EmptyAnswer).revision ?? 0'],
     ],
   },
 };
