@@ -12,6 +12,8 @@ const TYPES = ['string', 'list', 'set', 'zset', 'hash', 'stream'] as const;
 const KEYS_PER_TYPE = 9;
 /** Names have no digits, which `reapply` would take for ids. */
 const letter = (index: number) => (index < 26 ? String.fromCharCode(97 + index) : String(index));
+/** Members are documents. As codes, these few values would link most transactions. */
+const member = (index: number) => `["v${letter(index)}"]`;
 const FAR_MS = 4_000_000_000_000;
 
 export class Dice {
@@ -47,7 +49,7 @@ const line = (text: string): Words => text.split(' ');
 
 /** `key` names a key of the command's database, and `far` one of another. */
 function commandsOf(dice: Dice, key: (type: string) => string, far: (name: string) => number, hasFieldDeadlines: boolean) {
-  const v = () => `v${letter(dice.below(6))}`;
+  const v = () => member(dice.below(6));
   const [s, l, t, z, h, x] = TYPES.map((type) => () => key(type)) as [Name, Name, Name, Name, Name, Name];
   const any = () => key(dice.pick(TYPES));
   const same = (make: (a: string, b: string) => string) => () => {
@@ -121,7 +123,7 @@ export async function populate(client: Redis, dice: Dice) {
   const pipeline = client.pipeline();
   for (const database of DATABASES)
     for (let i = 0; i < KEYS_PER_TYPE - 2; i++) {
-      const members = () => Array.from({ length: dice.below(25) === 0 ? 1200 : 3 }, (_, n) => `v${letter(n)}`);
+      const members = () => Array.from({ length: dice.below(25) === 0 ? 1200 : 3 }, (_, n) => member(n));
       pipeline.select(database).set(`string:${letter(i)}`, dice.below(40) === 0 ? 'x'.repeat(300_000) : i);
       pipeline.rpush(`list:${letter(i)}`, ...members()).sadd(`set:${letter(i)}`, members());
       pipeline.zadd(`zset:${letter(i)}`, ...members().flatMap((name, n) => [n / 3, name]));

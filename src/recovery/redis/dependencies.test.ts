@@ -79,6 +79,7 @@ describe('ids that link Redis writes', () => {
     ['SAVEY', []],
     [null, []],
     [UUID.replace('0c', 'ff'), ['coupon']],
+    ['ab', []],
     ['{"job":"mail"}', ['coupon', 'voucher']],
   ])('a pop that leaves %j holds back the later writes that may contain its code', async (remaining, expected) => {
     for (const pop of ['LPOP pool', 'ZPOPMIN pool', 'RPOPLPUSH pool used']) {

@@ -68,8 +68,8 @@ export function findIdsInKey(key: string): string[] {
   return ids.length > 0 || suffix === undefined ? ids : [withoutPadding(suffix)];
 }
 
-/** A short text that is not a document, such as a job in JSON. Words of one or two small letters occur in most texts. */
-export const isCode = (text: string): boolean => text.length <= LONGEST_ID && !/^([[{]|[a-z]{0,2}$)/.test(text);
+/** A short text that is not a document, such as a job in JSON. */
+export const isCode = (text: string): boolean => text.length <= LONGEST_ID && !/^([[{]|$)/.test(text);
 
 const splitWords = (text: string): readonly string[] => text.toLowerCase().match(/[0-9a-z]+|[\x80-\xff]/g) ?? [];
 
