@@ -240,6 +240,13 @@ describe('a consensus log under another leader', () => {
     expect([losesData(...lasting(led('b', 4, 8, { cluster: '8' }))), losesData(...lasting(led('b', 2, 500)))]).toEqual([true, true]);
   });
 
+  it('in the same epoch, has lost data at once only if the earlier leader has gone back too', () => {
+    const behind = led('b', 3, 99);
+    for (const earlier of [led('b', 3, 100)[0] as Answer, silent('a')])
+      expect(losesData([earlier, ...behind.slice(1)], led('b', 4, 101))).toBe(false);
+    expect(losesData(behind)).toBe(true);
+  });
+
   it('may be applied late, be rolled back in a newer epoch, or be shown by a deposed leader', () => {
     expect(losesData(led('b', 4, 98), ...lasting(led('b', 4, 101)))).toBe(false);
     expect(losesData(...lasting(led('b', 4, 98, { history: { kind: 'consensus' } })))).toBe(false);

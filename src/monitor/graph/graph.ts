@@ -194,7 +194,8 @@ function continuityOf(
   if (last === null) return { lastPrimary: sole, loss };
   const lost = { lastPrimary: sole, loss: { atMs, before: last, after: sole } };
   const isIdentified = !isUnknown(last, 'cluster') && !isUnknown(sole, 'cluster');
-  if (hasGoneBack(isIdentified ? last : { ...last, cluster: sole.cluster }, sole)) return lost;
+  const former = servers.filter(isAnswering).find(({ node }) => node === last.node)?.view;
+  if (hasGoneBack(isIdentified ? last : { ...last, cluster: sole.cluster }, sole, former)) return lost;
   if (!trails(last, sole)) return { lastPrimary: sole, loss };
   if (!allTrail(last, sole, servers)) return { lastPrimary: last, loss };
   const trailsSinceMs = before?.trailsSinceMs ?? atMs;

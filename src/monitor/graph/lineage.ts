@@ -141,8 +141,9 @@ export function trails(before: Answer, now: Answer): boolean {
 /**
  * Whether the primary `now` has gone back behind the earlier primary `before`: it is empty, or was restored from an older copy.
  * A promotion is no such case, even if it cuts off the end of the log. Only a canary can tell whether that end was acknowledged.
+ * `former` is the present view of the earlier primary, if that answers.
  */
-export function hasGoneBack(before: Answer, now: Answer): boolean {
+export function hasGoneBack(before: Answer, now: Answer, former: Answer | undefined): boolean {
   const [old, current] = [before.history, now.history];
   const isBehind = now.position < before.position;
   if (old?.kind === 'log' && current?.kind === 'log' && before.cluster === now.cluster) {
@@ -161,9 +162,11 @@ export function hasGoneBack(before: Answer, now: Answer): boolean {
     return now.isEmpty === undefined ? isBehind && (now.epoch ?? 0) <= (before.epoch ?? 0) : now.isEmpty && before.isEmpty === false;
   }
   if (current?.kind === 'consensus' && now.isEmpty === true && before.isEmpty === false) return true;
-  // An epoch has one leader, so another leader in the same epoch has another log.
-  if (before.node !== now.node)
-    return before.cluster === now.cluster && before.instance !== now.instance && now.epoch === before.epoch && trails(before, now);
+  // An epoch has one leader, so another leader in the same epoch has another log. But a new leader of etcd may still show the old term.
+  if (before.node !== now.node) {
+    const isRival = before.cluster === now.cluster && before.instance !== now.instance && now.epoch === before.epoch;
+    return isRival && trails(before, now) && former !== undefined && trails(before, former);
+  }
   // An upgrade may give a cluster a new id, but its position goes on.
   if (before.cluster !== now.cluster) return isBehind;
   if (old?.kind === 'set' && current?.kind === 'set') return difference(old, current).length > 0;
