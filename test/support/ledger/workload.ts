@@ -60,9 +60,9 @@ export class Workload {
     ];
   }
 
-  /** A statement that touches nothing that another transaction could. */
+  /** A statement that touches nothing that another transaction could. The default of `n` could be the number of a seat. */
   loneInsert(): string {
-    return `INSERT INTO notes (uid) VALUES ('lone${inLetters(++this.#names)}')`;
+    return `INSERT INTO notes (uid, n) VALUES ('lone${inLetters(++this.#names)}', 999)`;
   }
 
   /** It may fail, or change nothing. */
