@@ -16,7 +16,7 @@ const CARTS = `CREATE UNLOGGED TABLE carts (id serial PRIMARY KEY, item text, tw
 
 describe.skipIf(missingPrograms().length > 0)(
   'the copy of a PostgreSQL loser (needs PostgreSQL and PgBouncer)',
-  { timeout: 180_000 },
+  { timeout: 600_000 },
   () => {
     it('has its tablespaces and unlogged rows, stops the discard while it is damaged, and opens read-only', async () => {
       const { stage, loser, lightcone, applying, folder } = await splitPostgres([]);

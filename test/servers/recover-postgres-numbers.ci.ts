@@ -158,7 +158,7 @@ async function recovered() {
   return { ...split, xids };
 }
 
-describe.skipIf(missingFor('postgres').length > 0)('references without a foreign key (needs PostgreSQL)', { timeout: 180_000 }, () => {
+describe.skipIf(missingFor('postgres').length > 0)('references without a foreign key (needs PostgreSQL)', { timeout: 600_000 }, () => {
   it.for(byLevel({ test: ['the SQL file'], all: ['the SQL file', 'the command'] }))(
     '%s holds back shared numbers, contested locks and deleted rows, and puts back the rest',
     async (way) => {

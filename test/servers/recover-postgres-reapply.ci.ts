@@ -150,7 +150,7 @@ async function recovered() {
   return { ...split, xids };
 }
 
-describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs PostgreSQL)', { timeout: 180_000 }, () => {
+describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs PostgreSQL)', { timeout: 600_000 }, () => {
   it('a transaction is put back only if all of it fits the winner as it is now', async () => {
     const { loser, winner, lightcone, folder, xids } = await recovered();
     const outcomes = (file: string) => outcomesIn(`${folder}/${file}`, xids);

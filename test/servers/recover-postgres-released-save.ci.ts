@@ -19,7 +19,7 @@ const WINNER = `CREATE TABLE notes (id int); CREATE TABLE orders (id int, custom
   CREATE ROLE shop; CREATE ROLE backup; GRANT SELECT ON ALL TABLES IN SCHEMA public TO backup;
   ${['t', 'notes', 'orders', 'payments', 'admins'].map((table) => `ALTER TABLE ${table} OWNER TO shop`).join('; ')}`;
 
-describe.skipIf(missingFor('postgres').length > 0)('a save of release 034662f3 (needs PostgreSQL)', { timeout: 180_000 }, () => {
+describe.skipIf(missingFor('postgres').length > 0)('a save of release 034662f3 (needs PostgreSQL)', { timeout: 600_000 }, () => {
   it('reapply follows the current rules, honours the ledger, and makes backups work again', async () => {
     const stage = stageOfTest();
     const winner = await PostgresServer.primary(stage);

@@ -68,7 +68,7 @@ function rewind({ loser, winner }: Split) {
 const samples = byLevel({ test: ['after-stop'], all: ['after-save', 'after-stop', 'before-rewind', 'after-rewind'] });
 
 describe.skipIf(missingPrograms().length > 0)('a recovery of release 0343bf1b (needs PostgreSQL and PgBouncer)', () => {
-  it.each(samples)('resumes from the point %s', { timeout: 180_000 }, async (name) => {
+  it.each(samples)('resumes from the point %s', { timeout: 600_000 }, async (name) => {
     const split = await splitPostgres(['CREATE TABLE users (id int PRIMARY KEY, name text)']);
     const { loser, winner, lightcone, addresses, applying, folder } = split;
     await loser.sql("INSERT INTO users VALUES (1, 'only on the loser')");

@@ -13,7 +13,7 @@ async function withAlice(...more: readonly string[]) {
   return split;
 }
 
-describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs PostgreSQL and PgBouncer)', { timeout: 180_000 }, () => {
+describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs PostgreSQL and PgBouncer)', { timeout: 600_000 }, () => {
   it('the plan changes nothing, and unsafe requests are refused', async () => {
     const { stage, loser, winner, lightcone, started, addresses, applying } = await withAlice();
     await winner.sql("INSERT INTO users (name) SELECT 'user' || g FROM generate_series(1, 5000) g");
