@@ -110,7 +110,7 @@ export const mutants: { readonly [name: string]: Mutant } = {
   'empty-majority-founds': {
     about: 'two empty machines of three found a store without the third',
     invariant: 'one-cluster',
-    seed: 84,
+    seed: 38,
     edits: [
       [
         'server/newcomer.ts',
