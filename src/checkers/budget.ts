@@ -2,6 +2,7 @@
  * The budget of a checker. A search asks its meter before each step and before it enlarges a table. If the budget is
  * exhausted, the checker returns `unknown` with what it has decided.
  */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import type { Budget } from './checker.ts';
 
 const GIB = 1073741824;
@@ -16,8 +17,15 @@ export const unlimitedBudget: Budget = { steps: Number.POSITIVE_INFINITY, bytes:
 /** The default budget: 100 million steps (some ten seconds) and 512 MiB. */
 export const defaultBudget: Budget = { steps: 100_000_000, bytes: GIB / 2, expired: () => false };
 
+const LIMIT_FIELDS: OptionFields<Parameters<typeof budgetOf>[0]> = {
+  steps: { otherNames: ['maxSteps'] },
+  bytes: { otherNames: ['maxBytes'] },
+  expired: 'refuse',
+};
+
 /** Creates a budget. Omitted limits are unlimited. */
 export function budgetOf(limits: { readonly steps?: number; readonly bytes?: number; readonly expired?: () => boolean }): Budget {
+  checkFields('budgetOf', limits, LIMIT_FIELDS);
   return {
     steps: limits.steps ?? unlimitedBudget.steps,
     bytes: limits.bytes ?? unlimitedBudget.bytes,

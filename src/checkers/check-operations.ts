@@ -2,7 +2,7 @@
  * From a plain list of operations to a verdict, in one call. It makes a trace of the list (timeline.ts) and asks the checker
  * of the model; what is told of operations is told with their places in the list, and in the caller's names and times.
  */
-import { LightconeError, type Value } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields, type Value } from '../core/index.ts';
 import { NONE, type TraceView } from '../trace/index.ts';
 import { defaultBudget } from './budget.ts';
 import type { Budget, CheckResult } from './checker.ts';
@@ -30,6 +30,14 @@ export interface CheckOperationsOptions {
   readonly budget?: Budget;
 }
 
+const OPERATIONS_FIELDS: OptionFields<CheckOperationsOptions> = {
+  model: { method: 'step' },
+  level: { otherNames: ['isolation', 'isolationLevel'] },
+  initial: { otherNames: ['initialValue', 'initialState', 'init'] },
+  unit: { otherNames: ['timeUnit'] },
+  budget: { method: 'expired' },
+};
+
 /** The result. Operations are identified by their positions in the given list. */
 export interface OperationsResult extends CheckResult {
   /** `unknown` if nothing was tested or not everything was decided; `reason` says which. */
@@ -50,6 +58,7 @@ export interface OperationsResult extends CheckResult {
  * ```
  */
 export function checkOperations(operations: readonly RecordedOperation[], options: CheckOperationsOptions = {}): OperationsResult {
+  checkFields('checkOperations', options, OPERATIONS_FIELDS);
   const judge = judgeOf(options);
   if (!Array.isArray(operations))
     throw new LightconeError('LC_USAGE', 'checkOperations takes a list of operations: [{ client, f, value, from, to }, ...]');

@@ -3,7 +3,7 @@
  * beliefs about their digest (or, without digests, their position), of those that still answer, and each node's last reads of each key. The time
  * counts from the last heal or the last answer to an update, whichever is later, to the moment from which all evidence agrees.
  */
-import { equalValues, type Value } from '../core/index.ts';
+import { checkFields, equalValues, type OptionFields, type Value } from '../core/index.ts';
 import { FAIL, INFO, NONE, OK, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './checker.ts';
@@ -18,8 +18,11 @@ export interface ConvergenceBounds {
   readonly thresholdMs?: number;
 }
 
+const BOUND_FIELDS: OptionFields<ConvergenceBounds> = { thresholdMs: { otherNames: ['maxMs', 'withinMs', 'timeoutMs'] } };
+
 /** Creates a checker that also reports convergence slower than a threshold. */
 export function convergenceWithin(bounds: ConvergenceBounds): Checker {
+  checkFields('convergenceWithin', bounds, BOUND_FIELDS);
   return { name: 'convergence', needs: [], needsTime: false, check: (view, budget) => check(view, budget, bounds) };
 }
 

@@ -3,7 +3,7 @@
  * what it would answer, and the search compares. So an operation that never returned needs no answer. Where several outcomes are
  * possible, the search carries the set of all states that the answers so far allow.
  */
-import { equalValues, LightconeError, synchronous, type Value } from '../core/index.ts';
+import { checkFields, equalValues, LightconeError, type OptionFields, synchronous, type Value } from '../core/index.ts';
 import { checkValue, FAIL, type History, INFO, NONE, NotAValue, showInput } from '../trace/index.ts';
 import { type Domain, memoized, STATES_MAX } from './domain.ts';
 import { ILLEGAL, type Machine, type Model, OWN, OWN_READ } from './model.ts';
@@ -55,6 +55,13 @@ export interface ModelDefinition<S, A = Asked> {
   readonly acrossKeys?: boolean;
 }
 
+const MODEL_FIELDS: OptionFields<ModelDefinition<Value>> = {
+  name: 'warn',
+  initial: { otherNames: ['init', 'initialState'] },
+  step: 'refuse',
+  acrossKeys: 'refuse',
+};
+
 /**
  * Defines a model for `checkOperations`, `checkLinearizability` and your own workloads: an initial state, and a step that returns
  * the next state and the answer that the client must get.
@@ -70,6 +77,7 @@ export interface ModelDefinition<S, A = Asked> {
  * ```
  */
 export function defineModel<S extends Value, A = Asked>(definition: ModelDefinition<S, A>): Model {
+  checkFields('defineModel', definition, MODEL_FIELDS);
   const { name = 'your model', initial, step, acrossKeys = false } = definition;
   if (typeof step !== 'function')
     throw new LightconeError('LC_USAGE', 'a model needs a `step`: (state, { f, value }) => ({ state, answer })');

@@ -3,6 +3,7 @@
  * hear its leader stands for election again and again; each time the epoch grows, and once it is heard again the
  * leader, whom everybody else followed, must step down (Ongaro's thesis, 9.6, asks for pre-vote against it). Without bounds it measures.
  */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import { type BeliefRecord, epochInWords, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult } from './checker.ts';
@@ -16,8 +17,11 @@ export interface ElectionBounds {
   readonly maxLeaderChanges?: number;
 }
 
+const BOUND_FIELDS: OptionFields<ElectionBounds> = { maxEpochGrowth: 'refuse', maxLeaderChanges: 'refuse' };
+
 /** Creates a checker with these limits. Without limits it only measures, and passes. */
 export function electionsWithin(bounds: ElectionBounds): Checker {
+  checkFields('electionsWithin', bounds, BOUND_FIELDS);
   return { name: 'elections', needs: ['belief'], needsTime: false, check: (view, budget) => check(view, budget, bounds) };
 }
 

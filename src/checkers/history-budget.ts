@@ -1,6 +1,6 @@
 /** The budget of a check, as users write it: `10s`, `500ms`, `2GB`, `steps=1000000`, or several joined by commas. */
 
-import { LightconeError } from '../core/index.ts';
+import { LightconeError, type OptionFields } from '../core/index.ts';
 import { budgetOf } from './budget.ts';
 import type { Budget } from './checker.ts';
 
@@ -11,6 +11,8 @@ export interface BudgetLimits {
   /** Elementary search steps. */
   readonly steps: number;
 }
+
+export const BUDGET_LIMIT_FIELDS: OptionFields<BudgetLimits> = { timeMs: 'refuse', bytes: 'refuse', steps: 'refuse' };
 
 /** 30 seconds and 512 MiB. The time limit ends a search before the step limit does. */
 export const defaultLimits: BudgetLimits = { timeMs: 30_000, bytes: 512 * 1024 * 1024, steps: Number.POSITIVE_INFINITY };

@@ -15,7 +15,7 @@ export {
   tested,
   untested,
 } from './evidence.ts';
-export { type BudgetLimits, defaultLimits, parseBudget, startBudget } from './history-budget.ts';
+export { BUDGET_LIMIT_FIELDS, type BudgetLimits, defaultLimits, parseBudget, startBudget } from './history-budget.ts';
 export { type BankBounds, bank, bankWith } from './invariants/bank.ts';
 export { type SetBounds, setFull, setWith } from './invariants/set-full.ts';
 export { type QueueBounds, totalQueue, totalQueueWith } from './invariants/total-queue.ts';

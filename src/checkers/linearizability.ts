@@ -3,7 +3,7 @@
  * Wing 1990). Each object is decided alone, by the fastest algorithm whose precondition it meets (decider.ts).
  * One entry for all models. Does not decide transactions.
  */
-import type { Value } from '../core/index.ts';
+import { checkFields, type OptionFields, type Value } from '../core/index.ts';
 import type { TraceView } from '../trace/index.ts';
 import { defaultBudget, Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './checker.ts';
@@ -28,6 +28,13 @@ export interface LinearizabilityOptions {
   /** False: return only the verdict, without counterexamples. The default is true. */
   readonly explain?: boolean;
 }
+
+const LINEARIZABILITY_FIELDS: OptionFields<LinearizabilityOptions> = {
+  model: { method: 'step' },
+  budget: { method: 'expired' },
+  algorithm: 'warn',
+  explain: 'warn',
+};
 
 /** Contradictions that are minimised and told; further violating keys are only named. */
 const EXPLAINED_MAX = 5;
@@ -69,6 +76,7 @@ export interface DecidedLinearizability {
 
 /** Like `checkLinearizability`, with counterexamples on demand. */
 export function decideLinearizability(view: TraceView, options: Omit<LinearizabilityOptions, 'explain'> = {}): DecidedLinearizability {
+  checkFields('the check of linearizability', options, LINEARIZABILITY_FIELDS);
   const { history } = view;
   const model = modelOf(view, options.model);
   const meter = new Meter(options.budget ?? defaultBudget);

@@ -2,7 +2,15 @@
  * An operation as a caller writes it down: one plain record, with the moments at which it began and ended. Here each is read,
  * and what is wrong with one is a sentence with its place in the list. timeline.ts makes a trace of them.
  */
-import { type ErrorCode, type ErrorData, LightconeError, type Outcome, type Value } from '../core/index.ts';
+import {
+  type ErrorCode,
+  type ErrorData,
+  findFieldMistake,
+  LightconeError,
+  type OptionFields,
+  type Outcome,
+  type Value,
+} from '../core/index.ts';
 import { checkValue, NotAValue, showInput } from '../trace/index.ts';
 
 /** Operations of the built-in models. */
@@ -57,7 +65,19 @@ export interface ReadOperation {
   readonly final: boolean;
 }
 
-const fields = ['client', 'f', 'key', 'value', 'answer', 'from', 'to', 'outcome', 'node', 'final'];
+const OPERATION_FIELDS: OptionFields<RecordedOperation> = {
+  client: 'refuse',
+  f: 'refuse',
+  key: 'refuse',
+  value: 'refuse',
+  answer: 'refuse',
+  from: 'refuse',
+  to: 'refuse',
+  outcome: 'refuse',
+  node: 'refuse',
+  final: 'refuse',
+};
+const STRICT = { unknown: 'refuse' } as const;
 const MAX_DEPTH = 60;
 
 /** Operations that only ask: their `value` is what came back. */
@@ -92,8 +112,8 @@ export function readOperation(given: unknown, index: number, known: boolean): Re
   if (given === null || typeof given !== 'object' || Array.isArray(given))
     refuseOperation(index, `an operation is an object such as { client: 1, f: 'read', value: 7, from: 0, to: 5 }, not ${showInput(given)}`);
   const raw = given as { readonly [field in keyof RecordedOperation]?: unknown };
-  for (const field in raw)
-    if (!fields.includes(field)) refuseOperation(index, `there is no field ${showInput(field)}; the fields are ${fields.join(', ')}`);
+  const mistake = findFieldMistake('the operation', raw, OPERATION_FIELDS, STRICT);
+  if (mistake !== null) refuseOperation(index, mistake.sentence);
   const bad = (field: keyof RecordedOperation, must: string): never =>
     refuseOperation(index, `\`${field}\` must be ${must}, not ${raw[field] === undefined ? 'absent' : showInput(raw[field])}`);
   const { client, f, node, final } = raw;

@@ -4,6 +4,7 @@
  * the store did. t-visibility of a write: until when reads still missed it (its last stale read). k-staleness of a
  * read: how many such newer writes. Both are lower bounds. (Bailis et al., Probabilistically Bounded Staleness, 2012.)
  */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import { type History, NEVER, OK, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './checker.ts';
@@ -17,6 +18,11 @@ export interface StalenessBounds {
   /** The maximum number of acknowledged newer versions that a read may miss. The default is no limit. */
   readonly maxVersions?: number;
 }
+
+const BOUND_FIELDS: OptionFields<StalenessBounds> = {
+  maxMs: { otherNames: ['thresholdMs', 'withinMs', 'maxAgeMs', 'maxStalenessMs'] },
+  maxVersions: { otherNames: ['versions'] },
+};
 
 interface StaleRead {
   readonly row: number;
@@ -33,6 +39,7 @@ const LISTED_MAX = 100;
 
 /** Creates a checker with these limits. Without limits it only measures: stale reads are anomalies, and the verdict is pass. */
 export function stalenessWithin(bounds: StalenessBounds): Checker {
+  checkFields('stalenessWithin', bounds, BOUND_FIELDS);
   return judgeOfOperations({ name: 'staleness', needs: ['op'], needsTime: true, check: (view, budget) => check(view, budget, bounds) });
 }
 

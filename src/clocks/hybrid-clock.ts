@@ -2,7 +2,7 @@
  * Hybrid logical clocks (Kulkarni et al. 2014): timestamps that respect causes and stay near the real time. 48 bits of
  * milliseconds and 16 bits that count within one.
  */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 
 export interface Timestamp {
   readonly ms: number;
@@ -16,8 +16,12 @@ export interface HybridClockOptions {
   readonly maxDriftMs?: number;
 }
 
+const CLOCK_FIELDS: OptionFields<HybridClockOptions> = { now: 'refuse', maxDriftMs: 'refuse' };
+
 const MAX_MS = 2 ** 48 - 1;
 const MAX_COUNT = 2 ** 16 - 1;
+
+const OBSERVE_FIELDS: OptionFields<Parameters<HybridClock['observe']>[1]> = { saved: 'warn' };
 
 /** A hybrid logical clock: its timestamps follow causality and stay close to the real time. */
 export class HybridClock {
@@ -28,7 +32,9 @@ export class HybridClock {
   /** Gives the timestamps of `tickNearNow` while this clock is too far ahead. */
   #corrected: HybridClock | null = null;
 
-  constructor({ now, maxDriftMs = 60_000 }: HybridClockOptions) {
+  constructor(options: HybridClockOptions) {
+    checkFields('HybridClock', options, CLOCK_FIELDS);
+    const { now, maxDriftMs = 60_000 } = options;
     this.#now = now;
     this.#maxDriftMs = maxDriftMs;
   }
@@ -65,7 +71,9 @@ export class HybridClock {
    * Makes all later timestamps higher than this one, without counting an event. Throws LC_CLOCK like `receive`, unless the
    * timestamp is `saved`: it was accepted before a restart, and the wall clock may have been set back since.
    */
-  observe({ ms, count }: Timestamp, { saved = false }: { readonly saved?: boolean } = {}): void {
+  observe({ ms, count }: Timestamp, options: { readonly saved?: boolean } = {}): void {
+    checkFields('observe', options, OBSERVE_FIELDS);
+    const { saved = false } = options;
     if (!saved) this.#refuseAhead(ms);
     if (ms < this.#ms || (ms === this.#ms && count <= this.#count)) return;
     this.#ms = ms;

@@ -25,6 +25,7 @@ export type { Module, Modules } from './module.ts';
 export { nearest } from './nearest.ts';
 export type { RunningNode } from './node-host.ts';
 export { type HostClock, type HostDriver, type HostJournal, type HostKeys, NodeHost } from './node-host.ts';
+export { checkFields, type FieldTable, findFieldMistake, type OptionFields, pickFields } from './option-fields.ts';
 export type { Protocol } from './protocol.ts';
 export { beat, beginRun, EXPLORING, endRun, PULSE_WORDS, readPulse, runningSeed, sharePulse } from './pulse.ts';
 export { hashText, mix32, Random } from './random.ts';

@@ -10,7 +10,7 @@ export function nearest(word: string, names: readonly string[]): string | null {
 }
 
 /** Two swapped neighbours count as one edit. */
-function editsBetween(a: string, b: string): number {
+export function editsBetween(a: string, b: string): number {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i++) {

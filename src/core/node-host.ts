@@ -8,6 +8,7 @@ import type { BeliefKind } from './beliefs.ts';
 import { copyRequest } from './check-request.ts';
 import { InvariantViolation } from './errors.ts';
 import { Fifo } from './fifo.ts';
+import { checkFields, type OptionFields } from './option-fields.ts';
 import { Random } from './random.ts';
 import type { Effects, Input, Node, NodeId, Proof, Reply, Request, Token } from './step.ts';
 import { synchronous } from './synchronous.ts';
@@ -63,6 +64,23 @@ export interface HostDriver<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
   stepped?(node: N): void;
 }
 
+const DRIVER_FIELDS: OptionFields<HostDriver<unknown, unknown, unknown>> = {
+  create: 'refuse',
+  clock: 'refuse',
+  journal: 'refuse',
+  keys: 'refuse',
+  send: 'refuse',
+  request: 'refuse',
+  reply: 'refuse',
+  load: 'refuse',
+  indicate: 'refuse',
+  belief: 'refuse',
+  seed: 'refuse',
+  choose: 'refuse',
+  stepping: 'refuse',
+  stepped: 'refuse',
+};
+
 const NEVER = Number.POSITIVE_INFINITY;
 const MOST_TIMERS = 65_536;
 
@@ -98,6 +116,7 @@ export class NodeHost<M, R, I, N extends Node<M, R, I> = Node<M, R, I>> {
   readonly #reused = { message: new AnyInput('message'), request: new AnyInput('request'), reply: new AnyInput('reply') };
 
   constructor(id: NodeId, driver: HostDriver<M, R, I, N>) {
+    checkFields('NodeHost', driver, DRIVER_FIELDS, { unknown: 'ignore' });
     this.id = id;
     this.#driver = driver;
   }

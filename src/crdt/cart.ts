@@ -4,7 +4,7 @@
  * added on another at the same time.
  */
 import type { VersionVector } from '../clocks/index.ts';
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { type Delta, type Entries, entriesAt, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { setShare, sharesOf } from './shares.ts';
@@ -20,12 +20,16 @@ export interface CartOptions {
   readonly deletion: 'wins' | 'loses';
 }
 
+const CART_FIELDS: OptionFields<CartOptions> = { deletion: 'refuse' };
+
 /** A shopping cart that devices change independently (a CRDT). `deletion` decides between a removal and a concurrent addition. */
 export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Payload>> {
   readonly #store: Entries<Payload>;
   readonly #wins: boolean;
 
-  constructor(replica: string | Place, { deletion }: CartOptions) {
+  constructor(replica: string | Place, options: CartOptions) {
+    checkFields('Cart', options, CART_FIELDS);
+    const { deletion } = options;
     this.#store = entriesAt(replica, `cart-deletion-${deletion}`, isPayload);
     this.#wins = deletion === 'wins';
   }

@@ -1,7 +1,7 @@
 /** A counter that goes up and down, or only up. Each replica counts its own steps; the value is the sum of all. */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { refuseOther, refuseTwin } from './dot-store.ts';
-import type { MergeOptions, Replicated } from './replicated.ts';
+import { MERGE_FIELDS, type MergeOptions, type Replicated } from './replicated.ts';
 import { checkReplicaName, describe, overflows, refuseStep } from './values.ts';
 
 /** All steps of one replica so far, up and down. */
@@ -17,6 +17,8 @@ export interface CounterChange {
 }
 
 const isCount = (count: number): boolean => Number.isSafeInteger(count) && count >= 0;
+
+const COUNTER_FIELDS: OptionFields<ConstructorParameters<typeof Counter>[1]> = { only: 'refuse' };
 
 /**
  * A counter that replicas change independently (a CRDT). Each change returns a delta for the others to merge, in any order and any
@@ -45,7 +47,9 @@ export class Counter implements Replicated<number, CounterChange> {
   #begun = false;
 
   /** `only: 'up'`: a counter that never decreases, such as a number of events. */
-  constructor(replica: string, { only }: { readonly only?: 'up' } = {}) {
+  constructor(replica: string, options: { readonly only?: 'up' } = {}) {
+    checkFields('Counter', options, COUNTER_FIELDS);
+    const { only } = options;
     checkReplicaName(replica);
     this.replica = replica;
     this.#type = only === 'up' ? 'up-counter' : 'counter';
@@ -74,7 +78,8 @@ export class Counter implements Replicated<number, CounterChange> {
   }
 
   /** Throws LC_DELTA or LC_VALUE, and changes nothing, for an invalid change. */
-  merge({ type, steps }: CounterChange, _options?: MergeOptions): boolean {
+  merge({ type, steps }: CounterChange, options?: MergeOptions): boolean {
+    checkFields('merge', options, MERGE_FIELDS);
     refuseOther(type, this.#type);
     for (const { replica, up, down } of steps) {
       checkReplicaName(replica);

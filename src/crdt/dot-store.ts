@@ -4,8 +4,8 @@
  */
 
 import { compareVectors, type HybridClock, stableVector, type VersionVector } from '../clocks/index.ts';
-import { LightconeError, type Value } from '../core/index.ts';
-import type { MergeOptions } from './replicated.ts';
+import { checkFields, LightconeError, type Value } from '../core/index.ts';
+import { MERGE_FIELDS, type MergeOptions } from './replicated.ts';
 import { type Dot, dotOf, type Known, numberOf, placeOf, RemoteContext, Seen } from './seen.ts';
 import { EntryIndex, type Shares } from './shares.ts';
 import { adoptPayload, checkKey, checkReplicaName, clone, describe } from './values.ts';
@@ -292,6 +292,7 @@ export class DotStore<P extends Value> implements Entries<P> {
    * only the context records it. Throws LC_DELTA or LC_VALUE, and changes nothing, for an invalid change.
    */
   merge({ type, seen, entries, whole }: Delta<P>, options?: MergeOptions): boolean {
+    checkFields('merge', options, MERGE_FIELDS);
     refuseOther(type, this.type);
     const context = new RemoteContext(seen, this.#seen);
     if (this.#begun) refuseTwin(this.replica, context.latest(this.#own), this.#seen.latest(this.#own));

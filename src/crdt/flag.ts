@@ -1,14 +1,18 @@
 /** A switch. `wins` says what holds if it is switched on and off at the same time. */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { type Delta, type Entries, entriesAt, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { describe } from './values.ts';
+
+const FLAG_FIELDS: OptionFields<ConstructorParameters<typeof Flag>[1]> = { wins: 'refuse' };
 
 export class Flag implements Replicated<boolean, Delta<boolean>> {
   readonly #store: Entries<boolean>;
   readonly #wins: boolean;
 
-  constructor(replica: string | Place, { wins }: { readonly wins: 'on' | 'off' }) {
+  constructor(replica: string | Place, options: { readonly wins: 'on' | 'off' }) {
+    checkFields('Flag', options, FLAG_FIELDS);
+    const { wins } = options;
     // Earlier releases stored whatever `set` was given, such as 1 or "on". It counts by its truth value.
     this.#store = entriesAt(replica, `flag-${wins}`, (payload) => payload !== undefined);
     this.#wins = wins === 'on';

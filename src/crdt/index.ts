@@ -10,7 +10,7 @@ export { type Message, MessageLog } from './log.ts';
 export { type Heard, MAX_CHANGE_BYTES, messageBytes, messageFrom, type ReplicationMessage } from './messages.ts';
 export { type Field, MapCounter, ReplicatedMap, ReplicatedRecord } from './nested.ts';
 export { keepAll, lastWriter, Register, RegisterMap, type RegisterOptions, type Resolver, type Sibling } from './registers.ts';
-export type { MergeOptions, Replicated } from './replicated.ts';
+export { MERGE_FIELDS, type MergeOptions, type Replicated } from './replicated.ts';
 export { type Link, Replication, type ReplicationOptions } from './replication.ts';
 export { AddWinsSet, RemoveWinsSet } from './sets.ts';
 export { type ChangeMessage, splitMessage } from './state-pieces.ts';

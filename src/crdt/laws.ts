@@ -2,7 +2,7 @@
  * The laws of replicated types, for your own type, too: whatever replicas do, and however their changes travel, they have
  * the same value in the end. `checkLaws(createReplica, operations)` is one line in any test.
  */
-import { InvariantViolation, Random } from '../core/index.ts';
+import { checkFields, InvariantViolation, type OptionFields, Random } from '../core/index.ts';
 import type { Replicated } from './replicated.ts';
 
 /** Applies a random operation to a replica, and returns the changes. */
@@ -15,6 +15,8 @@ export interface LawOptions {
   readonly seed?: number;
 }
 
+const LAW_FIELDS: OptionFields<LawOptions> = { runs: 'refuse', replicas: 'refuse', seed: 'refuse' };
+
 const STEPS = 30;
 
 /**
@@ -24,8 +26,10 @@ const STEPS = 30;
 export function checkLaws<V, D, R extends Replicated<V, D>>(
   create: (name: string) => R,
   operations: readonly Operation<R, D>[],
-  { runs = 200, replicas = 3, seed = 1 }: LawOptions = {},
+  options: LawOptions = {},
 ): void {
+  checkFields('checkLaws', options, LAW_FIELDS);
+  const { runs = 200, replicas = 3, seed = 1 } = options;
   for (let run = seed; run < seed + runs; run++) checkOnce(create, operations, replicas, run);
 }
 

@@ -1,6 +1,6 @@
 /** A map whose values are written as a whole. Values that were written at the same time are siblings, until one of them, or another, is chosen. */
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
-import type { Value } from '../core/index.ts';
+import { checkFields, type OptionFields, type Value } from '../core/index.ts';
 import { type Delta, type Entries, type Entry, entriesAt, type Key, type Place } from './dot-store.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { hasTimeAhead, isStamped, observeWith, restamp, type Stamped } from './times.ts';
@@ -30,6 +30,8 @@ export interface RegisterOptions<V, R> {
   /** Orders siblings by time. Without a clock they are ordered by the names of their replicas. */
   readonly clock?: HybridClock;
 }
+
+const REGISTER_FIELDS: OptionFields<RegisterOptions<Value, Value>> = { resolve: 'refuse', clock: { method: 'receive' } };
 
 /** A single value that is written as a whole. */
 export class Register<V extends Value, R = V> implements Replicated<R | undefined, Delta<Stamped>> {
@@ -82,6 +84,7 @@ export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyM
   readonly #options: RegisterOptions<V, R>;
 
   constructor(replica: string | Place, options: RegisterOptions<V, R>) {
+    checkFields('a register', options, REGISTER_FIELDS);
     this.#store = entriesAt<Stamped>(replica, REGISTERS, isStamped, options.clock && observeWith(options.clock));
     this.#options = options;
   }

@@ -1,9 +1,12 @@
 /** What every replicated type offers. */
+import type { OptionFields } from '../core/index.ts';
 
 export interface MergeOptions {
   /** The change comes from this replica's own storage. Its timestamps are accepted even if the wall clock was set back since. */
   readonly saved?: boolean;
 }
+
+export const MERGE_FIELDS: OptionFields<MergeOptions> = { saved: 'warn' };
 
 export interface Replicated<V, D> {
   /** A copy of the data as a plain JavaScript value. */

@@ -4,7 +4,7 @@
  * may end at any time; the next one goes on where it ended, after days if need be. Changes are numbered per session, so that a
  * restart or a restore never gives a number a second meaning (`cursors.ts`).
  */
-import { digest, LightconeError, type Value, Writer } from '../core/index.ts';
+import { checkFields, digest, LightconeError, type OptionFields, type Value, Writer } from '../core/index.ts';
 import { type Change, changeBytes, changeFrom, emptyChangeLike } from './bytes.ts';
 import { ChangeLog, type LogEntry } from './change-log.ts';
 import { Cursors } from './cursors.ts';
@@ -37,6 +37,15 @@ export interface ReplicationOptions {
   readonly onRecord?: (record: Uint8Array) => void;
 }
 
+const REPLICATION_FIELDS: OptionFields<ReplicationOptions> = {
+  name: 'refuse',
+  keep: 'warn',
+  onChange: 'warn',
+  onUnknownField: 'warn',
+  now: 'warn',
+  onRecord: { otherNames: ['onSave', 'save', 'persist'] },
+};
+
 export interface Link {
   /** Takes a message of the other side. Throws LC_CODEC or LC_DELTA if it is invalid; close the channel then. */
   receive(bytes: Uint8Array): void;
@@ -50,6 +59,8 @@ const RECEIPT_BYTES = 4096;
 /** A larger state is sent in pieces. The difference is room for the message and a greeting. */
 const MAX_WHOLE_BYTES = MAX_CHANGE_BYTES - 64 * 1024;
 const PIECE_BYTES = 8 * 1024 * 1024;
+
+const LOAD_FIELDS: OptionFields<Parameters<Replication<Change>['load']>[1]> = { isShared: { otherNames: ['shared'] } };
 
 interface Peer {
   readonly send: (bytes: Uint8Array) => void;
@@ -102,6 +113,7 @@ export class Replication<C extends Change> {
   readonly #reportedFields = new Set<string>();
 
   constructor(store: Replicated<unknown, C>, options: ReplicationOptions) {
+    checkFields('Replication', options, REPLICATION_FIELDS);
     this.#store = store;
     this.#options = options;
     this.#log = new ChangeLog(options.keep ?? 10_000, () => this.#stateBytes().length);
@@ -137,7 +149,9 @@ export class Replication<C extends Change> {
    * storage saved, such as a second browser tab, is loaded later, with `isShared`: it is then handled like a change from a peer,
    * but not recorded again. Throws LC_CODEC and LC_DELTA.
    */
-  load(saved: Uint8Array, { isShared = false }: { readonly isShared?: boolean } = {}): void {
+  load(saved: Uint8Array, options: { readonly isShared?: boolean } = {}): void {
+    checkFields('load', options, LOAD_FIELDS);
+    const { isShared = false } = options;
     const record = recordFrom(saved);
     if (record.kind === 'session' || record.kind === 'cursor') return isShared ? undefined : this.#loadPosition(record);
     const entry = record.kind === 'change' ? record.entry : { change: record.state, from: '', fromNumber: 0, atMs: 0 };

@@ -3,7 +3,7 @@
  * signature of the old one. The old key stays valid for a grace period, because messages with its proofs may be in
  * transit, and is then refused. Proofs contain the number of their key.
  */
-import { LightconeError, type NodeId, type Value } from '../core/index.ts';
+import { checkFields, LightconeError, type NodeId, type OptionFields, type Value } from '../core/index.ts';
 import type { AsyncEngine, Engine } from './engine.ts';
 import { checkPublicKey, NodeKey, type PublicKey, publicKeyOf } from './node-key.ts';
 import { SIGNATURE_BYTES, unframed } from './proof-format.ts';
@@ -22,6 +22,16 @@ export interface KeyringOptions {
   /** Shared secrets of 32 bytes by node, which replace those of X25519. */
   readonly sharedSecrets?: ReadonlyMap<NodeId, Uint8Array>;
 }
+
+const KEYRING_FIELDS: OptionFields<KeyringOptions> = {
+  id: 'refuse',
+  key: 'refuse',
+  domain: 'refuse',
+  others: 'refuse',
+  graceMs: 'refuse',
+  clock: 'warn',
+  sharedSecrets: 'refuse',
+};
 
 interface Known<K> {
   readonly key: K;
@@ -49,7 +59,9 @@ export class Keyring {
   readonly #others = new Map<NodeId, Known<PublicKey>[]>();
 
   /** @throws LC_KEY naming the key that cannot be used */
-  constructor({ id, key, domain, others, graceMs = GRACE_MS, clock = Date.now, sharedSecrets = new Map() }: KeyringOptions) {
+  constructor(options: KeyringOptions) {
+    checkFields('Keyring', options, KEYRING_FIELDS);
+    const { id, key, domain, others, graceMs = GRACE_MS, clock = Date.now, sharedSecrets = new Map() } = options;
     if (!(key instanceof NodeKey)) throw new LightconeError('LC_KEY', `node ${id} has no key of its own`, { id });
     this.id = id;
     this.domain = domain;

@@ -3,16 +3,17 @@
  * each branch that it knows, with all events of that one up to some version. To merge is to copy what is missing. Every command
  * reads the whole store.
  */
+
 import { compareTimestamps, HybridClock, type Timestamp } from '../clocks/index.ts';
-import { LightconeError } from '../core/index.ts';
-import { refuseMisspeltOptions } from './check-filter.ts';
+import { checkFields, LightconeError, type OptionFields, pickFields } from '../core/index.ts';
 import { contentOf, digestOf, refuseReuse } from './command-ids.ts';
-import { type Decider, decideOn } from './decider.ts';
+import { checkRules, type Decider, decideOn } from './decider.ts';
 import type { Event, Recorded } from './event.ts';
 import type { EventStore } from './event-store.ts';
 import { asCopy } from './event-types.ts';
 import { inOneOrder, type Merged, type MergeRules, mergedState, type Stamp, stampOf } from './merged.ts';
 import { capture } from './stored-row.ts';
+import { HANDLE_FIELDS } from './writer.ts';
 
 const PAGE = 500;
 /** Ends a decision about a command whose events came back by a merge. */
@@ -24,6 +25,10 @@ export interface BranchOptions {
   /** How far the events of other branches may be ahead of the wall clock. The default is a minute. */
   readonly maxDriftMs?: number;
 }
+
+const BRANCH_FIELDS: OptionFields<BranchOptions> = { now: 'warn', maxDriftMs: 'refuse' };
+
+const COMMAND_FIELDS: OptionFields<Parameters<Branch['append']>[1]> = { id: { otherNames: ['idempotencyKey', 'commandId'] } };
 
 function latest(events: readonly Recorded[]): Timestamp {
   let newest: Timestamp = { ms: 0, count: 0 };
@@ -48,7 +53,9 @@ export class Branch<E extends Event = Event> {
   readonly #options: Required<BranchOptions>;
 
   /** The store must hold only events of branches. No other store may use the same name. */
-  constructor(store: EventStore<E>, name: string, { now = Date.now, maxDriftMs = 60_000 }: BranchOptions = {}) {
+  constructor(store: EventStore<E>, name: string, options: BranchOptions = {}) {
+    checkFields('Branch', options, BRANCH_FIELDS);
+    const { now = Date.now, maxDriftMs = 60_000 } = options;
     this.#store = store;
     this.name = name;
     this.#options = { now, maxDriftMs };
@@ -56,6 +63,7 @@ export class Branch<E extends Event = Event> {
 
   /** Appends events to this branch. With an `id`, a second call appends nothing. */
   async append(events: readonly E[], options: { readonly id?: string } = {}): Promise<readonly Recorded<E>[]> {
+    checkFields('append', options, COMMAND_FIELDS);
     const captured = events.map(capture);
     return this.handle({ initial: () => null, evolve: () => null, decide: () => captured }, contentOf(captured), options);
   }
@@ -66,7 +74,8 @@ export class Branch<E extends Event = Event> {
     command: C,
     options: { readonly id?: string } = {},
   ): Promise<readonly Recorded<E>[]> {
-    refuseMisspeltOptions(options, ['id']);
+    checkFields('handle', options, COMMAND_FIELDS);
+    checkRules(rules);
     const { id } = options;
     const own: Stamp['command'] = id === undefined ? undefined : [id, digestOf(command)];
     let earlier: readonly Recorded<E>[] = [];
@@ -85,7 +94,7 @@ export class Branch<E extends Event = Event> {
       },
     };
     try {
-      return await this.#store.handle(decider, command, this.name, { ...options, reads: {} });
+      return await this.#store.handle(decider, command, this.name, { ...pickFields(options, HANDLE_FIELDS), reads: {} });
     } catch (error) {
       if (error === REPEATED) return earlier;
       throw error;
@@ -94,6 +103,7 @@ export class Branch<E extends Event = Event> {
 
   /** The state after all known events, and the events that `resolve` replaced. */
   async state<S>(rules: MergeRules<S, E>): Promise<Merged<S, E>> {
+    checkRules(rules);
     return mergedState(rules, await this.#known());
   }
 

@@ -1,6 +1,8 @@
 /** The two sides of an application on events: folds answer questions, and deciders answer commands. */
-import { LightconeError } from '../core/index.ts';
+
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import type { Event, Recorded } from './event.ts';
+import type { MergeRules } from './merged.ts';
 
 /** Computes a state from events. */
 export interface Fold<State, E extends Event = Event> {
@@ -15,6 +17,19 @@ export interface Fold<State, E extends Event = Event> {
 /** Turns a command into events, or throws if the state does not allow it. No events: there is nothing to do. */
 export interface Decider<Command, State, E extends Event = Event> extends Fold<State, E> {
   readonly decide: (command: Command, state: State) => readonly E[];
+}
+
+const RULE_FIELDS: OptionFields<Decider<unknown, unknown> | MergeRules<unknown>> = {
+  initial: { otherNames: ['initialState'] },
+  evolve: 'refuse',
+  decide: 'refuse',
+  resolve: 'refuse',
+  snapshot: 'refuse',
+};
+
+/** Throws LC_USAGE. One object may serve as fold, decider and merge rules, and may have fields of its own. */
+export function checkRules(rules: object): void {
+  checkFields('the rules', rules, RULE_FIELDS, { unknown: 'ignore' });
 }
 
 /** A promise has none of the state's fields, so a check such as `balance < amount` would let every command pass. */

@@ -1,9 +1,9 @@
 /** Appends events, reads them back, follows them, and answers what was true at any moment. */
 import { setMaxListeners } from 'node:events';
-import { LightconeError } from '../core/index.ts';
-import { checkFilter, checkFilterField, refuseMisspeltOptions, refuseUnknownFields } from './check-filter.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
+import { checkFilter, checkFilterField } from './check-filter.ts';
 import { openCursor, withCursor } from './cursor.ts';
-import type { Decider, Fold } from './decider.ts';
+import { checkRules, type Decider, type Fold } from './decider.ts';
 import { DeliveredEvents, type LostEvent } from './delivered-events.ts';
 import type { Engine } from './engine.ts';
 import type { Event, Filter, Recorded, Span } from './event.ts';
@@ -32,6 +32,8 @@ export interface EventStoreOptions<E extends Event = Event> {
   readonly anyVersion?: boolean;
 }
 
+export const STORE_FIELDS: OptionFields<EventStoreOptions> = { types: { otherNames: ['eventTypes'] }, anyVersion: 'refuse' };
+
 export interface FollowOptions {
   /** The subscription starts after this position. The default is the start of the store. */
   readonly after?: number;
@@ -39,6 +41,12 @@ export interface FollowOptions {
   readonly cursor?: string;
   readonly signal?: AbortSignal;
 }
+
+const FOLLOW_FIELDS: OptionFields<FollowOptions> = {
+  after: { otherNames: ['from', 'since', 'position', 'afterPosition', 'fromPosition'] },
+  cursor: 'refuse',
+  signal: { otherNames: ['abortSignal'], method: 'throwIfAborted' },
+};
 
 export interface SubscribeOptions {
   readonly filter?: Filter;
@@ -51,6 +59,13 @@ export interface SubscribeOptions {
    */
   readonly onLostEvents?: (events: readonly LostEvent[]) => Promise<void> | void;
 }
+
+const SUBSCRIBE_FIELDS: OptionFields<SubscribeOptions> = {
+  filter: { otherNames: ['read', 'reads'] },
+  signal: { otherNames: ['abortSignal'], method: 'throwIfAborted' },
+  shared: 'refuse',
+  onLostEvents: 'refuse',
+};
 
 function lostEventsError(name: string, events: readonly LostEvent[]): LightconeError {
   const problem = `the store has lost ${events.length} of the events that the subscription ${name} delivered, from position ${events[0]?.position}`;
@@ -70,7 +85,9 @@ export class EventStore<E extends Event = Event> {
   #runningHandlers = 0;
   readonly #closing = new AbortController();
 
-  constructor(engine: Engine, { types, anyVersion }: EventStoreOptions<E> = {}) {
+  constructor(engine: Engine, options: EventStoreOptions<E> = {}) {
+    checkFields('EventStore', options, STORE_FIELDS);
+    const { types, anyVersion } = options;
     this.#engine = engine;
     this.#types = new KnownTypes(types, anyVersion);
     this.#states = new StateReader(engine, this.#types);
@@ -95,10 +112,10 @@ export class EventStore<E extends Event = Event> {
 
   /** Reads events, then waits for more, until the signal is aborted or the store is closed. */
   async *follow(filter: Filter = {}, options: FollowOptions = {}): AsyncGenerator<Recorded<E>, void, undefined> {
+    checkFields('follow', options, FOLLOW_FIELDS);
     const { cursor, signal } = options;
     this.#inFlight.refuseIfClosed();
     checkFilter(filter);
-    refuseMisspeltOptions(options, ['after', 'cursor', 'signal']);
     checkSpan({ after: options.after === undefined ? 0 : options.after });
     if (cursor !== undefined && options.after !== undefined)
       throw new LightconeError('LC_USAGE', 'follow got both after and cursor: leave one out', { path: 'cursor' });
@@ -132,13 +149,11 @@ export class EventStore<E extends Event = Event> {
     handler: (event: Recorded<E>, delivery: Delivery) => Promise<void> | void,
     options: SubscribeOptions = {},
   ): Promise<void> {
+    // Without `filter`, any unknown field may be a filter under another name.
+    checkFields('subscribe', options, SUBSCRIBE_FIELDS, { unknown: options?.filter === undefined ? 'refuse' : 'warn' });
     const { filter = {}, signal, shared = false, onLostEvents } = options;
     this.#subscriptions.refuseIfClosed();
     checkName(name, 'the name of a subscription');
-    // A filter under another name would be ignored.
-    const names = ['filter', 'signal', 'shared', 'onLostEvents'];
-    if (options.filter === undefined) refuseUnknownFields(options, names, 'the third argument of subscribe');
-    refuseMisspeltOptions(options, names);
     checkFilterField(options, 'filter');
     const delivered = this.#delivered.get(name) ?? new DeliveredEvents(this.#engine);
     this.#delivered.set(name, delivered);
@@ -180,7 +195,10 @@ export class EventStore<E extends Event = Event> {
 
   /** The state after the events, now or at an earlier moment: `state(account, { stream: 'ann' }, { until: noon })`. */
   state<S>(fold: Fold<S, E>, filter: Filter = {}, span: Span = {}): Promise<State<S>> {
-    return this.#inFlight.run(() => this.#states.read(fold, filter, span));
+    return this.#inFlight.run(async () => {
+      checkRules(fold);
+      return this.#states.read(fold, filter, span);
+    });
   }
 
   /**

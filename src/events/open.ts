@@ -1,9 +1,8 @@
 /** Opens a store by the name of its file, by the address of its database, or in memory. */
-import { LightconeError } from '../core/index.ts';
-import { refuseMisspeltOptions } from './check-filter.ts';
+import { checkFields, LightconeError, type OptionFields, pickFields } from '../core/index.ts';
 import type { Engine } from './engine.ts';
 import type { Event } from './event.ts';
-import { EventStore, type EventStoreOptions } from './event-store.ts';
+import { EventStore, type EventStoreOptions, STORE_FIELDS } from './event-store.ts';
 import { MemoryConnection } from './memory.ts';
 import { PostgresEngine, type PostgresOptions } from './postgres.ts';
 import { nameOf } from './postgres-session.ts';
@@ -19,7 +18,12 @@ export interface OpenOptions<E extends Event = Event> extends EventStoreOptions<
   readonly poolSize?: number;
 }
 
-const OPTIONS = ['types', 'anyVersion', 'now', 'mustExist', 'poolSize'];
+const OPEN_FIELDS: OptionFields<OpenOptions> = {
+  ...STORE_FIELDS,
+  now: 'refuse',
+  mustExist: { otherNames: ['fileMustExist'] },
+  poolSize: 'refuse',
+};
 
 const isDatabase = (where: string): boolean => /^postgres(ql)?:\/\//.test(where);
 
@@ -66,13 +70,13 @@ export const openEngine = (where: string, now: () => number = Date.now): Engine 
  * ```
  */
 export const openEventStore = <E extends Event = Event>(where: string, options: OpenOptions<E> = {}): EventStore<E> => {
-  refuseMisspeltOptions(options, OPTIONS);
+  checkFields('openEventStore', options, OPEN_FIELDS);
   const { now = Date.now, mustExist, poolSize } = options;
-  return new EventStore<E>(createEngine(where, now, { mustExist, poolSize }), options);
+  return new EventStore<E>(createEngine(where, now, { mustExist, poolSize }), pickFields(options, STORE_FIELDS));
 };
 
 /** Creates a store in memory. Its events are lost when the process ends. */
 export const memoryEventStore = <E extends Event = Event>(options: OpenOptions<E> = {}): EventStore<E> => {
-  refuseMisspeltOptions(options, OPTIONS);
-  return new EventStore<E>(new SerialEngine(new MemoryConnection(options.now ?? Date.now)), options);
+  checkFields('memoryEventStore', options, OPEN_FIELDS);
+  return new EventStore<E>(new SerialEngine(new MemoryConnection(options.now ?? Date.now)), pickFields(options, STORE_FIELDS));
 };

@@ -1,8 +1,7 @@
 /** Reads events page by page: what is stored now, or that and what comes later. */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { Alarm } from './alarm.ts';
 import { capabilitiesOf } from './capabilities.ts';
-import { refuseUnknownFields } from './check-filter.ts';
 import type { Engine, Reader } from './engine.ts';
 import type { Filter, Recorded, Span } from './event.ts';
 import { type HistoryGuard, replacedHistory } from './history.ts';
@@ -10,9 +9,11 @@ import { Pacer } from './pacer.ts';
 
 export const PAGE = 500;
 
+const SPAN_FIELDS: OptionFields<Span> = { after: 'refuse', upTo: 'refuse', afterVersion: 'refuse', upToVersion: 'refuse', until: 'refuse' };
+
 /** A limit that compares as false with everything would select no events, as if there were none. */
 export function checkSpan(span: Span): void {
-  refuseUnknownFields(span, ['after', 'upTo', 'afterVersion', 'upToVersion', 'until'], 'the span');
+  checkFields('the span', span, SPAN_FIELDS, { unknown: 'refuse' });
   for (const field of ['after', 'upTo', 'afterVersion', 'upToVersion'] as const) {
     const limit = span[field];
     if (limit !== undefined && (limit === null || Number.isNaN(Number(limit))))

@@ -2,7 +2,7 @@
  * Documents that are derived from events, for reading. Documents and progress are written in one transaction, so each event
  * counts exactly once. A new version is built from the beginning, and the old documents answer until it has caught up.
  */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { Alarm } from './alarm.ts';
 import { capabilitiesOf, extrasOf } from './capabilities.ts';
 import { checkFilterField } from './check-filter.ts';
@@ -31,6 +31,15 @@ export interface ProjectionDefinition<Document, E extends Event = Event> {
   /** Updates it in the transaction that appends the events, so that it is never behind. Appending takes longer. */
   readonly inline?: boolean;
 }
+
+const PROJECTION_FIELDS: OptionFields<ProjectionDefinition<unknown>> = {
+  name: 'refuse',
+  version: 'refuse',
+  reads: { otherNames: ['filter', 'filters'] },
+  ids: 'refuse',
+  evolve: 'refuse',
+  inline: 'refuse',
+};
 
 export interface Answer<Document> {
   readonly document: Document | undefined;
@@ -63,6 +72,7 @@ export class Projection<Document, E extends Event = Event> {
 
   /** `closing` is aborted when the store closes. */
   constructor(engine: Engine, types: KnownTypes<E>, definition: ProjectionDefinition<Document, E>, closing?: AbortSignal) {
+    checkFields('projection', definition, PROJECTION_FIELDS);
     checkName(definition.name, 'the name of a projection');
     checkFilterField(definition, 'reads');
     this.#engine = engine;

@@ -1,6 +1,6 @@
 /** An event as a row of a database: its data as JSON, and a checksum. */
 import { crc32 } from 'node:zlib';
-import { LightconeError } from '../core/index.ts';
+import { findFieldMistake, LightconeError, type OptionFields } from '../core/index.ts';
 import type { Event, Recorded } from './event.ts';
 import { checkName, type Encoded, encodeJson } from './json-value.ts';
 
@@ -53,8 +53,26 @@ class CapturedEvent implements Event {
   }
 }
 
+/** An event that was read may be appended again, with its place. */
+const EVENT_FIELDS: OptionFields<Recorded> = {
+  type: 'refuse',
+  data: { otherNames: ['payload', 'body'] },
+  tags: { otherNames: ['labels'] },
+  metadata: { otherNames: ['meta'] },
+  schema: { otherNames: ['schemaVersion'] },
+  position: 'warn',
+  stream: 'warn',
+  version: 'warn',
+  time: 'warn',
+};
+const EVENT_POLICY = { isMisplaced: (field: string) => field === 'expectedVersion' || field === 'failIfEventsMatch' };
+
 /** The caller may change the original afterwards. Throws LC_EVENT for an event that would not be read back as it is. */
-export const capture = <E extends Event>(event: E): E => new CapturedEvent(event) as Event as E;
+export function capture<E extends Event>(event: E): E {
+  const mistake = typeof event === 'object' && event !== null ? findFieldMistake('an event', event, EVENT_FIELDS, EVENT_POLICY) : null;
+  if (mistake !== null) throw new LightconeError('LC_EVENT', mistake.sentence, { path: mistake.path });
+  return new CapturedEvent(event) as Event as E;
+}
 
 const asParsed = (value: unknown): Encoded => ({ text: JSON.stringify(value), copy: value, isExact: true });
 

@@ -1,10 +1,10 @@
 /** The writing side of a store: appends with their checks, and commands. */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { capabilitiesOf, extrasOf, type WriteScope } from './capabilities.ts';
-import { checkFilter, refuseMisnamedFilter, refuseMisspeltOptions } from './check-filter.ts';
+import { checkFilter } from './check-filter.ts';
 import { COMMANDS, type Done } from './collections.ts';
 import { checkId, contentOf, digestOf, type Earlier, findEarlier, refuseReuse } from './command-ids.ts';
-import { type Decider, decideOn } from './decider.ts';
+import { checkRules, type Decider, decideOn } from './decider.ts';
 import type { Engine, Reader, Transaction } from './engine.ts';
 import type { CallerTransaction, Event, Filter, Recorded } from './event.ts';
 import type { KnownTypes } from './event-types.ts';
@@ -31,6 +31,16 @@ export interface AppendOptions {
   readonly transaction?: CallerTransaction;
 }
 
+const APPEND_FIELDS: OptionFields<AppendOptions> = {
+  expectedVersion: { otherNames: ['expectedRevision', 'expectedStreamVersion', 'version', 'revision', 'ifVersion'] },
+  condition: {
+    otherNames: ['appendCondition'],
+    fields: { failIfEventsMatch: 'refuse', after: { otherNames: ['afterPosition', 'position'] } },
+  },
+  id: { otherNames: ['idempotencyKey', 'commandId'] },
+  transaction: { otherNames: ['tx', 'trx'], method: 'query' },
+};
+
 export interface HandleOptions {
   /** The events that the decision depends on; without it, those of the stream. */
   readonly reads?: Filter;
@@ -39,6 +49,12 @@ export interface HandleOptions {
   /** See `AppendOptions`. */
   readonly transaction?: CallerTransaction;
 }
+
+export const HANDLE_FIELDS: OptionFields<HandleOptions> = {
+  reads: { otherNames: ['filter', 'filters', 'condition'] },
+  id: { otherNames: ['idempotencyKey', 'commandId'] },
+  transaction: { otherNames: ['tx', 'trx'], method: 'query' },
+};
 
 interface Append {
   readonly stream: string;
@@ -98,8 +114,8 @@ export class EventWriter<E extends Event> {
   }
 
   async append(stream: string, events: readonly E[], options: AppendOptions): Promise<readonly Recorded<E>[]> {
+    checkFields('append', options, APPEND_FIELDS);
     const { expectedVersion, condition, id, transaction } = options;
-    refuseMisspeltOptions(options, ['expectedVersion', 'condition', 'id', 'transaction']);
     checkName(stream, 'the stream');
     checkId(id);
     if (condition !== undefined) {
@@ -110,12 +126,12 @@ export class EventWriter<E extends Event> {
   }
 
   async handle<C, S>(decider: Decider<C, S, E>, command: C, stream: string, options: HandleOptions): Promise<readonly Recorded<E>[]> {
+    checkFields('handle', options, HANDLE_FIELDS);
+    checkRules(decider);
     const { reads, id, transaction: caller } = options;
-    refuseMisspeltOptions(options, ['reads', 'id', 'transaction']);
     checkName(stream, 'the stream');
     checkId(id);
     if (reads !== undefined) checkFilter(reads, 'reads');
-    else refuseMisnamedFilter(options, 'reads');
     const digest = id === undefined ? undefined : digestOf(command);
     const decide = async (transaction?: Transaction): Promise<Append | Earlier> => {
       const reader: Reader = transaction ?? this.#engine;

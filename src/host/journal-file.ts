@@ -19,7 +19,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { type HostJournal, LightconeError, Reader, type Schema, Writer } from '../core/index.ts';
+import { checkFields, type HostJournal, LightconeError, type OptionFields, Reader, type Schema, Writer } from '../core/index.ts';
 import { syncDirectorySync, writeAtomicallySync } from '../durable-write/index.ts';
 import { headerOf, type JournalDamage, lineOf, parseJournal } from './journal-format.ts';
 import { EarlierLength, isNoted, noteHeader } from './live-copies.ts';
@@ -36,6 +36,8 @@ interface Written {
   readonly text: string;
   readonly done: () => void;
 }
+
+const JOURNAL_FIELDS: OptionFields<ConstructorParameters<typeof JournalFile>[2]> = { allowLiveCopies: 'warn' };
 
 export class JournalFile {
   readonly #path: string;
@@ -71,11 +73,9 @@ export class JournalFile {
    * records that it has. That is only for nodes that may safely go back to an earlier state.
    * @throws LC_FILE
    */
-  constructor(
-    path: string,
-    failed: (error: LightconeError) => void,
-    { allowLiveCopies = false }: { readonly allowLiveCopies?: boolean } = {},
-  ) {
+  constructor(path: string, failed: (error: LightconeError) => void, options: { readonly allowLiveCopies?: boolean } = {}) {
+    checkFields('JournalFile', options, JOURNAL_FIELDS);
+    const { allowLiveCopies = false } = options;
     this.#allowLiveCopies = allowLiveCopies;
     this.#path = path;
     this.#failed = failed;

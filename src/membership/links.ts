@@ -4,7 +4,7 @@
  */
 import { createSocket, type Socket as Datagrams } from 'node:dgram';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { LightconeError, type NodeId, type Schema } from '../core/index.ts';
+import { checkFields, LightconeError, type NodeId, type OptionFields, type Schema } from '../core/index.ts';
 import { type Address, addressOf, nodeAt, reaches } from './address.ts';
 import { PacketForm, type Refusal } from './packet.ts';
 
@@ -33,6 +33,17 @@ export interface LinkOptions<M> extends Address {
   named?(message: M): readonly NodeId[];
   receive(from: NodeId, message: M): void;
 }
+
+const LINK_FIELDS: OptionFields<LinkOptions<unknown>> = {
+  host: 'refuse',
+  port: 'refuse',
+  schema: 'refuse',
+  group: 'refuse',
+  key: 'refuse',
+  lossPercent: 'warn',
+  named: 'refuse',
+  receive: 'refuse',
+};
 
 export class Links<M> {
   readonly id: NodeId;
@@ -71,6 +82,7 @@ export class Links<M> {
 
   /** `port` 0: any free one. @throws LC_ENVIRONMENT if it is taken */
   static async open<M>(options: LinkOptions<M>): Promise<Links<M>> {
+    checkFields('Links.open', options, LINK_FIELDS);
     const { host, port } = options;
     const server = createServer({ allowHalfOpen: false });
     server.maxConnections = MOST_CONNECTIONS;

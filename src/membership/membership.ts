@@ -1,7 +1,17 @@
 /** A member of a group of processes that find each other by gossip, and notice who is gone (`protocols/gossip`). */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { copyValue, decodeValue, encodeValue, LightconeError, NodeHost, type NodeId, nearest, type Value } from '../core/index.ts';
+import {
+  checkFields,
+  copyValue,
+  decodeValue,
+  encodeValue,
+  LightconeError,
+  NodeHost,
+  type NodeId,
+  type OptionFields,
+  type Value,
+} from '../core/index.ts';
 import { SystemClock } from '../host/index.ts';
 import {
   defaultSwimConfig,
@@ -20,7 +30,7 @@ import { Links, type ProbeResult } from './links.ts';
 import { NOT_OPEN } from './map-holders.ts';
 import type { Refusal } from './packet.ts';
 import { deadlineOf, isRefusal, POLL_MS, READY_MS, type ReadyOptions, seedsError } from './readiness.ts';
-import { SharedMap, type SharedMapOptions } from './shared-map.ts';
+import { MAP_FIELDS, SharedMap, type SharedMapOptions } from './shared-map.ts';
 import { checkedTags, withOffers } from './tags.ts';
 
 export interface GroupMember {
@@ -54,33 +64,20 @@ export interface JoinOptions {
   onChange?(member: GroupMember): void;
 }
 
+const JOIN_FIELDS: OptionFields<JoinOptions> = {
+  seeds: { otherNames: ['peers'] },
+  host: 'refuse',
+  port: 'refuse',
+  group: { otherNames: ['cluster'] },
+  key: { otherNames: ['secret', 'password', 'token', 'sharedKey', 'sharedSecret', 'secretKey', 'encryptionKey', 'psk'] },
+  tags: 'refuse',
+  times: { fields: { periodUs: 'refuse', gossipUs: 'refuse', exchangeUs: 'refuse' } },
+  lossPercent: 'refuse',
+  onChange: 'refuse',
+};
+
 /** With a copy of the tags, which the application may change. */
 const shown = ({ id, status, tags }: Member): GroupMember => ({ address: addressText(id), status, tags: decodeValue(encodeValue(tags)) });
-
-const JOIN_OPTIONS = ['seeds', 'host', 'port', 'group', 'key', 'tags', 'times', 'lossPercent', 'onChange'];
-const MAP_OPTIONS = ['lattice', 'file', 'onChange'];
-
-/** The value of one option in place of all would be ignored. It is not printed, because it may be the key. */
-function describeBareValue(options: unknown): string | null {
-  if (typeof options !== 'object') return `of type ${typeof options}`;
-  if (options === null) return 'null';
-  if (Array.isArray(options)) return 'a list';
-  if (options instanceof Promise) return 'a promise';
-  return 'join' in options && 'change' in options ? 'a lattice' : null;
-}
-
-/** Options may have fields of the application, so only a field that resembles a missing option is refused. */
-function refuseMisspeltOptions(options: object, names: readonly string[]): void {
-  const bare = describeBareValue(options);
-  if (bare !== null)
-    throw new LightconeError('LC_USAGE', `options is ${bare}: use an object with ${names.join(', ')}`, { path: 'options' });
-  for (const field of Object.keys(options).filter((field) => !names.includes(field))) {
-    const missing = names.filter((name) => !(name in options));
-    const alike = missing.filter((name) => name.slice(0, 2) === field.slice(0, 2).toLowerCase());
-    const meant = /^(path|filename|filepath)$/i.test(field) && missing.includes('file') ? 'file' : nearest(field, alike);
-    if (meant !== null) throw new LightconeError('LC_USAGE', `the field "${field}" would be ignored: name it "${meant}"`, { path: field });
-  }
-}
 
 const LEAVE_MS = 2000;
 const TICK_MS = 10;
@@ -156,8 +153,8 @@ export class Membership {
 
   /** Joins the group of the seeds, or starts one. It does not wait for their answer: `ready` does. @throws LC_USAGE, LC_ENVIRONMENT */
   static async join(options: JoinOptions = {}): Promise<Membership> {
+    checkFields('Membership.join', options, JOIN_FIELDS);
     const { port = 0, group = 'lightcone', key, times, lossPercent = 0, onChange } = options;
-    refuseMisspeltOptions(options, JOIN_OPTIONS);
     const tags = checkedTags(options.tags ?? null);
     const { host, seeds } = await addressesOf(options);
     let member: Membership | null = null;
@@ -233,8 +230,8 @@ export class Membership {
 
   /** Opens a shared map. Members share a map if they open it with the same name and lattice. @throws LC_USAGE, LC_FILE, LC_CLOSED */
   map(name: string, options: SharedMapOptions = {}): SharedMap {
+    checkFields('map', options, MAP_FIELDS);
     this.#assertOpen();
-    refuseMisspeltOptions(options, MAP_OPTIONS);
     if (typeof copyValue(name, 'name') !== 'string')
       throw new LightconeError('LC_USAGE', `the name of a map is a text, not ${JSON.stringify(name)}`, {});
     if (this.#maps.has(name)) throw new LightconeError('LC_USAGE', `the map ${JSON.stringify(name)} is open already`, { name });

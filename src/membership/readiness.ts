@@ -1,5 +1,5 @@
 /** What `ready` of a member and of a map have in common, and why a member has not heard from its seeds. */
-import { LightconeError, type NodeId } from '../core/index.ts';
+import { checkFields, LightconeError, type NodeId, type OptionFields } from '../core/index.ts';
 import { addressText } from './address.ts';
 import type { ProbeResult } from './links.ts';
 
@@ -8,11 +8,15 @@ export interface ReadyOptions {
   readonly timeoutMs?: number;
 }
 
+const READY_FIELDS: OptionFields<ReadyOptions> = { timeoutMs: 'warn' };
+
 export const READY_MS = 10_000;
 export const POLL_MS = 10;
 
 /** On the clock of `performance.now`. @throws LC_USAGE */
-export function deadlineOf({ timeoutMs = READY_MS }: ReadyOptions): number {
+export function deadlineOf(options: ReadyOptions): number {
+  checkFields('ready', options, READY_FIELDS);
+  const { timeoutMs = READY_MS } = options;
   if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0))
     throw new LightconeError('LC_USAGE', `timeoutMs is ${String(timeoutMs)}: use a number of milliseconds from 0`, { path: 'timeoutMs' });
   return performance.now() + timeoutMs;

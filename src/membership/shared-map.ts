@@ -1,7 +1,18 @@
 /** A map that the members of a group share. Each answers from its own copy, and changes reach the others by gossip. */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { copyValue, decodeValue, encodeValue, type HostJournal, LightconeError, NodeHost, type NodeId, type Value } from '../core/index.ts';
+import {
+  checkFields,
+  copyValue,
+  decodeValue,
+  encodeValue,
+  type HostJournal,
+  LightconeError,
+  NodeHost,
+  type NodeId,
+  type OptionFields,
+  type Value,
+} from '../core/index.ts';
 import { JournalFile, SystemClock } from '../host/index.ts';
 import {
   type Entry,
@@ -26,6 +37,12 @@ export interface SharedMapOptions {
   /** Called for each change, local or remote. */
   onChange?(key: string, value: Value): void;
 }
+
+export const MAP_FIELDS: OptionFields<SharedMapOptions> = {
+  lattice: { method: 'join' },
+  file: { otherNames: ['path', 'filename', 'filePath', 'dir', 'directory', 'folder', 'dataDir', 'journal', 'journalFile', 'storage'] },
+  onChange: 'refuse',
+};
 
 /** What a map needs of its group. */
 export interface MapLinks {
@@ -100,7 +117,9 @@ export class SharedMap {
   #ended: LightconeError | null = null;
 
   /** `Membership.map` makes one. @throws LC_FILE */
-  constructor(links: MapLinks, { lattice = newestWriteBy(Date.now), file, onChange }: SharedMapOptions) {
+  constructor(links: MapLinks, options: SharedMapOptions) {
+    checkFields('SharedMap', options, MAP_FIELDS);
+    const { lattice = newestWriteBy(Date.now), file, onChange } = options;
     this.#links = links;
     this.#lattice = lattice;
     this.#file = file === undefined ? null : new JournalFile(file, (error) => this.#writeFailed(error), { allowLiveCopies: true });

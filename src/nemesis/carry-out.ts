@@ -3,7 +3,7 @@
  * when a fault begins, and faults may overlap. Each change is verified and then reported as a fault record. At the end,
  * also after an abort or an error, all faults are removed.
  */
-import { LightconeError, type Value } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields, type Value } from '../core/index.ts';
 import { type Fault, type FaultKind, faultTargets, type Link, resolveFault, targetResolver } from '../scenario/index.ts';
 import { ActiveLinkFaults, isLinkFault, type LinkFault } from './active-link-faults.ts';
 import { refuseUnsupported, type SystemHooks, supportedFaults, unsupported } from './capabilities.ts';
@@ -76,6 +76,25 @@ export interface CarryOutOptions {
   /** The log file for helper programs. */
   readonly logFile: string;
 }
+
+const CARRY_OUT_FIELDS: OptionFields<CarryOutOptions> = {
+  faults: 'refuse',
+  nodes: 'refuse',
+  clients: 'refuse',
+  links: 'refuse',
+  peerLinks: 'refuse',
+  processes: 'refuse',
+  system: 'refuse',
+  capabilities: 'refuse',
+  leader: 'refuse',
+  clock: 'refuse',
+  durationMs: 'refuse',
+  beforeHeal: 'refuse',
+  record: 'refuse',
+  note: 'warn',
+  signal: { otherNames: ['abortSignal'], method: 'throwIfAborted' },
+  logFile: 'refuse',
+};
 
 export interface ScheduleResult {
   /** The faults that began, with names instead of symbolic targets. This schedule can be repeated. */
@@ -311,6 +330,7 @@ class Schedule {
  * fault is left out, a note gives the reason.
  */
 export async function carryOut(options: CarryOutOptions): Promise<ScheduleResult> {
+  checkFields('carryOut', options, CARRY_OUT_FIELDS);
   const { faults, system, links, capabilities, note } = options;
   const lacks: readonly FaultKind[] = [...(links.lacks ?? []), ...(links.reset === undefined ? (['reset'] as const) : [])];
   const possibleHere = supportedFaults(system).filter((kind) => !lacks.includes(kind));

@@ -3,6 +3,7 @@
  * processes are ended in every case. Every directed link is independent: messages from `a` to `b` can be cut, delayed or
  * lost while those from `b` to `a` arrive.
  */
+import type { OptionFields } from '../core/index.ts';
 export interface Address {
   readonly host: string;
   readonly port: number;
@@ -21,6 +22,15 @@ export interface LinkCondition {
   /** Delay of the end or reset of a connection, compared with its data. */
   readonly closeDelayMs?: number;
 }
+
+export const CONDITION_FIELDS: OptionFields<LinkCondition> = {
+  cut: 'refuse',
+  delayMs: 'refuse',
+  lossRate: { otherNames: ['loss'] },
+  bytesPerSecond: 'refuse',
+  halfOpen: 'refuse',
+  closeDelayMs: 'refuse',
+};
 
 /** The faults of a scenario that affect links. */
 export const linkFaults = ['partition', 'loss', 'delay', 'bandwidth', 'half-open', 'slow-close', 'reset'] as const;
@@ -42,6 +52,15 @@ export interface OpenLink {
    */
   readonly patienceMs?: number;
 }
+
+export const LINK_FIELDS: OptionFields<OpenLink> = {
+  from: 'refuse',
+  to: 'refuse',
+  target: 'refuse',
+  service: 'refuse',
+  protocol: 'refuse',
+  patienceMs: 'refuse',
+};
 
 export interface Links {
   /** The link faults that this implementation does not support. Absent: it supports all. */
@@ -93,6 +112,16 @@ export interface SpawnOptions {
   /** The file to which the output is appended. */
   readonly logFile: string;
 }
+
+export const SPAWN_FIELDS: OptionFields<SpawnOptions> = {
+  owner: 'refuse',
+  command: 'refuse',
+  args: 'refuse',
+  cwd: 'refuse',
+  env: { otherNames: ['environment'] },
+  user: { otherNames: ['uid', 'username'] },
+  logFile: 'refuse',
+};
 
 export interface ManagedProcess {
   readonly owner: string;

@@ -8,8 +8,8 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LightconeError } from '../core/index.ts';
-import type { ManagedProcess, Processes, SpawnOptions } from './contract.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
+import { type ManagedProcess, type Processes, SPAWN_FIELDS, type SpawnOptions } from './contract.ts';
 import { OWNER_VARIABLE, pidFolder, RUN_VARIABLE, removePidFile, writeHostFile, writePidFile } from './pid-files.ts';
 import {
   allProcesses,
@@ -31,6 +31,8 @@ export interface ProcessesOptions {
   /** Must be unique among all runs, including earlier ones. */
   readonly runId?: string;
 }
+
+const PROCESSES_FIELDS: OptionFields<ProcessesOptions> = { directory: 'refuse', runId: 'warn' };
 
 export interface RunProcesses extends Processes {
   readonly runId: string;
@@ -109,6 +111,7 @@ class RunProcessTable implements RunProcesses {
   }
 
   async spawn(options: SpawnOptions): Promise<ManagedProcess> {
+    checkFields('spawn', options, SPAWN_FIELDS);
     const { owner, command, args, cwd, env = {}, user, logFile } = options;
     const ids = userIds(user);
     this.#watch();
@@ -265,4 +268,7 @@ function cannotStart({ command, owner, cwd }: SpawnOptions, error: unknown): Lig
 }
 
 /** The processes of one run. Requires /proc. */
-export const managedProcesses = (options: ProcessesOptions): RunProcesses => new RunProcessTable(options);
+export const managedProcesses = (options: ProcessesOptions): RunProcesses => {
+  checkFields('managedProcesses', options, PROCESSES_FIELDS);
+  return new RunProcessTable(options);
+};

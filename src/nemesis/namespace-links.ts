@@ -12,8 +12,19 @@ import { writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { LightconeError } from '../core/index.ts';
-import type { Address, LinkCondition, LinkFaultKind, Links, ManagedProcess, OpenLink, Processes, SpawnOptions } from './contract.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
+import {
+  type Address,
+  CONDITION_FIELDS,
+  LINK_FIELDS,
+  type LinkCondition,
+  type LinkFaultKind,
+  type Links,
+  type ManagedProcess,
+  type OpenLink,
+  type Processes,
+  type SpawnOptions,
+} from './contract.ts';
 import { nodeOfOwner, userIds } from './managed-processes.ts';
 import type { AgentOrder, AgentReport } from './namespace-agent.ts';
 import {
@@ -67,6 +78,8 @@ export interface NamespaceOptions {
   readonly nodes: readonly string[];
   readonly processes: Processes;
 }
+
+const NAMESPACE_FIELDS: OptionFields<NamespaceOptions> = { nodes: 'refuse', processes: 'refuse' };
 
 /** Nodes must be started through `processes`, which puts each process into the network of its node. */
 export interface NamespaceNetwork {
@@ -167,7 +180,13 @@ class NamespaceLinks implements Links {
   }
 
   /** The real address of `to`, which is the same for all senders. The kernel distinguishes them. */
-  async open({ to, target: { port }, protocol = 'tcp' }: OpenLink): Promise<Address> {
+  async open(link: OpenLink): Promise<Address> {
+    checkFields('open', link, LINK_FIELDS);
+    const {
+      to,
+      target: { port },
+      protocol = 'tcp',
+    } = link;
     const agent = this.#agents.get(to);
     if (agent === undefined) throw new LightconeError('LC_SCENARIO_NODE', `there is no node ${JSON.stringify(to)}`, { node: to });
     const { index } = agent;
@@ -183,6 +202,7 @@ class NamespaceLinks implements Links {
   }
 
   async set(from: string, to: string, condition: LinkCondition): Promise<void> {
+    checkFields('set', condition, CONDITION_FIELDS);
     const { cut: _cut, lossRate: _lossRate, ...impossible } = condition;
     const [other] = Object.entries(impossible).flatMap(([what, value]) => (value === undefined ? [] : [what]));
     if (other !== undefined)
@@ -275,7 +295,9 @@ function processesInside(processes: Processes, links: NamespaceLinks): Processes
  * Works only inside a process started by `namespaceCommand`. Clients reach a service at the address from `open`.
  * Observers reach it on loopback, bypassing the links.
  */
-export async function namespaceNetwork({ nodes, processes }: NamespaceOptions): Promise<NamespaceNetwork> {
+export async function namespaceNetwork(options: NamespaceOptions): Promise<NamespaceNetwork> {
+  checkFields('namespaceNetwork', options, NAMESPACE_FIELDS);
+  const { nodes, processes } = options;
   const outside = Object.values(networkInterfaces()).some((addresses) => addresses?.some(({ internal }) => !internal));
   if (!insideNamespace() || outside)
     throw new LightconeError(

@@ -3,8 +3,16 @@
  * side. The data pass through a separate thread (`proxy-thread.ts`), which ends with our process.
  */
 import { Worker } from 'node:worker_threads';
-import { LightconeError } from '../core/index.ts';
-import type { Address, LinkCondition, Links, LinkTraffic, OpenLink } from './contract.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
+import {
+  type Address,
+  CONDITION_FIELDS,
+  LINK_FIELDS,
+  type LinkCondition,
+  type Links,
+  type LinkTraffic,
+  type OpenLink,
+} from './contract.ts';
 import type { AnswerMessage, OrderAnswer, OrderMessage, ProxyOrder, ProxyStart } from './proxy-orders.ts';
 import { siblingModule } from './sibling-module.ts';
 
@@ -19,6 +27,8 @@ export interface ProxyOptions {
   readonly seed?: number;
   readonly processes?: SocketOwners;
 }
+
+const PROXY_FIELDS: OptionFields<ProxyOptions> = { seed: 'refuse', processes: 'refuse' };
 
 export interface ProxyLinks extends Links {
   /** The traffic so far. It shows whether a system uses its links. */
@@ -62,6 +72,7 @@ class ThreadLinks implements ProxyLinks {
   }
 
   async open(link: OpenLink): Promise<Address> {
+    checkFields('open', link, LINK_FIELDS);
     const { from, to, target, service, protocol, patienceMs } = link;
     const plain: OpenLink = {
       from,
@@ -75,6 +86,7 @@ class ThreadLinks implements ProxyLinks {
   }
 
   async set(from: string, to: string, condition: LinkCondition): Promise<void> {
+    checkFields('set', condition, CONDITION_FIELDS);
     await this.#order({ do: 'set', from, to, condition });
   }
 
@@ -146,6 +158,7 @@ class ThreadLinks implements ProxyLinks {
 
 /** Creates links with a proxy of their own. Close them when the run is over. If our process dies, they close too. */
 export async function proxyLinks(options: ProxyOptions = {}): Promise<ProxyLinks> {
+  checkFields('proxyLinks', options, PROXY_FIELDS);
   const links = new ThreadLinks(options);
   await links.heal();
   return links;

@@ -2,7 +2,7 @@
  * How often a read finds the newest write some time after it was acknowledged, from how long messages take: the model WARS
  * of Bailis et al. 2012 (probabilistically bounded staleness), by simulation.
  */
-import { Random } from '../core/index.ts';
+import { checkFields, type OptionFields, Random } from '../core/index.ts';
 
 /** Draws how long a message takes, in milliseconds. */
 export type MessageTime = (random: Random) => number;
@@ -29,6 +29,16 @@ export interface ReadAfterWrite {
   readonly versions?: number;
   readonly trials?: number;
 }
+
+const QUESTION_FIELDS: OptionFields<ReadAfterWrite> = {
+  nodes: 'refuse',
+  reads: 'refuse',
+  writes: 'refuse',
+  times: 'refuse',
+  afterMs: 'refuse',
+  versions: 'refuse',
+  trials: 'refuse',
+};
 
 const TRIALS = 100_000;
 
@@ -59,6 +69,7 @@ export const publishedTimes = {
 
 /** The share of the reads that see the newest write, or one of the newest `versions`. */
 export function freshShare(question: ReadAfterWrite): number {
+  checkFields('freshShare', question, QUESTION_FIELDS);
   const { trials = TRIALS } = question;
   const random = new Random(1, 'read-after-write');
   let fresh = 0;

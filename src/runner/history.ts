@@ -4,6 +4,7 @@
  */
 import { stat } from 'node:fs/promises';
 import {
+  BUDGET_LIMIT_FIELDS,
   type Budget,
   type BudgetLimits,
   bank,
@@ -32,7 +33,7 @@ import {
   tested,
   untested,
 } from '../checkers/index.ts';
-import { LightconeError, type Value } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields, type Value } from '../core/index.ts';
 import { type CheckOutcome, evidenceOf, type HistoryReport, overall, skippedChecks } from '../report/index.ts';
 import { type TimeUnit, type TraceFormat, TraceReader, type TraceView } from '../trace/index.ts';
 import { openHistory } from './history-input.ts';
@@ -80,6 +81,24 @@ export interface CheckHistoryOptions {
   readonly rerun?: string;
 }
 
+const HISTORY_FIELDS: OptionFields<CheckHistoryOptions> = {
+  path: { otherNames: ['file'] },
+  format: 'refuse',
+  keyed: 'refuse',
+  model: 'refuse',
+  failedCasCompared: 'refuse',
+  timeUnit: { otherNames: ['unit'] },
+  initial: { otherNames: ['initialValue'] },
+  level: { otherNames: ['isolation', 'isolationLevel'] },
+  negativeBalances: 'refuse',
+  budget: { fields: BUDGET_LIMIT_FIELDS },
+  keepMessages: 'warn',
+  progress: 'warn',
+  stopped: 'refuse',
+  nowMs: 'warn',
+  rerun: 'warn',
+};
+
 /**
  * Further checkers for a trace with beliefs. Convergence is left out: in a record that ends early, nodes seem to
  * disagree.
@@ -93,6 +112,7 @@ const weakerCheckers: readonly Checker[] = [sessions];
 
 /** Throws LC_FILE, LC_TRACE_..., LC_HISTORY_..., and LC_USAGE for an unknown model. */
 export async function checkHistory(options: CheckHistoryOptions): Promise<HistoryReport> {
+  checkFields('checkHistory', options, HISTORY_FIELDS);
   const { path, nowMs = () => performance.now() } = options;
   // A wrong name is said before minutes of reading.
   if (options.model !== undefined && !Object.hasOwn(modelCheckers, options.model)) modelNamed(options.model);

@@ -2,6 +2,7 @@
  * Searches seed by seed for a violation, then shrinks the failure. Between seeds the caller may show progress or stop.
  * The portfolio of runs and its budget come from the simulator.
  */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import {
   type CampaignOptions,
   type CampaignResult,
@@ -15,6 +16,8 @@ import {
   type ReplayFile,
   type RunResult,
   runSeed,
+  SEED_RANGE_FIELDS,
+  SHRINK_FIELDS,
   type ShrinkOptions,
   type Subject,
   shrink,
@@ -28,8 +31,11 @@ export interface SearchOptions extends Omit<CampaignOptions, 'keepGoing'> {
   readonly onSeed?: (sofar: CampaignResult) => boolean | undefined | Promise<boolean | undefined>;
 }
 
+const SEARCH_FIELDS: OptionFields<SearchOptions> = { ...SEED_RANGE_FIELDS, turn: 'refuse', onSeed: 'refuse' };
+
 /** The asynchronous form of `campaign`. It ends at the first violation. */
 export async function search(options: SearchOptions): Promise<JudgedCampaign> {
+  checkFields('search', options, SEARCH_FIELDS);
   const { seeds, firstSeed = 1, onSeed, onRun, turn = async (work) => work() } = options;
   let total = noResults(options.subject);
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
@@ -69,6 +75,7 @@ export function makeSmall(
   options: ShrinkOptions = {},
   fails?: (result: RunResult) => boolean,
 ): SmallFailure {
+  checkFields('makeSmall', options, SHRINK_FIELDS);
   const { replay, attempts, operations } = shrink(subject, failure.replay, fails, options);
   return {
     replay,

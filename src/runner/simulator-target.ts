@@ -1,10 +1,18 @@
 /** Lets the validation suite test a simulated cluster. */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import type { Subject } from '../simulation/index.ts';
 import { delayMs, runScenario, syncMs } from '../simulation/index.ts';
 import type { Timing, ValidationTarget } from './validate/index.ts';
 
 /** The timing of the built-in Raft with its default settings. */
 const raftTiming = { heartbeatMs: 50, electionTimeoutMaxMs: 600 };
+
+const TIMING_FIELDS: OptionFields<Timing> = {
+  delayMaxMs: 'refuse',
+  heartbeatMs: 'refuse',
+  electionTimeoutMaxMs: 'refuse',
+  syncMaxMs: 'refuse',
+};
 
 /**
  * `subject` on `nodes` simulated nodes `node-1`, `node-2`, ...
@@ -18,6 +26,7 @@ export function simulatorTarget(
   tolerates: 'crashes' | 'lies',
   timing: Partial<Timing> = {},
 ): ValidationTarget {
+  checkFields('simulatorTarget', timing, TIMING_FIELDS);
   return {
     name: `${subject.name} (simulated, ${nodes} nodes)`,
     scenarioTarget: subject.name,

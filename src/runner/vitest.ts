@@ -2,7 +2,7 @@
  * `lightcone/vitest`: runs a real system within a test. It works with any test runner: if the verdict is not the
  * expected one, it throws an error whose message is the report.
  */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import type { Scenario } from '../scenario/index.ts';
 import type { System } from '../systems/index.ts';
 import { workloadNamed } from '../workloads/index.ts';
@@ -23,6 +23,14 @@ export interface CheckSystemOptions {
   readonly expect?: 'pass' | 'violation';
 }
 
+const CHECK_FIELDS: OptionFields<CheckSystemOptions> = {
+  nodes: 'refuse',
+  durationMs: 'refuse',
+  seed: 'refuse',
+  root: 'warn',
+  expect: { otherNames: ['expected'] },
+};
+
 /**
  * Runs a real system under a scenario and checks it, in any test runner. Throws LC_ENVIRONMENT if the system does not start, and an
  * Error with the report if the verdict is not the expected one.
@@ -41,6 +49,7 @@ export async function checkSystem(
   scenario: Scenario | string = 'default',
   options: CheckSystemOptions = {},
 ): Promise<SystemReport & WithCrashes> {
+  checkFields('checkSystem', options, CHECK_FIELDS);
   const rerun = commandOfTest(callersOf(checkSystem));
   const [least, most] = system.capabilities.nodes;
   const { nodes = Math.min(most, Math.max(least, 3)), durationMs = 10_000, seed = 1, root = process.cwd(), expect = 'pass' } = options;

@@ -9,7 +9,7 @@ export {
 export { drawLiarPlan, LEAST_STEPS, LIAR_STEPS } from './adversaries/liar-plan.ts';
 export { defineProtocol, type ExploredWorld, type Making, type ProtocolSpec } from './definition/define-protocol.ts';
 export { descriptions } from './definition/descriptions.ts';
-export type { KnownBug } from './definition/known-bug.ts';
+export { type KnownBug, PART_FIELDS } from './definition/known-bug.ts';
 export {
   type ComparedProtocol,
   comparedTimes,
@@ -86,6 +86,7 @@ export {
   joinResults,
   noResults,
   runSeed,
+  SEED_RANGE_FIELDS,
   type SeedResults,
 } from './search/campaign.ts';
 export { concludeCampaign, evidenceIn, namesFaults } from './search/campaign-evidence.ts';
@@ -99,7 +100,7 @@ export {
   storyOf,
 } from './search/failure-story.ts';
 export { type Catch, type Hunt, type HuntBudget, hunt, huntBudget, type Quarry } from './search/hunt.ts';
-export { failsAlike, type ShrinkOptions, type Shrunk, shrink } from './search/shrink.ts';
+export { failsAlike, SHRINK_FIELDS, type ShrinkOptions, type Shrunk, shrink } from './search/shrink.ts';
 export type { Director } from './world/director.ts';
 export { namesOf } from './world/names.ts';
 export type { Observer, OperationHalf, Payload, WatchedWorld } from './world/observer.ts';

@@ -1,5 +1,7 @@
 /** Who may use a sync server. Whoever is let in can read and change all data of the replica. */
+
 import type { IncomingMessage } from 'node:http';
+import { checkFields, type OptionFields, pickFields } from '../core/index.ts';
 import { callSafely, logError } from './errors.ts';
 
 /** Who may connect to a sync server. Whoever is let in can read and change all data of the replica. */
@@ -17,6 +19,38 @@ export interface ServerOptions {
   readonly onError?: (error: unknown) => void;
 }
 
+const SERVER_FIELDS: OptionFields<ServerOptions> = {
+  origins: { otherNames: ['allowedOrigins', 'allowOrigins', 'cors'] },
+  authorize: {
+    otherNames: [
+      'auth',
+      'authenticate',
+      'authentication',
+      'authorization',
+      'authorisation',
+      'authorizeRequest',
+      'onAuth',
+      'onAuthorize',
+      'onAuthenticate',
+      'isAuthorized',
+      'isAllowed',
+      'allow',
+      'allowRequest',
+      'verifyClient',
+      'verify',
+      'accept',
+      'access',
+      'checkAccess',
+      'guard',
+      'token',
+      'secret',
+      'password',
+    ],
+  },
+  maxBytes: { otherNames: ['maxPayload'] },
+  onError: 'warn',
+};
+
 export interface Refusal {
   readonly status: number;
   readonly reason: string;
@@ -26,9 +60,18 @@ const MAX_BYTES = 64 * 1024 * 1024;
 
 export type ServerSettings = ServerOptions & { readonly maxBytes: number };
 
-/** A number is `maxBytes`. */
-export const settingsOf = (options: ServerOptions | number): ServerSettings =>
-  typeof options === 'number' ? { maxBytes: options } : { ...options, maxBytes: options.maxBytes ?? MAX_BYTES };
+/** A number is `maxBytes`. `place` names the caller. Throws LC_USAGE. */
+export function settingsOf(place: string, options: ServerOptions | number): ServerSettings {
+  if (typeof options === 'number') return { maxBytes: options };
+  checkFields(place, options, SERVER_FIELDS);
+  const { authorize, maxBytes, ...rest } = pickFields(options, SERVER_FIELDS);
+  // The hook may be a method of a class.
+  return {
+    ...rest,
+    maxBytes: maxBytes ?? MAX_BYTES,
+    ...(authorize !== undefined && { authorize: (request) => authorize.call(options, request) }),
+  };
+}
 
 export const reportError = ({ onError = logError }: ServerOptions, error: unknown): void => callSafely(onError, error);
 

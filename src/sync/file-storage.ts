@@ -5,7 +5,7 @@
 import { existsSync, statSync, writeSync } from 'node:fs';
 import { type FileHandle, open, readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { FileLock } from '../file-lock/index.ts';
 import { keepDamaged, replaceFile, resolveLinks } from './durable-files.ts';
 import { isDiskFull, logError, storageError } from './errors.ts';
@@ -16,6 +16,8 @@ interface FileOptions {
   /** Opens a damaged file with the records before the damage. The original is kept beside it. */
   readonly salvage?: boolean;
 }
+
+const FILE_FIELDS: OptionFields<FileOptions> = { salvage: 'warn' };
 
 /** How the open files end if the process exits without `close`. */
 const atExit = new Set<() => void>();
@@ -212,4 +214,7 @@ class FileStorage implements Storage {
 }
 
 /** For `SavedReplica.open`, in Node.js. */
-export const fileStorage = (path: string, options: FileOptions = {}): Storage => new FileStorage(path, options);
+export const fileStorage = (path: string, options: FileOptions = {}): Storage => {
+  checkFields('fileStorage', options, FILE_FIELDS);
+  return new FileStorage(path, options);
+};

@@ -49,7 +49,7 @@ export async function answerHttp(
   response: ServerResponse,
   options: ServerOptions | number = {},
 ): Promise<void> {
-  const settings = settingsOf(options);
+  const settings = settingsOf('answerHttp', options);
   const end = (status: number, body: string | Uint8Array): void => {
     // The application may have answered meanwhile, for example after a timeout.
     if (response.headersSent) return;

@@ -1,5 +1,5 @@
 /** Exchanges over HTTP: a device asks when it wants to, and the server needs nothing but this one address. */
-import { hideSecrets, LightconeError } from '../core/index.ts';
+import { checkFields, hideSecrets, LightconeError, type OptionFields } from '../core/index.ts';
 import { joinBytes } from './chunks.ts';
 import type { Connects } from './connects.ts';
 import { describeError, redactUrls } from './errors.ts';
@@ -11,11 +11,15 @@ export interface HttpOptions {
   readonly signal?: AbortSignal;
 }
 
+const HTTP_FIELDS: OptionFields<HttpOptions> = { headers: { otherNames: ['authorization', 'cookie'] }, signal: 'warn' };
+
 /**
  * Exchanges changes with a server that uses `answerHttp`. Throws LC_ENVIRONMENT if the server cannot be reached, and LC_DELTA if
  * it refuses. It is safe to try again. Errors show neither the login and query of the URL nor the values of `headers`.
  */
-export async function exchangeOverHttp(url: string, store: Connects, { headers = {}, signal }: HttpOptions = {}): Promise<void> {
+export async function exchangeOverHttp(url: string, store: Connects, options: HttpOptions = {}): Promise<void> {
+  checkFields('exchangeOverHttp', options, HTTP_FIELDS);
+  const { headers = {}, signal } = options;
   // In a browser the URL may be relative.
   const base = (globalThis as { readonly location?: { readonly href: string } }).location?.href;
   if (!URL.canParse(url, base)) throw new LightconeError('LC_ENVIRONMENT', 'the address cannot be reached: it is not a valid URL');

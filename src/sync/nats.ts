@@ -3,7 +3,9 @@
  * each change once, however many listen, and after days offline reads on where it stopped. From time to time a whole state
  * takes the place of the changes before it.
  */
+
 import type { NatsConnection } from '@nats-io/transport-node';
+import { checkFields, type OptionFields } from '../core/index.ts';
 import { type Connects, isClosedStore } from './connects.ts';
 import { callSafely } from './errors.ts';
 import { NatsSession } from './nats-session.ts';
@@ -15,6 +17,8 @@ export interface NatsOptions {
   /** Called when a change is refused, or the server is unavailable. */
   readonly onTrouble?: (error: Error) => void;
 }
+
+const NATS_FIELDS: OptionFields<NatsOptions> = { everyMessages: 'warn', onTrouble: 'warn' };
 
 export interface NatsLink {
   close(): Promise<void>;
@@ -29,6 +33,7 @@ const MAX_PAYLOAD = 1_000_000;
 
 /** Exchanges changes with all others on the subject until it is closed, also after the server was away. It needs JetStream (`nats-server -js`). */
 export function replicateOverNats(connection: NatsConnection, subject: string, store: Connects, options: NatsOptions = {}): NatsLink {
+  checkFields('replicateOverNats', options, NATS_FIELDS);
   const { everyMessages = 10_000 } = options;
   const onTrouble = (error: unknown): void => callSafely(options.onTrouble, error as Error);
   let session: NatsSession | null = null;

@@ -3,7 +3,7 @@
  * saved. So a crash loses only what nobody else has seen, and after days offline only what is missing is sent. Each `open` writes
  * under a new name, because no storage can tell whether it was copied or restored from a backup.
  */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields, pickFields } from '../core/index.ts';
 import { type Change, type Link, type Replicated, Replication, type ReplicationOptions } from '../crdt/index.ts';
 import { type Connects, markClosed, randomName, reportLinkEnd } from './connects.ts';
 import { isCallbackError, isCleanFailure, logError } from './errors.ts';
@@ -28,6 +28,8 @@ export interface SavedOptions extends Omit<ReplicationOptions, 'name' | 'onRecor
   /** Has no effect: a copy or a restored backup opens like any other storage. */
   readonly isCopy?: boolean;
 }
+
+const SAVED_FIELDS: OptionFields<SavedOptions> = { keep: 'warn', onChange: 'warn', onUnknownField: 'warn', now: 'warn', isCopy: 'warn' };
 
 /** All replicated types. */
 export interface AnyData {
@@ -88,10 +90,11 @@ export class SavedReplica<T extends AnyData> implements Connects {
   #closing: Promise<void> | null = null;
 
   private constructor(storage: Storage, create: (name: string) => T, options: SavedOptions) {
+    const { isCopy: _isCopy, ...replication } = pickFields(options, SAVED_FIELDS);
     this.data = create(this.#name);
     this.#storage = storage;
     this.#replication = new Replication<Change>(this.data as unknown as Replicated<unknown, Change>, {
-      ...options,
+      ...replication,
       name: this.#name,
       onUnknownField:
         options.onUnknownField ??
@@ -109,6 +112,7 @@ export class SavedReplica<T extends AnyData> implements Connects {
     create: (name: string) => T,
     options: SavedOptions = {},
   ): Promise<SavedReplica<T>> {
+    checkFields('SavedReplica.open', options, SAVED_FIELDS);
     try {
       const { records, isWhole } = await storage.read();
       const replica = new SavedReplica<T>(storage, create, options);

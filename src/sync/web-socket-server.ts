@@ -153,7 +153,7 @@ export function acceptWebSocket(
   head: Buffer,
   options: ServerOptions | number = {},
 ): SocketLike | null {
-  const settings = settingsOf(options);
+  const settings = settingsOf('acceptWebSocket', options);
   // After an upgrade `node:http` no longer listens, and a reset would end the process.
   socket.on('error', () => socket.destroy());
   const refusal = checkVersion(request) ?? checkOrigin(request, settings);

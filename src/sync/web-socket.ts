@@ -1,5 +1,5 @@
 /** Replication over a WebSocket: the browser's, that of Node.js, or one of the package `ws`. Each message is one frame. */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { type Connects, isClosedStore } from './connects.ts';
 import { callSafely, deliver, describeError, logError } from './errors.ts';
 import { unref } from './pacing.ts';
@@ -168,6 +168,8 @@ export interface KeepOptions {
   readonly mostMs?: number;
 }
 
+const KEEP_FIELDS: OptionFields<KeepOptions> = { onRefused: 'warn', onOnline: 'warn', mostMs: 'warn' };
+
 const FIRST_PAUSE_MS = 250;
 const PING_MS = 15_000;
 /** A socket is lost after this many intervals in a row without a sign of life. */
@@ -193,11 +195,9 @@ function watchSilence(socket: SocketLike, session: Session, maxSilent: () => num
 }
 
 /** Opens a socket, and reconnects whenever it is lost or stays silent, until the replica is closed. Returns a function that stops it. */
-export function keepReplicating(
-  open: () => SocketLike,
-  replication: Connects,
-  { onRefused, onOnline, mostMs = 30_000 }: KeepOptions = {},
-): () => void {
+export function keepReplicating(open: () => SocketLike, replication: Connects, options: KeepOptions = {}): () => void {
+  checkFields('keepReplicating', options, KEEP_FIELDS);
+  const { onRefused, onOnline, mostMs = 30_000 } = options;
   let socket: SocketLike;
   let pauseMs = Math.min(mostMs, FIRST_PAUSE_MS);
   let timer: ReturnType<typeof setTimeout>;

@@ -3,8 +3,8 @@
  * editors for Yjs bind to `doc`. An update is read completely before it changes anything.
  */
 import * as Y from 'yjs';
-import { copyValue, LightconeError } from '../core/index.ts';
-import { type DocumentChange, type MergeOptions, type Replicated, refuseOther } from '../crdt/index.ts';
+import { checkFields, copyValue, LightconeError, type OptionFields } from '../core/index.ts';
+import { type DocumentChange, MERGE_FIELDS, type MergeOptions, type Replicated, refuseOther } from '../crdt/index.ts';
 import { logError } from './errors.ts';
 import { alignContent, detach } from './yjs-content.ts';
 import { Savepoint } from './yjs-rollback.ts';
@@ -16,6 +16,8 @@ export interface SharedOptions {
   /** A fixed id for repeatable simulations. It must differ for each replica and each start. By default Yjs draws one. */
   readonly clientId?: number;
 }
+
+const SHARED_FIELDS: OptionFields<SharedOptions> = { doc: { otherNames: ['document', 'ydoc'], method: 'transact' }, clientId: 'refuse' };
 
 /** Beyond this many updates that nobody has taken, the next change is the whole state. */
 const MAX_UNSENT = 1000;
@@ -62,7 +64,9 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
   #exchanged: Uint8Array[] | null = null;
 
   /** Throws LC_USAGE for a document of a second copy of Yjs. */
-  constructor(read: (doc: Y.Doc) => V, { doc = new Y.Doc(), clientId = doc.clientID }: SharedOptions = {}) {
+  constructor(read: (doc: Y.Doc) => V, options: SharedOptions = {}) {
+    checkFields('SharedDocument', options, SHARED_FIELDS);
+    const { doc = new Y.Doc(), clientId = doc.clientID } = options;
     checkOptions(doc, clientId);
     this.doc = doc;
     doc.clientID = clientId;
@@ -152,7 +156,9 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
   }
 
   /** Throws LC_DELTA, and changes nothing, if Yjs cannot have written the update. What an observer throws is logged. */
-  merge({ type, update }: DocumentChange, { saved = false }: MergeOptions = {}): boolean {
+  merge({ type, update }: DocumentChange, options: MergeOptions = {}): boolean {
+    checkFields('merge', options, MERGE_FIELDS);
+    const { saved = false } = options;
     refuseOther(type, 'yjs');
     // Yjs keeps views of binary content.
     const copy = new Uint8Array(update);

@@ -2,7 +2,7 @@
  * The definition of a system that `lightcone check` can test: how to start, reach, break and observe it on the loopback
  * interface. The built-in systems use the same interface as your own.
  */
-import type { BeliefKind, Value } from '../core/index.ts';
+import { type BeliefKind, checkFields, type OptionFields, type Value } from '../core/index.ts';
 import type { Links, Ports, Processes } from '../nemesis/index.ts';
 import type { FaultKind, Scenario } from '../scenario/index.ts';
 import type { Completion, Operation, WorkloadKind } from '../workloads/index.ts';
@@ -144,6 +144,18 @@ export interface System {
   attach?(context: AttachContext): Promise<AttachedSystem>;
 }
 
+const SYSTEM_FIELDS: OptionFields<System> = {
+  name: 'refuse',
+  about: 'refuse',
+  requires: { items: { binary: 'refuse', paths: 'warn', package: 'refuse' } },
+  capabilities: { fields: { workloads: 'refuse', faults: 'refuse', nodes: 'refuse', failover: 'refuse' } },
+  workloads: 'refuse',
+  scenarios: 'refuse',
+  validation: { fields: { nodes: 'refuse', settings: 'refuse' } },
+  start: 'refuse',
+  attach: 'refuse',
+};
+
 export interface ScenarioOptions {
   readonly nodes: number;
   readonly durationMs: number;
@@ -172,4 +184,7 @@ export interface ScenarioOptions {
  * });
  * ```
  */
-export const defineSystem = (system: System): System => system;
+export const defineSystem = (system: System): System => {
+  checkFields('defineSystem', system, SYSTEM_FIELDS, { unknown: 'ignore' });
+  return system;
+};

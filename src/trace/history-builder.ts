@@ -4,7 +4,7 @@
  * without invocations), two open operations of one process, an invocation after info, and order or time that runs
  * backwards. It does not know models. The checkers decide whether an operation fits its model.
  */
-import type { Value } from '../core/index.ts';
+import { checkFields, type OptionFields, type Value } from '../core/index.ts';
 import { Columns } from './columns.ts';
 import { FAIL, type History, INFO, NEVER, NONE, OK } from './history.ts';
 import { canonicalText, Interner } from './interner.ts';
@@ -65,6 +65,8 @@ export interface HistoryBuilderOptions {
   readonly checked?: boolean;
 }
 
+const HISTORY_FIELDS: OptionFields<HistoryBuilderOptions> = { source: 'warn', dropEchoes: 'refuse', checked: 'refuse' };
+
 export class HistoryBuilder {
   readonly #source: string;
   readonly #dropEchoes: boolean;
@@ -86,6 +88,7 @@ export class HistoryBuilder {
   #alone: { readonly record: OperationRecord; readonly line: number } | null = null;
 
   constructor(options: HistoryBuilderOptions = {}) {
+    checkFields('HistoryBuilder', options, HISTORY_FIELDS);
     this.#source = options.source ?? 'history';
     this.#dropEchoes = options.dropEchoes ?? false;
     this.#checker = options.checked === true ? null : new RecordChecker(this.#source, defaultLimits.maxDepth);

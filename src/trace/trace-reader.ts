@@ -3,6 +3,7 @@
  * at most one line or EDN form. It detects the format from the content, not from the file name, unless the caller names
  * it.
  */
+import { checkFields, type OptionFields, pickFields } from '../core/index.ts';
 import { EdnSplitter } from './edn-splitter.ts';
 import { detectFormat, readableFormats, type TraceFormat } from './format.ts';
 import type { TraceView } from './history.ts';
@@ -26,6 +27,16 @@ export interface ReadOptions extends JepsenOptions {
   readonly limits?: Partial<ReadLimits>;
 }
 
+const READ_FIELDS: OptionFields<ReadOptions> = {
+  source: 'warn',
+  format: 'refuse',
+  limits: { fields: { maxLineChars: 'refuse', maxDepth: 'refuse', maxRecords: 'refuse', maxKept: 'refuse' } },
+  keyed: 'refuse',
+  model: 'refuse',
+  failedCasCompared: 'refuse',
+  timeUnit: { otherNames: ['unit'] },
+};
+
 interface Splitter {
   feed(text: string): void;
   end(): void;
@@ -48,6 +59,7 @@ export class RecordReader {
   #records = 0;
 
   constructor(options: ReadOptions, sink: (record: TraceRecord, line: number) => void) {
+    checkFields('RecordReader', options, READ_FIELDS);
     this.#source = options.source ?? 'input';
     this.#options = options;
     this.#limits = { ...defaultLimits, ...options.limits };
@@ -167,6 +179,8 @@ export interface ViewReadOptions extends ReadOptions {
   readonly keep?: Iterable<RecordType>;
 }
 
+const VIEW_READ_FIELDS: OptionFields<ViewReadOptions> = { ...READ_FIELDS, keep: 'refuse' };
+
 /** Reads an input of any format into a TraceView. */
 export class TraceReader {
   readonly #options: ViewReadOptions;
@@ -174,8 +188,9 @@ export class TraceReader {
   #view: ViewBuilder | null = null;
 
   constructor(options: ViewReadOptions = {}) {
+    checkFields('TraceReader', options, VIEW_READ_FIELDS);
     this.#options = options;
-    this.#records = new RecordReader(options, (record, line) => this.#builder().add(record, line));
+    this.#records = new RecordReader(pickFields(options, READ_FIELDS), (record, line) => this.#builder().add(record, line));
   }
 
   /** null as long as it is not known. */

@@ -3,6 +3,7 @@
  * order of all records that have the recorder's clock. Messages are kept only on request, because a trace may hold
  * millions.
  */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import type { TraceView } from './history.ts';
 import { HistoryBuilder } from './history-builder.ts';
 import { defaultLimits, refuse } from './place.ts';
@@ -20,6 +21,14 @@ export interface ViewOptions {
   readonly dropEchoes?: boolean;
   readonly checked?: boolean;
 }
+
+const VIEW_FIELDS: OptionFields<ViewOptions> = {
+  source: 'warn',
+  keep: 'refuse',
+  maxKept: 'refuse',
+  dropEchoes: 'refuse',
+  checked: 'refuse',
+};
 
 const KEPT: readonly RecordType[] = ['fault', 'belief', 'apply', 'event', 'note'];
 
@@ -39,6 +48,7 @@ export class ViewBuilder {
   #lastNs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ViewOptions = {}) {
+    checkFields('ViewBuilder', options, VIEW_FIELDS);
     this.#source = options.source ?? 'trace';
     this.#keep = new Set(options.keep ?? KEPT);
     this.#maxKept = options.maxKept ?? defaultLimits.maxKept;

@@ -3,7 +3,7 @@
  * nobody longer than it was told to, reads no more than a message can be, and believes nothing that is not signed.
  */
 import { randomUUID } from 'node:crypto';
-import { copyValue, hideSecrets, LightconeError, NodeHost, type NodeId } from '../core/index.ts';
+import { checkFields, copyValue, hideSecrets, LightconeError, NodeHost, type NodeId, type OptionFields } from '../core/index.ts';
 import { generateNodeKey, Keyring, NodeEngine } from '../crypto/index.ts';
 import { engineKeys, SystemClock } from '../host/index.ts';
 import {
@@ -39,6 +39,17 @@ export interface DecideOptions {
   /** Milliseconds since 1970. */
   readonly clock?: () => number;
 }
+
+const DECIDE_FIELDS: OptionFields<DecideOptions> = {
+  voters: { items: { url: 'refuse', key: 'refuse', name: 'warn' } },
+  question: { fields: { id: 'refuse', subject: 'refuse' } },
+  strategy: 'refuse',
+  f: { otherNames: ['faulty', 'maxFaulty', 'liars'] },
+  timeoutMs: 'refuse',
+  patienceMs: 'refuse',
+  lifetimeMs: 'refuse',
+  clock: 'warn',
+};
 
 export interface Decision {
   /** Treat `undecided` like `abort`. But another asker may still get a `go` for this question. */
@@ -232,6 +243,7 @@ function troubleOf(error: unknown): string {
  * @throws LC_USAGE for invalid options, LC_VALUE for a question with a lone surrogate
  */
 export async function decideTogether(options: DecideOptions): Promise<Decision> {
+  checkFields('decideTogether', options, DECIDE_FIELDS);
   const asking = new AskingOverHttp(options);
   asking.begin();
   return asking.decided;

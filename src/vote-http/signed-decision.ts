@@ -2,6 +2,7 @@
  * A decision that can be stored: a certificate with its voters, as JSON. It can be checked later and offline with the
  * voters' public keys. Two contradictory decisions show which voters are faulty.
  */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import { fromHex, generateNodeKey, hex, Keyring, NodeEngine } from '../crypto/index.ts';
 import {
   type Certificate,
@@ -39,6 +40,12 @@ export interface VerifyOptions {
   readonly nowMs?: number;
 }
 
+const VERIFY_FIELDS: OptionFields<VerifyOptions> = {
+  f: { otherNames: ['faulty', 'maxFaulty', 'liars'] },
+  question: { fields: { id: 'refuse', subject: 'refuse' } },
+  nowMs: 'refuse',
+};
+
 export type Verification = { readonly valid: true; readonly decision: Verdict } | { readonly valid: false; readonly reason: string };
 
 export function signedDecision({ question, verdict, nonce, expiryUs, votes }: Certificate, { keys, faults }: KnownVoters): SignedDecision {
@@ -69,6 +76,7 @@ function checkOf(electorate: KnownVoters): CheckSignature {
  * @throws LC_USAGE for invalid keys
  */
 export function verifyDecision(decision: unknown, keys: readonly string[], options: VerifyOptions = {}): Verification {
+  checkFields('verifyDecision', options, VERIFY_FIELDS);
   const electorate = new KnownVoters(keys, options.f);
   const certificate = certificateIn(decision, electorate);
   if (certificate === null) return { valid: false, reason: 'it does not have the shape of a decision' };
@@ -85,6 +93,7 @@ export function verifyDecision(decision: unknown, keys: readonly string[], optio
 
 /** The keys of the voters that signed two different votes on one question. Other voters cannot appear here. */
 export function liarsIn(decisions: readonly unknown[], keys: readonly string[], options: Pick<VerifyOptions, 'f'> = {}): readonly string[] {
+  checkFields('liarsIn', options, VERIFY_FIELDS);
   const electorate = new KnownVoters(keys, options.f);
   const check = checkOf(electorate);
   const statements = decisions.flatMap((decision) => {

@@ -4,7 +4,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { LightconeError, NodeHost, type Value } from '../core/index.ts';
+import { checkFields, LightconeError, NodeHost, type OptionFields, type Value } from '../core/index.ts';
 import { Keyring, NodeEngine, type NodeKey } from '../crypto/index.ts';
 import { engineKeys, JournalFile, SystemClock } from '../host/index.ts';
 import {
@@ -35,6 +35,17 @@ export interface VoterOptions {
   /** Milliseconds since 1970. */
   readonly clock?: () => number;
 }
+
+const VOTER_FIELDS: OptionFields<VoterOptions> = {
+  ready: 'refuse',
+  key: 'refuse',
+  port: 'warn',
+  host: 'warn',
+  file: { otherNames: ['path', 'filename', 'filePath', 'dir', 'directory', 'folder', 'dataDir', 'journal', 'journalFile', 'storage'] },
+  readyTimeoutMs: 'refuse',
+  skewMs: 'refuse',
+  clock: 'warn',
+};
 
 export interface RunningVoter {
   readonly url: string;
@@ -222,6 +233,7 @@ function handle(voter: Voter, request: IncomingMessage, response: ServerResponse
 
 /** Starts a voter. @throws LC_ENVIRONMENT when the port is taken, LC_FILE when its journal cannot be used */
 export async function serveVoter(options: VoterOptions): Promise<RunningVoter> {
+  checkFields('serveVoter', options, VOTER_FIELDS);
   const voter = new Voter(options);
   const { port = 0, host = '127.0.0.1' } = options;
   const server: Server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS, headersTimeout: REQUEST_TIMEOUT_MS }, (request, response) =>

@@ -2,7 +2,7 @@
  * A workload of the caller: the operations of the clients, and the model that checks the answers. It is seeded like the
  * built-in ones, so the same seed and the same answers give the same operations.
  */
-import { LightconeError, type Random, synchronous, type Value } from '../core/index.ts';
+import { checkFields, LightconeError, type OptionFields, type Random, synchronous, type Value } from '../core/index.ts';
 import { finalKeys, keyName, Questions } from './questions.ts';
 import type { Operation, Specification, WorkloadKind, WorkloadOptions } from './workload.ts';
 
@@ -34,6 +34,16 @@ export interface WorkloadDefinition {
   /** Operations that are sent one after another before all others. They are not checked. */
   readonly setup?: readonly Operation[];
 }
+
+const WORKLOAD_FIELDS: OptionFields<WorkloadDefinition> = {
+  name: 'refuse',
+  about: 'warn',
+  model: 'refuse',
+  initial: 'refuse',
+  ask: 'refuse',
+  last: 'refuse',
+  setup: 'refuse',
+};
 
 class OwnQuestions extends Questions {
   override readonly setup: readonly Operation[];
@@ -79,6 +89,7 @@ class OwnQuestions extends Questions {
  * ```
  */
 export function defineWorkload(definition: WorkloadDefinition): WorkloadKind {
+  checkFields('defineWorkload', definition, WORKLOAD_FIELDS);
   const { name, about = '', model, initial = null, ask } = definition;
   if (
     typeof name !== 'string' ||

@@ -1,10 +1,10 @@
 /** All kinds of workload by name. */
-import { LightconeError } from '../core/index.ts';
+import { checkFields, LightconeError } from '../core/index.ts';
 import { counter, queue, replication, setFull, setOnce, uniqueIds } from './collections.ts';
 import { casRegister, checkOptions, kv, monotonic, register, sessions } from './registers.ts';
 import { bank, lock, watch } from './services.ts';
 import { causal, dirtyReads, listAppend, longFork, rwRegister, sequential } from './transactions.ts';
-import type { WorkloadKind } from './workload.ts';
+import { GENERATOR_FIELDS, type WorkloadKind } from './workload.ts';
 
 const kinds: readonly WorkloadKind[] = [
   register,
@@ -32,6 +32,7 @@ const kinds: readonly WorkloadKind[] = [
 const checked = (kind: WorkloadKind): WorkloadKind => ({
   ...kind,
   generator(options) {
+    checkFields('generator', options, GENERATOR_FIELDS);
     checkOptions(options);
     return kind.generator(options);
   },

@@ -2,7 +2,7 @@
  * The operations of the clients, generated from a seed without clock or I/O. Equal seeds and equal answers give equal
  * operations. Generators write unique values, which allows the fast checkers (Jepsen's practice).
  */
-import type { Outcome, Value } from '../core/index.ts';
+import type { OptionFields, Outcome, Value } from '../core/index.ts';
 
 /** One operation, with the fields of an invocation in the trace: `f`, key and argument. */
 export interface Operation {
@@ -34,6 +34,8 @@ export interface WorkloadOptions {
   /** Share of reads from 0 to 1, for kinds with both reads and updates. */
   readonly readShare: number;
 }
+
+export const GENERATOR_FIELDS: OptionFields<WorkloadOptions> = { seed: 'refuse', clients: 'refuse', keys: 'refuse', readShare: 'refuse' };
 
 /**
  * The generator of one run. The host calls `next` when client `client` is free, and reports each completion before the

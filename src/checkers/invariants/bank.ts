@@ -4,7 +4,7 @@
  * trace's initial value, else that of the first read. Negative balances are violations unless they are allowed. Reads
  * with an unknown outcome are ignored.
  */
-import type { Value } from '../../core/index.ts';
+import { checkFields, type OptionFields, type Value } from '../../core/index.ts';
 import { OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
@@ -20,6 +20,12 @@ export interface BankBounds {
   /** @deprecated The opposite of `negativeBalances`. */
   readonly noNegative?: boolean;
 }
+
+const BANK_FIELDS: OptionFields<BankBounds> = {
+  total: { otherNames: ['totalAmount', 'sum'] },
+  negativeBalances: 'refuse',
+  noNegative: 'refuse',
+};
 
 /**
  * The balances by account; null if the value is neither a map nor a list. Maps from EDN whose keys are not texts are
@@ -47,6 +53,7 @@ export function looksLikeBalances(answers: readonly Value[]): boolean {
 }
 
 export function bankWith(bounds: BankBounds): Checker {
+  checkFields('bankWith', bounds, BANK_FIELDS);
   return judgeOfOperations({ name: 'bank', needs: ['op'], needsTime: false, check: (view, budget) => check(view, budget, bounds) });
 }
 

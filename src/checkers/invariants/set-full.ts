@@ -4,7 +4,7 @@
  * but one after them shows it. Never read: no read began after it was known. Lost elements, elements that were never
  * added, and duplicates are violations.
  */
-import type { Value } from '../../core/index.ts';
+import { checkFields, type OptionFields, type Value } from '../../core/index.ts';
 import { FAIL, NEVER, OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
@@ -19,6 +19,8 @@ export interface SetBounds {
   readonly fresh?: boolean;
 }
 
+const BOUND_FIELDS: OptionFields<SetBounds> = { fresh: { otherNames: ['linearizable'] } };
+
 interface Element {
   readonly value: Value;
   readonly add: number;
@@ -30,8 +32,10 @@ interface Element {
   absent: number;
 }
 
-export const setWith = (bounds: SetBounds, name = 'set-full'): Checker =>
-  judgeOfOperations({ name, needs: ['op'], needsTime: false, check: (view, budget) => check(view, budget, bounds) });
+export const setWith = (bounds: SetBounds, name = 'set-full'): Checker => {
+  checkFields('setWith', bounds, BOUND_FIELDS);
+  return judgeOfOperations({ name, needs: ['op'], needsTime: false, check: (view, budget) => check(view, budget, bounds) });
+};
 
 export const setFull: Checker = setWith({});
 

@@ -4,7 +4,7 @@
  * may have taken one element. Recovered: the element came out although the outcome of its enqueue was unknown.
  * Duplicate: the element came out more often than it went in.
  */
-import type { Value } from '../../core/index.ts';
+import { checkFields, type OptionFields, type Value } from '../../core/index.ts';
 import { FAIL, INFO, OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
@@ -19,6 +19,8 @@ export interface QueueBounds {
   readonly duplicates?: boolean;
 }
 
+const BOUND_FIELDS: OptionFields<QueueBounds> = { duplicates: { otherNames: ['allowDuplicates'] } };
+
 interface Item {
   readonly value: Value;
   /** Rows of three kinds: enqueues that may have taken effect, acknowledged enqueues, and dequeues. */
@@ -27,8 +29,10 @@ interface Item {
   readonly out: number[];
 }
 
-export const totalQueueWith = (bounds: QueueBounds): Checker =>
-  judgeOfOperations({ name: 'total-queue', needs: ['op'], needsTime: false, check: (view, budget) => check(view, budget, bounds) });
+export const totalQueueWith = (bounds: QueueBounds): Checker => {
+  checkFields('totalQueueWith', bounds, BOUND_FIELDS);
+  return judgeOfOperations({ name: 'total-queue', needs: ['op'], needsTime: false, check: (view, budget) => check(view, budget, bounds) });
+};
 
 export const totalQueue: Checker = totalQueueWith({});
 

@@ -4,7 +4,7 @@
  * pass is a proof: if the order of some versions is unknown, the checker has found an order without a forbidden anomaly.
  * If it finds none, the verdict is unknown.
  */
-import type { Value } from '../../core/index.ts';
+import { checkFields, type OptionFields, type Value } from '../../core/index.ts';
 import { INFO, type TraceView } from '../../trace/index.ts';
 import { defaultBudget, Meter } from '../budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from '../checker.ts';
@@ -43,6 +43,12 @@ export interface IsolationOptions {
   readonly model?: TransactionModel;
   readonly budget?: Budget;
 }
+
+const ISOLATION_FIELDS: OptionFields<IsolationOptions> = {
+  level: { otherNames: ['isolation', 'isolationLevel'] },
+  model: 'refuse',
+  budget: { method: 'expired' },
+};
 
 const LISTED_MAX = 100;
 /** The number of steps for each node and edge in the search for an order that respects real time. */
@@ -95,6 +101,7 @@ function orderMask(level: IsolationLevel): number {
 }
 
 export function checkIsolation(view: TraceView, options: IsolationOptions = {}): CheckResult {
+  checkFields('checkIsolation', options, ISOLATION_FIELDS);
   if (view.history.completionsAlone !== true) return tested(view, check(view, options.level ?? 'strict-serializable', options));
   const level = options.level ?? 'strong-session-serializable';
   const result = tested(view, check(view, level, options));

@@ -133,7 +133,8 @@ export async function openOutputs(args: Arguments, configuration: WatchConfigura
     throw error;
   });
   const pages = args.text('url') ?? http?.url ?? server?.url ?? null;
-  const told = new Alerting({ ...alerts, ...state, receivers, pages, failed: io.err });
+  const { objective: _objective, ...rules } = alerts ?? {};
+  const told = new Alerting({ ...rules, ...state, receivers, pages, failed: io.err });
   alerting = told;
   const objective = new ObjectiveWatch(alerts?.objective, alerts?.silences);
   return {

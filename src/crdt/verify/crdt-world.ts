@@ -2,7 +2,7 @@
  * A small world of replicated data for the explorer. The invariant is that a replica shows the value that its
  * operations mean, in every order of arrival.
  */
-import { schema, type Value } from '../../core/index.ts';
+import { checkFields, schema, type Value } from '../../core/index.ts';
 import type {
   AnyNode,
   Broken,
@@ -13,7 +13,7 @@ import type {
   WorldOptions,
 } from '../../simulation/index.ts';
 import type { Operation } from './history.ts';
-import type { Asked, ReplicatedKind } from './kinds.ts';
+import { type Asked, KIND_FIELDS, type ReplicatedKind } from './kinds.ts';
 import { ReplicaNode, replicaMessage, replicaTimers, type Shown } from './replica-node.ts';
 
 interface Operations {
@@ -58,6 +58,7 @@ const coverage: readonly Coverage[] = [{ disk: 'instant', bounds: { timers: 0, c
 
 /** The devices of `count` users. Two of them add and remove the same item. */
 export function crdtWorld(kind: ReplicatedKind, count: number): Omit<ExploreProtocolOptions, 'seed'> {
+  checkFields('crdtWorld', kind, KIND_FIELDS, { unknown: 'ignore' });
   const nodes = Array.from({ length: count }, (_, i) => i + 1);
   const [key = 'milk'] = kind.keys ?? [];
   const asked = [ask(key, 'add', 1), ask(key, 'remove', 1), ask(key, 'add', 2), ask(key, 'remove', 1)];

@@ -5,7 +5,7 @@
  */
 
 import { CausalOrder, type ReplicaStep, StrongConvergence } from '../../checkers/index.ts';
-import { InvariantViolation, LightconeError, type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
+import { checkFields, InvariantViolation, LightconeError, type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
 import { GameClient } from '../../protocols/broadcast/index.ts';
 import type { PlannedOperation } from '../../simulation/index.ts';
 import {
@@ -20,7 +20,7 @@ import {
 } from '../../simulation/index.ts';
 import { crdtDescription } from './description.ts';
 import { type Meaning, type Operation, operationName } from './history.ts';
-import type { ReplicatedKind } from './kinds.ts';
+import { KIND_FIELDS, type ReplicatedKind } from './kinds.ts';
 import { ReplicaNode, replicaMessage, replicaTimers, type Shown } from './replica-node.ts';
 import { SyncNode } from './sync-node.ts';
 import { type SyncMode, syncModes } from './sync-protocols.ts';
@@ -130,6 +130,7 @@ class Meant extends Invariants {
 }
 
 export function crdtSubject(kind: ReplicatedKind): Subject {
+  checkFields('crdtSubject', kind, KIND_FIELDS, { unknown: 'ignore' });
   return {
     name: kind.name,
     version: 1,

@@ -1,12 +1,14 @@
 /** Replicated data types as one value each: how they are simulated, explored and tested by mutants. */
+import { checkFields } from '../../core/index.ts';
 import { type ProtocolDefinition, protocolOf } from '../../simulation/index.ts';
 import { crdtSubject, defaultCrdtSettings } from './crdt.ts';
 import { crdtWorld } from './crdt-world.ts';
-import { type ReplicatedKind, replicatedKinds } from './kinds.ts';
+import { KIND_FIELDS, type ReplicatedKind, replicatedKinds } from './kinds.ts';
 import { crdtMutantsOf } from './mutants/crdt-mutants.ts';
 
-export const replicatedType = (kind: ReplicatedKind): ProtocolDefinition =>
-  protocolOf<Pick<ReplicatedKind, 'create'>>({
+export function replicatedType(kind: ReplicatedKind): ProtocolDefinition {
+  checkFields('replicatedType', kind, KIND_FIELDS, { unknown: 'ignore' });
+  return protocolOf<Pick<ReplicatedKind, 'create'>>({
     name: kind.name,
     defaultSettings: defaultCrdtSettings,
     mutants: crdtMutantsOf(kind.name),
@@ -17,5 +19,6 @@ export const replicatedType = (kind: ReplicatedKind): ProtocolDefinition =>
       world: (count, { create = kind.create }) => crdtWorld({ ...kind, create }, count),
     },
   });
+}
 
 export const replicatedTypes: readonly ProtocolDefinition[] = replicatedKinds.map(replicatedType);

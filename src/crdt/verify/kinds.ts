@@ -1,6 +1,6 @@
 /** The replicated types that can be simulated, each with its meaning. */
 import { HybridClock } from '../../clocks/index.ts';
-import type { Value } from '../../core/index.ts';
+import type { OptionFields, Value } from '../../core/index.ts';
 import {
   AddWinsSet,
   Cart,
@@ -68,6 +68,17 @@ export interface ReplicatedKind {
   about?(asked: Asked, name: string): string;
   create(replica: string): Copy;
 }
+
+export const KIND_FIELDS: OptionFields<ReplicatedKind> = {
+  name: 'refuse',
+  meaning: 'refuse',
+  ordered: 'refuse',
+  keys: 'refuse',
+  mostAmount: 'refuse',
+  drawsSync: 'refuse',
+  about: 'refuse',
+  create: 'refuse',
+};
 
 const copyOf = <C extends Change, T extends Replicated<unknown, C>>(
   data: T,

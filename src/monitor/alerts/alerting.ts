@@ -1,4 +1,5 @@
 /** From observations to everyone who is to be told. */
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import type { Observation } from '../polling/observation.ts';
 import { type Alert, keyOf } from './alert.ts';
 import { type AlertSilence, Delivery, isSilenced, type Receiver } from './delivery.ts';
@@ -21,6 +22,16 @@ export interface AlertingOptions {
   /** What an earlier process saved last. Each is resolved, unless its trouble is found again. */
   readonly resumed?: readonly Alert[];
 }
+
+const ALERTING_FIELDS: OptionFields<AlertingOptions> = {
+  receivers: 'refuse',
+  pages: 'refuse',
+  rules: { items: { name: 'refuse', when: 'refuse', forMs: 'refuse', severity: 'refuse', runbook: 'warn', link: 'warn' } },
+  silences: { items: { alert: { otherNames: ['name'] }, cluster: 'refuse', node: { otherNames: ['server'] }, untilMs: 'refuse' } },
+  failed: 'refuse',
+  save: 'refuse',
+  resumed: 'refuse',
+};
 
 const DOCUMENT = 'docs/reference/alerts.md';
 
@@ -55,7 +66,9 @@ export class Alerting {
   #cannotSave = false;
   #nowMs: number | null = null;
 
-  constructor({ receivers, pages, rules = [], silences = [], failed, save, resumed = [] }: AlertingOptions) {
+  constructor(options: AlertingOptions) {
+    checkFields('Alerting', options, ALERTING_FIELDS);
+    const { receivers, pages, rules = [], silences = [], failed, save, resumed = [] } = options;
     const firing = resumed.filter(({ endsMs }) => endsMs === null);
     this.#judge = new AlertJudge(rulesWith(rules), linkFrom(pages), firing);
     this.#silences = silences;

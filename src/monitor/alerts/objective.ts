@@ -3,6 +3,7 @@
  * missed writes are just as many as it allows. A pair of windows must agree, so that an alert comes fast, is not set off
  * by a moment, and ends soon (Google, The Site Reliability Workbook, chapter 5).
  */
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import type { CanaryOperation, Measure, Observation } from '../polling/observation.ts';
 import type { Alert, Severity } from './alert.ts';
 import { type AlertSilence, isSilenced } from './delivery.ts';
@@ -14,6 +15,8 @@ export interface Objective {
   readonly share: number;
   readonly withinMs: number;
 }
+
+const OBJECTIVE_FIELDS: OptionFields<Objective> = { share: 'refuse', withinMs: 'refuse' };
 
 export const usualObjective: Objective = { share: 0.999, withinMs: 500 };
 
@@ -120,6 +123,7 @@ export class ObjectiveWatch {
 
   /** Reads at a server with a silence do not count. */
   constructor(objective: Objective = usualObjective, silences: readonly AlertSilence[] = []) {
+    checkFields('ObjectiveWatch', objective, OBJECTIVE_FIELDS);
     this.#silences = silences;
     this.#objective = objective;
   }

@@ -2,7 +2,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import { pageTemplate } from '../../report/node/index.ts';
 import { type FiringAlert, rulesWith } from '../alerts/alerting.ts';
 import type { AlertRule } from '../alerts/rule.ts';
@@ -29,6 +29,17 @@ export interface WatchServerOptions extends HttpAddress {
   /** Unix time. */
   readonly clock?: () => number;
 }
+
+const SERVER_FIELDS: OptionFields<WatchServerOptions> = {
+  host: 'refuse',
+  port: 'refuse',
+  token: { otherNames: ['secret', 'password', 'key', 'auth'] },
+  rules: 'warn',
+  alerts: 'warn',
+  words: 'warn',
+  lookMs: 'refuse',
+  clock: 'warn',
+};
 
 export interface WatchServer {
   readonly url: string;
@@ -161,6 +172,7 @@ function urlOf({ address, port, family }: AddressInfo): string {
 
 /** Starts the server. Throws LC_USAGE if the address needs a token, and LC_ENVIRONMENT if the port is not available. */
 export async function startWatchServer(options: WatchServerOptions): Promise<WatchServer> {
+  checkFields('startWatchServer', options, SERVER_FIELDS);
   const { token, ...address } = options;
   checkAccess(address, token);
   const pages = new Pages(options);

@@ -3,7 +3,7 @@
  * measure. `lightcone watch` runs the same loop.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import type { Plan } from '../../planner/index.ts';
 import { type Detector, judged } from '../detectors/detector.ts';
 import { usualDetectors } from '../detectors/usual.ts';
@@ -39,6 +39,18 @@ export interface MonitorOptions {
   /** Unix time, for tests. It must never go back. */
   readonly nowMs?: () => number;
 }
+
+const MONITOR_FIELDS: OptionFields<MonitorOptions> = {
+  cluster: 'refuse',
+  collectors: 'refuse',
+  words: 'warn',
+  needsMajority: { otherNames: ['majority', 'requireMajority', 'requiresMajority', 'needsQuorum', 'quorum'] },
+  clusterSize: 'refuse',
+  everyMs: { otherNames: ['intervalMs'] },
+  timeoutMs: 'refuse',
+  detectors: 'refuse',
+  nowMs: 'warn',
+};
 
 export const EVERY_MS = 1000;
 /** The default time-out. It is shorter than the interval, so a silent server does not delay the next observation. */
@@ -192,4 +204,7 @@ export class Monitor {
  * await monitor.run(AbortSignal.timeout(60_000));
  * ```
  */
-export const createMonitor = (options: MonitorOptions): Monitor => new Monitor(options);
+export const createMonitor = (options: MonitorOptions): Monitor => {
+  checkFields('createMonitor', options, MONITOR_FIELDS);
+  return new Monitor(options);
+};

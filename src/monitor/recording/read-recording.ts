@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import type { Observation } from '../polling/observation.ts';
 import { COMPRESSED, readSegment, reasons, type Segment, SHORTEST_GAP_MS, segmentNumber } from './segment.ts';
 
@@ -57,8 +57,11 @@ export interface Extract {
   readonly cluster?: string;
 }
 
+const EXTRACT_FIELDS: OptionFields<Extract> = { fromMs: 'refuse', toMs: 'refuse', cluster: 'refuse' };
+
 /** Throws LC_FILE for a folder that cannot be read. */
 export function readRecording(folder: string, extract: Extract = {}): Recording {
+  checkFields('readRecording', extract, EXTRACT_FIELDS);
   const { fromMs: beginMs = Number.NEGATIVE_INFINITY, toMs: endMs = Number.POSITIVE_INFINITY, cluster: only } = extract;
   const before = new Map<string, number>();
   const gaps: Gap[] = [];

@@ -7,7 +7,7 @@ import { type FileHandle, open, readdir, readFile, rename, stat, unlink, writeFi
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import type { Observation } from '../polling/observation.ts';
 import { FolderLock } from './folder-lock.ts';
 import {
@@ -32,6 +32,14 @@ export interface RecorderOptions {
   /** Called once when writing fails. Also called with the gap when writing resumes, or after a restart. */
   readonly tell: (sentence: string) => void;
 }
+
+const RECORDER_FIELDS: OptionFields<RecorderOptions> = {
+  folder: 'refuse',
+  keepMs: { otherNames: ['retentionMs'] },
+  mostBytes: { otherNames: ['maxBytes'] },
+  everyMs: 'refuse',
+  tell: 'refuse',
+};
 
 const DAY_MS = 86_400_000;
 const MOST_BYTES = 256_000_000;
@@ -80,6 +88,7 @@ export class Recorder {
 
   /** Throws LC_FILE if another watch records in the folder. */
   constructor(options: RecorderOptions) {
+    checkFields('Recorder', options, RECORDER_FIELDS);
     this.#options = { keepMs: DAY_MS, mostBytes: MOST_BYTES, ...options };
     this.#lock = new FolderLock(options.folder);
     if (!FolderLock.isEnforced) options.tell(`${options.folder} is not locked against a second watch: that needs Node.js 22.13 or newer.`);

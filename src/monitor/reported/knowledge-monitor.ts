@@ -1,4 +1,5 @@
 /** A monitor that a service feeds from its own code. It contacts nothing and starts no timer. */
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import { agreementCosts, type Plan } from '../../planner/index.ts';
 import type { QuorumHealth } from '../graph/quorum-health.ts';
 import { familiesText } from '../http/metric-families.ts';
@@ -41,6 +42,16 @@ export interface KnowledgeMonitorOptions {
   readonly nowMs?: () => number;
 }
 
+const MONITOR_FIELDS: OptionFields<KnowledgeMonitorOptions> = {
+  clusterSize: 'refuse',
+  consistencyModel: 'refuse',
+  cluster: 'refuse',
+  maxLagMs: 'refuse',
+  maxConsensusMs: 'refuse',
+  onAlert: 'refuse',
+  nowMs: 'refuse',
+};
+
 /** The times are null until something was measured. */
 export interface TheoreticalLimits {
   /** The time of a write if computing and disks take no time. */
@@ -54,7 +65,6 @@ export interface TheoreticalLimits {
 
 /** Bounds the memory and the number of series if names contain ids. */
 const MAX_NAMES = 1000;
-const optionNames = ['clusterSize', 'consistencyModel', 'cluster', 'maxLagMs', 'maxConsensusMs', 'onAlert', 'nowMs'];
 /** One fast round among slow ones does not end the alert. */
 const SLOW_CONSENSUS_QUIET_MS = 60_000;
 
@@ -103,9 +113,8 @@ export class DistributedKnowledgeMonitor {
     const isOptions = typeof given === 'object' && given !== null && !Array.isArray(given);
     if (isOptions && model !== undefined) throw badArgument('DistributedKnowledgeMonitor', 'no second argument after its options', model);
     const options = (isOptions ? given : { clusterSize: given, consistencyModel: model }) as KnowledgeMonitorOptions;
+    checkFields('DistributedKnowledgeMonitor', options, MONITOR_FIELDS, { unknown: 'refuse' });
     this.#clusterSize = checkedClusterSize(options.clusterSize);
-    const unknown = Object.keys(options).find((name) => !optionNames.includes(name));
-    if (unknown !== undefined) throw badArgument('DistributedKnowledgeMonitor', `the options ${optionNames.join(', ')}`, unknown);
     const { consistencyModel = 'strong', cluster = 'default', maxLagMs = 10_000, maxConsensusMs = 1000, nowMs = steadyUnixTime } = options;
     if (!Object.hasOwn(protocols, consistencyModel))
       throw badArgument('consistencyModel', `one of ${Object.keys(protocols).join(', ')}`, consistencyModel);

@@ -4,6 +4,7 @@
  * There are too many quorums to list, so columns are generated: the prices of a solution say which quorum would improve it
  * most, until none does.
  */
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import { CheapestQuorum } from './cheapest-quorum.ts';
 import type { LinearProgram, LinearSolver } from './linear-program.ts';
 import { nodesOf, type QuorumSystem, quorumError } from './quorums.ts';
@@ -16,6 +17,12 @@ export interface Demand {
   /** Round trip from the client to each node. A quorum answers as fast as the slowest of its nodes. */
   readonly latenciesMs?: { readonly [node: string]: number };
 }
+
+const DEMAND_FIELDS: OptionFields<Demand> = {
+  readShare: 'refuse',
+  capacities: { otherNames: ['capacity'] },
+  latenciesMs: { otherNames: ['latencyMs'] },
+};
 
 export interface Strategy {
   readonly reads: readonly QuorumShare[];
@@ -36,11 +43,13 @@ export interface QuorumShare {
 
 /** The strategy that serves the most operations a second. */
 export function leastLoad(system: QuorumSystem, demand: Demand, solve: LinearSolver): Strategy {
+  checkFields('leastLoad', demand, DEMAND_FIELDS);
   return new Task(system, demand, solve).leastLoad();
 }
 
 /** The fastest strategy that serves the given number of operations a second. */
 export function leastLatency(system: QuorumSystem, demand: Demand, solve: LinearSolver, operationsPerSecond = 0): Strategy {
+  checkFields('leastLatency', demand, DEMAND_FIELDS);
   if (demand.latenciesMs === undefined) throw quorumError('no latencies are given: name the round trip to each node');
   const task = new Task(system, demand, solve);
   const { capacity } = task.leastLoad();

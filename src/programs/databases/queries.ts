@@ -1,7 +1,9 @@
 /** `sql`, `redis` and `mongodb`: how the code of a test reads and writes the databases, over the simulated network. */
+
 import { inspect } from 'node:util';
-import { type AddedField, LightconeError } from '../../core/index.ts';
+import { type AddedField, LightconeError, type OptionFields } from '../../core/index.ts';
 import { hostOf } from '../network/tcp-handle.ts';
+import { checkFieldsInRun } from '../process/check-fields.ts';
 import { current, type Life, stopRun } from '../process/life.ts';
 import type { ProgramDatabases } from './addresses.ts';
 import type { SqlSession } from './database.ts';
@@ -33,12 +35,15 @@ export interface Queries extends AddedField<'mongodb', MongodbQuery> {
   redis<Reply = unknown>(...command: readonly (Word | readonly Word[])[]): Promise<Reply>;
 }
 
+const SQL_FIELDS: OptionFields<Parameters<Queries['sql']>[2]> = { database: { otherNames: ['db'] }, server: 'refuse' };
+
 /** For one simulated process, whose statements share one session for each database of SQL, and for each primary. */
 export function createQueries({ databases: available, servers }: ProgramDatabases): Queries {
   const sessions = new Map<string, Promise<SqlSession>>();
   const misuse = (what: string): Error => stopRun(new LightconeError('LC_USAGE', what));
   return {
     async sql<Row>(text: string, values: readonly unknown[] = [], options: Parameters<Queries['sql']>[2] = {}): Promise<Row[]> {
+      checkFieldsInRun('sql', options, SQL_FIELDS);
       const name = options.server ?? available.find((each) => sqlDatabases.includes(each)) ?? 'postgres';
       const client = available.includes(name) ? databases[name].sql : undefined;
       if (client === undefined) throw misuse(`\`sql\` needs \`databases: ['${name}']\``);

@@ -1,5 +1,6 @@
 /** The `servers` of a program: settings of its database servers, and the databases that they hold. */
-import { namedIn, refuseDefinition } from '../definition/deployment.ts';
+import type { OptionFields } from '../../core/index.ts';
+import { checkDefinitionFields, namedIn, refuseDefinition } from '../definition/deployment.ts';
 import { type DatabaseName, databases } from './databases.ts';
 
 export interface ServerOptions {
@@ -8,6 +9,8 @@ export interface ServerOptions {
   /** The databases to create, except on Redis. The first takes the place of the usual one in URLs, in `setup` and in queries. */
   readonly databases?: readonly string[];
 }
+
+const SERVER_FIELDS: OptionFields<ServerOptions> = { settings: 'refuse', databases: 'refuse' };
 
 export type ServersDefinition = { readonly [name in DatabaseName]?: ServerOptions };
 
@@ -49,11 +52,11 @@ export function checkServers(servers: unknown, available: readonly DatabaseName[
   for (const [name, options] of namedIn(servers, 'servers', source)) {
     const database = available.find((each) => each === name);
     if (database === undefined) return refuseDefinition(source, `\`servers\` has ${JSON.stringify(name)}, which \`databases\` lacks`);
+    checkDefinitionFields(source, `servers.${name}`, options, SERVER_FIELDS);
     for (const [field, value] of namedIn(options, `servers.${name}`, source)) {
       if (value === undefined) continue;
       if (field === 'settings') checkSettings(value, database, source);
-      else if (field === 'databases') checkDatabases(value, database, source);
-      else refuseDefinition(source, `\`servers.${name}\` has no \`${field}\`; it has settings, databases`);
+      else checkDatabases(value, database, source);
     }
   }
 }

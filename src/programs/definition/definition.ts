@@ -1,7 +1,9 @@
 /** A program to be simulated, as its user describes it: a file's default export, or an argument in a test. */
+
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { types } from 'node:util';
+import type { FieldTable, OptionFields } from '../../core/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
 import type { DatabaseAddresses } from '../databases/addresses.ts';
 import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from '../databases/databases.ts';
@@ -12,6 +14,7 @@ import type { OperationsDefinition } from '../operations/definition.ts';
 import { type ClusterLayout, checkedClusters, hostNamesOf, type ReplicasDefinition } from '../replicas/layout.ts';
 import {
   type CheckedHost,
+  checkDefinitionFields,
   checkedHosts,
   checkedInstances,
   checkedStart,
@@ -158,22 +161,33 @@ export const hasOwnOperations = (value: unknown): boolean =>
 
 type Given = { readonly [field: string]: unknown };
 
-const ofService = [
-  'name',
-  'entry',
-  'nodes',
-  'port',
-  'databases',
-  'replicas',
-  'servers',
-  'engine',
-  'setup',
-  'env',
-  'allowUncaught',
+const SERVICE_FIELDS: OptionFields<ServiceDefinition> = {
+  name: 'refuse',
+  entry: 'refuse',
+  nodes: 'refuse',
+  port: 'refuse',
+  databases: 'refuse',
+  replicas: 'refuse',
+  servers: 'refuse',
+  engine: 'refuse',
+  setup: 'refuse',
+  env: 'refuse',
+  allowUncaught: 'refuse',
   ...START_FIELDS,
-];
-export const deploymentFields = [...ofService, 'services', 'hosts', 'state'];
-const ofProgram = [...ofService, 'faults', 'model', 'write', 'read'];
+};
+export const DEPLOYMENT_FIELDS: OptionFields<DeploymentDefinition> = {
+  ...SERVICE_FIELDS,
+  services: 'refuse',
+  hosts: 'refuse',
+  state: 'refuse',
+};
+export const PROGRAM_FIELDS: OptionFields<ProgramDefinition> = {
+  ...SERVICE_FIELDS,
+  faults: 'refuse',
+  model: 'refuse',
+  write: 'refuse',
+  read: 'refuse',
+};
 
 function checkedProcesses(given: Given, source: string, base: URL): Pick<CheckedService, 'entry' | 'command' | 'nodes' | 'instances'> {
   if (given.services === undefined)
@@ -182,7 +196,7 @@ function checkedProcesses(given: Given, source: string, base: URL): Pick<Checked
       command: checkedCommand(given, '', source, base),
       nodes: (given.nodes ?? 3) as number,
     };
-  const both = ['entry', 'nodes', 'port', ...START_FIELDS].find((field) => given[field] !== undefined);
+  const both = ['entry', 'nodes', 'port', ...Object.keys(START_FIELDS)].find((field) => given[field] !== undefined);
   if (both !== undefined) refuse(source, `a program with \`services\` has no \`${both}\` of its own: give it to each service`);
   const instances = checkedInstances(given.services, source, base);
   return { entry: checkedStart({ entry: instances[0]?.entry, env: given.env }, '', source, base), nodes: instances.length, instances };
@@ -207,10 +221,9 @@ function checkedDatabases(given: Given, databases: readonly DatabaseName[], take
 }
 
 /** Throws LC_USAGE or LC_FILE with what is wrong; `source` names what holds the definition, and relative paths begin at `base`. */
-export function checkedService(given: Given, source: string, base: URL, known = deploymentFields): CheckedService {
+export function checkedService(given: Given, source: string, base: URL, fields: FieldTable = DEPLOYMENT_FIELDS): CheckedService {
   const { databases = [], name } = given;
-  const stray = Object.keys(given).find((field) => !known.includes(field));
-  if (stray !== undefined) return refuse(source, `a program has no \`${stray}\`; it has ${known.join(', ')}`);
+  checkDefinitionFields(source, '', given, fields);
   if (name !== undefined && typeof name !== 'string') return refuse(source, `\`name\` must be text, not ${JSON.stringify(name)}`);
   if (!Array.isArray(databases) || new Set(databases).size < databases.length)
     return refuse(source, `\`databases\` must be a list that has each once, not ${JSON.stringify(databases)}`);
@@ -246,7 +259,7 @@ export function checkedProgram(value: unknown, source: string, base: URL): Check
       'a program with `operations` runs in `lightcone simulate` and `checkProgram`; here it needs `model`, `write` and `read`',
     );
   const given = value as Given;
-  const service = checkedService(given, source, base, ofProgram);
+  const service = checkedService(given, source, base, PROGRAM_FIELDS);
   const { faults = defaultKeyValueFaults, model } = given;
   for (const field of ['write', 'read']) if (typeof given[field] !== 'function') return refuse(source, `\`${field}\` must be a function`);
   if (model !== 'kv') return refuse(source, `\`model\` must be kv, not ${JSON.stringify(model)}`);

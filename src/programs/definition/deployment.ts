@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { LightconeError } from '../../core/index.ts';
+import { type FieldTable, findFieldMistake, LightconeError, type OptionFields } from '../../core/index.ts';
 import type { HostStub } from '../network/stubbed-host.ts';
 import type { ServiceDefinition } from './definition.ts';
 import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
@@ -46,6 +46,12 @@ export function refuseDefinition(source: string, what: string): never {
   throw new LightconeError('LC_USAGE', `${source}: ${what}`, { source });
 }
 
+/** Throws LC_USAGE for any unknown field. `path` leads to the object within the definition, or is empty. */
+export function checkDefinitionFields(source: string, path: string, given: unknown, fields: FieldTable): void {
+  const mistake = findFieldMistake(source, given, fields, { unknown: 'refuse' }, path === '' ? '' : `${path}.`);
+  if (mistake !== null) throw new LightconeError('LC_USAGE', mistake.sentence, { source });
+}
+
 /** The fields of an option that maps names to values. Throws LC_USAGE unless it is such an object with at least one field. */
 export function namedIn(given: unknown, field: string, source: string): readonly (readonly [string, unknown])[] {
   const entries = typeof given === 'object' && given !== null && !Array.isArray(given) ? Object.entries(given) : [];
@@ -69,7 +75,7 @@ export function checkedStart(given: { readonly [field: string]: unknown }, path:
   throw new LightconeError('LC_FILE', `${source}: \`${path}entry\` ${String(entry)} cannot be read: there is no such file`, { source });
 }
 
-const SERVICE_FIELDS = ['entry', 'nodes', 'port', 'env', ...START_FIELDS];
+const SERVICE_FIELDS: OptionFields<NamedService> = { entry: 'refuse', nodes: 'refuse', port: 'refuse', env: 'refuse', ...START_FIELDS };
 
 /** Throws LC_USAGE or LC_FILE. */
 export function checkedInstances(services: unknown, source: string, base: URL): readonly Instance[] {
@@ -80,8 +86,7 @@ export function checkedInstances(services: unknown, source: string, base: URL): 
         `${JSON.stringify(service)} cannot name a service: use a host name in lower case, such as api or mail-worker`,
       );
     const fields = Object.fromEntries(namedIn(given, `services.${service}`, source));
-    const stray = Object.keys(fields).find((field) => !SERVICE_FIELDS.includes(field));
-    if (stray !== undefined) refuseDefinition(source, `\`services.${service}\` has no \`${stray}\`; it has ${SERVICE_FIELDS.join(', ')}`);
+    checkDefinitionFields(source, `services.${service}`, fields, SERVICE_FIELDS);
     const entry = checkedStart(fields, `services.${service}.`, source, base);
     const command = checkedCommand(fields, `services.${service}.`, source, base);
     const { nodes = 1, port = PORT, env } = given as NamedService;

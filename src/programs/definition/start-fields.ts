@@ -2,7 +2,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError, type OptionFields } from '../../core/index.ts';
 import { type NodeOption, namesFile, parseNodeOptions, splitNodeOptions } from './node-options.ts';
 
 export interface StartFields {
@@ -24,7 +24,7 @@ export interface StartCommand {
   readonly cwd: string | null;
 }
 
-export const START_FIELDS = ['execArgv', 'args', 'cwd'];
+export const START_FIELDS: OptionFields<StartFields> = { execArgv: 'refuse', args: 'refuse', cwd: 'refuse' };
 export const PLAIN_START: StartCommand = { execArgv: [], args: [], cwd: null };
 
 /** Throws LC_USAGE or LC_FILE. `path` is what stands before the names of the fields in a message. */

@@ -1,8 +1,8 @@
 /** A program with the user's own operations and invariant. */
 
-import type { Random } from '../../core/index.ts';
+import type { OptionFields, Random } from '../../core/index.ts';
 import type { Queries } from '../databases/queries.ts';
-import { type CheckedService, checkedService, type DeploymentDefinition, deploymentFields } from '../definition/definition.ts';
+import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition } from '../definition/definition.ts';
 import { namedIn, refuseDefinition } from '../definition/deployment.ts';
 import { checkedFaults, defaultFaults, type ProgramFault } from '../faults/kinds.ts';
 import type { HostRequest } from '../network/stubbed-host.ts';
@@ -80,13 +80,20 @@ export interface CheckedOperations extends CheckedService, Pick<OperationsDefini
   readonly timeoutMs: number;
 }
 
-const FIELDS = [...deploymentFields, 'faults', 'operations', 'check', 'settleMs', 'timeoutMs'];
+export const OPERATIONS_FIELDS: OptionFields<OperationsDefinition> = {
+  ...DEPLOYMENT_FIELDS,
+  faults: 'refuse',
+  operations: 'refuse',
+  check: 'refuse',
+  settleMs: 'refuse',
+  timeoutMs: 'refuse',
+};
 const TIMEOUT_MS = 10_000;
 export const LONGEST_MS = 86_400_000;
 
 /** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
 export function checkedOperations(given: { readonly [field: string]: unknown }, source: string, base: URL): CheckedOperations {
-  const service = checkedService(given, source, base, FIELDS);
+  const service = checkedService(given, source, base, OPERATIONS_FIELDS);
   const { operations, check, faults = defaultFaults, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;
   for (const [name, operation] of namedIn(operations, 'operations', source))
     if (typeof operation !== 'function') refuseDefinition(source, `\`operations.${name}\` must be a function`);

@@ -2,8 +2,10 @@
  * Runs the user's `check` at the end of a run. Its first failure is final, because evidence may expire or be cleaned up before a
  * second attempt. Only what the user puts into `eventually` is retried.
  */
+
 import { inspect } from 'node:util';
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError, type OptionFields } from '../../core/index.ts';
+import { checkFieldsInRun } from '../process/check-fields.ts';
 import { type Life, sleep, stopRun } from '../process/life.ts';
 import { type CheckContext, LONGEST_MS } from './definition.ts';
 import { describeError, isLanguageError, isMistake } from './user-errors.ts';
@@ -31,6 +33,12 @@ export type CheckOutcome =
   | { readonly kind: 'passed' | 'unfinished' | 'disturbed' }
   | { readonly kind: 'failed' | 'undecided'; readonly message: string };
 type Check = (eventually: CheckContext['eventually']) => unknown;
+
+type EventuallyOptions = Parameters<CheckContext['eventually']>[1];
+
+const EVENTUALLY_FIELDS: OptionFields<EventuallyOptions> = {
+  timeoutMs: { otherNames: ['ms', 'withinMs', 'limitMs', 'maxMs', 'deadlineMs', 'waitMs'] },
+};
 
 /** One call of `check`. */
 class Attempt {
@@ -73,7 +81,7 @@ class Attempt {
   }
 
   async #complete(check: Check): Promise<void> {
-    const result = await check((condition, options) => this.#eventually(condition, options?.timeoutMs));
+    const result = await check((condition, options) => this.#eventually(condition, options));
     if (result === false) throw new Error(returned(result));
     // It may count what is right, or what is wrong.
     if (isNegative(result))
@@ -88,7 +96,9 @@ class Attempt {
     while (this.#nowMs < this.#deadlineMs) await sleep(this.#life, Math.ceil(this.#deadlineMs - this.#nowMs));
   }
 
-  async #eventually<T>(condition: () => T, timeoutMs = CHECK_LIMIT_MS): Promise<Awaited<T>> {
+  async #eventually<T>(condition: () => T, options: EventuallyOptions): Promise<Awaited<T>> {
+    checkFieldsInRun('eventually', options, EVENTUALLY_FIELDS);
+    const { timeoutMs = CHECK_LIMIT_MS } = options ?? {};
     if (typeof condition !== 'function' || !(timeoutMs >= 0 && timeoutMs <= LONGEST_MS))
       throw stopRun(new LightconeError('LC_USAGE', `\`eventually\` takes a function, and a \`timeoutMs\` from 0 to ${LONGEST_MS}`));
     const endMs = this.#nowMs + timeoutMs;

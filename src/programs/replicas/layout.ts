@@ -1,6 +1,7 @@
 /** The `replicas` of a program, as its user gives them, and the nodes that follow from them. */
+import type { OptionFields } from '../../core/index.ts';
 import { type DatabaseName, databases } from '../databases/databases.ts';
-import { namedIn, refuseDefinition } from '../definition/deployment.ts';
+import { checkDefinitionFields, namedIn, refuseDefinition } from '../definition/deployment.ts';
 
 export interface ReplicaOptions {
   /** The number of replicas. The default is 1. */
@@ -29,7 +30,7 @@ export const orchestratorOf = ({ database, sentinels }: ClusterLayout): 'managed
 
 const MOST_REPLICAS = 4;
 const MOST_SENTINELS = 5;
-const FIELDS = ['count', 'synchronous', 'sentinels'];
+const REPLICA_FIELDS: OptionFields<ReplicaOptions> = { count: 'refuse', synchronous: 'refuse', sentinels: 'refuse' };
 
 /** The host name that leads to a replica. That of the database leads to its primary. */
 export const readerEndpointOf = (database: DatabaseName): string => `${database}-replica`;
@@ -43,8 +44,7 @@ function checkedLayout(database: DatabaseName, given: unknown, source: string): 
   if (replication === undefined) return refuseDefinition(source, `\`${path}\` cannot be set: replicas of ${database} are not simulated`);
   const isObject = typeof given === 'object' && given !== null && !Array.isArray(given);
   const options = (isObject ? given : { count: given }) as { readonly [field: string]: unknown };
-  const stray = Object.keys(options).find((field) => !FIELDS.includes(field));
-  if (stray !== undefined) refuseDefinition(source, `\`${path}\` has no \`${stray}\`; it has ${FIELDS.join(', ')}`);
+  checkDefinitionFields(source, path, options, REPLICA_FIELDS);
   const wholeNumber = (field: string, value: unknown, most: number): number =>
     Number.isInteger(value) && (value as number) >= 0 && (value as number) <= most
       ? (value as number)

@@ -2,12 +2,15 @@
  * `checkProgram`: searches for a bug of a program within a test. It works with any test runner: any verdict but a pass throws,
  * with what happened and the line that repeats it.
  */
+
 import { pathToFileURL } from 'node:url';
+import type { OptionFields } from '../../core/index.ts';
 import { callersOf } from '../../runner/index.ts';
 import type { JudgedCampaign } from '../../simulation/index.ts';
 import { deniedCalls } from '../container/denials.ts';
-import type { ProgramDefinition } from '../definition/definition.ts';
-import type { OperationsDefinition } from '../operations/definition.ts';
+import { PROGRAM_FIELDS, type ProgramDefinition } from '../definition/definition.ts';
+import { checkDefinitionFields } from '../definition/deployment.ts';
+import { OPERATIONS_FIELDS, type OperationsDefinition } from '../operations/definition.ts';
 import { searchedProgram } from '../run/simulation.ts';
 import { failureInWords } from './failure-message.ts';
 import { PROGRAM_SEEDS, searchProgram } from './search.ts';
@@ -18,6 +21,7 @@ import {
   printFaults,
   printPass,
   printReplicas,
+  SEED_FIELDS,
   type SeedsOfTest,
   seedsOfTest,
   timeLimitMs,
@@ -30,6 +34,8 @@ takeTime();
 
 /** A relative `entry` is a path from the working directory. Each seed draws its own faults and workload. */
 export interface CheckProgramOptions extends ProgramDefinition, SeedsOfTest {}
+
+const CHECK_FIELDS: OptionFields<OperationsDefinition | CheckProgramOptions> = { ...OPERATIONS_FIELDS, ...PROGRAM_FIELDS, ...SEED_FIELDS };
 
 /**
  * Simulates a Node.js service under the faults of many seeds, and resolves if it kept its promise. Throws an Error with a small
@@ -48,7 +54,9 @@ export interface CheckProgramOptions extends ProgramDefinition, SeedsOfTest {}
 export function checkProgram<State = undefined>(options: OperationsDefinition<State> & SeedsOfTest): Promise<JudgedCampaign>;
 /** The same for a key-value service. */
 export function checkProgram(options: CheckProgramOptions): Promise<JudgedCampaign>;
-export async function checkProgram({ seed, seeds, ...definition }: SeedsOfTest): Promise<JudgedCampaign> {
+export async function checkProgram(options: SeedsOfTest): Promise<JudgedCampaign> {
+  checkDefinitionFields('checkProgram', '', options, CHECK_FIELDS);
+  const { seed, seeds, ...definition } = options;
   const frames = callersOf(checkProgram);
   const range = seedsOfTest({ seed, seeds }, PROGRAM_SEEDS);
   const limitMs = seeds === undefined ? timeLimitMs() : Number.POSITIVE_INFINITY;

@@ -2,6 +2,7 @@
  * The search for a seed at which a program breaks its promise, for the command and for tests. Nothing that happens only
  * sometimes is a verdict: one seed is run again after all others, and has to give the same bytes.
  */
+import { checkFields, type OptionFields, pickFields } from '../../core/index.ts';
 import { type SearchOptions, search } from '../../runner/index.ts';
 import {
   type CampaignResult,
@@ -45,6 +46,8 @@ export interface RunOptions {
   readonly jitter?: boolean;
 }
 
+const RUN_FIELDS: OptionFields<RunOptions> = { nodes: 'refuse', faults: 'refuse', jitter: 'refuse' };
+
 export interface SeedsResult extends CampaignResult {
   /** The seed whose repetition differed, which ended the search. */
   readonly unsteady?: number;
@@ -57,6 +60,14 @@ export interface ProgramSearch extends SeedRange, RunOptions {
   /** Default: one after the other in this thread. */
   readonly runSeeds?: RunSeeds;
 }
+
+const SEARCH_FIELDS: OptionFields<ProgramSearch> = {
+  ...RUN_FIELDS,
+  firstSeed: { otherNames: ['seed'] },
+  seeds: 'refuse',
+  onSeed: 'refuse',
+  runSeeds: 'refuse',
+};
 
 export type ProgramVerdict = { readonly result: CampaignResult } & (
   | { readonly verdict: 'pass' }
@@ -78,6 +89,7 @@ const planner =
     plan?.(seed, nodes, faults) ?? drawKeyValuePlan({ program, subject }, seed, nodes, faults);
 
 export function seedsInThisThread(simulated: SimulatedProgram | SearchedProgram, options: RunOptions): RunSeeds {
+  checkFields('seedsInThisThread', options, RUN_FIELDS);
   const { subject } = simulated;
   const plan = planner(simulated, options);
   return async ({ firstSeed, seeds, onSeed }) => {
@@ -136,8 +148,9 @@ function verdictOf(results: CampaignResult, seed: number, gaps: readonly string[
 
 /** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */
 export async function searchProgram(simulated: SimulatedProgram | SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
+  checkFields('searchProgram', asked, SEARCH_FIELDS);
   const { subject } = simulated;
-  const { runSeeds = seedsInThisThread(simulated, asked), ...range } = asked;
+  const { runSeeds = seedsInThisThread(simulated, pickFields(asked, RUN_FIELDS)), ...range } = asked;
   const calm = (): Plan => planner(simulated, { ...asked, faults: [] })(range.firstSeed);
   const tried = await tryOnce(subject, range.firstSeed, calm);
   if (tried.judged !== null) return tried.judged;

@@ -1,6 +1,6 @@
 /** The seeds that a test asks for, and how its failure names the one that repeats it. */
 
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError, type OptionFields } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
 import { commandOfTest } from '../../runner/index.ts';
 import type { Subject } from '../../simulation/index.ts';
@@ -15,6 +15,8 @@ export interface SeedsOfTest {
   /** How many seeds are tried. `LIGHTCONE_SHARD=2/4` runs the second quarter of them. */
   readonly seeds?: number | undefined;
 }
+
+export const SEED_FIELDS: OptionFields<SeedsOfTest> = { seed: 'refuse', seeds: 'refuse' };
 
 /** Set by the line that repeats a failure: a test then tries this seed alone. */
 const VARIABLE = 'LIGHTCONE_SEED';

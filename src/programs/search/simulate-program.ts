@@ -4,7 +4,7 @@
  */
 
 import { pathToFileURL } from 'node:url';
-import { LightconeError, type NodeId, Random } from '../../core/index.ts';
+import { LightconeError, type NodeId, type OptionFields, Random } from '../../core/index.ts';
 import { faultInWords } from '../../report/index.ts';
 import { callersOf } from '../../runner/index.ts';
 import type { FaultAction } from '../../scenario/index.ts';
@@ -15,10 +15,11 @@ import { createQueries, type Queries } from '../databases/queries.ts';
 import {
   type CheckedService,
   checkedService,
+  DEPLOYMENT_FIELDS,
   type DeploymentDefinition,
-  deploymentFields,
   type ServiceDefinition,
 } from '../definition/definition.ts';
+import { checkDefinitionFields } from '../definition/deployment.ts';
 import { drawFault, type FaultTargets } from '../faults/drawn-faults.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
 import { PRODUCTION } from '../faults/production.ts';
@@ -36,7 +37,7 @@ import { deployed, drawProgramPlan, faultTargetsOf, serviceSubject } from '../ru
 import { RECOVERY_MS, staysDown } from '../run/supervisor.ts';
 import { describeFirstDifference, RunLog } from './first-difference.ts';
 import { notRepeated } from './repetition.ts';
-import { againInWords, errorAt, printPass, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
+import { againInWords, errorAt, printPass, SEED_FIELDS, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
 import { Tape } from './tape.ts';
 
 interface ScenarioOptions extends SeedsOfTest {
@@ -47,6 +48,14 @@ interface ScenarioOptions extends SeedsOfTest {
   /** False turns the repeat check off: the services then need not behave the same when a seed runs again. */
   readonly repeat?: boolean;
 }
+
+const SIMULATE_FIELDS: OptionFields<DeploymentDefinition & ScenarioOptions> = {
+  ...DEPLOYMENT_FIELDS,
+  ...SEED_FIELDS,
+  limitMs: 'refuse',
+  faults: 'refuse',
+  repeat: 'refuse',
+};
 
 /** A relative `entry` is a path from the working directory. With several `seeds` (1) the scenario runs once for each. */
 export interface SimulateProgramOptions extends ServiceDefinition, ScenarioOptions {}
@@ -112,12 +121,12 @@ export async function simulateProgram<T, State = undefined>(
   options: SimulateProgramOptions | (DeploymentDefinition<State> & ScenarioOptions),
   scenario: (sim: Simulation, context: ScenarioContext<State>) => Promise<T>,
 ): Promise<T> {
+  checkDefinitionFields('simulateProgram', '', options, SIMULATE_FIELDS);
   const { seed, seeds = 1, limitMs = LIMIT_MS, faults = [], repeat = true, ...definition } = options;
   const frames = callersOf(simulateProgram);
   const range = seedsOfTest({ seed, seeds }, 1);
   const base = pathToFileURL(`${process.cwd()}/`);
-  const fields = [...deploymentFields, 'seed', 'seeds', 'limitMs', 'faults', 'repeat'];
-  const service = prepared(() => checkedService(definition, 'simulateProgram', base, fields));
+  const service = prepared(() => checkedService(definition, 'simulateProgram', base));
   const settings = { limitMs, faults: checkedScenarioFaults(faults, faultTargetsOf(service, service.nodes)) };
   const subject = serviceSubject(service);
   warnNotTested(subject);

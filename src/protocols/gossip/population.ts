@@ -3,7 +3,7 @@
  * a member that knows the news tells some others, chosen at random, a limited number of times. From time to time each
  * member exchanges what it knows with one other, so that nobody is missed for good (Demers et al. 1987).
  */
-import { mix32 } from '../../core/index.ts';
+import { checkFields, mix32, type OptionFields } from '../../core/index.ts';
 
 export interface Population {
   readonly members: number;
@@ -18,6 +18,15 @@ export interface Population {
   readonly seed?: number;
 }
 
+const POPULATION_FIELDS: OptionFields<Population> = {
+  members: 'refuse',
+  fanout: 'refuse',
+  rounds: 'refuse',
+  lossPpm: 'refuse',
+  exchangeEvery: 'refuse',
+  seed: 'refuse',
+};
+
 export interface Spread {
   /** The number of rounds until all members were informed, or none was sending. */
   readonly rounds: number;
@@ -30,10 +39,9 @@ const BITS_A_PPM = 4294.967296;
 const UNKNOWING = 65_535;
 
 /** Spreads one piece of news from member 0. `afterRound` gets the number of informed members after each round. */
-export function spread(
-  { members, fanout, rounds = MOST_ROUNDS, lossPpm = 0, exchangeEvery = 0, seed = 1 }: Population,
-  afterRound?: (informed: number) => void,
-): Spread {
+export function spread(population: Population, afterRound?: (informed: number) => void): Spread {
+  checkFields('spread', population, POPULATION_FIELDS);
+  const { members, fanout, rounds = MOST_ROUNDS, lossPpm = 0, exchangeEvery = 0, seed = 1 } = population;
   /** The round in which each member heard. */
   const heard = new Uint16Array(members).fill(UNKNOWING);
   const knowing = new Int32Array(members);

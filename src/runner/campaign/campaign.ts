@@ -2,8 +2,10 @@
  * Makes many runs, some at the same time. Each is started, judged and written down by number, so that a campaign can
  * continue where it stopped.
  */
+
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
 import type { CampaignState } from './campaign-state.ts';
 import { layOut, runName } from './kept-files.ts';
@@ -40,6 +42,15 @@ export interface CampaignOptions {
   readonly onRun?: () => void;
 }
 
+const CAMPAIGN_FIELDS: OptionFields<CampaignOptions> = {
+  state: 'refuse',
+  launcher: 'refuse',
+  stopped: 'refuse',
+  nowMs: 'refuse',
+  expectedMs: 'refuse',
+  onRun: 'warn',
+};
+
 export interface CampaignProgress {
   readonly done: number;
   readonly runs: number;
@@ -61,6 +72,7 @@ export class Campaign {
   #underWay = 0;
 
   constructor(options: CampaignOptions) {
+    checkFields('Campaign', options, CAMPAIGN_FIELDS);
     this.#options = options;
     this.#beganMs = options.nowMs();
     this.#lastMs = this.#beganMs;

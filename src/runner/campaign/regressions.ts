@@ -3,9 +3,11 @@
  * run is shrunk by running it repeatedly, and saved as `regression-CHECK.yaml`. Every attempt is written down, so that
  * shrinking can continue where it stopped.
  */
+
 import { createHash } from 'node:crypto';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
 import { scenarioYaml } from '../scenario-file.ts';
 import type { Launcher } from './campaign.ts';
@@ -27,6 +29,17 @@ export interface RegressionOptions {
   readonly stopped: () => boolean;
   readonly progress?: (progress: ShrinkProgress) => void;
 }
+
+const REGRESSION_FIELDS: OptionFields<RegressionOptions> = {
+  state: 'refuse',
+  launcher: 'refuse',
+  wanted: 'refuse',
+  tries: 'refuse',
+  withinMs: 'refuse',
+  nowMs: 'refuse',
+  stopped: 'refuse',
+  progress: 'warn',
+};
 
 export interface ShrinkProgress {
   /** The check whose violation must occur again. */
@@ -68,6 +81,7 @@ const keyOf = (scenario: Scenario, checks: readonly string[]): string =>
 
 /** One regression for each kind of violation, except those that were interrupted. */
 export async function makeRegressions(options: RegressionOptions): Promise<readonly Regression[]> {
+  checkFields('makeRegressions', options, REGRESSION_FIELDS);
   const deadlineMs = options.nowMs() + options.withinMs;
   const found: Regression[] = [];
   for (const failure of distinctFailures(options.state.done)) {

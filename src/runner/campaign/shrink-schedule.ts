@@ -1,4 +1,5 @@
 /** Shrinks a failing fault schedule on the real system. A smaller schedule counts only if it fails in m of n runs. */
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import { type Scenario, smallerSchedules } from '../../scenario/index.ts';
 import { failsOften, type TrialLimits } from './repeated-trial.ts';
 
@@ -9,6 +10,15 @@ export interface ShrinkOptions extends TrialLimits {
   readonly mayRun: () => boolean;
   readonly onCandidate?: (candidate: Scenario, best: Scenario) => void;
 }
+
+const SHRINK_FIELDS: OptionFields<ShrinkOptions> = {
+  wanted: 'refuse',
+  tries: 'refuse',
+  slots: 'refuse',
+  fails: 'refuse',
+  mayRun: 'refuse',
+  onCandidate: 'warn',
+};
 
 export interface ShrunkSchedule {
   readonly scenario: Scenario;
@@ -22,6 +32,7 @@ export interface ShrunkSchedule {
 }
 
 export async function shrinkSchedule(failing: Scenario, options: ShrinkOptions): Promise<ShrunkSchedule> {
+  checkFields('shrinkSchedule', options, SHRINK_FIELDS);
   let best = failing;
   /** Null: no more runs are allowed. */
   const ask = async (candidate: Scenario): Promise<boolean | null> => {

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import type { Launcher, RunRequest } from '../campaign/campaign.ts';
 import type { RunOutcome } from '../campaign/run-outcome.ts';
 import { type QueueAddress, withoutSecrets } from './queue-address.ts';
@@ -25,6 +25,15 @@ export interface QueueLauncherOptions {
   readonly stopped: () => boolean;
   readonly nowMs: () => number;
 }
+
+const LAUNCHER_FIELDS: OptionFields<QueueLauncherOptions> = {
+  address: 'refuse',
+  orders: 'refuse',
+  systemToken: 'refuse',
+  done: 'refuse',
+  stopped: 'refuse',
+  nowMs: 'refuse',
+};
 
 /** The maximum number of runs in the queue. It exceeds what all workers together carry out at once. */
 const MOST_ASKED = 1000;
@@ -66,6 +75,7 @@ export class QueueLauncher implements Launcher {
 
   /** Throws LC_ENVIRONMENT if the queue cannot be reached or used. */
   static async open(options: QueueLauncherOptions): Promise<QueueLauncher> {
+    checkFields('QueueLauncher.open', options, LAUNCHER_FIELDS);
     const queue = await openQueue(options.address, `lightcone campaign ${options.orders.campaign}`);
     const launcher = new QueueLauncher(options, queue);
     await makeConsumer(queue.manager, options.systemToken);

@@ -3,9 +3,11 @@
  * then acknowledges the run. If the worker dies earlier, another worker takes the run. A worker runs only the systems
  * that it was started with, never code that a message names.
  */
+
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import type { JsMsg } from '@nats-io/jetstream';
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import type { RunOutcome } from '../campaign/run-outcome.ts';
 import { type QueueAddress, withoutSecrets } from './queue-address.ts';
 import { BEAT_MS, MOST_ATTEMPTS, makeConsumer, openQueue, type Queue, RUNS, subjectsOf, token } from './queue-streams.ts';
@@ -45,6 +47,19 @@ export interface QueueWorkerOptions {
   readonly idleMs?: number;
 }
 
+const WORKER_FIELDS: OptionFields<QueueWorkerOptions> = {
+  address: 'refuse',
+  systems: 'refuse',
+  slots: 'refuse',
+  version: 'refuse',
+  worker: 'refuse',
+  run: 'refuse',
+  stopped: 'refuse',
+  nowMs: 'refuse',
+  log: 'refuse',
+  idleMs: 'warn',
+};
+
 const IDLE_LOOK_MS = 500;
 /** The shortest time that the server allows a client to wait for a message. */
 const PULL_MS = 1000;
@@ -58,6 +73,7 @@ const nothing = (verdict: RunOutcome['verdict'], said: string): RunOutcome => ({
  * if the queue cannot be used.
  */
 export async function workAtQueue(options: QueueWorkerOptions): Promise<number> {
+  checkFields('workAtQueue', options, WORKER_FIELDS);
   const queue = await openQueue(options.address, `lightcone worker ${options.worker}`);
   const worker = new Worker(options, queue);
   const sign = () => ({

@@ -3,7 +3,7 @@
  * and completion, and keeps its pace. After an unknown outcome the client continues as a new process on a new
  * connection.
  */
-import type { Random } from '../../core/index.ts';
+import { checkFields, type OptionFields, type Random } from '../../core/index.ts';
 import type { RunningSystem, SystemClient } from '../../systems/index.ts';
 import { type Completion, type Generator, type Operation, onlyReads } from '../../workloads/index.ts';
 import { Deadlines } from './deadlines.ts';
@@ -45,6 +45,20 @@ export interface ClientsOptions {
   readonly chance: Random;
 }
 
+const CLIENTS_FIELDS: OptionFields<ClientsOptions> = {
+  running: 'refuse',
+  workload: 'refuse',
+  generator: 'refuse',
+  recorder: 'refuse',
+  nodes: 'refuse',
+  clients: 'refuse',
+  placement: 'refuse',
+  timeoutMs: 'refuse',
+  operations: 'refuse',
+  ratePerSecond: 'refuse',
+  chance: 'refuse',
+};
+
 /** Counts of a client that the trace does not show. */
 export interface ClientCounts {
   /** Connections that failed. */
@@ -61,6 +75,7 @@ export class Clients {
   #begun = 0;
 
   constructor(options: ClientsOptions) {
+    checkFields('Clients', options, CLIENTS_FIELDS);
     this.options = options;
     this.#deadlines = new Deadlines(() => options.recorder.nowMs());
     this.#all = Array.from({ length: options.clients }, (_, number) => new Client(options, number, this.#deadlines, this.counts));

@@ -2,7 +2,9 @@
  * Judges a run on a real system by the checks that the scenario names, or else by those that match the system's promise
  * for the workload. It also reports the evidence that the run was a test.
  */
-import { type BudgetLimits, conclude, countOperations, defaultLimits, startBudget } from '../../checkers/index.ts';
+
+import { BUDGET_LIMIT_FIELDS, type BudgetLimits, conclude, countOperations, defaultLimits, startBudget } from '../../checkers/index.ts';
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import { overall, skippedChecks } from '../../report/index.ts';
 import type { CheckSpec, Scenario } from '../../scenario/index.ts';
 import { decided, promisedChecks, runChecks, validateSpec } from '../../simulation/index.ts';
@@ -20,6 +22,13 @@ export interface JudgeOptions {
   readonly stopped?: () => boolean;
 }
 
+const JUDGE_FIELDS: OptionFields<JudgeOptions> = {
+  rerun: 'refuse',
+  limits: { otherNames: ['budget'], fields: BUDGET_LIMIT_FIELDS },
+  nowMs: 'warn',
+  stopped: 'refuse',
+};
+
 /** Throws LC_SCENARIO. Call it before the run too. */
 export function checksFor(scenario: Scenario, kind: WorkloadKind, system: System): readonly CheckSpec[] {
   scenario.checks.forEach((spec, i) => {
@@ -31,6 +40,7 @@ export function checksFor(scenario: Scenario, kind: WorkloadKind, system: System
 }
 
 export function judgeRun(run: SystemRun, scenario: Scenario, system: System, options: JudgeOptions): SystemReport & WithCrashes {
+  checkFields('judgeRun', options, JUDGE_FIELDS);
   const { trace, facts, kind } = run;
   const nowMs = options.nowMs ?? (() => performance.now());
   const limits = options.limits ?? defaultLimits;

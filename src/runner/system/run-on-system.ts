@@ -5,7 +5,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
-import { type AddedField, errorKinds, LightconeError, Random } from '../../core/index.ts';
+import { type AddedField, checkFields, errorKinds, LightconeError, type OptionFields, Random } from '../../core/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
 import { binariesOf, type RunningSystem, type System } from '../../systems/index.ts';
 import { FINAL_QUESTIONS, TRACE_VERSION, type TraceView } from '../../trace/index.ts';
@@ -39,6 +39,18 @@ export interface SystemRunOptions {
   /** The final reads continue as long as at least one of them is answered within this time. */
   readonly finalMs?: number;
 }
+
+const RUN_FIELDS: OptionFields<SystemRunOptions> = {
+  nemesis: 'refuse',
+  root: 'refuse',
+  signal: 'refuse',
+  progress: 'warn',
+  readyMs: 'refuse',
+  recoverMs: 'refuse',
+  settleMs: 'refuse',
+  attach: 'refuse',
+  finalMs: 'refuse',
+};
 
 export interface Stage {
   readonly stage: 'start' | 'work' | 'heal' | 'read' | 'stop' | 'check';
@@ -129,6 +141,7 @@ interface Session {
  * start.
  */
 export async function runOnSystem(system: System, wanted: Scenario, options: SystemRunOptions): Promise<SystemRun & WithCrashes> {
+  checkFields('runOnSystem', options, RUN_FIELDS);
   const { attach } = options;
   const scenario = attach === undefined ? wanted : fitAttachment(system, wanted, attach);
   const kind = workloadNamed(scenario.workload.kind, system.workloads);

@@ -3,7 +3,7 @@
  * recover. A schedule consists of rounds: one fault, sometimes two at once or one that flaps, then a pause. Half of the
  * faults affect the leader.
  */
-import type { Random } from '../../core/index.ts';
+import { checkFields, type OptionFields, type Random } from '../../core/index.ts';
 import type { Fault, FaultKind, Target } from '../fault.ts';
 import { drawFault, oneWay, type Strength } from './draw-fault.ts';
 
@@ -14,6 +14,8 @@ export interface DrawOptions {
   /** The time in which the system detects a failure. Faults last from half of it to four times as long. Default 1000. */
   readonly timeoutMs?: number;
 }
+
+const DRAW_FIELDS: OptionFields<DrawOptions> = { nodes: 'refuse', durationMs: 'refuse', kinds: 'refuse', timeoutMs: 'refuse' };
 
 /** Half of the faults of single nodes affect the current leader. */
 function victim(random: Random, nodes: readonly string[]): Target {
@@ -50,6 +52,7 @@ function one(random: Random, kind: FaultKind, nodes: readonly string[], atMs: nu
  * ignored.
  */
 export function drawSchedule(random: Random, options: DrawOptions): Fault[] {
+  checkFields('drawSchedule', options, DRAW_FIELDS);
   const { nodes, durationMs, kinds, timeoutMs = 1000 } = options;
   const faults: Fault[] = [];
   if (kinds.length === 0 || nodes.length === 0) return faults;

@@ -2,8 +2,18 @@
  * Defines a protocol by its node, its clients and what it promises. Everything that is left out has a default, and what
  * a protocol does not report is not judged.
  */
-import type { Node, NodeId, Schema, StateMachine, Value } from '../../core/index.ts';
-import { LightconeError, nearest, schema, synchronous } from '../../core/index.ts';
+import {
+  checkFields,
+  LightconeError,
+  type Node,
+  type NodeId,
+  type OptionFields,
+  type Schema,
+  type StateMachine,
+  schema,
+  synchronous,
+  type Value,
+} from '../../core/index.ts';
 import { KeyValue, RetryingClient } from '../../ordering/index.ts';
 import { type FaultKind, faultKinds } from '../../scenario/index.ts';
 import type { Coverage, ExploreProtocolOptions } from '../explorer/explore-protocol.ts';
@@ -143,27 +153,60 @@ export function defineProtocol<M, R = never, I = never, S extends object = objec
   });
 }
 
+type AnySpec = ProtocolSpec<unknown, unknown, unknown, object, object>;
+
 const listFields = ['timers', 'survives', 'goals', 'mutants', 'late', 'compared'] as const;
-const fields = [
-  ...listFields,
-  ...(['name', 'message', 'record', 'settings', 'settingRules', 'drawn', 'parts', 'create', 'client', 'model', 'invariants'] as const),
-  ...(['explore', 'messageTypes', 'service', 'epochs', 'speech', 'survivesLiars', 'backends', 'drawAdmin', 'operation'] as const),
-  ...(['withoutCas', 'promises', 'stateDigest', 'stateAfter', 'load', 'beyond', 'watches', 'mustConverge', 'mayStall', 'differs'] as const),
-  ...(['clientsAskAll', 'describe', 'describeMessage', 'actions'] as const),
-];
+const SPEC_FIELDS: OptionFields<AnySpec> = {
+  name: 'refuse',
+  message: 'refuse',
+  record: 'refuse',
+  timers: 'refuse',
+  settings: 'refuse',
+  settingRules: 'refuse',
+  drawn: 'refuse',
+  survives: 'refuse',
+  parts: 'refuse',
+  create: 'refuse',
+  client: 'refuse',
+  model: 'refuse',
+  invariants: 'refuse',
+  goals: 'refuse',
+  mutants: 'refuse',
+  late: 'refuse',
+  explore: { fields: { about: 'warn', nodes: 'refuse', settings: 'refuse', coverage: 'refuse', inputs: 'refuse', observer: 'refuse' } },
+  compared: 'refuse',
+  messageTypes: 'refuse',
+  describe: 'refuse',
+  describeMessage: 'refuse',
+  actions: 'refuse',
+  service: 'refuse',
+  epochs: 'refuse',
+  speech: 'refuse',
+  survivesLiars: 'refuse',
+  backends: 'refuse',
+  clientsAskAll: 'refuse',
+  drawAdmin: 'refuse',
+  operation: 'refuse',
+  withoutCas: 'refuse',
+  promises: 'refuse',
+  stateDigest: 'refuse',
+  stateAfter: 'refuse',
+  load: 'refuse',
+  beyond: 'refuse',
+  watches: 'refuse',
+  mustConverge: 'refuse',
+  mayStall: 'refuse',
+  differs: 'refuse',
+};
 
 function refuse(what: string): never {
   throw new LightconeError('LC_USAGE', `defineProtocol: ${what}`, {});
 }
 
 /** `simulate` loads a file without checking its types. @throws LC_USAGE */
-function check(spec: { readonly [F in (typeof fields)[number]]?: unknown }): void {
+function check(spec: { readonly [F in keyof AnySpec]?: unknown }): void {
+  checkFields('defineProtocol', spec, SPEC_FIELDS, { unknown: 'refuse' });
   const { name, create, survives } = spec;
-  const stray = Object.keys(spec).find((given) => !fields.some((field) => field === given));
-  if (stray !== undefined) {
-    const near = nearest(stray, fields);
-    refuse(`there is no field \`${stray}\`; ${near === null ? `there are: ${fields.join(', ')}` : `did you mean \`${near}\`?`}`);
-  }
   for (const field of listFields) if (spec[field] !== undefined && !Array.isArray(spec[field])) refuse(`\`${field}\` must be a list`);
   if (typeof name !== 'string' || name === '') refuse('`name` is missing: give the protocol a name');
   if (typeof create !== 'function') refuse('`create` is missing: a function (id, peers) that returns a node');

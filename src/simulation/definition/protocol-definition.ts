@@ -3,7 +3,7 @@
  * comparison says about it. `defineProtocol` makes one from the parts of a node. `protocolOf` makes one from functions
  * that create a `Subject` and an explored world, for protocols that need more freedom.
  */
-import { LightconeError, nearest } from '../../core/index.ts';
+import { checkFields, LightconeError, nearest, type OptionFields, pickFields } from '../../core/index.ts';
 import type { Formula } from '../../planner/index.ts';
 import { type ExploredPart, type ExploreProtocolOptions, exploreProtocol, type ProtocolExploration } from '../explorer/explore-protocol.ts';
 import type { Quarry } from '../search/hunt.ts';
@@ -20,6 +20,16 @@ export interface ExploreRequest {
   onPart(part: ExploredPart): void;
   expired(): boolean;
 }
+
+const REQUEST_FIELDS: OptionFields<ExploreRequest> = {
+  nodes: 'refuse',
+  mutant: 'refuse',
+  seed: 'refuse',
+  states: 'refuse',
+  walks: 'refuse',
+  onPart: 'refuse',
+  expired: 'refuse',
+};
 
 /** A row of the comparison page. Its costs are counted in runs and compared with these formulas. */
 export interface ComparedProtocol {
@@ -95,7 +105,20 @@ export interface ProtocolFunctions<P extends object> {
   load?(): Promise<void>;
 }
 
+const FUNCTION_FIELDS: OptionFields<ProtocolFunctions<object>> = {
+  name: 'refuse',
+  validated: 'refuse',
+  defaultSettings: 'refuse',
+  mutants: 'refuse',
+  late: 'refuse',
+  compared: 'refuse',
+  subject: 'refuse',
+  explore: 'refuse',
+  load: 'refuse',
+};
+
 export function protocolOf<P extends object>(functions: ProtocolFunctions<P>): ProtocolDefinition<P> {
+  checkFields('protocolOf', functions, FUNCTION_FIELDS);
   const { name, validated = false, defaultSettings, mutants, late = [], compared = [], subject, explore, load } = functions;
   const none: Partial<P> = {};
   const partsOf = (mutant: string | undefined): Partial<P> => (mutant === undefined ? none : mutantOf(name, mutants, mutant));
@@ -109,7 +132,9 @@ export function protocolOf<P extends object>(functions: ProtocolFunctions<P>): P
     defaultSettings: defaultSettings as Settings,
     explored: explore?.about ?? null,
     subject: (mutant, blackBox = false) => subject({ ...partsOf(mutant), invariants: !blackBox }),
-    explore({ nodes, mutant, ...rest }) {
+    explore(request) {
+      checkFields('explore', request, REQUEST_FIELDS);
+      const { nodes, mutant, ...rest } = pickFields(request, REQUEST_FIELDS);
       if (explore === undefined) throw new LightconeError('LC_USAGE', `${name} has no world to explore: give it one in \`explore\``, {});
       return exploreProtocol({ ...explore.world(nodes, partsOf(mutant)), ...rest });
     },

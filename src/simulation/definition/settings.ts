@@ -1,5 +1,5 @@
 /** The settings of a run, checked against the defaults of the protocol. */
-import { LightconeError, type Random, type Value } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields, type Random, type Value } from '../../core/index.ts';
 import type { Settings } from './subject.ts';
 
 /** The values that a seed picks from, for each setting that it may change, or a function that draws them together. */
@@ -12,12 +12,15 @@ export interface SettingRules<S> {
   readonly whole?: boolean;
 }
 
+const RULE_FIELDS: OptionFields<SettingRules<object>> = { choices: 'refuse', whole: 'refuse' };
+
 /**
  * Returns a function that completes settings with `defaults`. It throws LC_USAGE if the protocol does not have one of the
  * settings, or has it with another type. Every server and client of a run is made from the same settings, so it checks
  * them once.
  */
 export function settingsOf<S extends object>(protocol: string, defaults: S, rules: SettingRules<S> = {}): (settings: Settings) => S {
+  checkFields('settingsOf', rules, RULE_FIELDS);
   const known = defaults as unknown as { readonly [name: string]: Value };
   const checked = new WeakMap<Settings, S>();
   return (settings) => {

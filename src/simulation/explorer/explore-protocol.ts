@@ -4,7 +4,9 @@
  * search larger worlds: breadth-first for the shortest counterexamples, random walks for deep ones. A search that finds
  * nothing proves nothing.
  */
+
 import { conclude } from '../../checkers/index.ts';
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import type { Exploration, Finding } from './exploration.ts';
 import { explore } from './explore.ts';
 import type { Model } from './model.ts';
@@ -54,6 +56,25 @@ export interface ExploreProtocolOptions extends Pick<WorldOptions, 'name' | 'pro
   /** Ends the whole exploration once it returns true. */
   expired?(): boolean;
 }
+
+const EXPLORE_FIELDS: OptionFields<ExploreProtocolOptions> = {
+  name: 'refuse',
+  protocol: 'refuse',
+  create: 'refuse',
+  nodes: 'refuse',
+  inputs: 'refuse',
+  observer: { otherNames: ['invariants'] },
+  network: 'refuse',
+  duplicates: 'refuse',
+  seed: 'refuse',
+  coverage: 'refuse',
+  specifications: 'refuse',
+  hunts: 'refuse',
+  states: 'refuse',
+  walks: 'refuse',
+  onPart: 'warn',
+  expired: 'refuse',
+};
 
 export interface ExploredPart extends Exploration {
   /** `cover`: the part was to see every state of its world. `hunt`: the part searched for violations. */
@@ -174,6 +195,7 @@ function heldIn(parts: readonly ExploredPart[]): string[] {
 
 /** Runs the parts one after another until a property is violated or `expired` returns true. */
 export function exploreProtocol(options: ExploreProtocolOptions): ProtocolExploration {
+  checkFields('exploreProtocol', options, EXPLORE_FIELDS);
   const { coverage = defaultCoverage(options.nodes.length), specifications = [] } = options;
   const parts: ExploredPart[] = [];
   const runs = [

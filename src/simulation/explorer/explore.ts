@@ -3,6 +3,7 @@
  * breadth-first (which gives the shortest counterexamples) or depth-first. The search is exact: it uses neither hash
  * compaction nor partial-order reduction. If it stops at a bound, it reports that instead of a pass.
  */
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import { boundsInWords, type Exploration, type ExploreBounds, type Finding, type Truncation, verdictOf } from './exploration.ts';
 import { ActionList, type Model, type Property, Successors } from './model.ts';
 import { findingAt } from './path.ts';
@@ -18,6 +19,14 @@ export interface ExploreOptions {
   /** Called once with every distinct state, in the order of discovery, for projections and statistics. */
   visit?(state: Int32Array): void;
 }
+
+const EXPLORE_FIELDS: OptionFields<ExploreOptions> = {
+  strategy: 'refuse',
+  bounds: { fields: { states: 'refuse', depth: 'refuse', bytes: 'refuse', expired: 'refuse' } },
+  forbidDeadlock: 'refuse',
+  keepGoing: 'refuse',
+  visit: 'warn',
+};
 
 const DEFAULT_BYTES = 2 ** 30;
 
@@ -184,6 +193,7 @@ class Search {
 
 /** Explores `model`. The default is breadth-first. */
 export function explore(model: Model, options: ExploreOptions = {}): Exploration {
+  checkFields('explore', options, EXPLORE_FIELDS);
   const search = new Search(model, options);
   search.seed();
   const strategy = options.strategy ?? 'breadth-first';

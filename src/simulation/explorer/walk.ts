@@ -4,7 +4,7 @@
  * depth d among n actors and k steps with probability at least 1 / (n k^(d-1)). The verdict is never `pass`, because
  * walks are samples.
  */
-import { Random } from '../../core/index.ts';
+import { checkFields, type OptionFields, Random } from '../../core/index.ts';
 import { boundsInWords, type Exploration, type Finding, type PathStep, type Truncation } from './exploration.ts';
 import { ActionList, type Model, type Property, Successors } from './model.ts';
 import { StateTable } from './state-table.ts';
@@ -27,6 +27,17 @@ export interface WalkOptions {
   /** Ends the exploration once it returns true. It is called before every walk. */
   expired?(): boolean;
 }
+
+const WALK_FIELDS: OptionFields<WalkOptions> = {
+  strategy: 'refuse',
+  seed: 'refuse',
+  walks: 'refuse',
+  depth: 'refuse',
+  bugDepth: 'refuse',
+  forbidDeadlock: 'refuse',
+  bytes: 'warn',
+  expired: 'refuse',
+};
 
 /** Chooses the next action of a walk. */
 interface Chooser {
@@ -220,6 +231,7 @@ class Walker {
 
 /** Samples runs of `model`. The same seed gives the same paths. The verdict is `violation` or `unknown`. */
 export function walk(model: Model, options: WalkOptions): Exploration {
+  checkFields('walk', options, WALK_FIELDS);
   const walker = new Walker(model, options);
   const violations: Finding[] = [];
   let truncated: Truncation = 'sampling';

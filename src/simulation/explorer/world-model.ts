@@ -4,12 +4,12 @@
  * and the used part of the bounds. All transitions are remembered, so most next states cost a few table look-ups. Time
  * is abstract: clocks stand still, and any timer that is set may fire next.
  */
-import { LightconeError, type NodeId } from '../../core/index.ts';
+import { checkFields, LightconeError, type NodeId } from '../../core/index.ts';
 import { ListTable, TupleTable } from './interning.ts';
 import { type AnyNode, INPUT, inputCode, type LocalState, type Outcome, type Parcel } from './local-state.ts';
 import { LocalStates } from './local-states.ts';
 import type { ActionList, Model, Property, Successors } from './model.ts';
-import type { Broken, HistoryObserver, WorldOptions } from './world-options.ts';
+import { type Broken, type HistoryObserver, WORLD_FIELDS, type WorldOptions } from './world-options.ts';
 
 /** The code of an action is: kind * 2^27 + detail. */
 const DELIVER = 0;
@@ -57,6 +57,7 @@ export class WorldModel implements Model {
 
   /** `properties` may inspect the world with the methods below. Throws LC_USAGE if the bounds do not fit. */
   constructor(options: WorldOptions, properties: (world: WorldModel) => readonly Property[] = () => []) {
+    checkFields('WorldModel', options, WORLD_FIELDS);
     checkOptions(options);
     this.options = options;
     this.name = options.name;

@@ -1,5 +1,5 @@
 /** The parts of a world of real nodes, and the events that may happen in it. */
-import type { Node, NodeId, Reply, Request, Schema, Value } from '../../core/index.ts';
+import type { Node, NodeId, OptionFields, Reply, Request, Schema, Value } from '../../core/index.ts';
 
 /** The events that an observer receives, in the order of effects within a step. */
 export type WorldEvent =
@@ -70,3 +70,16 @@ export interface WorldOptions {
   ignores?(node: Node<unknown, unknown, unknown>, from: NodeId, message: unknown): boolean;
   readonly observer?: HistoryObserver<unknown>;
 }
+
+export const WORLD_FIELDS: OptionFields<WorldOptions> = {
+  name: 'refuse',
+  protocol: 'refuse',
+  create: 'refuse',
+  nodes: 'refuse',
+  inputs: 'refuse',
+  network: 'refuse',
+  disk: 'refuse',
+  bounds: { fields: { timers: 'refuse', crashes: 'refuse', drops: 'refuse', duplicates: 'refuse' } },
+  ignores: 'refuse',
+  observer: { otherNames: ['invariants'] },
+};

@@ -3,7 +3,7 @@
  * subset of the faults and of the workload's features, so that features which hide each other's bugs are also tested
  * apart.
  */
-import { LightconeError, Random } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields, Random } from '../../core/index.ts';
 import {
   connectionFaults,
   type Fault,
@@ -34,6 +34,14 @@ export interface SwarmOptions {
   readonly liars?: number;
 }
 
+export const SWARM_FIELDS: OptionFields<SwarmOptions> = {
+  nodes: 'refuse',
+  faults: 'refuse',
+  settings: 'refuse',
+  extraFaults: 'refuse',
+  liars: 'refuse',
+};
+
 /** One seed in this many runs everything through encoded bytes. */
 const ENCODED_ONE_IN = 10;
 
@@ -46,6 +54,7 @@ export function timeoutMs({ electionTimeoutMs, viewTimeoutMs, timeoutMs }: Setti
 }
 
 export function drawPlan(subject: Subject, seed: number, options: SwarmOptions = {}): Plan {
+  checkFields('drawPlan', options, SWARM_FIELDS);
   const random = new Random(seed, 'swarm');
   const sizes = subject.survivesLiars === undefined ? [1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 5, 7] : SIZES_WITH_LIARS;
   const nodes = options.nodes ?? random.pick(sizes);

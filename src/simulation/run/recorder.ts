@@ -2,7 +2,16 @@
  * Writes a run as trace records: operations, messages, faults, beliefs, applied commands and notes. A detailed trace adds what
  * pictures need, in fields and beliefs that begin with `x-`: the state of each server, arrival times and violations.
  */
-import type { ApplyIndication, BeliefKind, NodeId, Reply, Request, Value } from '../../core/index.ts';
+import {
+  type ApplyIndication,
+  type BeliefKind,
+  checkFields,
+  type NodeId,
+  type OptionFields,
+  type Reply,
+  type Request,
+  type Value,
+} from '../../core/index.ts';
 import type { MessageChange, NodeState, TraceDetails } from '../../report/index.ts';
 import { type Header, TRACE_VERSION, type TraceRecord } from '../../trace/index.ts';
 import type { Descriptions } from '../definition/descriptions.ts';
@@ -36,6 +45,8 @@ export interface RecorderOptions {
   readonly scenario?: Header;
 }
 
+const RECORDER_FIELDS: OptionFields<RecorderOptions> = { descriptions: 'warn', logs: 'warn', scenario: 'refuse' };
+
 /** The indication with which a node reports a line of its log. */
 export interface Printed {
   readonly kind: 'x-printed';
@@ -64,12 +75,9 @@ export class Recorder implements Observer {
   #seq = 0;
 
   /** `write` receives the records one after another, the header first. */
-  constructor(
-    subject: Subject,
-    plan: Plan,
-    write: (record: TraceRecord) => void,
-    { descriptions, logs = false, scenario }: RecorderOptions = {},
-  ) {
+  constructor(subject: Subject, plan: Plan, write: (record: TraceRecord) => void, options: RecorderOptions = {}) {
+    checkFields('Recorder', options, RECORDER_FIELDS);
+    const { descriptions, logs = false, scenario } = options;
     this.#subject = subject;
     this.#names = scenario?.nodes ?? namesOf(plan);
     this.#isScenario = scenario !== undefined;

@@ -9,10 +9,12 @@ import { type Conclusion, conclude, countOperations, type Evidence } from '../..
 import {
   type BeliefKind,
   beginRun,
+  checkFields,
   endRun,
   InvariantViolation,
   LightconeError,
   type NodeId,
+  type OptionFields,
   type OrderingIndication,
   type Reply,
   synchronous,
@@ -103,6 +105,15 @@ export interface RunOptions {
   readonly linkFaultsAtOnce?: boolean;
 }
 
+const RUN_FIELDS: OptionFields<RunOptions> = {
+  observer: { method: 'stepped' },
+  recordOperations: 'refuse',
+  skipHistory: 'refuse',
+  maxSteps: 'refuse',
+  control: 'refuse',
+  linkFaultsAtOnce: 'refuse',
+};
+
 /** Controls for code that takes part in a run, such as a scripted client. That code must be deterministic. */
 export interface RunControls {
   /** Begins a fault right after the current step. Returns a function that ends it. A replay of the run has both times. */
@@ -114,6 +125,7 @@ export interface RunControls {
 }
 
 export function simulate(subject: Subject, plan: Plan, options: RunOptions = {}): JudgedRun {
+  checkFields('simulate', options, RUN_FIELDS);
   return new Run(subject, plan, options).run();
 }
 

@@ -2,8 +2,9 @@
  * Runs a scenario on the simulator and judges it by the checks that it names, with their thresholds, or else by all
  * checks that fit. The protocol's own invariants are always judged, because the run stops at their first violation.
  */
-import type { CheckResult, Verdict } from '../../checkers/index.ts';
-import { type BudgetLimits, startBudget } from '../../checkers/index.ts';
+
+import { BUDGET_LIMIT_FIELDS, type BudgetLimits, type CheckResult, startBudget, type Verdict } from '../../checkers/index.ts';
+import { checkFields } from '../../core/index.ts';
 import { type CheckOutcome, evidenceOf, overall, skippedChecks } from '../../report/index.ts';
 import type { CheckSpec, Scenario } from '../../scenario/index.ts';
 import type { TraceView } from '../../trace/index.ts';
@@ -74,6 +75,7 @@ function ownPromises({ promises }: Subject, { trace, plan }: SimulatedScenario):
 
 /** Throws LC_SCENARIO before the run starts. */
 export function judgeScenario(whole: Scenario, subject: Subject, limits: BudgetLimits, nowMs: () => number): JudgedScenario & ScenarioRun {
+  checkFields('judgeScenario', limits, BUDGET_LIMIT_FIELDS);
   whole.checks.forEach((spec, i) => {
     validateSpec(spec, `checks[${i}]`);
   });

@@ -1,9 +1,11 @@
 /** Runs many seeds. It returns the first violation with the data that repeats it, and the goals that the runs reached. */
+
 import type { Conclusion } from '../../checkers/index.ts';
+import { checkFields, type OptionFields, pickFields } from '../../core/index.ts';
 import type { Goal, Subject } from '../definition/subject.ts';
 import type { Plan } from '../plans/plan.ts';
 import { type ReplayFile, replayOf } from '../plans/replay-file.ts';
-import { drawPlan, type SwarmOptions } from '../plans/swarm.ts';
+import { drawPlan, SWARM_FIELDS, type SwarmOptions } from '../plans/swarm.ts';
 import { type RunResult, simulate } from '../run/simulate.ts';
 import {
   type CampaignEvidence,
@@ -30,6 +32,17 @@ export interface CampaignOptions extends SwarmOptions {
   /** Called after each run. Return false to end the campaign. */
   readonly onRun?: (seed: number, result: RunResult) => boolean | undefined;
 }
+
+export const SEED_RANGE_FIELDS: OptionFields<Omit<CampaignOptions, 'keepGoing'>> = {
+  ...SWARM_FIELDS,
+  subject: 'refuse',
+  seeds: 'refuse',
+  firstSeed: { otherNames: ['seed'] },
+  mutant: 'refuse',
+  draw: 'refuse',
+  onRun: 'refuse',
+};
+const CAMPAIGN_FIELDS: OptionFields<CampaignOptions> = { ...SEED_RANGE_FIELDS, keepGoing: 'refuse' };
 
 export interface Failure {
   readonly seed: number;
@@ -66,6 +79,7 @@ export interface JudgedCampaign extends SeedResults, Conclusion {
 
 /** Simulates a protocol with many seeds. Each seed draws its own faults and workload. It stops at the first violation unless `keepGoing`. */
 export function campaign(options: CampaignOptions): JudgedCampaign {
+  checkFields('campaign', options, CAMPAIGN_FIELDS);
   const { subject, seeds, firstSeed = 1, onRun } = options;
   let total = noResults(subject);
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
@@ -80,7 +94,7 @@ export function campaign(options: CampaignOptions): JudgedCampaign {
 /** Runs one seed of a campaign. */
 export function runSeed(options: Omit<CampaignOptions, 'seeds'>, seed: number): { readonly run: RunResult; readonly results: SeedResults } {
   const { subject } = options;
-  const plan = options.draw?.(subject, seed) ?? drawPlan(subject, seed, options);
+  const plan = options.draw?.(subject, seed) ?? drawPlan(subject, seed, pickFields(options, SWARM_FIELDS));
   const run = simulate(subject, plan);
   const results = {
     runs: 1,

@@ -3,7 +3,7 @@
  * a diagram. The story is made from the run's trace, so it works for any protocol.
  */
 
-import type { Value } from '../../core/index.ts';
+import { checkFields, type OptionFields, type Value } from '../../core/index.ts';
 import { type DiagramEvent, faultInWords, messageDiagram } from '../../report/index.ts';
 import type { Fault } from '../../scenario/index.ts';
 import {
@@ -39,6 +39,8 @@ export interface StoryOptions {
   /** The width of the diagram in columns. */
   readonly width?: number;
 }
+
+const STORY_FIELDS: OptionFields<StoryOptions> = { rows: 'warn', width: 'warn' };
 
 /** Of the messages of one kind between the same two nodes, only this many are shown: the last ones. */
 const ALIKE = 2;
@@ -188,6 +190,7 @@ function wholeStory(records: readonly TraceRecord[], servers: ReadonlySet<string
 
 /** Runs the replay once more, records its trace, and describes it. */
 export function failureStory(subject: Subject, replay: ReplayFile, options: StoryOptions = {}): FailureStory {
+  checkFields('failureStory', options, STORY_FIELDS);
   const records: TraceRecord[] = [];
   const { plan } = replay;
   const run = simulate(subject, plan, { observer: new Recorder(subject, plan, (record) => records.push(record), { logs: true }) });

@@ -4,7 +4,9 @@
  * and for liveness. Then small clusters are explored breadth-first and by random walks. No single strategy finds all
  * bugs. A mutant that none of them finds passes.
  */
+
 import { type Conclusion, conclude } from '../../checkers/index.ts';
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import type { Subject } from '../definition/subject.ts';
 import type { Finding } from '../explorer/exploration.ts';
 import { type ExploreProtocolOptions, exploreProtocol } from '../explorer/explore-protocol.ts';
@@ -25,6 +27,8 @@ export interface HuntBudget {
   readonly walks: number;
 }
 
+const BUDGET_FIELDS: OptionFields<HuntBudget> = { seeds: 'refuse', states: 'refuse', walks: 'refuse' };
+
 /** About half a minute on one core. */
 export const huntBudget: HuntBudget = { seeds: 2000, states: 60_000, walks: 200 };
 
@@ -40,7 +44,9 @@ export interface Hunt {
   readonly steps: number;
 }
 
-export function hunt({ subject, explored }: Quarry, budget: HuntBudget = huntBudget): Hunt & Conclusion {
+export function hunt(quarry: Quarry, budget: HuntBudget = huntBudget): Hunt & Conclusion {
+  checkFields('hunt', budget, BUDGET_FIELDS);
+  const { subject, explored } = quarry;
   const { failures, runs, steps, verdict, reason, notTested } = campaign({ subject, seeds: budget.seeds });
   const [failure] = failures;
   const spent = { seeds: runs, steps, verdict, notTested, ...(reason === undefined ? {} : { reason }) };

@@ -5,7 +5,7 @@
  * the network is made calm. `smallerSchedules` of `scenario` reduces only faults: a run on a real system takes too long
  * for more, and is never the same again.
  */
-import type { AddedField } from '../../core/index.ts';
+import { type AddedField, checkFields, type OptionFields } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
 import { simplerBehaviours } from '../adversaries/behaviour.ts';
 import type { Subject } from '../definition/subject.ts';
@@ -30,6 +30,8 @@ export interface ShrinkOptions {
   readonly found?: RunResult;
 }
 
+export const SHRINK_FIELDS: OptionFields<ShrinkOptions> = { maxSteps: 'warn', shouldStop: 'warn', found: 'warn' };
+
 export interface Shrunk extends AddedField<'operations', number | null> {
   readonly replay: ReplayFile;
   readonly attempts: number;
@@ -51,6 +53,7 @@ export const failsAlike =
 
 /** Reduces a failing replay. A replay that does not fail is returned unchanged. */
 export function shrink(subject: Subject, replay: ReplayFile, fails?: Fails, options: ShrinkOptions = {}): ShrinkResult {
+  checkFields('shrink', options, SHRINK_FIELDS);
   return new Shrinker(subject, replay, fails ?? failsAlike(replay.violation?.invariant ?? ''), options).run();
 }
 

@@ -3,12 +3,12 @@
  * read, so a watch that silently lags cannot make the copy look current.
  */
 
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import { performance } from '../../real-time/index.ts';
 import type { ByteString, KeyValue, RangeResponse } from '../messages/index.ts';
 import { quoted, toWire } from './entry.ts';
 import { hasCode, warn } from './failure.ts';
-import { checkDuration, checkFields, misuse } from './options.ts';
+import { checkDuration, misuse, STRICT } from './options.ts';
 import { readRange } from './pages.ts';
 import { parseStored, type StandardSchema } from './schema.ts';
 import { backoffMs, childController, pause } from './signals.ts';
@@ -25,6 +25,8 @@ export interface ConfigOptions<Output> {
   /** How often the copy is confirmed, which bounds `ageMs` while all is well. Default: 2,000. */
   readonly refreshMs?: number | undefined;
 }
+
+const CONFIG_FIELDS: OptionFields<ConfigOptions<unknown>> = { onChange: 'refuse', onError: 'refuse', refreshMs: 'refuse' };
 
 /** A configuration value in memory that follows the store. */
 export interface Config<Input, Output = Input> {
@@ -69,7 +71,7 @@ export class LiveConfig<Input, Output> implements Config<Input, Output> {
     options: ConfigOptions<Output>,
     closing: AbortSignal,
   ): Promise<Config<Input, Output>> {
-    checkFields('the options of a configuration', options, ['onChange', 'onError', 'refreshMs']);
+    checkFields('config', options, CONFIG_FIELDS, STRICT);
     const refreshMs = checkDuration('refreshMs', options.refreshMs ?? 2000);
     if (typeof schema?.['~standard']?.validate !== 'function') throw misuse('the schema must be a Standard Schema, as of Zod or Valibot');
     const config = new LiveConfig(transport, key, schema, options, childController(closing));

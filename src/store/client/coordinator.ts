@@ -1,10 +1,10 @@
 /** The leases, locks and elections of one client, and their orderly end when it closes. */
-import type { LightconeError } from '../../core/index.ts';
+import { checkFields, type LightconeError, type OptionFields } from '../../core/index.ts';
 import { toWire } from './entry.ts';
 import { hasCode, isOutage, warn } from './failure.ts';
 import { DEFAULT_TTL_MS, RenewedLease } from './lease.ts';
 import { Contender, type Lock, lockName } from './lock.ts';
-import { checkFields, misuse } from './options.ts';
+import { misuse, STRICT } from './options.ts';
 import { Renewals } from './renewals.ts';
 import { atMost, backoffMs, childController, onAbort, pause } from './signals.ts';
 import type { Transport } from './transport.ts';
@@ -19,18 +19,24 @@ export interface LockOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+const LOCK_FIELDS: OptionFields<LockOptions> = {
+  ttlMs: 'refuse',
+  value: 'refuse',
+  signal: { otherNames: ['abortSignal'], method: 'throwIfAborted' },
+};
+
 /** The options of an election. */
 export interface LeadOptions extends LockOptions {
   /** Called once for each outage that keeps this instance from campaigning, and for a tick that blocks claims. Default: a process warning. */
   readonly onError?: ((error: LightconeError) => void) | undefined;
 }
 
+const LEAD_FIELDS: OptionFields<LeadOptions> = { ...LOCK_FIELDS, onError: 'refuse' };
+
 interface Held {
   readonly contender: Contender;
   readonly lease: RenewedLease;
 }
-
-const lockFields = ['ttlMs', 'value', 'signal'];
 
 export class Coordinator {
   readonly #transport: Transport;
@@ -56,12 +62,12 @@ export class Coordinator {
   }
 
   async lock(name: string, options: LockOptions, wait: boolean): Promise<Lock | null> {
-    checkFields('the options of a lock', options, lockFields);
+    checkFields('a lock', options, LOCK_FIELDS, STRICT);
     return (await this.#track(this.#acquire(name, options, wait)))?.contender.toLock() ?? null;
   }
 
   async lead(name: string, work: (lock: Lock) => unknown, options: LeadOptions): Promise<void> {
-    checkFields('the options of lead', options, [...lockFields, 'onError']);
+    checkFields('lead', options, LEAD_FIELDS, STRICT);
     if (typeof work !== 'function') throw misuse('lead needs a function that does the work of the leader');
     this.#closing.throwIfAborted();
     const stop = childController(this.#closing, options.signal);

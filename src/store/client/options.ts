@@ -1,6 +1,6 @@
 /** The options of the client, and their checks. No message repeats a password or a key. */
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 
 /** How to reach a store: Lightcone's server or etcd 3.4 and later. */
 export interface StoreOptions {
@@ -24,6 +24,15 @@ export interface StoreOptions {
   /** A member that does not answer a probe within this time is given up. Default: 2,000. */
   readonly probeTimeoutMs?: number | undefined;
 }
+
+const STORE_FIELDS: OptionFields<StoreOptions> = {
+  endpoints: 'refuse',
+  tls: { otherNames: ['ssl'] },
+  user: { otherNames: ['username'] },
+  password: 'refuse',
+  timeoutMs: 'refuse',
+  probeTimeoutMs: 'refuse',
+};
 
 export interface Settings {
   readonly endpoints: readonly string[];
@@ -50,13 +59,8 @@ export function checkInteger(name: string, value: number, min = 0): number {
   throw misuse(`${name} must be a whole number of at least ${min}, not ${String(value)}`);
 }
 
-/** A misspelt option would otherwise drop a condition or a certificate without a word. */
-export function checkFields(what: string, given: object, known: readonly string[]): void {
-  if (given === null || typeof given !== 'object' || Array.isArray(given))
-    throw misuse(`${what} must be an object with some of: ${known.join(', ')}`);
-  const unknown = Object.keys(given).find((name) => !known.includes(name));
-  if (unknown !== undefined) throw misuse(`${JSON.stringify(unknown)} is unknown in ${what}; there are: ${known.join(', ')}`);
-}
+/** An unknown field might be a condition or a certificate, so the client refuses every unknown field. */
+export const STRICT = { unknown: 'refuse' } as const;
 
 function parseEndpoint(text: string, hasTls: boolean): string {
   const full = text.includes('://') ? text : `${hasTls ? 'https' : 'http'}://${text}`;
@@ -68,8 +72,16 @@ function parseEndpoint(text: string, hasTls: boolean): string {
   return url.origin;
 }
 
+const TLS_FIELDS: OptionFields<StoreOptions['tls']> = {
+  ca: 'refuse',
+  cert: 'refuse',
+  key: 'refuse',
+  passphrase: 'refuse',
+  serverName: 'refuse',
+};
+
 function secureContextOf(tls: NonNullable<StoreOptions['tls']>): SecureContext {
-  checkFields('tls', tls, ['ca', 'cert', 'key', 'passphrase', 'serverName']);
+  checkFields('tls', tls, TLS_FIELDS, STRICT);
   const pem = (name: 'ca' | 'cert' | 'key'): Buffer | undefined => {
     const bytes = tls[name] === undefined ? undefined : Buffer.from(tls[name]);
     if (bytes?.includes('-----BEGIN ') === false) throw misuse(`tls.${name} is not in PEM format: give the contents of a PEM file`);
@@ -85,7 +97,7 @@ function secureContextOf(tls: NonNullable<StoreOptions['tls']>): SecureContext {
 }
 
 export function settingsOf(options: StoreOptions): Settings {
-  checkFields('the options of the store', options, ['endpoints', 'tls', 'user', 'password', 'timeoutMs', 'probeTimeoutMs']);
+  checkFields('connectStore', options, STORE_FIELDS, STRICT);
   const { endpoints = process.env.LIGHTCONE_ENDPOINTS ?? DEFAULT_ENDPOINTS, tls, user, password } = options;
   const texts = [endpoints].flat().flatMap((text) => String(text).split(','));
   if (texts.some((text) => text.includes('@')))

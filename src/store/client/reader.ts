@@ -3,11 +3,11 @@
  * session's revision, or a revision that was the newest at a known time. Otherwise the read is repeated as a linearizable one.
  */
 
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import { performance } from '../../real-time/index.ts';
 import type { KeyValue, RangeResponse } from '../messages/index.ts';
 import type { KeyRange } from './entry.ts';
-import { checkFields, checkInteger, misuse } from './options.ts';
+import { checkInteger, misuse, STRICT } from './options.ts';
 import { readAll } from './pages.ts';
 import type { Reply, Transport } from './transport.ts';
 
@@ -46,7 +46,12 @@ interface Position {
   readonly revision: number;
 }
 
-const fieldsOf = { linearizable: 'revision', session: 'session', local: 'maxAgeMs' } as const;
+const READ_FIELDS = { consistency: 'refuse', signal: { otherNames: ['abortSignal'], method: 'throwIfAborted' } } as const;
+const fieldsOf: { readonly [Mode in ReadResult['consistency']]: OptionFields<ReadOptions & { readonly consistency: Mode }> } = {
+  linearizable: { ...READ_FIELDS, revision: 'refuse' },
+  session: { ...READ_FIELDS, session: 'refuse' },
+  local: { ...READ_FIELDS, maxAgeMs: 'refuse' },
+};
 
 export const sessionToken = ({ clusterId, revision }: Position): string => `${clusterId.toString(16)}.${revision}`;
 
@@ -85,7 +90,7 @@ export class Reader {
   async read(range: KeyRange, options: ReadOptions): Promise<ReadResult & { readonly kvs: readonly KeyValue[] }> {
     const mode = options.consistency ?? 'linearizable';
     if (!Object.hasOwn(fieldsOf, mode)) throw misuse(`consistency must be linearizable, session or local, not ${JSON.stringify(mode)}`);
-    checkFields(`the options of a ${mode} read`, options, ['consistency', 'signal', fieldsOf[mode]]);
+    checkFields(`a ${mode} read`, options, fieldsOf[mode], STRICT);
     const [seen, confirmed] = [this.#seen, this.#confirmed];
     const ageOf = (reply: Position): number =>
       confirmed !== null && covers(reply, confirmed) ? performance.now() - confirmed.sentAt : Number.POSITIVE_INFINITY;

@@ -1,12 +1,12 @@
 /** The client of the store as users see it. */
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import { methods, type RequestOp, type TxnResponse } from '../messages/index.ts';
 import { type Config, type ConfigOptions, LiveConfig } from './config.ts';
 import { Coordinator, type LeadOptions, type LockOptions } from './coordinator.ts';
 import { type Bytes, type Entry, entryOf, type KeyRange, keyOf, quoted, rangeOf, toText } from './entry.ts';
 import type { Lease } from './lease.ts';
 import { type Lock, lockName, readQueue } from './lock.ts';
-import { checkFields, checkInteger, type StoreOptions, settingsOf } from './options.ts';
+import { checkInteger, STRICT, type StoreOptions, settingsOf } from './options.ts';
 import { readRange } from './pages.ts';
 import { Reader, type ReadOptions, type ReadResult, sessionToken } from './reader.ts';
 import type { StandardSchema } from './schema.ts';
@@ -31,6 +31,15 @@ export interface WatchOptions {
   /** Ends the iteration without an error. */
   readonly signal?: AbortSignal | undefined;
 }
+
+const PUT_FIELDS: OptionFields<Parameters<Store['put']>[2]> = { lease: { method: 'revoke' }, when: { otherNames: ['if', 'condition'] } };
+const DELETE_FIELDS: OptionFields<Parameters<Store['delete']>[1]> = { prefix: 'refuse', when: { otherNames: ['if', 'condition'] } };
+const LEASE_FIELDS: OptionFields<Parameters<Store['lease']>[0]> = { ttlMs: 'refuse' };
+const WATCH_FIELDS: OptionFields<WatchOptions> = {
+  prefix: 'refuse',
+  after: 'refuse',
+  signal: { otherNames: ['abortSignal'], method: 'throwIfAborted' },
+};
 
 /** A client of Lightcone's store or of etcd. A write that fails with `error.definite` certainly had no effect. */
 export interface Store {
@@ -105,12 +114,12 @@ class StoreClient implements Store {
   }
 
   async put(key: Bytes, value: Bytes, options: Parameters<Store['put']>[2] = {}): Promise<WriteResult> {
-    checkFields('the options of put', options, ['lease', 'when']);
+    checkFields('put', options, PUT_FIELDS, STRICT);
     return resultOf(await this.#writeIf(key, options.when, { put: key, value, lease: options.lease }));
   }
 
   async delete(key: Bytes, options: Parameters<Store['delete']>[1] = {}): ReturnType<Store['delete']> {
-    checkFields('the options of delete', options, ['prefix', 'when']);
+    checkFields('delete', options, DELETE_FIELDS, STRICT);
     const reply = await this.#writeIf(key, options.when, { delete: key, prefix: options.prefix });
     return { ...resultOf(reply), deleted: reply.response.responses?.[0]?.response_delete_range?.deleted ?? 0 };
   }
@@ -123,7 +132,7 @@ class StoreClient implements Store {
   }
 
   async watch(key: Bytes, options: WatchOptions = {}): Promise<AsyncIterableIterator<Change>> {
-    checkFields('the options of a watch', options, ['prefix', 'after', 'signal']);
+    checkFields('watch', options, WATCH_FIELDS, STRICT);
     const range = rangeOf(key, options.prefix);
     const after = options.after === undefined ? undefined : checkInteger('after', options.after);
     const now = await readRange(this.#transport, { key: range.key, count_only: true }, options.signal);
@@ -135,7 +144,7 @@ class StoreClient implements Store {
   }
 
   async lease(options: { readonly ttlMs?: number | undefined } = {}): Promise<Lease> {
-    checkFields('the options of a lease', options, ['ttlMs']);
+    checkFields('lease', options, LEASE_FIELDS, STRICT);
     const lease = await this.#coordinator.lease(options.ttlMs);
     return { id: lease.id, ttlMs: lease.ttlMs, signal: lease.signal, revoke: () => lease.revoke() };
   }

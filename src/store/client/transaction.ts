@@ -1,5 +1,5 @@
 /** Conditions and operations as users write them, and writes that are safe to repeat. */
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import {
   type ByteString,
   type Compare,
@@ -13,7 +13,7 @@ import {
 } from '../messages/index.ts';
 import { type Bytes, keyOf, quoted, rangeOf, toWire } from './entry.ts';
 import { hasCode } from './failure.ts';
-import { checkFields, checkInteger, misuse } from './options.ts';
+import { checkInteger, misuse, STRICT } from './options.ts';
 import type { Reply, Transport } from './transport.ts';
 
 /** Compares one property of a key. A missing key has version and revisions 0, and fails every comparison of its value. */
@@ -37,6 +37,8 @@ export interface Transaction {
   readonly otherwise?: readonly Operation[] | undefined;
 }
 
+const TRANSACTION_FIELDS: OptionFields<Transaction> = { when: 'refuse', run: 'refuse', otherwise: 'refuse' };
+
 const results = new Map([
   ['=', CompareResult.EQUAL],
   ['!=', CompareResult.NOT_EQUAL],
@@ -45,8 +47,17 @@ const results = new Map([
 ]);
 const properties = ['value', 'version', 'createRevision', 'modRevision'];
 
+const CONDITION_FIELDS: OptionFields<Condition> = {
+  key: 'refuse',
+  is: 'refuse',
+  value: 'refuse',
+  version: 'refuse',
+  createRevision: 'refuse',
+  modRevision: 'refuse',
+};
+
 export function compareOf(condition: Condition): Compare {
-  checkFields('a condition', condition, ['key', 'is', ...properties]);
+  checkFields('a condition', condition, CONDITION_FIELDS, STRICT);
   if (properties.filter((name) => name in condition).length !== 1)
     throw misuse(`a condition needs exactly one of: ${properties.join(', ')}`);
   const result = results.get(condition.is ?? '=');
@@ -66,23 +77,28 @@ function leaseIdOf(lease: { readonly id: string } | undefined): bigint {
   return BigInt(`0x${digits}`) * (sign === '-' ? -1n : 1n);
 }
 
+const GET_FIELDS: OptionFields<Extract<Operation, { get: Bytes }>> = { get: 'refuse' };
+const PUT_FIELDS: OptionFields<Extract<Operation, { put: Bytes }>> = { put: 'refuse', value: 'refuse', lease: 'refuse' };
+const DELETE_FIELDS: OptionFields<Extract<Operation, { delete: Bytes }>> = { delete: 'refuse', prefix: 'refuse' };
+const OPERATION_FIELDS: OptionFields<Operation> = { ...GET_FIELDS, ...PUT_FIELDS, ...DELETE_FIELDS };
+
 function requestOf(operation: Operation): RequestOp {
-  checkFields('an operation', operation, ['get', 'put', 'value', 'lease', 'delete', 'prefix']);
+  checkFields('an operation', operation, OPERATION_FIELDS, STRICT);
   if ('put' in operation) {
-    checkFields('a put', operation, ['put', 'value', 'lease']);
+    checkFields('a put', operation, PUT_FIELDS, STRICT);
     return { request_put: { key: keyOf(operation.put), value: toWire(operation.value, 'the value'), lease: leaseIdOf(operation.lease) } };
   }
   if ('delete' in operation) {
-    checkFields('a delete', operation, ['delete', 'prefix']);
+    checkFields('a delete', operation, DELETE_FIELDS, STRICT);
     if (operation.delete?.length === 0) throw misuse('the key to delete is empty');
     return { request_delete_range: rangeOf(operation.delete, operation.prefix) };
   }
-  checkFields('a get', operation, ['get']);
+  checkFields('a get', operation, GET_FIELDS, STRICT);
   return { request_range: { key: keyOf(operation.get) } };
 }
 
 export function txnOf(transaction: Transaction): TxnRequest {
-  checkFields('a transaction', transaction, ['when', 'run', 'otherwise']);
+  checkFields('a transaction', transaction, TRANSACTION_FIELDS, STRICT);
   const { when = [], run = [], otherwise = [] } = transaction;
   if (![when, run, otherwise].every(Array.isArray)) throw misuse('when, run and otherwise must be arrays');
   return { compare: when.map(compareOf), success: run.map(requestOf), failure: otherwise.map(requestOf) };

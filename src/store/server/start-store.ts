@@ -3,7 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import { clearTimeout, setTimeout } from '../../real-time/index.ts';
 import { ClusterFolder } from './cluster-folder.ts';
 import { StoreServer } from './store-server.ts';
@@ -22,6 +22,15 @@ export interface StartStoreOptions {
   /** Compacts all but this many revisions. Default: the whole history is kept. */
   readonly keepRevisions?: number | undefined;
 }
+
+const START_FIELDS: OptionFields<StartStoreOptions> = {
+  nodes: { otherNames: ['members', 'size', 'replicas'] },
+  dir: { otherNames: ['path', 'directory', 'folder', 'dataDir', 'data', 'file', 'storage'] },
+  port: 'warn',
+  electionTimeoutMs: 'warn',
+  quotaBytes: 'refuse',
+  keepRevisions: 'warn',
+};
 
 export interface RunningStore extends AsyncDisposable {
   /** The client URL of each member. */
@@ -97,6 +106,7 @@ async function startMembers(folder: ClusterFolder, servers: StoreServer[]): Prom
  * ```
  */
 export async function startStore(options: StartStoreOptions = {}): Promise<RunningStore> {
+  checkFields('startStore', options, START_FIELDS);
   checkOptions(options);
   const dir = options.dir ?? (await mkdtemp(join(tmpdir(), 'lightcone-store-')));
   const servers: StoreServer[] = [];

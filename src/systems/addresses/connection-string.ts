@@ -1,6 +1,6 @@
 /** Connection strings of MySQL and MongoDB: `SCHEME://USER:PASSWORD@HOST:PORT,HOST:PORT/DATABASE?NAME=VALUE`. No error repeats one. */
-import { LightconeError } from '../../core/index.ts';
-import { type AddressForm, distinctServers, parseServerAddress, type ServerAddress } from './server-address.ts';
+import { LightconeError, pickFields } from '../../core/index.ts';
+import { type AddressForm, distinctServers, FORM_FIELDS, parseServerAddress, type ServerAddress } from './server-address.ts';
 import { type Encryption, type TlsSettings, tlsOf } from './tls-settings.ts';
 
 /** The parameters, by their names in lower case. */
@@ -28,7 +28,7 @@ function serversOf(text: string, place: number, form: ConnectionForm, access: En
     /^([a-z+]+):\/\/([^?]*@)?([^/?]*)\/?([^?]*)\??(.*)$/s.exec(text) ?? [];
   if (scheme === `${form.scheme}+srv`) refuse('needs a lookup of SRV records: name the members themselves, with `tls=true`');
   const written = form.synonyms?.includes(scheme) === true ? form.scheme : scheme;
-  const servers = hosts.split(',').map((host) => parseServerAddress(`${written}://${login}${host}`, place, form));
+  const servers = hosts.split(',').map((host) => parseServerAddress(`${written}://${login}${host}`, place, pickFields(form, FORM_FIELDS)));
   const pairs = [...new URLSearchParams(query)].map(([name, value]) => [name.toLowerCase(), value] as const);
   // An unescaped password may have ended up among the parameters, so the name is not shown.
   const unknown = pairs.findIndex(([name]) => !form.parameters.test(name));

@@ -2,14 +2,14 @@
  * The addresses of a running cluster for `check --attach`: those that `watch` takes, and `HOST:PORT` with any scheme or none.
  * Error messages never repeat an address.
  */
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields, pickFields } from '../../core/index.ts';
 import type { Endpoint } from '../system.ts';
 import { etcdMembersAt } from './etcd-address.ts';
 import { natsClientForm, zookeeperForm } from './forms.ts';
 import { parsePostgresAddresses } from './postgres-address.ts';
 import { redisServersAt } from './redis-address.ts';
 import { type AddressForm, type ServerAddress, serversAt } from './server-address.ts';
-import type { Encryption } from './tls-settings.ts';
+import { ENCRYPTION_FIELDS, type Encryption } from './tls-settings.ts';
 
 export interface EndpointOptions extends Encryption {
   /** The built-in system at these addresses. Without one, encryption is refused, because its clients might ignore it. */
@@ -17,6 +17,8 @@ export interface EndpointOptions extends Encryption {
   /** May have a login under the names that the system's own tools use. It is read only for a built-in system. */
   readonly environment?: { readonly [name: string]: string | undefined } | undefined;
 }
+
+const ENDPOINT_FIELDS: OptionFields<EndpointOptions> = { ...ENCRYPTION_FIELDS, system: 'refuse', environment: { otherNames: ['env'] } };
 
 type Access = Encryption & { readonly environment: NonNullable<EndpointOptions['environment']> };
 
@@ -93,7 +95,10 @@ export function splitAddresses(text: string, system: string): readonly string[] 
 }
 
 /** Addresses joined by commas, one for each node. Their order gives the names n1, n2 ... Throws LC_USAGE and LC_FILE. */
-export function parseEndpoints(text: string, { system = '', environment = {}, ...encryption }: EndpointOptions = {}): readonly Endpoint[] {
+export function parseEndpoints(text: string, options: EndpointOptions = {}): readonly Endpoint[] {
+  checkFields('parseEndpoints', options, ENDPOINT_FIELDS);
+  const { system = '', environment = {} } = options;
+  const encryption = pickFields(options, ENCRYPTION_FIELDS);
   const kind = Object.hasOwn(kinds, system) ? kinds[system] : undefined;
   const endpoints = splitAddresses(text, system).flatMap((address, i) => {
     try {

@@ -2,11 +2,11 @@
  * Addresses of PostgreSQL servers as libpq writes them. No error message repeats the address, because a part of it that
  * looks harmless may belong to a password with a `/` or `#` in it.
  */
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError } from '../../core/index.ts';
 import type { Destination } from '../tls.ts';
 import { passwordFileText, passwordIn } from './password-file.ts';
 import { postgresTls, sslParameters } from './postgres-tls.ts';
-import type { Encryption } from './tls-settings.ts';
+import { ENCRYPTION_FIELDS, type Encryption } from './tls-settings.ts';
 
 export interface PostgresAddress extends Destination {
   /** `HOST:PORT`, which may be shown. */
@@ -109,6 +109,7 @@ export function parsePostgresAddress(
   environment: { readonly [name: string]: string | undefined } = {},
   encryption: Encryption = {},
 ): PostgresAddress {
+  checkFields('parsePostgresAddress', encryption, ENCRYPTION_FIELDS);
   const [server, ...others] = parsePostgresAddresses(text, place, environment, encryption);
   if (server !== undefined && others.length === 0) return server;
   throw new LightconeError('LC_USAGE', `address ${place} names several hosts: write one address for each server`, { place });

@@ -1,5 +1,5 @@
 /** Addresses of servers as `SCHEME://USER:PASSWORD@HOST:PORT`. No error repeats one: any part of it may belong to a password. */
-import { LightconeError } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import type { Destination } from '../tls.ts';
 import { type Encryption, tlsOf } from './tls-settings.ts';
 
@@ -21,6 +21,14 @@ export interface AddressForm {
   readonly login?: boolean | 'optional';
 }
 
+export const FORM_FIELDS: OptionFields<AddressForm> = {
+  system: 'refuse',
+  scheme: 'refuse',
+  tlsScheme: 'refuse',
+  port: 'refuse',
+  login: 'refuse',
+};
+
 function decoded(text: string | undefined): string | undefined {
   try {
     return text === undefined || text === '' ? undefined : decodeURIComponent(text);
@@ -30,11 +38,9 @@ function decoded(text: string | undefined): string | undefined {
 }
 
 /** `place` counts from 1 and names the address in errors. Throws LC_USAGE. */
-export function parseServerAddress(
-  text: string,
-  place: number,
-  { system, scheme, tlsScheme, port: usual, login = false }: AddressForm,
-): ServerAddress {
+export function parseServerAddress(text: string, place: number, form: AddressForm): ServerAddress {
+  checkFields('parseServerAddress', form, FORM_FIELDS);
+  const { system, scheme, tlsScheme, port: usual, login = false } = form;
   const written = [scheme, tlsScheme].find((each) => each !== undefined && text.startsWith(`${each}://`));
   const rest = written === undefined ? '' : text.slice(`${written}://`.length);
   const at = login ? rest.lastIndexOf('@') : -1;

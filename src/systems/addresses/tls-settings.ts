@@ -2,7 +2,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError, type OptionFields } from '../../core/index.ts';
 import type { Tls } from '../tls.ts';
 
 /** Files are in PEM format. */
@@ -24,6 +24,21 @@ export interface Encryption {
   /** Default: paths are relative to the working directory. */
   readonly textOf?: TextOf | undefined;
 }
+
+export const ENCRYPTION_FIELDS: OptionFields<Encryption> = {
+  tls: {
+    otherNames: ['ssl'],
+    fields: {
+      caFile: { otherNames: ['ca'] },
+      certificateFile: { otherNames: ['cert', 'certFile'] },
+      keyFile: { otherNames: ['key'] },
+      keyPassword: { otherNames: ['passphrase'] },
+      serverName: 'refuse',
+      verify: { otherNames: ['rejectUnauthorized'] },
+    },
+  },
+  textOf: 'refuse',
+};
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? 'unknown';
 

@@ -3,6 +3,7 @@
  * fields says; that of Patroni's REST API comes along.
  */
 
+import { checkFields, type OptionFields } from '../../../core/index.ts';
 import type { ServerAddress } from '../../../systems/index.ts';
 import type { View } from '../../polling/view.ts';
 import { askJsonWithStatus, isUnavailable, type Json, object } from '../ask-json.ts';
@@ -20,6 +21,16 @@ export interface JsonFields {
   readonly cluster?: string;
   readonly instance?: string;
 }
+
+const JSON_FIELDS: OptionFields<JsonFields> = {
+  path: 'refuse',
+  role: 'refuse',
+  leads: 'refuse',
+  epoch: { otherNames: ['term'] },
+  position: 'refuse',
+  cluster: 'refuse',
+  instance: 'refuse',
+};
 
 export const patroniFields: JsonFields = {
   path: '/patroni',
@@ -64,5 +75,7 @@ export function jsonView(node: string, json: Json, fields: JsonFields): View {
 }
 
 /** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
-export const lookAtJson = (servers: readonly ServerAddress[], fields: JsonFields, timeoutMs: number): Promise<readonly View[]> =>
-  Promise.all(servers.map((server) => lookAt(server, fields, timeoutMs)));
+export const lookAtJson = (servers: readonly ServerAddress[], fields: JsonFields, timeoutMs: number): Promise<readonly View[]> => {
+  checkFields('lookAtJson', fields, JSON_FIELDS);
+  return Promise.all(servers.map((server) => lookAt(server, fields, timeoutMs)));
+};

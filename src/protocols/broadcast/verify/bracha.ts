@@ -2,10 +2,9 @@
  * The definition of Bracha's reliable broadcast for the simulator. It uses no clocks and tolerates any delay, lost
  * messages, and f Byzantine nodes.
  */
-import type { NodeId, Schema } from '../../../core/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
 import type { FaultKind } from '../../../scenario/index.ts';
-import type { AnyNode, Goal, LyingSpeech, Subject } from '../../../simulation/index.ts';
-import { generalGoals } from '../../../simulation/index.ts';
+import { type AnyNode, type Goal, generalGoals, type LyingSpeech, PART_FIELDS, type Subject } from '../../../simulation/index.ts';
 import { type BrachaConfig, type BrachaMessage, brachaSchema, brachaTimers, GameClient, noRecord, ReliableBroadcast } from '../index.ts';
 import { BrachaWatch, senderDrawn } from './bracha-watch.ts';
 import { drawGameSettings, gameSettings, oralTraitors } from './game-settings.ts';
@@ -46,7 +45,10 @@ const speech: LyingSpeech<BrachaMessage> = {
   },
 };
 
+const SUBJECT_FIELDS: OptionFields<Parameters<typeof brachaSubject>[0]> = { node: 'refuse', ...PART_FIELDS };
+
 export function brachaSubject(parts: { readonly node?: BrachaClass; readonly invariants?: boolean } = {}): Subject {
+  checkFields('brachaSubject', parts, SUBJECT_FIELDS);
   const NodeClass = parts.node ?? ReliableBroadcast;
   return {
     name: 'bracha',

@@ -2,8 +2,8 @@
  * The definitions of the card games for the simulator: the highest card with two viewers and a Byzantine player, and
  * the election by random cards.
  */
-import type { NodeId, Schema } from '../../../core/index.ts';
-import type { AnyNode, LyingSpeech, Subject } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
+import { type AnyNode, type LyingSpeech, PART_FIELDS, type Subject } from '../../../simulation/index.ts';
 import {
   type CardClaim,
   CardElection,
@@ -63,7 +63,10 @@ const cardSpeech: LyingSpeech<CardClaim> = {
   },
 };
 
+const HIGHEST_CARD_FIELDS: OptionFields<Parameters<typeof highestCardSubject>[0]> = { node: 'refuse', ...PART_FIELDS };
+
 export function highestCardSubject(parts: { readonly node?: HighestCardClass; readonly invariants?: boolean } = {}): Subject {
+  checkFields('highestCardSubject', parts, HIGHEST_CARD_FIELDS);
   const NodeClass = parts.node ?? HighestCard;
   const subject = gameSubject(
     {
@@ -103,7 +106,10 @@ function judgeElection(game: Played): readonly [string, string] | null {
   }
 }
 
+const CARD_ELECTION_FIELDS: OptionFields<Parameters<typeof cardElectionSubject>[0]> = { node: 'refuse', ...PART_FIELDS };
+
 export function cardElectionSubject(parts: { readonly node?: CardElectionClass; readonly invariants?: boolean } = {}): Subject {
+  checkFields('cardElectionSubject', parts, CARD_ELECTION_FIELDS);
   const NodeClass = parts.node ?? CardElection;
   return gameSubject(
     {

@@ -3,8 +3,16 @@
  * Pease 1982).
  */
 
-import type { NodeId, Random, Schema, Value } from '../../../core/index.ts';
-import type { AnyNode, Goal, LyingSpeech, PlannedOperation, Reach, Subject } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Random, type Schema, type Value } from '../../../core/index.ts';
+import {
+  type AnyNode,
+  type Goal,
+  type LyingSpeech,
+  PART_FIELDS,
+  type PlannedOperation,
+  type Reach,
+  type Subject,
+} from '../../../simulation/index.ts';
 import {
   type Deal,
   type OralConfig,
@@ -103,7 +111,10 @@ export interface GeneralsParts {
   readonly promised?: number;
 }
 
+const ORAL_FIELDS: OptionFields<GeneralsParts> = { node: 'refuse', promised: 'refuse', ...PART_FIELDS };
+
 export function generalsSubject(parts: GeneralsParts = {}): Subject {
+  checkFields('generalsSubject', parts, ORAL_FIELDS);
   const NodeClass = parts.node ?? OralGenerals;
   const subject = gameSubject(
     {
@@ -124,7 +135,10 @@ export function generalsSubject(parts: GeneralsParts = {}): Subject {
   return { ...subject, ...generalsDescription };
 }
 
+const SIGNED_FIELDS: OptionFields<Parameters<typeof signedGeneralsSubject>[0]> = { node: 'refuse', ...PART_FIELDS };
+
 export function signedGeneralsSubject(parts: { readonly node?: SignedClass; readonly invariants?: boolean } = {}): Subject {
+  checkFields('signedGeneralsSubject', parts, SIGNED_FIELDS);
   const NodeClass = parts.node ?? SignedGenerals;
   return gameSubject(
     {

@@ -4,9 +4,8 @@
  * blocks: a participant in doubt may wait for ever if no reachable node knows the outcome (Bernstein et al. 1987, 7.4).
  */
 
-import type { NodeId, Schema } from '../../../core/index.ts';
-import type { AnyNode, Goal, Subject, World } from '../../../simulation/index.ts';
-import { withoutLeases } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
+import { type AnyNode, type Goal, PART_FIELDS, type Subject, type World, withoutLeases } from '../../../simulation/index.ts';
 import {
   CommitClient,
   type CommitClientConfig,
@@ -90,7 +89,10 @@ function mayStall(world: World, core: readonly NodeId[]): string | null {
   return null;
 }
 
+const SUBJECT_FIELDS: OptionFields<CommitParts> = { node: 'refuse', ...PART_FIELDS };
+
 export function commitSubject(parts: CommitParts = {}): Subject {
+  checkFields('commitSubject', parts, SUBJECT_FIELDS);
   const NodeClass = parts.node ?? LocalCommit;
   return {
     name: '2pc',

@@ -2,9 +2,8 @@
  * The definition of Paxos Commit for the simulator. It is the store of the two-phase commit definition: every key at
  * several sites, written by one transaction. It does not block while a majority of the acceptors is up and reachable.
  */
-import type { NodeId, Schema } from '../../../core/index.ts';
-import type { AnyNode, Goal, Subject, World } from '../../../simulation/index.ts';
-import { withoutLeases } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
+import { type AnyNode, type Goal, PART_FIELDS, type Subject, type World, withoutLeases } from '../../../simulation/index.ts';
 import {
   CommitClient,
   PaxosCommit,
@@ -65,7 +64,10 @@ function mayStall(world: World, core: readonly NodeId[]): string | null {
   return null;
 }
 
+const SUBJECT_FIELDS: OptionFields<PaxosCommitParts> = { node: 'refuse', ...PART_FIELDS };
+
 export function paxosCommitSubject(parts: PaxosCommitParts = {}): Subject {
+  checkFields('paxosCommitSubject', parts, SUBJECT_FIELDS);
   const NodeClass = parts.node ?? PaxosCommit;
   return {
     name: 'paxos-commit',

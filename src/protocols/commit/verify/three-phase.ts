@@ -3,9 +3,9 @@
  * not block when sites crash. This holds for crashes alone, if messages and disks are fast enough. If messages are
  * lost, links are cut or nodes are paused, time-outs mislead, and two halves may decide differently.
  */
-import type { NodeId, Schema } from '../../../core/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
 import type { FaultKind } from '../../../scenario/index.ts';
-import type { AnyNode, Goal, Subject, World } from '../../../simulation/index.ts';
+import { type AnyNode, type Goal, PART_FIELDS, type Subject, type World } from '../../../simulation/index.ts';
 import {
   CommitClient,
   defaultThreePhaseConfig,
@@ -67,7 +67,10 @@ function mayStall(world: World, core: readonly NodeId[]): string | null {
   return null;
 }
 
+const SUBJECT_FIELDS: OptionFields<ThreePhaseParts> = { node: 'refuse', ...PART_FIELDS };
+
 export function threePhaseSubject(parts: ThreePhaseParts = {}): Subject {
+  checkFields('threePhaseSubject', parts, SUBJECT_FIELDS);
   const NodeClass = parts.node ?? ThreePhaseCommit;
   return {
     name: '3pc',

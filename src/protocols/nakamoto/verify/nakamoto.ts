@@ -4,9 +4,9 @@
  * invariants check them.
  */
 
-import type { NodeId, Schema, Value } from '../../../core/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema, type Value } from '../../../core/index.ts';
 import type { FaultKind } from '../../../scenario/index.ts';
-import type { AnyNode, Goal, LyingSpeech, PlannedOperation, Subject } from '../../../simulation/index.ts';
+import { type AnyNode, type Goal, type LyingSpeech, PART_FIELDS, type PlannedOperation, type Subject } from '../../../simulation/index.ts';
 import { ChainClient, type ChainConfig, chainTimers, messageSchema, Nakamoto, recordSchema } from '../index.ts';
 import { chainConfigOf, chainSettings, drawChainSettings } from './chain-settings.ts';
 import { chainSpeech } from './chain-speech.ts';
@@ -70,7 +70,10 @@ export function payment({ f, key, value }: PlannedOperation): Value {
   return { f: 'pay', coin: `k${key}.${Math.floor((value % 1_000_000) / 2)}`, memo: `p${value}`, locks: 1, format: 1 };
 }
 
+const SUBJECT_FIELDS: OptionFields<NakamotoParts> = { node: 'refuse', ...PART_FIELDS };
+
 export function nakamotoSubject(parts: NakamotoParts = {}): Subject {
+  checkFields('nakamotoSubject', parts, SUBJECT_FIELDS);
   const NodeClass = parts.node ?? Nakamoto;
   return {
     name: 'nakamoto',

@@ -2,7 +2,7 @@
  * A small world of Multi-Paxos, or of a mutant, for the explorer. Its settings keep the number of states small and the
  * paths to bugs short.
  */
-import type { NodeId } from '../../../core/index.ts';
+import { checkFields, type NodeId, type OptionFields } from '../../../core/index.ts';
 import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulation/index.ts';
 import { defaultPaxosConfig, messageSchema, Paxos, type PaxosConfig, paxosProtocol, recordSchema } from '../index.ts';
 
@@ -11,12 +11,31 @@ type PaxosClass = new (id: NodeId, peers: readonly NodeId[], config: PaxosConfig
 /** Simple time-outs of one length. Time is abstract here, and heartbeats would only multiply the states. */
 export const exploredPaxosConfig: PaxosConfig = { ...defaultPaxosConfig, election: 'time-out', electionSlots: 1 };
 
+const CONFIG_FIELDS: OptionFields<PaxosConfig> = {
+  electionTimeoutUs: 'refuse',
+  election: 'refuse',
+  electionSlots: 'refuse',
+  heartbeatUs: 'refuse',
+  readMode: 'refuse',
+  maxPendingReads: 'refuse',
+  batchReads: 'refuse',
+  maxMessageBytes: 'refuse',
+  maxInflightMessages: 'refuse',
+  maxUncommittedBytes: 'refuse',
+  maxInflightPersists: 'refuse',
+  forwardProposals: 'refuse',
+  trim: 'refuse',
+  retainedEntries: 'refuse',
+  initial: 'refuse',
+};
+
 /** A group of `count` nodes. One client asks each node for one write. */
 export function paxosWorld(
   count: number,
   paxos: PaxosClass = Paxos,
   config: Partial<PaxosConfig> = {},
 ): Omit<ExploreProtocolOptions, 'seed'> {
+  checkFields('paxosWorld', config, CONFIG_FIELDS);
   const nodes = Array.from({ length: count }, (_, i) => i + 1);
   const full = { ...exploredPaxosConfig, ...config };
   return {

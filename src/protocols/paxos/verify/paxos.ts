@@ -3,11 +3,28 @@
  * replace its class. Only this file determines which settings occur together, and which invariants hold under them.
  */
 
-import type { Node, NodeId, OrderingIndication, Random, Schema, Value } from '../../../core/index.ts';
+import {
+  checkFields,
+  type Node,
+  type NodeId,
+  type OptionFields,
+  type OrderingIndication,
+  type Random,
+  type Schema,
+  type Value,
+} from '../../../core/index.ts';
 import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../ordering/index.ts';
 import { referenceDigest, replicaDigest } from '../../../ordering/verify/index.ts';
-import type { AnyNode, Beliefs, Goal, Settings, Subject, World } from '../../../simulation/index.ts';
-import { withoutLeases } from '../../../simulation/index.ts';
+import {
+  type AnyNode,
+  type Beliefs,
+  type Goal,
+  PART_FIELDS,
+  type Settings,
+  type Subject,
+  type World,
+  withoutLeases,
+} from '../../../simulation/index.ts';
 import {
   ballots,
   type Configuration,
@@ -170,7 +187,10 @@ function mayStall(_world: World, beliefs: Beliefs, core: readonly NodeId[]): str
   return null;
 }
 
+const SUBJECT_FIELDS: OptionFields<PaxosParts> = { paxos: { otherNames: ['node'] }, replica: 'refuse', ...PART_FIELDS };
+
 export function paxosSubject(parts: PaxosParts = {}): Subject {
+  checkFields('paxosSubject', parts, SUBJECT_FIELDS);
   const PaxosClass = parts.paxos ?? Paxos;
   const ReplicaClass = parts.replica ?? Replica;
   return {

@@ -2,7 +2,7 @@
  * A small world of PBFT, or of a mutant, for the explorer. Its settings keep the number of states small and the paths to
  * bugs short.
  */
-import type { NodeId, Request, Value } from '../../../core/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Request, type Value } from '../../../core/index.ts';
 import { KeyValue } from '../../../ordering/index.ts';
 import type { AnyNode, Coverage, ExploreProtocolOptions, WorldOptions } from '../../../simulation/index.ts';
 import { HearsayModel, nameOf } from '../../../simulation/index.ts';
@@ -30,8 +30,24 @@ const coverage = (primary: number): readonly Coverage[] => [
   { disk: 'instant', bounds: { timers: 0, crashes: 0, drops: 0, duplicates: 0 }, inputs: [primary] },
 ];
 
+const CONFIG_FIELDS: OptionFields<PbftConfig> = {
+  authentication: 'refuse',
+  viewTimeoutUs: 'refuse',
+  maxDoublings: 'refuse',
+  statusUs: 'refuse',
+  checkpointEvery: 'refuse',
+  window: 'refuse',
+  maxBatchRequests: 'refuse',
+  maxBatchBytes: 'refuse',
+  maxInFlight: 'refuse',
+  maxClients: 'refuse',
+  maxChecks: 'refuse',
+  maxSnapshotBytes: 'refuse',
+};
+
 /** A group of `count` replicas. A different client for each replica asks for one write. */
 export function pbftWorld(count: number, pbft: PbftClass = Pbft, config: Partial<PbftConfig> = {}): Omit<ExploreProtocolOptions, 'seed'> {
+  checkFields('pbftWorld', config, CONFIG_FIELDS);
   const nodes = Array.from({ length: count }, (_, i) => i + 1);
   const full = { ...exploredPbftConfig, ...config };
   return {
@@ -58,6 +74,7 @@ export function pbftViews(
   pbft: PbftClass = Pbft,
   config: Partial<PbftConfig> = {},
 ): HearsayModel<Replica, Happening> {
+  checkFields('pbftViews', config, CONFIG_FIELDS);
   return new HearsayModel(new PbftViews({ ...world, replicas: 4, requests: pbftRequests }, { ...viewsPbftConfig, ...config }, pbft));
 }
 

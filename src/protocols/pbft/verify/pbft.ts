@@ -3,10 +3,27 @@
  * and crashes and partitions that leave a quorum. Mutants replace its class.
  */
 
-import { type Command, digest, type NodeId, type Random, type Schema, type Value, Writer } from '../../../core/index.ts';
+import {
+  type Command,
+  checkFields,
+  digest,
+  type NodeId,
+  type OptionFields,
+  type Random,
+  type Schema,
+  type Value,
+  Writer,
+} from '../../../core/index.ts';
 import { KeyValue, keyValue } from '../../../ordering/index.ts';
-import type { AnyNode, LyingSpeech, Settings, Subject, World } from '../../../simulation/index.ts';
-import { withoutLeases } from '../../../simulation/index.ts';
+import {
+  type AnyNode,
+  type LyingSpeech,
+  PART_FIELDS,
+  type Settings,
+  type Subject,
+  type World,
+  withoutLeases,
+} from '../../../simulation/index.ts';
 import {
   messageNames,
   messageSchema,
@@ -74,7 +91,10 @@ function drawAdmin(random: Random, { now, plan, servers, crypto }: World): Value
   return number > MOST_KEYS ? null : { type: 'new-key', node, number, key: `key ${number}` };
 }
 
+const SUBJECT_FIELDS: OptionFields<PbftParts> = { pbft: { otherNames: ['node'] }, client: 'refuse', ...PART_FIELDS };
+
 export function pbftSubject(parts: PbftParts = {}): Subject {
+  checkFields('pbftSubject', parts, SUBJECT_FIELDS);
   const PbftClassOf = parts.pbft ?? Pbft;
   const ClientClass = parts.client ?? PbftClient;
   return {

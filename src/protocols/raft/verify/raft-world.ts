@@ -2,7 +2,7 @@
  * A small world of Raft, or of a mutant, for the explorer. Its settings keep the number of states small and the paths to
  * bugs short.
  */
-import type { NodeId } from '../../../core/index.ts';
+import { checkFields, type NodeId, type OptionFields } from '../../../core/index.ts';
 import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulation/index.ts';
 import { defaultRaftConfig, messageSchema, Raft, type RaftConfig, raftProtocol, recordSchema } from '../index.ts';
 
@@ -11,8 +11,35 @@ export const exploredRaftConfig: RaftConfig = { ...defaultRaftConfig, electionSl
 
 type RaftClass = new (id: NodeId, peers: readonly NodeId[], config: RaftConfig) => Raft;
 
+const CONFIG_FIELDS: OptionFields<RaftConfig> = {
+  version: 'refuse',
+  electionTimeoutUs: 'refuse',
+  heartbeatUs: 'refuse',
+  electionSlots: 'refuse',
+  preVote: 'refuse',
+  retryVotes: 'refuse',
+  checkQuorum: 'refuse',
+  readMode: 'refuse',
+  leasePercent: 'refuse',
+  maxPendingReads: 'refuse',
+  batchReads: 'refuse',
+  maxMessageBytes: 'refuse',
+  maxInflightMessages: 'refuse',
+  maxInflightBytes: 'refuse',
+  maxUncommittedBytes: 'refuse',
+  maxInflightPersists: 'refuse',
+  forwardProposals: 'refuse',
+  validateChanges: 'refuse',
+  stepDownOnRemoval: 'refuse',
+  retainedEntries: 'refuse',
+  witnessLogEntries: 'refuse',
+  priority: 'refuse',
+  initial: 'refuse',
+};
+
 /** A group of `count` nodes. One client asks each node for one write. */
 export function raftWorld(count: number, raft: RaftClass = Raft, config: Partial<RaftConfig> = {}): Omit<ExploreProtocolOptions, 'seed'> {
+  checkFields('raftWorld', config, CONFIG_FIELDS);
   const nodes = Array.from({ length: count }, (_, i) => i + 1);
   const full = { ...exploredRaftConfig, ...config };
   return {

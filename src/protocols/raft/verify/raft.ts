@@ -2,17 +2,31 @@
  * The definition of Raft for the simulator: Raft under a Replica with the key-value machine. Mutants replace its class.
  * Only this file determines which settings occur together, and which invariants hold under them.
  */
-import type { Node, NodeId, OrderingIndication, Random, Request, Schema, StateMachine, Value } from '../../../core/index.ts';
+import {
+  checkFields,
+  type Node,
+  type NodeId,
+  type OptionFields,
+  type OrderingIndication,
+  type Random,
+  type Request,
+  type Schema,
+  type StateMachine,
+  type Value,
+} from '../../../core/index.ts';
 import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../ordering/index.ts';
 import { ReadIndexes, referenceDigest, replicaDigest } from '../../../ordering/verify/index.ts';
-import type { Beliefs, WatchedWorld, World } from '../../../simulation/index.ts';
 import {
   type AnyNode,
+  type Beliefs,
   type Goal,
   Invariants,
+  PART_FIELDS,
   type Reach,
   type Settings,
   type Subject,
+  type WatchedWorld,
+  type World,
   withLeasesAndVersions,
 } from '../../../simulation/index.ts';
 import {
@@ -330,8 +344,16 @@ function mayStall(world: World, beliefs: Beliefs, core: readonly NodeId[]): stri
   return null;
 }
 
+const SUBJECT_FIELDS: OptionFields<RaftParts> = {
+  raft: { otherNames: ['node'] },
+  replica: 'refuse',
+  createMachine: 'refuse',
+  ...PART_FIELDS,
+};
+
 /** Raft with a key-value store, as a protocol for the simulator. `parts` replaces its classes, for example with a mutant. */
 export function raftSubject(parts: RaftParts = {}): Subject {
+  checkFields('raftSubject', parts, SUBJECT_FIELDS);
   const RaftClass = parts.raft ?? Raft;
   const ReplicaClass = parts.replica ?? Replica;
   const { createMachine = () => new KeyValue() } = parts;

@@ -4,11 +4,28 @@
  * class.
  */
 
-import type { Node, NodeId, OrderingIndication, Random, Schema, Value } from '../../../core/index.ts';
+import {
+  checkFields,
+  type Node,
+  type NodeId,
+  type OptionFields,
+  type OrderingIndication,
+  type Random,
+  type Schema,
+  type Value,
+} from '../../../core/index.ts';
 import { KeyValue, keyValue, QuorumClient, Replica, type ReplicaConfig } from '../../../ordering/index.ts';
 import { referenceDigest, replicaDigest } from '../../../ordering/verify/index.ts';
-import type { AnyNode, Beliefs, Goal, LyingSpeech, Subject, World } from '../../../simulation/index.ts';
-import { withoutLeases } from '../../../simulation/index.ts';
+import {
+  type AnyNode,
+  type Beliefs,
+  type Goal,
+  type LyingSpeech,
+  PART_FIELDS,
+  type Subject,
+  type World,
+  withoutLeases,
+} from '../../../simulation/index.ts';
 import {
   heightsAndRounds,
   messageSchema,
@@ -122,7 +139,10 @@ function mayStall(world: World, core: readonly NodeId[]): string | null {
   return null;
 }
 
+const SUBJECT_FIELDS: OptionFields<TendermintParts> = { node: 'refuse', client: 'refuse', ...PART_FIELDS };
+
 export function tendermintSubject(parts: TendermintParts = {}): Subject {
+  checkFields('tendermintSubject', parts, SUBJECT_FIELDS);
   const NodeClass = parts.node ?? Tendermint;
   const ClientClass = parts.client ?? QuorumClient;
   return {

@@ -3,9 +3,16 @@
  * (n - 1) / 3 may be Byzantine. Several clients ask the same question at nearly the same time. Only its invariants
  * (vote-watch.ts) check it, because clients believe only certificates.
  */
-import type { NodeId, Schema, Value } from '../../../core/index.ts';
-import type { AnyNode, Goal, PlannedOperation, Subject, World } from '../../../simulation/index.ts';
-import { withoutLeases } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema, type Value } from '../../../core/index.ts';
+import {
+  type AnyNode,
+  type Goal,
+  PART_FIELDS,
+  type PlannedOperation,
+  type Subject,
+  type World,
+  withoutLeases,
+} from '../../../simulation/index.ts';
 import { expectedOf, messageSchema, recordSchema, VoteClient, type VoteConfig, VoteNode, voteTimers } from '../index.ts';
 import { drawVoteSettings, faultsOf, voteConfigOf, voteSettings } from './vote-settings.ts';
 import { voteSpeech } from './vote-speech.ts';
@@ -66,7 +73,10 @@ function mayStall(world: World, core: readonly NodeId[]): string | null {
   return null;
 }
 
+const SUBJECT_FIELDS: OptionFields<VoteParts> = { node: 'refuse', ...PART_FIELDS };
+
 export function voteSubject(parts: VoteParts = {}): Subject {
+  checkFields('voteSubject', parts, SUBJECT_FIELDS);
   const NodeClass = parts.node ?? VoteNode;
   return {
     name: 'vote',
