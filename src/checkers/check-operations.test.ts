@@ -132,7 +132,7 @@ describe('models by name', () => {
 describe('bad input', () => {
   const good = read(1, null, 0, 1);
   const cases: readonly (readonly [sentence: string, operation: unknown, options?: object])[] = [
-    ['operations[1]: there is no field "vaule"; the fields are client, f, key, value', { client: 1, f: 'read', vaule: 1, from: 1, to: 2 }],
+    ['operations[1]: the field "vaule" would be ignored: name it "value"', { client: 1, f: 'read', vaule: 1, from: 1, to: 2 }],
     ['operations[1]: `client` must be a whole number or a name, not absent', { f: 'read', value: 1, from: 1, to: 2 }],
     ['operations[1]: a read that was answered needs `value`: what it found, or null for nothing', { client: 1, f: 'read', from: 1, to: 2 }],
     ['operations[1]: it ends at 2, before it begins at 5', read(1, 1, 5, 2)],

@@ -1,4 +1,5 @@
 export { type BeliefKind, beliefKinds, beliefSource, moduleBelief } from './beliefs.ts';
+export { checkFields, findFieldMistake } from './check-fields.ts';
 export { checkRequest, checkRequestOrRead, isId } from './check-request.ts';
 export { decodeValue, encodeValue, Reader, Writer } from './codec.ts';
 export { ComparisonWriter } from './comparison-writer.ts';
@@ -18,6 +19,7 @@ export {
   invariant,
   LightconeError,
 } from './errors.ts';
+export { type FieldTable, type OptionFields, pickFields } from './field-table.ts';
 export { Fifo } from './fifo.ts';
 export { digest, hash32, RollingHash } from './hash.ts';
 export { hiddenAddress, hideSecrets, merged, secretSpans } from './hidden-address.ts';
@@ -25,7 +27,6 @@ export type { Module, Modules } from './module.ts';
 export { nearest } from './nearest.ts';
 export type { RunningNode } from './node-host.ts';
 export { type HostClock, type HostDriver, type HostJournal, type HostKeys, NodeHost } from './node-host.ts';
-export { checkFields, type FieldTable, findFieldMistake, type OptionFields, pickFields } from './option-fields.ts';
 export type { Protocol } from './protocol.ts';
 export { beat, beginRun, EXPLORING, endRun, PULSE_WORDS, readPulse, runningSeed, sharePulse } from './pulse.ts';
 export { hashText, mix32, Random } from './random.ts';

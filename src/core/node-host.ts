@@ -5,10 +5,11 @@
  */
 
 import type { BeliefKind } from './beliefs.ts';
+import { checkFields } from './check-fields.ts';
 import { copyRequest } from './check-request.ts';
 import { InvariantViolation } from './errors.ts';
+import type { OptionFields } from './field-table.ts';
 import { Fifo } from './fifo.ts';
-import { checkFields, type OptionFields } from './option-fields.ts';
 import { Random } from './random.ts';
 import type { Effects, Input, Node, NodeId, Proof, Reply, Request, Token } from './step.ts';
 import { synchronous } from './synchronous.ts';
@@ -68,17 +69,17 @@ const DRIVER_FIELDS: OptionFields<HostDriver<unknown, unknown, unknown>> = {
   create: 'refuse',
   clock: 'refuse',
   journal: 'refuse',
-  keys: 'refuse',
+  keys: 'warn',
   send: 'refuse',
-  request: 'refuse',
-  reply: 'refuse',
-  load: 'refuse',
-  indicate: 'refuse',
-  belief: 'refuse',
-  seed: 'refuse',
-  choose: 'refuse',
-  stepping: 'refuse',
-  stepped: 'refuse',
+  request: 'warn',
+  reply: 'warn',
+  load: 'warn',
+  indicate: 'warn',
+  belief: 'warn',
+  seed: 'warn',
+  choose: 'warn',
+  stepping: 'warn',
+  stepped: 'warn',
 };
 
 const NEVER = Number.POSITIVE_INFINITY;

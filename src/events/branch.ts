@@ -7,7 +7,7 @@
 import { compareTimestamps, HybridClock, type Timestamp } from '../clocks/index.ts';
 import { checkFields, LightconeError, type OptionFields, pickFields } from '../core/index.ts';
 import { contentOf, digestOf, refuseReuse } from './command-ids.ts';
-import { checkRules, type Decider, decideOn } from './decider.ts';
+import { DECIDER_FIELDS, type Decider, decideOn, FOLD_FIELDS, RULES_POLICY } from './decider.ts';
 import type { Event, Recorded } from './event.ts';
 import type { EventStore } from './event-store.ts';
 import { asCopy } from './event-types.ts';
@@ -29,6 +29,9 @@ export interface BranchOptions {
 const BRANCH_FIELDS: OptionFields<BranchOptions> = { now: 'warn', maxDriftMs: 'refuse' };
 
 const COMMAND_FIELDS: OptionFields<Parameters<Branch['append']>[1]> = { id: { otherNames: ['idempotencyKey', 'commandId'] } };
+
+const MERGE_FIELDS: OptionFields<MergeRules<unknown>> = { ...FOLD_FIELDS, resolve: 'refuse' };
+const RULE_FIELDS: OptionFields<Decider<unknown, unknown> & MergeRules<unknown>> = { ...DECIDER_FIELDS, ...MERGE_FIELDS };
 
 function latest(events: readonly Recorded[]): Timestamp {
   let newest: Timestamp = { ms: 0, count: 0 };
@@ -75,7 +78,7 @@ export class Branch<E extends Event = Event> {
     options: { readonly id?: string } = {},
   ): Promise<readonly Recorded<E>[]> {
     checkFields('handle', options, COMMAND_FIELDS);
-    checkRules(rules);
+    checkFields('the rules', rules, RULE_FIELDS, RULES_POLICY);
     const { id } = options;
     const own: Stamp['command'] = id === undefined ? undefined : [id, digestOf(command)];
     let earlier: readonly Recorded<E>[] = [];
@@ -103,7 +106,7 @@ export class Branch<E extends Event = Event> {
 
   /** The state after all known events, and the events that `resolve` replaced. */
   async state<S>(rules: MergeRules<S, E>): Promise<Merged<S, E>> {
-    checkRules(rules);
+    checkFields('the rules', rules, MERGE_FIELDS, RULES_POLICY);
     return mergedState(rules, await this.#known());
   }
 

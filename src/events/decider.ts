@@ -1,8 +1,7 @@
 /** The two sides of an application on events: folds answer questions, and deciders answer commands. */
 
-import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
+import { LightconeError, type OptionFields } from '../core/index.ts';
 import type { Event, Recorded } from './event.ts';
-import type { MergeRules } from './merged.ts';
 
 /** Computes a state from events. */
 export interface Fold<State, E extends Event = Event> {
@@ -19,18 +18,10 @@ export interface Decider<Command, State, E extends Event = Event> extends Fold<S
   readonly decide: (command: Command, state: State) => readonly E[];
 }
 
-const RULE_FIELDS: OptionFields<Decider<unknown, unknown> | MergeRules<unknown>> = {
-  initial: { otherNames: ['initialState'] },
-  evolve: 'refuse',
-  decide: 'refuse',
-  resolve: 'refuse',
-  snapshot: 'refuse',
-};
-
-/** Throws LC_USAGE. One object may serve as fold, decider and merge rules, and may have fields of its own. */
-export function checkRules(rules: object): void {
-  checkFields('the rules', rules, RULE_FIELDS, { unknown: 'ignore' });
-}
+export const FOLD_FIELDS: OptionFields<Fold<unknown>> = { initial: { otherNames: ['initialState'] }, evolve: 'refuse', snapshot: 'warn' };
+export const DECIDER_FIELDS: OptionFields<Decider<unknown, unknown>> = { ...FOLD_FIELDS, decide: 'refuse' };
+/** One object may serve as fold, decider and merge rules, and may have fields of its own. */
+export const RULES_POLICY = { unknown: 'ignore' } as const;
 
 /** A promise has none of the state's fields, so a check such as `balance < amount` would let every command pass. */
 export function decideOn<C, S, E extends Event>(decider: Decider<C, S, E>, command: C, state: S): readonly E[] {

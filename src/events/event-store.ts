@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { checkFilter, checkFilterField } from './check-filter.ts';
 import { openCursor, withCursor } from './cursor.ts';
-import { checkRules, type Decider, type Fold } from './decider.ts';
+import { type Decider, FOLD_FIELDS, type Fold, RULES_POLICY } from './decider.ts';
 import { DeliveredEvents, type LostEvent } from './delivered-events.ts';
 import type { Engine } from './engine.ts';
 import type { Event, Filter, Recorded, Span } from './event.ts';
@@ -196,7 +196,7 @@ export class EventStore<E extends Event = Event> {
   /** The state after the events, now or at an earlier moment: `state(account, { stream: 'ann' }, { until: noon })`. */
   state<S>(fold: Fold<S, E>, filter: Filter = {}, span: Span = {}): Promise<State<S>> {
     return this.#inFlight.run(async () => {
-      checkRules(fold);
+      checkFields('the fold', fold, FOLD_FIELDS, RULES_POLICY);
       return this.#states.read(fold, filter, span);
     });
   }

@@ -4,7 +4,7 @@ import { capabilitiesOf, extrasOf, type WriteScope } from './capabilities.ts';
 import { checkFilter } from './check-filter.ts';
 import { COMMANDS, type Done } from './collections.ts';
 import { checkId, contentOf, digestOf, type Earlier, findEarlier, refuseReuse } from './command-ids.ts';
-import { checkRules, type Decider, decideOn } from './decider.ts';
+import { DECIDER_FIELDS, type Decider, decideOn, RULES_POLICY } from './decider.ts';
 import type { Engine, Reader, Transaction } from './engine.ts';
 import type { CallerTransaction, Event, Filter, Recorded } from './event.ts';
 import type { KnownTypes } from './event-types.ts';
@@ -127,7 +127,7 @@ export class EventWriter<E extends Event> {
 
   async handle<C, S>(decider: Decider<C, S, E>, command: C, stream: string, options: HandleOptions): Promise<readonly Recorded<E>[]> {
     checkFields('handle', options, HANDLE_FIELDS);
-    checkRules(decider);
+    checkFields('the decider', decider, DECIDER_FIELDS, RULES_POLICY);
     const { reads, id, transaction: caller } = options;
     checkName(stream, 'the stream');
     checkId(id);

@@ -132,7 +132,7 @@ it.each([
 
 it('a lattice, file or list of seeds in place of the options is refused', async () => {
   const member = await enter();
-  expect(() => member.map('likes', counting as never)).toThrow('options is a lattice: use an object with lattice');
-  expect(() => member.map('likes', 'likes.journal' as never)).toThrow('options is of type string');
-  await expect(Membership.join([member.address] as never)).rejects.toThrow('options is a list: use an object with seeds');
+  expect(() => member.map('likes', counting as never)).toThrow('got the lattice itself in place of an object: pass it as { lattice }');
+  expect(() => member.map('likes', 'likes.journal' as never)).toThrow('got a string in place of an object');
+  await expect(Membership.join([member.address] as never)).rejects.toThrow('got a list in place of an object: pass an object with seeds');
 });

@@ -146,14 +146,14 @@ export interface System {
 
 const SYSTEM_FIELDS: OptionFields<System> = {
   name: 'refuse',
-  about: 'refuse',
+  about: 'warn',
   requires: { items: { binary: 'refuse', paths: 'warn', package: 'refuse' } },
   capabilities: { fields: { workloads: 'refuse', faults: 'refuse', nodes: 'refuse', failover: 'refuse' } },
-  workloads: 'refuse',
+  workloads: 'warn',
   scenarios: 'refuse',
   validation: { fields: { nodes: 'refuse', settings: 'refuse' } },
   start: 'refuse',
-  attach: 'refuse',
+  attach: 'warn',
 };
 
 export interface ScenarioOptions {

@@ -41,7 +41,7 @@ export interface DecideOptions {
 }
 
 const DECIDE_FIELDS: OptionFields<DecideOptions> = {
-  voters: { items: { url: 'refuse', key: 'refuse', name: 'warn' } },
+  voters: 'refuse',
   question: { fields: { id: 'refuse', subject: 'refuse' } },
   strategy: 'refuse',
   f: { otherNames: ['faulty', 'maxFaulty', 'liars'] },

@@ -145,7 +145,7 @@ it.each<[object, string]>([
   [{ endpoints: 'http://127.0.0.1:1', tls: {} }, 'is not encrypted, but TLS is configured'],
   [{ tls: { ca: '/etc/ca.pem' } }, 'give the contents of a PEM file'],
   [{ user: 'root' }, 'needs both a user and a password'],
-  [{ hosts: [] }, '"hosts" is unknown'],
+  [{ hosts: [] }, '"hosts" would be ignored: the fields are endpoints'],
   [{ timeoutMs: Number.NaN }, 'timeoutMs must be'],
 ])('connectStore refuses %j', (options, message) => {
   expect(() => connectStore(options as StoreOptions)).toThrow(message);
@@ -156,7 +156,7 @@ it('bad arguments are refused before anything is sent', async () => {
   const store = scope.client(server.endpoints);
   await expect(store.put('k', '\ud800')).rejects.toThrow('half a surrogate pair');
   await expect(store.put('k', 5 as never)).rejects.toThrow('must be a string or a Uint8Array');
-  await expect(store.put('k', '', { fence: {} } as never)).rejects.toThrow('"fence" is unknown');
+  await expect(store.put('k', '', { fence: {} } as never)).rejects.toThrow('"fence" would be ignored: the fields are lease, when');
   await expect(store.put('k', '', { when: [{ key: 'k' } as never] })).rejects.toThrow('exactly one of');
   await expect(store.delete('', { prefix: true })).rejects.toThrow('the key to delete is empty');
   await expect(store.get('k', { consistency: 'local' } as never)).rejects.toThrow('needs a maxAgeMs');

@@ -47,11 +47,11 @@ const member = (node: Tree): [string, string] =>
   node.type === 'MemberExpression' ? [nameOf(node.object), nameOf(node.property)] : ['', ''];
 
 /** A ban of global names, unless the file declares a variable of that name. */
-const globalBan = (name: string, instead: string, globals: readonly string[]): Rule => ({
+const globalBan = (name: string, instead: string, globals: readonly string[], exceptIn?: string): Rule => ({
   name,
   instead,
   check(file, complain) {
-    if (!file.pure) return;
+    if (!file.pure || file.path === exceptIn) return;
     const declared = declaredNames(file);
     walk(file.tree, (node, parent) => {
       const found = nameOf(node);
@@ -107,19 +107,25 @@ export const pureBans: readonly Rule[] = [
     return node.type === 'NewExpression' && nameOf(node.callee) === 'Promise' ? 'Promise' : '';
   }),
   globalBan('promise-global', 'slow work is an effect with a token and a completion input', ['Promise']),
-  globalBan('platform', 'a pure module has no platform: return a value, or take what is needed as an argument', [
-    'console',
-    'Buffer',
-    'fetch',
-    'crypto',
-    'require',
-    'globalThis',
-    'structuredClone',
-    'Atomics',
-    'SharedArrayBuffer',
-    'WeakRef',
-    'FinalizationRegistry',
-  ]),
+  globalBan(
+    'platform',
+    'a pure module has no platform: return a value, or take what is needed as an argument',
+    [
+      'console',
+      'Buffer',
+      'fetch',
+      'crypto',
+      'require',
+      'globalThis',
+      'structuredClone',
+      'Atomics',
+      'SharedArrayBuffer',
+      'WeakRef',
+      'FinalizationRegistry',
+    ],
+    // A warning about the caller's options, on which no result depends.
+    'src/core/warn.ts',
+  ),
   pureBan('process', 'a pure module has no process: take what is needed as an argument', (node) => {
     const [object, property] = member(node);
     return object === 'process' && processParts.includes(property) ? `process.${property}` : '';

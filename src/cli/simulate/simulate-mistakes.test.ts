@@ -34,7 +34,7 @@ async function lightcone(...words: string[]): Promise<[number, string]> {
 
 it.each([
   ['export default', 'export const copies =', 2, 'needs `export default defineProtocol({ ... })`'],
-  ['withoutCas', 'withoutCAS', 2, 'there is no field `withoutCAS`; did you mean `withoutCas`?'],
+  ['withoutCas', 'withoutCAS', 2, 'the field "withoutCAS" would be ignored: name it "withoutCas"'],
   ['withoutCas', 'mutants: {}, withoutCas', 2, '`mutants` must be a list'],
   ['=> new Copies', '=> void new Copies', 2, '`create` must return a node'],
   ['  step(', '  async step(', 2, '`step` must not be async'],

@@ -76,7 +76,7 @@ export const KIND_FIELDS: OptionFields<ReplicatedKind> = {
   keys: 'refuse',
   mostAmount: 'refuse',
   drawsSync: 'refuse',
-  about: 'refuse',
+  about: 'warn',
   create: 'refuse',
 };
 

@@ -44,7 +44,7 @@ const MONITOR_FIELDS: OptionFields<MonitorOptions> = {
   cluster: 'refuse',
   collectors: 'refuse',
   words: 'warn',
-  needsMajority: { otherNames: ['majority', 'requireMajority', 'requiresMajority', 'needsQuorum', 'quorum'] },
+  needsMajority: { otherNames: ['majority', 'requireMajority', 'requiresMajority', 'needsQuorum'] },
   clusterSize: 'refuse',
   everyMs: { otherNames: ['intervalMs'] },
   timeoutMs: 'refuse',

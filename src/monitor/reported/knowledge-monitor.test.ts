@@ -138,7 +138,7 @@ describe('DistributedKnowledgeMonitor', () => {
   it.each([
     [() => monitorWith({ clusterSize: '5' }), "clusterSize takes a whole number from 1, not '5'"],
     [() => monitorWith({ consistencyModel: 'toString' }), 'consistencyModel takes one of strong, linearizable, causal, eventual'],
-    [() => monitorWith({ maxLagMS: 5 }), "nowMs, not 'maxLagMS'"],
+    [() => monitorWith({ maxLagMS: 5 }), '"maxLagMS" would be ignored: name it "maxLagMs"'],
     [() => monitor.detectSplitBrain('node-1'), "detectSplitBrain takes a list of the nodes that lead, not 'node-1'"],
     [() => monitor.detectSplitBrain([{ id: 'a' }] as never), "takes leaders as names or as { node, epoch }, not { id: 'a' }"],
     [() => monitor.checkQuorumHealth(6), 'checkQuorumHealth takes 0 to 5 nodes'],

@@ -4,7 +4,7 @@ import { outside, stopRun } from './life.ts';
 
 /** A refusal ends the run, even if the caller catches it. A warning is not part of the run, because it is given only once. */
 export function checkFieldsInRun(place: string, options: unknown, fields: FieldTable): void {
-  if (options === undefined) return;
+  if (options === undefined || options === null) return;
   try {
     outside(() => checkFields(place, options, fields));
   } catch (error) {

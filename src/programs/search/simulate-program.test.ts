@@ -114,7 +114,7 @@ describe('what a scenario throws', () => {
     [
       'a field that does not exist',
       (): Promise<unknown> => simulateProgram({ entry, model: 'kv' } as never, async () => 0),
-      'a program has no `model`',
+      'the field "model" would be ignored',
     ],
     [
       'a scenario that does not end',

@@ -113,7 +113,7 @@ describe('bad input is refused, and other clients go on', () => {
 
   it('options of startStore', async () => {
     await expect(startStore({ nodes: 0 })).rejects.toThrow('cannot use nodes: 0; give an integer from 1 to 9');
-    await expect(startStore({ host: 'example.test' } as object)).rejects.toThrow('the options are dir');
+    await expect(startStore({ host: 'example.test' } as object)).rejects.toThrow('"host" would be ignored: the fields are nodes, dir');
     const { url } = await start();
     await expect(startStore({ port: Number(new URL(url).port) })).rejects.toThrow('the port is in use');
   });

@@ -24,12 +24,12 @@ export interface StartStoreOptions {
 }
 
 const START_FIELDS: OptionFields<StartStoreOptions> = {
-  nodes: { otherNames: ['members', 'size', 'replicas'] },
+  nodes: { otherNames: ['members', 'replicas'] },
   dir: { otherNames: ['path', 'directory', 'folder', 'dataDir', 'data', 'file', 'storage'] },
-  port: 'warn',
-  electionTimeoutMs: 'warn',
+  port: 'refuse',
+  electionTimeoutMs: 'refuse',
   quotaBytes: 'refuse',
-  keepRevisions: 'warn',
+  keepRevisions: 'refuse',
 };
 
 export interface RunningStore extends AsyncDisposable {
@@ -54,10 +54,7 @@ function checkOptions(options: StartStoreOptions): void {
     if (value === undefined || (name === 'dir' && typeof value === 'string' && value !== '')) continue;
     const [min, max] = settingLimits[name as keyof typeof settingLimits] ?? [];
     if (min !== undefined && Number.isInteger(value) && value >= min && value <= max) continue;
-    const advice =
-      min === undefined
-        ? `the options are dir (a path), ${Object.keys(settingLimits).join(', ')}`
-        : `give an integer from ${min} to ${max}`;
+    const advice = min === undefined ? 'give the path of a folder' : `give an integer from ${min} to ${max}`;
     throw new LightconeError('LC_USAGE', `startStore cannot use ${name}: ${String(value)}; ${advice}`, { name });
   }
 }
@@ -106,7 +103,7 @@ async function startMembers(folder: ClusterFolder, servers: StoreServer[]): Prom
  * ```
  */
 export async function startStore(options: StartStoreOptions = {}): Promise<RunningStore> {
-  checkFields('startStore', options, START_FIELDS);
+  checkFields('startStore', options, START_FIELDS, { unknown: 'refuse' });
   checkOptions(options);
   const dir = options.dir ?? (await mkdtemp(join(tmpdir(), 'lightcone-store-')));
   const servers: StoreServer[] = [];

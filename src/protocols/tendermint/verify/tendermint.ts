@@ -4,6 +4,7 @@
  * class.
  */
 
+import { type TendermintMutant } from './mutants/mutant.ts';
 import {
   checkFields,
   type Node,
@@ -139,7 +140,7 @@ function mayStall(world: World, core: readonly NodeId[]): string | null {
   return null;
 }
 
-const SUBJECT_FIELDS: OptionFields<TendermintParts> = { node: 'refuse', client: 'refuse', ...PART_FIELDS };
+const SUBJECT_FIELDS: OptionFields<TendermintParts & TendermintMutant> = { node: 'refuse', client: 'refuse', slow: 'warn', ...PART_FIELDS };
 
 export function tendermintSubject(parts: TendermintParts = {}): Subject {
   checkFields('tendermintSubject', parts, SUBJECT_FIELDS);
