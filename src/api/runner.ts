@@ -146,3 +146,4 @@ export {
 export type { JudgedScenario } from '../simulation/index.ts';
 export { type FailureStory, failureStory, runScenario, type SimulatedScenario, type StoryOptions } from '../simulation/index.ts';
 export { judgeScenario, smallerScenario } from '../simulation/node/index.ts';
+export type { ClusterMethods } from '../validator/index.ts';

@@ -24,7 +24,7 @@ export { Fifo } from './fifo.ts';
 export { digest, hash32, RollingHash } from './hash.ts';
 export { hiddenAddress, hideSecrets, merged, secretSpans } from './hidden-address.ts';
 export type { Module, Modules } from './module.ts';
-export { nearest } from './nearest.ts';
+export { editsBetween, nearest } from './nearest.ts';
 export type { RunningNode } from './node-host.ts';
 export { type HostClock, type HostDriver, type HostJournal, type HostKeys, NodeHost } from './node-host.ts';
 export type { Protocol } from './protocol.ts';

@@ -1,4 +1,6 @@
-/** Delays the end of the process by Ctrl-C or SIGTERM until every running test has healed its partition and stopped its servers. */
+/** Delays the end of the process by Ctrl-C or SIGTERM until every running test has undone its faults and stopped its servers. */
+import { LightconeError } from '../core/index.ts';
+
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 const running = new Set<AbortController>();
@@ -17,6 +19,11 @@ export async function withCleanExit<T>(stop: AbortController, work: () => Promis
   if (delayed !== null) stop.abort();
   try {
     return await work();
+  } catch (error) {
+    // The signal ends the process before the caller sees this error, which says what has to be repaired by hand.
+    if (delayed !== null && error instanceof LightconeError && error.code === 'LC_ENVIRONMENT')
+      process.stderr.write(`${error.code}: ${error.message}\n`);
+    throw error;
   } finally {
     running.delete(stop);
     if (running.size === 0) for (const signal of SIGNALS) process.removeListener(signal, abortAll);

@@ -9,6 +9,8 @@ export interface ByzantineToleranceResult extends Outcome {
   readonly byzantineNodes: readonly string[];
   readonly requiredNodes: number;
   readonly actualNodes: number;
+  /** On a running cluster: the attempts in which every liar demonstrably lied. */
+  readonly attemptsWithLies?: number;
 }
 
 export interface SplitBrainResult extends Outcome {
@@ -38,7 +40,8 @@ export interface PartitionOptions {
 
 /**
  * Tests a cluster during one long network partition: with lying nodes, for split brain, and for convergence after the heal. It takes
- * the same targets as `DistributedKnowledgeValidator`. Each test resolves with a `verdict`: PASS, FAIL, UNKNOWN or SKIP.
+ * the same targets as `DistributedKnowledgeValidator`, and a subclass may implement the same `ClusterMethods`, such as
+ * `applyPartition` and `electLeader`. Each test resolves with a `verdict`: PASS, FAIL, UNKNOWN or SKIP.
  *
  * @example
  * ```ts
@@ -53,7 +56,7 @@ export class ConsensusTestFramework {
   readonly #runner: TestRunner;
 
   constructor(target: Target, options: ValidatorOptions = {}) {
-    this.#runner = new TestRunner(target, options);
+    this.#runner = new TestRunner(this, 'framework', target, options);
   }
 
   /** Makes the named nodes, or that many of the last nodes, lie while a partition starts and heals. The others must agree. */

@@ -36,6 +36,8 @@ export interface ByzantineFaultResult extends Outcome {
   readonly successfulConsensus: number;
   readonly successRate: number | null;
   readonly safetyThreshold: number;
+  /** On a running cluster: the attempts in which every liar demonstrably lied. */
+  readonly attemptsWithLies?: number;
 }
 
 export interface LinearizabilityResult extends Outcome {
@@ -50,8 +52,8 @@ export interface LinearizabilityResult extends Outcome {
 
 /**
  * Tests convergence, split brain, Byzantine faults and linearizability. The target is a built-in name, a definition, a list of names
- * for simulated nodes, or your running cluster as `{ nodes, write, read, leader?, partition?, heal? }`.
- * Each test resolves with a `verdict`: PASS, FAIL, UNKNOWN or SKIP.
+ * for simulated nodes, or your running cluster as `{ nodes, write, read, leader?, partition?, heal? }`. A subclass may instead
+ * implement `ClusterMethods`, such as `performWrite` and `performRead`. Each test resolves with a `verdict`: PASS, FAIL, UNKNOWN or SKIP.
  *
  * @example
  * ```ts
@@ -66,7 +68,7 @@ export class DistributedKnowledgeValidator {
   readonly #runner: TestRunner;
 
   constructor(target: Target, options: ValidatorOptions = {}) {
-    this.#runner = new TestRunner(target, options);
+    this.#runner = new TestRunner(this, 'validator', target, options);
   }
 
   /** Writes distinct keys concurrently (default 100). Every node must return all of them within the SLA (default 500 ms). */
@@ -89,7 +91,7 @@ export class DistributedKnowledgeValidator {
     });
   }
 
-  /** Makes `count` random nodes lie, in ten ways. The others must never disagree, and must make progress in eight of the ten runs. */
+  /** Makes `count` random nodes lie in each of ten runs. The others must never disagree, and must make progress in eight. */
   async testByzantineFaultTolerance(count = 1): Promise<ByzantineFaultResult> {
     wholeNumberFrom('count', count, 1, 15);
     return this.#runner.run((target, seed) => byzantineFaultTolerance(target, count, seed), 'pbft');

@@ -2,14 +2,24 @@
 import { pathToFileURL } from 'node:url';
 import { LightconeError, nearest } from '../core/index.ts';
 import { inTurn, isProgram, type ProgramDefinition, simulatedProgram } from '../programs/index.ts';
-import { type ClusterUnderTest, clusterTarget, hiddenAddress, type OpenTarget, simulatedTarget, systemTarget } from '../runner/index.ts';
+import {
+  type ClusterUnderTest,
+  clusterTarget,
+  hiddenAddress,
+  type OpenTarget,
+  type PartialCluster,
+  type Subclass,
+  simulatedTarget,
+  systemTarget,
+} from '../runner/index.ts';
 import { isSymbolic } from '../scenario/index.ts';
 import { isProtocol, type ProtocolDefinition } from '../simulation/index.ts';
 import { type System, systems } from '../systems/index.ts';
 import { shownArgument } from './arguments.ts';
+import { methodsOf, type Vocabulary } from './subclass.ts';
 
 /** The name of a built-in protocol or system, the names of simulated nodes, a definition of your own, or a cluster that already runs. */
-export type Target = string | readonly string[] | ProtocolDefinition | ProgramDefinition | System | ClusterUnderTest;
+export type Target = string | readonly string[] | ProtocolDefinition | ProgramDefinition | System | ClusterUnderTest | PartialCluster;
 
 export interface TargetOptions {
   /** The default is 5, or the nearest number that the target supports. */
@@ -24,6 +34,15 @@ export interface TargetOptions {
   readonly file?: string;
   /** The protocol that a list of names stands for. The default is Raft. */
   readonly protocol?: 'raft' | 'pbft';
+  /** See `Subclass`. */
+  readonly unrestored?: Set<string>;
+}
+
+/** The target of each instance of the two classes. An instance is itself a target, so that a file can export it to `validate`. */
+const instances = new WeakMap<object, { readonly target: Target; readonly vocabulary: Vocabulary }>();
+
+export function registerInstance(instance: object, target: Target, vocabulary: Vocabulary): void {
+  instances.set(instance, { target, vocabulary });
 }
 
 const DEFAULT_NODES = 5;
@@ -91,11 +110,51 @@ function programTarget(definition: unknown, { nodes, signal, source, file }: Tar
   return { ...simulatedTarget(subject, options), ...nothingToClose };
 }
 
-export const isSystem = (value: object): boolean => ('capabilities' in value || 'start' in value) && !('write' in value);
+export const isSystem = (value: object): boolean =>
+  ('capabilities' in value || 'start' in value) && !('write' in value || 'attemptConsensus' in value || instances.has(value));
+
+function runningTarget(given: PartialCluster, { source, signal, nodes }: TargetOptions, subclass?: Subclass): OpenTarget {
+  const cluster = clusterTarget(given, source, signal, subclass);
+  if (nodes !== undefined && nodes !== cluster.nodes.length)
+    refuse(`${source} lists its ${cluster.nodes.length} nodes: leave their number out`);
+  return cluster;
+}
+
+/** An instance with methods of its own is never simulated, because the verdict would be taken for one on the user's code. */
+function instanceTarget(
+  instance: object,
+  target: Target,
+  vocabulary: Vocabulary,
+  options: TargetOptions,
+): Promise<OpenTarget> | OpenTarget {
+  const { misspelling, ...subclass } = methodsOf(instance, vocabulary);
+  const [method] = Object.values(subclass.functions);
+  const isCluster =
+    typeof target === 'object' &&
+    !Array.isArray(target) &&
+    !(target instanceof Promise || isProtocol(target) || isProgram(target) || isSystem(target));
+  if (method === undefined) {
+    if (misspelling === undefined || isCluster) return openTarget(target, options);
+    refuse(
+      `${subclass.name} has a method \`${misspelling.found}\`, which no test calls: ` +
+        `name it \`${misspelling.wanted}\` to test your cluster, or give it an unrelated name`,
+    );
+  }
+  if (!isCluster && !Array.isArray(target))
+    refuse(
+      `${subclass.name} has a method \`${method.name}\`, so its own cluster is tested: ` +
+        `the target must be the list of its nodes, or { nodes }, not ${typeof target === 'string' ? shownArgument(target) : 'a definition or a promise'}`,
+    );
+  const { unrestored } = options;
+  const cluster = (isCluster ? target : { nodes: target }) as PartialCluster;
+  return runningTarget(cluster, options, { ...subclass, ...(unrestored === undefined ? {} : { unrestored }) });
+}
 
 /** Throws LC_USAGE for something that is not a target. */
 export async function openTarget(given: unknown, options: TargetOptions): Promise<OpenTarget> {
-  const { source, signal, nodes } = options;
+  const { source, nodes } = options;
+  const registered = instances.get(given as object);
+  if (registered !== undefined) return instanceTarget(given as object, registered.target, registered.vocabulary, options);
   const target = typeof given === 'string' ? await named(given) : given;
   if (typeof target !== 'object' || target === null || target instanceof Promise)
     refuse(`${source} must be a cluster { nodes, write, read }, or made with defineSystem, defineProtocol or defineProgram`);
@@ -107,8 +166,5 @@ export async function openTarget(given: unknown, options: TargetOptions): Promis
     const usualNodes = (target as System).validation?.nodes ?? DEFAULT_NODES;
     return systemTarget(target as System, { ...options, nodes: nodes ?? Math.min(most, Math.max(least, usualNodes)) });
   }
-  const cluster = clusterTarget(target as ClusterUnderTest, source, signal);
-  if (nodes !== undefined && nodes !== cluster.nodes.length)
-    refuse(`${source} lists its ${cluster.nodes.length} nodes: leave their number out`);
-  return cluster;
+  return runningTarget(target as PartialCluster, options);
 }

@@ -175,7 +175,10 @@ describe('what was not tested is no pass', () => {
       expect(await tests[name](cluster)).toMatchObject({ verdict: 'SKIP', reason: 'the cluster has no `heal` function' });
     expect([(await tests.linearizability(cluster)).verdict, cluster.calls]).toEqual(['PASS', []]);
     const { verdict, reason } = await new DistributedKnowledgeValidator(cluster).testByzantineFaultTolerance(1);
-    expect([verdict, reason]).toEqual(['SKIP', 'the nodes of a running cluster cannot be made to lie']);
+    expect([verdict, reason]).toEqual([
+      'SKIP',
+      'the cluster has no `configureByzantineBehavior` and no `restoreNormalBehavior` and no `attemptConsensus` function',
+    ]);
   });
 });
 

@@ -2,7 +2,8 @@
 import type { OpenTarget, Property, TestResult, TestVerdict } from '../runner/index.ts';
 import { checkFields, refuse, wholeNumberFrom } from './arguments.ts';
 import { withCleanExit } from './clean-exit.ts';
-import { openTarget, type Target } from './open-target.ts';
+import { openTarget, registerInstance, type Target } from './open-target.ts';
+import type { Vocabulary } from './subclass.ts';
 
 export interface ValidatorOptions {
   /** The number of nodes of a built-in target or a definition. The default is 5, or the nearest number that it supports. */
@@ -38,9 +39,12 @@ const newestTests = new WeakMap<object, Promise<unknown>>();
 export class TestRunner {
   readonly #target: Target;
   readonly #options: ValidatorOptions;
+  readonly #instance: object;
+  /** Only the framework may leave nodes lying, because its own methods include none that restores them. */
+  readonly #liars: { readonly unrestored?: Set<string> };
 
-  /** Throws LC_USAGE. */
-  constructor(target: Target, options: ValidatorOptions) {
+  /** `instance` is the object whose tests are run. Throws LC_USAGE. */
+  constructor(instance: object, vocabulary: Vocabulary, target: Target, options: ValidatorOptions) {
     if (typeof target !== 'string' && (typeof target !== 'object' || target === null))
       refuse('target', "a name such as 'etcd', a list of names, a definition, or a cluster { nodes, write, read }", target);
     checkFields('options', options, ['nodes', 'seed', 'signal', 'root']);
@@ -48,6 +52,9 @@ export class TestRunner {
     if (options.seed !== undefined) wholeNumberFrom('seed', options.seed, 0, 4_294_967_295);
     this.#target = target;
     this.#options = options;
+    this.#instance = instance;
+    this.#liars = vocabulary === 'framework' ? { unrestored: new Set() } : {};
+    registerInstance(instance, target, vocabulary);
   }
 
   /** `protocol` is simulated if the target is a list of names. */
@@ -63,7 +70,7 @@ export class TestRunner {
     const { nodes, seed = 1, root = process.cwd(), signal: given } = this.#options;
     const stop = new AbortController();
     const signal = given === undefined ? stop.signal : AbortSignal.any([given, stop.signal]);
-    const target = await openTarget(this.#target, { nodes, seed, root, signal, protocol, source: 'the target' });
+    const target = await openTarget(this.#instance, { nodes, seed, root, signal, protocol, source: 'the target', ...this.#liars });
     const work = (): Promise<TestResult> => test(target, seed).finally(() => target.close());
     const {
       test: name,

@@ -29,7 +29,7 @@ test('the validator finds the stale reads of the example cluster, and nothing el
   expect(await printedBy('validator.ts')).toEqual([
     'PASS eventual_consistency_bounds',
     expect.stringMatching(/^FAIL split_brain_prevention split 1-2: not linearizable: a read (lightcone_\w+)=.* after write \1=/),
-    'SKIP byzantine_fault_tolerance the nodes of a running cluster cannot be made to lie',
+    'SKIP byzantine_fault_tolerance the cluster has no `configureByzantineBehavior` and no `restoreNormalBehavior` and no `attemptConsensus` function',
     expect.stringMatching(/^FAIL linearizability_violations not linearizable: [abc] read /),
   ]);
 });

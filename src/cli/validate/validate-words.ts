@@ -76,11 +76,13 @@ const tests: { readonly [test: string]: Told } = {
     subject: 'lies',
     title: 'Nodes that lie during a partition',
     says: '{actualNodes} nodes; this many liars need at least {requiredNodes}',
+    adds: ['; lies were seen in {attemptsWithLies} runs'],
   },
   byzantine_fault_tolerance: {
     subject: 'lies',
     title: 'Nodes that lie',
     says: '{successfulConsensus} of {consensusAttempts} runs with {byzantineNodes} of {totalNodes} nodes lying went on correctly',
+    adds: ['; lies were seen in {attemptsWithLies} runs'],
   },
 };
 

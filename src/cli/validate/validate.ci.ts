@@ -52,6 +52,22 @@ test('Ctrl-C ends a program that uses a class only after the heal', async () => 
   expect([(await endOf(child)).code, read('library.calls')]).toEqual([130, 'partition heal ']);
 });
 
+test('Ctrl-C tries to restore a liar, and says so if that fails', async () => {
+  const lie = "configureByzantineBehavior: () => note('lie'), attemptConsensus: () => new Promise(() => {}), timeoutMs: 600000";
+  const file = writeCluster('liar', `nodes: ['a', 'b', 'c', 'd'], ${lie}, restoreNormalBehavior() { throw new Error('denied'); }`);
+  const entry = new URL('../../validator/index.ts', import.meta.url).href;
+  const imports = `import { ConsensusTestFramework } from '${entry}'; import cluster from '${file}';`;
+  const program = `${imports} await new ConsensusTestFramework(cluster).testByzantineTolerance();`;
+  const child = spawn(process.execPath, ['--input-type=module', '-e', program], { cwd: folder });
+  const ended = endOf(child);
+  await expect.poll(() => read('liar.calls')).toBe('lie ');
+  child.kill('SIGINT');
+  expect(await ended).toMatchObject({
+    code: 130,
+    err: expect.stringContaining('LC_ENVIRONMENT: `restoreNormalBehavior` failed 3 times: denied; d may still lie'),
+  });
+});
+
 test("an error that the user's file leaves uncaught stops the tests after the heal", async () => {
   const crash = "partition() { setTimeout(() => { throw new Error('socket closed'); }); }, heal: () => note('heal')";
   const { code, err } = await lightcone(`validate ${writeCluster('uncaught', crash)}`);

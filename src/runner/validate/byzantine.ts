@@ -2,16 +2,17 @@
  * Byzantine tolerance, in both frameworks. With f Byzantine nodes of several behaviours, the honest nodes must agree,
  * answer clients in one order, and make progress. Any disagreement fails the test, whatever the success rate: the 0.8
  * measures liveness. With more Byzantine nodes than n nodes can outvote, the test searches for a violation and reports
- * it. A protocol that promises to survive only crashes is skipped, not passed.
+ * it. A protocol that promises to survive only crashes is skipped, not passed. `live-byzantine.ts` tests running clusters.
  */
 import { Random } from '../../core/index.ts';
 import { type Fault, SCENARIO_VERSION, type Scenario } from '../../scenario/index.ts';
 import { OK, type TraceView } from '../../trace/index.ts';
 import { convergence } from './convergence.ts';
 import { judgeRun } from './judge.ts';
+import { attemptAroundPartition, attemptWithRotatingLiars } from './live-byzantine.ts';
 import { type Conclusion, finding, type Property, type TestResult, verdictOf, withEvidence } from './result.ts';
 import { withoutPartitions } from './skip-reasons.ts';
-import { profileOf, type TargetRun, type ValidationTarget } from './target.ts';
+import { type LyingCluster, profileOf, type TargetRun, type ValidationTarget } from './target.ts';
 
 /**
  * The nodes needed to outvote f Byzantine nodes under partial synchrony. Quorums of n - f overlap in more than f nodes
@@ -111,10 +112,17 @@ function skipReason(target: ValidationTarget, liars: number): string | null {
   const few = `Need ${required} nodes for ${liars} Byzantine failures, have ${target.nodes.length}`;
   const { lacks } = profileOf(target);
   if (lacks?.liars !== undefined) return lacks.liars;
+  if (target.lying !== undefined) return target.nodes.length < required ? few : null;
   if (target.tolerates === 'crashes')
     return target.nodes.length < required ? few : `${capitalised(target.scenarioTarget)} tolerates crashes, not lies: needs a BFT protocol`;
   if (target.judge === undefined) return 'the target cannot be made to lie';
   return liars >= target.nodes.length ? few : null;
+}
+
+/** Liars that an earlier test could not restore would be taken for honest nodes. */
+function otherLiars({ unrestored }: LyingCluster, liars: readonly string[]): string | null {
+  const others = [...unrestored].filter((node) => !liars.includes(node));
+  return others.length === 0 ? null : `an earlier test left ${others.join(', ')} lying: add a \`restoreNormalBehavior\` method`;
 }
 
 /** With signatures and synchrony, a protocol may tolerate more than a third. */
@@ -168,14 +176,20 @@ async function beyond(target: ValidationTarget, liars: number, seed: number): Pr
   return { verdict: 'FAIL', violated: violatedBy(found), reason: `${need}; found violation: ${told(found)}`, runs };
 }
 
+const achieved = ({ verdict }: Conclusion): boolean | null => (verdict === 'UNKNOWN' ? null : verdict === 'PASS');
+
 /** The named nodes, or this many of the last nodes, are Byzantine while a partition starts and heals. */
 export async function networkPartitionByzantine(target: ValidationTarget, who: number | readonly string[], seed = 1): Promise<TestResult> {
   const lying = typeof who === 'number' ? target.nodes.slice(-who) : who;
   const liars = typeof who === 'number' ? who : who.length;
   const about = { byzantineNodes: lying, requiredNodes: requiredNodes(liars), actualNodes: target.nodes.length };
   const test = { framework: 'A', test: 'network_partition_byzantine' } as const;
-  const reason = skipReason(target, liars) ?? withoutPartitions(target);
+  const reason = skipReason(target, liars) ?? (target.lying === undefined ? withoutPartitions(target) : otherLiars(target.lying, lying));
   if (reason !== null) return { ...test, reason, fields: { consensusAchieved: null, ...about }, verdict: 'SKIP' };
+  if (target.lying !== undefined) {
+    const { attemptsWithLies, ...found } = await attemptAroundPartition(target, target.lying, lying);
+    return { ...test, ...found, fields: { consensusAchieved: achieved(found), ...about, attemptsWithLies } };
+  }
   if (!tolerated(target, liars)) {
     const { runs, ...found } = await beyond(target, liars, seed);
     return { ...test, ...found, fields: { consensusAchieved: found.verdict === 'FAIL' ? false : null, ...about, runs } };
@@ -195,8 +209,7 @@ export async function networkPartitionByzantine(target: ValidationTarget, who: n
   const stuck = attempts.find(({ live }) => !live);
   const why = stuck === undefined ? null : `no progress after the heal with ${stuck.liars.join(', ')} lying (${stuck.behaviour})`;
   const found = judged(target, attempts, why);
-  const consensusAchieved = found.verdict === 'UNKNOWN' ? null : found.verdict === 'PASS';
-  const fields = { consensusAchieved, ...about, behaviours: attempts.map(({ behaviour }) => behaviour) };
+  const fields = { consensusAchieved: achieved(found), ...about, behaviours: attempts.map(({ behaviour }) => behaviour) };
   return withEvidence(bad ?? stuck ?? attempts[0], { ...test, fields, ...found });
 }
 
@@ -207,6 +220,10 @@ export async function byzantineFaultTolerance(target: ValidationTarget, liars: n
   const none = { consensusAttempts: 0, successfulConsensus: 0, successRate: null, safetyThreshold: THRESHOLD };
   const reason = skipReason(target, liars);
   if (reason !== null) return { ...test, reason, fields: { ...about, ...none }, verdict: 'SKIP' };
+  if (target.lying !== undefined) {
+    const found = await attemptWithRotatingLiars(target, target.lying, { liars, attempts: ATTEMPTS, threshold: THRESHOLD, seed });
+    return { ...test, ...found, fields: { ...about, ...none, ...found.fields } };
+  }
   if (!tolerated(target, liars)) {
     const { runs, ...found } = await beyond(target, liars, seed + HUNTED);
     return { ...test, ...found, fields: { ...about, ...none, consensusAttempts: runs } };

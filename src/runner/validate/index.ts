@@ -49,6 +49,7 @@ export async function validate(target: ValidationTarget, options: ValidateOption
 
 export { eventualConsistencyBounds } from './bounds.ts';
 export { byzantineFaultTolerance, networkPartitionByzantine, requiredNodes } from './byzantine.ts';
+export type { ConsensusAnswer } from './consensus-answer.ts';
 export { type LinearizabilitySize, linearizabilityViolations } from './linearizability.ts';
 export type { OpenTarget } from './live-target.ts';
 export { type NetworkPartition, networkPartitionConvergence, networkPartitionSplitBrain } from './network-partition.ts';
@@ -68,5 +69,6 @@ export type { ScenarioDetail } from './split-verdict.ts';
 export { groupsOfSizes, type Split, standardSplits } from './splits.ts';
 export { systemTarget } from './system-cluster.ts';
 export { convergenceBoundMs, type Timing, type ValidationTarget } from './target.ts';
-export { type ClusterUnderTest, clusterTarget } from './user-cluster.ts';
+export type { Role, UserFunction } from './user-calls.ts';
+export { type ClusterUnderTest, clusterTarget, type PartialCluster, type Subclass } from './user-cluster.ts';
 export { validationDocument } from './validation-document.ts';

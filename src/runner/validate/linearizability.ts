@@ -23,11 +23,11 @@ export interface LinearizabilitySize {
  * a follower, loss. Where a simulated protocol may have no leader, they hit one node after another.
  */
 function faultsFor(target: ValidationTarget, durationMs: number): Fault[] {
-  const { strict, faults: kinds, userPartitions } = profileOf(target);
+  const { strict, faults: kinds, userPartitions, fixedCutMs = 2000 } = profileOf(target);
   const faults: Fault[] = [];
   for (let turn = 0, atMs = 1000; atMs < durationMs; turn++, atMs += 9000) {
     const node = strict || !target.virtualTime ? 'leader' : (target.nodes[turn % target.nodes.length] as string);
-    if (target.nodes.length > 1) faults.push({ fault: 'partition', shape: 'isolate', node, atMs, forMs: 2000 });
+    if (target.nodes.length > 1) faults.push({ fault: 'partition', shape: 'isolate', node, atMs, forMs: fixedCutMs });
     faults.push({
       fault: 'kill',
       node: node === 'leader' && turn % 2 === 1 && target.nodes.length > 1 ? 'follower' : node,

@@ -5,13 +5,14 @@
 import type { TargetRun } from './target.ts';
 
 /** Undefined for something that is no stored value at all, such as a response object. */
-function textOf(found: unknown): string | undefined {
+export function textOf(found: unknown): string | undefined {
   if (found === null || found === undefined) return '';
   if (found instanceof Uint8Array || found instanceof ArrayBuffer) return new TextDecoder().decode(found).trim();
   return ['string', 'number', 'bigint'].includes(typeof found) ? String(found).trim() : undefined;
 }
 
 export class ReadValues {
+  readonly #functionName: string;
   readonly #shown: (value: unknown) => string;
   readonly #written = new Map<string, Set<number>>();
   #returnsValues = false;
@@ -21,7 +22,8 @@ export class ReadValues {
   #unwritten: string | null = null;
   #unusable: string | null = null;
 
-  constructor(shown: (value: unknown) => string) {
+  constructor(functionName: string, shown: (value: unknown) => string) {
+    this.#functionName = functionName;
     this.#shown = shown;
   }
 
@@ -38,7 +40,7 @@ export class ReadValues {
     }
     const digits = /^("?)(\d{1,15})\1$/.exec(text ?? '')?.[2];
     const number = digits === undefined ? undefined : Number(digits);
-    const sentence = (): string => `\`read\` returned ${this.#shown(found)} at ${node}, which nobody wrote`;
+    const sentence = (): string => `\`${this.#functionName}\` returned ${this.#shown(found)} at ${node}, which nobody wrote`;
     if (number !== undefined && this.#written.get(key)?.has(number) === true) this.#returnsValues = true;
     else if (text === undefined) this.#unusable ??= sentence();
     else {

@@ -54,12 +54,12 @@ export interface Findings {
 
 export type Conclusion = Pick<TestResult, 'verdict' | 'reason' | 'violated'>;
 
-/** The verdict of every test and split. `conclude` decides it, from the findings and the operations of the run. */
-export function verdictOf({ history }: TraceView, { failures, doubts }: Findings): Conclusion {
+/** The verdict of every test and split. `conclude` decides it, from the findings and the operations of the run, if it has any. */
+export function verdictOf(trace: TraceView | null, { failures, doubts }: Findings): Conclusion {
   const failed = failures.filter((found) => found !== null);
   const gaps = [...new Set(doubts)].filter((reason) => reason !== null);
   // A doubt of the test says more precisely why operations are missing.
-  const evidence = gaps.length > 0 ? { gaps } : { operations: countOperations(history) };
+  const evidence = gaps.length > 0 || trace === null ? { gaps } : { operations: countOperations(trace.history) };
   const { verdict, reason } = conclude(failed.length > 0 ? 'violation' : 'pass', evidence);
   const violated = [...new Set(failed.map(({ property }) => property))];
   if (verdict === 'violation') return { violated, reason: [...new Set(failed.map((found) => found.reason))].join('; '), verdict: 'FAIL' };

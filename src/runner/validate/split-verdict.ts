@@ -1,16 +1,17 @@
 /**
  * Judges one partition from its trace. It is a split brain if one epoch has two leaders, or if two sides acknowledge
  * writes to the same key. A node that still believes that it leads, but acknowledges nothing, is not a split brain: it
- * has not heard of its successor yet.
+ * has not heard of its successor yet. Where the sides were asked for their leaders, those answers are judged too.
  */
 import { epochInWords } from '../../trace/index.ts';
 import { judgeRun } from './judge.ts';
 import { type Cut, leaderAt } from './leader-cut.ts';
 import { type Claim, claimsWithin, leadershipClaims, leadersPerEpoch } from './leadership.ts';
 import { answers, leak, partitionWindow, type Window, writingSides } from './partition-evidence.ts';
-import { type Evidence, finding, type Property, type TestVerdict, verdictOf } from './result.ts';
+import { type Evidence, type Finding, finding, type Property, type TestVerdict, verdictOf } from './result.ts';
+import { withoutOperations } from './skip-reasons.ts';
 import type { Split } from './splits.ts';
-import { graceMs, mustAcknowledge, profileOf, type TargetRun, type ValidationTarget } from './target.ts';
+import { type Elections, graceMs, mustAcknowledge, profileOf, type TargetRun, type ValidationTarget } from './target.ts';
 
 /** The result of one partition. */
 export interface ScenarioDetail {
@@ -57,8 +58,63 @@ function stalled(target: ValidationTarget, split: Split, claims: readonly Claim[
   return `the side with a majority acknowledged no write${advice}`;
 }
 
+interface ElectionFindings {
+  /** A former leader that may only have missed the news is not counted. */
+  readonly leadersElected: number;
+  readonly failure: Finding | null;
+  readonly doubt: string | null;
+}
+
+const leadersOf = ({ leaders }: Elections): string[] => leaders.filter((leader) => leader !== null);
+
+function judgeElections(elections: Elections | undefined, split: Split, target: ValidationTarget): ElectionFindings {
+  if (elections === undefined) return { leadersElected: 0, failure: null, doubt: null };
+  const { source, isSplit, problem, majorityElected, minorityLeader } = elections;
+  const leaders = leadersOf(elections);
+  const detected = `Split-brain detected: ${leaders.length} leaders elected (\`${source}\` returned ${leaders.join(' and ')})`;
+  if (isSplit) return { leadersElected: leaders.length, failure: finding('split-brain', detected), doubt: null };
+  const isLeaderless = split.majority.length > 0 && !majorityElected && profileOf(target).failover;
+  const doubt =
+    problem ??
+    (minorityLeader === null ? null : `a side without a majority elected ${minorityLeader}, as \`${source}\` says`) ??
+    (isLeaderless ? `the side with a majority elected nobody: \`${source}\` returned none of ${split.majority.join(', ')}` : null);
+  return { leadersElected: Math.min(1, leaders.length), failure: null, doubt };
+}
+
+/** Without writes, nothing tells a former leader that still works from one that has only missed the news. */
+function judgeElectionsAlone(run: TargetRun, elections: Elections, split: Split, target: ValidationTarget): JudgedSplit {
+  const { leadersElected, failure, doubt } = judgeElections(elections, split, target);
+  const leaders = leadersOf(elections);
+  const ambiguous =
+    `\`${elections.source}\` returned ${leaders.join(' and ')}, but a former leader may only have missed the news: ` +
+    'return null for a leader that can no longer act, or add `performWrite` and `performRead`';
+  const doubts = [run.undecided ?? doubt ?? (leaders.length > 1 ? ambiguous : null)];
+  const { violated = [], ...conclusion } = verdictOf(null, { failures: [failure], doubts });
+  const detail: ScenarioDetail = {
+    partitionGroups: split.groups,
+    split: split.name,
+    leadersElected,
+    leadersBySide: split.groups.map((group) => leaders.filter((leader) => group.includes(leader))),
+    splitBrainDetected: failure !== null,
+    majorityAcknowledged: 0,
+    minorityAnswers: { ok: 0, fail: 0, info: 0 },
+    safetyPreserved: failure === null,
+    ...conclusion,
+  };
+  return {
+    detail,
+    violated,
+    untested: [`writes during a partition: ${withoutOperations(target)}`],
+    effective: elections.effective,
+    evidence: { trace: run.trace },
+    cut: { leader: elections.formerLeader, minority: split.minority, majorityWrote: elections.majorityElected },
+  };
+}
+
 export function judgeSplit(run: TargetRun, split: Split, target: ValidationTarget, lossy = false): JudgedSplit {
-  const { trace } = run;
+  const { trace, elections } = run;
+  if (elections !== undefined && withoutOperations(target) !== null) return judgeElectionsAlone(run, elections, split, target);
+  const elected = judgeElections(elections, split, target);
   const { strict } = profileOf(target);
   const cut = partitionWindow(trace);
   const { fromMs, untilMs } = cut ?? { fromMs: 0, untilMs: 0 };
@@ -68,7 +124,9 @@ export function judgeSplit(run: TargetRun, split: Split, target: ValidationTarge
   const separate = !strict && split.shape.shape === 'groups';
   const leaked = separate ? leak(trace, split.groups, window) : null;
   const writers = separate ? writingSides(trace, split.groups, window) : 0;
-  const leadersElected = Math.max(leadersPerEpoch(claims), leaked === null ? writers : Math.min(1, writers));
+  const observed = Math.max(leadersPerEpoch(claims), leaked === null ? writers : Math.min(1, writers));
+  // If values crossed the partition, the groups were not separate, and their answers show no split brain.
+  const leadersElected = Math.max(observed, leaked === null ? elected.leadersElected : 0);
   const majorityAcknowledged = answers(trace, split.majority, window).ok;
   const minorityAnswers = answers(trace, split.minority, window);
   // A node that only hears a majority may pass on what it agreed on, to a client that asks everybody.
@@ -77,14 +135,15 @@ export function judgeSplit(run: TargetRun, split: Split, target: ValidationTarge
   const both = writers > 1 && leaked === null ? ` (${writers} sides acknowledged writes to the same key)` : '';
   const minorityWrote = strict && minorityAnswers.ok > 0 && !hears;
   const unsafe = [
-    finding('split-brain', leadersElected > 1 ? `Split-brain detected: ${leadersElected} leaders elected${both}` : null),
+    finding('split-brain', observed > 1 ? `Split-brain detected: ${observed} leaders elected${both}` : null),
+    leaked === null && observed <= 1 ? elected.failure : null,
     finding('split-brain', minorityWrote ? `the side without a majority acknowledged ${minorityAnswers.ok} writes` : null),
     ...failures,
   ];
   const stall = cut === null ? null : stalled(target, split, during, majorityAcknowledged, lossy);
   const written = answers(trace, target.nodes, WHOLE_RUN).ok;
   const doubts = [
-    cut === null ? 'the partition did not take place' : (leaked ?? stall),
+    cut === null ? 'the partition did not take place' : (leaked ?? stall ?? elected.doubt),
     written < FEWEST_WRITES ? `only ${written} writes were acknowledged` : null,
     ...(written > 0 ? general : []),
   ];
@@ -97,14 +156,17 @@ export function judgeSplit(run: TargetRun, split: Split, target: ValidationTarge
     partitionGroups: split.groups,
     split: split.name,
     leadersElected,
-    leadersBySide: split.groups.map((group) => during.filter(({ node }) => group.includes(node)).map(inWords)),
+    leadersBySide: split.groups.map((group, i) => {
+      const claimed = during.filter(({ node }) => group.includes(node)).map(inWords);
+      return claimed.length > 0 ? claimed : (elections?.leaders.slice(i, i + 1).filter((leader) => leader !== null) ?? []);
+    }),
     splitBrainDetected: leadersElected > 1,
     majorityAcknowledged,
     minorityAnswers,
     safetyPreserved: unsafe.every((reason) => reason === null),
     ...conclusion,
   };
-  const leader = run.cuts?.[0]?.leader ?? leaderAt(trace, fromMs);
+  const leader = run.cuts?.[0]?.leader ?? leaderAt(trace, fromMs) ?? elections?.formerLeader ?? null;
   // Where quorums are known, any write that the minority acknowledges fails the test, with or without a failover.
   const majorityWrote = strict || majorityAcknowledged > 0;
   return {

@@ -29,6 +29,8 @@ export interface TargetProfile {
   readonly faults: readonly FaultKind[];
   /** True if the user's own function makes the partitions. It takes only groups, and its effect has to be observed. */
   readonly userPartitions?: boolean;
+  /** Present if partitions cannot be extended. Those that the procedure adds are then planned for this long, to include a failover. */
+  readonly fixedCutMs?: number;
   /** True if followers refuse reads. */
   readonly leaderReads?: boolean;
   /** The nodes that hold no data. They are partitioned like the others, and never asked to read or write. */
@@ -39,8 +41,54 @@ export interface TargetProfile {
   readonly notTested?: readonly string[];
   /** The name and version of the engine of each simulated database. */
   readonly engines?: { readonly [database: string]: string };
-  /** Why the tests that need operations, partitions or Byzantine nodes cannot run. */
-  readonly lacks?: { readonly [need in 'operations' | 'partitions' | 'liars']?: string };
+  /** True if each side of a partition can be asked for its leader. The tests of split brain then need no operations. */
+  readonly elections?: boolean;
+  /** Why the tests that need operations, partitions or Byzantine nodes cannot run. `leaders`: neither operations nor elections. */
+  readonly lacks?: { readonly [need in 'operations' | 'partitions' | 'liars' | 'leaders']?: string };
+}
+
+/** What the sides of one partition answered when they were asked for their leaders. */
+export interface Elections {
+  /** The name of the user's function. */
+  readonly source: string;
+  readonly formerLeader: string | null;
+  /** The leader of each group at the end, or when the split brain was seen. */
+  readonly leaders: readonly (string | null)[];
+  /** True if two groups had leaders at once, and neither can be a former leader that has missed the news. */
+  readonly isSplit: boolean;
+  readonly majorityElected: boolean;
+  /** A node that a minority elected, or null. */
+  readonly minorityLeader: string | null;
+  /** True if the answers differ from those before the partition. */
+  readonly effective: boolean;
+  /** Why the last answers are incomplete, or null. */
+  readonly problem: string | null;
+}
+
+/** One instance of consensus on a running cluster. */
+export interface ConsensusAttempt {
+  readonly liars: readonly string[];
+  /** The liars from which honest nodes received conflicting statements. */
+  readonly provenLiars: readonly string[];
+  /** A disagreement or an invalid decision of honest nodes, or null. */
+  readonly violation: string | null;
+  /** Why not every honest node is known to have decided, or null. */
+  readonly problem: string | null;
+  /** True if the answer holds decisions that cannot be judged. They may hide a violation. */
+  readonly isMalformed: boolean;
+  readonly decidedProposal: boolean;
+  /** True if other values than the proposal were valid. */
+  readonly hadAlternatives: boolean;
+  /** Present if the attempt was to begin during a partition. */
+  readonly partition?: 'effective' | 'no-effect' | 'failed';
+}
+
+/** A running cluster whose nodes can be made to lie. */
+export interface LyingCluster {
+  /** The nodes that still lie after an earlier test. */
+  readonly unrestored: ReadonlySet<string>;
+  /** Makes one attempt for each entry of `partitions`; null stands for no partition. Returns the reason if the liars cannot be set up. */
+  attempt(liars: readonly string[], partitions: readonly (readonly (readonly string[])[] | null)[]): Promise<ConsensusAttempt[] | string>;
 }
 
 export interface RunRequest {
@@ -68,6 +116,8 @@ export interface TargetRun {
   readonly overwriteConvergence?: Convergence;
   /** The partitions into separate groups. */
   readonly cuts?: readonly Cut[];
+  /** Present if the sides of the partition were asked for their leaders. */
+  readonly elections?: Elections;
   /** False if nothing shows that a partition of this run had an effect. Absent if each fault was verified when it began. */
   readonly effective?: boolean;
   /** The acknowledged operations of the scenario's own workload. Absent if the trace holds no others. */
@@ -94,6 +144,8 @@ export interface ValidationTarget {
    * epoch ...), or null. Absent if the target does not support Byzantine nodes.
    */
   judge?(scenario: Scenario): Promise<{ readonly trace: TraceView; readonly violation: string | null }>;
+  /** Takes the place of `judge` on a running cluster. */
+  readonly lying?: LyingCluster;
   /** The default is a linearizable store with a leader that survives every fault of the suite. */
   readonly profile?: TargetProfile;
   /** Replaces `run` and `judge`, and can read the written values back. */

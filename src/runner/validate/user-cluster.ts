@@ -2,18 +2,22 @@
  * A cluster that already runs, reached through the user's functions. They may throw, hang, or return values in any
  * usual form. A write that throws or hangs may still take effect, so its outcome is unknown, never a failure.
  */
-import { inspect } from 'node:util';
 import { LightconeError, nearest } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
 import type { ObservedBelief } from '../../systems/index.ts';
 import type { Completion } from '../../workloads/index.ts';
 import { codeOf } from '../system/deadlines.ts';
-import { pause, within } from '../system/pause.ts';
+import { pause } from '../system/pause.ts';
+import type { ConsensusAnswer } from './consensus-answer.ts';
+import { withElections } from './election-target.ts';
 import type { LiveCluster, LiveOperation } from './live-cluster.ts';
 import { freshKeyPrefix, liveTarget, type OpenTarget } from './live-target.ts';
 import { ReadValues } from './read-values.ts';
 import { hiddenAddress, hiddenAddresses, hideSecrets, reportNames, secretHider } from './secrets.ts';
-import type { TargetProfile } from './target.ts';
+import { dataNodesOf, type TargetProfile } from './target.ts';
+import { call, type Hide, messageOf, type Role, shown, type UserContext, type UserFunction, type UserFunctions } from './user-calls.ts';
+import { UserLiars } from './user-liars.ts';
+import { healsByOneGroup, UserNetwork } from './user-network.ts';
 import { isRefusal } from './write-refusal.ts';
 
 /** A running cluster, described by the functions that reach it. Each of them may be asynchronous. */
@@ -30,6 +34,14 @@ export interface ClusterUnderTest {
   partition?(groups: string[][], options: { readonly messageLossRate: number }): unknown;
   /** Undoes `partition`. It is called after each, even if `partition` failed or the test was aborted. */
   heal?(): unknown;
+  /** Makes this node tell different nodes different things. The Byzantine tests need it, and the next two functions. */
+  configureByzantineBehavior?(node: string): unknown;
+  /** Makes a liar a correct node again. It is called after each `configureByzantineBehavior`, like `heal`. */
+  restoreNormalBehavior?(node: string): unknown;
+  /** Runs one instance of consensus on the proposal. Returns what the honest nodes decided and received. */
+  attemptConsensus?(proposal: string, honestNodes: string[]): ConsensusAnswer | null | PromiseLike<ConsensusAnswer | null>;
+  /** Another name for `configureByzantineBehavior`. */
+  makeByzantine?(node: string): unknown;
   /** The name in reports. */
   readonly name?: string;
   /** What the cluster promises. The default is `linearizable`. */
@@ -40,39 +52,42 @@ export interface ClusterUnderTest {
   readonly reads?: 'any' | 'leader';
   /** The entries of `nodes` that vote but hold no data, such as an arbiter. They are cut off like the others, and never read or written. */
   readonly witnesses?: readonly string[];
-  /** The time for one call of `write`, `read` or `leader`. The default is 1,000. */
+  /** The time for one call of `write`, `read` or `leader`. The default is 1,000. An election or `attemptConsensus` gets ten times as long. */
   readonly timeoutMs?: number;
 }
 
-const times = { operationMs: 1000, faultMs: 30_000, firstContactMs: 5000, recoverMs: 30_000, retryMs: 200 } as const;
-const HEAL_ATTEMPTS = 3;
+/** A cluster that needs no `write` and `read`, because it has the Byzantine functions or a subclass supplies methods. */
+export type PartialCluster = Pick<ClusterUnderTest, 'nodes'> & Partial<ClusterUnderTest>;
+
+/** The methods of a subclass. They take precedence over the fields of the cluster. */
+export interface Subclass {
+  readonly name: string;
+  readonly functions: UserFunctions;
+  /** Present if `makeByzantine` may be called although nothing undoes it. It collects those nodes, and outlives one test. */
+  readonly unrestored?: Set<string>;
+  describeMissing(roles: readonly Role[]): string;
+}
+
+const times = { operationMs: 1000, firstContactMs: 5000, recoverMs: 30_000, failoverMs: 60_000, fixedCutMs: 5000, retryMs: 200 } as const;
 /** The numbers of concurrent calls for each node that are tried, one after another. */
 const CONCURRENCIES = [1, 2, 4, 8, 16, 32];
 const consistencies = ['linearizable', 'sequential', 'causal', 'eventual'];
 const optionalFields = ['leader', 'partition', 'heal', 'consistency', 'failover', 'reads', 'witnesses', 'timeoutMs'];
-
-type Hide = (text: string) => string;
-
-const shown = (value: unknown, hide: Hide): string =>
-  hide(inspect(value, { depth: 0, breakLength: Number.POSITIVE_INFINITY })).slice(0, 80);
-
-/** Secrets are hidden before the text is shortened, which could cut one in two. */
-function messageOf(error: unknown, hide: Hide): string {
-  if (!(error instanceof Error)) return shown(error, hide);
-  const cause = error.cause instanceof Error ? ` (${hide(error.cause.message)})` : '';
-  return `${hide(error.message).split('\n')[0] || hide(codeOf(error))}${cause}`.slice(0, 200);
-}
-
-/** Calls a function of the user. Rejects if it throws or takes longer than `ms`. */
-function call(work: () => unknown, ms: number): Promise<unknown> {
-  const late = (): Promise<never> => Promise.reject(Object.assign(new Error(`no answer within ${ms} ms`), { code: 'LC_TIMEOUT' }));
-  return within((async () => work())(), ms, late);
-}
+/** The fields that can fill each role. Messages name the first. */
+const fieldNames: { readonly [R in Role]?: readonly (keyof ClusterUnderTest)[] } = {
+  write: ['write'],
+  read: ['read'],
+  partition: ['partition'],
+  heal: ['heal'],
+  lie: ['configureByzantineBehavior', 'makeByzantine'],
+  stopLying: ['restoreNormalBehavior'],
+  consensus: ['attemptConsensus'],
+};
 
 class UserCluster implements LiveCluster {
   readonly hasLocalReads = false;
-  readonly failoverMs = 60_000;
-  readonly #cluster: ClusterUnderTest;
+  readonly failoverMs: number;
+  readonly #cluster: PartialCluster;
   /** The user's name of each node, by the name in reports. */
   readonly #nodes: ReadonlyMap<string, string>;
   readonly #dataNodes: readonly string[];
@@ -83,17 +98,21 @@ class UserCluster implements LiveCluster {
   #concurrency = 1;
   #lastError = '';
   readonly #hide: Hide;
-  readonly #values = new ReadValues((value) => shown(value, this.#hide));
-  /** A call of `partition` that has not ended. It may still cut the network after the heal. */
-  #cutting: Promise<unknown> | null = null;
+  readonly #values: ReadValues;
+  readonly #functions: UserFunctions;
+  readonly #network: UserNetwork;
 
-  constructor(cluster: ClusterUnderTest, signal: AbortSignal) {
+  constructor(cluster: PartialCluster, context: UserContext, network: UserNetwork, dataNodes: readonly string[]) {
     this.#cluster = cluster;
-    this.#nodes = new Map(reportNames(cluster.nodes).map((name, i) => [name, cluster.nodes[i] as string]));
-    this.#dataNodes = [...this.#nodes].filter(([, node]) => cluster.witnesses?.includes(node) !== true).map(([name]) => name);
-    this.#hide = secretHider(cluster.nodes);
+    this.#nodes = context.addresses;
+    this.#dataNodes = dataNodes;
+    this.#hide = context.hide;
     this.#timeoutMs = cluster.timeoutMs ?? times.operationMs;
-    this.#signal = signal;
+    this.#signal = context.signal;
+    this.#functions = context.functions;
+    this.#network = network;
+    this.#values = new ReadValues(context.functions.read?.name ?? 'read', (value) => shown(value, context.hide));
+    this.failoverMs = healsByOneGroup(context.functions) ? 0 : times.failoverMs;
   }
 
   /** Waits until some node accepts a write, and as many nodes answer reads as at first. Throws LC_USAGE if `read` is unusable. */
@@ -147,10 +166,14 @@ class UserCluster implements LiveCluster {
   }
 
   async invoke(_connection: number, name: string, { f, key, value }: LiveOperation): Promise<Completion> {
-    const [cluster, node] = [this.#cluster, this.#nodes.get(name) as string];
+    const [operation, node] = [this.#functions[f] as UserFunction, this.#nodes.get(name) as string];
     if (f === 'write') this.#values.written(key, value as number);
     try {
-      const found = await call(() => (f === 'write' ? cluster.write(node, key, String(value)) : cluster.read(node, key)), this.#timeoutMs);
+      const found = await call(
+        () => (f === 'write' ? operation.call(node, key, String(value)) : operation.call(node, key)),
+        this.#timeoutMs,
+      );
+      if (this.#network.mayHaveExpired) return { outcome: f === 'write' ? 'info' : 'fail', code: 'PARTITION_EXPIRED' };
       if (f === 'write') {
         if (!isRefusal(found)) return { outcome: 'ok' };
         throw Object.assign(new Error(`it returned ${found instanceof Response ? `HTTP ${found.status}` : shown(found, this.#hide)}`), {
@@ -161,7 +184,7 @@ class UserCluster implements LiveCluster {
       const number = this.#values.read(name, key, found);
       return number === undefined ? { outcome: 'fail', code: 'UNEXPECTED_VALUE' } : { outcome: 'ok', value: number };
     } catch (error) {
-      this.#lastError = `\`${f}\` at ${name}: ${messageOf(error, this.#hide)}`;
+      this.#lastError = `\`${operation.name}\` at ${name}: ${messageOf(error, this.#hide)}`;
       return { outcome: f === 'write' ? 'info' : 'fail', code: this.#hide(codeOf(error ?? {})) };
     }
   }
@@ -177,40 +200,12 @@ class UserCluster implements LiveCluster {
     ];
   }
 
-  async inject(faults: readonly Fault[]): Promise<string | null> {
-    const cut = faults.find((fault) => fault.fault === 'partition');
-    const alone = cut?.shape === 'isolate' ? [[cut.node], [...this.#nodes.keys()].filter((name) => name !== cut.node)] : [];
-    const groups = (cut?.shape === 'groups' ? cut.groups : alone).map((group) => group.map((name) => this.#nodes.get(name) as string));
-    const messageLossRate = faults.find((fault) => fault.fault === 'loss')?.rate ?? 0;
-    const cutting = (async () => this.#cluster.partition?.(groups, { messageLossRate }))().finally(() => {
-      if (this.#cutting === cutting) this.#cutting = null;
-    });
-    this.#cutting = cutting;
-    const over = new AbortController();
-    const aborted = pause(times.faultMs + 1, AbortSignal.any([this.#signal, over.signal])).then(() => 'the test was aborted');
-    const done = call(() => cutting, times.faultMs).then(
-      () => null,
-      (error) => `\`partition\` failed: ${messageOf(error, this.#hide)}`,
-    );
-    return Promise.race([done, aborted]).finally(() => over.abort());
+  inject(faults: readonly Fault[]): Promise<string | null> {
+    return this.#network.inject(faults);
   }
 
-  /** Throws LC_ENVIRONMENT, because the cluster may still be partitioned. */
-  async heal(): Promise<void> {
-    const heal = (): Promise<unknown> => call(() => this.#cluster.heal?.(), times.faultMs);
-    // Heal after a pending `partition`: wait briefly for it, and heal once more if it ends later.
-    await call(() => this.#cutting, times.firstContactMs).catch(() => undefined);
-    this.#cutting?.then(heal, heal).catch(() => undefined);
-    for (let attempt = 1; ; attempt++) {
-      try {
-        return void (await heal());
-      } catch (error) {
-        const sentence = `\`heal\` failed ${attempt} times: ${messageOf(error, this.#hide)}; the cluster may still be partitioned, so repair it by hand`;
-        // The error is not kept as the cause, because Node.js prints causes and it may hold a password.
-        if (attempt === HEAL_ATTEMPTS) throw new LightconeError('LC_ENVIRONMENT', sentence);
-        await pause(times.retryMs, new AbortController().signal);
-      }
-    }
+  heal(): Promise<void> {
+    return this.#network.heal();
   }
 
   async finish(): ReturnType<LiveCluster['finish']> {
@@ -221,7 +216,7 @@ class UserCluster implements LiveCluster {
 }
 
 /** Throws LC_USAGE. Files are loaded without a check of their types. */
-function check(cluster: ClusterUnderTest, source: string): void {
+function check(cluster: PartialCluster, source: string, needsOperations: boolean): void {
   const refuse = (field: keyof ClusterUnderTest, wanted: string): never => {
     throw new LightconeError(
       'LC_USAGE',
@@ -232,8 +227,8 @@ function check(cluster: ClusterUnderTest, source: string): void {
   const { nodes, name, consistency, failover, reads, witnesses, timeoutMs } = cluster;
   const named = Array.isArray(nodes) && nodes.length > 0 && nodes.every((node) => typeof node === 'string' && node !== '');
   if (!named || new Set(nodes).size < nodes.length) refuse('nodes', 'a list of distinct names or addresses');
-  for (const field of ['write', 'read'] as const) if (typeof cluster[field] !== 'function') refuse(field, 'a function');
-  for (const field of ['leader', 'partition', 'heal'] as const)
+  for (const field of ['write', 'read'] as const) if (needsOperations && cluster[field] === undefined) refuse(field, 'a function');
+  for (const field of ['write', 'read', 'leader', 'partition', 'heal'] as const)
     if (cluster[field] !== undefined && typeof cluster[field] !== 'function') refuse(field, 'a function');
   if (name !== undefined && typeof name !== 'string') refuse('name', 'a string');
   if (consistency !== undefined && !consistencies.includes(consistency)) refuse('consistency', `one of ${consistencies.join(', ')}`);
@@ -247,7 +242,7 @@ function check(cluster: ClusterUnderTest, source: string): void {
 }
 
 /** Names the missing functions, and a field that may be a misspelling of one. */
-function missingFunctions(cluster: ClusterUnderTest): string | undefined {
+function missingFunctions(cluster: PartialCluster): string | undefined {
   const missing = (['partition', 'heal'] as const).filter((field) => cluster[field] === undefined);
   if (missing.length === 0) return undefined;
   const typo = Object.keys(cluster).find(
@@ -257,29 +252,70 @@ function missingFunctions(cluster: ClusterUnderTest): string | undefined {
   return `the cluster has no ${names} function${typo === undefined ? '' : ` (it has \`${typo}\`)`}`;
 }
 
+function functionsOf(cluster: PartialCluster): UserFunctions {
+  const functions: { [R in Role]?: UserFunction } = {};
+  for (const role of Object.keys(fieldNames) as Role[]) {
+    const name = fieldNames[role]?.find((field) => typeof cluster[field] === 'function');
+    if (name !== undefined) functions[role] = { name, call: (...args) => Reflect.apply(cluster[name] as () => unknown, cluster, args) };
+  }
+  return functions;
+}
+
+/** Names the functions that each kind of test lacks. */
+function lacksOf(cluster: PartialCluster, functions: UserFunctions, subclass?: Subclass): NonNullable<TargetProfile['lacks']> {
+  const describe = (roles: readonly Role[]): string | undefined => {
+    const missing = roles.filter((role) => functions[role] === undefined);
+    if (missing.length === 0) return undefined;
+    const fields = missing.map((role) => `\`${fieldNames[role]?.[0]}\``);
+    return subclass?.describeMissing(missing) ?? `the cluster has no ${fields.join(' and no ')} function`;
+  };
+  const unrestored = [...(subclass?.unrestored ?? [])].join(', ');
+  const mayLeaveLiars = subclass?.unrestored !== undefined && (functions.lie?.name ?? 'makeByzantine') === 'makeByzantine';
+  const network: Role[] = healsByOneGroup(functions) ? [] : ['partition', 'heal'];
+  const stillLying = unrestored === '' ? undefined : `an earlier test left ${unrestored} lying: ${describe(['stopLying'])}`;
+  const operations = describe(['write', 'read']) ?? stillLying;
+  const lacks = {
+    operations,
+    partitions: subclass === undefined ? missingFunctions(cluster) : describe(network),
+    liars: describe(mayLeaveLiars ? ['lie', 'consensus'] : ['lie', 'stopLying', 'consensus']),
+    leaders:
+      subclass === undefined || operations === undefined ? undefined : (stillLying ?? describe([...network, 'elect', 'write', 'read'])),
+  };
+  return Object.fromEntries(Object.entries(lacks).filter(([, reason]) => reason !== undefined));
+}
+
 /** `source` names the object in error messages. Throws LC_USAGE. */
-export function clusterTarget(cluster: ClusterUnderTest, source: string, signal: AbortSignal): OpenTarget {
-  check(cluster, source);
-  const name = hiddenAddress(cluster.name ?? 'the cluster');
-  const { consistency = 'linearizable', failover = true } = cluster;
+export function clusterTarget(cluster: PartialCluster, source: string, signal: AbortSignal, subclass?: Subclass): OpenTarget {
+  const functions = { ...functionsOf(cluster), ...subclass?.functions };
+  check(cluster, source, subclass === undefined && functions.lie === undefined && functions.consensus === undefined);
+  const name = hiddenAddress(cluster.name ?? subclass?.name ?? 'the cluster');
+  const { consistency = 'linearizable', failover = true, timeoutMs = times.operationMs } = cluster;
   const nodes = reportNames(cluster.nodes);
-  const partitions = missingFunctions(cluster);
+  const lacks = lacksOf(cluster, functions, subclass);
+  const unverifiedHeal = 'whether the network was restored: without `restoreNetwork`, `applyPartition` with one group ends each partition';
   const profile: TargetProfile = {
     consistency,
     failover,
     strict: false,
-    faults: partitions === undefined ? ['partition', 'loss'] : [],
+    faults: lacks.partitions === undefined ? ['partition', 'loss'] : [],
     userPartitions: true,
     leaderReads: cluster.reads === 'leader',
     witnesses: nodes.filter((_, i) => cluster.witnesses?.includes(cluster.nodes[i] as string)),
-    lacks: { liars: 'the nodes of a running cluster cannot be made to lie', ...(partitions === undefined ? {} : { partitions }) },
+    elections: functions.elect !== undefined,
+    lacks,
+    ...(healsByOneGroup(functions) ? { fixedCutMs: times.fixedCutMs, notTested: [unverifiedHeal] } : {}),
   };
+  const addresses = new Map(nodes.map((node, i) => [node, cluster.nodes[i] as string]));
+  const context: UserContext = { functions, addresses, hide: secretHider(cluster.nodes), signal, protocolTimeoutMs: 10 * timeoutMs };
+  const [network, dataNodes] = [new UserNetwork(context), dataNodesOf(profile, nodes)];
   const description = { name: `${name} (running, ${nodes.length} nodes)`, scenarioTarget: name, nodes, profile };
+  const target = liveTarget(description, new UserCluster(cluster, context, network, dataNodes), signal);
   return {
-    ...liveTarget(description, new UserCluster(cluster, signal), signal),
+    ...(functions.elect === undefined ? target : withElections(target, context, network)),
+    lying: new UserLiars(context, network, dataNodes, subclass?.unrestored ?? new Set()),
     facts: () => ({}),
     close: async () => undefined,
     nameOf: (address) => nodes[cluster.nodes.indexOf(address)],
-    withoutSecrets: secretHider(cluster.nodes),
+    withoutSecrets: context.hide,
   };
 }

@@ -201,7 +201,7 @@ export class Experiment {
     while (!this.#isOver) {
       const [node] = nextToCut(this.#partitions, this.#nodes, this.#driver.leader());
       if (node === undefined) return;
-      const [atMs, forMs] = [Math.round(this.#driver.nowMs()), times.addedCutMs];
+      const [atMs, forMs] = [Math.round(this.#driver.nowMs()), this.#options.profile.fixedCutMs ?? times.addedCutMs];
       yield* this.#fault([{ fault: 'partition', shape: 'isolate', node, atMs, forMs }], forMs);
     }
   }
