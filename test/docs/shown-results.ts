@@ -130,6 +130,10 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'demo cascade --json': { code: 0, prints: /"alert": "spreading-inconsistency"/ },
   'validate raft': { code: 0, prints: line('PASS: raft had no split brain'), ci: '--nodes 3' },
   'validate etcd': { code: 0, prints: /^PASS: etcd [\s\S]*^Report: .*report\.html$/m, ci: '--nodes 1 --operations 50 --sla 60000' },
+  'validate ./examples/byzantine-cluster/cluster.ts': {
+    code: 0,
+    prints: /^PASS: the relaying vote kept working correctly while nodes lied[\s\S]*^2 PASS, 0 FAIL, 0 UNKNOWN, 5 SKIP/m,
+  },
   'validate --protocol pbft --nodes 4 --byzantine 2': {
     code: 1,
     prints: /^FAIL: pbft gave a client a stale or wrong value and did not withstand nodes that\slie/m,
