@@ -83,8 +83,10 @@ describe('reads and writes', () => {
 
   test('methods take precedence over the functions of a plain target, which supplies the rest', async () => {
     const cluster = memoryCluster();
-    const { verdict } = await splits({ performRead: () => null }, [[2, 3]], cluster);
-    expect([verdict, cluster.calls]).toEqual(['FAIL', ['partition', 'heal']]);
+    const validator = validatorWith({ performRead: () => null }, cluster);
+    const { verdict } = await inVirtualTime(() => validator.testEventualConsistencyBounds({ writeOperations: 2 }));
+    expect(verdict).toBe('FAIL');
+    expect(cluster.keys.size).toBeGreaterThan(2);
   });
 
   test('an error names the method', async () => {
@@ -165,7 +167,7 @@ describe('a subclass is never simulated', () => {
         return this.testByzantineFaultTolerance();
       }
     }
-    expect(await new Reporter('raft').performTest()).toMatchObject({ target: 'raft (simulated, 5 nodes)' });
+    expect(await new Reporter('etcd').performTest()).toMatchObject({ verdict: 'SKIP', reason: expect.stringMatching(/^etcd promises/) });
   });
 });
 
@@ -279,9 +281,11 @@ describe('`applyPartition` without `restoreNetwork`', () => {
 
   function endingOnTimer(options: MemoryClusterOptions) {
     const { performWrite, performRead, applyNetworkPartition, restoreNetwork } = storeMethods(options);
-    const applyPartition: ClusterMethods['applyPartition'] = ({ partitionGroups, durationSeconds, messageLossRate }) => {
+    const applyPartition: ClusterMethods['applyPartition'] = async ({ partitionGroups, durationSeconds, messageLossRate }) => {
       applyNetworkPartition(partitionGroups, { messageLossRate });
       void sleep(durationSeconds * 1000).then(restoreNetwork);
+      // The timer is already running when the test learns that the partition is in force.
+      await sleep(500);
     };
     return { performWrite, performRead, applyPartition };
   }
