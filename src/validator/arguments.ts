@@ -21,11 +21,8 @@ export function wholeNumberFrom(name: string, value: unknown, least: number, mos
   return Number.isInteger(value) ? numberFrom(name, value, least, most) : refuse(name, `a whole number from ${least} to ${most}`, value);
 }
 
-/** Refuses unknown fields, so that a misspelt one does not silently get its default. */
-export function checkFields(name: string, value: unknown, known: readonly string[]): void {
-  const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-  if (!isObject || Object.keys(value).some((field) => !known.includes(field))) refuse(name, `an object with ${known.join(', ')}`, value);
-}
+/** Every option of a test can change its verdict, so every unknown field is refused. */
+export const STRICT = { unknown: 'refuse' } as const;
 
 /** Nodes that Lightcone names may be written `n2`, `node2` or `node-2`. */
 export function nodesNamed(name: string, value: unknown, { nodes, nameOf }: OpenTarget): string[] {

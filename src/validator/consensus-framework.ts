@@ -1,6 +1,7 @@
 /** The three tests of framework A as methods. */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import { networkPartitionByzantine, networkPartitionConvergence, networkPartitionSplitBrain } from '../runner/index.ts';
-import { checkFields, groupsNamed, nodesNamed, numberFrom, type PartitionGroups, wholeNumberFrom } from './arguments.ts';
+import { groupsNamed, nodesNamed, numberFrom, type PartitionGroups, STRICT, wholeNumberFrom } from './arguments.ts';
 import type { Target } from './open-target.ts';
 import { type Outcome, TestRunner, type ValidatorOptions } from './test-runner.ts';
 
@@ -38,6 +39,17 @@ export interface PartitionOptions {
   readonly messageLossRate?: number;
 }
 
+const PARTITION_FIELDS: OptionFields<PartitionOptions> = {
+  partitionGroups: { otherNames: ['groups'] },
+  durationSeconds: 'refuse',
+  messageLossRate: 'refuse',
+};
+
+const CONVERGENCE_FIELDS: OptionFields<Parameters<ConsensusTestFramework['testEventualConsistencyConvergence']>[0]> = {
+  updateRate: 'refuse',
+  partitionDurationSeconds: 'refuse',
+};
+
 /**
  * Tests a cluster during one long network partition: with lying nodes, for split brain, and for convergence after the heal. It takes
  * the same targets as `DistributedKnowledgeValidator`, and a subclass may implement the same `ClusterMethods`, such as
@@ -71,7 +83,7 @@ export class ConsensusTestFramework {
 
   /** Cuts the groups off from each other. At most one may have a working leader, and a majority must have one. */
   async testSplitBrainPrevention(partition: PartitionOptions = {}): Promise<SplitBrainResult> {
-    checkFields('partition', partition, ['partitionGroups', 'durationSeconds', 'messageLossRate']);
+    checkFields('testSplitBrainPrevention', partition, PARTITION_FIELDS, STRICT);
     const durationSeconds = numberFrom('durationSeconds', partition.durationSeconds ?? 30, 1, 3600);
     const messageLossRate = numberFrom('messageLossRate', partition.messageLossRate ?? 0.1, 0, 1);
     return this.#runner.run(async (target, seed) => {
@@ -86,7 +98,7 @@ export class ConsensusTestFramework {
   async testEventualConsistencyConvergence(
     options: { readonly updateRate?: number; readonly partitionDurationSeconds?: number } = {},
   ): Promise<ConvergenceResult> {
-    checkFields('options', options, ['updateRate', 'partitionDurationSeconds']);
+    checkFields('testEventualConsistencyConvergence', options, CONVERGENCE_FIELDS, STRICT);
     const updateRate = numberFrom('updateRate', options.updateRate ?? 10, 0.1, 1000);
     const seconds = numberFrom('partitionDurationSeconds', options.partitionDurationSeconds ?? 15, 1, 3600);
     return this.#runner.run((target, seed) => networkPartitionConvergence(target, seed, updateRate, seconds));

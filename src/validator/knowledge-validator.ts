@@ -1,4 +1,5 @@
 /** The four tests of framework B as methods. */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import {
   byzantineFaultTolerance,
   eventualConsistencyBounds,
@@ -6,7 +7,7 @@ import {
   type ScenarioDetail,
   splitBrainPrevention,
 } from '../runner/index.ts';
-import { checkFields, groupsNamed, numberFrom, type PartitionGroups, refuse, wholeNumberFrom } from './arguments.ts';
+import { groupsNamed, numberFrom, type PartitionGroups, refuse, STRICT, wholeNumberFrom } from './arguments.ts';
 import type { Target } from './open-target.ts';
 import { type Outcome, TestRunner, type ValidatorOptions } from './test-runner.ts';
 
@@ -50,6 +51,11 @@ export interface LinearizabilityResult extends Outcome {
   readonly testDurationMs: number;
 }
 
+const BOUNDS_FIELDS: OptionFields<Parameters<DistributedKnowledgeValidator['testEventualConsistencyBounds']>[0]> = {
+  writeOperations: 'refuse',
+  consistencySlaMs: 'refuse',
+};
+
 /**
  * Tests convergence, split brain, Byzantine faults and linearizability. The target is a built-in name, a definition, a list of names
  * for simulated nodes, or your running cluster as `{ nodes, write, read, leader?, partition?, heal? }`. A subclass may instead
@@ -75,7 +81,7 @@ export class DistributedKnowledgeValidator {
   async testEventualConsistencyBounds(
     options: { readonly writeOperations?: number; readonly consistencySlaMs?: number } = {},
   ): Promise<ConsistencyBoundsResult> {
-    checkFields('options', options, ['writeOperations', 'consistencySlaMs']);
+    checkFields('testEventualConsistencyBounds', options, BOUNDS_FIELDS, STRICT);
     const writes = wholeNumberFrom('writeOperations', options.writeOperations ?? 100, 1, 100_000);
     const slaMs = numberFrom('consistencySlaMs', options.consistencySlaMs ?? 500, 0, 3_600_000);
     return this.#runner.run((target, seed) => eventualConsistencyBounds(target, seed, slaMs, writes));

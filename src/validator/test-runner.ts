@@ -1,6 +1,7 @@
 /** Runs single tests for the two classes. Each test opens its target and closes it again, so the user has nothing to clean up. */
+import { checkFields, type OptionFields } from '../core/index.ts';
 import type { OpenTarget, Property, TestResult, TestVerdict } from '../runner/index.ts';
-import { checkFields, refuse, wholeNumberFrom } from './arguments.ts';
+import { refuse, STRICT, wholeNumberFrom } from './arguments.ts';
 import { withCleanExit } from './clean-exit.ts';
 import { openTarget, registerInstance, type Target } from './open-target.ts';
 import type { Vocabulary } from './subclass.ts';
@@ -15,6 +16,8 @@ export interface ValidatorOptions {
   /** The folder for `.lightcone/runs`, where real systems keep their logs. The default is the working directory. */
   readonly root?: string;
 }
+
+const VALIDATOR_FIELDS: OptionFields<ValidatorOptions> = { nodes: 'refuse', seed: 'refuse', signal: 'refuse', root: 'refuse' };
 
 /** The fields of every result. */
 export interface Outcome {
@@ -47,7 +50,7 @@ export class TestRunner {
   constructor(instance: object, vocabulary: Vocabulary, target: Target, options: ValidatorOptions) {
     if (typeof target !== 'string' && (typeof target !== 'object' || target === null))
       refuse('target', "a name such as 'etcd', a list of names, a definition, or a cluster { nodes, write, read }", target);
-    checkFields('options', options, ['nodes', 'seed', 'signal', 'root']);
+    checkFields(instance.constructor.name || 'the validator', options, VALIDATOR_FIELDS, STRICT);
     if (options.nodes !== undefined) wholeNumberFrom('nodes', options.nodes, 1, 15);
     if (options.seed !== undefined) wholeNumberFrom('seed', options.seed, 0, 4_294_967_295);
     this.#target = target;

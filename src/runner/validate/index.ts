@@ -1,4 +1,5 @@
 /** The validation suite: seven tests of four properties, for any target that runs scenarios. */
+import { checkFields, type OptionFields } from '../../core/index.ts';
 import { eventualConsistencyBounds } from './bounds.ts';
 import { byzantineFaultTolerance, networkPartitionByzantine } from './byzantine.ts';
 import { type LinearizabilitySize, linearizabilityViolations } from './linearizability.ts';
@@ -22,8 +23,19 @@ export interface ValidateOptions {
   readonly onResult?: (result: TestResult) => void;
 }
 
+const VALIDATE_FIELDS: OptionFields<ValidateOptions> = {
+  seed: 'refuse',
+  rerun: 'refuse',
+  byzantine: 'refuse',
+  consistencySlaMs: 'refuse',
+  linearizability: { fields: { operations: 'refuse', processes: 'refuse' } },
+  onProgress: 'warn',
+  onResult: 'warn',
+};
+
 /** Runs all seven tests in order. A test that the target does not support is SKIP with the reason, never PASS. */
 export async function validate(target: ValidationTarget, options: ValidateOptions): Promise<ValidationReport> {
+  checkFields('validate', options, VALIDATE_FIELDS);
   const { seed, byzantine = 1, consistencySlaMs = 500, linearizability = { operations: 1000, processes: 16 } } = options;
   const report = (test: string) => (done: number, of: number) => options.onProgress?.(test, done, of);
   const tests: readonly [string, () => TestResult | Promise<TestResult>][] = [

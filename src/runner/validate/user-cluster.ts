@@ -2,7 +2,7 @@
  * A cluster that already runs, reached through the user's functions. They may throw, hang, or return values in any
  * usual form. A write that throws or hangs may still take effect, so its outcome is unknown, never a failure.
  */
-import { LightconeError, nearest } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
 import type { ObservedBelief } from '../../systems/index.ts';
 import type { Completion } from '../../workloads/index.ts';
@@ -56,6 +56,25 @@ export interface ClusterUnderTest {
   readonly timeoutMs?: number;
 }
 
+const CLUSTER_FIELDS: OptionFields<ClusterUnderTest> = {
+  nodes: 'refuse',
+  write: { otherNames: ['performWrite'] },
+  read: { otherNames: ['performRead'] },
+  leader: 'refuse',
+  partition: { otherNames: ['applyNetworkPartition'] },
+  heal: { otherNames: ['restoreNetwork'] },
+  configureByzantineBehavior: 'warn',
+  restoreNormalBehavior: 'warn',
+  attemptConsensus: 'warn',
+  makeByzantine: 'warn',
+  name: 'warn',
+  consistency: { otherNames: ['consistencyModel'] },
+  failover: 'refuse',
+  reads: 'warn',
+  witnesses: { otherNames: ['arbiters'] },
+  timeoutMs: 'refuse',
+};
+
 /** A cluster that needs no `write` and `read`, because it has the Byzantine functions or a subclass supplies methods. */
 export type PartialCluster = Pick<ClusterUnderTest, 'nodes'> & Partial<ClusterUnderTest>;
 
@@ -72,7 +91,6 @@ const times = { operationMs: 1000, firstContactMs: 5000, recoverMs: 30_000, fail
 /** The numbers of concurrent calls for each node that are tried, one after another. */
 const CONCURRENCIES = [1, 2, 4, 8, 16, 32];
 const consistencies = ['linearizable', 'sequential', 'causal', 'eventual'];
-const optionalFields = ['leader', 'partition', 'heal', 'consistency', 'failover', 'reads', 'witnesses', 'timeoutMs'];
 /** The fields that can fill each role. Messages name the first. */
 const fieldNames: { readonly [R in Role]?: readonly (keyof ClusterUnderTest)[] } = {
   write: ['write'],
@@ -241,17 +259,6 @@ function check(cluster: PartialCluster, source: string, needsOperations: boolean
     refuse('timeoutMs', 'a number above 0 and up to 600000');
 }
 
-/** Names the missing functions, and a field that may be a misspelling of one. */
-function missingFunctions(cluster: PartialCluster): string | undefined {
-  const missing = (['partition', 'heal'] as const).filter((field) => cluster[field] === undefined);
-  if (missing.length === 0) return undefined;
-  const typo = Object.keys(cluster).find(
-    (field) => !optionalFields.includes(field) && field !== 'read' && nearest(field, missing) !== null,
-  );
-  const names = missing.map((field) => `\`${field}\``).join(' and no ');
-  return `the cluster has no ${names} function${typo === undefined ? '' : ` (it has \`${typo}\`)`}`;
-}
-
 function functionsOf(cluster: PartialCluster): UserFunctions {
   const functions: { [R in Role]?: UserFunction } = {};
   for (const role of Object.keys(fieldNames) as Role[]) {
@@ -262,7 +269,7 @@ function functionsOf(cluster: PartialCluster): UserFunctions {
 }
 
 /** Names the functions that each kind of test lacks. */
-function lacksOf(cluster: PartialCluster, functions: UserFunctions, subclass?: Subclass): NonNullable<TargetProfile['lacks']> {
+function lacksOf(functions: UserFunctions, subclass?: Subclass): NonNullable<TargetProfile['lacks']> {
   const describe = (roles: readonly Role[]): string | undefined => {
     const missing = roles.filter((role) => functions[role] === undefined);
     if (missing.length === 0) return undefined;
@@ -276,7 +283,7 @@ function lacksOf(cluster: PartialCluster, functions: UserFunctions, subclass?: S
   const operations = describe(['write', 'read']) ?? stillLying;
   const lacks = {
     operations,
-    partitions: subclass === undefined ? missingFunctions(cluster) : describe(network),
+    partitions: describe(network),
     liars: describe(mayLeaveLiars ? ['lie', 'consensus'] : ['lie', 'stopLying', 'consensus']),
     leaders:
       subclass === undefined || operations === undefined ? undefined : (stillLying ?? describe([...network, 'elect', 'write', 'read'])),
@@ -286,12 +293,13 @@ function lacksOf(cluster: PartialCluster, functions: UserFunctions, subclass?: S
 
 /** `source` names the object in error messages. Throws LC_USAGE. */
 export function clusterTarget(cluster: PartialCluster, source: string, signal: AbortSignal, subclass?: Subclass): OpenTarget {
+  checkFields(source, cluster, CLUSTER_FIELDS, { unknown: 'ignore' });
   const functions = { ...functionsOf(cluster), ...subclass?.functions };
   check(cluster, source, subclass === undefined && functions.lie === undefined && functions.consensus === undefined);
   const name = hiddenAddress(cluster.name ?? subclass?.name ?? 'the cluster');
   const { consistency = 'linearizable', failover = true, timeoutMs = times.operationMs } = cluster;
   const nodes = reportNames(cluster.nodes);
-  const lacks = lacksOf(cluster, functions, subclass);
+  const lacks = lacksOf(functions, subclass);
   const unverifiedHeal = 'whether the network was restored: without `restoreNetwork`, `applyPartition` with one group ends each partition';
   const profile: TargetProfile = {
     consistency,

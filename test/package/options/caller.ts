@@ -93,7 +93,9 @@ export class Caller {
     if (name === 'CheckContext')
       return void (await checkProgram({ ...this.#service, operations: { get: ({ url }) => fetch(url) }, check: callOn }));
     if (name === 'ScenarioContext') return void (await simulateProgram(this.#service, async (_, context) => callOn(context)));
-    // A definition is checked when it is used.
+    // A definition or a target is checked when it is used.
+    if (/^(ConsensusTestFramework|DistributedKnowledgeValidator)$/.test(name) && isConstructor && index === 0)
+      return void (await Reflect.construct(owner, [options]).testSplitBrainPrevention());
     if (name === 'defineProgram') return void (await checkProgram(owner(options) as OperationsDefinition));
     const receiver = separator === '#' ? (this.#instances[name] ?? receivers[name]?.() ?? Object.create(owner?.prototype ?? null)) : owner;
     const args = [...argumentsBefore(parameter), options];
