@@ -6,6 +6,7 @@
 import type { VersionVector } from '../clocks/index.ts';
 import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { type Delta, type Entries, entriesAt, type Place } from './dot-store.ts';
+import { OWNERSHIP_TEST, type OwnershipTest, ownershipTestOf } from './ownership.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { setShare, sharesOf } from './shares.ts';
 import { describe } from './values.ts';
@@ -81,5 +82,10 @@ export class Cart implements Replicated<ReadonlyMap<string, number>, Delta<Paylo
 
   state(): Delta<Payload> {
     return this.#store.state();
+  }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<Payload>> {
+    return ownershipTestOf(this.#store);
   }
 }

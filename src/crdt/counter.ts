@@ -1,6 +1,7 @@
 /** A counter that goes up and down, or only up. Each replica counts its own steps; the value is the sum of all. */
 import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { refuseOther, refuseTwin } from './dot-store.ts';
+import { makerOf, OWNERSHIP_TEST, type OwnershipTest, withMaker } from './ownership.ts';
 import { MERGE_FIELDS, type MergeOptions, type Replicated } from './replicated.ts';
 import { checkReplicaName, describe, overflows, refuseStep } from './values.ts';
 
@@ -45,6 +46,10 @@ export class Counter implements Replicated<number, CounterChange> {
   #down = 0;
   /** It has counted since it was created. Before that, it takes its own steps from where they were saved. */
   #begun = false;
+  /** A `Replication` publishes its changes. Only then does `add` mark them, because the mark is a notable part of its time. */
+  #isReplicated = false;
+  /** Other counters with this replica's name whose changes were merged, as after a restore, each with the most steps merged. */
+  #mergedTwins: WeakMap<object, number> | null = null;
 
   /** `only: 'up'`: a counter that never decreases, such as a number of events. */
   constructor(replica: string, options: { readonly only?: 'up' } = {}) {
@@ -74,12 +79,14 @@ export class Counter implements Replicated<number, CounterChange> {
     this.#begun = true;
     this.#up = up;
     this.#down = down;
-    return { type: this.#type, steps: [{ replica: this.replica, up, down }] };
+    const change = { type: this.#type, steps: [{ replica: this.replica, up, down }] };
+    return this.#isReplicated ? withMaker(change, this) : change;
   }
 
   /** Throws LC_DELTA or LC_VALUE, and changes nothing, for an invalid change. */
-  merge({ type, steps }: CounterChange, options?: MergeOptions): boolean {
+  merge(change: CounterChange, options?: MergeOptions): boolean {
     checkFields('merge', options, MERGE_FIELDS);
+    const { type, steps } = change;
     refuseOther(type, this.#type);
     for (const { replica, up, down } of steps) {
       checkReplicaName(replica);
@@ -89,9 +96,14 @@ export class Counter implements Replicated<number, CounterChange> {
         throw new LightconeError('LC_DELTA', `${replica} went down by ${down} in a counter that only goes up`, { down });
       if (replica === this.replica && this.#begun) refuseTwin(replica, up + down, this.#up + this.#down);
     }
+    const twin = this.#twinThatMade(change);
+    if (twin !== null) {
+      this.#mergedTwins ??= new WeakMap();
+      this.#mergedTwins.set(twin, Math.max(this.#ownStepsIn(change), this.#mergedTwins.get(twin) ?? 0));
+    }
     let changed = false;
     for (const { replica, up, down } of steps) {
-      const before = replica === this.replica ? { up: this.#up, down: this.#down } : this.#others.get(replica);
+      const before = this.#stepsOf(replica);
       const next = { replica, up: Math.max(up, before?.up ?? 0), down: Math.max(down, before?.down ?? 0) };
       if (next.up === (before?.up ?? 0) && next.down === (before?.down ?? 0)) continue;
       changed = true;
@@ -107,6 +119,40 @@ export class Counter implements Replicated<number, CounterChange> {
 
   state(): CounterChange {
     const own = this.#up + this.#down > 0 ? [{ replica: this.replica, up: this.#up, down: this.#down }] : [];
-    return { type: this.#type, steps: [...own, ...Array.from(this.#others.values(), (steps) => ({ ...steps }))] };
+    return withMaker({ type: this.#type, steps: [...own, ...Array.from(this.#others.values(), (steps) => ({ ...steps }))] }, this);
+  }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<CounterChange> {
+    this.#isReplicated = true;
+    return (change) => makerOf(change) === this || this.#includes(change);
+  }
+
+  #includes(change: CounterChange): boolean {
+    for (const { replica, up, down } of change.steps) {
+      const known = this.#stepsOf(replica);
+      if (up > (known?.up ?? 0) || down > (known?.down ?? 0)) return false;
+    }
+    const twin = this.#twinThatMade(change);
+    if (twin === null) return true;
+    // A twin's lower count looks like an earlier one of this counter.
+    const steps = this.#ownStepsIn(change);
+    return steps <= (this.#mergedTwins?.get(twin) ?? 0) || (!this.#begun && steps === this.#up + this.#down);
+  }
+
+  #stepsOf(replica: string): Omit<Steps, 'replica'> | undefined {
+    return replica === this.replica ? { up: this.#up, down: this.#down } : this.#others.get(replica);
+  }
+
+  /** The steps up and down that a change counts under this replica's name. */
+  #ownStepsIn({ steps }: CounterChange): number {
+    const own = steps.find(({ replica }) => replica === this.replica);
+    return own === undefined ? 0 : own.up + own.down;
+  }
+
+  /** The maker of a change, if that is another counter which counts under this replica's name. */
+  #twinThatMade(change: CounterChange): object | null {
+    const maker = makerOf(change);
+    return maker instanceof Counter && maker !== this && maker.#begun && maker.replica === this.replica ? maker : null;
   }
 }

@@ -4,7 +4,8 @@
  */
 
 import { compareVectors, type HybridClock, stableVector, type VersionVector } from '../clocks/index.ts';
-import { checkFields, LightconeError, type Value } from '../core/index.ts';
+import { checkFields, equalValues, LightconeError, type Value } from '../core/index.ts';
+import { makerOf, OWNERSHIP_TEST, type OwnershipTest, withMaker } from './ownership.ts';
 import { MERGE_FIELDS, type MergeOptions } from './replicated.ts';
 import { type Dot, dotOf, type Known, numberOf, placeOf, RemoteContext, Seen } from './seen.ts';
 import { EntryIndex, type Shares } from './shares.ts';
@@ -122,12 +123,14 @@ export interface Watch<P> {
 
 /** A key with more entries gets an index. */
 const MAX_LISTED = 16;
+/** Up to this many dots are searched one by one. */
+const MAX_SEARCHED = 4;
 
 const cloneEntry = <P extends Value>({ dot, payload }: Entry<P>): Entry<P> => ({ dot, payload: clone(payload) });
 
 /** Tests whether a dot is among those of `entries`, in constant time. */
 function containsDot(entries: readonly Entry<unknown>[], local: (dot: Dot) => Dot): (dot: Dot) => boolean {
-  if (entries.length <= 4) return (dot) => entries.some((entry) => local(entry.dot) === dot);
+  if (entries.length <= MAX_SEARCHED) return (dot) => entries.some((entry) => local(entry.dot) === dot);
   const dots = new Set(entries.map((entry) => local(entry.dot)));
   return (dot) => dots.has(dot);
 }
@@ -145,6 +148,8 @@ export class DotStore<P extends Value> implements Entries<P> {
   readonly #entries = new Map<Key, readonly Entry<P>[] | EntryIndex<P>>();
   /** The key of each entry. Built when the first state arrives that is much smaller than this one. */
   #keyByDot: Map<Dot, Key> | null = null;
+  /** Other stores with this replica's name whose changes were merged, as after a restore, each with the highest merged number. */
+  #mergedTwins: WeakMap<object, number> | null = null;
 
   constructor(type: string, replica: string, isPayload: (payload: unknown, key: Key) => boolean, watch: Watch<P> = {}) {
     checkReplicaName(replica);
@@ -228,15 +233,19 @@ export class DotStore<P extends Value> implements Entries<P> {
   /** Names only the replicas that the change is about, so that its size does not grow with theirs. */
   #told(gone: readonly Entry<P>[], made: readonly Entry<P>[], keys: readonly Key[]): Delta<P> {
     const names: string[] = [];
-    const places = new Map<number, number>();
+    // Most changes name one or two replicas, and searching the list is then faster than creating a Map.
+    const places = gone.length > MAX_SEARCHED ? new Map<string, number>() : null;
     const told = (dot: Dot): Dot => {
-      const place = places.get(placeOf(dot)) ?? names.push(this.#seen.names[placeOf(dot)] as string) - 1;
-      places.set(placeOf(dot), place);
+      const name = this.#seen.names[placeOf(dot)] as string;
+      const known = places === null ? names.indexOf(name) : (places.get(name) ?? -1);
+      const place = known >= 0 ? known : names.push(name) - 1;
+      places?.set(name, place);
       return dotOf(place, numberOf(dot));
     };
     const entries = made.map(({ dot, payload }) => ({ dot: told(dot), payload: clone(payload) }));
     const cloud = [...gone.map(({ dot }) => told(dot)), ...entries.map(({ dot }) => dot)];
-    return { type: this.type, seen: { names, upTo: [], cloud }, entries: new Map(keys.map((key) => [key, entries])), whole: false };
+    const seen = { names, upTo: [], cloud };
+    return withMaker({ type: this.type, seen, entries: new Map(keys.map((key) => [key, entries])), whole: false }, this);
   }
 
   /** `gone` are entries of the key. */
@@ -284,20 +293,26 @@ export class DotStore<P extends Value> implements Entries<P> {
   state(): Delta<P> {
     const entries = new Map<Key, readonly Entry<P>[]>();
     for (const key of this.keys) entries.set(key, this.at(key).map(cloneEntry));
-    return { type: this.type, seen: this.#seen.known, entries, whole: true };
+    return withMaker({ type: this.type, seen: this.#seen.known, entries, whole: true }, this);
   }
 
   /**
    * Returns true if the entries changed or the causal context grew. A removal may arrive before the entry that it removes: then
    * only the context records it. Throws LC_DELTA or LC_VALUE, and changes nothing, for an invalid change.
    */
-  merge({ type, seen, entries, whole }: Delta<P>, options?: MergeOptions): boolean {
+  merge(change: Delta<P>, options?: MergeOptions): boolean {
     checkFields('merge', options, MERGE_FIELDS);
+    const { type, seen, entries, whole } = change;
     refuseOther(type, this.type);
     const context = new RemoteContext(seen, this.#seen);
     if (this.#begun) refuseTwin(this.replica, context.latest(this.#own), this.#seen.latest(this.#own));
     const arrivals = this.#arrivals(entries, context);
     if (arrivals.size > 0) this.#watch.admit?.(arrivals, options);
+    const twin = this.#twinThatMade(change);
+    if (twin !== null) {
+      this.#mergedTwins ??= new WeakMap();
+      this.#mergedTwins.set(twin, Math.max(context.latest(this.#own), this.#mergedTwins.get(twin) ?? 0));
+    }
     let changed = context.addTo(this.#seen);
     if (whole)
       for (const key of this.#keysKnownTo(context)) if (!entries.has(key)) changed = this.#join(key, none, none, context) || changed;
@@ -340,15 +355,18 @@ export class DotStore<P extends Value> implements Entries<P> {
     return keys;
   }
 
-  /** `list` has the sender's entries of the key, and `added` those of them that are new here. */
-  #join(key: Key, list: readonly Entry<P>[], added: readonly Entry<P>[], context: RemoteContext): boolean {
+  /** The entries of the key that the sender has seen and does not list. */
+  #removedBy(key: Key, list: readonly Entry<P>[], context: RemoteContext): readonly Entry<P>[] {
     const index = this.#indexOf(key);
     const candidates = index !== undefined && context.size < index.size ? index.find(context.dots()) : this.at(key);
-    let gone: readonly Entry<P>[] = none;
-    if (candidates.some(({ dot }) => context.has(dot))) {
-      const isListed = containsDot(list, (dot) => context.local(dot));
-      gone = candidates.filter(({ dot }) => context.has(dot) && !isListed(dot));
-    }
+    if (!candidates.some(({ dot }) => context.has(dot))) return none;
+    const isListed = containsDot(list, (dot) => context.local(dot));
+    return candidates.filter(({ dot }) => context.has(dot) && !isListed(dot));
+  }
+
+  /** `list` has the sender's entries of the key, and `added` those of them that are new here. */
+  #join(key: Key, list: readonly Entry<P>[], added: readonly Entry<P>[], context: RemoteContext): boolean {
+    const gone = this.#removedBy(key, list, context);
     if (added.length === 0 && gone.length === 0) return false;
     const besides = added.length - (gone.length === this.#countAt(key) ? 1 : 0);
     if (besides > 0) {
@@ -357,5 +375,58 @@ export class DotStore<P extends Value> implements Entries<P> {
     }
     this.#replace(key, gone, added);
     return true;
+  }
+
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<P>> {
+    return (change) => makerOf(change) === this || this.#includes(change);
+  }
+
+  /** Whether this store has seen all that the change covers, has removed what it removes, and agrees with its entries. */
+  #includes(change: Delta<P>): boolean {
+    const { seen, entries, whole } = change;
+    const twin = this.#twinThatMade(change);
+    if (twin === null && !whole && seen.cloud.length <= MAX_SEARCHED && seen.upTo.every((number) => number === 0))
+      return this.#includesSmall(change);
+    const context = new RemoteContext(seen, this.#seen);
+    if (!context.isWithin(this.#seen)) return false;
+    if (whole)
+      for (const key of this.#keysKnownTo(context)) if (!entries.has(key) && this.#removedBy(key, none, context).length > 0) return false;
+    let listed = 0;
+    let held = 0;
+    for (const [key, list] of entries) {
+      if (this.#removedBy(key, list, context).length > 0) return false;
+      for (const { dot, payload } of list) {
+        const entry = this.#entryAt(key, context.local(dot));
+        if (entry !== undefined && !equalValues(entry.payload, payload)) return false;
+        listed++;
+        if (entry !== undefined) held++;
+      }
+    }
+    // A twin gives the same dots to other entries, so an entry that is absent here need not have been superseded.
+    return twin === null || (held > 0 && held === listed) || context.latest(this.#own) <= (this.#mergedTwins?.get(twin) ?? -1);
+  }
+
+  /** The same for a change that covers a few single dots, without the cost of translating its context. */
+  #includesSmall({ seen: { names, cloud }, entries }: Delta<P>): boolean {
+    for (const dot of cloud) {
+      const local = dotOf(this.#seen.find(names[placeOf(dot)] as string), numberOf(dot));
+      if (!this.#seen.has(local)) return false;
+      for (const [key, list] of entries) {
+        const held = this.#entryAt(key, local);
+        if (held !== undefined && !list.some((entry) => entry.dot === dot && equalValues(entry.payload, held.payload))) return false;
+      }
+    }
+    return true;
+  }
+
+  #entryAt(key: Key, dot: Dot): Entry<P> | undefined {
+    const index = this.#indexOf(key);
+    return index === undefined ? this.at(key).find((entry) => entry.dot === dot) : index.find([dot])[0];
+  }
+
+  /** The maker of a change, if that is another store which writes under this replica's name. */
+  #twinThatMade(change: Delta<P>): object | null {
+    const maker = makerOf(change);
+    return maker instanceof DotStore && maker !== this && maker.#begun && maker.replica === this.replica ? maker : null;
   }
 }

@@ -1,6 +1,7 @@
 /** A switch. `wins` says what holds if it is switched on and off at the same time. */
 import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { type Delta, type Entries, entriesAt, type Place } from './dot-store.ts';
+import { OWNERSHIP_TEST, type OwnershipTest, ownershipTestOf } from './ownership.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { describe } from './values.ts';
 
@@ -34,5 +35,10 @@ export class Flag implements Replicated<boolean, Delta<boolean>> {
 
   state(): Delta<boolean> {
     return this.#store.state();
+  }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<boolean>> {
+    return ownershipTestOf(this.#store);
   }
 }

@@ -4,6 +4,7 @@
  */
 import { LightconeError } from '../core/index.ts';
 import { type Delta, type Entries, entriesAt, type Key, type Place } from './dot-store.ts';
+import { OWNERSHIP_TEST, type OwnershipTest, ownershipTestOf } from './ownership.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { describe } from './values.ts';
 
@@ -39,5 +40,10 @@ export class Highest<K extends Key> implements Replicated<ReadonlyMap<K, number>
 
   state(): Delta<number> {
     return this.#store.state();
+  }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<number>> {
+    return ownershipTestOf(this.#store);
   }
 }

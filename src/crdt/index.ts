@@ -9,6 +9,7 @@ export { checkLaws, type LawOptions, type Operation } from './laws.ts';
 export { type Message, MessageLog } from './log.ts';
 export { type Heard, MAX_CHANGE_BYTES, messageBytes, messageFrom, type ReplicationMessage } from './messages.ts';
 export { type Field, MapCounter, ReplicatedMap, ReplicatedRecord } from './nested.ts';
+export { makerOf, OWNERSHIP_TEST, type OwnershipTest, withMaker } from './ownership.ts';
 export { keepAll, lastWriter, Register, RegisterMap, type RegisterOptions, type Resolver, type Sibling } from './registers.ts';
 export { MERGE_FIELDS, type MergeOptions, type Replicated } from './replicated.ts';
 export { type Link, Replication, type ReplicationOptions } from './replication.ts';

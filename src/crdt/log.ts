@@ -6,6 +6,7 @@
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
 import { LightconeError, type Value } from '../core/index.ts';
 import { admitAll, type Delta, DotStore, type Entry, type Key, refuseOther } from './dot-store.ts';
+import { OWNERSHIP_TEST, type OwnershipTest, ownershipTestOf } from './ownership.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { hasTimeAhead, isStamped, observeWith, restamp, type Stamped } from './times.ts';
 import { clone, copyWritten, describe } from './values.ts';
@@ -171,5 +172,10 @@ export class MessageLog<V extends Value> implements Replicated<readonly Message<
 
   state(): Delta<Payload> {
     return this.#store.state();
+  }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<Payload>> {
+    return ownershipTestOf(this.#store);
   }
 }

@@ -6,6 +6,7 @@
 import type { HybridClock, VersionVector } from '../clocks/index.ts';
 import { LightconeError, type Value } from '../core/index.ts';
 import { type Admit, type Arrivals, type Delta, DotStore, type Entries, type Entry, type Key, type Place } from './dot-store.ts';
+import { OWNERSHIP_TEST, type OwnershipTest, ownershipTestOf } from './ownership.ts';
 import { REGISTERS } from './registers.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { type Shares, setShare, sharesOf } from './shares.ts';
@@ -234,6 +235,11 @@ class Part<P extends Value> implements Entries<P> {
   state(): Delta<P> {
     return this.#store.state();
   }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<P>> {
+    return ownershipTestOf(this.#store);
+  }
 }
 
 /** A place in a tree. */
@@ -337,6 +343,11 @@ export class ReplicatedMap<K extends Key, T extends { readonly value: unknown }>
   state(): Delta<Value> {
     return this.#spot.tree.store.state();
   }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<Value>> {
+    return ownershipTestOf(this.#spot.tree.store);
+  }
 }
 
 type Fields = { readonly [name: string]: Field<{ readonly value: unknown }> };
@@ -386,6 +397,11 @@ export class ReplicatedRecord<F extends Fields>
   state(): Delta<Value> {
     return this.#spot.tree.store.state();
   }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<Value>> {
+    return ownershipTestOf(this.#spot.tree.store);
+  }
 }
 
 /** A counter in a map or record. Deleting it resets it to 0. If a replica counted concurrently, all steps of that replica stay. */
@@ -415,5 +431,10 @@ export class MapCounter implements Replicated<number, Delta<number>> {
 
   state(): Delta<number> {
     return this.#entries.state();
+  }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<number>> {
+    return ownershipTestOf(this.#entries);
   }
 }

@@ -2,6 +2,7 @@
 import { compareTimestamps, type HybridClock, type Timestamp } from '../clocks/index.ts';
 import { checkFields, type OptionFields, type Value } from '../core/index.ts';
 import { type Delta, type Entries, type Entry, entriesAt, type Key, type Place } from './dot-store.ts';
+import { OWNERSHIP_TEST, type OwnershipTest, ownershipTestOf } from './ownership.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { hasTimeAhead, isStamped, observeWith, restamp, type Stamped } from './times.ts';
 import { clone, copyWritten } from './values.ts';
@@ -76,6 +77,11 @@ export class Register<V extends Value, R = V> implements Replicated<R | undefine
   state(): Delta<Stamped> {
     return this.#only.state();
   }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<Stamped>> {
+    return ownershipTestOf(this.#only);
+  }
 }
 
 /** A map whose values are written as a whole (a CRDT). Concurrent values are siblings until `resolve` or a later write chooses. */
@@ -148,5 +154,10 @@ export class RegisterMap<V extends Value, R = V> implements Replicated<ReadonlyM
 
   state(): Delta<Stamped> {
     return this.#store.state();
+  }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<Stamped>> {
+    return ownershipTestOf(this.#store);
   }
 }

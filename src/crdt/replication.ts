@@ -11,6 +11,7 @@ import { Cursors } from './cursors.ts';
 import type { Delta } from './dot-store.ts';
 import { Measures } from './measures.ts';
 import { type Heard, MAX_CHANGE_BYTES, messageBytes, messageFrom, type ReplicationMessage } from './messages.ts';
+import { type OwnershipTest, ownershipTestOf } from './ownership.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 import { recordBytes, recordFrom, type SavedRecord } from './saved-records.ts';
 import { type Dot, dotOf, numberOf, placeOf } from './seen.ts';
@@ -95,6 +96,7 @@ function callBack(callback: string, call: () => void): void {
 
 export class Replication<C extends Change> {
   readonly #store: Replicated<unknown, C>;
+  readonly #belongsToStore: OwnershipTest<C>;
   readonly #options: ReplicationOptions;
   readonly #peers = new Set<Peer>();
   readonly #log: ChangeLog;
@@ -115,17 +117,26 @@ export class Replication<C extends Change> {
   constructor(store: Replicated<unknown, C>, options: ReplicationOptions) {
     checkFields('Replication', options, REPLICATION_FIELDS);
     this.#store = store;
+    this.#belongsToStore = ownershipTestOf(store);
     this.#options = options;
     this.#log = new ChangeLog(options.keep ?? 10_000, () => this.#stateBytes().length);
   }
 
-  /** Sends a local change to all connected replicas. Throws LC_USAGE for one of another type, which neither they nor `load` would accept. */
+  /**
+   * Sends a change that the store has made or merged to all connected replicas. Throws LC_USAGE, and records and sends nothing, for
+   * a change of another type or another object.
+   */
   publish(change: C): void {
     this.#type ??= this.#store.state().type;
     if (change?.type !== this.#type) {
       const got = typeof change?.type === 'string' ? `a change of type ${change.type}` : 'something that is not a change';
       throw new LightconeError('LC_USAGE', `publish got ${got}: pass one change that this replica's data (${this.#type}) has returned`);
     }
+    if (!this.#belongsToStore(change))
+      throw new LightconeError(
+        'LC_USAGE',
+        `publish got a change that this replica's data (${this.#type}) has neither made nor merged: publish it on the replica whose data returned it`,
+      );
     this.#add({ change: changeBytes(change), from: '', fromNumber: 0, atMs: this.#nowMs() ?? 0 });
     this.#measures.made++;
   }

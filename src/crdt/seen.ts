@@ -49,6 +49,11 @@ export class Seen {
     return place;
   }
 
+  /** The place of a replica, or NaN if it has none. */
+  find(name: string): number {
+    return this.#places.get(name) ?? Number.NaN;
+  }
+
   /** The places that `place` will give to these names, in this order. Changes nothing. Throws LC_DELTA if there are too many. */
   plan(names: readonly string[]): readonly number[] {
     const added = new Map<string, number>();
@@ -159,6 +164,13 @@ export class RemoteContext {
   *dots(): Iterable<Dot> {
     for (const [place, upTo] of this.#upTo) for (let number = 1; number <= upTo; number++) yield dotOf(place, number);
     yield* this.#cloud;
+  }
+
+  /** Whether `seen` has all of these dots. */
+  isWithin(seen: Seen): boolean {
+    for (const [place, number] of this.#upTo) if (number > seen.upTo(place)) return false;
+    for (const dot of this.#cloud) if (!seen.has(dot)) return false;
+    return true;
   }
 
   /** Returns whether `seen` has new dots. The name of a replica without changes does not count. */

@@ -1,6 +1,7 @@
 /** Two sets that differ in one case: somebody adds an element while somebody else removes it. */
 import type { VersionVector } from '../clocks/index.ts';
 import { type Delta, type Entries, entriesAt, type Key, type Place } from './dot-store.ts';
+import { OWNERSHIP_TEST, type OwnershipTest, ownershipTestOf } from './ownership.ts';
 import type { MergeOptions, Replicated } from './replicated.ts';
 
 /**
@@ -49,6 +50,11 @@ export class AddWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, Del
   state(): Delta<true> {
     return this.#store.state();
   }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<true>> {
+    return ownershipTestOf(this.#store);
+  }
 }
 
 /** A set in which a removal wins over a concurrent addition. It keeps tombstones until `forget`. */
@@ -95,5 +101,10 @@ export class RemoveWinsSet<T extends Key> implements Replicated<ReadonlySet<T>, 
 
   state(): Delta<boolean> {
     return this.#store.state();
+  }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<Delta<boolean>> {
+    return ownershipTestOf(this.#store);
   }
 }

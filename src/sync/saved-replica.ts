@@ -132,7 +132,8 @@ export class SavedReplica<T extends AnyData> implements Connects {
 
   /**
    * Resolves once the change is durable; then it is sent. Call it right after the change. If the write fails, the change stays in
-   * `data` and is saved with the next write: do not make it again. Rejects with LC_CLOSED after `close`.
+   * `data` and is saved with the next write: do not make it again. Rejects with LC_CLOSED after `close`. Throws LC_USAGE, and saves
+   * nothing, for a change that `data` has neither made nor merged.
    */
   publish(change: ReturnType<T['state']>): Promise<void> {
     if (this.#closing !== null) {

@@ -4,7 +4,17 @@
  */
 import * as Y from 'yjs';
 import { checkFields, copyValue, LightconeError, type OptionFields } from '../core/index.ts';
-import { type DocumentChange, MERGE_FIELDS, type MergeOptions, type Replicated, refuseOther } from '../crdt/index.ts';
+import {
+  type DocumentChange,
+  MERGE_FIELDS,
+  type MergeOptions,
+  makerOf,
+  OWNERSHIP_TEST,
+  type OwnershipTest,
+  type Replicated,
+  refuseOther,
+  withMaker,
+} from '../crdt/index.ts';
 import { logError } from './errors.ts';
 import { alignContent, detach } from './yjs-content.ts';
 import { Savepoint } from './yjs-rollback.ts';
@@ -189,7 +199,22 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
   state(): DocumentChange {
     const update = Y.encodeStateAsUpdate(this.doc);
     this.#exchanged?.push(update.slice());
-    return { type: 'yjs', update };
+    return withMaker({ type: 'yjs', update }, this.doc);
+  }
+
+  /** @internal */
+  [OWNERSHIP_TEST](): OwnershipTest<DocumentChange> {
+    return (change) => makerOf(change) === this.doc || this.#includes(change);
+  }
+
+  #includes(change: DocumentChange): boolean {
+    const decoded = decodeUpdate(change.update);
+    const { clientID } = this.doc;
+    const maker = makerOf(change);
+    // Two documents with one client id give the same ids to different content. Yjs replaces the id of one that merges the other's.
+    const isOfTwin = maker instanceof Y.Doc && maker.clientID === clientID;
+    if (isOfTwin && (decoded.ds.clients.has(clientID) || decoded.structs.some(({ id }) => id.client === clientID))) return false;
+    return !hasNews(this.doc, decoded);
   }
 
   #keep(update: Uint8Array): void {
@@ -200,7 +225,7 @@ export class SharedDocument<V> implements Replicated<V, DocumentChange> {
     const unsent = this.#unsent;
     this.#unsent = [];
     this.#hasEdits = false;
-    return unsent === 'everything' ? this.state() : { type: 'yjs', update: Y.mergeUpdates(unsent) };
+    return unsent === 'everything' ? this.state() : withMaker({ type: 'yjs', update: Y.mergeUpdates(unsent) }, this.doc);
   }
 
   #report(): void {
