@@ -4,6 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LightconeError, type OptionFields } from '../../core/index.ts';
 import { type NodeOption, namesFile, parseNodeOptions, splitNodeOptions } from './node-options.ts';
+import { describeUnknownOption } from './unknown-options.ts';
 
 export interface StartFields {
   /** The options of `node` before the entry, such as `['--import', './instrument.js', '--env-file=.env']`. Paths begin at `cwd`. */
@@ -40,6 +41,8 @@ export function checkedCommand(given: { readonly [field: string]: unknown }, pat
   const wrong = rest[0] ?? options.find((option) => /\s/.test(option.name) || (namesFile(option) && !option.value))?.name;
   if (wrong !== undefined)
     throw invalid('execArgv', `must be options of node with their values, such as ['--import', './a.js'], not ${JSON.stringify(wrong)}`);
+  const unknown = describeUnknownOption(options);
+  if (unknown !== null) throw invalid('execArgv', unknown);
   const { cwd } = given;
   if (cwd === undefined) return { execArgv, args, cwd: null };
   if (typeof cwd !== 'string' && !(cwd instanceof URL && cwd.protocol === 'file:'))

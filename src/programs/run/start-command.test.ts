@@ -35,6 +35,15 @@ it('preloads are found from `cwd`', async () => {
   ]);
 });
 
+it('options of node and V8 are accepted in all their spellings', async () => {
+  const ofV8 = ['--max_old_space_size=512', '--stack-size=2000', '--no-opt', '--noexpose-gc', '-expose-gc'];
+  const execArgv = [...ofV8, '--no-warnings', '--inspect=0', '--prof', '--cpu-prof', '--cpu-prof-dir=profiles'];
+  const start = { execArgv, env: { NODE_OPTIONS: '--enable-source-maps --harmony' } };
+  expect(await answersOf('', 'return process.execArgv;', start)).toEqual([execArgv]);
+});
+
+const NO_OPTION = `which is not an option of node ${process.version}`;
+
 it.each([
   [{ execArgv: ['--conditions', 'worker'] }, 'LC_NOT_SIMULATED', 'n1 uses the option --conditions of node'],
   [{ env: { NODE_OPTIONS: '--unhandled-rejections=warn' } }, 'LC_NOT_SIMULATED', 'the option --unhandled-rejections of node'],
@@ -43,6 +52,9 @@ it.each([
   [{ execArgv: ['--import ./a.js'] }, 'LC_USAGE', '`execArgv` must be options of node with their values'],
   [{ execArgv: ['--import'] }, 'LC_USAGE', 'not "--import"'],
   [{ execArgv: ['server.js'] }, 'LC_USAGE', 'not "server.js"'],
+  [{ execArgv: ['--requier=./a.js'] }, 'LC_USAGE', `\`execArgv\` has "--requier=./a.js", ${NO_OPTION}: did you mean --require?`],
+  [{ execArgv: ['--no-title'] }, 'LC_USAGE', `has "--no-title", ${NO_OPTION}`],
+  [{ env: { NODE_OPTIONS: '--no-warnings --imprt=./a.js' } }, 'LC_USAGE', `NODE_OPTIONS of n1 has "--imprt=./a.js", ${NO_OPTION}`],
   [{ args: 'serve' as never }, 'LC_USAGE', '`args` must be a list of strings, one for each word, not "serve"'],
   [{ cwd: 'no such folder' }, 'LC_FILE', '`cwd` no such folder is not a folder'],
 ])('a start with %j is rejected with %s', async (start, code, text) => {

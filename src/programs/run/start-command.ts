@@ -1,17 +1,20 @@
 /** What `node` does with the command that starts an instance: working directory, env files, preloads, and then the entry. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { LightconeError } from '../../core/index.ts';
 import { refuseFatalDenial } from '../container/denials.ts';
 import { setWorkingDirectory, workingDirectoryOf } from '../container/working-directory.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
 import { canBeSimulated, type NodeOption } from '../definition/node-options.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
+import { describeUnknownOption } from '../definition/unknown-options.ts';
 import { load } from '../modules/load.ts';
 import { isTypeScriptLoader, registerAsyncHooks } from '../modules/module-hooks.ts';
-import { type Life, outside, refuse } from '../process/life.ts';
+import { type Life, outside, refuse, stopRun } from '../process/life.ts';
 import { setArguments } from '../process/process.ts';
 
 /** The first `count` instances of a program. */
@@ -35,6 +38,9 @@ async function start(life: Life, instance: Instance): Promise<unknown> {
   const { entry, command = PLAIN_START } = instance;
   setArguments(life, command);
   prepareEnvironment(life, instance);
+  const fromEnvironment = nodeOptionsOf(PLAIN_START, life.env.NODE_OPTIONS);
+  const unknown = outside(() => describeUnknownOption(fromEnvironment));
+  if (unknown !== null) throw stopRun(new LightconeError('LC_USAGE', `NODE_OPTIONS of ${life.name} ${unknown}`));
   const options = nodeOptionsOf(command, life.env.NODE_OPTIONS);
   const other = options.find((option) => !canBeSimulated(option));
   if (other !== undefined) throw refuse(life.name, `the option ${other.name} of node`, 'leave it out of `execArgv` and NODE_OPTIONS');
