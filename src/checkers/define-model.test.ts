@@ -133,6 +133,8 @@ describe('a model of the caller', () => {
       'failed: Cannot add property 0, object is not extensible; a state is never changed in place',
       (state: number[]) => ({ state: [state.push(1)] }),
     ],
+    ['failed: the queue is full', () => new Error('the queue is full')],
+    ['failed: the queue is closed', () => [{}, new Error('the queue is closed')]],
     ['returned `state`, which has NaN', () => ({ state: Number.NaN })],
     ['answers put, and the operation has no recorded answer: give what came back (`answer`', () => ({ answer: 7 })],
   ];

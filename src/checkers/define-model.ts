@@ -3,7 +3,7 @@
  * what it would answer, and the search compares. So an operation that never returned needs no answer. Where several outcomes are
  * possible, the search carries the set of all states that the answers so far allow.
  */
-import { checkFields, equalValues, LightconeError, type OptionFields, synchronous, type Value } from '../core/index.ts';
+import { checkFields, equalValues, LightconeError, type OptionFields, synchronous, throwIfError, type Value } from '../core/index.ts';
 import { checkValue, FAIL, type History, INFO, NONE, NotAValue, showInput } from '../trace/index.ts';
 import { type Domain, memoized, STATES_MAX } from './domain.ts';
 import { ILLEGAL, type Machine, type Model, OWN, OWN_READ } from './model.ts';
@@ -277,7 +277,8 @@ function stepsOf({ name, step }: OwnDefinition, state: Value, { asked, row }: To
   };
   let given: unknown;
   try {
-    given = step(state, asked);
+    given = throwIfError(step(state, asked));
+    if (Array.isArray(given)) given.forEach(throwIfError);
   } catch (error) {
     const said = error instanceof Error ? error.message : String(error);
     const inPlace = error instanceof TypeError && /extensible|read.only|delete/.test(said);

@@ -31,6 +31,7 @@ export type { Protocol } from './protocol.ts';
 export { beat, beginRun, EXPLORING, endRun, PULSE_WORDS, readPulse, runningSeed, sharePulse } from './pulse.ts';
 export { hashText, mix32, Random } from './random.ts';
 export { type AddedField, refuseRedeclaredFields, refuseReplacedParts, type Unchecked } from './released.ts';
+export { isError, throwIfError } from './returned-error.ts';
 export type { Schema, TypeOf } from './schema.ts';
 export * as schema from './schema.ts';
 export type {

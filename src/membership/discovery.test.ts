@@ -19,6 +19,7 @@ it('healthy instances are found by name, and those that are gone only for a boun
   a.offer('orders', 'http://a');
   b.offer('orders', 'http://b', () => healthy);
   b.offer('broken', 'http://b', () => Promise.reject(new Error('down')));
+  a.offer('broken', 'http://a', () => new Error('down') as never);
   const found = (): string =>
     client
       .find('orders')

@@ -3,7 +3,7 @@
  * process answers from what it knows, so an answer may be old, but never older than `staleMs`.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { equalValues, LightconeError, type Value } from '../core/index.ts';
+import { equalValues, LightconeError, throwIfError, type Value } from '../core/index.ts';
 import type { Membership } from './membership.ts';
 import { type MemberOffers, type Offers, offersOf, withOffers } from './tags.ts';
 
@@ -60,7 +60,7 @@ export class Discovery {
 
   /**
    * Offers a service, or changes its address. `healthy` is called every second. The instance is not listed while the call returns
-   * false, fails or takes longer than a second.
+   * false or an Error, fails or takes longer than a second.
    * @throws LC_USAGE if the offers do not fit into the tags
    */
   offer(service: string, at: string, healthy: () => boolean | Promise<boolean> = () => true): void {
@@ -69,7 +69,7 @@ export class Discovery {
     const moved = Object.hasOwn(announced, service) ? { [service]: at } : {};
     this.#change({ all: { ...all, [service]: at }, announced: { ...announced, ...moved } });
     const check = async (): Promise<void> => {
-      const answer = Promise.resolve().then(healthy);
+      const answer = Promise.resolve().then(healthy).then(throwIfError);
       const isHealthy = await Promise.race([answer, sleep(CHECK_MS, false, { ref: false })]).catch(() => false);
       try {
         if (this.#checks.get(service) === timer) this.#say(service, isHealthy ? at : undefined);

@@ -1,5 +1,5 @@
 /** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
-import { InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../core/index.ts';
+import { InvariantViolation, isError, LightconeError, type NodeId, Random, type Reply } from '../../core/index.ts';
 import { type Goal, Invariants, type PlannedOperation } from '../../simulation/index.ts';
 import { createQueries } from '../databases/queries.ts';
 import { parseBody } from '../network/stubbed-host.ts';
@@ -101,6 +101,7 @@ export class Clients extends Invariants {
     const { seen, started } = requests;
     try {
       const result = (await withRequests(requests, work)) as AnyResponse | null | undefined;
+      if (isError(result)) return { value: result, error: this.#failureOf(name, result, seen) };
       if (typeof result?.text === 'function' && result.status !== undefined)
         return { value: result.bodyUsed ? undefined : parseBody(await result.text()), error: errorOfStatus(result.status) };
       // The operation may not have awaited its request, or may have caught its failure.
@@ -109,10 +110,15 @@ export class Clients extends Invariants {
       const status = result?.headers === undefined ? undefined : (result.statusCode ?? result.status);
       return { value: result, error: errorOfStatus(status ?? seen.at(-1)) };
     } catch (error) {
-      if (isMistake(error)) stopRun(new LightconeError('LC_USAGE', `the operation ${name} has a mistake: ${describeError(error)}`));
-      this.uncaughtInOperation(error);
-      return { value: undefined, error: errorOfStatus(seen.at(-1)) ?? codeOf(error) };
+      return { value: undefined, error: this.#failureOf(name, error, seen) };
     }
+  }
+
+  /** Handles what an operation threw, or an Error that it returned. Returns the code for the history. */
+  #failureOf(name: string, error: unknown, statuses: readonly number[]): string {
+    if (isMistake(error)) stopRun(new LightconeError('LC_USAGE', `the operation ${name} has a mistake: ${describeError(error)}`));
+    this.uncaughtInOperation(error);
+    return errorOfStatus(statuses.at(-1)) ?? codeOf(error);
   }
 
   /** Returns what `missing` says when it is null, or else when the time is up. */

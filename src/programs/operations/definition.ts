@@ -54,7 +54,7 @@ export interface CheckContext<State = undefined> extends Surroundings<State> {
   readonly failovers?: readonly Failover[];
   /**
    * For what only has to hold in the end, such as "all jobs are done". Repeats `condition` until it neither throws nor returns
-   * false, 0, '', null or NaN, and returns its result.
+   * an Error, false, 0, '', null or NaN, and returns its result.
    * After `timeoutMs` of simulated time (two minutes) it throws the last failure.
    */
   eventually<T>(condition: () => T, options?: { readonly timeoutMs?: number }): Promise<Awaited<T>>;
@@ -64,9 +64,9 @@ export interface CheckContext<State = undefined> extends Surroundings<State> {
 export interface OperationsDefinition<State = undefined> extends DeploymentDefinition<State> {
   /** The kinds of fault. The default is `defaultFaults`. */
   readonly faults?: readonly ProgramFault[];
-  /** What clients do, by name. An operation is acknowledged if it resolves and the service answered with a success status. */
+  /** What clients do, by name. An operation is acknowledged if it resolves, not with an Error, and the service answered with a success status. */
   readonly operations: { readonly [name: string]: (context: OperationContext<State>) => unknown };
-  /** The invariant: throws, or returns false, if it is broken. It runs after the faults have healed and all operations have ended. */
+  /** The invariant: throws, or returns false or an Error, if it is broken. It runs after the faults have healed and all operations have ended. */
   check(context: CheckContext<State>): unknown;
   /** The simulated time between the heal and `check`. By default the seed draws it. */
   readonly settleMs?: number;

@@ -4,7 +4,7 @@
  */
 
 import { inspect } from 'node:util';
-import { LightconeError, type OptionFields } from '../../core/index.ts';
+import { LightconeError, type OptionFields, throwIfError } from '../../core/index.ts';
 import { checkFieldsInRun } from '../process/check-fields.ts';
 import { type Life, sleep, stopRun } from '../process/life.ts';
 import { type CheckContext, LONGEST_MS } from './definition.ts';
@@ -82,6 +82,7 @@ class Attempt {
 
   async #complete(check: Check): Promise<void> {
     const result = await check((condition, options) => this.#eventually(condition, options));
+    throwIfError(result);
     if (result === false) throw new Error(returned(result));
     // It may count what is right, or what is wrong.
     if (isNegative(result))
@@ -107,7 +108,7 @@ class Attempt {
     try {
       for (let pauseMs = FIRST_RETRY_MS; ; pauseMs *= 2) {
         try {
-          const result = await condition();
+          const result = throwIfError(await condition());
           if (isNegative(result)) throw new Error(returned(result));
           return result;
         } catch (error) {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { get } from 'node:http';
+import { runInNewContext } from 'node:vm';
 import { afterAll, describe, expect, it } from 'vitest';
 import { failureDocument } from '../../runner/index.ts';
 import { parseReplay, simulate } from '../../simulation/index.ts';
@@ -123,6 +124,28 @@ describe('a program with its own operations', () => {
       /^check: it returned (0|''|null|NaN)\. It still failed/,
     );
     await expect(calm({ check: () => value })).rejects.toThrow(/`check` has a mistake: it returned (0|''|null|NaN)/);
+  });
+
+  it.each([
+    ['returns', () => new Error('lost')],
+    ['resolves with', async () => new Error('lost')],
+    ['returns, from another realm,', () => runInNewContext("new Error('lost')")],
+  ])('fails if check %s an Error', async (_, check) => {
+    await expect(calm({ check })).rejects.toThrow(/^check: (Error: )?lost\b/);
+  });
+
+  it('retries a condition of `eventually` that returns an Error', async () => {
+    const waits = (timeoutMs: number) => ({
+      check: ({ eventually }: CheckContext) => eventually(() => isLate() || new Error('not yet'), { timeoutMs }),
+    });
+    await expect(calm(waits(5000))).rejects.toThrow(/^check: not yet .*It still failed after 5 s/);
+    expect((await calm(waits(120_000))).verdict).toBe('pass');
+  });
+
+  it('treats an Error that an operation returns like a thrown one', async () => {
+    const returning = (error: Error) => ({ operations: { pay: ({ url }: OperationContext) => fetch(url).then(() => error) } });
+    await expect(calm(returning(new Error('declined')))).rejects.toThrow('no operation was acknowledged');
+    await expect(calm(returning(new assert.AssertionError({ message: 'overdrawn' })))).rejects.toThrow(/^assertion: overdrawn/);
   });
 
   const firstOf = (rows: readonly { n: number }[]): number => (rows[0] as { n: number }).n;

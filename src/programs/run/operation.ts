@@ -3,7 +3,7 @@
  * line or two and rarely look at the status of a response: this does, so that the text of an error is not taken for a value.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError, throwIfError } from '../../core/index.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
 
 export interface Operation {
@@ -76,7 +76,10 @@ export async function carriedOut(
   const status = (): string => `HTTP_${seen.at(-1)}`;
   if (f === 'write') {
     try {
-      const taken = (await requests.run(own, () => write(url, String(key), value))) as { readonly ok?: unknown } | null | undefined;
+      const taken = throwIfError(await requests.run(own, () => write(url, String(key), value))) as
+        | { readonly ok?: unknown }
+        | null
+        | undefined;
       if (refused()) return { outcome: 'info', code: status() };
       return taken?.ok === false ? { outcome: 'info', code: 'NOT_OK' } : { outcome: 'ok' };
     } catch (error) {
@@ -86,7 +89,7 @@ export async function carriedOut(
   let found: unknown;
   let code: string | null = null;
   try {
-    found = (await requests.run(own, () => read(url, String(key)))) ?? null;
+    found = throwIfError(await requests.run(own, () => read(url, String(key)))) ?? null;
   } catch (error) {
     code = codeOf(error);
   }

@@ -7,11 +7,13 @@ import {
   LightconeError,
   type Node,
   type NodeId,
+  nearest,
   type OptionFields,
   type Schema,
   type StateMachine,
   schema,
   synchronous,
+  throwIfError,
   type Value,
 } from '../../core/index.ts';
 import { KeyValue, RetryingClient } from '../../ordering/index.ts';
@@ -216,12 +218,13 @@ function check(spec: { readonly [F in keyof AnySpec]?: unknown }): void {
       refuse(`\`survives\` has ${JSON.stringify(kind)}; there are: ${faultKinds.join(', ')}`);
 }
 
-/** The same definition, whose functions throw LC_USAGE if they return a promise. */
+/** The same definition, whose functions throw LC_USAGE if they return a promise, and throw an Error that they return. */
 function refusingPromises<T extends object>(definition: T): T {
   const copy = Object.create(Object.getPrototypeOf(definition) as object | null) as { [field: string]: unknown };
   for (const [field, value] of Object.entries(definition) as [string, unknown][]) {
     const what = `defineProtocol: \`${field}\``;
-    if (typeof value === 'function') copy[field] = (...args: unknown[]): unknown => synchronous(value.apply(definition, args), what);
+    if (typeof value === 'function')
+      copy[field] = (...args: unknown[]): unknown => throwIfError(synchronous(value.apply(definition, args), what));
     else copy[field] = (field === 'explore' || field === 'speech') && value instanceof Object ? refusingPromises(value) : value;
   }
   return copy as T;

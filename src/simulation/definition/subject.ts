@@ -23,8 +23,8 @@ export type AnyNode = Node<unknown, unknown, unknown>;
 export const excusesLiars = (subject: Subject): boolean => subject.survivesLiars !== undefined;
 
 /**
- * The invariants of a protocol. The simulator creates them for each run and reports every event; a method throws
- * InvariantViolation if an invariant is broken. This base class checks nothing. In a protocol with `survivesLiars`, events of
+ * The invariants of a protocol. The simulator creates them for each run and reports every event; a method throws or
+ * returns an InvariantViolation if an invariant is broken. This base class checks nothing. In a protocol with `survivesLiars`, events of
  * Byzantine servers are not reported, except when a correct server receives their messages.
  */
 export class Invariants {

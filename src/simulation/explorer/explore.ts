@@ -3,7 +3,7 @@
  * breadth-first (which gives the shortest counterexamples) or depth-first. The search is exact: it uses neither hash
  * compaction nor partial-order reduction. If it stops at a bound, it reports that instead of a pass.
  */
-import { checkFields, type OptionFields } from '../../core/index.ts';
+import { checkFields, type OptionFields, throwIfError } from '../../core/index.ts';
 import { boundsInWords, type Exploration, type ExploreBounds, type Finding, type Truncation, verdictOf } from './exploration.ts';
 import { ActionList, type Model, type Property, Successors } from './model.ts';
 import { findingAt } from './path.ts';
@@ -136,7 +136,7 @@ class Search {
     this.options.visit?.(scratch);
     for (let i = 0; i < this.#always.length; i++) {
       const property = this.#always[i] as Property;
-      if (!property.holds(scratch) && !this.#violated(property.name, 'always', index)) return false;
+      if (!throwIfError(property.holds(scratch)) && !this.#violated(property.name, 'always', index)) return false;
     }
     if (this.#sometimes.length > 0) this.#witness(index, scratch);
     return true;
@@ -145,7 +145,7 @@ class Search {
   #witness(index: number, state: Int32Array): void {
     let found = false;
     for (const property of this.#sometimes) {
-      if (!property.holds(state)) continue;
+      if (!throwIfError(property.holds(state))) continue;
       this.witnesses.set(property.name, findingAt(this.model, this.table, index, property.name, 'sometimes'));
       found = true;
     }
@@ -156,7 +156,7 @@ class Search {
     this.terminal += 1;
     if (this.options.forbidDeadlock === true && !this.#violated('deadlock', 'deadlock', index)) return false;
     for (const property of this.#terminal) {
-      if (!property.holds(state) && !this.#violated(property.name, 'terminal', index)) return false;
+      if (!throwIfError(property.holds(state)) && !this.#violated(property.name, 'terminal', index)) return false;
     }
     return true;
   }

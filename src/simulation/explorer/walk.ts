@@ -4,7 +4,7 @@
  * depth d among n actors and k steps with probability at least 1 / (n k^(d-1)). The verdict is never `pass`, because
  * walks are samples.
  */
-import { checkFields, type OptionFields, Random } from '../../core/index.ts';
+import { checkFields, type OptionFields, Random, throwIfError } from '../../core/index.ts';
 import { boundsInWords, type Exploration, type Finding, type PathStep, type Truncation } from './exploration.ts';
 import { ActionList, type Model, type Property, Successors } from './model.ts';
 import { StateTable } from './state-table.ts';
@@ -205,17 +205,17 @@ class Walker {
       this.seen.insert(representative, 0, -1, 0);
     }
     for (const property of this.#sometimes) {
-      if (!this.witnesses.has(property.name) && property.holds(state))
+      if (!this.witnesses.has(property.name) && throwIfError(property.holds(state)))
         this.witnesses.set(property.name, this.#finding(property.name, 'sometimes'));
     }
-    for (const property of this.#always) if (!property.holds(state)) return this.#finding(property.name, 'always');
+    for (const property of this.#always) if (!throwIfError(property.holds(state))) return this.#finding(property.name, 'always');
     return null;
   }
 
   #end(state: Int32Array): Finding | null {
     this.terminal += 1;
     if (this.options.forbidDeadlock === true) return this.#finding('deadlock', 'deadlock');
-    for (const property of this.#atTheEnd) if (!property.holds(state)) return this.#finding(property.name, 'terminal');
+    for (const property of this.#atTheEnd) if (!throwIfError(property.holds(state))) return this.#finding(property.name, 'terminal');
     return null;
   }
 

@@ -23,6 +23,7 @@ import {
 import type { Fault, FaultAction } from '../../scenario/index.ts';
 import type { History } from '../../trace/index.ts';
 import { FINAL_QUESTIONS } from '../../trace/index.ts';
+import { checkInvariantResult } from '../definition/invariant-result.ts';
 import { Invariants, type Subject } from '../definition/subject.ts';
 import { CONTROLLED_FAULTS_DUE, ControlledFaults } from '../faults/controlled-faults.ts';
 import { CAUSED_WORK_DUE, endUs, FaultDriver, type FaultListener, LIAR_WAKES } from '../faults/fault-driver.ts';
@@ -356,7 +357,7 @@ class Run implements Director, FaultListener, WatchedWorld {
         this.#checkFailed(error);
       }
     }
-    synchronous(this.#invariants.indicated(node, indication), '`indicated` of the invariants');
+    checkInvariantResult(this.#invariants.indicated(node, indication), '`indicated` of the invariants');
   }
 
   believed(node: NodeId, kind: BeliefKind, value: Value, epoch: number): void {
@@ -382,7 +383,7 @@ class Run implements Director, FaultListener, WatchedWorld {
         if (fault.fault === 'partition') this.#coverage.reach('election-during-partition');
       }
     }
-    synchronous(this.#invariants.believed(node, kind, value, epoch), '`believed` of the invariants');
+    checkInvariantResult(this.#invariants.believed(node, kind, value, epoch), '`believed` of the invariants');
   }
 
   completed(client: NodeId, reply: Reply, server: NodeId): void {
@@ -404,15 +405,15 @@ class Run implements Director, FaultListener, WatchedWorld {
     this.#beliefs.died(node);
     if (this.#world.isExcused(node)) return;
     this.#order.restarted(node);
-    synchronous(this.#invariants.restarted(node), '`restarted` of the invariants');
+    checkInvariantResult(this.#invariants.restarted(node), '`restarted` of the invariants');
   }
 
   diskLost(node: NodeId): void {
-    if (!this.#world.isExcused(node)) synchronous(this.#invariants.diskLost(node), '`diskLost` of the invariants');
+    if (!this.#world.isExcused(node)) checkInvariantResult(this.#invariants.diskLost(node), '`diskLost` of the invariants');
   }
 
   began(fault: Fault, node: NodeId): void {
-    if (fault.fault === 'clock-jump') synchronous(this.#invariants.clockJumped(node), '`clockJumped` of the invariants');
+    if (fault.fault === 'clock-jump') checkInvariantResult(this.#invariants.clockJumped(node), '`clockJumped` of the invariants');
     reachedByFault(this.#coverage.reach, fault, node, this.#beliefs.leader(), this.#plan.nodes);
   }
 
@@ -546,6 +547,6 @@ class Run implements Director, FaultListener, WatchedWorld {
 
   #finish(): void {
     compareStates(this.#world, this.#order);
-    synchronous(this.#invariants.finished(), '`finished` of the invariants');
+    checkInvariantResult(this.#invariants.finished(), '`finished` of the invariants');
   }
 }

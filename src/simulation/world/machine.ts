@@ -2,6 +2,7 @@
  * One computer of the simulated world: the driver of a `NodeHost`. Alarms, syncs, signatures and messages become events in
  * the world's queue. Each step adds to the hash of the run and is shown to the invariants.
  */
+
 import {
   type BeliefKind,
   type HostClock,
@@ -16,10 +17,10 @@ import {
   type Reply,
   type Request,
   type RunningNode,
-  synchronous,
   type Value,
 } from '../../core/index.ts';
 import type { ForgeryWatch } from '../adversaries/forgery-watch.ts';
+import { checkInvariantResult } from '../definition/invariant-result.ts';
 import type { AnyNode, Invariants } from '../definition/subject.ts';
 import type { ByteWire } from './byte-wire.ts';
 import type { Director } from './director.ts';
@@ -89,7 +90,7 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
       ? new LocalClock(random.below(plan.clockOffsetUs + 1), random.between(-plan.clockDriftPpm, plan.clockDriftPpm))
       : new LocalClock(0, 0);
     const durable = (record: unknown): void => {
-      if (this.judged) synchronous(this.#invariants.written(place, record), '`written` of the invariants');
+      if (this.judged) checkInvariantResult(this.#invariants.written(place, record), '`written` of the invariants');
     };
     this.disk = new Disk(plan.disk, new Random(plan.seed, 'disk', place), durable, () => this.running);
     this.#host = new NodeHost(this.#id, this);
@@ -161,7 +162,7 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
     if (this.#stepObserver !== null) this.#showStep(this.#stepObserver);
     if (this.judged) {
       const node = this.#throughWorld ? (this.#world.nodes[this.#place - 1] as AnyNode) : hosted;
-      synchronous(this.#invariants.stepped(this.#place, node), '`stepped` of the invariants');
+      checkInvariantResult(this.#invariants.stepped(this.#place, node), '`stepped` of the invariants');
       if (this.#world.post.forgeries > 0) this.#around.forgeries.stepped(this.#place, node);
     }
     if (this.#wrote) this.beginSync();
@@ -228,10 +229,10 @@ export class Machine implements HostDriver<unknown, unknown, unknown>, HostClock
     }
     this.#mark = mark;
     if (kind === MESSAGE) {
-      if (this.judged) synchronous(this.#invariants.received(this.#place, from, payload), '`received` of the invariants');
+      if (this.judged) checkInvariantResult(this.#invariants.received(this.#place, from, payload), '`received` of the invariants');
       this.#host.message(from, payload);
     } else if (kind === REQUEST) {
-      if (this.judged) synchronous(this.#invariants.asked(this.#place, payload as Request), '`asked` of the invariants');
+      if (this.judged) checkInvariantResult(this.#invariants.asked(this.#place, payload as Request), '`asked` of the invariants');
       this.#host.request(from, payload as Request);
     } else {
       this.#answering = from;

@@ -2,9 +2,11 @@
  * All messages under way between nodes. This class puts messages on links, encodes them if the plan says so, and counts
  * some of them.
  */
-import { InvariantViolation, type NodeId, type Reply, synchronous } from '../../core/index.ts';
+
+import { InvariantViolation, type NodeId, type Reply } from '../../core/index.ts';
 import type { Liar } from '../adversaries/liar.ts';
 import type { Copy, TwinRouter } from '../adversaries/twins.ts';
+import { checkInvariantResult } from '../definition/invariant-result.ts';
 import { excusesLiars, type Invariants, type Subject } from '../definition/subject.ts';
 import { faultUs } from '../faults/link-faults.ts';
 import type { MessageFaults } from '../faults/message-faults.ts';
@@ -87,8 +89,8 @@ export class Post {
   }
 
   #report(kind: number, from: NodeId, to: NodeId, payload: unknown): void {
-    if (kind === MESSAGE) synchronous(this.#invariants.sent(from, to, payload), '`sent` of the invariants');
-    else if (kind === REPLY) synchronous(this.#invariants.answered(from, to, payload as Reply), '`answered` of the invariants');
+    if (kind === MESSAGE) checkInvariantResult(this.#invariants.sent(from, to, payload), '`sent` of the invariants');
+    else if (kind === REPLY) checkInvariantResult(this.#invariants.answered(from, to, payload as Reply), '`answered` of the invariants');
   }
 
   /** A Byzantine server sends a message in the name of `as`. */

@@ -3,6 +3,7 @@
  * on every JavaScript engine. Faults, workload and invariants are outside: they control the world through its methods and
  * receive its events through a Director.
  */
+
 import {
   type BeliefKind,
   beat,
@@ -13,11 +14,11 @@ import {
   type Reply,
   type Request,
   RollingHash,
-  synchronous,
   type Token,
   type Value,
 } from '../../core/index.ts';
 import { ForgeryWatch } from '../adversaries/forgery-watch.ts';
+import { checkInvariantResult } from '../definition/invariant-result.ts';
 import { type AnyNode, excusesLiars, type Invariants, type Subject } from '../definition/subject.ts';
 import { MessageFaults } from '../faults/message-faults.ts';
 import type { Plan } from '../plans/plan.ts';
@@ -232,7 +233,7 @@ export class World implements Effects<unknown, unknown, unknown> {
   /** This server is Byzantine from now on. */
   lied(id: NodeId): void {
     this.liars.add(id);
-    synchronous(this.#invariants.lied(id), '`lied` of the invariants');
+    checkInvariantResult(this.#invariants.lied(id), '`lied` of the invariants');
     if (this.isExcused(id)) this.#machine(id).judged = false;
   }
 
