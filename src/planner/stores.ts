@@ -3,7 +3,7 @@ import { bearsLiars } from './decision.ts';
 import { adviceFor, type Model, models } from './kinds-of-data.ts';
 import { leaderPlaces, quorumOf, votesOf } from './latency.ts';
 import { networkOf } from './network.ts';
-import type { Plan, PlannedData, PlanProtocol } from './plan.ts';
+import type { Domain, Plan, PlannedData, PlanProtocol } from './plan.ts';
 import { losingWrites } from './survival.ts';
 import { replicationOf } from './systems/replication-of.ts';
 
@@ -33,7 +33,9 @@ function given(plan: Plan, { kind }: PlannedData): Model {
   const replication = replicationOf(plan);
   const own = kind === 'audit' && replication?.keepsLog === true ? 'strict serializability' : replication?.model;
   // A fail-over that loses acknowledged writes breaks the two strongest models.
-  if (own === 'strict serializability' && losingWrites(plan, plan.needs.survives ?? 'node').length > 0) return 'causal consistency';
+  const canLoseWrites = (domain: Domain): boolean => losingWrites(plan, domain).length > 0;
+  if (own === 'strict serializability' && (canLoseWrites('node') || canLoseWrites(plan.needs.survives ?? 'node')))
+    return 'causal consistency';
   if (own !== undefined) return own;
   if (plan.protocol === 'causal') return 'causal consistency';
   if (plan.protocol === 'eventual') return 'eventual consistency';

@@ -1,5 +1,5 @@
 /** Whether reads and writes go on when something is lost. */
-import { quorumOf } from './latency.ts';
+import { quorumOf, votesOf } from './latency.ts';
 import { type Domain, domainOf, domainsOf, type Plan } from './plan.ts';
 import { isQuorum, type QuorumSystem, type Quorums } from './quorums/quorums.ts';
 import { replicationOf } from './systems/replication-of.ts';
@@ -61,16 +61,26 @@ const isLeaderless = ({ protocol, system }: Plan): boolean => system === undefin
 /** Whether `needs.survives` accepts the loss of acknowledged writes. */
 export const mayLoseWrites = (plan: Plan): boolean => plan.mayLoseWrites ?? isLeaderless(plan);
 
+/** The sets of nodes that may hold the only copies of a write, in a protocol without a leader. As in `decision.ts`, witnesses hold none. */
+function leaderlessCopies(plan: Plan): Quorums {
+  const holders = plan.nodes.filter(({ name, witness }) => !witness && !plan.lost.has(name));
+  const among = holders.map(({ name }) => name);
+  if (plan.protocol !== 'quorum') return { of: 1, among };
+  const votes = Math.max(1, Math.min(quorumOf(plan).writes, votesOf(holders)));
+  return { of: votes, among, weights: holders.map(({ weight }) => weight) };
+}
+
 /**
- * Returns a test of whether some nodes may hold the only copies of an acknowledged write, while other replicas could go on without it.
- * A consensus protocol stops instead.
+ * Returns a test of whether the other replicas can go on without an acknowledged write after some nodes are lost: these held its only
+ * copies, or a majority without a copy can elect a leader. A consensus protocol has no such majority, and stops instead.
  */
 function lossTest(plan: Plan): (lost: ReadonlySet<string>) => boolean {
-  const onlyCopies = replicationOf(plan)?.onlyCopies ?? (isLeaderless(plan) ? quorumsOf(plan).writes : null);
+  const replication = replicationOf(plan);
+  const onlyCopies = replication?.onlyCopies ?? (isLeaderless(plan) ? leaderlessCopies(plan) : null);
   return (lost) =>
     onlyCopies !== null &&
     plan.nodes.some((node) => !node.witness && !lost.has(node.name)) &&
-    isQuorum(onlyCopies, (node) => lost.has(node));
+    (isQuorum(onlyCopies, (node) => lost.has(node)) || replication?.canElectStaleLeader?.(lost) === true);
 }
 
 /** Whether acknowledged writes can be lost together with these nodes. */

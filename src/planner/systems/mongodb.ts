@@ -1,9 +1,11 @@
 /**
  * A MongoDB replica set. Witnesses are arbiters. The majorities and the default write concern are those of the server's
  * `repl_set_config.cpp`; the formula in the manual also counts members without a vote, which the server does not.
+ * A member refuses to vote for a candidate that is behind it (`processReplSetRequestVotes` in `topology_coordinator.cpp`). An
+ * arbiter has no copy to compare with, and a member without a vote is not asked.
  */
 import { askQuorum, type Group, nearestReadMs } from '../decision.ts';
-import type { MongodbSettings, Plan } from '../plan.ts';
+import type { MongodbSettings, Plan, PlannedNode } from '../plan.ts';
 import { allOf, anyOf, majorityOf, type Refusal, type Replication, refuseNodes } from './replication.ts';
 
 const MAX_VOTERS = 7;
@@ -19,6 +21,12 @@ function refusalOf({ nodes }: Plan, w: 'majority' | number): Refusal | null {
   return refuseNodes(nodes, 'MongoDB', { nonVoters: true, witnesses: true });
 }
 
+/** Whether a majority of `voters` can elect one of `available` that lacks a write, although `copies` of those with data have it. */
+function hasStaleMajority(voters: readonly PlannedNode[], available: readonly PlannedNode[], copies: number): boolean {
+  const hasStaleCandidate = available.filter(({ witness }) => !witness).length > copies;
+  return hasStaleCandidate && available.length - copies >= majorityOf(voters.length);
+}
+
 export function mongodbReplication(plan: Plan, settings: MongodbSettings): Replication {
   const voters = plan.nodes.filter(({ weight }) => weight > 0);
   const holders = plan.nodes.filter(({ witness }) => !witness);
@@ -28,8 +36,8 @@ export function mongodbReplication(plan: Plan, settings: MongodbSettings): Repli
   const hasArbiters = electable.length < voters.length;
   const w = settings.w ?? (hasArbiters && electable.length <= majority ? 1 : 'majority');
   // A number also counts members without a vote, and an election may ignore their copies.
-  const votingCopies = w === 'majority' ? writeMajority : w - (holders.length - electable.length);
-  const isDurable = votingCopies >= writeMajority;
+  const votingCopies = w === 'majority' ? writeMajority : Math.max(1, w - (holders.length - electable.length));
+  const isDurable = !hasStaleMajority(voters, voters, votingCopies);
   const primary = allOf([anyOf(majority, voters), anyOf(1, electable)]);
   // A linearizable read waits for a majority write, which arbiters cannot acknowledge.
   const reads = isDurable ? allOf([primary, anyOf(writeMajority, electable)]) : primary;
@@ -40,12 +48,21 @@ export function mongodbReplication(plan: Plan, settings: MongodbSettings): Repli
     title: `MongoDB with w: ${w}`,
     refusal: refusalOf(plan, w),
     quorums: { reads, writes: allOf([primary, acknowledging]) },
-    onlyCopies: anyOf(isDurable ? votingCopies : 1, electable),
-    moreCopies: isDurable ? 'place the voters so that no one place has a majority of them' : 'use `w: majority`',
+    onlyCopies: allOf([anyOf(1, electable), acknowledging]),
+    canElectStaleLeader(lost) {
+      // At worst, the primary and as many other copies as possible are among the lost members.
+      const lostCopies = Math.min(votingCopies, electable.filter(({ name }) => lost.has(name)).length);
+      const survivors = voters.filter(({ name }) => !lost.has(name));
+      return lostCopies > 0 && hasStaleMajority(voters, survivors, votingCopies - lostCopies);
+    },
+    moreCopies: votingCopies >= writeMajority ? 'place the voters so that no one place has a majority of them' : 'use `w: majority`',
     model: 'strict serializability',
     delays: w === 1 ? 2 : 4,
     assumptions: [
       ...(settings.w === undefined ? [`\`w: ${w}\` is the default of MongoDB 5.0 and later for these members.`] : []),
+      ...(isDurable && w !== 'majority'
+        ? ['Writes have `j: true`. Without it, a member that restarts may have lost a write that it acknowledged.']
+        : []),
       ...(isDurable ? ['A read of the newest value has the read concern `linearizable`.'] : []),
     ],
     times(group) {

@@ -17,8 +17,10 @@ export interface Replication {
   readonly refusal: Refusal | null;
   /** The nodes that must be up for reads and for writes. */
   readonly quorums: QuorumSystem;
-  /** The sets of nodes that may hold the only copies of an acknowledged write that a fail-over would keep. */
+  /** The sets of nodes that may hold the only copies of an acknowledged write. */
   readonly onlyCopies: Quorums;
+  /** Whether the survivors can elect a leader that lacks an acknowledged write. Absent: a failover keeps any surviving copy. */
+  canElectStaleLeader?(lost: ReadonlySet<string>): boolean;
   /** The setting that keeps more copies before a write is acknowledged. */
   readonly moreCopies: string;
   /** The strongest model that the system gives while no acknowledged write is lost. */

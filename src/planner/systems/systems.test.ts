@@ -99,7 +99,8 @@ describe('MongoDB', () => {
     const [best] = placementAdvice(planOf({ ...input, mongodb: { w: 'majority' } })).better;
     expect(best?.moved).toMatchObject([{ region: 'paris', zone: 'c', witness: false }]);
     const far = planOf({ ...input, nodes: { paris: 1, tokyo: 1, sydney: 1 }, needs: {}, mongodb: { w: 2 } });
-    expect(new Set(placementAdvice(far).better.map(({ plan }) => plan.nodes.length))).toEqual(new Set([3]));
+    // Every majority of four members includes one of two copies, but not every majority of five.
+    expect(new Set(placementAdvice(far).better.map(({ plan }) => plan.nodes.length))).toEqual(new Set([3, 4]));
   });
 
   it('a number below the majority can be rolled back, and counts members without a vote', () => {
