@@ -9,6 +9,6 @@ needs:
   survives: region
 data:
   - { name: orders, kind: money }
-  - { name: stock, kind: stock, requestsPerSecond: 1000, popularity: 0.01, items: 10000 }
+  - { name: stock, kind: stock, requestsPerSecond: 1000, popularity: 0.01, items: 10000, oversoldItemCost: 25 }
   - { name: carts, kind: cart, conflicts: merge }
   - { name: reviews, kind: feed }

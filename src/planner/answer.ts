@@ -10,7 +10,7 @@ import { type PlacementAdvice, placementAdvice } from './placement.ts';
 import type { Domain, Plan, PlannedData } from './plan.ts';
 import type { LinearSolver } from './quorums/linear-program.ts';
 import { leastLoad } from './quorums/strategy.ts';
-import { missShare, oversoldPerDay, oversoldShare, unseenSales } from './staleness.ts';
+import { type DailyCost, dailyCostOfLag, missShare, oversoldPerDay, oversoldShare, unseenSales } from './staleness.ts';
 import { type StoreAdvice, storeAdvice } from './stores.ts';
 import { quorumsOf, writeLossOf } from './survival.ts';
 import { replicationOf } from './systems/replication-of.ts';
@@ -29,6 +29,8 @@ export interface DataAnswer extends ReturnType<typeof adviceFor> {
     /** @deprecated It applies one item's share to all purchases of the shop. Use `perSellOut`. */
     readonly perDay: number;
     readonly windowMs: number;
+    /** Present if the plan has `oversoldItemCost`. `perSellOut` is for this item, and the daily figures are for a whole shop of such items. */
+    readonly cost?: DailyCost & { readonly perItem: number; readonly perSellOut: number };
   } | null;
 }
 
@@ -108,7 +110,7 @@ function missShareOf(plan: Plan): number {
 
 /** Without a window of its own, what a buyer sees is as old as the longest way between two regions with clients. */
 function dataAnswer(item: PlannedData, plan: Plan, meanWriteMs: number): DataAnswer {
-  const { name, kind, requestsPerSecond, popularity, items } = item;
+  const { name, kind, requestsPerSecond, popularity, items, oversoldItemCost: perItem } = item;
   const advice = { name, kind, ...adviceFor(kind), store: storeAdvice(plan, meanWriteMs, item) };
   if (requestsPerSecond === undefined || popularity === undefined || items === undefined) return { ...advice, oversold: null };
   const network = networkOf(plan);
@@ -118,5 +120,9 @@ function dataAnswer(item: PlannedData, plan: Plan, meanWriteMs: number): DataAns
   // Each further region can sell the whole stock once more.
   const most = items * Math.max(1, regions.length - 1);
   const [perSellOut, perDay] = [Math.min(unseenSales(window), most), Math.min(oversoldPerDay(window), most)];
-  return { ...advice, oversold: { share: oversoldShare(window), perSellOut, perDay, windowMs: window.windowMs } };
+  const oversold = { share: oversoldShare(window), perSellOut, perDay, windowMs: window.windowMs };
+  if (perItem === undefined) return { ...advice, oversold };
+  // `most` limits one sell-out, and a day has many, so the daily cost does not follow from `perDay`.
+  const cost = { perItem, perSellOut: perItem * perSellOut, ...dailyCostOfLag(window, perItem) };
+  return { ...advice, oversold: { ...oversold, cost } };
 }

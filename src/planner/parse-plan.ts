@@ -73,6 +73,7 @@ export function parsePlan(value: unknown, source: string, textOf: (file: string)
   validator.check(planSchema, value, '');
   const input = value as PlanInput;
   checkPercentages(input, validator);
+  checkOversoldCosts(input, validator);
   const names = new RegionNames(Object.keys(input.regions ?? {}));
   const nodes = nodesOf(input.nodes, names, validator);
   const clients = sharesOf(input.clients, nodes, names);
@@ -182,4 +183,13 @@ function checkPercentages({ needs, up }: PlanInput, validator: Validator): void 
   for (const [path, value] of fields)
     if (value !== undefined && value <= 1)
       validator.refuse(path, `must be in percent, such as ${Number((100 * value).toPrecision(12))}`, value);
+}
+
+/** Without an estimate of the oversold items, their cost would be ignored. */
+function checkOversoldCosts({ data = [] }: PlanInput, validator: Validator): void {
+  for (const [i, item] of data.entries()) {
+    const missing = (['requestsPerSecond', 'popularity', 'items'] as const).find((field) => item[field] === undefined);
+    if (item.oversoldItemCost !== undefined && missing !== undefined)
+      validator.refuse(`data[${i}].${missing}`, `is required with \`oversoldItemCost: ${item.oversoldItemCost}\``, undefined);
+  }
 }

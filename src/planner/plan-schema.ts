@@ -43,6 +43,12 @@ const data = object(
     popularity: { type: 'number', exclusiveMinimum: 0, maximum: 1, description: 'for `stock`: share of them for the most popular item' },
     items: { type: 'number', minimum: 1, maximum: 1e12, description: 'for `stock`: how many there are of that item' },
     windowMs: ms('for `stock`: how old what a buyer sees may be; without it the round trip between the regions'),
+    oversoldItemCost: {
+      type: 'number',
+      exclusiveMinimum: 0,
+      maximum: 1e12,
+      description: 'for `stock`: the cost of one oversold item, in any currency; it needs `requestsPerSecond`, `popularity` and `items`',
+    },
   },
   ['name', 'kind'],
 );

@@ -105,6 +105,39 @@ describe('advice', () => {
     expect(item?.oversold?.perDay).toBeCloseTo(17_280, 6);
   });
 
+  const sale = { name: 's', kind: 'stock', requestsPerSecond: 1000, popularity: 0.01, items: 10_000, windowMs: 200 } as const;
+  const costOf = (more: object) => answer(planOf({ ...three, data: [{ ...sale, ...more }] })).data[0]?.oversold?.cost;
+  const near = (value: number): unknown => expect.closeTo(value, 4);
+
+  it('the cost of one oversold item gives the cost of lag for a day and for each millisecond', () => {
+    expect(costOf({})).toBeUndefined();
+    expect(costOf({ oversoldItemCost: 25 })).toEqual({
+      perItem: 25,
+      perSellOut: near(50),
+      perDay: near(432_000),
+      perDayPerMs: near(2160),
+      cappedFromMs: 10_000,
+    });
+  });
+
+  it.each([0.5, 200, 9999, 10_000, 60_000])('at a lag of %d ms, the cost for each millisecond is what one more adds', (windowMs) => {
+    const [now, later] = [windowMs, windowMs + 1].map((ms) => costOf({ oversoldItemCost: 25, windowMs: ms }));
+    expect(now?.perDayPerMs).toBeCloseTo(Number(later?.perDay) - Number(now?.perDay), 4);
+  });
+
+  it('the limit of one sell-out does not limit the cost of a day', () => {
+    const cost = costOf({ oversoldItemCost: 2, items: 10, popularity: 0.5, windowMs: 1000 });
+    // Two further regions sell the stock once more, and the daily demand for the item is 43.2 million.
+    expect(cost).toMatchObject({ perSellOut: 2 * 20, perDay: 2 * 43_200_000, perDayPerMs: 0, cappedFromMs: 10 });
+  });
+
+  it.each([
+    [{ oversoldItemCost: 0 }, '`data[0].oversoldItemCost` must be more than 0, not 0'],
+    [{ oversoldItemCost: '$25' }, '`data[0].oversoldItemCost` must be a number, not "$25"'],
+    [{ oversoldItemCost: Number.NaN }, '`data[0].oversoldItemCost` must be a number'],
+    [{ oversoldItemCost: 25, items: undefined }, '`data[0].items` is required with `oversoldItemCost: 25`'],
+  ])('a plan with the stock %o is refused', (more, sentence) => expect(() => costOf(more)).toThrow(sentence));
+
   it('data gets another protocol if that of the plan is too weak, or stronger and slower than needed', () => {
     const data = [
       { name: 'cart', kind: 'cart' },

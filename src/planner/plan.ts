@@ -45,6 +45,8 @@ export interface PlannedData {
   readonly popularity?: number;
   readonly items?: number;
   readonly windowMs?: number;
+  /** The cost of one oversold item, in any currency. */
+  readonly oversoldItemCost?: number;
 }
 
 /** `manual`: nothing changes until a person acts, so the failure counts as an outage. */

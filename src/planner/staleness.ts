@@ -25,6 +25,23 @@ export const oversoldShare = (facts: Overselling): number => Math.min(1, unseenS
 export const oversoldPerDay = (facts: Overselling): number =>
   Math.min(oversoldShare(facts), facts.popularity) * facts.requestsPerSecond * 86_400;
 
+/** What stale stock costs a whole shop, under the assumption of `oversoldPerDay`. */
+export interface DailyCost {
+  readonly perDay: number;
+  /** What one more millisecond of lag adds to `perDay`. It is 0 from `cappedFromMs` on. */
+  readonly perDayPerMs: number;
+  /** The lag at which `oversoldPerDay` reaches its cap. Up to there, the cost is proportional to the lag. */
+  readonly cappedFromMs: number;
+}
+
+export function dailyCostOfLag(facts: Overselling, itemCost: number): DailyCost {
+  const perDay = itemCost * oversoldPerDay(facts);
+  // The oversold share equals the popularity when rate x window = stock.
+  const cappedFromMs = (1000 * facts.items) / facts.requestsPerSecond;
+  const perDayPerMs = facts.windowMs < cappedFromMs ? (itemCost * oversoldPerDay({ ...facts, windowMs: cappedFromMs })) / cappedFromMs : 0;
+  return { perDay, perDayPerMs, cappedFromMs };
+}
+
 /**
  * How often a read of R nodes misses the newest write, which W of N have: C(N-W, R) / C(N, R) (Bailis et al. 2012). The k
  * newest writes are all missed with the k-th power of it.

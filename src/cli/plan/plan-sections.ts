@@ -176,7 +176,22 @@ function storeText({ plan, latency }: Answer, { protocol, because, meanWriteMs, 
   return ` ${what} (\`simulate ${simulated[protocol]}\`).`;
 }
 
-function oversoldText({ perSellOut = 0, windowMs }: NonNullable<Answer['data'][number]['oversold']>): string {
+type Oversold = NonNullable<Answer['data'][number]['oversold']>;
+
+function lagCostText({ cost, windowMs }: Oversold): string {
+  if (cost === undefined) return '';
+  const { perItem, perSellOut, perDay, perDayPerMs, cappedFromMs } = cost;
+  const perMs =
+    windowMs < cappedFromMs
+      ? `, or ${figure(perDayPerMs)} a day for each millisecond`
+      : `. That is the cap of this estimate, a day's demand for one item: each millisecond up to ${figure(cappedFromMs)} ms costs ${figure(perDay / cappedFromMs)} a day, and further ones are not counted`;
+  return (
+    ` At ${figure(perItem)} an item, that costs ${figure(perSellOut)}. If every item of the shop sells like this one and is restocked as soon as` +
+    ` it sells out, the lag costs ${figure(perDay)} a day${perMs}. Items that never sell out cost nothing.`
+  );
+}
+
+function oversoldText({ perSellOut = 0, windowMs }: Oversold): string {
   const amount =
     perSellOut < 1 ? `${Number(perSellOut.toPrecision(2))} items on average` : `about ${counted(Math.round(perSellOut), 'item')}`;
   return ` Sold from data that is ${msText(windowMs)} ms old, it is oversold by ${amount} each time it sells out.`;
@@ -186,7 +201,7 @@ function data(answer: Answer): Section[] {
   const { data: items } = answer;
   if (items.length === 0) return [];
   const lines = items.map(({ name, model, because, next, whyNot, oversold, store }) => {
-    const cost = oversold === null ? '' : oversoldText(oversold);
+    const cost = oversold === null ? '' : oversoldText(oversold) + lagCostText(oversold);
     return `${name}: ${model}, because ${because}. Why not ${next}: ${whyNot}.${store === null ? '' : storeText(answer, store)}${cost}`;
   });
   return [{ title: 'Consistency by kind of data', lines }];

@@ -32,6 +32,21 @@ describe('lightcone plan FILE', () => {
     for (const line of out.split('\n')) expect(line.length).toBeLessThanOrEqual(recordingIo().width);
   });
 
+  it('states the cost of lag with its assumption, in text, JSON and the page, and says where the estimate is capped', async () => {
+    const shop = (windowMs: number): string => {
+      const stock = { name: 'stock', kind: 'stock', requestsPerSecond: 1000, popularity: 0.01, items: 10_000, oversoldItemCost: 25 };
+      return written(JSON.stringify({ plan: 1, name: 'shop', nodes: { paris: 1 }, data: [{ ...stock, windowMs }] }), 'cost.json');
+    };
+    const textOf = async (...args: string[]): Promise<string> => (await plan(...args)).out.replace(/\s+/g, ' ');
+    const page = join(folder, 'cost.html');
+    const sentence =
+      'At 25 an item, that costs 50. If every item of the shop sells like this one and is restocked as soon as it sells out, the lag costs 432,000 a day, or 2,160 a day for each millisecond.';
+    expect(await textOf(shop(200), '--html', page)).toContain(sentence);
+    expect(readFileSync(page, 'utf8')).toContain(sentence);
+    expect(JSON.parse(await textOf(shop(200), '--json')).data[0].oversold.cost.perDayPerMs).toBeCloseTo(2160, 6);
+    expect(await textOf(shop(20_000))).toMatch(/21,600,000 a day\. That is the cap .* each millisecond up to 10,000 ms costs 2,160 a day/);
+  });
+
   it('meets its needs after the change that it names', async () => {
     const changed = readFileSync(example, 'utf8').replace('virginia: 2,', 'virginia: 1, zurich: 1,');
     const { code, out } = await plan(written(changed, 'changed.yaml'));

@@ -10,7 +10,7 @@ import { exerciseOf, inPlayground } from './study-lesson.ts';
 export default defineLesson({
   exercise: () => exerciseOf(overselling(), inPlayground(shop)),
   atWork: {
-    text: 'If you must sell from old data, let the planner estimate how much you oversell:',
+    text: 'If you must sell from old data, let the planner estimate how much you oversell, and what that costs:',
     file: {
       name: 'stock.yaml',
       text: `plan: 1
@@ -24,6 +24,7 @@ data:
     popularity: 0.01
     items: 10000
     windowMs: 200
+    oversoldItemCost: 25
 `,
     },
     command: 'npx lightcone plan stock.yaml',
