@@ -58,7 +58,8 @@ function typeOf<T extends Replicated<unknown, Change>>(
   return (name: string) => {
     const replica = replicaOf(create(name));
     return {
-      ...replica,
+      data: replica.data as Replicated<unknown, Change>,
+      publish: replica.publish,
       write: (number: number) => write(replica.data, number),
       remove: (number: number) => (remove ?? write)(replica.data, number),
     };

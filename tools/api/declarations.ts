@@ -78,7 +78,10 @@ function signatureOf(file: SourceFile, node: Tree): string {
 function classSignature(file: SourceFile, node: Tree): string {
   const isPublic = ({ key, accessibility }: Tree): boolean =>
     isTree(key) && key.type !== 'PrivateIdentifier' && accessibility !== 'private';
-  const members = ((node.body as Tree).body as Tree[]).filter(isPublic).map((member) => {
+  // The published declarations leave these out too (`stripInternal`).
+  const isInternal = (member: Tree): boolean => commentBefore(file, member).includes('@internal');
+  const shown = ((node.body as Tree).body as Tree[]).filter((member) => isPublic(member) && !isInternal(member));
+  const members = shown.map((member) => {
     const { value } = member;
     const comment = commentBefore(file, member);
     const head =
