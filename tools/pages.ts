@@ -37,7 +37,7 @@ function errorsPage(): string {
     '',
     'Every operating error is a `LightconeError` with one of these codes. On the command line it is one sentence with the code and the',
     'offending value. *Definite* says whether the operation certainly did not take effect. `npm run docs` generates this page from',
-    '`src/core/errors.ts`.',
+    '`src/core/error-kinds.ts`.',
     '',
     '| code | what happened | what to do | exit | definite |',
     '|---|---|---|---|---|',

@@ -8,11 +8,10 @@ export { ComposedNode } from './composed-node.ts';
 export type { ComposedRecord, ModuleMessage, ModuleRecord } from './composed-schema.ts';
 export { contentHash, hashBytes, type Sha256, useSha256 } from './content-hash.ts';
 export { copyBytes, copyValue, describeUnsupported, isRecord, valueError } from './copy-value.ts';
+export { type ErrorKind, errorKinds } from './error-kinds.ts';
 export {
   type ErrorCode,
   type ErrorData,
-  type ErrorKind,
-  errorKinds,
   exitCodes,
   fail,
   InvariantViolation,
