@@ -7,7 +7,6 @@ import {
   LightconeError,
   type Node,
   type NodeId,
-  nearest,
   type OptionFields,
   type Schema,
   type StateMachine,

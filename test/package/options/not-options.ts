@@ -20,7 +20,7 @@ export const notOptions: readonly Exemption[] = [
     reason: 'Nodes, hosts and drivers exchange these values at each step.',
     patterns: [
       ...['Request', 'Reply', 'Asked', 'Operation', 'Completion', 'OperationHalf', 'PlannedOperation', 'ReplicaStep', 'MembershipChange'],
-      ...['ConsensusInput', '{ clock, offsetNs,', '{ kind, name, heard,', 'Delta', 'Route'],
+      ...['ConsensusInput', '{ clock, offsetNs,', '{ kind, name, heard,', 'Delta', 'CounterChange', 'DocumentChange', 'Route'],
     ],
   },
   {
