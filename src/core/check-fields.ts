@@ -14,8 +14,8 @@ export interface FieldPolicy {
    * resembles a missing field still gives a warning.
    */
   readonly unknown?: 'refuse' | 'warn' | 'ignore';
-  /** Whether a field belongs in the options around this object, where it would have an effect. */
-  readonly isMisplaced?: (field: string) => boolean;
+  /** Fields that guard something in another object or function, each with the advice for its refusal here. */
+  readonly misplaced?: { readonly [field: string]: string };
 }
 
 export interface FieldMistake {
@@ -92,11 +92,11 @@ function methodNamesOf(options: object): string[] {
 }
 
 /** Returns the right form of an unknown field that stands for a guarded field, or else null. */
-function findCorrection(field: string, options: Given, { fields, isMisplaced }: Check): string | null {
+function findCorrection(field: string, options: Given, { fields, misplaced = {} }: Check): string | null {
   for (const name in fields)
     if (isGuarded(detailsOf(fields, name).fields, field) && (options[name] as Given | undefined)?.[field] === undefined)
       return `write { ${name}: { ${field} } }`;
-  if (isMisplaced?.(field)) return 'move it to the options themselves';
+  if (Object.hasOwn(misplaced, field)) return misplaced[field] as string;
   const { meant } = rememberField(field, fields);
   return meant !== null && isGuarded(fields, meant) && options[meant] === undefined ? `name it "${meant}"` : null;
 }
@@ -136,8 +136,9 @@ function findNestedMistake(place: string, options: Given, fields: FieldTable, pr
     const rule = fields[name];
     if (typeof rule !== 'object') continue;
     if (rule.fields !== undefined && options[name] !== undefined) {
-      const isMisplaced = (field: string): boolean => isGuarded(fields, field) && options[field] === undefined;
-      const mistake = findFieldMistake(place, options[name] ?? undefined, rule.fields, { isMisplaced }, `${prefix}${name}.`);
+      const absent = Object.keys(fields).filter((field) => isGuarded(fields, field) && options[field] === undefined);
+      const misplaced = Object.fromEntries(absent.map((field) => [field, 'move it to the options themselves']));
+      const mistake = findFieldMistake(place, options[name] ?? undefined, rule.fields, { misplaced }, `${prefix}${name}.`);
       if (mistake !== null) return mistake;
     }
     if (rule.items === undefined || !Array.isArray(options[name])) continue;
@@ -156,7 +157,7 @@ function isPlainAndKnown(options: unknown, fields: FieldTable): boolean {
   return true;
 }
 
-/** Like `checkFields`, for a caller that throws its own error. `prefix` leads to the object, and ends with a dot. */
+/** Like `checkFields`, for a caller that throws its own error. */
 export function findFieldMistake(
   place: string,
   options: unknown,
@@ -177,9 +178,9 @@ export function findFieldMistake(
 
 /**
  * Throws LC_USAGE, or warns, if `options` has a field that `fields` lacks, or is not an object. `place` names the function or
- * argument in messages. Call it before anything else, so that a refusal has no effect.
+ * argument in messages. `prefix` is the path to a nested object, with a final dot. Call it first, so that a refusal has no effect.
  */
-export function checkFields(place: string, options: unknown, fields: FieldTable, policy?: FieldPolicy): void {
-  const mistake = findFieldMistake(place, options, fields, policy);
+export function checkFields(place: string, options: unknown, fields: FieldTable, policy?: FieldPolicy, prefix?: string): void {
+  const mistake = findFieldMistake(place, options, fields, policy, prefix);
   if (mistake !== null) throw new LightconeError('LC_USAGE', mistake.sentence, { path: mistake.path });
 }

@@ -47,6 +47,8 @@ const REPLICATION_FIELDS: OptionFields<ReplicationOptions> = {
   onRecord: { otherNames: ['onSave', 'save', 'persist'] },
 };
 
+const UNSAVED_POLICY = { misplaced: { file: 'use SavedReplica with fileStorage', storage: 'use SavedReplica.open(storage, create)' } };
+
 export interface Link {
   /** Takes a message of the other side. Throws LC_CODEC or LC_DELTA if it is invalid; close the channel then. */
   receive(bytes: Uint8Array): void;
@@ -115,7 +117,7 @@ export class Replication<C extends Change> {
   readonly #reportedFields = new Set<string>();
 
   constructor(store: Replicated<unknown, C>, options: ReplicationOptions) {
-    checkFields('Replication', options, REPLICATION_FIELDS);
+    checkFields('Replication', options, REPLICATION_FIELDS, options?.onRecord === undefined ? UNSAVED_POLICY : {});
     this.#store = store;
     this.#belongsToStore = ownershipTestOf(store);
     this.#options = options;

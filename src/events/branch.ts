@@ -13,7 +13,7 @@ import type { EventStore } from './event-store.ts';
 import { asCopy } from './event-types.ts';
 import { inOneOrder, type Merged, type MergeRules, mergedState, type Stamp, stampOf } from './merged.ts';
 import { capture } from './stored-row.ts';
-import { HANDLE_FIELDS } from './writer.ts';
+import { HANDLE_FIELDS, MISPLACED_CONDITIONS } from './writer.ts';
 
 const PAGE = 500;
 /** Ends a decision about a command whose events came back by a merge. */
@@ -66,7 +66,7 @@ export class Branch<E extends Event = Event> {
 
   /** Appends events to this branch. With an `id`, a second call appends nothing. */
   async append(events: readonly E[], options: { readonly id?: string } = {}): Promise<readonly Recorded<E>[]> {
-    checkFields('append', options, COMMAND_FIELDS);
+    checkFields('append', options, COMMAND_FIELDS, { misplaced: MISPLACED_CONDITIONS });
     const captured = events.map(capture);
     return this.handle({ initial: () => null, evolve: () => null, decide: () => captured }, contentOf(captured), options);
   }
@@ -77,7 +77,7 @@ export class Branch<E extends Event = Event> {
     command: C,
     options: { readonly id?: string } = {},
   ): Promise<readonly Recorded<E>[]> {
-    checkFields('handle', options, COMMAND_FIELDS);
+    checkFields('handle', options, COMMAND_FIELDS, { misplaced: MISPLACED_CONDITIONS });
     checkFields('the rules', rules, RULE_FIELDS, RULES_POLICY);
     const { id } = options;
     const own: Stamp['command'] = id === undefined ? undefined : [id, digestOf(command)];

@@ -18,7 +18,7 @@ function checkSelection(selection: unknown, path: string): void {
   if (Object.prototype.toString.call(selection) !== '[object Object]')
     refuse(path, selection, 'use an object with stream, types or tags, or {} for all events');
   const fields = selection as { readonly [field: string]: unknown };
-  checkFields(path, fields, SELECTION_FIELDS, { unknown: 'refuse' });
+  checkFields('a filter', fields, SELECTION_FIELDS, { unknown: 'refuse' }, `${path}.`);
   if ('stream' in fields && !isName(fields.stream)) refuse(`${path}.stream`, fields.stream, 'use a text, or leave the field out');
   for (const field of ['types', 'tags']) {
     const list = fields[field];
@@ -32,6 +32,13 @@ export function checkFilter(filter: Filter, path = 'filter'): void {
   if (!Array.isArray(filter)) checkSelection(filter, path);
   else for (const [i, selection] of filter.entries()) checkSelection(selection, `${path}[${i}]`);
 }
+
+/** For options whose filter is the field `reads`. */
+export const MISPLACED_READS = {
+  stream: 'write { reads: { stream } }',
+  types: 'write { reads: { types } }',
+  tags: 'write { reads: { tags } }',
+};
 
 /** For a field whose absence selects all events. */
 export function checkFilterField<Name extends string>(options: { readonly [name in Name]?: Filter }, name: Name): void {

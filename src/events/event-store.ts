@@ -48,6 +48,12 @@ const FOLLOW_FIELDS: OptionFields<FollowOptions> = {
   signal: { otherNames: ['abortSignal'], method: 'throwIfAborted' },
 };
 
+const FOLLOW_POLICY = {
+  misplaced: Object.fromEntries(
+    ['filter', 'stream', 'types', 'tags'].map((field) => [field, 'move it to the filter, which is the first argument']),
+  ),
+};
+
 export interface SubscribeOptions {
   readonly filter?: Filter;
   readonly signal?: AbortSignal;
@@ -112,7 +118,7 @@ export class EventStore<E extends Event = Event> {
 
   /** Reads events, then waits for more, until the signal is aborted or the store is closed. */
   async *follow(filter: Filter = {}, options: FollowOptions = {}): AsyncGenerator<Recorded<E>, void, undefined> {
-    checkFields('follow', options, FOLLOW_FIELDS);
+    checkFields('follow', options, FOLLOW_FIELDS, FOLLOW_POLICY);
     const { cursor, signal } = options;
     this.#inFlight.refuseIfClosed();
     checkFilter(filter);

@@ -77,6 +77,8 @@ export const openEventStore = <E extends Event = Event>(where: string, options: 
 
 /** Creates a store in memory. Its events are lost when the process ends. */
 export const memoryEventStore = <E extends Event = Event>(options: OpenOptions<E> = {}): EventStore<E> => {
-  checkFields('memoryEventStore', options, OPEN_FIELDS);
+  checkFields('memoryEventStore', options, OPEN_FIELDS, {
+    misplaced: { file: 'use openEventStore(file)', path: 'use openEventStore(path)' },
+  });
   return new EventStore<E>(new SerialEngine(new MemoryConnection(options.now ?? Date.now)), pickFields(options, STORE_FIELDS));
 };

@@ -5,7 +5,7 @@
 import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { Alarm } from './alarm.ts';
 import { capabilitiesOf, extrasOf } from './capabilities.ts';
-import { checkFilterField } from './check-filter.ts';
+import { checkFilterField, MISPLACED_READS } from './check-filter.ts';
 import { documentsOf, PROGRESS } from './collections.ts';
 import type { Engine, Reader, Transaction } from './engine.ts';
 import type { Event, Filter, Recorded } from './event.ts';
@@ -72,7 +72,7 @@ export class Projection<Document, E extends Event = Event> {
 
   /** `closing` is aborted when the store closes. */
   constructor(engine: Engine, types: KnownTypes<E>, definition: ProjectionDefinition<Document, E>, closing?: AbortSignal) {
-    checkFields('projection', definition, PROJECTION_FIELDS);
+    checkFields('projection', definition, PROJECTION_FIELDS, { misplaced: definition?.reads === undefined ? MISPLACED_READS : {} });
     checkName(definition.name, 'the name of a projection');
     checkFilterField(definition, 'reads');
     this.#engine = engine;

@@ -65,7 +65,9 @@ const EVENT_FIELDS: OptionFields<Recorded> = {
   version: 'warn',
   time: 'warn',
 };
-const EVENT_POLICY = { isMisplaced: (field: string) => field === 'expectedVersion' || field === 'failIfEventsMatch' };
+const EVENT_POLICY = {
+  misplaced: { expectedVersion: 'move it to the options of append', failIfEventsMatch: 'move it to the option condition of append' },
+};
 
 /** The caller may change the original afterwards. Throws LC_EVENT for an event that would not be read back as it is. */
 export function capture<E extends Event>(event: E): E {

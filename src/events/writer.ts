@@ -1,7 +1,7 @@
 /** The writing side of a store: appends with their checks, and commands. */
 import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { capabilitiesOf, extrasOf, type WriteScope } from './capabilities.ts';
-import { checkFilter } from './check-filter.ts';
+import { checkFilter, MISPLACED_READS } from './check-filter.ts';
 import { COMMANDS, type Done } from './collections.ts';
 import { checkId, contentOf, digestOf, type Earlier, findEarlier, refuseReuse } from './command-ids.ts';
 import { DECIDER_FIELDS, type Decider, decideOn, RULES_POLICY } from './decider.ts';
@@ -41,6 +41,8 @@ const APPEND_FIELDS: OptionFields<AppendOptions> = {
   transaction: { otherNames: ['tx', 'trx'], method: 'query' },
 };
 
+const APPEND_POLICY = { misplaced: { tags: 'give it to each event', reads: 'write { condition: { failIfEventsMatch, after } }' } };
+
 export interface HandleOptions {
   /** The events that the decision depends on; without it, those of the stream. */
   readonly reads?: Filter;
@@ -51,10 +53,16 @@ export interface HandleOptions {
 }
 
 export const HANDLE_FIELDS: OptionFields<HandleOptions> = {
-  reads: { otherNames: ['filter', 'filters', 'condition'] },
+  reads: { otherNames: ['filter', 'filters'] },
   id: { otherNames: ['idempotencyKey', 'commandId'] },
   transaction: { otherNames: ['tx', 'trx'], method: 'query' },
 };
+
+/** The conditions of `append`, which a command does not take. */
+export const MISPLACED_CONDITIONS = Object.fromEntries(
+  ['expectedVersion', 'condition', 'failIfEventsMatch'].map((field) => [field, 'check the state in the decide of handle']),
+);
+const HANDLE_POLICY = { misplaced: { ...MISPLACED_CONDITIONS, types: MISPLACED_READS.types, tags: MISPLACED_READS.tags } };
 
 interface Append {
   readonly stream: string;
@@ -114,7 +122,7 @@ export class EventWriter<E extends Event> {
   }
 
   async append(stream: string, events: readonly E[], options: AppendOptions): Promise<readonly Recorded<E>[]> {
-    checkFields('append', options, APPEND_FIELDS);
+    checkFields('append', options, APPEND_FIELDS, APPEND_POLICY);
     const { expectedVersion, condition, id, transaction } = options;
     checkName(stream, 'the stream');
     checkId(id);
@@ -126,7 +134,7 @@ export class EventWriter<E extends Event> {
   }
 
   async handle<C, S>(decider: Decider<C, S, E>, command: C, stream: string, options: HandleOptions): Promise<readonly Recorded<E>[]> {
-    checkFields('handle', options, HANDLE_FIELDS);
+    checkFields('handle', options, HANDLE_FIELDS, HANDLE_POLICY);
     checkFields('the decider', decider, DECIDER_FIELDS, RULES_POLICY);
     const { reads, id, transaction: caller } = options;
     checkName(stream, 'the stream');

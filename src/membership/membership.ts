@@ -153,7 +153,7 @@ export class Membership {
 
   /** Joins the group of the seeds, or starts one. It does not wait for their answer: `ready` does. @throws LC_USAGE, LC_ENVIRONMENT */
   static async join(options: JoinOptions = {}): Promise<Membership> {
-    checkFields('Membership.join', options, JOIN_FIELDS);
+    checkFields('Membership.join', options, JOIN_FIELDS, { misplaced: { file: 'give it to each map, as in map(name, { file })' } });
     const { port = 0, group = 'lightcone', key, times, lossPercent = 0, onChange } = options;
     const tags = checkedTags(options.tags ?? null);
     const { host, seeds } = await addressesOf(options);
