@@ -38,7 +38,9 @@ it.each<unknown>([
 
 it('a filter in the wrong place, and a misspelt limit, are refused', async () => {
   const store = memoryEventStore();
-  await expect(store.subscribe('mail', () => {}, { types: ['Paid'] } as object)).rejects.toThrow('"types" would be ignored: the fields are filter');
+  await expect(store.subscribe('mail', () => {}, { types: ['Paid'] } as object)).rejects.toThrow(
+    '"types" would be ignored: the fields are filter',
+  );
   await expect(store.state(count, {}, { upto: 1 } as object)).rejects.toThrow('"upto" would be ignored: name it "upTo"');
   await expect(store.handle(count, null, 'ann', { read: {} } as object)).rejects.toThrow('name it "reads"');
   const view = { name: 'view', ids: () => [], evolve: () => 0 };
@@ -129,8 +131,12 @@ it('a misspelt option is refused, and a field of the application is not', async 
 it('a version, id, cursor or time in place of the options is refused', async () => {
   const store = memoryEventStore();
   await store.append('ann', count.decide());
-  await expect(store.append('ann', count.decide(), 0 as never)).rejects.toThrow('got 0 in place of an object: pass an object with expectedVersion');
-  await expect(store.handle(count, 0, 'ann', 'key' as never)).rejects.toThrow("got a string in place of an object: pass an object with reads, id");
+  await expect(store.append('ann', count.decide(), 0 as never)).rejects.toThrow(
+    'got 0 in place of an object: pass an object with expectedVersion',
+  );
+  await expect(store.handle(count, 0, 'ann', 'key' as never)).rejects.toThrow(
+    'got a string in place of an object: pass an object with reads, id',
+  );
   await expect(store.follow({}, 1 as never).next()).rejects.toThrow('got 1 in place of an object: pass an object with after');
   await expect(store.read({}, new Date(0) as never).next()).rejects.toThrow('the span got an instance of Date in place of an object');
 });
@@ -143,7 +149,9 @@ it('a signal, client or id that would be ignored in place of the options is refu
   );
   await expect(store.subscribe('a', () => {}, AbortSignal.abort() as never)).rejects.toThrow('pass it as { signal }');
   await expect(store.subscribe('a', () => {}, { signal: new AbortController() as never })).rejects.toThrow('signal is not an AbortSignal');
-  await expect(new Branch(store, 'north').handle(count, 0, 'key' as never)).rejects.toThrow("got a string in place of an object: pass an object with id");
+  await expect(new Branch(store, 'north').handle(count, 0, 'key' as never)).rejects.toThrow(
+    'got a string in place of an object: pass an object with id',
+  );
   expect(await store.head()).toBe(0);
 });
 

@@ -257,7 +257,10 @@ test.each([
   [() => tests.bounds({ ...memoryCluster(), witnesses: ['z'] }), /`witnesses` must be a list of some, but not all, entries of `nodes`/],
   [() => tests.bounds({ ...memoryCluster(), reads: 'primary' as never }), /`reads` must be 'any' or 'leader', not 'primary'/],
   [() => new DistributedKnowledgeValidator('etdc').testLinearizabilityViolations(), /there is no target "etdc"; did you mean etcd\?/],
-  [() => new DistributedKnowledgeValidator('raft').testEventualConsistencyBounds({ slaMs: 1 } as never), /not \{ slaMs: 1 \}/],
+  [
+    () => new DistributedKnowledgeValidator('raft').testEventualConsistencyBounds({ slaMs: 1 } as never),
+    /"slaMs" would be ignored: the fields are writeOperations, consistencySlaMs/,
+  ],
   [
     () => new DistributedKnowledgeValidator(memoryCluster()).testSplitBrainPrevention([[['a'], ['z']]]),
     /out of a, b, c, d, e, not \[ 'z' \]/,

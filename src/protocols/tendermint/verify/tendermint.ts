@@ -4,7 +4,6 @@
  * class.
  */
 
-import { type TendermintMutant } from './mutants/mutant.ts';
 import {
   checkFields,
   type Node,
@@ -39,6 +38,7 @@ import {
   tendermintProtocol,
 } from '../index.ts';
 import { tendermintDescription } from './description.ts';
+import type { TendermintMutant } from './mutants/mutant.ts';
 import {
   configOf,
   drawTendermintSettings,
