@@ -18,7 +18,7 @@ export interface ConvergenceBounds {
   readonly thresholdMs?: number;
 }
 
-const BOUND_FIELDS: OptionFields<ConvergenceBounds> = { thresholdMs: { otherNames: ['maxMs', 'withinMs', 'timeoutMs'] } };
+const BOUND_FIELDS: OptionFields<ConvergenceBounds> = { thresholdMs: { otherNames: ['maxMs', 'timeoutMs'] } };
 
 /** Creates a checker that also reports convergence slower than a threshold. */
 export function convergenceWithin(bounds: ConvergenceBounds): Checker {

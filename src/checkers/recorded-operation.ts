@@ -113,7 +113,7 @@ export function readOperation(given: unknown, index: number, known: boolean): Re
     refuseOperation(index, `an operation is an object such as { client: 1, f: 'read', value: 7, from: 0, to: 5 }, not ${showInput(given)}`);
   const raw = given as { readonly [field in keyof RecordedOperation]?: unknown };
   const mistake = findFieldMistake('an operation', raw, OPERATION_FIELDS, STRICT);
-  if (mistake !== null) refuseOperation(index, mistake.sentence.replace('an operation: ', ''));
+  if (mistake !== null) refuseOperation(index, mistake.message.replace('an operation: ', ''));
   const bad = (field: keyof RecordedOperation, must: string): never =>
     refuseOperation(index, `\`${field}\` must be ${must}, not ${raw[field] === undefined ? 'absent' : showInput(raw[field])}`);
   const { client, f, node, final } = raw;

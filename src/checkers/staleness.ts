@@ -20,7 +20,7 @@ export interface StalenessBounds {
 }
 
 const BOUND_FIELDS: OptionFields<StalenessBounds> = {
-  maxMs: { otherNames: ['thresholdMs', 'withinMs', 'maxAgeMs', 'maxStalenessMs'] },
+  maxMs: { otherNames: ['thresholdMs', 'maxAgeMs'] },
   maxVersions: { otherNames: ['versions'] },
 };
 

@@ -2,6 +2,9 @@
  * What a node may believe about itself or its group. A belief is the claim of one node at one moment, and it may be
  * wrong. Checkers compare the claims.
  */
+export const beliefNames = ['leader', 'epoch', 'role', 'members', 'position', 'digest', 'decision'] as const;
+
+/** The meaning of each registered kind. Code needs only the names, so a browser bundle leaves these texts out. */
 export const beliefKinds = {
   leader: 'the node it takes for leader in `epoch`, or null',
   epoch: 'the newest epoch (term, view, ballot, round) that it has seen',
@@ -10,7 +13,7 @@ export const beliefKinds = {
   position: 'how far it has applied the agreed order',
   digest: 'a hash of its state at its position',
   decision: 'what it takes to be decided (commit, abort, a value)',
-} as const;
+} as const satisfies Record<(typeof beliefNames)[number], string>;
 
 /** A registered kind, or a protocol's own with an `x-` prefix. */
 export type BeliefKind = keyof typeof beliefKinds | `x-${string}`;

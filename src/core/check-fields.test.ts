@@ -11,7 +11,7 @@ const createFields = (): FieldTable => ({
   file: { otherNames: ['path'] },
   transaction: { method: 'query' },
   condition: { fields: { match: 'refuse', label: 'warn' } },
-  voters: { items: { key: 'refuse' } },
+  voters: 'refuse',
   onError: 'warn',
 });
 
@@ -74,7 +74,6 @@ it.each([
   [{ match: 1 }, '"match" would be ignored: write { condition: { match } }'],
   [{ condition: { mtach: 1 } }, '"condition.mtach" would be ignored: name it "match"'],
   [{ condition: { match: 1, id: 2 } }, '"condition.id" would be ignored: move it to the options themselves'],
-  [{ voters: [{ key: 1 }, { kye: 1 }] }, '"voters[1].kye" would be ignored: name it "key"'],
   [{ condition: 5 }, 'got 5 in place of the object "condition": pass an object with match, label'],
 ])('the mistake in %j is refused with the right form', (options, sentence) => {
   expect(refusalOf(options)).toContain(sentence);

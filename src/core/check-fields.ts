@@ -18,13 +18,6 @@ export interface FieldPolicy {
   readonly misplaced?: { readonly [field: string]: string };
 }
 
-export interface FieldMistake {
-  /** Begins with the place. */
-  readonly sentence: string;
-  /** The mistaken field, such as `condition.afer`, or `options` for a bare value. */
-  readonly path: string;
-}
-
 type Given = { readonly [field: string]: unknown };
 
 /** One object under check. */
@@ -62,22 +55,22 @@ function rememberField(field: string, fields: FieldTable): UnknownField {
 function describeBareValue(value: unknown, fields: FieldTable): readonly [what: string, form: string] | null {
   const names = Object.keys(fields);
   const form = `pass an object with ${names.join(', ')}`;
-  if (typeof value === 'number' || typeof value === 'boolean' || value === null) return [String(value), form];
-  if (Object(value) !== value) return [`a ${typeof value}`, form];
+  if (Object(value) !== value) return [typeof value === 'string' ? 'a string' : String(value), form];
   if (Array.isArray(value)) return ['a list', form];
   const given = value as Given;
   const owner = names.find((name) => !(name in given) && typeof given[detailsOf(fields, name).method ?? ''] === 'function');
   if (owner !== undefined) return [`the ${owner} itself`, `pass it as { ${owner} }`];
   const type = Object.prototype.toString.call(value).slice(8, -1);
-  // A class with static methods can hold options. Every function has a name.
-  if (type === 'Object' || type === 'Module' || names.some((name) => name !== 'name' && name in given)) return null;
+  // A module, or a class with static methods, can hold options. Every function has a name.
+  if (type === 'Object' || names.some((name) => name !== 'name' && name in given)) return null;
   return [typeof value === 'function' ? 'a function' : `an instance of ${type}`, form];
 }
 
-function reportBareValue([what, form]: readonly [string, string], { place, fields, prefix, unknown }: Check): FieldMistake | null {
+function reportBareValue([what, form]: readonly [string, string], { place, fields, prefix, unknown }: Check): LightconeError | null {
   const path = prefix.slice(0, -1);
   const sentence = `${place} got ${what} in place of ${path === '' ? 'an object' : `the object "${path}"`}: ${form}`;
-  if (unknown === 'refuse' || Object.keys(fields).some((name) => isGuarded(fields, name))) return { sentence, path: path || 'options' };
+  if (unknown === 'refuse' || Object.keys(fields).some((name) => isGuarded(fields, name)))
+    return new LightconeError('LC_USAGE', sentence, { path: path || 'options' });
   const entry = rememberField(BARE_VALUE, fields);
   if (!entry.isReported) warn(sentence);
   entry.isReported = true;
@@ -101,13 +94,11 @@ function findCorrection(field: string, options: Given, { fields, misplaced = {} 
   return meant !== null && isGuarded(fields, meant) && options[meant] === undefined ? `name it "${meant}"` : null;
 }
 
-function findUnknownField(options: Given, check: Check): FieldMistake | null {
+function findUnknownField(options: Given, check: Check): LightconeError | null {
   const { place, fields, prefix, unknown } = check;
   const quote = (field: string): string => JSON.stringify(prefix + field);
-  const refuse = (field: string, advice: string): FieldMistake => ({
-    sentence: `${place}: the field ${quote(field)} would be ignored: ${advice}`,
-    path: prefix + field,
-  });
+  const refuse = (field: string, advice: string): LightconeError =>
+    new LightconeError('LC_USAGE', `${place}: the field ${quote(field)} would be ignored: ${advice}`, { path: prefix + field });
   const enumerable: string[] = [];
   for (const field in options) enumerable.push(field);
   const unreported: string[] = [];
@@ -131,21 +122,14 @@ function findUnknownField(options: Given, check: Check): FieldMistake | null {
   return null;
 }
 
-function findNestedMistake(place: string, options: Given, fields: FieldTable, prefix: string): FieldMistake | null {
+function findNestedMistake(place: string, options: Given, fields: FieldTable, prefix: string): LightconeError | null {
   for (const name in fields) {
     const rule = fields[name];
-    if (typeof rule !== 'object') continue;
-    if (rule.fields !== undefined && options[name] !== undefined) {
-      const absent = Object.keys(fields).filter((field) => isGuarded(fields, field) && options[field] === undefined);
-      const misplaced = Object.fromEntries(absent.map((field) => [field, 'move it to the options themselves']));
-      const mistake = findFieldMistake(place, options[name] ?? undefined, rule.fields, { misplaced }, `${prefix}${name}.`);
-      if (mistake !== null) return mistake;
-    }
-    if (rule.items === undefined || !Array.isArray(options[name])) continue;
-    for (const [i, item] of options[name].entries()) {
-      const mistake = findFieldMistake(place, item, rule.items, {}, `${prefix}${name}[${i}].`);
-      if (mistake !== null) return mistake;
-    }
+    if (typeof rule !== 'object' || rule.fields === undefined || options[name] === undefined) continue;
+    const absent = Object.keys(fields).filter((field) => isGuarded(fields, field) && options[field] === undefined);
+    const misplaced = Object.fromEntries(absent.map((field) => [field, 'move it to the options themselves']));
+    const mistake = findFieldMistake(place, options[name] ?? undefined, rule.fields, { misplaced }, `${prefix}${name}.`);
+    if (mistake !== null) return mistake;
   }
   return null;
 }
@@ -157,14 +141,14 @@ function isPlainAndKnown(options: unknown, fields: FieldTable): boolean {
   return true;
 }
 
-/** Like `checkFields`, for a caller that throws its own error. */
+/** Like `checkFields`, but returns the error, for a caller that gives it another code or data. */
 export function findFieldMistake(
   place: string,
   options: unknown,
   fields: FieldTable,
   policy?: FieldPolicy,
   prefix = '',
-): FieldMistake | null {
+): LightconeError | null {
   if (options === undefined) return null;
   if (!isPlainAndKnown(options, fields)) {
     const check = { ...policy, place, fields, prefix };
@@ -182,5 +166,5 @@ export function findFieldMistake(
  */
 export function checkFields(place: string, options: unknown, fields: FieldTable, policy?: FieldPolicy, prefix?: string): void {
   const mistake = findFieldMistake(place, options, fields, policy, prefix);
-  if (mistake !== null) throw new LightconeError('LC_USAGE', mistake.sentence, { path: mistake.path });
+  if (mistake !== null) throw mistake;
 }

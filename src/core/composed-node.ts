@@ -8,7 +8,7 @@ import { invariant } from './errors.ts';
 import type { Place } from './module.ts';
 import type { Schema } from './schema.ts';
 import type { Effects, Input, Node, NodeId, Proof, Reply, Request, Token } from './step.ts';
-import { synchronous } from './synchronous.ts';
+import { synchronous } from './user-results.ts';
 import type { Value } from './value.ts';
 
 type AnyInput = Input<unknown, unknown>;

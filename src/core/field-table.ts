@@ -9,20 +9,17 @@ interface DetailedRule<Fields> {
   readonly method?: string;
   /** The fields of the field's value. */
   readonly fields?: Fields;
-  /** The fields of each item of the field's value, which is a list. */
-  readonly items?: Fields;
 }
 
 type FieldOf<T> = T extends object ? keyof T : never;
 type ValueOf<T, Field> = T extends object ? (Field extends keyof T ? T[Field] : never) : never;
-type ItemOf<T> = T extends readonly (infer Item)[] ? Item : T;
 
 /**
  * Every field of `T`, with what happens if that field is misspelt or misplaced. Use `refuse` if the field is required, or if
  * ignoring it would drop access control, durability or a condition, or change a verdict. Otherwise use `warn`.
  */
 export type OptionFields<T> = {
-  readonly [Field in FieldOf<T>]: 'refuse' | 'warn' | DetailedRule<OptionFields<ItemOf<ValueOf<T, Field>>>>;
+  readonly [Field in FieldOf<T>]: 'refuse' | 'warn' | DetailedRule<OptionFields<ValueOf<T, Field>>>;
 };
 
 export interface FieldTable {

@@ -1,4 +1,4 @@
-export { type BeliefKind, beliefKinds, beliefSource, moduleBelief } from './beliefs.ts';
+export { type BeliefKind, beliefKinds, beliefNames, beliefSource, moduleBelief } from './beliefs.ts';
 export { checkFields, findFieldMistake } from './check-fields.ts';
 export { checkRequest, checkRequestOrRead, isId } from './check-request.ts';
 export { decodeValue, encodeValue, Reader, Writer } from './codec.ts';
@@ -30,7 +30,6 @@ export type { Protocol } from './protocol.ts';
 export { beat, beginRun, EXPLORING, endRun, PULSE_WORDS, readPulse, runningSeed, sharePulse } from './pulse.ts';
 export { hashText, mix32, Random } from './random.ts';
 export { type AddedField, refuseRedeclaredFields, refuseReplacedParts, type Unchecked } from './released.ts';
-export { isError, throwIfError } from './returned-error.ts';
 export type { Schema, TypeOf } from './schema.ts';
 export * as schema from './schema.ts';
 export type {
@@ -67,5 +66,5 @@ export type {
   Token,
   VerifiedInput,
 } from './step.ts';
-export { isRefusedPromise, synchronous } from './synchronous.ts';
+export { isError, isRefusedPromise, synchronous, throwIfError } from './user-results.ts';
 export { equalValues, setField, type Value } from './value.ts';

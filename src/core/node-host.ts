@@ -12,7 +12,7 @@ import type { OptionFields } from './field-table.ts';
 import { Fifo } from './fifo.ts';
 import { Random } from './random.ts';
 import type { Effects, Input, Node, NodeId, Proof, Reply, Request, Token } from './step.ts';
-import { synchronous } from './synchronous.ts';
+import { synchronous } from './user-results.ts';
 import type { Value } from './value.ts';
 
 export interface HostClock {

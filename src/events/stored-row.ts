@@ -72,7 +72,7 @@ const EVENT_POLICY = {
 /** The caller may change the original afterwards. Throws LC_EVENT for an event that would not be read back as it is. */
 export function capture<E extends Event>(event: E): E {
   const mistake = typeof event === 'object' && event !== null ? findFieldMistake('an event', event, EVENT_FIELDS, EVENT_POLICY) : null;
-  if (mistake !== null) throw new LightconeError('LC_EVENT', mistake.sentence, { path: mistake.path });
+  if (mistake !== null) throw new LightconeError('LC_EVENT', mistake.message, mistake.data);
   return new CapturedEvent(event) as Event as E;
 }
 

@@ -9,7 +9,7 @@ export {
 export { drawLiarPlan, LEAST_STEPS, LIAR_STEPS } from './adversaries/liar-plan.ts';
 export { defineProtocol, type ExploredWorld, type Making, type ProtocolSpec } from './definition/define-protocol.ts';
 export { descriptions } from './definition/descriptions.ts';
-export { type KnownBug, PART_FIELDS } from './definition/known-bug.ts';
+export type { KnownBug } from './definition/known-bug.ts';
 export {
   type ComparedProtocol,
   comparedTimes,
@@ -28,6 +28,7 @@ export {
   type Goal,
   Invariants,
   type LyingSpeech,
+  PART_FIELDS,
   type Reach,
   type Settings,
   type Subject,

@@ -147,7 +147,7 @@ export interface System {
 const SYSTEM_FIELDS: OptionFields<System> = {
   name: 'refuse',
   about: 'warn',
-  requires: { items: { binary: 'refuse', paths: 'warn', package: 'refuse' } },
+  requires: 'refuse',
   capabilities: { fields: { workloads: 'refuse', faults: 'refuse', nodes: 'refuse', failover: 'refuse' } },
   workloads: 'warn',
   scenarios: 'refuse',

@@ -2,7 +2,7 @@
  * Checks every field of a record, whether it was read from a file or made in code. Unknown fields are refused, so that
  * a typing error never loses a value silently. Fields that start with `x-` are allowed.
  */
-import { type BeliefKind, beliefKinds, type Outcome } from '../core/index.ts';
+import { type BeliefKind, beliefNames, type Outcome } from '../core/index.ts';
 import { checkValue, NotAValue, readJson } from './json-value.ts';
 import { refuse, show } from './place.ts';
 import { type Header, type OperationRecord, TRACE_VERSION, type TraceRecord } from './records.ts';
@@ -92,8 +92,7 @@ export class RecordChecker {
     if (type === 'header') this.#version(raw, line);
     for (const field in raw) if (!Object.hasOwn(shape, field)) this.#unknown(raw, field, line);
     for (const field in shape) this.#field(raw, field, shape[field] as Shape[string], text, line);
-    if (type === 'belief' && !isBeliefKind(raw.kind as string))
-      this.#bad('kind', raw.kind, `${Object.keys(beliefKinds).join(', ')} or x-...`, line);
+    if (type === 'belief' && !isBeliefKind(raw.kind as string)) this.#bad('kind', raw.kind, `${beliefNames.join(', ')} or x-...`, line);
     return raw as unknown as TraceRecord;
   }
 
@@ -166,5 +165,5 @@ function isNames(value: unknown): boolean {
 }
 
 function isBeliefKind(kind: string): kind is BeliefKind {
-  return Object.hasOwn(beliefKinds, kind) || kind.startsWith('x-');
+  return (beliefNames as readonly string[]).includes(kind) || kind.startsWith('x-');
 }

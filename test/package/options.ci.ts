@@ -43,7 +43,7 @@ it.each(parameters)('$callee notices each misspelt field and a bare value as arg
   const code = expect.stringMatching(/^(LC_USAGE|warning)$/);
   for (const field of parameter.fields) {
     const reaction = await reactionTo(parameter, { ...caller.variantOf(parameter, field), [misspell(field)]: 1 });
-    expect(reaction).toEqual({ code, message: expect.stringMatching(`"${misspell(field)}".*(name it|did you mean) "${field}"`) });
+    expect(reaction).toEqual({ code, message: expect.stringMatching(`[".]${misspell(field)}".*(name it|did you mean) "${field}"`) });
     if (reaction.code === 'warning') onlyWarned.set(parameter.callee, (onlyWarned.get(parameter.callee) ?? new Set()).add(field));
   }
   expect(await reactionTo(parameter, true)).toEqual({ code, message: expect.stringMatching(/(got|is|not|no mutant) true\b/) });

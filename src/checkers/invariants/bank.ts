@@ -22,7 +22,7 @@ export interface BankBounds {
 }
 
 const BANK_FIELDS: OptionFields<BankBounds> = {
-  total: { otherNames: ['totalAmount', 'sum'] },
+  total: 'refuse',
   negativeBalances: 'refuse',
   noNegative: 'refuse',
 };

@@ -23,11 +23,25 @@ export interface AlertingOptions {
   readonly resumed?: readonly Alert[];
 }
 
+const RULE_FIELDS: OptionFields<AlertRule> = {
+  name: 'refuse',
+  when: 'refuse',
+  forMs: 'refuse',
+  severity: 'refuse',
+  runbook: 'warn',
+  link: 'warn',
+};
+const SILENCE_FIELDS: OptionFields<AlertSilence> = {
+  alert: { otherNames: ['name'] },
+  cluster: 'refuse',
+  node: { otherNames: ['server'] },
+  untilMs: 'refuse',
+};
 const ALERTING_FIELDS: OptionFields<AlertingOptions> = {
   receivers: 'refuse',
   pages: 'refuse',
-  rules: { items: { name: 'refuse', when: 'refuse', forMs: 'refuse', severity: 'refuse', runbook: 'warn', link: 'warn' } },
-  silences: { items: { alert: { otherNames: ['name'] }, cluster: 'refuse', node: { otherNames: ['server'] }, untilMs: 'refuse' } },
+  rules: 'refuse',
+  silences: 'refuse',
   failed: 'refuse',
   save: 'refuse',
   resumed: 'refuse',
@@ -69,6 +83,8 @@ export class Alerting {
   constructor(options: AlertingOptions) {
     checkFields('Alerting', options, ALERTING_FIELDS);
     const { receivers, pages, rules = [], silences = [], failed, save, resumed = [] } = options;
+    for (const [i, rule] of rules.entries()) checkFields('Alerting', rule, RULE_FIELDS, {}, `rules[${i}].`);
+    for (const [i, silence] of silences.entries()) checkFields('Alerting', silence, SILENCE_FIELDS, {}, `silences[${i}].`);
     const firing = resumed.filter(({ endsMs }) => endsMs === null);
     this.#judge = new AlertJudge(rulesWith(rules), linkFrom(pages), firing);
     this.#silences = silences;

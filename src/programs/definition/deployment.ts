@@ -49,7 +49,7 @@ export function refuseDefinition(source: string, what: string): never {
 /** Throws LC_USAGE for any unknown field. `path` leads to the object within the definition, or is empty. */
 export function checkDefinitionFields(source: string, path: string, given: unknown, fields: FieldTable): void {
   const mistake = findFieldMistake(source, given, fields, { unknown: 'refuse' }, path === '' ? '' : `${path}.`);
-  if (mistake !== null) throw new LightconeError('LC_USAGE', mistake.sentence, { source });
+  if (mistake !== null) throw new LightconeError('LC_USAGE', mistake.message, { source });
 }
 
 /** The fields of an option that maps names to values. Throws LC_USAGE unless it is such an object with at least one field. */

@@ -1,10 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
+import { pickFields } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
 import { Invariants, type Subject } from '../definition/subject.ts';
 import { Beliefs } from '../judging/beliefs.ts';
 import type { Plan } from '../plans/plan.ts';
 import { replayOf } from '../plans/replay-file.ts';
+import { SWARM_FIELDS } from '../plans/swarm.ts';
 import { type RunResult, simulate } from '../run/simulate.ts';
 import { type CampaignOptions, campaign } from '../search/campaign.ts';
 import { shrink } from '../search/shrink.ts';
@@ -18,7 +20,7 @@ import { drawToy, ToyAgreement, toyAgreement } from './testing.ts';
 
 const subject = toyAgreement();
 const toys = (options: Partial<CampaignOptions>, seeds: number, of: Subject = subject) =>
-  campaign({ subject: of, seeds, draw: (each, seed) => drawToy(each, seed, options), ...options });
+  campaign({ subject: of, seeds, draw: (each, seed) => drawToy(each, seed, pickFields(options, SWARM_FIELDS)), ...options });
 const told = ({ failures }: ReturnType<typeof campaign>): string[] =>
   failures.map(({ seed, result: { violation } }) => `seed ${seed}: ${violation?.message}`);
 

@@ -1,6 +1,3 @@
-/** Known bugs, with which a protocol's tests are tested. */
-import type { OptionFields } from '../../core/index.ts';
-
 /** The description of a mutant, which is a protocol with one wrong decision. */
 export interface KnownBug {
   readonly id: string;
@@ -14,12 +11,3 @@ export interface KnownBug {
    */
   readonly harmless?: string;
 }
-
-/** For the parts of a subject. A mutant is passed as such parts, together with its description. */
-export const PART_FIELDS: OptionFields<KnownBug & { readonly invariants?: boolean }> = {
-  invariants: 'refuse',
-  id: 'warn',
-  about: 'warn',
-  expected: 'warn',
-  harmless: 'warn',
-};

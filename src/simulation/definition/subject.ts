@@ -2,7 +2,21 @@
  * A protocol definition for the simulator: how to create nodes and clients, which invariants must hold, and which
  * situations the runs should reach.
  */
-import type { Command, Node, NodeId, Proof, Random, Reply, Request, Schema, Value } from '../../core/index.ts';
+
+import {
+  type Command,
+  type Node,
+  type NodeId,
+  type OptionFields,
+  type Proof,
+  type Random,
+  type Reply,
+  type Request,
+  type Schema,
+  synchronous,
+  throwIfError,
+  type Value,
+} from '../../core/index.ts';
 import type { Service } from '../../ordering/index.ts';
 import type { MessageLook, NodeState } from '../../report/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
@@ -13,6 +27,7 @@ import type { PlannedOperation } from '../plans/plan.ts';
 import type { Queue } from '../world/network.ts';
 import type { WatchedWorld } from '../world/observer.ts';
 import type { World } from '../world/world.ts';
+import type { KnownBug } from './known-bug.ts';
 
 /** The protocol settings of one run. They are part of the plan and of the replay file. */
 export type Settings = { readonly [name: string]: Value };
@@ -239,3 +254,17 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   /** Why this set of running, connected servers need not make progress, or null if it must. */
   mayStall?(world: World, beliefs: Beliefs, core: readonly NodeId[]): string | null;
 }
+
+/** Throws a returned Error, and LC_USAGE for a promise. `what` names the method of `Invariants` that returned it. */
+export function checkInvariantResult(result: unknown, what: string): void {
+  if (result !== undefined) throwIfError(synchronous(result, what));
+}
+
+/** For the parts of a subject. A mutant is passed as such parts, together with its description. */
+export const PART_FIELDS: OptionFields<KnownBug & { readonly invariants?: boolean }> = {
+  invariants: 'refuse',
+  id: 'warn',
+  about: 'warn',
+  expected: 'warn',
+  harmless: 'warn',
+};

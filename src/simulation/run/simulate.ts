@@ -23,8 +23,7 @@ import {
 import type { Fault, FaultAction } from '../../scenario/index.ts';
 import type { History } from '../../trace/index.ts';
 import { FINAL_QUESTIONS } from '../../trace/index.ts';
-import { checkInvariantResult } from '../definition/invariant-result.ts';
-import { Invariants, type Subject } from '../definition/subject.ts';
+import { checkInvariantResult, Invariants, type Subject } from '../definition/subject.ts';
 import { CONTROLLED_FAULTS_DUE, ControlledFaults } from '../faults/controlled-faults.ts';
 import { CAUSED_WORK_DUE, endUs, FaultDriver, type FaultListener, LIAR_WAKES } from '../faults/fault-driver.ts';
 import { faultUs } from '../faults/link-faults.ts';

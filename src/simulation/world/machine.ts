@@ -20,8 +20,7 @@ import {
   type Value,
 } from '../../core/index.ts';
 import type { ForgeryWatch } from '../adversaries/forgery-watch.ts';
-import { checkInvariantResult } from '../definition/invariant-result.ts';
-import type { AnyNode, Invariants } from '../definition/subject.ts';
+import { type AnyNode, checkInvariantResult, type Invariants } from '../definition/subject.ts';
 import type { ByteWire } from './byte-wire.ts';
 import type { Director } from './director.ts';
 import { type CrashMode, Disk } from './disk.ts';

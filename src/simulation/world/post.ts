@@ -6,8 +6,7 @@
 import { InvariantViolation, type NodeId, type Reply } from '../../core/index.ts';
 import type { Liar } from '../adversaries/liar.ts';
 import type { Copy, TwinRouter } from '../adversaries/twins.ts';
-import { checkInvariantResult } from '../definition/invariant-result.ts';
-import { excusesLiars, type Invariants, type Subject } from '../definition/subject.ts';
+import { checkInvariantResult, excusesLiars, type Invariants, type Subject } from '../definition/subject.ts';
 import { faultUs } from '../faults/link-faults.ts';
 import type { MessageFaults } from '../faults/message-faults.ts';
 import type { Plan } from '../plans/plan.ts';

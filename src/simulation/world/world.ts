@@ -18,8 +18,7 @@ import {
   type Value,
 } from '../../core/index.ts';
 import { ForgeryWatch } from '../adversaries/forgery-watch.ts';
-import { checkInvariantResult } from '../definition/invariant-result.ts';
-import { type AnyNode, excusesLiars, type Invariants, type Subject } from '../definition/subject.ts';
+import { type AnyNode, checkInvariantResult, excusesLiars, type Invariants, type Subject } from '../definition/subject.ts';
 import { MessageFaults } from '../faults/message-faults.ts';
 import type { Plan } from '../plans/plan.ts';
 import { pinnedServer } from '../run/placement.ts';

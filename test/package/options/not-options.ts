@@ -30,6 +30,7 @@ export const notOptions: readonly Exemption[] = [
       ...['HistoryReport', 'SystemReport', 'ValidationReport', 'ReportDocument', 'JudgedScenario', 'ProtocolDefinition', 'WorkloadKind'],
       ...['Recorded', 'Observation', 'Answer', 'Silence', 'WatchedCluster', 'Words', 'JsonSchema', 'CheckContext', 'ValidationTarget'],
       ...[
+        'Requirement',
         'Destination',
         'Address',
         'Login',
@@ -49,7 +50,7 @@ export const notOptions: readonly Exemption[] = [
         `${callee} System`,
         `${callee} ProgramDefinition`,
       ]),
-      ...['Requirement', 'AlertRule'],
+      'AlertRule',
     ],
   },
   {

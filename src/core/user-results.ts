@@ -1,4 +1,7 @@
-/** Refuses a promise from a function of the user whose result is needed at once. Unnoticed, it would count as any other object. */
+/**
+ * Notices two results of a user's function that would otherwise count as a success: a promise where the result is needed at once,
+ * and an Error that is returned and not thrown.
+ */
 import { LightconeError } from './errors.ts';
 
 /** Returns `result`. `what` names the function that returned it. @throws LC_USAGE if it is a promise */
@@ -13,3 +16,13 @@ export function synchronous<T>(result: T, what: string): T {
 
 /** True for the error of `synchronous`. It is a mistake in a definition, and no violation. */
 export const isRefusedPromise = (error: unknown): boolean => error instanceof LightconeError && error.data.promise === true;
+
+/** Also true for an Error of another realm, such as one that Node.js raises in a test under Jest. */
+export const isError = (value: unknown): value is Error =>
+  typeof value === 'object' && (value instanceof Error || Object.prototype.toString.call(value) === '[object Error]');
+
+/** Returns `result`, or throws it if it is an Error. */
+export function throwIfError<T>(result: T): T {
+  if (isError(result)) throw result;
+  return result;
+}
