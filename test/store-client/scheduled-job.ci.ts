@@ -9,6 +9,7 @@ import { lacksEtcd, Scope } from './servers.ts';
 const scope = new Scope();
 afterEach(() => scope.end());
 const example = join(root, 'examples', 'scheduled-job', 'job.ts');
+const REPORT = /^report for (\S+), token \d+$/;
 
 it('the guide shows the example as it is', () => {
   expect(readFileSync(join(root, 'docs', 'guides', 'store.md'), 'utf8')).toContain(readFileSync(example, 'utf8'));
@@ -41,6 +42,20 @@ it.skipIf(lacksEtcd)('no tick runs twice while the holder changes, and SIGTERM e
     expect(await once(child, 'close')).toEqual([0, null]);
   }
   const lines = instances.flatMap(({ output }) => output().split('\n').slice(0, -1));
-  const ticks = lines.map((line) => /^report for (\S+), token \d+$/.exec(line)?.[1]);
-  expect([ticks.includes(undefined), new Set(ticks).size, await queue()]).toEqual([false, ticks.length, []]);
+  expect(lines.filter((line) => !REPORT.test(line))).toEqual([]);
+  const ticks = lines.map((line) => REPORT.exec(line)?.[1]);
+  expect(ticks).toEqual([...new Set(ticks)]);
+  expect(await queue()).toEqual([]);
+});
+
+it.skipIf(lacksEtcd)('an instance that is paused past its next tick prints only reports (needs etcd)', async () => {
+  const { endpoints } = await scope.etcd();
+  const jumpingClock = 'data:text/javascript,let now = Date.now(); Date.now = () => (now += 50);';
+  const env = { LIGHTCONE_ENDPOINTS: endpoints.join(), EVERY_MS: '20' };
+  const { child, output } = scope.spawn(process.execPath, ['--import', jumpingClock, join(root, 'tools', 'run.js'), example], env);
+  await expect.poll(output).toContain('report for');
+  child.kill('SIGTERM');
+  expect(await once(child, 'close')).toEqual([0, null]);
+  const lines = output().split('\n').slice(0, -1);
+  expect(lines.filter((line) => !REPORT.test(line))).toEqual([]);
 });
