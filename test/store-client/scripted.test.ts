@@ -5,7 +5,7 @@ import { createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { connectStore, type StoreOptions } from '../../src/api/store.ts';
+import { connectStore, type Lock, type StoreOptions } from '../../src/api/store.ts';
 import { decode, encodeFrame } from '../../src/store/etcd/index.ts';
 import { ErrorStatus, etcdErrors, type Method, methods } from '../../src/store/messages/index.ts';
 import { take } from './contract-keys.ts';
@@ -87,6 +87,30 @@ it('renewals that only a deposed leader acknowledges do not extend a lock', asyn
   const { signal } = await scope.client(endpoints).lock('job');
   await aborted(signal);
   expect(signal.reason.message).toContain('could not be renewed');
+});
+
+it('a deposed holder that reads the tick of its successor learns of the loss, and does not blame the clocks', async () => {
+  const lease = { header: header(2), ID: 7n, TTL: 600 };
+  let isDeposed = false;
+  const { endpoints } = await scripted({
+    leaseGrant: () => lease,
+    leaseRevoke: () => lease,
+    txn: () => ({ header: header(2), succeeded: true }),
+    range: ({ key }) => {
+      isDeposed ||= key === 'job.tick';
+      if (key === 'job.tick') return { header: header(2), kvs: [{ key, value: '2000 8.1' }] };
+      return { header: header(2), kvs: isDeposed ? [] : [{ key: 'job/7', create_revision: 2, lease: 7n }] };
+    },
+  });
+  const stop = new AbortController();
+  const errors: Error[] = [];
+  let outcome: unknown;
+  const work = async ({ claim }: Lock): Promise<void> => {
+    outcome = await claim(1000).catch((error) => error.code);
+    stop.abort();
+  };
+  await scope.client(endpoints).lead('job', work, { signal: stop.signal, onError: (error) => errors.push(error) });
+  expect({ outcome, errors }).toEqual({ outcome: 'LC_LEASE_LOST', errors: [] });
 });
 
 it('a renewal that is answered with less than the full time shortens the lease', async () => {
@@ -223,4 +247,24 @@ it('a renewal passes the requests that wait for a place', async () => {
   expect(reads).toBe(256);
   stop.abort();
   await waiting;
+});
+
+it('a request whose deadline passes before it waits for a place fails without a process warning', async () => {
+  const warnings: string[] = [];
+  const onWarning = ({ name }: Error): number => warnings.push(name);
+  process.on('warning', onWarning);
+  scope.defer(() => process.off('warning', onWarning));
+  const store = scope.client((await scripted({})).endpoints, { timeoutMs: 1 });
+  // The client reads the signal after it has set the deadline, so this stands in for a process that is paused there.
+  const { signal } = new AbortController();
+  Object.defineProperty(signal, 'aborted', {
+    get() {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3);
+      return false;
+    },
+  });
+  const underWay = Promise.allSettled(Array.from({ length: 256 }, () => store.get('k')));
+  await expect(store.get('k', { signal })).rejects.toMatchObject({ code: 'LC_UNAVAILABLE' });
+  await underWay;
+  expect(warnings).not.toContain('TimeoutNegativeWarning');
 });

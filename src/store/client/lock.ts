@@ -156,8 +156,11 @@ export class Contender {
           const lastTick = last === undefined ? -1 : Number(/^(\d+) /.exec(last.value ?? '')?.[1]);
           if (Number.isNaN(lastTick)) throw new LightconeError('LC_VALUE', `${quoted(key)} holds something else than a tick: delete it`);
           if (lastTick > tick && lastTick !== this.#reportedTick) {
+            // A holder that was deposed during a pause reads its successor's tick, which says nothing about the clocks.
+            await this.verify();
+            signal.throwIfAborted();
+            if (lastTick !== this.#reportedTick) queueMicrotask(() => onError(blockedClaim(key, tick, lastTick)));
             this.#reportedTick = lastTick;
-            queueMicrotask(() => onError(blockedClaim(key, tick, lastTick)));
           }
           if (lastTick >= tick) return false;
           const request = { compare: [compareOf(fence), unchangedSince(key, last)], success: [{ request_put: { key, value } }] };

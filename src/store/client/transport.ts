@@ -213,7 +213,7 @@ export class Transport {
   /** False if the deadline has passed or the request was cancelled. */
   async #awaitAdmission(deadline: number, signal: AbortSignal | undefined): Promise<boolean> {
     const waiting = childController(signal);
-    const timer = setTimeout(() => waiting.abort(DONE), deadline - performance.now());
+    const timer = setTimeout(() => waiting.abort(DONE), Math.max(0, deadline - performance.now()));
     // A client that closes ends the requests under way, and their places pass down the queue.
     const hasPlace = await this.#admission.wait(waiting.signal);
     clearTimeout(timer);
@@ -250,7 +250,7 @@ export class Transport {
     limitMs: number,
   ): Promise<Omit<Reply<Response>, 'isRepeat'> | Failure> {
     const attempt = childController(this.#closer.signal, signal);
-    const timer = setTimeout(() => attempt.abort(DONE), limitMs);
+    const timer = setTimeout(() => attempt.abort(DONE), Math.max(0, limitMs));
     let token: string | undefined;
     let sentAt: number | null = null;
     try {
