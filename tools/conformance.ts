@@ -24,15 +24,15 @@ interface Results {
 }
 
 const NAMES = [
-  'process/node-internals',
-  'modules/modules',
-  'modules/module-caches',
+  'runtime/process/node-internals',
+  'runtime/modules/modules',
+  'runtime/modules/module-caches',
   'run/simulation',
-  'process/process',
-  'process/machine',
-  'disk/files',
-  'network/http-servers',
-  'process/thread-pool',
+  'runtime/process/process',
+  'runtime/process/machine',
+  'runtime/disk/files',
+  'runtime/network/http-servers',
+  'runtime/process/thread-pool',
   'search/simulate-program',
   'search/check-program',
   'run/other-process',

@@ -62,6 +62,11 @@ export const layers: { readonly [module: string]: number } = {
   api: 10,
 };
 
+/** The top folders of a module that has layers of its own, highest first. Each imports only from those after it, types included. */
+export const FOLDER_LAYERS: { readonly [module: string]: readonly string[] } = {
+  programs: ['search', 'real', 'explanation', 'run', 'definition', 'faults', 'databases', 'traffic', 'runtime'],
+};
+
 /** Folders whose subfolders are the modules. */
 const groups: ReadonlySet<string> = new Set(['protocols', 'store']);
 

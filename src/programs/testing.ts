@@ -9,9 +9,9 @@ import { type DatabaseName, databases } from './databases/databases.ts';
 import { realEngine } from './databases/lockstep/engine.ts';
 import { NO_FILES, restoreFolder } from './databases/lockstep/folders.ts';
 import type { ProgramDefinition } from './definition/definition.ts';
-import { TRIED } from './process/node-internals.ts';
 import { inTurn, simulatedProgram } from './run/simulation.ts';
 import { drawProgramPlan } from './run/subject.ts';
+import { TRIED } from './runtime/process/node-internals.ts';
 import { type SimulateProgramOptions, simulateProgram } from './search/simulate-program.ts';
 
 /** The folder of the current test file. Files that share a process must not share paths, because modules are cached by path. */
@@ -107,6 +107,6 @@ export function installedServer(name: DatabaseName): { binary: string; args: rea
 
 // For the benchmark real-bugs, which checks definitions and runs them on real processes.
 export { databases } from './databases/databases.ts';
-export { parseBody } from './network/stubbed-host.ts';
-export { checkedOperations } from './operations/definition.ts';
-export { accepts, HOST } from './real/listening.ts';
+export { accepts, HOST } from './databases/listening.ts';
+export { checkedOperations } from './definition/operations.ts';
+export { parseBody } from './runtime/network/stubbed-host.ts';

@@ -1,7 +1,7 @@
 /** Rules for imports: a module imports only the public API of modules in lower layers. Tests may import every module. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { layerOf, moduleOf, root } from '../../tools/modules.ts';
+import { FOLDER_LAYERS, layerOf, moduleOf, root } from '../../tools/modules.ts';
 import type { Rule } from './rule.ts';
 import { importsOf, resolveImport, type SourceFile } from './source.ts';
 
@@ -30,6 +30,9 @@ const packageOf = (from: string): string =>
     .slice(0, from.startsWith('@') ? 2 : 1)
     .join('/');
 
+/** The entry of a module's own folder that holds the file, or the file itself. */
+const topFolderOf = (path: string): string => path.slice(`src/${moduleOf(path)}/`.length).split('/')[0] as string;
+
 export const importRules: readonly Rule[] = [
   {
     name: 'layer',
@@ -41,6 +44,22 @@ export const importRules: readonly Rule[] = [
         if (other === null || other === file.module) continue;
         if (layerOf(other) >= layerOf(file.module))
           complain(at, `${file.module} (layer ${layerOf(file.module)}) imports ${other} (layer ${layerOf(other)})`);
+      }
+    },
+  },
+  {
+    name: 'folder-layer',
+    instead: 'import only from lower folders (FOLDER_LAYERS in tools/modules.ts); move the idea to the folder where it belongs',
+    check(file, complain) {
+      const layers = FOLDER_LAYERS[file.module ?? ''];
+      if (layers === undefined || file.kind !== 'source') return;
+      const folder = topFolderOf(file.path);
+      if (!layers.includes(folder)) return complain(0, `${folder} has no layer`);
+      for (const { from, at } of importsOf(file)) {
+        const path = resolveImport(file, from);
+        if (path === null || moduleOf(path) !== file.module) continue;
+        const other = topFolderOf(path);
+        if (layers.indexOf(other) < layers.indexOf(folder)) complain(at, `${folder} imports ${other}`);
       }
     },
   },

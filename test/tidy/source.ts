@@ -116,14 +116,14 @@ export function importsOf(file: SourceFile): Import[] {
   walk(file.tree, (node) => {
     const source = node.source;
     if (!isTree(source) || typeof source.value !== 'string') return;
-    if (!/^(Import|ExportNamed|ExportAll)(Declaration|Expression)$/.test(node.type)) return;
+    if (!/^(Import|ExportNamed|ExportAll)(Declaration|Expression)$|^TSImportType$/.test(node.type)) return;
     found.push({ from: source.value, typeOnly: isTypeOnly(node), at: node.start });
   });
   return found;
 }
 
 function isTypeOnly(node: Tree): boolean {
-  if (node.importKind === 'type' || node.exportKind === 'type') return true;
+  if (node.type === 'TSImportType' || node.importKind === 'type' || node.exportKind === 'type') return true;
   const specifiers = node.specifiers;
   if (!Array.isArray(specifiers) || specifiers.length === 0) return false;
   return specifiers.every((item: Tree) => item.importKind === 'type' || item.exportKind === 'type');

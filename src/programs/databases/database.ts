@@ -1,10 +1,10 @@
 /** All that the module knows of one kind of database. Each has a folder here, and a line in the table of `databases.ts`. */
 import type { Requirement, StartContext } from '../../systems/index.ts';
-import type { SqlFile } from '../definition/migrations.ts';
-import type { RequestReader } from '../faults/requests.ts';
+import type { RequestReader } from '../traffic/requests.ts';
 import type { Engine } from './engine.ts';
 import type { RealServer } from './lockstep/real-server.ts';
 import type { ServerKind } from './lockstep/servers.ts';
+import type { SqlFile } from './migrations.ts';
 import type { Replication } from './replication.ts';
 
 /** How long a database has to start. */

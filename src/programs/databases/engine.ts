@@ -1,5 +1,5 @@
 /** What answers as a program's database: the real server (`lockstep`), or a stand-in (`NAME/stand-in`). */
-import type { Life } from '../process/life.ts';
+import type { Life } from '../runtime/process/life.ts';
 import type { FileTree } from './lockstep/folders.ts';
 
 /** Puts a database back to the state in which this was taken. */

@@ -1,7 +1,7 @@
 /** The clients with which `setup` and `sql` reach a database. */
 import { createRequire } from 'node:module';
 import { LightconeError } from '../../core/index.ts';
-import { outside } from '../process/life.ts';
+import { outside } from '../runtime/process/life.ts';
 
 /** Throws LC_ENVIRONMENT. */
 export function libraryPath(specifier: string): string {

@@ -2,9 +2,9 @@
 
 import { inspect } from 'node:util';
 import { type AddedField, LightconeError, type OptionFields } from '../../core/index.ts';
-import { hostOf } from '../network/tcp-handle.ts';
-import { checkFieldsInRun } from '../process/check-fields.ts';
-import { current, type Life, stopRun } from '../process/life.ts';
+import { hostOf } from '../runtime/network/tcp-handle.ts';
+import { checkFieldsInRun } from '../runtime/process/check-fields.ts';
+import { current, type Life, stopRun } from '../runtime/process/life.ts';
 import type { ProgramDatabases } from './addresses.ts';
 import type { SqlSession } from './database.ts';
 import { databases, sqlDatabases } from './databases.ts';

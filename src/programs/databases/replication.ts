@@ -1,5 +1,5 @@
 /** What a cluster needs to know of the replication of one kind of database. */
-import type { Decoder, Exchange } from '../explanation/exchange.ts';
+import type { Decoder, Exchange } from '../traffic/exchange.ts';
 import type { ServerNode } from './lockstep/server-node.ts';
 
 export interface MemberSetup {

@@ -1,5 +1,5 @@
 /** What a statement of SQL is, as far as faults are aimed at it. */
-import { type RequestKind, type ServiceRequest, shortened, withoutValues } from '../faults/requests.ts';
+import { type RequestKind, type ServiceRequest, shortened, withoutValues } from '../traffic/requests.ts';
 
 /** More of a statement is not read. */
 export const LONGEST_SQL = 4000;

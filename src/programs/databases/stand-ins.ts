@@ -1,8 +1,8 @@
 /** Helpers of the stand-ins, which answer where a real server cannot run. They are frozen, because saved runs depend on their answers. */
 import type { Socket } from 'node:net';
-import { addressOf } from '../network/host.ts';
-import { hostOf } from '../network/tcp-handle.ts';
-import { current, type Life, refuse } from '../process/life.ts';
+import { addressOf } from '../runtime/network/host.ts';
+import { hostOf } from '../runtime/network/tcp-handle.ts';
+import { current, type Life, refuse } from '../runtime/process/life.ts';
 
 /** The node at the other end of a connection. */
 function nodeBehind({ remoteAddress }: Socket): string {

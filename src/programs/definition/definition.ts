@@ -7,13 +7,11 @@ import type { FieldTable, OptionFields } from '../../core/index.ts';
 import type { FaultKind } from '../../scenario/index.ts';
 import type { DatabaseAddresses } from '../databases/addresses.ts';
 import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from '../databases/databases.ts';
-import { checkServers, type ServersDefinition } from '../databases/server-options.ts';
-import { checkedFaults, defaultKeyValueFaults, isGeneralFault, type ProgramFault } from '../faults/kinds.ts';
-import type { HostStub } from '../network/stubbed-host.ts';
-import type { OperationsDefinition } from '../operations/definition.ts';
-import { type ClusterLayout, checkedClusters, hostNamesOf, type ReplicasDefinition } from '../replicas/layout.ts';
+import { type ClusterLayout, hostNamesOf, type ReplicasDefinition } from '../databases/replicas/layout.ts';
+import type { ServersDefinition } from '../databases/server-options.ts';
+import { defaultKeyValueFaults, isGeneralFault, type ProgramFault } from '../faults/kinds.ts';
+import type { CheckedHost, HostStub } from '../runtime/network/stubbed-host.ts';
 import {
-  type CheckedHost,
   checkDefinitionFields,
   checkedHosts,
   checkedInstances,
@@ -22,6 +20,10 @@ import {
   type NamedService,
   refuseDefinition as refuse,
 } from './deployment.ts';
+import { checkedFaults } from './faults.ts';
+import type { OperationsDefinition } from './operations.ts';
+import { checkedClusters } from './replicas.ts';
+import { checkServers } from './servers.ts';
 import { checkedSetup, type Setup } from './setup.ts';
 import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 

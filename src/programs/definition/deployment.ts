@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type FieldTable, findFieldMistake, LightconeError, type OptionFields } from '../../core/index.ts';
-import type { HostStub } from '../network/stubbed-host.ts';
+import type { CheckedHost, HostStub } from '../runtime/network/stubbed-host.ts';
 import type { ServiceDefinition } from './definition.ts';
 import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
@@ -26,17 +26,6 @@ export interface Instance {
   /** The definition names its port. A service with the default one may be a worker. */
   readonly mustListen?: boolean;
   readonly env: ServiceDefinition['env'];
-}
-
-export interface CheckedHost {
-  /** As the definition has it. */
-  readonly key: string;
-  /** The name of its node. */
-  readonly name: string;
-  readonly origin: string;
-  readonly hostname: string;
-  readonly port: number;
-  readonly stub: HostStub;
 }
 
 export const PORT = 8080;

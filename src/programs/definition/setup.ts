@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
 import { type DatabaseName, sqlDatabases } from '../databases/databases.ts';
-import { migrationsIn, readSqlFile, type SqlFile } from './migrations.ts';
+import { migrationsIn, readSqlFile, type SqlFile } from '../databases/migrations.ts';
 
 export type Setup<Addresses> =
   | { readonly kind: 'sql'; readonly files: readonly SqlFile[] }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { sourceMapOf } from '../modules/typescript-project.ts';
+import { sourceMapOf } from '../runtime/modules/typescript-project.ts';
 import type { Origin } from './origins.ts';
 
 interface Frame {

@@ -4,8 +4,9 @@ import { afterAll, assert, describe, expect, it } from 'vitest';
 import { type Explanation, explanationLines } from '../../report/index.ts';
 import type { Fault } from '../../scenario/index.ts';
 import { type Plan, simulate } from '../../simulation/index.ts';
-import type { OperationContext } from '../operations/definition.ts';
-import { inTurn, searchedProgram } from '../run/simulation.ts';
+import type { OperationContext } from '../definition/operations.ts';
+import { inTurn } from '../run/simulation.ts';
+import { searchedProgram } from '../search/searched-program.ts';
 import { createFolder, folder } from '../testing.ts';
 import { explainRun } from './explain-run.ts';
 

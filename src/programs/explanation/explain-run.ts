@@ -2,6 +2,7 @@
  * Runs a failing plan once more, with everything recorded: its trace, its statements and who sent them. The search never pays for
  * this. The run has to have the hash of the saved one; if the recording disturbed it, it is repeated without callers.
  */
+
 import type { NodeId } from '../../core/index.ts';
 import type { Explanation, TraceDetails } from '../../report/index.ts';
 import {
@@ -17,14 +18,14 @@ import {
   simulate,
 } from '../../simulation/index.ts';
 import type { TraceRecord } from '../../trace/index.ts';
-import type { Segment } from '../network/segment.ts';
-import { LOSE_ANSWER } from '../network/stubbed-host.ts';
-import { citedOperationsOf } from '../replicas/cited-operations.ts';
+import { LOSE_ANSWER } from '../faults/incident.ts';
+import { TAP, type Tap, type TappingObserver } from '../run/tap.ts';
+import type { Segment } from '../runtime/network/segment.ts';
+import { oneLine } from '../traffic/exchange.ts';
 import { CallSites } from './call-sites.ts';
-import { oneLine } from './exchange.ts';
+import { citedOperationsOf } from './cited-operations.ts';
 import { explanationOf, type FaultMoment } from './explanation.ts';
 import { type Connection, type Sent, Traffic } from './traffic.ts';
-import { wiretap } from './wiretap.ts';
 
 type Record = TraceRecord & TraceDetails;
 type Message = Parameters<Observer['delivered']>;
@@ -46,7 +47,7 @@ const PROGRESS_MESSAGES = 200;
 const LONGEST_MESSAGE = 200;
 
 /** A recorder that also tells the traffic when statements arrive, and names them in the trace. */
-class TrafficRecorder extends Recorder {
+class TrafficRecorder extends Recorder implements TappingObserver {
   readonly traffic: Traffic;
   /** The rows of the history that the violation names. */
   citedRows: readonly number[] = [];
@@ -70,6 +71,10 @@ class TrafficRecorder extends Recorder {
       isFromCheck: () => this.#sender === checker,
       nowUs: () => this.#clock.now,
     });
+  }
+
+  get [TAP](): Tap {
+    return this.traffic;
   }
 
   override begin(world: Parameters<Recorder['begin']>[0]): void {
@@ -136,13 +141,7 @@ function record(subject: Subject, plan: Plan, { maxSteps, onProgress }: ExplainO
   const observer = new TrafficRecorder(subject, plan, records, onProgress);
   const { traffic } = observer;
   const run = (): JudgedRun => simulate(subject, plan, { observer, ...(maxSteps !== undefined && { maxSteps }) });
-  let result: JudgedRun;
-  wiretap.current = traffic;
-  try {
-    result = withCallers ? traffic.origins.watch(run) : run();
-  } finally {
-    wiretap.current = null;
-  }
+  const result = withCallers ? traffic.origins.watch(run) : run();
   const hasEnded = result.violation?.invariant === 'program-ended';
   const faults = faultsIn(records, namesOf(plan));
   const cited = citedOperationsOf(result.history, observer.citedRows);

@@ -1,9 +1,9 @@
 /** Makes the explanation of a failure from the traffic of its run. It states what happened, and names no cause. */
 
 import type { ExplainedActor, ExplainedStep, Explanation } from '../../report/index.ts';
-import { type CitedOperation, citationOf } from '../replicas/cited-operations.ts';
+import { oneLine } from '../traffic/exchange.ts';
 import type { CallSites } from './call-sites.ts';
-import { oneLine } from './exchange.ts';
+import { type CitedOperation, citationOf } from './cited-operations.ts';
 import { groupBy } from './group-by.ts';
 import { type KnowledgeGap, knowledgeGapsOf } from './knowledge-gaps.ts';
 import { type Conflict, conflictsOf, type Race, racesOf } from './races.ts';

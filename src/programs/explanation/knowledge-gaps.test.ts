@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import type { Explanation } from '../../report/index.ts';
-import type { CitedOperation } from '../replicas/cited-operations.ts';
-import type { AcknowledgedWrite, StaleRead } from '../replicas/ledger.ts';
+import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
+import { wholeAccess } from '../traffic/exchange.ts';
 import { CallSites } from './call-sites.ts';
-import { wholeAccess } from './exchange.ts';
+import type { CitedOperation } from './cited-operations.ts';
 import { explanationOf, type FailedRun } from './explanation.ts';
 import type { Actor, Sent } from './traffic.ts';
 

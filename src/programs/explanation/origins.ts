@@ -4,7 +4,7 @@
  * a statement even where a pool or a queue wrote it to the socket on behalf of somebody else.
  */
 import { createHook, executionAsyncId } from 'node:async_hooks';
-import { isSimulating } from '../process/life.ts';
+import { isSimulating } from '../runtime/process/life.ts';
 
 export interface Origin<Request> {
   readonly request: Request | null;

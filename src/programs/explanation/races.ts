@@ -3,8 +3,9 @@
  * first (a cycle of length two in the precedence graph; Bernstein, Hadzilacos and Goodman 1987, 2.3). That shows a race, and not
  * that it is the cause. Longer cycles, and races within one request or one background process, are not found.
  */
+
+import { type Overlap, overlapOf } from '../traffic/overlap.ts';
 import { groupBy } from './group-by.ts';
-import { type Overlap, overlapOf } from './overlap.ts';
 import type { Statement } from './statements.ts';
 import type { Actor } from './traffic.ts';
 

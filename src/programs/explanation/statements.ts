@@ -1,8 +1,8 @@
 /** The exchanges of a run, each with the actor that it belongs to and with the times at which its reads and writes count. */
 
-import { Session } from '../replicas/session.ts';
+import { Session } from '../databases/replicas/session.ts';
+import type { Access, Exchange } from '../traffic/exchange.ts';
 import type { CallSites } from './call-sites.ts';
-import type { Access, Exchange } from './exchange.ts';
 import { groupBy } from './group-by.ts';
 import type { Origin } from './origins.ts';
 import type { Actor, Connection, Sent } from './traffic.ts';

@@ -1,23 +1,24 @@
 /** Collects what the services of one run send to databases and over HTTP: each exchange with its connection, request and origin. */
+
 import type { NodeId } from '../../core/index.ts';
 import { MongodbDecoder } from '../databases/mongodb/decoder.ts';
 import { MONGODB_PORT } from '../databases/mongodb/in-words.ts';
 import { MysqlDecoder } from '../databases/mysql/decoder.ts';
 import { MYSQL_PORT } from '../databases/mysql/in-words.ts';
+import { PostgresDecoder } from '../databases/postgres/decoder.ts';
 import { POSTGRES_PORT } from '../databases/postgres/in-words.ts';
+import { RedisDecoder } from '../databases/redis/decoder.ts';
 import { REDIS_PORT, SENTINEL_PORT } from '../databases/redis/in-words.ts';
-import { addressOf } from '../network/host.ts';
-import type { Segment } from '../network/segment.ts';
-import { hostOf } from '../network/tcp-handle.ts';
-import { current, type Life } from '../process/life.ts';
-import type { Failover } from '../replicas/cluster.ts';
-import type { AcknowledgedWrite, StaleRead } from '../replicas/ledger.ts';
-import type { Decoder, Exchange } from './exchange.ts';
-import { HttpDecoder } from './http-decoder.ts';
+import type { Failover } from '../databases/replicas/cluster.ts';
+import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
+import type { Tap } from '../run/tap.ts';
+import { addressOf } from '../runtime/network/host.ts';
+import type { Segment } from '../runtime/network/segment.ts';
+import { hostOf } from '../runtime/network/tcp-handle.ts';
+import { current, type Life } from '../runtime/process/life.ts';
+import type { Decoder, Exchange } from '../traffic/exchange.ts';
+import { HttpDecoder } from '../traffic/http-decoder.ts';
 import { type Origin, Origins } from './origins.ts';
-import { PostgresDecoder } from './postgres-decoder.ts';
-import { RedisDecoder } from './redis-decoder.ts';
-import type { Wiretap } from './wiretap.ts';
 
 /** A request that a service got, or the rest of what one process does. */
 export interface Actor {
@@ -126,7 +127,7 @@ function findWaiters(ended: readonly Sent[], settled: readonly Origin<Actor>[]):
   for (const [i, sent] of ended.entries()) sent.waiter ??= older.at(i - ended.length) ?? null;
 }
 
-export class Traffic implements Wiretap {
+export class Traffic implements Tap {
   readonly origins = new Origins<Actor>();
   readonly sent: Sent[] = [];
   readonly requests: Actor[] = [];
@@ -244,7 +245,7 @@ export class Traffic implements Wiretap {
     this.origins.arrive(accepted.actor, () => undefined);
   }
 
-  uncaught(life: Parameters<Wiretap['uncaught']>[0], error: unknown): void {
+  uncaught(life: Parameters<Tap['uncaught']>[0], error: unknown): void {
     if (life.listener !== null || life.ended !== null) return;
     const [message, stack] = error instanceof Error ? [`${error.name}: ${error.message}`, String(error.stack)] : [String(error), ''];
     this.crashes.push({ node: life.name, atUs: this.#around.nowUs(), message, stack });

@@ -3,9 +3,9 @@ import { createRequire } from 'node:module';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parseReplay, simulate } from '../../simulation/index.ts';
 import { type CheckContext, inTurn, type OperationContext, searchedProgram, searchProgram, smallFailure } from '../index.ts';
+import { incident, runScript, serving, writeService } from '../testing/scripts.ts';
 import { createFolder, folder } from '../testing.ts';
 import type { Effect, Moment } from './incident.ts';
-import { incident, runScript, serving, writeService } from './testing.ts';
 
 afterAll(createFolder());
 

@@ -1,9 +1,8 @@
 /** Draws single faults for the services of a program, without their times. */
 import type { Random } from '../../core/index.ts';
 import type { FaultAction, FaultKind } from '../../scenario/index.ts';
-import { LOSE_ANSWER } from '../network/stubbed-host.ts';
-import type { ClusterLayout } from '../replicas/layout.ts';
-import { type Effect, effects, kindOfEffect } from './incident.ts';
+import type { ClusterLayout } from '../databases/replicas/layout.ts';
+import { type Effect, effects, kindOfEffect, LOSE_ANSWER } from './incident.ts';
 import { isGeneralFault, type ProgramFault } from './kinds.ts';
 import { drawReplicaFault, isReplicaFault } from './replica-faults.ts';
 

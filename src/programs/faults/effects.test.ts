@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Fault } from '../../scenario/index.ts';
 import { type CheckContext, type OperationContext, searchedProgram, searchProgram, simulateProgram, smallFailure } from '../index.ts';
+import { incident, runScript, serving, writeService } from '../testing/scripts.ts';
 import { createFolder, folder } from '../testing.ts';
 import type { Effect, Moment } from './incident.ts';
-import { incident, runScript, serving, writeService } from './testing.ts';
 
 afterAll(createFolder());
 

@@ -1,16 +1,16 @@
 /** Carries out incidents: on connections, on the processes of services, and on databases. */
+
 import { type NodeId, Random } from '../../core/index.ts';
 import type { FaultAction } from '../../scenario/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
 import { serverNodeOf } from '../databases/lockstep/server-node.ts';
-import { addressOf } from '../network/host.ts';
-import { hostOf } from '../network/tcp-handle.ts';
-import type { Life } from '../process/life.ts';
-import type { FailoverRequest } from '../replicas/failover-steps.ts';
-import { holdStream, pauseReplay } from '../replicas/lag.ts';
-import type { ReplicaSet } from '../replicas/replica-set.ts';
-import type { RunOfProgram } from '../run/run-of-program.ts';
-import type { Supervisor } from '../run/supervisor.ts';
+import type { FailoverRequest } from '../databases/replicas/failover-steps.ts';
+import { holdStream, pauseReplay } from '../databases/replicas/lag.ts';
+import type { ReplicaSet } from '../databases/replicas/replica-set.ts';
+import { addressOf } from '../runtime/network/host.ts';
+import { hostOf } from '../runtime/network/tcp-handle.ts';
+import type { Life } from '../runtime/process/life.ts';
+import type { Deployment, Supervision } from './deployment.ts';
 import type { Effect, Incident, Moment } from './incident.ts';
 import type { Middlebox, Route } from './middlebox.ts';
 import { failoverRequestOf } from './replica-faults.ts';
@@ -31,9 +31,9 @@ export interface Target {
 }
 
 export interface EffectsParts {
-  readonly run: RunOfProgram;
+  readonly run: Deployment;
   readonly controls: FaultControls;
-  readonly supervisor: Supervisor;
+  readonly supervisor: Supervision;
   readonly running: ReadonlyMap<NodeId, Running>;
   readonly seed: number;
 }
@@ -48,9 +48,9 @@ const MOST_FAILED_CONNECTIONS = 2000;
 const durationOf = ({ forMs }: Incident): string => (forMs === undefined ? '' : ` for ${forMs} ms`);
 
 export class Effects {
-  readonly #run: RunOfProgram;
+  readonly #run: Deployment;
   readonly #controls: FaultControls;
-  readonly #supervisor: Supervisor;
+  readonly #supervisor: Supervision;
   readonly #running: ReadonlyMap<NodeId, Running>;
   readonly #seed: number;
   /** Each ends an effect that lasts. */

@@ -1,5 +1,5 @@
 /** Which faults took effect at which kinds of place. Runs count that among their goals, so that seeds and threads add up. */
-import { isReplicaGoal, type ReplicaCoverage, replicaCoverageOf } from '../replicas/coverage.ts';
+import { isReplicaGoal, type ReplicaCoverage, replicaCoverageOf } from '../databases/replicas/coverage.ts';
 
 const EFFECT = 'fault ';
 const PLACE = 'place ';

@@ -3,8 +3,8 @@
  * time, or, if it is aimed, at the next matching request from then on. So it keeps its place while a failing run is shrunk.
  */
 import type { Fault } from '../../scenario/index.ts';
+import { type RequestKind, requestKinds } from '../traffic/requests.ts';
 import type { ProgramFault } from './kinds.ts';
-import { type RequestKind, requestKinds } from './requests.ts';
 
 /** The effects of incidents, each with the kind of fault under which a program asks for it. */
 export const kindOfEffect = {
@@ -33,6 +33,9 @@ export const kindOfEffect = {
   switchover: 'switchover',
   'split-brain': 'split-brain',
 } as const satisfies { readonly [effect: string]: ProgramFault };
+
+/** The name of the fault `action` that loses the next answer of a host. */
+export const LOSE_ANSWER = 'lose-answer';
 
 export type Effect = keyof typeof kindOfEffect;
 

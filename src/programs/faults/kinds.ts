@@ -1,6 +1,5 @@
 /** The kinds of fault that a program can ask for. */
 import type { FaultKind } from '../../scenario/index.ts';
-import { refuseDefinition } from '../definition/deployment.ts';
 import { replicaFaults } from './replica-faults.ts';
 
 /** The faults of links, processes and disks that programs support. */
@@ -48,10 +47,3 @@ export const defaultKeyValueFaults = defaultFaults.filter((kind) => !['delay', '
 
 /** Whether the simulator itself carries the fault out, on any node. */
 export const isGeneralFault = (kind: string): kind is FaultKind => programFaults.includes(kind as FaultKind);
-
-export function checkedFaults(faults: unknown, source: string): readonly ProgramFault[] {
-  if (!Array.isArray(faults)) return refuseDefinition(source, '`faults` must be a list');
-  const strange = faults.findIndex((fault) => !allProgramFaults.includes(fault));
-  if (strange < 0) return faults;
-  return refuseDefinition(source, `\`faults\` does not know ${JSON.stringify(faults[strange])}; there are: ${allProgramFaults.join(', ')}`);
-}

@@ -4,12 +4,12 @@
  */
 import type { NodeId } from '../../core/index.ts';
 import { databaseAtPort } from '../databases/databases.ts';
-import type { Host } from '../network/host.ts';
-import { answerTo, answerToStranger } from '../network/kernel.ts';
-import type { Segment } from '../network/segment.ts';
-import type { Life } from '../process/life.ts';
+import type { Host } from '../runtime/network/host.ts';
+import { answerTo, answerToStranger } from '../runtime/network/kernel.ts';
+import type { Segment } from '../runtime/network/segment.ts';
+import type { Life } from '../runtime/process/life.ts';
+import { httpRequests, type RequestReader, type ServiceRequest } from '../traffic/requests.ts';
 import type { Moment } from './incident.ts';
-import { httpRequests, type RequestReader, type ServiceRequest } from './requests.ts';
 
 export interface Passage {
   readonly route: Route;

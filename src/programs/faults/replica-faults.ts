@@ -3,8 +3,8 @@ import type { Random } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
 import { ELECTION_TIMEOUT_MS } from '../databases/mongodb/agent.ts';
 import { DOWN_AFTER_MS } from '../databases/redis/sentinel.ts';
-import type { FailoverRequest } from '../replicas/failover-steps.ts';
-import { type ClusterLayout, orchestratorOf } from '../replicas/layout.ts';
+import type { FailoverRequest } from '../databases/replicas/failover-steps.ts';
+import { type ClusterLayout, orchestratorOf } from '../databases/replicas/layout.ts';
 import { asFault, type Incident, type IncidentOptions } from './incident.ts';
 import type { Place } from './survey.ts';
 

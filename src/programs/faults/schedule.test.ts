@@ -2,10 +2,10 @@ import { expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
 import { faultInWords } from '../../report/index.ts';
 import type { Fault } from '../../scenario/index.ts';
+import type { RequestKind } from '../traffic/requests.ts';
 import { isIncident, kindOfEffect } from './incident.ts';
 import { allProgramFaults, defaultFaults, type ProgramFault } from './kinds.ts';
 import { isReplicaFault } from './replica-faults.ts';
-import type { RequestKind } from './requests.ts';
 import { drawSchedule } from './schedule.ts';
 
 type Kinds = readonly ProgramFault[];

@@ -5,7 +5,7 @@
  */
 import type { Random } from '../../core/index.ts';
 import type { Fault } from '../../scenario/index.ts';
-import type { ClusterLayout } from '../replicas/layout.ts';
+import type { ClusterLayout } from '../databases/replicas/layout.ts';
 import { drawFault, drawIncidentMs, type FaultTargets, isPossible, OUTAGES_MS } from './drawn-faults.ts';
 import { asFault, type Effect, type IncidentOptions, isIncident, kindOfEffect, type Moment } from './incident.ts';
 import type { ProgramFault } from './kinds.ts';

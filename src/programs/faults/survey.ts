@@ -1,6 +1,7 @@
 /** The places at which faults can be aimed: the different requests that the services send in an undisturbed run. */
+
+import { requestKinds, type ServiceRequest } from '../traffic/requests.ts';
 import type { Passage } from './middlebox.ts';
-import { requestKinds, type ServiceRequest } from './requests.ts';
 
 export interface Place {
   readonly key: string;

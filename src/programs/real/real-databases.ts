@@ -7,9 +7,9 @@ import type { StartContext } from '../../systems/index.ts';
 import { addressIn, type DatabaseAddress } from '../databases/addresses.ts';
 import type { RealDatabase } from '../databases/database.ts';
 import { type DatabaseName, databases, sqlTargetOf } from '../databases/databases.ts';
+import { HOST } from '../databases/listening.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
-import { HOST } from './listening.ts';
 
 const SETUP_MS = 600_000;
 

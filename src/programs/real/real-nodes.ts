@@ -18,10 +18,10 @@ import type {
   SystemClient,
 } from '../../systems/index.ts';
 import { databaseVariables } from '../databases/addresses.ts';
+import { accepts, HOST, listens } from '../databases/listening.ts';
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from '../definition/definition.ts';
 import { PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { carriedOut, noteRequests } from '../run/operation.ts';
-import { accepts, HOST, listens } from './listening.ts';
 import { realTimeOf, setUpDatabases, startDatabases } from './real-databases.ts';
 
 const STOP_MS = 1000;

@@ -1,42 +1,60 @@
-/** The errors that simulated processes print. Nobody sees them, but where their clients get nowhere, they say why. */
-import { adviceForPort, describeFailedConnections, missesKnownServer } from '../network/failed-connections.ts';
-
-let last: string | null = null;
+/**
+ * The errors that the simulated processes of one run print, and their connections that found nobody listening. Nobody sees them, but
+ * where their clients get nowhere, they say why.
+ */
+import { latestDenials } from '../runtime/container/denials.ts';
+import type { Diagnostics, Life } from '../runtime/process/life.ts';
+import { adviceForPort, withAdvice } from './advice.ts';
 
 const MENTIONS_ERROR = /\berr(or)?\b|exception|\bfail(ed|ure)\b|ECONN/i;
 const LONGEST_COMPLAINT = 500;
+const MOST_NAMED = 3;
 
-/** Loggers print errors to the standard output, too. */
-export function notePrinted(text: string, isError: boolean): void {
-  if (isError || MENTIONS_ERROR.test(text)) last = text;
-}
+export class Complaints implements Diagnostics {
+  readonly adviceForPort = adviceForPort;
+  #last: string | null = null;
+  /** By destination. */
+  readonly #failures = new Map<string, { readonly node: string; readonly advice: string | undefined }>();
 
-const ADVICE: readonly (readonly [RegExp, string])[] = [
-  [
-    /ECONNREFUSED (127\.0\.0\.1|::1):(5432|6379)/,
-    'A database is not on localhost here: read DATABASE_URL or REDIS_URL, or give the service its address with `env`',
-  ],
-  [/does not support SSL/, 'The simulated PostgreSQL has no TLS: turn `ssl` off by a variable in `env`'],
-];
+  /** Loggers print errors to the standard output, too. */
+  notePrinted(text: string, isError: boolean): void {
+    if (isError || MENTIONS_ERROR.test(text)) this.#last = text;
+  }
 
-/** The first line of an error's text, and the way out if it is a common mistake in a program's set-up. */
-export function withAdvice(text: string): string {
-  const [line = ''] = text.split('\n', 1);
-  const refusedPort = Number(/ECONNREFUSED (?:127\.0\.0\.1|::1):(\d+)/.exec(text)?.[1]);
-  const advice = ADVICE.find(([pattern]) => pattern.test(text))?.[1] ?? adviceForPort(refusedPort);
-  return line + (advice === undefined ? '' : `. ${advice}`);
-}
+  noteFailedConnection(life: Life, destination: number | string): void {
+    const isPort = typeof destination === 'number';
+    const name = isPort ? `localhost:${destination}` : `the Unix socket ${destination}`;
+    if (life.main !== null && !this.#failures.has(name))
+      this.#failures.set(name, { node: life.name, advice: isPort ? adviceForPort(destination) : undefined });
+  }
 
-/** For a service that never came up. */
-export function whyNotListening({ name, port }: { readonly name: string; readonly port: number | null }): string {
-  const failed = describeFailedConnections();
-  const hint = missesKnownServer() ? '' : ' (process.env.PORT); set `port` if it uses another';
-  return `${name} does not listen on port ${port}${hint}${failed === null ? '' : `. ${failed}`}`;
-}
+  /** The last error that a process printed. Null: there was none. */
+  get last(): string | null {
+    return this.#last === null ? null : withAdvice(this.#last.slice(0, LONGEST_COMPLAINT));
+  }
 
-/** Returns the last one, and forgets it. Null: there was none. */
-export function takeComplaint(): string | null {
-  const text = last;
-  last = null;
-  return text === null ? null : withAdvice(text.slice(0, LONGEST_COMPLAINT));
+  /** Whether a service looked for a well-known server, without which it can hardly work. */
+  missesKnownServer(): boolean {
+    return [...this.#failures.values()].some(({ advice }) => advice !== undefined);
+  }
+
+  /** Sentences about what the services could not reach, or null if there is nothing. */
+  describeFailedConnections(): string | null {
+    const local = [...this.#failures]
+      .filter(([, { advice }]) => advice !== undefined || !this.missesKnownServer())
+      .map(
+        ([name, { node, advice }]) =>
+          `${node} could not connect to ${name}${advice === undefined ? ', where nothing listens' : `. ${advice}`}`,
+      );
+    const outside = latestDenials().map(({ what, instead }) => `A service could not use ${what}: ${instead}`);
+    const all = [...local, ...outside].slice(0, MOST_NAMED);
+    return all.length === 0 ? null : all.join('. ');
+  }
+
+  /** For a service that never came up. */
+  whyNotListening({ name, port }: { readonly name: string; readonly port: number | null }): string {
+    const failed = this.describeFailedConnections();
+    const hint = this.missesKnownServer() ? '' : ' (process.env.PORT); set `port` if it uses another';
+    return `${name} does not listen on port ${port}${hint}${failed === null ? '' : `. ${failed}`}`;
+  }
 }

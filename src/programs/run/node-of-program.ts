@@ -2,6 +2,7 @@
  * A program as a node of the simulated world. The step contract is synchronous, and so is this: whatever an input sets
  * off in JavaScript runs out within `step`.
  */
+
 import {
   type Effects,
   type Input,
@@ -13,14 +14,16 @@ import {
   type Token,
 } from '../../core/index.ts';
 import type { Printed } from '../../simulation/index.ts';
-import { diskOf } from '../disk/disks.ts';
-import { mount } from '../disk/file-system.ts';
 import type { Middlebox, Wiring } from '../faults/middlebox.ts';
-import { Host, type HostOptions } from '../network/host.ts';
-import { type Addressed, answerToStranger } from '../network/kernel.ts';
-import type { Segment } from '../network/segment.ts';
-import { placeOn } from '../network/tcp-handle.ts';
-import { Life, type Listener, outside, refusal } from '../process/life.ts';
+import { diskOf } from '../runtime/disk/disks.ts';
+import { mount } from '../runtime/disk/file-system.ts';
+import { Host, type HostOptions } from '../runtime/network/host.ts';
+import { type Addressed, answerToStranger } from '../runtime/network/kernel.ts';
+import type { Segment } from '../runtime/network/segment.ts';
+import { placeOn } from '../runtime/network/tcp-handle.ts';
+import { type Diagnostics, Life, type Listener, outside, refusal } from '../runtime/process/life.ts';
+import type { Wiretap } from '../runtime/process/wiretap.ts';
+import { Complaints } from './complaints.ts';
 
 type Out = Effects<Segment, null, Printed>;
 
@@ -31,6 +34,8 @@ export interface Program extends HostOptions {
   /** Nodes by their names. */
   readonly names: ReadonlyMap<string, NodeId>;
   readonly listener?: Listener;
+  readonly diagnostics?: Diagnostics;
+  readonly wiretap?: Wiretap | null;
   /** Gives it other random numbers than a node with its id has in this seed. */
   readonly salt?: number;
   /** What the process does first. */
@@ -86,9 +91,11 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
   }
 
   #begin(now: number, out: Out): Life {
-    const { id, name, env, names, listener, salt = 0 } = this.#program;
+    const { id, name, env, names, listener, diagnostics = new Complaints(), wiretap = null, salt = 0 } = this.#program;
     const life = new Life(name, env, (out.choose(2 ** 32) + salt) % 2 ** 32, now, listener);
     this.#life = life;
+    life.diagnostics = diagnostics;
+    life.wiretap = wiretap;
     // `process.exit` only throws here, so code may run on after it.
     life.isSupervised = this.#program.ended !== undefined;
     life.onEnded = () => outside(() => diskOf(id).close());

@@ -1,19 +1,23 @@
 /** What the nodes of a program share during one run, and what outlives their processes: names, kernels, stubbed hosts, start-up. */
+
 import { LightconeError, type NodeId, synchronous } from '../../core/index.ts';
+import { databaseNodesOf, nodesOf } from '../databases/replicas/layout.ts';
+import { ReplicaSets } from '../databases/replicas/replica-sets.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
-import type { Production } from '../faults/production.ts';
-import { Kernel } from '../network/kernel.ts';
-import { type HostRequest, StubbedHost } from '../network/stubbed-host.ts';
-import { hostOf } from '../network/tcp-handle.ts';
-import { doubtfulExit, type Ending, failedExit } from '../process/endings.ts';
-import { type Life, stopRun } from '../process/life.ts';
-import { raiseAsUncaught } from '../process/process.ts';
-import { databaseNodesOf, nodesOf } from '../replicas/layout.ts';
-import { ReplicaSets } from '../replicas/replica-sets.ts';
-import { whyNotListening, withAdvice } from './complaints.ts';
+import type { Deployment } from '../faults/deployment.ts';
+import { Kernel } from '../runtime/network/kernel.ts';
+import { type HostRequest, StubbedHost } from '../runtime/network/stubbed-host.ts';
+import { hostOf } from '../runtime/network/tcp-handle.ts';
+import { type Life, stopRun } from '../runtime/process/life.ts';
+import { raiseAsUncaught } from '../runtime/process/process.ts';
+import { withAdvice } from './advice.ts';
+import { Complaints } from './complaints.ts';
+import { doubtfulExit, type Ending, failedExit } from './endings.ts';
 import type { Program } from './node-of-program.ts';
+import type { Production } from './production.ts';
 import { instancesOf, runStartCommand } from './start-command.ts';
+import type { Tap } from './tap.ts';
 
 const POLL_US = 5000;
 /** The exit code of Node.js for a top-level await that can never end. */
@@ -27,12 +31,15 @@ export const urlOfInstance = ({ name, port }: Instance): string => `http://${nam
 
 const inWords = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 
-export class RunOfProgram {
+export class RunOfProgram implements Deployment {
   /** What the definition's `state` made. */
   readonly state: unknown;
   /** Null in runs that earlier releases saved. */
   production: Production | null = null;
   readonly replicas = new ReplicaSets();
+  readonly complaints = new Complaints();
+  /** Null unless the run explains a failure. */
+  tap: Tap | null = null;
   /** No instance waits for another one's first start. */
   startsTogether = false;
   /** Present if some services need others in order to start. Each then waits for those before it. */
@@ -95,6 +102,11 @@ export class RunOfProgram {
     return { names, stubs, endpoints: this.replicas.endpoints };
   }
 
+  /** Who hears what a process does. */
+  get listeners(): Pick<Program, 'diagnostics' | 'wiretap'> {
+    return { diagnostics: this.complaints, wiretap: this.tap };
+  }
+
   /** The instances that clients ask: those of the first service with a port. */
   get #front(): readonly Instance[] {
     const first = this.#instances.find(({ port }) => port !== null);
@@ -155,7 +167,7 @@ export class RunOfProgram {
   /** In a rolling start: what is missing until all instances have been up, or null. */
   starting(): string | null {
     const late = this.#instances.find((_, i) => !this.#up.has(i + 1));
-    return this.replicas.starting() ?? (late === undefined ? null : whyNotListening(late));
+    return this.replicas.starting() ?? (late === undefined ? null : this.complaints.whyNotListening(late));
   }
 
   /** After the faults: what is missing until clients can ask all instances again, or null. */

@@ -4,7 +4,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { LightconeError } from '../../core/index.ts';
 import { simulate } from '../../simulation/index.ts';
 import { defineProgram, drawProgramPlan, inTurn, simulatedProgram } from '../index.ts';
-import { refuseOtherNode } from '../process/node-internals.ts';
+import { refuseOtherNode } from '../runtime/process/node-internals.ts';
 import { clients, createFolder, folder, run, store } from '../testing.ts';
 
 afterAll(createFolder());

@@ -2,42 +2,39 @@
 
 import nodeModule, { syncBuiltinESMExports } from 'node:module';
 import { LightconeError } from '../../core/index.ts';
-import type { Plan, Subject } from '../../simulation/index.ts';
-import { simulateContainer } from '../container/container.ts';
-import { simulateNodeCrypto } from '../crypto/node-crypto.ts';
-import { simulateWebCrypto } from '../crypto/web-crypto.ts';
+import type { Subject } from '../../simulation/index.ts';
 import { databasesReady, stopDatabases } from '../databases/databases.ts';
-import { type CheckedProgram, type CheckedService, checkedProgram, hasOwnOperations } from '../definition/definition.ts';
-import { runPendingSetups } from '../definition/setup-run.ts';
-import { removeDisks } from '../disk/disks.ts';
-import { simulateFiles } from '../disk/file-system.ts';
-import { simulateSqlite } from '../disk/sqlite/simulate-sqlite.ts';
-import type { ProgramFault } from '../faults/kinds.ts';
-import { confineCallbacks } from '../modules/callbacks.ts';
-import { simulateModuleHooks } from '../modules/module-hooks.ts';
-import { forgetTexts, simulateModules } from '../modules/modules.ts';
-import { simulateVitestImports } from '../modules/vitest-imports.ts';
-import { simulateHttpClients } from '../network/http-clients.ts';
-import { simulateHttpServers } from '../network/http-servers.ts';
-import { simulateTcp } from '../network/tcp-handle.ts';
-import { checkedOperations } from '../operations/definition.ts';
-import { operationsProgram } from '../operations/subject.ts';
-import { releaseRun } from '../process/after-run.ts';
-import { simulateClock } from '../process/clock.ts';
-import { simulateGlobals, takeOffGlobals } from '../process/globals.ts';
-import { current, onSwitch, takeRefusal } from '../process/life.ts';
-import { simulateLocale } from '../process/locale.ts';
-import { simulateMachine } from '../process/machine.ts';
-import { refuseOtherNode } from '../process/node-internals.ts';
-import { undoingPatches } from '../process/patches.ts';
-import { simulateProcess } from '../process/process.ts';
-import { simulateRandomness } from '../process/randomness.ts';
-import { refuseTheRest, watched } from '../process/refusals.ts';
-import { simulateStackTraces } from '../process/stack-traces.ts';
-import { simulateThreadPool } from '../process/thread-pool.ts';
-import { inOwnTimeZone, placeTimeZone } from '../process/time-zone.ts';
+import { type CheckedProgram, checkedProgram } from '../definition/definition.ts';
+import { simulateContainer } from '../runtime/container/container.ts';
+import { simulateNodeCrypto } from '../runtime/crypto/node-crypto.ts';
+import { simulateWebCrypto } from '../runtime/crypto/web-crypto.ts';
+import { removeDisks } from '../runtime/disk/disks.ts';
+import { simulateFiles } from '../runtime/disk/file-system.ts';
+import { simulateSqlite } from '../runtime/disk/sqlite/simulate-sqlite.ts';
+import { confineCallbacks } from '../runtime/modules/callbacks.ts';
+import { simulateModuleHooks } from '../runtime/modules/module-hooks.ts';
+import { forgetTexts, simulateModules } from '../runtime/modules/modules.ts';
+import { simulateVitestImports } from '../runtime/modules/vitest-imports.ts';
+import { simulateHttpClients } from '../runtime/network/http-clients.ts';
+import { simulateHttpServers } from '../runtime/network/http-servers.ts';
+import { simulateTcp } from '../runtime/network/tcp-handle.ts';
+import { releaseRun } from '../runtime/process/after-run.ts';
+import { simulateClock } from '../runtime/process/clock.ts';
+import { simulateGlobals, takeOffGlobals } from '../runtime/process/globals.ts';
+import { current, onSwitch, takeRefusal } from '../runtime/process/life.ts';
+import { simulateLocale } from '../runtime/process/locale.ts';
+import { simulateMachine } from '../runtime/process/machine.ts';
+import { refuseOtherNode } from '../runtime/process/node-internals.ts';
+import { undoingPatches } from '../runtime/process/patches.ts';
+import { simulateProcess } from '../runtime/process/process.ts';
+import { simulateRandomness } from '../runtime/process/randomness.ts';
+import { refuseTheRest, watched } from '../runtime/process/refusals.ts';
+import { simulateStackTraces } from '../runtime/process/stack-traces.ts';
+import { simulateThreadPool } from '../runtime/process/thread-pool.ts';
+import { inOwnTimeZone, placeTimeZone } from '../runtime/process/time-zone.ts';
 import { collectIfGrown } from './garbage.ts';
 import { noteRequests } from './operation.ts';
+import { runPendingSetups } from './setup-run.ts';
 import { programSubject } from './subject.ts';
 
 let installed = false;
@@ -94,17 +91,6 @@ export interface SimulatedProgram {
   readonly subject: Subject;
 }
 
-/** A program of either form: with `model`, `write` and `read`, or with its own `operations`. */
-export interface SearchedProgram {
-  readonly program: CheckedService &
-    Pick<CheckedProgram, 'productionFaults' | 'hasDefaultFaults'> & { readonly faults: readonly ProgramFault[] };
-  readonly subject: Subject;
-  /** Draws the plan of a seed, within a turn. Absent: `drawKeyValuePlan`. */
-  plan?(seed: number, nodes: number, faults: readonly ProgramFault[]): Plan;
-  /** The requests at which the plans so far aim their faults. */
-  places?(nodes: number): readonly string[];
-}
-
 /** `check` refuses what is wrong with the definition, before anything is installed. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */
 export function prepared<T>(check: () => T): T {
   refuseOtherNode();
@@ -117,13 +103,10 @@ export function prepared<T>(check: () => T): T {
 /** `source`: the name of the file that exports `definition`, `base`: its address. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */
 export function simulatedProgram(definition: unknown, source: string, base: URL): SimulatedProgram {
   const program = prepared(() => checkedProgram(definition, source, base));
-  return { program, subject: programSubject(program) };
-}
-
-/** The same for a program of either form. */
-export function searchedProgram(definition: unknown, source: string, base: URL): SearchedProgram {
-  if (!hasOwnOperations(definition)) return simulatedProgram(definition, source, base);
-  return operationsProgram(prepared(() => checkedOperations(definition as { readonly [field: string]: unknown }, source, base)));
+  const { subject, currentRun } = programSubject(program);
+  // The search reads the complaints, but they are not part of the public type.
+  const simulated = { program, subject, complaints: () => currentRun().complaints };
+  return simulated;
 }
 
 /** Errors that no code of a process caught come to Node.js as a whole: they are the process's whose code runs. */

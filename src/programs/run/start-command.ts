@@ -5,17 +5,17 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
-import { refuseFatalDenial } from '../container/denials.ts';
-import { setWorkingDirectory, workingDirectoryOf } from '../container/working-directory.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
 import { canBeSimulated, type NodeOption } from '../definition/node-options.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { describeUnknownOption } from '../definition/unknown-options.ts';
-import { load } from '../modules/load.ts';
-import { isTypeScriptLoader, registerAsyncHooks } from '../modules/module-hooks.ts';
-import { type Life, outside, refuse, stopRun } from '../process/life.ts';
-import { setArguments } from '../process/process.ts';
+import { refuseFatalDenial } from '../runtime/container/denials.ts';
+import { setWorkingDirectory, workingDirectoryOf } from '../runtime/container/working-directory.ts';
+import { load } from '../runtime/modules/load.ts';
+import { isTypeScriptLoader, registerAsyncHooks } from '../runtime/modules/module-hooks.ts';
+import { type Life, outside, refuse, stopRun } from '../runtime/process/life.ts';
+import { setArguments } from '../runtime/process/process.ts';
 
 /** The first `count` instances of a program. */
 export const instancesOf = ({ instances, entry, command, port = PORT }: CheckedService, count: number): readonly Instance[] =>

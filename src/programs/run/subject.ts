@@ -3,31 +3,30 @@
 import { type NodeId, Random, type Reply, type Request, schema, synchronous } from '../../core/index.ts';
 import { type Fault, resolveFault, targetResolver } from '../../scenario/index.ts';
 import { CausedFaults, drawPlan, goalsOf, Invariants, type Plan, type Settings, type Subject } from '../../simulation/index.ts';
-import { forgetDenials } from '../container/denials.ts';
 import { databaseAddressesOf, databaseVariables } from '../databases/addresses.ts';
-import { type Backends, backendsOf } from '../databases/backends.ts';
 import { chooseEngine, type DatabaseName, databases } from '../databases/databases.ts';
 import { serverNodeOf } from '../databases/lockstep/server-node.ts';
+import { databaseNodesOf } from '../databases/replicas/layout.ts';
 import type { CheckedProgram, CheckedService, NodeAddress } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
-import { DATA_FOLDER } from '../disk/disk.ts';
-import { diskOf, removeDisks } from '../disk/disks.ts';
 import type { FaultTargets } from '../faults/drawn-faults.ts';
-import { effects } from '../faults/incident.ts';
+import { effects, LOSE_ANSWER } from '../faults/incident.ts';
 import { isGeneralFault, type ProgramFault, programFaults } from '../faults/kinds.ts';
-import { isProduction, Production } from '../faults/production.ts';
-import { forgetFailedConnections } from '../network/failed-connections.ts';
-import { Kernel } from '../network/kernel.ts';
-import { createConnectionQueues, type Segment } from '../network/segment.ts';
-import { segments } from '../network/segment-words.ts';
-import { LOSE_ANSWER } from '../network/stubbed-host.ts';
-import { releaseRun } from '../process/after-run.ts';
-import { type Life, stopRun } from '../process/life.ts';
-import { databaseNodesOf } from '../replicas/layout.ts';
+import { forgetDenials } from '../runtime/container/denials.ts';
+import { DATA_FOLDER } from '../runtime/disk/disk.ts';
+import { diskOf, removeDisks } from '../runtime/disk/disks.ts';
+import { Kernel } from '../runtime/network/kernel.ts';
+import { createConnectionQueues, type Segment } from '../runtime/network/segment.ts';
+import { releaseRun } from '../runtime/process/after-run.ts';
+import { type Life, stopRun } from '../runtime/process/life.ts';
+import { type Backends, backendsOf } from './backends.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { carriedOut, type Operation } from './operation.ts';
+import { isProduction, Production } from './production.ts';
 import { RunOfProgram, urlOfInstance } from './run-of-program.ts';
+import { segments } from './segment-words.ts';
 import { instancesOf } from './start-command.ts';
+import { tapOf } from './tap.ts';
 
 /** How long a client waits for an answer. */
 const PATIENCE_US = 3_000_000;
@@ -113,11 +112,17 @@ function createNode(
   const kernel = run.kernelOf(id, tcpResets === true);
   // The setup ran as node 1 of seed 1, whose ids must not be drawn again.
   const salt = Number(id === 1 && afterSetup === true);
-  return new NodeOfProgram({ id, name, env, salt, ...run.network, kernel, start, ...run.production?.hooksOf(id) });
+  return new NodeOfProgram({ id, name, env, salt, ...run.network, ...run.listeners, kernel, start, ...run.production?.hooksOf(id) });
+}
+
+export interface DeployedSubject {
+  readonly subject: Subject;
+  /** What its nodes share in the latest run. */
+  currentRun(): RunOfProgram;
 }
 
 /** The nodes alone, without clients, and what they share in the current run. */
-export function deployed(program: CheckedService): { readonly subject: Subject; currentRun(): RunOfProgram } {
+export function deployed(program: CheckedService): DeployedSubject {
   let run: RunOfProgram;
   const backends = backendsOf(program);
   const hasCodeInSetup = program.checkedSetup !== undefined && program.checkedSetup.kind !== 'sql';
@@ -138,17 +143,18 @@ export function deployed(program: CheckedService): { readonly subject: Subject; 
       removeDisks();
       releaseRun();
       forgetDenials();
-      forgetFailedConnections();
       return new Invariants();
     },
     operatorActions: [LOSE_ANSWER, ...effects],
     reactToFaults(parts, reach) {
       const { settings } = parts.world.plan;
       run.serviceOrder = settings.serviceOrder as readonly string[] | undefined;
+      run.tap = tapOf(parts.observer);
       const controls = new CausedFaults(parts);
       run.resize(parts.world.plan.nodes);
       const idOf = (name: string): NodeId => run.servers.indexOf(name) + 1;
-      for (const layout of program.clusters ?? []) run.replicas.add({ layout, servers: backends.serversOf(layout), controls, idOf, reach });
+      for (const layout of program.clusters ?? [])
+        run.replicas.add({ layout, servers: backends.serversOf(layout), controls, listener: run.tap, idOf, reach });
       run.production = isProduction(settings)
         ? new Production(run, controls, { seed: parts.world.plan.seed, settings, reach, allowUncaught: program.allowUncaught })
         : null;
@@ -175,22 +181,27 @@ export function deployed(program: CheckedService): { readonly subject: Subject; 
 
 export const serviceSubject = (program: CheckedService): Subject => deployed(program).subject;
 
-export const programSubject = (program: CheckedProgram): Subject => ({
-  ...serviceSubject(program),
-  model: program.model,
-  client(id, [server = 1], { tcpResets }) {
-    const url = urlOfInstance(instancesOf(program, server).at(-1) as Instance);
-    return new NodeOfProgram({
-      id,
-      name: `the client of n${server}`,
-      env: {},
-      kernel: tcpResets === true ? new Kernel() : undefined,
-      names: new Map([[`n${server}`, server]]),
-      start: () => undefined,
-      ask: (life, request, answer) => ask(program, url, life, request, answer),
-    });
-  },
-});
+export function programSubject(program: CheckedProgram): DeployedSubject {
+  const { subject: services, currentRun } = deployed(program);
+  const subject: Subject = {
+    ...services,
+    model: program.model,
+    client(id, [server = 1], { tcpResets }) {
+      const url = urlOfInstance(instancesOf(program, server).at(-1) as Instance);
+      return new NodeOfProgram({
+        id,
+        name: `the client of n${server}`,
+        env: {},
+        ...currentRun().listeners,
+        kernel: tcpResets === true ? new Kernel() : undefined,
+        names: new Map([[`n${server}`, server]]),
+        start: () => undefined,
+        ask: (life, request, answer) => ask(program, url, life, request, answer),
+      });
+    },
+  };
+  return { subject, currentRun };
+}
 
 /** Links that are only slow: what else happens to messages is a fault, and has to be asked for. */
 const calm = (links: Plan['links']): Plan['links'] => ({ ...links, tailPpm: 0, lossPpm: 0, duplicatePpm: 0 });

@@ -3,12 +3,14 @@
  * Once there has been a fault, a process may exit. An uncaught error is a violation, unless the process was started while
  * something that it needs was away: then it only fails fast.
  */
+
 import type { EventEmitter } from 'node:events';
 import { constants } from 'node:os';
 import { InvariantViolation, type NodeId } from '../../core/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
-import { hostOf } from '../network/tcp-handle.ts';
-import type { Life, UncaughtError } from '../process/life.ts';
+import type { Supervision } from '../faults/deployment.ts';
+import { hostOf } from '../runtime/network/tcp-handle.ts';
+import type { Life, UncaughtError } from '../runtime/process/life.ts';
 
 const SECOND_US = 1_000_000;
 /** The default of `terminationGracePeriodSeconds`. */
@@ -74,7 +76,7 @@ function errorThatEnded({ life, isTerminating }: Process): UncaughtError | null 
   return error !== null && nowUs - error.atUs < HANDLER_US ? error : null;
 }
 
-export class Supervisor {
+export class Supervisor implements Supervision {
   hasHadFault = false;
   /** The number of times that a process has ended by itself. */
   exits = 0;

@@ -7,13 +7,13 @@ import { pathToFileURL } from 'node:url';
 import type { OptionFields } from '../../core/index.ts';
 import { callersOf } from '../../runner/index.ts';
 import type { JudgedCampaign } from '../../simulation/index.ts';
-import { deniedCalls } from '../container/denials.ts';
 import { PROGRAM_FIELDS, type ProgramDefinition } from '../definition/definition.ts';
 import { checkDefinitionFields } from '../definition/deployment.ts';
-import { OPERATIONS_FIELDS, type OperationsDefinition } from '../operations/definition.ts';
-import { searchedProgram } from '../run/simulation.ts';
+import { OPERATIONS_FIELDS, type OperationsDefinition } from '../definition/operations.ts';
+import { deniedCalls } from '../runtime/container/denials.ts';
 import { failureInWords } from './failure-message.ts';
 import { PROGRAM_SEEDS, searchProgram } from './search.ts';
+import { searchedProgram } from './searched-program.ts';
 import {
   againInWords,
   errorAt,

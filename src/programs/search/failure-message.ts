@@ -2,7 +2,8 @@
 import { explanationLines } from '../../report/index.ts';
 import { type Failure, storyOf } from '../../simulation/index.ts';
 import { explainRun } from '../explanation/explain-run.ts';
-import { inTurn, type SearchedProgram } from '../run/simulation.ts';
+import { inTurn } from '../run/simulation.ts';
+import type { SearchedProgram } from './searched-program.ts';
 import { shrinkInTime, shrinkLimitMs } from './shrinking.ts';
 
 /** The size of the diagram in a message. */

@@ -1,7 +1,7 @@
 /** Records what the nodes of a run send and print, and describes where two runs of one seed first differ. */
 import type { NodeId } from '../../core/index.ts';
 import { namesOf, type Observer, type Plan, type Printed } from '../../simulation/index.ts';
-import type { Segment } from '../network/segment.ts';
+import type { Segment } from '../runtime/network/segment.ts';
 
 interface Event {
   readonly timeUs: number;

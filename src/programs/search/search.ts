@@ -2,6 +2,7 @@
  * The search for a seed at which a program breaks its promise, for the command and for tests. Nothing that happens only
  * sometimes is a verdict: one seed is run again after all others, and has to give the same bytes.
  */
+
 import { checkFields, type OptionFields, pickFields } from '../../core/index.ts';
 import { type SearchOptions, search } from '../../runner/index.ts';
 import {
@@ -15,19 +16,20 @@ import {
   type Subject,
   simulate,
 } from '../../simulation/index.ts';
-import { deniedCalls } from '../container/denials.ts';
 import { isPossible } from '../faults/drawn-faults.ts';
 import { type FaultCoverage, splitCoverage } from '../faults/fault-coverage.ts';
-import { drawKeyValuePlan } from '../faults/key-value-plan.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
 import { isReplicaFault } from '../faults/replica-faults.ts';
-import { uncheckedSeed } from '../operations/clients.ts';
-import { takeComplaint } from '../run/complaints.ts';
-import { inTurn, type SearchedProgram, type SimulatedProgram } from '../run/simulation.ts';
+import { Complaints } from '../run/complaints.ts';
+import { uncheckedSeed } from '../run/operations/clients.ts';
+import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
 import { faultTargetsOf } from '../run/subject.ts';
+import { deniedCalls } from '../runtime/container/denials.ts';
 import { disturbed } from './disturbance.ts';
 import { whyNothing } from './nothing-acknowledged.ts';
+import { drawKeyValuePlan } from './plans/key-value-plan.ts';
 import { whyNotRepeated, whyStateLeaks, whyUnsteady } from './repetition.ts';
+import type { SearchedProgram } from './searched-program.ts';
 
 /** The default number of seeds. One seed takes some hundred milliseconds. */
 export const PROGRAM_SEEDS = 200;
@@ -122,12 +124,15 @@ export function seedsInThisThread(simulated: SimulatedProgram | SearchedProgram,
 const withoutEmptyRuns = (result: CampaignResult): CampaignResult => ({ ...result, evidence: { ...evidenceIn(result), empty: new Map() } });
 
 /** Before hundreds of seeds run: what is wrong with the definition itself shows in one. `judged` is null where nothing is. */
-async function tryOnce(subject: Subject, seed: number, draw: () => Plan): Promise<{ run: RunResult; judged: JudgedProgram | null }> {
+async function tryOnce(
+  { subject, complaints }: SearchedProgram,
+  seed: number,
+  draw: () => Plan,
+): Promise<{ run: RunResult; judged: JudgedProgram | null }> {
   const runs: RunResult[] = [];
-  takeComplaint();
   const result = await search({ subject, firstSeed: seed, seeds: 1, turn: inTurn, draw, onRun: (_, run) => void runs.push(run) });
   const run = runs[0] as RunResult;
-  const reason = whyNothing(subject, run);
+  const reason = whyNothing(subject, run, complaints?.() ?? new Complaints());
   return {
     run,
     judged: reason === null ? null : verdictOf(withoutEmptyRuns(result), seed, [reason], false),
@@ -152,7 +157,7 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
   const { subject } = simulated;
   const { runSeeds = seedsInThisThread(simulated, pickFields(asked, RUN_FIELDS)), ...range } = asked;
   const calm = (): Plan => planner(simulated, { ...asked, faults: [] })(range.firstSeed);
-  const tried = await tryOnce(subject, range.firstSeed, calm);
+  const tried = await tryOnce(simulated, range.firstSeed, calm);
   if (tried.judged !== null) return tried.judged;
   const seeds = await runSeeds(range);
   const { faultCoverage, ...result } = withFaultEvidence(simulated, asked, seeds);

@@ -4,8 +4,8 @@ import { LightconeError, type OptionFields } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
 import { commandOfTest } from '../../runner/index.ts';
 import type { Subject } from '../../simulation/index.ts';
+import { replicaLines } from '../databases/replicas/coverage.ts';
 import { effectLines, type FaultCoverage } from '../faults/fault-coverage.ts';
-import { replicaLines } from '../replicas/coverage.ts';
 import { parseShard, seedsOfShard } from './shards.ts';
 import { vitestTimeoutMs } from './time-in-vitest.ts';
 

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Failure, replayOf, simulate } from '../../simulation/index.ts';
-import type { CheckContext, OperationContext } from '../operations/definition.ts';
-import { inTurn, type SearchedProgram, searchedProgram } from '../run/simulation.ts';
+import type { CheckContext, OperationContext } from '../definition/operations.ts';
+import { inTurn } from '../run/simulation.ts';
 import { createFolder, folder, store } from '../testing.ts';
+import { type SearchedProgram, searchedProgram } from './searched-program.ts';
 import { shrinkInTime, shrinkLimitMs } from './shrinking.ts';
 
 afterAll(createFolder());

@@ -3,10 +3,11 @@ import { LightconeError } from '../../core/index.ts';
 import { makeSmall, type SmallFailure } from '../../runner/index.ts';
 import { type Failure, failsAlike, type RunResult } from '../../simulation/index.ts';
 import { hitsFirstStart } from '../faults/fault-coverage.ts';
-import { withoutValues } from '../faults/requests.ts';
-import { signatureOf } from '../operations/final-check.ts';
-import { takeRefusal } from '../process/life.ts';
-import { inTurn, type SearchedProgram, type SimulatedProgram } from '../run/simulation.ts';
+import { signatureOf } from '../run/operations/final-check.ts';
+import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
+import { takeRefusal } from '../runtime/process/life.ts';
+import { withoutValues } from '../traffic/requests.ts';
+import type { SearchedProgram } from './searched-program.ts';
 
 /** All attempts together take at most so many steps, or as many as so many failing runs if that is more. */
 const SHRINK_STEPS = 60_000;

@@ -9,9 +9,9 @@ import { faultInWords } from '../../report/index.ts';
 import { callersOf } from '../../runner/index.ts';
 import type { FaultAction } from '../../scenario/index.ts';
 import { type AnyNode, type Plan, type RunControls, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
-import { deniedCalls } from '../container/denials.ts';
 import { addressIn, databaseAddressesOf } from '../databases/addresses.ts';
 import { createQueries, type Queries } from '../databases/queries.ts';
+import type { Failover } from '../databases/replicas/cluster.ts';
 import {
   type CheckedService,
   checkedService,
@@ -22,21 +22,21 @@ import {
 import { checkDefinitionFields } from '../definition/deployment.ts';
 import { drawFault, type FaultTargets } from '../faults/drawn-faults.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
-import { PRODUCTION } from '../faults/production.ts';
-import { checkedScenarioFaults, faultsOfScenario } from '../faults/scenario-faults.ts';
-import { Kernel } from '../network/kernel.ts';
-import type { HostRequest } from '../network/stubbed-host.ts';
-import { LINGER_MS } from '../operations/final-check.ts';
-import { type Life, sleep } from '../process/life.ts';
-import type { Failover } from '../replicas/cluster.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
+import { LINGER_MS } from '../run/operations/final-check.ts';
+import { PRODUCTION } from '../run/production.ts';
 import { type RunOfProgram, urlOfInstance } from '../run/run-of-program.ts';
 import { inTurn, prepared } from '../run/simulation.ts';
 import { instancesOf } from '../run/start-command.ts';
 import { deployed, drawProgramPlan, faultTargetsOf, serviceSubject } from '../run/subject.ts';
 import { RECOVERY_MS, staysDown } from '../run/supervisor.ts';
+import { deniedCalls } from '../runtime/container/denials.ts';
+import { Kernel } from '../runtime/network/kernel.ts';
+import type { HostRequest } from '../runtime/network/stubbed-host.ts';
+import { type Life, sleep } from '../runtime/process/life.ts';
 import { describeFirstDifference, RunLog } from './first-difference.ts';
 import { notRepeated } from './repetition.ts';
+import { checkedScenarioFaults, faultsOfScenario } from './scenario-faults.ts';
 import { againInWords, errorAt, printPass, SEED_FIELDS, type SeedsOfTest, seedsOfTest, warnNotTested } from './seeds-of-test.ts';
 import { Tape } from './tape.ts';
 
@@ -297,6 +297,7 @@ class Scenario<T> implements Simulation {
       // Where and in which language a test runs must not matter.
       env: { ...(process.env as { [name: string]: string }), TZ: 'UTC', LC_ALL: 'en_US.UTF-8' },
       ...run.network,
+      ...run.listeners,
       kernel: new Kernel(),
       listener: { printed: (method, text) => this.#printed.push({ method, text }), failed: fail },
       start,

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import { memoryFolder } from '../../disk/memory-folder.ts';
+import { memoryFolder } from '../../runtime/disk/memory-folder.ts';
 
 /** PostgreSQL refuses to run as root, and no server should. */
 export const NOBODY = 65_534;

@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
-import { EPOCH_MS, outside } from '../../process/life.ts';
+import { EPOCH_MS, outside } from '../../runtime/process/life.ts';
 import { CacheIsFull } from './cache.ts';
 import { Conductor, type Order, type Outcome } from './conductor.ts';
 import { captureFolder, type FileTree, NO_FILES, restoreFolder, temporaryRoot, writeServerFile } from './folders.ts';

@@ -1,8 +1,8 @@
 /** A real server as a process of the simulated world: passes it the bytes of simulated connections, and wakes it in simulated time. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { LightconeError, runningSeed } from '../../../core/index.ts';
-import { peerPortOf } from '../../network/segment.ts';
-import { type Life, outside, refuse, type Scheduled, stopRun } from '../../process/life.ts';
+import { peerPortOf } from '../../runtime/network/segment.ts';
+import { type Life, outside, refuse, type Scheduled, stopRun } from '../../runtime/process/life.ts';
 import type { Dial, Order, Outcome } from './conductor.ts';
 import { type RealServer, stuckSeconds } from './real-server.ts';
 

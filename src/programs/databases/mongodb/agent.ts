@@ -1,5 +1,5 @@
 /** Asks a member of a MongoDB replica set for its role and its oplog. */
-import type { Exchange } from '../../explanation/exchange.ts';
+import type { Exchange } from '../../traffic/exchange.ts';
 import { LocalSession } from '../lockstep/local-session.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberStatus } from '../replication.ts';

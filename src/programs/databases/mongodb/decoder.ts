@@ -1,5 +1,5 @@
 /** Reads the commands of one connection to MongoDB, and their replies. */
-import { type Access, type Decoder, type Exchange, oneLine, type Row, wholeAccess } from '../../explanation/exchange.ts';
+import { type Access, type Decoder, type Exchange, oneLine, type Row, wholeAccess } from '../../traffic/exchange.ts';
 import type { RetryableExchange } from '../replication.ts';
 import { type Command, commandInWords, commandOf, documentsIn, errorIn, foundIn, replyInWords, textOf } from './in-words.ts';
 import { type Document, isDocument, isPattern, Messages, timestampValue } from './messages.ts';

@@ -1,5 +1,5 @@
 /** How a diagram tells what MongoDB and its clients say: `orders.find({ _id: 1 })`, `1 document: { _id: 1, paid: false }`. */
-import { oneLine } from '../../explanation/exchange.ts';
+import { oneLine } from '../../traffic/exchange.ts';
 import { type Document, isDocument, Messages } from './messages.ts';
 
 export const MONGODB_PORT = 27_017;

@@ -1,7 +1,7 @@
 /** The messages of MongoDB's wire protocol: OP_MSG, and the OP_QUERY and OP_REPLY of a connection's first `hello`. */
 import { createRequire } from 'node:module';
 import type { BSON } from 'bson';
-import { outside } from '../../process/life.ts';
+import { outside } from '../../runtime/process/life.ts';
 
 export type Document = { readonly [field: string]: unknown };
 

@@ -3,8 +3,8 @@ import { MongoClient } from 'mongodb';
 import { afterAll, assert, describe, expect, it } from 'vitest';
 import { threadedServers } from '../../../../test/support/threaded-servers.ts';
 import { simulateProgram } from '../../search/simulate-program.ts';
+import { withServer } from '../../testing/real-servers.ts';
 import { createFolder, folder } from '../../testing.ts';
-import { withServer } from '../lockstep/testing.ts';
 
 afterAll(createFolder());
 

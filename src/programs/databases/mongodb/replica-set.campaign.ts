@@ -3,8 +3,8 @@ import { type AddressInfo, createServer } from 'node:net';
 import { MongoClient, type MongoClientOptions } from 'mongodb';
 import { afterAll, assert, describe, expect, it, onTestFinished } from 'vitest';
 import { threadedServers } from '../../../../test/support/threaded-servers.ts';
-import { withCluster } from '../../replicas/testing.ts';
 import type { Simulation } from '../../search/simulate-program.ts';
+import { withCluster } from '../../testing/clusters.ts';
 import { createFolder } from '../../testing.ts';
 
 afterAll(createFolder());

@@ -6,7 +6,7 @@ import {
   type ServiceRequest,
   shortened,
   withoutValues,
-} from '../../faults/requests.ts';
+} from '../../traffic/requests.ts';
 import { argumentsOf, type Command, commandOf } from './in-words.ts';
 import { type Document, isDocument, Messages } from './messages.ts';
 

@@ -3,9 +3,9 @@
  * pipelined. What the client has asked for at its login decides the layout of some packets.
  */
 
-import type { Decoder, Exchange } from '../../explanation/exchange.ts';
-import { SqlExecution, type Values } from '../../explanation/sql-execution.ts';
-import { tokensOf } from '../../explanation/sql-text.ts';
+import type { Decoder, Exchange } from '../../traffic/exchange.ts';
+import { SqlExecution, type Values } from '../../traffic/sql-execution.ts';
+import { tokensOf } from '../../traffic/sql-text.ts';
 import { inStandardSql } from './dialect.ts';
 import { commands, errorIn, Fields, marks, Packets, sqlIn } from './packets.ts';
 import { LATEST_STATEMENT } from './requests.ts';

@@ -1,5 +1,5 @@
 /** How a diagram tells what MySQL and its clients say: `UPDATE stock SET n = 1`, `OK 1`, `COMMIT`. */
-import { statementInWords, tokensOf } from '../../explanation/sql-text.ts';
+import { statementInWords, tokensOf } from '../../traffic/sql-text.ts';
 import { inStandardSql } from './dialect.ts';
 import { commands, errorIn, Fields, marks, type Packet, Packets, sqlIn } from './packets.ts';
 

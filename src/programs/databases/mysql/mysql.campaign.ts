@@ -1,8 +1,8 @@
 import mysql from 'mysql2/promise';
 import { afterAll, expect, it } from 'vitest';
 import { threadedServers } from '../../../../test/support/threaded-servers.ts';
+import { withServer } from '../../testing/real-servers.ts';
 import { createFolder } from '../../testing.ts';
-import { withServer } from '../lockstep/testing.ts';
 
 afterAll(createFolder());
 

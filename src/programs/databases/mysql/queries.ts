@@ -1,6 +1,6 @@
 /** The session behind `sql`. No public declaration may reach this file, because it needs the types of `mysql2`. */
 import { pathToFileURL } from 'node:url';
-import { load } from '../../modules/load.ts';
+import { load } from '../../runtime/modules/load.ts';
 import type { SqlSession } from '../database.ts';
 import { libraryPath } from '../libraries.ts';
 

@@ -1,7 +1,7 @@
 /** Sends the SQL files of a setup to MySQL. No public declaration may reach this file, because it needs the types of `mysql2`. */
 import type { ResultSetHeader, RowDataPacket } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
-import type { SqlFile } from '../../definition/migrations.ts';
+import type { SqlFile } from '../migrations.ts';
 import { decodeWithBinaryStrings, PLAIN_COMMENT, QUOTED } from './dialect.ts';
 
 type Mysql2 = typeof import('mysql2/promise');

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { escapeId, escape as quote } from 'mysql2';
 import { expect, it } from 'vitest';
-import { tokensOf } from '../../explanation/sql-text.ts';
+import { tokensOf } from '../../traffic/sql-text.ts';
 import { inStandardSql } from './dialect.ts';
 import { mysqlInWords } from './in-words.ts';
 import { Packets } from './packets.ts';

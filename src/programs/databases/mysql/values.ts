@@ -1,6 +1,6 @@
 /** Reads the values of MySQL's binary protocol: the parameters of COM_STMT_EXECUTE, and the rows of its answer. */
 
-import type { Values } from '../../explanation/sql-execution.ts';
+import type { Values } from '../../traffic/sql-execution.ts';
 import type { Fields } from './packets.ts';
 
 /** A type of column, with this bit if it is unsigned. */

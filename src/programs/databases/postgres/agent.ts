@@ -1,9 +1,10 @@
 /** Administers a PostgreSQL of a cluster. A write is identified by the ids of the transactions that committed with it. */
-import { valuesAt } from '../../explanation/postgres-values.ts';
+
 import { LocalSession } from '../lockstep/local-session.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberStatus } from '../replication.ts';
 import { Messages, query, startup } from './messages.ts';
+import { valuesAt } from './values.ts';
 
 type Row = readonly (string | null)[];
 /** Null after an error. */

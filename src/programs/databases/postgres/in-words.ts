@@ -1,5 +1,5 @@
 /** How a diagram tells what PostgreSQL and its clients say: `INSERT INTO notes VALUES ($1, $2) | 1, a`, `INSERT 0 1`, `COMMIT`. */
-import { statementInWords, tokensOf } from '../../explanation/sql-text.ts';
+import { statementInWords, tokensOf } from '../../traffic/sql-text.ts';
 import { textsIn } from './messages.ts';
 
 export const POSTGRES_PORT = 5432;

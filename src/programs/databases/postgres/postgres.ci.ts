@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { connectPostgres, selectOne, withServer } from '../../testing/real-servers.ts';
 import { createFolder } from '../../testing.ts';
-import { connectPostgres, selectOne, withServer } from '../lockstep/testing.ts';
 
 afterAll(createFolder());
 afterEach(() => void vi.unstubAllEnvs());

@@ -1,6 +1,6 @@
 /** The session behind `sql`. No public declaration may reach this file, because it needs the types of `pg`. */
 import { createRequire } from 'node:module';
-import { outside } from '../../process/life.ts';
+import { outside } from '../../runtime/process/life.ts';
 import type { SqlSession } from '../database.ts';
 
 export async function connectPostgres(url: string, onEnd: () => void): Promise<SqlSession> {

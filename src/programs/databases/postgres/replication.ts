@@ -1,7 +1,8 @@
 /** Streaming replication of PostgreSQL. A standby begins with the files of its primary. */
-import { PostgresDecoder } from '../../explanation/postgres-decoder.ts';
+
 import type { Replication } from '../replication.ts';
 import { PostgresAgent } from './agent.ts';
+import { PostgresDecoder } from './decoder.ts';
 import { messagesIn } from './messages.ts';
 import { postgresServer } from './server.ts';
 

@@ -1,5 +1,5 @@
 /** Recognises the statements that a client sends to PostgreSQL, so that faults can be aimed at them. */
-import { mostImportant, type RequestReader, type ServiceRequest } from '../../faults/requests.ts';
+import { mostImportant, type RequestReader, type ServiceRequest } from '../../traffic/requests.ts';
 import { LONGEST_SQL, requestOfSql } from '../sql-requests.ts';
 
 const HEAD_BYTES = 5;

@@ -1,6 +1,6 @@
 /** Sends the SQL files of a setup to PostgreSQL. No public declaration may reach this file, because it needs the types of `pg`. */
 import type { Client } from 'pg';
-import type { SqlFile } from '../../definition/migrations.ts';
+import type { SqlFile } from '../migrations.ts';
 
 type Pg = typeof import('pg');
 

@@ -1,8 +1,8 @@
 /** Redis as a database of programs. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { HOST, listens } from '../../real/listening.ts';
 import { type Database, START_MS } from '../database.ts';
+import { HOST, listens } from '../listening.ts';
 import { REDIS_PORT, redisInWords } from './in-words.ts';
 import { redisReplication } from './replication.ts';
 import { redisRequests } from './requests.ts';

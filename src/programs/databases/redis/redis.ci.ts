@@ -3,8 +3,8 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { Redis } from 'ioredis';
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { withServer } from '../../testing/real-servers.ts';
 import { createFolder } from '../../testing.ts';
-import { withServer } from '../lockstep/testing.ts';
 
 afterAll(createFolder());
 afterEach(() => void vi.unstubAllEnvs());

@@ -1,7 +1,8 @@
 /** Replication of Redis. A replica begins empty, and gets a full copy from its primary. */
-import { RedisDecoder } from '../../explanation/redis-decoder.ts';
+
 import type { Replication } from '../replication.ts';
 import { RedisAgent } from './agent.ts';
+import { RedisDecoder } from './decoder.ts';
 import { REDIS_PORT, redisInWords } from './in-words.ts';
 import { redisServer } from './server.ts';
 

@@ -8,7 +8,7 @@ import {
   type ServiceRequest,
   shortened,
   withoutValues,
-} from '../../faults/requests.ts';
+} from '../../traffic/requests.ts';
 
 /** The first that matches decides. */
 const KINDS: readonly (readonly [RegExp, RequestKind])[] = [

@@ -3,7 +3,7 @@
  * one waits for its end.
  */
 import { createServer, type Server, type Socket } from 'node:net';
-import { wentOnTo } from '../../../network/flows.ts';
+import { wentOnTo } from '../../../runtime/network/flows.ts';
 import { fatal, type Message, Messages, messagesIn, query, textsIn, VERSION } from '../messages.ts';
 import type { Engine } from './engine.ts';
 import { isSetting, refusedIn } from './one-session.ts';

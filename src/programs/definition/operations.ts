@@ -1,0 +1,112 @@
+/** A program with the user's own operations and invariant. */
+
+import type { OptionFields, Random } from '../../core/index.ts';
+import type { Queries } from '../databases/queries.ts';
+import type { Failover } from '../databases/replicas/cluster.ts';
+import { defaultFaults, type ProgramFault } from '../faults/kinds.ts';
+import type { HostRequest } from '../runtime/network/stubbed-host.ts';
+import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition } from './definition.ts';
+import { namedIn, refuseDefinition } from './deployment.ts';
+import { checkedFaults } from './faults.ts';
+
+interface Surroundings<State> extends Queries {
+  /** The address of one instance of the first service. */
+  readonly url: string;
+  /** The addresses of all instances of each service. */
+  readonly urls: { readonly [service: string]: readonly string[] };
+  /** What the definition's `state` made for this run. */
+  readonly state: State;
+}
+
+/** What an operation gets. */
+export interface OperationContext<State = undefined> extends Surroundings<State> {
+  /** Operations come in rounds, counted from 1. Those of one round run at the same time: as a key, it makes them collide. */
+  readonly round: number;
+  /** A number that no other operation of the run has. */
+  readonly id: number;
+  /** The operation's own random numbers. They stay the same while a failure is shrunk. */
+  readonly random: Random;
+}
+
+/** An operation of a run, and how it ended. */
+export interface OperationResult {
+  readonly name: string;
+  readonly round: number;
+  readonly id: number;
+  /** It was acknowledged. If not, it may still have taken effect. */
+  readonly ok: boolean;
+  /** The status of its last `fetch`, or null if it got no response. */
+  readonly status: number | null;
+  /** What it returned. Of a Response, the body: parsed if it is JSON, otherwise the text. */
+  readonly value: unknown;
+  /** Why it was not acknowledged, such as `HTTP_409`, `ECONNRESET` or `LC_TIMEOUT`; otherwise null. */
+  readonly error: string | null;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** What `check` gets. */
+export interface CheckContext<State = undefined> extends Surroundings<State> {
+  /** All operations, in the order in which they began. */
+  readonly history: readonly OperationResult[];
+  /** The requests that each of the `hosts` has answered. */
+  readonly hosts: { readonly [origin: string]: readonly HostRequest[] };
+  /** The changes of a primary, in a program with `replicas`. They are over, and the replicas have caught up. */
+  readonly failovers?: readonly Failover[];
+  /**
+   * For what only has to hold in the end, such as "all jobs are done". Repeats `condition` until it neither throws nor returns
+   * an Error, false, 0, '', null or NaN, and returns its result.
+   * After `timeoutMs` of simulated time (two minutes) it throws the last failure.
+   */
+  eventually<T>(condition: () => T, options?: { readonly timeoutMs?: number }): Promise<Awaited<T>>;
+}
+
+/** Services, what their clients do, and what must hold afterwards. */
+export interface OperationsDefinition<State = undefined> extends DeploymentDefinition<State> {
+  /** The kinds of fault. The default is `defaultFaults`. */
+  readonly faults?: readonly ProgramFault[];
+  /** What clients do, by name. An operation is acknowledged if it resolves, not with an Error, and the service answered with a success status. */
+  readonly operations: { readonly [name: string]: (context: OperationContext<State>) => unknown };
+  /** The invariant: throws, or returns false or an Error, if it is broken. It runs after the faults have healed and all operations have ended. */
+  check(context: CheckContext<State>): unknown;
+  /** The simulated time between the heal and `check`. By default the seed draws it. */
+  readonly settleMs?: number;
+  /** How long a client waits for an operation. The default is 10 seconds. */
+  readonly timeoutMs?: number;
+}
+
+export interface CheckedOperations extends CheckedService, Pick<OperationsDefinition<unknown>, 'operations' | 'check' | 'settleMs'> {
+  readonly faults: readonly ProgramFault[];
+  readonly hasDefaultFaults: boolean;
+  readonly timeoutMs: number;
+}
+
+export const OPERATIONS_FIELDS: OptionFields<OperationsDefinition> = {
+  ...DEPLOYMENT_FIELDS,
+  faults: 'refuse',
+  operations: 'refuse',
+  check: 'refuse',
+  settleMs: 'refuse',
+  timeoutMs: 'refuse',
+};
+const TIMEOUT_MS = 10_000;
+export const LONGEST_MS = 86_400_000;
+
+/** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
+export function checkedOperations(given: { readonly [field: string]: unknown }, source: string, base: URL): CheckedOperations {
+  const service = checkedService(given, source, base, OPERATIONS_FIELDS);
+  const { operations, check, faults = defaultFaults, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;
+  for (const [name, operation] of namedIn(operations, 'operations', source))
+    if (typeof operation !== 'function') refuseDefinition(source, `\`operations.${name}\` must be a function`);
+  if (typeof check !== 'function') refuseDefinition(source, '`check` must be a function that throws if your invariant is broken');
+  for (const [field, ms, least] of [['settleMs', settleMs, 0] as const, ['timeoutMs', timeoutMs, 1] as const])
+    if (typeof ms !== 'number' || !(ms >= least && ms <= LONGEST_MS))
+      refuseDefinition(source, `\`${field}\` must be ${least} to ${LONGEST_MS}, not ${JSON.stringify(ms)}`);
+  return {
+    ...(given as unknown as CheckedOperations),
+    ...service,
+    faults: checkedFaults(faults, source),
+    hasDefaultFaults: given.faults === undefined,
+    timeoutMs: timeoutMs as number,
+  };
+}

@@ -1,0 +1,106 @@
+/** The databases of one program, each with its engine. */
+
+import { LightconeError } from '../../core/index.ts';
+import type { Settings, Subject } from '../../simulation/index.ts';
+import { chooseEngine, type DatabaseName, databases, needEngines } from '../databases/databases.ts';
+import type { Engine, Snapshot } from '../databases/engine.ts';
+import { type RealEngine, realEngine } from '../databases/lockstep/engine.ts';
+import { sentinelServer } from '../databases/redis/sentinel.ts';
+import type { RealServers } from '../databases/replicas/cluster.ts';
+import { type ClusterLayout, databaseNodesOf } from '../databases/replicas/layout.ts';
+import { settingArguments } from '../databases/server-options.ts';
+import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
+import type { Setup } from '../definition/setup.ts';
+import { type Life, stopRun } from '../runtime/process/life.ts';
+
+export interface Backends {
+  readonly ofSubject: Pick<Subject, 'backends' | 'engines' | 'notTested'>;
+  /** Part of each plan, so that a saved run gets the same engines. */
+  readonly settings: Settings;
+  /** What the process of a database does first. `again`: it ran before in this run. */
+  start(name: DatabaseName, life: Life, again: boolean): void;
+  serversOf(cluster: ClusterLayout): RealServers;
+}
+
+export interface PendingSetup {
+  readonly program: CheckedService;
+  readonly setup: Setup<DatabaseAddresses>;
+  readonly engines: ReadonlyMap<DatabaseName, Engine>;
+  result: ReadonlyMap<DatabaseName, Snapshot> | LightconeError | null;
+}
+
+/** By the setup itself, because a program may get a new subject for each seed. */
+const setups = new WeakMap<Setup<DatabaseAddresses>, PendingSetup>();
+const pendingSetups: PendingSetup[] = [];
+
+/** Those that have to run before the next simulation. */
+export const takePendingSetups = (): readonly PendingSetup[] => pendingSetups.splice(0);
+
+function scheduleSetup(program: CheckedService, engines: ReadonlyMap<DatabaseName, Engine>): PendingSetup | undefined {
+  const { checkedSetup: setup } = program;
+  if (setup === undefined) return undefined;
+  if (!setups.has(setup)) {
+    const pending = { program, setup, engines, result: null };
+    setups.set(setup, pending);
+    pendingSetups.push(pending);
+  }
+  return setups.get(setup);
+}
+
+const labelsOf = (engines: readonly (readonly [DatabaseName, Engine])[]): { readonly [name: string]: string } =>
+  Object.fromEntries(engines.map(([name, { label }]) => [name, label]));
+
+/** Stand-ins have neither replicas nor settings. Throws LC_USAGE or LC_ENVIRONMENT. */
+function engineOf(name: DatabaseName, program: CheckedService): Engine {
+  const engine = chooseEngine(name, program.engine);
+  const field = program.clusters?.some(({ database }) => database === name) ? 'replicas' : program.servers?.[name] && 'servers';
+  const tooOld = databases[name].replication?.tooOld;
+  if (field === 'replicas' && engine.isReal && tooOld?.labels.test(engine.label) === true)
+    throw new LightconeError('LC_ENVIRONMENT', `\`replicas.${name}\` needs version ${tooOld.oldest} or newer, not ${engine.label}`, {
+      database: name,
+    });
+  if (engine.isReal || field === undefined) return engine;
+  const { server } = databases[name];
+  const real = realEngine(server);
+  const what = `\`${field}.${name}\` needs the real ${server.title}`;
+  if (real instanceof Error)
+    throw new LightconeError('LC_ENVIRONMENT', `${what}, which cannot run here: ${real.message}`, { database: name });
+  throw new LightconeError('LC_USAGE', `${what}, but its stand-in was chosen: set \`engine: 'real'\``, { database: name });
+}
+
+/** By the names of its nodes. The first member has the engine that `setup` uses. */
+function enginesOfCluster({ database, members, sentinels }: ClusterLayout): ReadonlyMap<string, RealEngine> {
+  return new Map([
+    ...members.map((name, i) => [name, realEngine(databases[database].server, i) as RealEngine] as const),
+    ...sentinels.map((name, i) => [name, realEngine(sentinelServer, i) as RealEngine] as const),
+  ]);
+}
+
+/** Throws LC_USAGE or LC_ENVIRONMENT. */
+export function backendsOf(program: CheckedService): Backends {
+  const engines = new Map(program.databases.map((name) => [name, engineOf(name, program)]));
+  const members = new Map(program.clusters?.flatMap((cluster) => [...enginesOfCluster(cluster)]));
+  needEngines([...engines.values(), ...members.values()]);
+  const setup = scheduleSetup(program, engines);
+  return {
+    ofSubject: {
+      backends: databaseNodesOf(program),
+      notTested: [...engines.values()].flatMap(({ notTested }) => notTested ?? []),
+      ...(engines.size === 0 ? {} : { engines: labelsOf([...engines]) }),
+    },
+    settings: labelsOf([...engines].filter(([, { isReal }]) => isReal)),
+    start(name, life, again) {
+      const result = setup?.result;
+      if (result instanceof Error) stopRun(result);
+      else engines.get(name)?.start(life, again, result?.get(name), settingArguments(name, program.servers));
+    },
+    serversOf: ({ database }) => ({
+      settings: settingArguments(database, program.servers),
+      of: (node) => (members.get(node) as RealEngine).server,
+      initialFiles() {
+        if (setup?.result instanceof Error) throw setup.result;
+        return setup?.result?.get(database)?.files;
+      },
+    }),
+  };
+}

@@ -1,0 +1,217 @@
+/** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
+import { InvariantViolation, isError, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
+import { type Goal, Invariants, type PlannedOperation } from '../../../simulation/index.ts';
+import { createQueries } from '../../databases/queries.ts';
+import type { CheckContext, CheckedOperations, OperationResult } from '../../definition/operations.ts';
+import { parseBody } from '../../runtime/network/stubbed-host.ts';
+import { type Life, perLife, sleep, stopRun } from '../../runtime/process/life.ts';
+import { codeOf, type Requests, withRequests } from '../operation.ts';
+import type { RunOfProgram } from '../run-of-program.ts';
+import { RECOVERY_MS, staysDown } from '../supervisor.ts';
+import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
+import { describeError, isAssertion, isMistake, isRequestError } from './user-errors.ts';
+
+type Ending = Pick<OperationResult, 'value' | 'error'>;
+/** A response of `fetch`, or of another HTTP client. */
+type AnyResponse = Partial<Response> & { readonly statusCode?: number };
+
+const POLL_MS = 20;
+/** `check` runs again while it meets the aftereffects of faults, but not for ever. */
+const CHECK_ATTEMPTS = 4;
+
+export const acknowledgedGoal = (name: string): Goal => ({ name: `${name} acknowledged`, about: `the operation ${name} was acknowledged` });
+/** Of a database or a host. */
+export const usedGoal = (name: string): Goal => ({ name: `${name} used`, about: `a service used ${name}` });
+
+/** A redirect that the operation asked to see is a success. */
+const errorOfStatus = (status = 0): string | null => (status >= 400 ? `HTTP_${status}` : null);
+
+/** The seed in a run's reason for not having been checked. Undefined: it is another reason. */
+export const uncheckedSeed = (reason: string): string | undefined => /`check` .*? in seed (\d+)/.exec(reason)?.[1];
+
+export class Clients extends Invariants {
+  readonly #program: CheckedOperations;
+  readonly #run: RunOfProgram;
+  readonly #reach: (name: string) => void;
+  readonly #queriesOf = perLife(() => createQueries(this.#program));
+  /** Null while the operation runs. */
+  readonly #history: (OperationResult | null)[] = [];
+  readonly #finalCheck = new FinalCheck();
+  /** The databases and hosts to which a service has sent something. */
+  readonly #used = new Set<NodeId>();
+  /** The servers to which an operation has sent something. */
+  readonly #asked = new Set<NodeId>();
+  #violation: InvariantViolation | null = null;
+  #unchecked: string | null = '`check` never ran';
+
+  /** `reach` is told the name of each goal that the run reaches. */
+  constructor(program: CheckedOperations, run: RunOfProgram, reach: (name: string) => void) {
+    super();
+    this.#program = program;
+    this.#run = run;
+    this.#reach = reach;
+  }
+
+  uncaughtInCheck(error: unknown): void {
+    this.#finalCheck.uncaught(error);
+  }
+
+  /** Only assertions count: requests that nobody awaits may fail under faults. */
+  uncaughtInOperation(error: unknown): void {
+    if (isAssertion(error)) this.#violation ??= new InvariantViolation('assertion', describeError(error));
+  }
+
+  async perform(life: Life, seed: number, planned: PlannedOperation): Promise<Pick<Reply, 'outcome' | 'code'>> {
+    const { key: round, value: id } = planned;
+    const name = (planned.op as { readonly f: string }).f;
+    const operation = this.#program.operations[name];
+    if (operation === undefined) throw new LightconeError('LC_USAGE', `the run has the operation ${name}, which \`operations\` lacks`);
+    const row = this.#history.push(null) - 1;
+    while (this.#run.starting() !== null) await sleep(life, POLL_MS);
+    const random = new Random(seed, 'operation', id);
+    const context = { ...this.#surroundings(life), url: random.pick(this.#run.readyUrls), round, id, random };
+    const [startMs, seen, abort] = [life.nowUs / 1000, [] as number[], new AbortController()];
+    const { value, error } = await new Promise<Ending>((resolve) => {
+      const timeout = life.schedule(this.#program.timeoutMs * 1000, () => {
+        resolve({ value: undefined, error: 'LC_TIMEOUT' });
+        abort.abort();
+      });
+      void this.#attempt(name, { seen, started: [], signal: abort.signal }, () => operation(context)).then((ending) => {
+        timeout.run = null;
+        resolve(ending);
+      });
+    });
+    this.#history[row] = {
+      name,
+      round,
+      id,
+      ok: error === null,
+      status: seen.at(-1) ?? null,
+      value,
+      error,
+      startMs,
+      endMs: life.nowUs / 1000,
+    };
+    if (error !== null) return { outcome: 'info', code: error };
+    this.#reach(acknowledgedGoal(name).name);
+    return { outcome: 'ok' };
+  }
+
+  async #attempt(name: string, requests: Required<Requests>, work: () => unknown): Promise<Ending> {
+    const { seen, started } = requests;
+    try {
+      const result = (await withRequests(requests, work)) as AnyResponse | null | undefined;
+      if (isError(result)) return { value: result, error: this.#failureOf(name, result, seen) };
+      if (typeof result?.text === 'function' && result.status !== undefined)
+        return { value: result.bodyUsed ? undefined : parseBody(await result.text()), error: errorOfStatus(result.status) };
+      // The operation may not have awaited its request, or may have caught its failure.
+      const last = (await Promise.allSettled(started)).at(-1);
+      if (last?.status === 'rejected') return { value: result, error: codeOf(last.reason) };
+      const status = result?.headers === undefined ? undefined : (result.statusCode ?? result.status);
+      return { value: result, error: errorOfStatus(status ?? seen.at(-1)) };
+    } catch (error) {
+      return { value: undefined, error: this.#failureOf(name, error, seen) };
+    }
+  }
+
+  /** Handles what an operation threw, or an Error that it returned. Returns the code for the history. */
+  #failureOf(name: string, error: unknown, statuses: readonly number[]): string {
+    if (isMistake(error)) stopRun(new LightconeError('LC_USAGE', `the operation ${name} has a mistake: ${describeError(error)}`));
+    this.uncaughtInOperation(error);
+    return errorOfStatus(statuses.at(-1)) ?? codeOf(error);
+  }
+
+  /** Returns what `missing` says when it is null, or else when the time is up. */
+  async #waitUntilNull(life: Life, missing: () => string | null, limitMs = CHECK_LIMIT_MS): Promise<string | null> {
+    const startUs = life.nowUs;
+    // Runs that earlier releases saved poll at a fixed rate.
+    const pauseMs = (): number =>
+      this.#run.production === null ? POLL_MS : Math.max(POLL_MS, Math.floor((life.nowUs - startUs) / 20_000));
+    while (missing() !== null && life.nowUs < startUs + limitMs * 1000) await sleep(life, pauseMs());
+    return missing();
+  }
+
+  #surroundings(life: Life) {
+    const { frontUrls, urls, state } = this.#run;
+    return { ...this.#queriesOf(life), url: frontUrls[0] as string, urls, state };
+  }
+
+  /** Resolves when the run can end. */
+  async check(life: Life, seed: number, drawnSettleMs: number): Promise<void> {
+    const { settleMs } = this.#program;
+    const { replicas } = this.#run;
+    replicas.settle();
+    const unsettled = await this.#waitUntilNull(life, () => replicas.settling(), RECOVERY_MS);
+    if (this.#run.production !== null && !(await this.#recovers(life))) return;
+    const missing = unsettled ?? (await this.#waitUntilNull(life, () => this.#run.starting() ?? this.#run.restarting()));
+    this.#unchecked = `\`check\` ${missing === null ? 'did not run to its end' : `never ran, because ${missing}`} in seed ${seed}`;
+    if (missing !== null) return;
+    while (this.#history.includes(null)) await sleep(life, 10 * POLL_MS);
+    if (this.#violation === null) await sleep(life, settleMs ?? drawnSettleMs);
+    if (this.#violation !== null) return;
+    const outcome = await this.#runCheck(life);
+    if (outcome.kind === 'failed') this.#violation ??= new InvariantViolation('check', outcome.message);
+    if (outcome.kind === 'failed') this.#unchecked = null;
+    else if (outcome.kind === 'undecided') this.#unchecked = `\`check\` could not decide in seed ${seed}: ${outcome.message}`;
+    else if (outcome.kind === 'passed') this.#unchecked = this.#whyPassIsEmpty(seed);
+  }
+
+  /** Waits until all instances are up. If one stays down, that is the violation. */
+  async #recovers(life: Life): Promise<boolean> {
+    const why = await this.#waitUntilNull(life, () => this.#run.notRecovered(), RECOVERY_MS);
+    if (why !== null) [this.#violation, this.#unchecked] = [this.#violation ?? staysDown(why), null];
+    return why === null;
+  }
+
+  /**
+   * A service may learn only from a request of `check` that one of its connections is gone. That request then fails through no fault
+   * of the service, so `check` runs again if one of its requests failed while something of the kind happened.
+   */
+  async #runCheck(life: Life): Promise<CheckOutcome> {
+    const { settleMs, check } = this.#program;
+    const { production } = this.#run;
+    const context = { ...this.#surroundings(life), hosts: this.#run.hostRequests, failovers: this.#run.replicas.failovers };
+    const history = this.#history as readonly OperationResult[];
+    for (let attempt = 1; ; attempt++) {
+      if (production !== null && !(await this.#recovers(life))) return { kind: 'unfinished' };
+      const before = production?.aftereffects;
+      const requests = { seen: [] as number[], signal: null };
+      const hasFailedRequest = (error: unknown): boolean => requests.seen.some((status) => status >= 500) || isRequestError(error);
+      const isDisturbed = (error: unknown): boolean =>
+        attempt < CHECK_ATTEMPTS && production?.aftereffects !== before && hasFailedRequest(error);
+      const once = (eventually: CheckContext['eventually']): unknown =>
+        withRequests(requests, () => check({ ...context, history: [...history], eventually }));
+      const outcome = await this.#finalCheck.run(life, once, settleMs === undefined, isDisturbed);
+      if (outcome.kind !== 'disturbed') return outcome;
+    }
+  }
+
+  #whyPassIsEmpty(seed: number): string | null {
+    const dead = this.#run.deadService();
+    if (dead !== null) return `\`check\` passed in seed ${seed}, but ${dead}`;
+    const isHost = (id: NodeId): boolean => this.#run.hostAt(id) !== undefined;
+    // Operations may also leave work for a service: in a database, or in the `state` of a stub.
+    const usedNames = [...this.#used].map((id) => this.#run.backendBetween(1, id));
+    const isReached =
+      [...this.#asked].some((id) => this.#run.isInstance(id) || (usedNames.includes(this.#run.backendBetween(1, id)) && !isHost(id))) ||
+      (this.#run.state !== undefined && [...this.#used].some(isHost));
+    return isReached ? null : 'no operation reached a service, or a database that a service uses: does it send its request?';
+  }
+
+  override sent(from: NodeId, to: NodeId): void {
+    // The first client runs `check`.
+    if (from > this.#run.serverCount + 1) this.#asked.add(to);
+    const backend = this.#used.has(to) ? undefined : this.#run.backendBetween(from, to);
+    if (backend === undefined) return;
+    this.#used.add(to);
+    this.#reach(usedGoal(backend).name);
+  }
+
+  override finished(): void {
+    if (this.#violation !== null) throw this.#violation;
+  }
+
+  override uncheckedBecause(): string | null {
+    return this.#unchecked;
+  }
+}

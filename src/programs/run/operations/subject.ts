@@ -1,0 +1,66 @@
+/** A program with its own operations and `check` as a subject of the simulator. */
+import type { NodeId, Value } from '../../../core/index.ts';
+import type { PlannedOperation, Subject } from '../../../simulation/index.ts';
+import type { CheckedOperations } from '../../definition/operations.ts';
+import { Kernel } from '../../runtime/network/kernel.ts';
+import { stopRun } from '../../runtime/process/life.ts';
+import { NodeOfProgram } from '../node-of-program.ts';
+import { type DeployedSubject, deployed, faultTargetsOf } from '../subject.ts';
+import { acknowledgedGoal, Clients, usedGoal } from './clients.ts';
+
+/** A year. The clients end a run themselves, because only `check` knows how long it waits. */
+const AFTER_HEAL_US = 31_536_000_000_000;
+
+export interface Subjects extends DeployedSubject {
+  /** The same without the clients. */
+  readonly services: Subject;
+}
+
+export function operationsSubjects(program: CheckedOperations): Subjects {
+  const { subject: services, currentRun } = deployed(program);
+  const operations = Object.keys(program.operations);
+  let clients: Clients;
+  /** The client that runs `check`, from the heal on. */
+  let checker: NodeId | null = null;
+  let stop = (): void => undefined;
+  const subject: Subject = {
+    ...services,
+    goals: [...operations.map(acknowledgedGoal), ...[...program.databases, ...faultTargetsOf(program, 0).hosts].map(usedGoal)],
+    tellsWholeStory: true,
+    operation: (planned) => planned as unknown as Value,
+    invariants(reach, ...rest) {
+      services.invariants?.(reach, ...rest);
+      checker = null;
+      clients = new Clients(program, currentRun(), reach);
+      return clients;
+    },
+    healed(world) {
+      stop = () => {
+        world.stopped = true;
+      };
+      const { nodes, clients: count } = world.plan;
+      checker = nodes + 1;
+      if (count > 0) world.invoke(checker, { id: 0, session: 0, op: null, mode: 'admin' });
+      return count === 0 ? 0 : AFTER_HEAL_US;
+    },
+    client: (id, _servers, { settleMs, seed }) =>
+      new NodeOfProgram({
+        id,
+        name: 'a client of the test',
+        env: {},
+        ...currentRun().network,
+        ...currentRun().listeners,
+        kernel: new Kernel(),
+        listener: {
+          printed: () => undefined,
+          failed: (error) => (id === checker ? clients.uncaughtInCheck(error) : clients.uncaughtInOperation(error)),
+        },
+        start: () => undefined,
+        ask(life, { op }, answer) {
+          if (op === null) clients.check(life, Number(seed), Number(settleMs)).then(stop, stopRun);
+          else clients.perform(life, Number(seed), op as unknown as PlannedOperation).then(answer, stopRun);
+        },
+      }),
+  };
+  return { subject, services, currentRun };
+}

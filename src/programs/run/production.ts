@@ -1,0 +1,191 @@
+/**
+ * The surroundings of a program in production, for one run: a supervisor for its processes, a middlebox for its connections, and
+ * the incidents of the plan. It also counts which faults took effect, and where.
+ */
+import type { NodeId } from '../../core/index.ts';
+import { type Fault, momentaryFaults } from '../../scenario/index.ts';
+import type { FaultControls, FaultReactions, Settings } from '../../simulation/index.ts';
+import { Effects, type Running, type Target } from '../faults/effects.ts';
+import { effectGoal, placeGoal, RESTART_GOAL } from '../faults/fault-coverage.ts';
+import { type Incident, isIncident, kindOfEffect, placeInWords } from '../faults/incident.ts';
+import { Middlebox, type Passage } from '../faults/middlebox.ts';
+import { placeKey } from '../faults/survey.ts';
+import type { Program } from './node-of-program.ts';
+import type { RunOfProgram } from './run-of-program.ts';
+import { RECOVERY_MS, Supervisor, staysDown } from './supervisor.ts';
+
+/** Plans that earlier releases saved lack this setting, and run as they did then. */
+export const PRODUCTION = { production: true } as const;
+export const isProduction = (settings: Settings): boolean => settings.production === true;
+
+export interface ProductionOptions {
+  readonly seed: number;
+  readonly settings: Settings;
+  readonly reach: (goal: string) => void;
+  readonly allowUncaught: boolean | RegExp | undefined;
+}
+
+const POLL_US = 100_000;
+
+interface Armed {
+  readonly incident: Incident;
+  readonly service: string;
+  skip: number;
+  times: number;
+}
+
+export class Production implements FaultReactions {
+  readonly supervisor: Supervisor;
+  readonly #run: RunOfProgram;
+  readonly #controls: FaultControls;
+  readonly #reach: (goal: string) => void;
+  readonly #running = new Map<NodeId, Running>();
+  readonly #effects: Effects;
+  readonly #troubles = new Map<Fault, () => void>();
+  /** No `check` waits for the services at the end of the run. */
+  readonly #awaitsRecovery: boolean;
+  #armed: Armed[] = [];
+  #lateResets = 0;
+  #watcher: ((id: NodeId, passage: Passage) => void) | null = null;
+
+  constructor(run: RunOfProgram, controls: FaultControls, { seed, settings, reach, allowUncaught = false }: ProductionOptions) {
+    this.#run = run;
+    this.#controls = controls;
+    this.#reach = reach;
+    this.#awaitsRecovery = settings.awaitsRecovery === true;
+    this.supervisor = new Supervisor(controls, {
+      allows: (error) => (typeof allowUncaught === 'boolean' ? allowUncaught : error.search(allowUncaught) >= 0),
+      firstStartUs: Number(settings.startMs ?? 0) * 1000,
+      restarted: () => reach(RESTART_GOAL),
+    });
+    this.#effects = new Effects({ run, controls, supervisor: this.supervisor, running: this.#running, seed });
+    if (settings.burst === true) reach(effectGoal('burst', 'in one round'));
+  }
+
+  /** Grows whenever a service still feels a fault: a process ends, or finds that a connection is gone. */
+  get aftereffects(): number {
+    return this.#lateResets + this.supervisor.exits;
+  }
+
+  /** `watcher` sees each request of a service, and its answer. */
+  watchRequests(watcher: (id: NodeId, passage: Passage) => void): void {
+    this.#watcher = watcher;
+  }
+
+  /** What the node needs in order to take part. */
+  hooksOf(id: NodeId): Pick<Program, 'attach' | 'ended'> {
+    const isInstance = this.#run.isInstance(id);
+    const listener = {
+      passes: (passage: Passage) => this.#passes(id, passage),
+      failed: () => {
+        if (this.supervisor.hasHadFault) this.#lateResets++;
+        this.supervisor.lostConnection(id);
+        this.#effects.connectionFailed();
+      },
+    };
+    return {
+      attach: (wiring) => {
+        const middlebox = isInstance ? new Middlebox(wiring, listener) : undefined;
+        this.#running.set(id, { life: wiring.life, middlebox });
+        return middlebox;
+      },
+      ended: isInstance ? () => this.#run.processEnded(id) : undefined,
+    };
+  }
+
+  began(fault: Fault): void {
+    if (!isIncident(fault)) return this.#noteGeneralFault(fault);
+    const id = this.#run.servers.indexOf(fault.node) + 1;
+    const { moment, skip = 0, times = 1 } = fault.options ?? {};
+    if (moment === undefined) this.#carryOut(fault, { id }, null);
+    else this.#armed.push({ incident: fault, service: this.#run.serviceOf(id), skip, times });
+  }
+
+  #noteGeneralFault(fault: Fault): void {
+    const id = 'node' in fault ? this.#run.servers.indexOf(fault.node) + 1 : 0;
+    this.supervisor.hasHadFault = true;
+    if (this.#isFirstStart) this.#reach(effectGoal('first-start', this.#timeInWords()));
+    if (fault.fault === 'action')
+      this.#run.hostAt(id)?.loseNextAnswer(() => this.#reach(effectGoal('loss', placeInWords('after', 'call'))));
+    // A single server has no link that a partition could cut.
+    else if (fault.fault !== 'partition' || this.#run.serverCount > 1) this.#reach(effectGoal(fault.fault, this.#timeInWords()));
+    // Those who need a killed instance notice that by their connections.
+    const isKill = fault.fault === 'kill' && this.#run.isInstance(id);
+    if (!isKill && !momentaryFaults.includes(fault.fault)) this.#troubles.set(fault, this.supervisor.beginTrouble());
+  }
+
+  ended(fault: Fault): void {
+    if (isIncident(fault) && fault.options?.moment === undefined) this.#effects.end(fault);
+    this.#troubles.get(fault)?.();
+    this.#troubles.delete(fault);
+  }
+
+  healed(): boolean {
+    this.#armed = [];
+    this.supervisor.healed();
+    this.#effects.heal();
+    if (!this.#awaitsRecovery || this.#run.notRecovered() === null) return false;
+    this.#awaitRecovery(this.#controls.nowUs + RECOVERY_MS * 1000);
+    return true;
+  }
+
+  #awaitRecovery(deadlineUs: number): void {
+    const why = this.#run.notRecovered();
+    if (why === null) return this.#controls.stop();
+    if (this.#controls.nowUs >= deadlineUs) throw staysDown(why);
+    this.#controls.after(POLL_US, () => this.#awaitRecovery(deadlineUs));
+  }
+
+  #passes(id: NodeId, passage: Passage): void {
+    this.#watcher?.(id, passage);
+    if (passage.moment === 'after' && passage.request.kind === 'connect') this.#effects.connected(id, passage.route);
+    const armed = this.#armed.find((one) => this.#matches(one, id, passage) && one.skip-- <= 0);
+    if (armed === undefined) return;
+    if (--armed.times === 0) this.#armed = this.#armed.filter((other) => other !== armed);
+    const { route, moment } = passage;
+    route.hold();
+    this.#controls.after(0, () => this.#carryOut(armed.incident, { id, route, moment }, passage));
+  }
+
+  #matches({ incident, service }: Armed, id: NodeId, { route, moment, request, answerBytes }: Passage): boolean {
+    const aim = incident.options ?? {};
+    return (
+      aim.moment === moment &&
+      !(incident.name === 'half-open' && (request.kind === 'connect' || request.kind === 'login')) &&
+      service === this.#run.serviceOf(id) &&
+      (aim.request ?? request.kind) === request.kind &&
+      (aim.statement ?? request.statement) === request.statement &&
+      (aim.peer === undefined || aim.peer === this.#run.servers[route.peer - 1]) &&
+      answerBytes >= (aim.answerBytes ?? 0)
+    );
+  }
+
+  #carryOut(incident: Incident, target: Target, passage: Passage | null): void {
+    const when = passage === null ? this.#timeInWords() : placeInWords(passage.moment, passage.request.kind);
+    const what = this.#effects.carryOut(incident, target);
+    if (what === null) return;
+    this.supervisor.hasHadFault = true;
+    this.#reach(effectGoal(kindOfEffect[incident.name], when));
+    if (incident.name !== 'start-together' && this.#isFirstStart) this.#reach(effectGoal('first-start', when));
+    if (passage === null) return this.#controls.report(target.id, what);
+    const { route, moment, request } = passage;
+    this.#reach(placeGoal(placeKey(this.#run.serviceOf(target.id), this.#run.servers[route.peer - 1] as string, request)));
+    const subject = request.statement || (request.kind === 'login' ? 'a login' : 'a request to connect');
+    const place = {
+      before: `before ${subject} arrives`,
+      after: `after ${subject} was carried out`,
+      answered: `after the answer to ${subject}`,
+    };
+    this.#controls.report(target.id, `${what}, ${place[moment]}`);
+  }
+
+  get #isFirstStart(): boolean {
+    return !this.supervisor.haveAllBeenUp;
+  }
+
+  #timeInWords(): string {
+    if (this.#isFirstStart) return 'at the start';
+    const isWaiting = [...this.#running.values()].some(({ middlebox }) => middlebox?.routes.some(({ isAwaited }) => isAwaited));
+    return isWaiting ? 'during a request' : 'while idle';
+  }
+}

@@ -1,0 +1,15 @@
+/** How the run that explains a failure listens to sockets, processes and clusters: its observer brings a tap. */
+import type { Observer } from '../../simulation/index.ts';
+import type { ClusterListener } from '../databases/replicas/cluster.ts';
+import type { Wiretap } from '../runtime/process/wiretap.ts';
+
+export type Tap = Wiretap & ClusterListener;
+
+/** A symbol, because the observer of a run can be any object of a user. */
+export const TAP: unique symbol = Symbol('tap');
+
+export interface TappingObserver extends Observer {
+  readonly [TAP]?: Tap;
+}
+
+export const tapOf = (observer: TappingObserver | null): Tap | null => observer?.[TAP] ?? null;

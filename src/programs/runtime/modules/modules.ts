@@ -1,0 +1,99 @@
+/**
+ * How a simulated process finds and reads its modules. What a service keeps in a top-level `const` is its memory and dies with it, so
+ * each process has its own instances (`module-caches.ts`). Files are read and stripped of types once, for all processes.
+ */
+import { readFileSync } from 'node:fs';
+import nodeModule from 'node:module';
+import * as nodeProcess from 'node:process';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import * as workerThreads from 'node:worker_threads';
+import { transformSync } from 'amaro';
+import { beat } from '../../../core/index.ts';
+import { fileSystemOf } from '../disk/file-system.ts';
+import { current, type Life, outside } from '../process/life.ts';
+import { keepingPatches } from '../process/patches.ts';
+import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
+import { forgetResolutions, separateModuleCaches } from './module-caches.ts';
+import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
+
+interface Loaded {
+  readonly format?: string | null | undefined;
+  readonly source?: unknown;
+}
+
+/** Read and stripped of types once, for all lives. */
+const texts = new Map<string, Loaded>();
+
+function reexporting(url: string, namespace: object): readonly [string, string] {
+  const names = Object.keys(namespace).filter((name) => name !== 'default');
+  return [url, `const own = globalThis.process.getBuiltinModule('${url}'); export default own; export const { ${names.join()} } = own;`];
+}
+
+/** Their named exports include values, such as `pid` and `isMainThread`, which each life has for itself. */
+const ownBuiltIns = new Map([reexporting('node:process', nodeProcess), reexporting('node:worker_threads', workerThreads)]);
+
+/** Between two simulations a file may have changed. */
+export function forgetTexts(): void {
+  texts.clear();
+  forgetResolutions();
+  forgetProjects();
+}
+
+/** A `require` is told no format, which an `import` needs. */
+function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded): Loaded {
+  const key = isRequired ? `required ${url}` : url;
+  const path = fileURLToPath(url);
+  // A file of the host is the same for all lives, unlike one that the node has written.
+  const shared = outside(() => fileSystemOf(life).disk.read(path)) === path;
+  const known = shared ? texts.get(key) : undefined;
+  if (known !== undefined) return known;
+  let loaded: Loaded;
+  if (isThreadStream(path)) loaded = { format: 'commonjs', source: THREAD_STREAM };
+  else if (shared && isProjectFile(path) && /\.[cm]?ts$/.test(path))
+    loaded = outside(() => compileTypeScript(path, readFileSync(path, 'utf8')));
+  else loaded = read();
+  if (loaded.format === 'module-typescript')
+    loaded = { format: 'module', source: transformSync(String(loaded.source), { mode: 'strip-only' }).code };
+  if (loaded.format === 'module') loaded = { ...loaded, source: String(loaded.source) };
+  if (shared) texts.set(key, loaded);
+  return loaded;
+}
+
+/** Node.js goes first, so that what it can resolve means what it always did. */
+function resolveAsProject<Found>(
+  specifier: string,
+  parentUrl: string | undefined,
+  next: () => Found,
+): Found | { url: string; shortCircuit: true } {
+  try {
+    return next();
+  } catch (error) {
+    const importer = current() !== null && parentUrl?.startsWith('file:') ? fileURLToPath(parentUrl) : null;
+    const path = importer !== null && isProjectFile(importer) ? outside(() => resolveInProject(specifier, importer)) : null;
+    if (path === null) throw error;
+    return { url: pathToFileURL(path).href, shortCircuit: true };
+  }
+}
+
+export function simulateModules(): void {
+  separateModuleCaches();
+  nodeModule.registerHooks({
+    resolve(specifier, context, next) {
+      const found = resolveAsProject(specifier, context.parentURL, () => next(specifier, context));
+      // Node.js loads it once for all processes, and it patches EventEmitter as it does.
+      if (found.url === 'node:domain' && current() !== null) keepingPatches(() => outside(() => process.getBuiltinModule('domain')));
+      return found;
+    },
+    load(url, context, next) {
+      const life = current();
+      if (life === null) return next(url, context);
+      // A large application loads for a long time without any simulated time passing, and is not stuck.
+      beat();
+      const isRequired = context.conditions.includes('require');
+      const source = isRequired ? undefined : ownBuiltIns.get(url);
+      if (source !== undefined) return { format: 'module', source, shortCircuit: true };
+      if (!url.startsWith('file:')) return next(url, context);
+      return { ...textOf(life, url, isRequired, () => next(url, context)), shortCircuit: true } as ReturnType<typeof next>;
+    },
+  });
+}

@@ -1,0 +1,74 @@
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { afterAll, expect, it } from 'vitest';
+import { simulateProgram } from '../../index.ts';
+import { createFolder, folder } from '../../testing.ts';
+
+afterAll(createFolder());
+
+type Files = { readonly [path: string]: string | object };
+
+/** Writes a project whose `src/main.ts` defines `answer`, and returns what the simulated service answers. */
+function answerOf(name: string, main: string, files: Files, withCompiler = false): Promise<string> {
+  const root = new URL(`${name}/`, folder);
+  const serve = "import { createServer } from 'node:http';\ncreateServer((_, response) => response.end(answer)).listen(process.env.PORT);";
+  for (const [path, content] of Object.entries({ 'src/main.ts': `${main}\n${serve}`, ...files })) {
+    mkdirSync(new URL('.', new URL(path, root)), { recursive: true });
+    writeFileSync(new URL(path, root), typeof content === 'string' ? content : JSON.stringify(content));
+  }
+  if (withCompiler) symlinkSync(fileURLToPath(new URL('../../../../node_modules', import.meta.url)), new URL('node_modules', root));
+  return simulateProgram({ entry: new URL('src/main.ts', root), nodes: 1 }, async (sim) => (await fetch(sim.url('n1'))).text());
+}
+
+it.each(['module', 'commonjs'])('a package of type %s runs with aliases, enums and imports without extensions', async (type) => {
+  const main = "import { Kind, Shape } from '@/shapes'; import { one } from './one'; import { two } from './two.js';";
+  const answer = await answerOf(`plain-${type}`, `${main}\nconst shape: Shape = Kind.Round; const answer = [shape, one, two].join();`, {
+    'package.json': { type },
+    'base.json': '{ "compilerOptions": { /* aliases */ "paths": { "@/*": ["./src/*"] }, } }',
+    'tsconfig.json': { extends: './base.json' },
+    'src/shapes/index.ts': "export enum Kind { Round = 'round' }\nexport type Shape = Kind;",
+    'src/one.ts': 'export const one: number = 1;',
+    'src/two.ts': 'export const two: number = 2;',
+  });
+  expect(answer).toBe('round,1,2');
+});
+
+const decorated = `import { mark, Options, seen, Store } from '@app/store';
+@mark
+class Api { constructor(private readonly store: Store, options: Options) {} }
+const answer = seen.join();`;
+const nestLike = (type: string): Files => ({
+  'package.json': { type },
+  'tsconfig.json': {
+    compilerOptions: {
+      module: 'nodenext',
+      experimentalDecorators: true,
+      emitDecoratorMetadata: true,
+      incremental: true,
+      outDir: 'dist',
+      paths: { '@app/*': ['./src/*.ts'] },
+    },
+  },
+  'src/store.ts': `export const seen: string[] = [];
+Object.assign(Reflect, { metadata: (_: string, types: Function[]) => () => void seen.push(...types.map(({ name }) => name)) });
+export const mark = (_: unknown) => {};
+export class Store {}
+export interface Options {}`,
+});
+
+it.each(['module', 'commonjs'])("decorators in a package of type %s get their metadata from the project's compiler", async (type) => {
+  expect(await answerOf(`decorated-${type}`, decorated, nestLike(type), true)).toBe('Store,Object');
+  expect(readdirSync(new URL(`decorated-${type}`, folder)).sort()).toEqual(['node_modules', 'package.json', 'src', 'tsconfig.json']);
+});
+
+it('decorators without a compiler are refused with a way forward', async () => {
+  await expect(answerOf('no-compiler', decorated, nestLike('module'))).rejects.toThrow(/main\.ts has decorators.*install `typescript`/);
+});
+
+it('a refusal names the package that asked, and the one that the service called', async () => {
+  const run = answerOf('refused', "import 'pool'; const answer = '';", {
+    'node_modules/pool/index.js': "require('@scope/threads')();",
+    'node_modules/@scope/threads/index.js': "module.exports = () => new (require('node:worker_threads').Worker)('x');",
+  });
+  await expect(run).rejects.toThrow('n1 uses a worker thread (called by the package @scope/threads, for pool), which is not simulated');
+});

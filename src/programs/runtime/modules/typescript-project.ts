@@ -1,0 +1,168 @@
+/**
+ * Runs the TypeScript of a project as its own tools would: imports without extensions, the path aliases of its `tsconfig.json`,
+ * and syntax that Node.js does not strip. Decorators and CommonJS output need type information, so the project's own `tsc` compiles those.
+ */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import * as nodeModule from 'node:module';
+import { tmpdir } from 'node:os';
+import { dirname, join, parse, relative, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { transformSync } from 'amaro';
+import { createPathsMatcher, getTsconfig, type TsConfigResult } from 'get-tsconfig';
+import { LightconeError } from '../../../core/index.ts';
+
+export interface Compiled {
+  readonly format: 'module' | 'commonjs';
+  readonly source: string;
+}
+
+const EXTENSIONS = ['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs', '.json'];
+const DECORATOR = /^\s*(export\s+)?@[A-Za-z_$]|[(,]\s*@[A-Za-z_$][\w$.]*\(/m;
+const COMPILER_LIMIT_MS = 300_000;
+
+const configs = new Map<string, TsConfigResult | null>();
+/** By the path of a source. It stays valid between simulations while no file of its project has changed. */
+const outputs = new Map<string, { readonly text: string; readonly output: string }>();
+
+const compiledProjects = new Set<string>();
+
+export function forgetProjects(): void {
+  compiledProjects.clear();
+  configs.clear();
+  if ([...outputs].some(([path, { text }]) => !existsSync(path) || readFileSync(path, 'utf8') !== text)) outputs.clear();
+}
+
+/** Packages are left to Node.js. */
+export const isProjectFile = (path: string): boolean => !/[\\/]node_modules[\\/]/.test(path);
+
+function configOf(file: string): TsConfigResult | null {
+  const folder = dirname(file);
+  if (!configs.has(folder)) configs.set(folder, getTsconfig(folder) ?? getTsconfig(folder, 'jsconfig.json'));
+  return configs.get(folder) ?? null;
+}
+
+/** The file that TypeScript means by an import that Node.js cannot resolve, or null. */
+export function resolveInProject(specifier: string, importer: string): string | null {
+  const isPath = /^\.\.?(\/|$)|^\//.test(specifier);
+  const config = isPath ? null : configOf(importer);
+  const bases = isPath ? [resolve(dirname(importer), specifier)] : config === null ? [] : (createPathsMatcher(config)?.(specifier) ?? []);
+  const candidates = bases.flatMap((base) => [
+    base,
+    base.replace(/\.([cm]?)js$/, '.$1ts'),
+    ...EXTENSIONS.map((extension) => base + extension),
+    ...EXTENSIONS.map((extension) => join(base, `index${extension}`)),
+  ]);
+  return candidates.find((path) => existsSync(path) && statSync(path).isFile()) ?? null;
+}
+
+/** The script and version of the project's own `tsc`, or null. */
+function compilerOf({ path }: TsConfigResult): { readonly script: string; readonly version: string } | null {
+  try {
+    const manifest = nodeModule.createRequire(path).resolve('typescript/package.json');
+    const { bin, version } = JSON.parse(readFileSync(manifest, 'utf8')) as { bin: { tsc: string }; version: string };
+    return { script: join(dirname(manifest), bin.tsc), version };
+  } catch {
+    return null;
+  }
+}
+
+/** Compiles the whole project into `outputs`. Type errors do not stop it, and nothing is written into the project. */
+function runCompiler(config: TsConfigResult, script: string, version: string): void {
+  const [folder, root] = [mkdtempSync(join(tmpdir(), 'lightcone-tsc-')), parse(config.path).root];
+  const off = ['noEmit', 'noEmitOnError', 'emitDeclarationOnly', 'declaration', 'declarationMap', 'composite', 'incremental', 'sourceMap'];
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  const args = [
+    ...[script, '-p', config.path, '--outDir', folder, '--rootDir', root, '--tsBuildInfoFile', 'null', '--declarationDir', 'null'],
+    ...off.flatMap((option) => [`--${option}`, 'false']),
+    ...['--inlineSourceMap', 'true', '--inlineSources', 'false'],
+    ...(major * 100 + minor >= 506 ? ['--noCheck'] : ['--skipLibCheck']),
+  ];
+  try {
+    execFileSync(process.execPath, args, { stdio: 'ignore', timeout: COMPILER_LIMIT_MS });
+  } catch {
+    // It exits with an error after any diagnostic, and has written its output all the same.
+  }
+  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((one) => /\.[cm]?js$/.test(one))) {
+    const path = join(root, name.replace(/js$/, 'ts'));
+    if (existsSync(path)) outputs.set(path, { text: readFileSync(path, 'utf8'), output: readFileSync(join(folder, name), 'utf8') });
+  }
+  outputs.set(config.path, { text: readFileSync(config.path, 'utf8'), output: '' });
+  rmSync(folder, { recursive: true, force: true });
+}
+
+function outputOfCompiler(path: string, config: TsConfigResult): string | undefined {
+  const compiler = outputs.has(path) || compiledProjects.has(config.path) ? null : compilerOf(config);
+  compiledProjects.add(config.path);
+  if (compiler !== null) runCompiler(config, compiler.script, compiler.version);
+  return outputs.get(path)?.output;
+}
+
+function packageTypeOf(path: string): unknown {
+  const manifest = nodeModule.findPackageJSON(pathToFileURL(path));
+  return manifest === undefined || !manifest.endsWith('package.json')
+    ? undefined
+    : (JSON.parse(readFileSync(manifest, 'utf8')) as { type?: unknown }).type;
+}
+
+/** Stripping keeps every line in its place. Transforming also removes imports that are only types, and makes enums. */
+function withoutTypes(text: string, path: string, keepsImports: boolean): string {
+  try {
+    if (keepsImports) return transformSync(text, { mode: 'strip-only' }).code;
+  } catch {
+    // The transform reports what is wrong, if anything is.
+  }
+  try {
+    return transformSync(text, { mode: 'transform', transform: { verbatimModuleSyntax: keepsImports } }).code;
+  } catch (error) {
+    const { message, startLine } = error as { readonly message: string; readonly startLine?: number };
+    throw new SyntaxError(`${relative('.', path)}:${startLine ?? 1}: ${message}`);
+  }
+}
+
+/** The source map of a TypeScript file that was compiled, as JSON. Undefined if its lines have kept their places. */
+export function sourceMapOf(path: string): string | undefined {
+  const inline = /sourceMappingURL=data:.*,(\S+)\s*$/.exec(outputs.get(path)?.output ?? '')?.[1];
+  const text = readFileSync(path, 'utf8');
+  const { source } = compileTypeScript(path, text);
+  if (inline !== undefined && source === outputs.get(path)?.output) return Buffer.from(inline, 'base64').toString();
+  const verbatimModuleSyntax = (configOf(path)?.config.compilerOptions ?? { verbatimModuleSyntax: true }).verbatimModuleSyntax === true;
+  const { code, map } = transformSync(text, { mode: 'transform', sourceMap: true, transform: { verbatimModuleSyntax } });
+  return source.endsWith(code) ? map : undefined;
+}
+
+/** `tsx` and `ts-node` give these to a file with `import` in a CommonJS package. */
+function commonJsNames(source: string): string {
+  const values = {
+    __dirname: 'import.meta.dirname',
+    __filename: 'import.meta.filename',
+    require: "process.getBuiltinModule('module').createRequire(import.meta.filename)",
+  };
+  const needs = (name: string): boolean =>
+    new RegExp(`\\b${name}\\b`).test(source) && !new RegExp(`\\b(const|let|var|function|as) ${name}\\b`).test(source);
+  return Object.entries(values)
+    .map(([name, value]) => (needs(name) ? `const ${name} = ${value};` : ''))
+    .join('');
+}
+
+/** The JavaScript of a TypeScript file. Throws a SyntaxError, or LC_ENVIRONMENT if it needs a compiler that the project lacks. */
+export function compileTypeScript(path: string, text: string): Compiled {
+  const config = configOf(path);
+  const options = config?.config.compilerOptions ?? {};
+  const kind = options.module?.toLowerCase() ?? '';
+  const isModule = path.endsWith('.mts') || (!path.endsWith('.cts') && packageTypeOf(path) === 'module');
+  const emitsCommonJs = path.endsWith('.cts') || (kind === 'commonjs' && !path.endsWith('.mts')) || (kind.startsWith('node') && !isModule);
+  const hasDecorators = DECORATOR.test(text.replace(/\/\*[\s\S]*?\*\/|`[^`]*`|'[^'\n]*'|"[^"\n]*"|\/\/.*/g, ''));
+  const output = config !== null && (hasDecorators || (emitsCommonJs && !isModule)) ? outputOfCompiler(path, config) : undefined;
+  if (output !== undefined) return { format: emitsCommonJs ? 'commonjs' : 'module', source: output };
+  if (hasDecorators) {
+    const wayOut = 'install `typescript` in the project and include the file in its tsconfig.json, or name the built file as `entry`';
+    throw new LightconeError('LC_ENVIRONMENT', `${relative('.', path)} has decorators, which need the project's compiler: ${wayOut}`, {
+      path,
+    });
+  }
+  const source = withoutTypes(text, path, config === null || options.verbatimModuleSyntax === true);
+  if (isModule) return { format: 'module', source };
+  if (path.endsWith('.cts') || !/^\s*(import[\s{*'"]|export\b|await\b)|import\.meta/m.test(source)) return { format: 'commonjs', source };
+  return { format: 'module', source: source.replace(/^(#!.*\n)?/, (first) => first + commonJsNames(source)) };
+}

@@ -1,0 +1,99 @@
+/** A third-party API as a node of the simulation. The user's function answers its requests, and a fault can lose an answer. */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import { LightconeError, type Random } from '../../../core/index.ts';
+import { type Life, stopRun } from '../process/life.ts';
+
+/** A request that a stubbed host has answered. */
+export interface HostRequest {
+  readonly method: string;
+  /** With the query. */
+  readonly path: string;
+  /** Names are in lower case. */
+  readonly headers: { readonly [name: string]: string };
+  /** Parsed if it is JSON, otherwise the text. */
+  readonly body: unknown;
+  readonly status: number;
+  /** The body of the response, in the same form. */
+  readonly answer: unknown;
+  /** The host carried the request out, but the service never got the response. */
+  readonly lost: boolean;
+}
+
+/** Answers the requests to a host. Whatever it remembers belongs in `state`, which is new for each run. */
+export type HostStub<State = unknown> = {
+  answer(request: Request, context: { readonly state: State; readonly random: Random }): Response | Promise<Response>;
+}['answer'];
+
+export interface CheckedHost {
+  /** As the definition has it. */
+  readonly key: string;
+  /** The name of its node. */
+  readonly name: string;
+  readonly origin: string;
+  readonly hostname: string;
+  readonly port: number;
+  readonly stub: HostStub;
+}
+/** A lost answer is a reset, at once or after a silence that outlasts most timeouts. */
+const SILENCES_US = [0, 0, 8_000_000];
+
+export function parseBody(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}
+
+export class StubbedHost {
+  readonly requests: HostRequest[] = [];
+  readonly #host: CheckedHost;
+  readonly #state: unknown;
+  /** For each answer that is yet to be lost, whom to tell. */
+  readonly #losses: (() => void)[] = [];
+
+  constructor(host: CheckedHost, state: unknown) {
+    this.#host = host;
+    this.#state = state;
+  }
+
+  loseNextAnswer(onLost = (): void => undefined): void {
+    this.#losses.push(onLost);
+  }
+
+  start(life: Life): void {
+    const failed = (error: unknown): void => {
+      stopRun(new LightconeError('LC_USAGE', `the stub of ${this.#host.key} failed: ${String(error)}`, { host: this.#host.key }, error));
+    };
+    const server = createServer({ keepAliveTimeout: 0 }, (incoming, outgoing) => {
+      // A request whose sender was killed halfway never reaches the stub.
+      buffer(incoming).then(
+        (body) => this.#answer(life, incoming, body, outgoing).catch(failed),
+        () => undefined,
+      );
+    });
+    server.listen(this.#host.port);
+  }
+
+  async #answer(life: Life, incoming: IncomingMessage, body: Buffer, outgoing: ServerResponse): Promise<void> {
+    const { method = 'GET', url: path = '/' } = incoming;
+    const headers = Object.fromEntries(Object.entries(incoming.headers).map(([name, value]) => [name, String(value)]));
+    const hasBody = body.length > 0 && method !== 'GET' && method !== 'HEAD';
+    const request = new Request(this.#host.origin + path, { method, headers, body: hasBody ? new Uint8Array(body) : null });
+    const response = await this.#host.stub(request, { state: this.#state, random: life.random });
+    if (typeof response?.arrayBuffer !== 'function') throw new TypeError(`it must return a Response, not ${JSON.stringify(response)}`);
+    const answer = Buffer.from(await response.arrayBuffer());
+    const lost = this.#losses.length > 0;
+    const { status } = response;
+    this.requests.push({ method, path, headers, body: parseBody(String(body)), status, answer: parseBody(String(answer)), lost });
+    if (lost) {
+      this.#losses.shift()?.();
+      life.print(`the answer to ${method} ${path} is lost: ${status} ${answer}`);
+      life.schedule(life.random.pick(SILENCES_US), () => incoming.socket.resetAndDestroy());
+    } else {
+      outgoing.statusCode = status;
+      outgoing.setHeaders(response.headers).end(answer);
+    }
+  }
+}

@@ -1,0 +1,412 @@
+/**
+ * What libuv's TCP handle is to `node:net`, on a simulated host. All that stands above (`net`, `http`, `fetch`, frameworks) is
+ * the real code and does not notice. Nothing here is ever full: there is no back-pressure.
+ */
+import net from 'node:net';
+import { deny, noteInput, noteOperation } from '../container/denials.ts';
+import { bindUnixSocket, portOfUnixSocket } from '../container/unix-sockets.ts';
+import { current, type Life, perLife, refuse } from '../process/life.ts';
+import { binding, hiddenSymbol, type StreamWrap, type Uv } from '../process/node-internals.ts';
+import type { Connection, End } from './connection.ts';
+import { currentFlow, inFlow, leftBehind, writtenTo } from './flows.ts';
+import { addressOf, type Host, isLocal } from './host.ts';
+
+/** Node's own objects for one request to a handle. */
+interface HandleRequest {
+  oncomplete(status: number, ...more: readonly unknown[]): void;
+}
+type Address = { address?: string; port?: number; family?: string };
+
+/** The default of Linux (`tcp_keepalive_time`). */
+const KEEP_ALIVE_SECONDS = 7200;
+
+/** The host of each life: set when it begins. */
+const hosts = new WeakMap<Life, Host>();
+export const placeOn = (life: Life, host: Host): void => void hosts.set(life, host);
+export const hostOf = (life: Life): Host => hosts.get(life) as Host;
+
+const stream = perLife(() => binding<StreamWrap>('stream_wrap'));
+const uv = perLife(() => binding<Uv>('uv'));
+
+export class TcpHandle implements End {
+  readonly #life: Life;
+  readonly #host: Host;
+  #connection: Connection | null = null;
+  #connecting: HandleRequest | null = null;
+  #bound = '';
+  #port = 0;
+  #peer: { readonly address: string; readonly port: number } | null = null;
+  /** Of a connection that it opened. */
+  #name: string | null = null;
+  /** The code that opened it, or wrote to it last: an answer goes on with it. */
+  #flow: object | undefined;
+  #listens = false;
+  /** `#bound` is then its path. */
+  #isUnixSocket = false;
+  #removeSocketFile: (() => void) | null = null;
+  #closed = false;
+  #hasRef = true;
+  /** It has said that it has no more to say. */
+  #ended = false;
+  /** What arrived and was not read: data, the end, or an error. */
+  #inbox: (Uint8Array | number)[] = [];
+  #flushing = false;
+  /** The buffer of `net.connect({ onread })`, into which data is read. */
+  #userBuffer: Uint8Array | null = null;
+  // Names that node:net knows.
+  reading = false;
+  bytesRead = 0;
+  bytesWritten = 0;
+  readonly writeQueueSize = 0;
+  readonly fd = -1;
+  /** False: `http` then parses what the socket gives it, and asks no libuv stream. */
+  readonly isStreamBase = false;
+  onread: (buffer?: ArrayBufferLike) => Uint8Array | undefined = () => undefined;
+  onconnection: ((status: number, client: TcpHandle) => void) | null = null;
+
+  constructor(life: Life) {
+    this.#life = life;
+    this.#host = hostOf(life);
+  }
+
+  // Servers.
+
+  bind(address: string, port: number): number {
+    this.#bound = address;
+    this.#port = port <= 0 ? this.#host.freePort() : port;
+    this.#isUnixSocket = port < 0;
+    return 0;
+  }
+
+  bind6(address: string, port: number): number {
+    return this.bind(address, port);
+  }
+
+  listen(): number {
+    const bound = this.#isUnixSocket ? bindUnixSocket(this.#life, this.#bound, this.#port) : null;
+    if (typeof bound === 'number') return bound;
+    this.#removeSocketFile = bound;
+    // Without it, `server.address()` gives the path.
+    if (this.#isUnixSocket) Reflect.set(this, 'getsockname', undefined);
+    const accept = (connection: Connection, peer: { readonly address: string; readonly port: number }): void => {
+      const client = new TcpHandle(this.#life);
+      client.#connection = connection;
+      client.#peer = peer;
+      client.#port = this.#port;
+      connection.end = client;
+      // Node.js runs all requests of a connection as it ran this.
+      inFlow(() => this.onconnection?.(0, client));
+    };
+    this.#listens = this.#host.listen(
+      this.#port,
+      accept,
+      this.#isUnixSocket || ['127.0.0.1', '::1'].includes(this.#bound),
+      () => this.#hasRef,
+    );
+    return this.#listens ? 0 : uv(this.#life).UV_EADDRINUSE;
+  }
+
+  // Clients.
+
+  /** Without a port, the address is the path of a Unix socket. */
+  connect(request: HandleRequest, address: string, port?: number): number {
+    if (port === undefined) {
+      const found = portOfUnixSocket(this.#life, address);
+      if (found < 0) this.#life.diagnostics?.noteFailedConnection(this.#life, address);
+      return found < 0 ? this.#failLater(request, found) : this.connect(request, '127.0.0.1', found);
+    }
+    const to = this.#host.stubAt(address, port) ?? this.#host.nodeAt(address);
+    if (to === null) {
+      const instead = this.#life.diagnostics?.adviceForPort(port) ?? `only its nodes can be reached (${this.#nodes()})`;
+      deny(this.#life, { what: `the address ${address}:${port}`, instead, errorText: `ENETUNREACH ${address}:${port}` });
+      return this.#failLater(request, uv(this.#life).UV_ENETUNREACH);
+    }
+    this.#port = this.#host.freePort();
+    this.#peer = { address: isLocal(address) ? '127.0.0.1' : address, port };
+    this.#flow = currentFlow();
+    this.#name = `${addressOf(this.#host.id)}:${this.#port}`;
+    this.#connecting = request;
+    this.#life.wiretap?.connects(this, this.#port, to, port);
+    this.#connection = this.#host.connect(to, this.#port, port, this);
+    return 0;
+  }
+
+  connect6(request: HandleRequest, address: string, port: number): number {
+    return this.connect(request, address, port);
+  }
+
+  #failLater(request: HandleRequest, status: number): number {
+    this.#flow = currentFlow();
+    this.#connecting = request;
+    this.#life.schedule(0, () => this.#connected(status));
+    return 0;
+  }
+
+  #nodes(): string {
+    return [...this.#host.names.keys()].join(', ');
+  }
+
+  opened(): void {
+    // The clients of the test have no names.
+    if (![...this.#host.names.values()].includes(this.#host.id)) noteOperation();
+    this.#connected(0);
+  }
+
+  #connected(status: number): void {
+    const request = this.#connecting;
+    this.#connecting = null;
+    if (!this.#closed) inFlow(() => request?.oncomplete(status, this, request, true, true), this.#flow);
+  }
+
+  lost(why: 'refused' | 'reset' | 'timeout'): void {
+    const { UV_ECONNREFUSED: refused, UV_ECONNRESET: reset, UV_ETIMEDOUT: timeout } = uv(this.#life);
+    const status = { refused, reset, timeout }[why];
+    this.#connection = null;
+    if (this.#connecting !== null && this.#peer?.address === '127.0.0.1')
+      this.#life.diagnostics?.noteFailedConnection(this.#life, this.#peer.port);
+    if (this.#connecting !== null) this.#connected(status);
+    else this.#take(status);
+  }
+
+  arrived(data: Uint8Array | null): void {
+    noteInput(this.#life);
+    this.#take(data ?? uv(this.#life).UV_EOF);
+  }
+
+  // Reading.
+
+  #take(what: Uint8Array | number): void {
+    this.#life.wiretap?.arrived(this, what);
+    this.#inbox.push(what);
+    this.#flush();
+  }
+
+  useUserBuffer(buffer: Uint8Array): void {
+    this.#userBuffer = buffer;
+  }
+
+  readStart(): number {
+    this.reading = true;
+    if (this.#flushing || this.#inbox.length === 0) return 0;
+    this.#flushing = true;
+    this.#life.schedule(0, () => {
+      this.#flushing = false;
+      this.#flush();
+    });
+    return 0;
+  }
+
+  readStop(): number {
+    this.reading = false;
+    return 0;
+  }
+
+  /** The HTTP agent of Node.js 24.24 asks before it reuses a connection. */
+  hasPendingRead(): boolean {
+    return this.#inbox.length > 0;
+  }
+
+  #flush(): void {
+    const { streamBaseState: state, kReadBytesOrError, kArrayBufferOffset } = stream(this.#life);
+    while (this.reading && !this.#closed) {
+      const what = this.#inbox.shift();
+      if (what === undefined) return;
+      if (typeof what === 'number') {
+        state[kReadBytesOrError] = what;
+        this.onread();
+      } else if (this.#userBuffer !== null) {
+        const piece = what.subarray(0, this.#userBuffer.length);
+        if (piece.length < what.length) this.#inbox.unshift(what.subarray(piece.length));
+        this.#userBuffer.set(piece);
+        this.bytesRead += piece.length;
+        state[kReadBytesOrError] = piece.length;
+        inFlow(() => {
+          // If `buffer` is a function, Node.js returns the one for the next read.
+          this.#userBuffer = this.onread() ?? this.#userBuffer;
+        }, this.#flow);
+      } else {
+        this.bytesRead += what.length;
+        state[kReadBytesOrError] = what.length;
+        state[kArrayBufferOffset] = 0;
+        // A service that reads may write there, as WebSockets do: what was sent stays as it is.
+        inFlow(() => this.onread(new Uint8Array(what).buffer), this.#flow);
+      }
+    }
+  }
+
+  // Writing.
+
+  writeBuffer(_request: unknown, data: Uint8Array): number {
+    return this.#write(Uint8Array.from(data));
+  }
+
+  writeUtf8String(_request: unknown, text: string): number {
+    return this.#write(Buffer.from(text, 'utf8'));
+  }
+
+  writeLatin1String(_request: unknown, text: string): number {
+    return this.#write(Buffer.from(text, 'latin1'));
+  }
+
+  writeAsciiString(_request: unknown, text: string): number {
+    return this.#write(Buffer.from(text, 'latin1'));
+  }
+
+  writeUcs2String(_request: unknown, text: string): number {
+    return this.#write(Buffer.from(text, 'utf16le'));
+  }
+
+  /** `chunks`: buffers, or pairs of a text (or buffer) and its encoding. */
+  writev(_request: unknown, chunks: readonly (Uint8Array | string)[], allBuffers: boolean): number {
+    const pieces = allBuffers
+      ? (chunks as readonly Uint8Array[])
+      : chunks.flatMap((chunk, i) => {
+          if (i % 2 === 1) return [];
+          return typeof chunk === 'string' ? [Buffer.from(chunk, chunks[i + 1] as BufferEncoding)] : [chunk];
+        });
+    return this.#write(Buffer.concat(pieces));
+  }
+
+  #write(data: Uint8Array): number {
+    const { streamBaseState: state, kBytesWritten, kLastWriteWasAsync } = stream(this.#life);
+    state[kBytesWritten] = data.length;
+    state[kLastWriteWasAsync] = 0;
+    if (this.#connection === null) return uv(this.#life).UV_EPIPE;
+    this.bytesWritten += data.length;
+    if (this.#name !== null) {
+      writtenTo(this.#name);
+      this.#flow = currentFlow();
+    }
+    this.#life.wiretap?.wrote(this, data);
+    this.#connection.say('data', data);
+    return 0;
+  }
+
+  shutdown(request: HandleRequest): number {
+    if (!this.#ended) this.#connection?.say('end');
+    this.#ended = true;
+    if (this.#name !== null) leftBehind(this.#name);
+    this.#life.schedule(0, () => request.oncomplete(0));
+    return 0;
+  }
+
+  // The end.
+
+  close(done?: () => void): void {
+    if (!this.#closed) {
+      this.#closed = true;
+      if (this.#name !== null) leftBehind(this.#name);
+      if (this.#listens) this.#host.unlisten(this.#port);
+      this.#removeSocketFile?.();
+      // As Linux does: who closes without having read everything resets the connection.
+      this.#connection?.close(
+        this.#inbox.some((what) => typeof what !== 'number'),
+        this.#ended,
+      );
+    }
+    if (done !== undefined) this.#life.schedule(0, () => done.call(this));
+  }
+
+  reset(done?: () => void): number {
+    this.#connection?.close(true, this.#ended);
+    this.#connection = null;
+    this.close(done);
+    return 0;
+  }
+
+  getsockname(out: Address): number {
+    const address = this.#bound === '' ? addressOf(this.#host.id) : this.#bound;
+    Object.assign(out, { address, family: address.includes(':') ? 'IPv6' : 'IPv4', port: this.#port });
+    return 0;
+  }
+
+  getpeername(out: Address): number {
+    if (this.#peer === null) return uv(this.#life).UV_ENOTCONN;
+    Object.assign(out, { ...this.#peer, family: 'IPv4' });
+    return 0;
+  }
+
+  setKeepAlive(enable: boolean, seconds = 0): number {
+    const idleUs = (seconds > 0 ? seconds : KEEP_ALIVE_SECONDS) * 1_000_000;
+    if (this.#connection !== null) this.#host.keepAlive(this.#connection, enable ? idleUs : null);
+    return 0;
+  }
+
+  ref(): void {
+    this.#hasRef = true;
+  }
+
+  unref(): void {
+    this.#hasRef = false;
+  }
+
+  hasRef(): boolean {
+    return this.#hasRef;
+  }
+
+  // What makes no difference here.
+
+  asyncReset(): void {}
+  getProviderType(): number {
+    return 0;
+  }
+  getAsyncContextFrameForDebuggingOnly(): void {}
+  getAsyncId(): number {
+    return 0;
+  }
+  setNoDelay(): number {
+    return 0;
+  }
+  /** A descriptor would be one of the real process. */
+  open(): number {
+    throw refuse(this.#life.name, 'a socket on a file descriptor', 'listen on a port');
+  }
+  setTypeOfService(): number {
+    return 0;
+  }
+  getTypeOfService(): number {
+    return 0;
+  }
+  fchmod(): number {
+    return 0;
+  }
+  setBlocking(): number {
+    return 0;
+  }
+  setSimultaneousAccepts(): number {
+    return 0;
+  }
+}
+
+type SocketLike = { _handle: unknown; destroyed: boolean } & { [symbol: symbol]: (handle: TcpHandle) => void };
+type ServerLike = { _handle: unknown };
+
+/** `node:net` gets a simulated handle where a simulated process opens a socket. */
+export function simulateTcp(): void {
+  const { prototype } = binding<{ readonly TCP: { readonly prototype: object } }>('tcp_wrap').TCP;
+  Object.setPrototypeOf(TcpHandle.prototype, prototype);
+  const reinitialize = hiddenSymbol(net.Socket.prototype, 'kReinitializeHandle');
+  const { connect } = net.Socket.prototype;
+  const connectAnywhere = function (this: SocketLike, ...args: readonly unknown[]): unknown {
+    const life = current();
+    if (life !== null && (this._handle === null || this.destroyed)) {
+      if (this.destroyed) this._handle = null;
+      (this[reinitialize] as (handle: TcpHandle) => void)(new TcpHandle(life));
+    }
+    return Reflect.apply(connect, this, args);
+  };
+  Reflect.set(net.Socket.prototype, 'connect', connectAnywhere);
+  const listen = Reflect.get(net.Server.prototype, '_listen2') as (...args: readonly unknown[]) => void;
+  const listenAnywhere = function (this: ServerLike, address: string | null, port: number, ...rest: readonly unknown[]): void {
+    const life = current();
+    if (life !== null && !this._handle) {
+      const handle = new TcpHandle(life);
+      if (typeof port !== 'number') handle.open();
+      // Node.js gives the path of a Unix socket as the address, with the port -1.
+      handle.bind(address ?? '::', port);
+      this._handle = handle;
+    }
+    Reflect.apply(listen, this, [address, port, ...rest]);
+  };
+  Reflect.set(net.Server.prototype, '_listen2', listenAnywhere);
+}

@@ -1,0 +1,301 @@
+/**
+ * One life of a simulated process: its clock, its randomness, and what it still has to do. An event runs out with all its
+ * `nextTick`s and microtasks before the next one begins, so whose code runs is one variable: `current()`.
+ * What a process began may still be continued by the real event loop, even after the run. Its async context gives it away:
+ * it then runs as a stray process, which has no disk and no network, and whose timers never fire.
+ */
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
+import { stripVTControlCharacters } from 'node:util';
+import { LightconeError, Random } from '../../../core/index.ts';
+import { Agenda, type Scheduled } from './agenda.ts';
+import { callingPackages, wayForwardFor } from './calling-packages.ts';
+import { drain, uncaught } from './node-internals.ts';
+import type { Wiretap } from './wiretap.ts';
+
+export type { Scheduled };
+
+/** 1 January 2030: what a program does must not depend on today's date. */
+export const EPOCH_MS = Date.UTC(2030, 0, 1);
+
+const LONGEST_PRINT = 2000;
+
+let running: Life | null = null;
+let refused: LightconeError | null = null;
+const listeners: ((life: Life | null) => void)[] = [];
+
+let isOutside = false;
+
+/** True in the async context of everything that a simulated process began. */
+const begunInSimulation = new AsyncLocalStorage<boolean>();
+let stray: Life | null = null;
+
+/** The process whose code runs now; null: the real world. */
+export function current(): Life | null {
+  if (running !== null || isOutside || begunInSimulation.getStore() !== true) return running;
+  stray ??= new StrayLife('what a simulated program left behind', {}, 0, 0);
+  return stray;
+}
+
+/** Marks the asynchronous work that `work` begins as that of a simulated process. */
+export const markSimulated = <T>(work: () => T): T => begunInSimulation.run(true, work);
+
+/** True while the simulation runs a process; false for the real world and for a stray process. */
+export const isSimulating = (): boolean => running !== null;
+
+/** `listener` hears whose code runs next. */
+export const onSwitch = (listener: (life: Life | null) => void): void => void listeners.push(listener);
+
+function enter(life: Life | null, hasUserCode: boolean): void {
+  running = life;
+  if (hasUserCode) for (const listener of listeners) listener(life);
+}
+
+/** Does `work` as the real world, in the middle of what a process does. */
+export function outside<T>(work: () => T): T {
+  const [inside, wasOutside] = [running, isOutside];
+  running = null;
+  isOutside = true;
+  try {
+    return begunInSimulation.run(false, work);
+  } finally {
+    running = inside;
+    isOutside = wasOutside;
+  }
+}
+
+/** The run means nothing from here on, whatever the program makes of this error. */
+export function stopRun(error: LightconeError): LightconeError {
+  refused ??= error;
+  return error;
+}
+
+/** A program asked for something that is not simulated; `instead` is the way out. */
+export function refuse(who: string, what: string, instead: string): LightconeError {
+  const packages = callingPackages();
+  const caller = packages.length === 0 ? '' : ` (called by the package ${packages.join(', for ')})`;
+  const message = `${who} uses ${what}${caller}, which is not simulated: ${wayForwardFor(packages) ?? instead}`;
+  return stopRun(new LightconeError('LC_NOT_SIMULATED', message, { node: who, what, ...(packages.length === 0 ? {} : { packages }) }));
+}
+
+/** The error that made the run invalid, or null. */
+export const refusal = (): LightconeError | null => refused;
+
+/** The same, and forgotten. */
+export function takeRefusal(): LightconeError | null {
+  const taken = refused;
+  refused = null;
+  return taken;
+}
+
+export const sleep = (life: Life, ms: number): Promise<void> => new Promise((resolve) => life.schedule(ms * 1000, resolve));
+
+/** Something that each life has for itself, made when it is first asked for. */
+export function perLife<T>(make: (life: Life) => T): (life: Life) => T {
+  const known = new WeakMap<Life, { readonly it: T }>();
+  return (life) => {
+    const found = known.get(life) ?? { it: make(life) };
+    known.set(life, found);
+    return found.it;
+  };
+}
+
+function runToEnd(work: () => void): void {
+  // What an error left behind has to run out too: it would run as somebody else's.
+  for (let next = work, done = false; !done; next = drain) {
+    try {
+      markSimulated(next);
+      done = next === drain;
+    } catch (error) {
+      uncaught(error);
+    }
+  }
+}
+
+export interface UncaughtError {
+  readonly text: string;
+  readonly atUs: number;
+  /** No listener took it. */
+  readonly wasFatal: boolean;
+}
+
+/** The error whose listener began the code that runs. */
+const handledError = new AsyncLocalStorage<UncaughtError | null>();
+
+const describe = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
+
+/** Takes what a process prints, and the errors that it did not catch. */
+export interface Listener {
+  printed(method: string, text: string): void;
+  failed(error: unknown): void;
+}
+
+/** Hears the signs that a process is set up wrongly. */
+export interface Diagnostics {
+  notePrinted(text: string, isError: boolean): void;
+  /** Nobody listens at `destination`, which is a local port or the path of a Unix socket. */
+  noteFailedConnection(life: Life, destination: number | string): void;
+  /** What to do about a server that usually has this port, and cannot be reached. */
+  adviceForPort(port: number): string | undefined;
+}
+
+export class Life {
+  readonly name: string;
+  readonly env: { [name: string]: string | undefined };
+  readonly random: Random;
+  readonly pid: number;
+  /** Microseconds of the node's own clock. */
+  nowUs: number;
+  /** Why it ended by itself; null while it runs. */
+  ended: string | null = null;
+  /** The latest error that its code did not catch, also if a listener of `process` got it. */
+  uncaught: UncaughtError | null = null;
+  /** Its end does not end the run. So it runs its listeners of `exit`, and nothing that its code does afterwards has an effect. */
+  isSupervised = false;
+  /** Called within a supervised process when it has ended. */
+  onEnded: () => void = () => undefined;
+  /** Null while it runs, and after a signal. */
+  exitCode: number | null = null;
+  /** The uncaught error whose listener has made it exit. */
+  exitCause: UncaughtError | null = null;
+  /** The path of the module that it was started with. Null: the process does not belong to a service. */
+  main: string | null = null;
+  /** Null: nobody hears it, and an error ends it. */
+  readonly listener: Listener | null;
+  /** Takes each line that the process prints. */
+  onLine: (line: string) => void = () => undefined;
+  /** Called once, within the process, when it has nothing left to wait for. */
+  onIdle: (() => void) | null = null;
+  /** False for a real server, which needs no globals and modules of its own. Switching them is most of the cost of a short step. */
+  hasUserCode = true;
+  lastPrinted = '';
+  wiretap: Wiretap | null = null;
+  diagnostics: Diagnostics | null = null;
+  readonly #agenda = new Agenda();
+  #isExiting = false;
+
+  constructor(name: string, env: { readonly [name: string]: string }, seed: number, nowUs: number, listener: Listener | null = null) {
+    this.name = name;
+    this.listener = listener;
+    this.env = { ...env };
+    this.random = new Random(seed, 'program');
+    this.pid = this.random.between(100, 32_767);
+    this.nowUs = nowUs;
+  }
+
+  get dateMs(): number {
+    return EPOCH_MS + this.nowUs / 1000;
+  }
+
+  /** In [0, 1), 53 bits, as Math.random. */
+  float(): number {
+    return ((this.random.u32() >>> 5) * 67108864 + (this.random.u32() >>> 6)) / 9007199254740992;
+  }
+
+  schedule(delayUs: number, run: () => void): Scheduled {
+    const context = new AsyncResource('simulated');
+    const event: Scheduled = {
+      atUs: this.nowUs + Math.round(delayUs),
+      run: () => context.runInAsyncScope(() => markSimulated(run)),
+      isBackground: false,
+    };
+    this.#agenda.add(event);
+    return event;
+  }
+
+  get hasScheduledWork(): boolean {
+    return this.#agenda.keepsProcessAlive;
+  }
+
+  /** When the next thing is due. */
+  get nextUs(): number {
+    return this.#agenda.next?.atUs ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Does what is due; when the next thing is. */
+  runDue(): number {
+    for (;;) {
+      const { next } = this.#agenda;
+      if (next === undefined || this.ended !== null) return Number.POSITIVE_INFINITY;
+      if (next.run !== null && next.atUs > this.nowUs) return next.atUs;
+      this.#agenda.removeNext();
+      const { run } = next;
+      next.run = null;
+      if (run !== null) this.run(run);
+    }
+  }
+
+  /** `work` and all that follows from it at this instant. */
+  run(work: () => void): void {
+    const { hasUserCode } = this;
+    enter(this, hasUserCode);
+    try {
+      markSimulated(() => runToEnd(work));
+    } finally {
+      enter(null, hasUserCode);
+    }
+  }
+
+  /** Adds text to the log of the process, without colours and control characters. */
+  print(text: string): void {
+    this.lastPrinted = stripVTControlCharacters(text.slice(0, LONGEST_PRINT));
+    for (const line of this.lastPrinted.split('\n')) if (line.trim() !== '') this.onLine(line.replace(/\p{Cc}/gu, ' ').trimEnd());
+  }
+
+  /** An error that nobody caught ends a process. */
+  fails(error: unknown): void {
+    this.wiretap?.uncaught(this, error);
+    if (this.listener !== null) return this.listener.failed(error);
+    this.noteUncaught(error, true);
+    this.#end(error, 1);
+  }
+
+  noteUncaught(error: unknown, wasFatal: boolean): void {
+    if (this.ended === null && this.uncaught?.wasFatal !== true) this.uncaught = { text: describe(error), atUs: this.nowUs, wasFatal };
+  }
+
+  /** The process ends without an uncaught error. `code` is null if a signal ends it. */
+  exits(reason: unknown, code: number | null): void {
+    this.wiretap?.uncaught(this, reason);
+    if (this.listener !== null) return this.listener.failed(reason);
+    if (this.ended === null && !this.#isExiting) this.exitCause = handledError.getStore() ?? null;
+    this.#end(reason, code);
+  }
+
+  /** Runs the listeners of an error that its code did not catch. Returns what `emit` returns; true also if a listener throws. */
+  handle(error: unknown, emit: () => boolean): boolean {
+    if (this.ended !== null) return true;
+    this.noteUncaught(error, false);
+    try {
+      return handledError.run(this.uncaught, emit);
+    } catch (thrown) {
+      this.fails(thrown);
+      return true;
+    }
+  }
+
+  get hasExited(): boolean {
+    return this.isSupervised && this.ended !== null;
+  }
+
+  #end(reason: unknown, code: number | null): void {
+    if (this.isSupervised && this.ended === null && code !== null && !this.#isExiting) {
+      this.#isExiting = true;
+      try {
+        process.emit('exit', code);
+      } catch (error) {
+        this.fails(error);
+      }
+    }
+    if (this.ended !== null) return;
+    this.ended = describe(reason);
+    this.exitCode = code;
+    if (this.isSupervised) this.onEnded();
+  }
+}
+
+/** A process whose code the real event loop has called. Nothing that it schedules is ever run. */
+export class StrayLife extends Life {
+  override schedule(): Scheduled {
+    return { atUs: Number.POSITIVE_INFINITY, run: null, isBackground: true };
+  }
+}

@@ -1,0 +1,209 @@
+/** What a simulated process has of `process` for itself: its environment, its end, its listeners, a console that writes to its log. */
+import { EventEmitter } from 'node:events';
+import fs from 'node:fs';
+// The process that imports it first opens the standard files: a simulated process must not.
+import 'node:process';
+import { Readable } from 'node:stream';
+import tty from 'node:tty';
+import { format, parseEnv } from 'node:util';
+import { refuseFatalDenial } from '../container/denials.ts';
+import { loadedByRequire } from '../modules/module-caches.ts';
+import { current, type Life, onSwitch, perLife, refuse, StrayLife } from './life.ts';
+import { simulateProcessProperties } from './process-properties.ts';
+import { refuseWhileSimulated, simulateValue, whileSimulated } from './replace.ts';
+import { placeTimeZone } from './time-zone.ts';
+
+class Exit extends Error {
+  override readonly name = 'process.exit';
+}
+
+/** A process that ends itself runs no further. */
+function end(life: Life, how: string, code: number | null = null): never {
+  const exit = new Exit(`it ended itself ${how}`);
+  if (code !== 0 && code !== null) refuseFatalDenial(life, life.lastPrinted);
+  life.exits(exit, code);
+  throw exit;
+}
+
+/** One object for all, since `import { env } from 'node:process'` keeps it. */
+function simulateEnvironment(): void {
+  const real = process.env;
+  const own = (): NodeJS.ProcessEnv => current()?.env ?? real;
+  const changed = <T>(name: string | symbol, result: T): T => {
+    const life = current();
+    if (life !== null && name === 'TZ') placeTimeZone(life);
+    return result;
+  };
+  process.env = new Proxy(real, {
+    get: (_, name) => Reflect.get(own(), name),
+    set: (_, name, value) => changed(name, Reflect.set(own(), name, String(value))),
+    has: (_, name) => Reflect.has(own(), name),
+    deleteProperty: (_, name) => changed(name, Reflect.deleteProperty(own(), name)),
+    ownKeys: () => Reflect.ownKeys(own()),
+    getOwnPropertyDescriptor: (_, name) => Reflect.getOwnPropertyDescriptor(own(), name),
+  });
+  // The native function changes the real environment.
+  whileSimulated(process, 'loadEnvFile', ({ env }, [path = '.env']) => {
+    for (const [name, value] of Object.entries(parseEnv(fs.readFileSync(path as string, 'utf8'))))
+      if (env[name] === undefined) process.env[name] = value;
+  });
+}
+
+/** Without a main module, a process has the arguments of the real one. */
+const argumentsOf = perLife(({ main }) => ({ argv: main === null ? null : [process.execPath, main], execArgv: [] as string[] }));
+
+/** Call it once `life.main` is set. */
+export function setArguments(life: Life, { execArgv, args }: { readonly [field in 'execArgv' | 'args']: readonly string[] }): void {
+  argumentsOf(life).argv?.push(...args);
+  argumentsOf(life).execArgv.push(...execArgv);
+}
+
+/** Many services start only where they are the module that `node` was started with, and ask for it in several ways. */
+function simulateMain(): void {
+  const { argv } = process;
+  simulateValue(
+    process,
+    'argv',
+    (life) => argumentsOf(life).argv ?? argv,
+    (life, words) => Object.assign(argumentsOf(life), { argv: words }),
+  );
+  simulateValue(process, 'execArgv', (life) => argumentsOf(life).execArgv);
+  simulateValue(process, 'mainModule', ({ main }) => (main === null ? undefined : loadedByRequire(main)));
+}
+
+const eventsOf = perLife(() => new EventEmitter());
+/** Those that Node.js itself tells, and that end the process where it does not listen. */
+const FATAL = /^un(caughtException(Monitor)?|handledRejection)$/;
+
+/** Each process has its own listeners on `shared`, which go with it. */
+function separateListeners(shared: EventEmitter, emitterOf: (life: Life) => EventEmitter): void {
+  const changing = ['on', 'once', 'addListener', 'prependListener', 'prependOnceListener', 'off', 'removeListener', 'removeAllListeners'];
+  const asking = ['listeners', 'rawListeners', 'listenerCount', 'eventNames', 'setMaxListeners', 'getMaxListeners'];
+  for (const name of [...changing, ...asking])
+    whileSimulated(shared, name, (life, args) => {
+      const events = emitterOf(life);
+      const result: unknown = Reflect.apply(Reflect.get(events, name) as () => unknown, events, args);
+      return result === events ? shared : result;
+    });
+}
+
+/** Node.js raises a rejection that nobody handles as an uncaught exception. False: the process does not listen for those either. */
+export function raiseAsUncaught(life: Life, reason: unknown): boolean {
+  if (capture(life, reason)) return true;
+  const events = eventsOf(life);
+  if (life.ended !== null || events.listenerCount('uncaughtException') === 0) return false;
+  return life.handle(reason, () => {
+    events.emit('uncaughtExceptionMonitor', reason, 'unhandledRejection');
+    return events.emit('uncaughtException', reason, 'unhandledRejection');
+  });
+}
+
+/** The callback of `setUncaughtExceptionCaptureCallback`. `node:domain` sets one while code runs within a domain. */
+const captureOf = perLife((): { callback: ((error: unknown) => void) | null; wasSet: boolean } => ({ callback: null, wasSet: false }));
+
+function simulateCapture(): void {
+  whileSimulated(process, 'setUncaughtExceptionCaptureCallback', (life, [callback]) => {
+    Object.assign(captureOf(life), { callback, wasSet: true });
+  });
+  whileSimulated(process, 'hasUncaughtExceptionCaptureCallback', (life) => captureOf(life).callback !== null);
+}
+
+/** Returns false if the process has no such callback. */
+function capture(life: Life, error: unknown): boolean {
+  const { callback, wasSet } = captureOf(life);
+  if (callback !== null)
+    return life.handle(error, () => {
+      callback(error);
+      return true;
+    });
+  // Simulated timers and sockets do not enter their domain, which might have caught the error.
+  if (wasSet && 'domain' in process && life.ended === null) refuse(life.name, 'node:domain to catch an error', 'use try and catch');
+  return false;
+}
+
+function simulateEvents(): void {
+  separateListeners(process, eventsOf);
+  whileSimulated(process, 'emit', (life, args, _, original) => {
+    const [name] = args as [string];
+    // Its refused calls must not end the real process.
+    if (life instanceof StrayLife) return true;
+    if (name === 'uncaughtException' && capture(life, args[1])) return true;
+    const emit = (): boolean => eventsOf(life).emit(...(args as [string]));
+    if (FATAL.test(name) ? life.handle(args[1], emit) : emit()) return true;
+    if (name === 'unhandledRejection' && raiseAsUncaught(life, args[1])) return true;
+    if (name === 'uncaughtException' || name === 'unhandledRejection') refuseFatalDenial(life, args[1]);
+    return FATAL.test(name) && original(...args);
+  });
+}
+
+/** A signal reaches the process itself alone: any other number is one of the real machine. */
+function simulateSignals(): void {
+  whileSimulated(process, 'kill', (life, [pid, signal = 'SIGTERM']) => {
+    if (Number(pid) !== life.pid) throw Object.assign(new Error('kill ESRCH'), { errno: -3, code: 'ESRCH', syscall: 'kill' });
+    if (signal !== 0)
+      life.schedule(0, () => {
+        if (!eventsOf(life).emit(String(signal), signal)) end(life, `by ${signal}`);
+      });
+    return true;
+  });
+}
+
+/** It cannot be replaced, so it is put in place. */
+function simulateExitCode(): void {
+  type Code = typeof process.exitCode;
+  const codes = new WeakMap<Life, Code>();
+  let real: Code;
+  let placed: Life | null = null;
+  onSwitch((life) => {
+    const { exitCode } = process;
+    if (placed === null) real = exitCode;
+    else codes.set(placed, exitCode);
+    placed = life;
+    const next = life === null ? real : codes.get(life);
+    if (next !== exitCode) process.exitCode = next;
+  });
+}
+
+function simulateOutput(): void {
+  for (const name of ['log', 'info', 'warn', 'error', 'debug', 'trace', 'table', 'dir'])
+    whileSimulated(console, name, (life, args) => {
+      const text = format(...args);
+      life.diagnostics?.notePrinted(text, name === 'error');
+      life.print(text);
+      life.listener?.printed(name, text);
+    });
+  for (const stream of [process.stdout, process.stderr]) {
+    const emitterOf = perLife(() => new EventEmitter());
+    separateListeners(stream, emitterOf);
+    whileSimulated(stream, 'emit', (life, args) => emitterOf(life).emit(...(args as [string])));
+    whileSimulated(stream, 'write', (life, args) => {
+      const [data, done] = [args[0], args.at(-1)];
+      const text = data instanceof Uint8Array ? Buffer.from(data).toString() : String(data);
+      life.diagnostics?.notePrinted(text, false);
+      life.print(text);
+      if (typeof done === 'function') life.schedule(0, () => done());
+      return true;
+    });
+    for (const name of ['isTTY', 'columns', 'rows']) simulateValue(stream, name, () => undefined);
+  }
+  whileSimulated(tty, 'isatty', () => false);
+}
+
+export function simulateProcess(): void {
+  simulateEnvironment();
+  simulateValue(
+    process,
+    'stdin',
+    perLife(() => Readable.from([])),
+  );
+  simulateMain();
+  whileSimulated(process, 'exit', (life, [code = process.exitCode]) => end(life, `with code ${String(code ?? 0)}`, Number(code ?? 0)));
+  for (const name of ['abort', 'reallyExit']) whileSimulated(process, name, (life) => end(life, `by process.${name}`));
+  refuseWhileSimulated(process, ['execve'], 'another program in its place', 'start it as a node of its own');
+  simulateEvents();
+  simulateCapture();
+  simulateSignals();
+  simulateExitCode();
+  simulateOutput();
+  simulateProcessProperties();
+}

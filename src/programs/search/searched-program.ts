@@ -1,0 +1,26 @@
+/** A program of either form, ready for a search: with `model`, `write` and `read`, or with its own `operations`. */
+import type { Subject } from '../../simulation/index.ts';
+import { type CheckedProgram, type CheckedService, hasOwnOperations } from '../definition/definition.ts';
+import { checkedOperations } from '../definition/operations.ts';
+import type { ProgramFault } from '../faults/kinds.ts';
+import type { Complaints } from '../run/complaints.ts';
+import { operationsSubjects } from '../run/operations/subject.ts';
+import { prepared, simulatedProgram } from '../run/simulation.ts';
+import { createPlanner, type Planner } from './plans/planner.ts';
+
+/** A key-value program has no planner: its plans come from `drawKeyValuePlan`. */
+export interface SearchedProgram extends Partial<Planner> {
+  readonly program: CheckedService &
+    Pick<CheckedProgram, 'productionFaults' | 'hasDefaultFaults'> & { readonly faults: readonly ProgramFault[] };
+  readonly subject: Subject;
+  /** Of the latest run. */
+  complaints?(): Complaints;
+}
+
+/** `source`: the name of the file that exports `definition`, `base`: its address. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */
+export function searchedProgram(definition: unknown, source: string, base: URL): SearchedProgram {
+  if (!hasOwnOperations(definition)) return simulatedProgram(definition, source, base);
+  const program = prepared(() => checkedOperations(definition as { readonly [field: string]: unknown }, source, base));
+  const subjects = operationsSubjects(program);
+  return { program, subject: subjects.subject, complaints: () => subjects.currentRun().complaints, ...createPlanner(program, subjects) };
+}
