@@ -10,6 +10,7 @@ import { apiPage } from './api/page.ts';
 import { benchPage, newestRecords } from './bench-record.ts';
 import { comparisonPage } from './comparison/page.ts';
 import { drillTableText } from './drills/table/table.ts';
+import { effectWordsFile } from './effect-words.ts';
 import { layerDiagram } from './layer-diagram.ts';
 import { levelTable } from './levels.ts';
 import { builtModules, layerOf, root } from './modules.ts';
@@ -89,6 +90,7 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
   'docs/reference/systems.md': systemsPage,
   'docs/reference/watch.md': watchReference,
   'docs/reference/watch.schema.json': () => `${JSON.stringify(watchSchema, null, 2)}\n`,
+  'src/report/effect-words.ts': effectWordsFile,
   'bench/README.md': () => benchPage(newestRecords()),
   'docs/guides/stores-without-a-leader.md': (before) => between(before, 'levels', levelTable()),
   'docs/testing/drills.md': (before) => between(before, 'drills', drillTableText()),

@@ -109,4 +109,6 @@ export function installedServer(name: DatabaseName): { binary: string; args: rea
 export { databases } from './databases/databases.ts';
 export { accepts, HOST } from './databases/listening.ts';
 export { checkedOperations } from './definition/operations.ts';
+// For `npm run docs`, which copies their words.
+export { effects } from './faults/kinds.ts';
 export { parseBody } from './runtime/network/stubbed-host.ts';

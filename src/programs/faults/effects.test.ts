@@ -4,7 +4,7 @@ import type { Fault } from '../../scenario/index.ts';
 import { type CheckContext, type OperationContext, searchedProgram, searchProgram, simulateProgram, smallFailure } from '../index.ts';
 import { incident, runScript, serving, writeService } from '../testing/scripts.ts';
 import { createFolder, folder } from '../testing.ts';
-import type { Effect, Moment } from './incident.ts';
+import type { Moment } from './incident.ts';
 
 afterAll(createFolder());
 
@@ -17,7 +17,7 @@ async function pay(faults: readonly Fault[], script = {}) {
   const outcome = await runScript({ services: { api: { entry: payer } }, hosts }, { faults, ...script });
   return { ...outcome, charges: charges.length };
 }
-const atCall = (name: Effect, moment: Moment, more = {}, options = {}) =>
+const atCall = (name: string, moment: Moment, more = {}, options = {}) =>
   incident(name, 'api-1', 500, { options: { moment, request: 'call', statement: 'POST /charges/#', ...options }, ...more });
 
 describe('a fault that is aimed at a request', () => {

@@ -4,40 +4,9 @@
  */
 import type { Fault } from '../../scenario/index.ts';
 import { type RequestKind, requestKinds } from '../traffic/requests.ts';
-import type { ProgramFault } from './kinds.ts';
-
-/** The effects of incidents, each with the kind of fault under which a program asks for it. */
-export const kindOfEffect = {
-  reset: 'reset',
-  close: 'reset',
-  truncate: 'reset',
-  flap: 'reset',
-  'abort-clients': 'reset',
-  terminate: 'terminate',
-  'half-open': 'half-open',
-  hold: 'delay',
-  pause: 'pause',
-  isolate: 'partition',
-  kill: 'kill',
-  'crash-loop': 'crash-loop',
-  deploy: 'deploy',
-  'start-together': 'start-together',
-  'database-restart': 'database-restart',
-  'database-crash': 'database-crash',
-  'database-outage': 'outage',
-  'network-outage': 'outage',
-  'replica-lag': 'replica-lag',
-  'replay-lag': 'replica-lag',
-  'replica-restart': 'replica-restart',
-  failover: 'failover',
-  switchover: 'switchover',
-  'split-brain': 'split-brain',
-} as const satisfies { readonly [effect: string]: ProgramFault };
 
 /** The name of the fault `action` that loses the next answer of a host. */
 export const LOSE_ANSWER = 'lose-answer';
-
-export type Effect = keyof typeof kindOfEffect;
 
 /** `before`: the request has not left. `after`: it was carried out, and its answer has not arrived. `answered`: the service has read it. */
 export type Moment = 'before' | 'after' | 'answered';
@@ -66,7 +35,8 @@ export interface IncidentOptions {
 
 export interface Incident {
   readonly fault: 'action';
-  readonly name: Effect;
+  /** The name of its effect. */
+  readonly name: string;
   readonly node: string;
   readonly options?: IncidentOptions;
   readonly atMs: number;
@@ -74,12 +44,10 @@ export interface Incident {
   readonly forMs?: number;
 }
 
-export const effects = Object.keys(kindOfEffect) as readonly Effect[];
-
-export const isIncident = (fault: Fault): fault is Fault & Incident => fault.fault === 'action' && Object.hasOwn(kindOfEffect, fault.name);
-
 export const asFault = (incident: Incident): Fault => incident as Fault;
 
 /** For example "before a commit". */
 export const placeInWords = (moment: Moment, kind: RequestKind): string =>
   `${moment === 'before' ? 'before' : 'after'} ${requestKinds[kind]}`;
+
+export const durationOf = ({ forMs }: Incident): string => (forMs === undefined ? '' : ` for ${forMs} ms`);

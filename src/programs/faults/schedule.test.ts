@@ -3,9 +3,7 @@ import { Random } from '../../core/index.ts';
 import { faultInWords } from '../../report/index.ts';
 import type { Fault } from '../../scenario/index.ts';
 import type { RequestKind } from '../traffic/requests.ts';
-import { isIncident, kindOfEffect } from './incident.ts';
-import { allProgramFaults, defaultFaults, type ProgramFault } from './kinds.ts';
-import { isReplicaFault } from './replica-faults.ts';
+import { allProgramFaults, defaultFaults, effectOf, isIncident, isReplicaFault, type ProgramFault } from './kinds.ts';
 import { drawSchedule } from './schedule.ts';
 
 type Kinds = readonly ProgramFault[];
@@ -17,15 +15,6 @@ const targets = {
   hosts: ['pay.example'],
   clusters: [],
 };
-const members = ['postgres-1', 'postgres-2'];
-const replicated = {
-  targets: {
-    ...targets,
-    databases: members,
-    realDatabases: members,
-    clusters: [{ database: 'postgres', members, sentinels: [], synchronous: 0 }],
-  },
-};
 const place = (kind: RequestKind, statement: string, isOfStart = false) => ({
   key: statement,
   node: 'api-1',
@@ -36,13 +25,23 @@ const place = (kind: RequestKind, statement: string, isOfStart = false) => ({
   longAnswerBytes: 0,
 });
 const places = [place('commit', 'COMMIT'), place('write', 'UPDATE'), place('read', 'SELECT'), place('write', 'CREATE', true)];
+const members = ['postgres-1', 'postgres-2'];
+const replicated = {
+  targets: {
+    ...targets,
+    databases: members,
+    realDatabases: members,
+    clusters: [{ database: 'postgres', members, sentinels: [], synchronous: 0 }],
+  },
+  places: places.map((each) => ({ ...each, peer: 'postgres-1' })),
+};
 const roundsMs = [1000, 1500, 4000];
 
 const draw = (seed: number, kinds: Kinds, more = {}) =>
   drawSchedule({ seed, random: new Random(seed, 'test'), kinds, targets, places, roundsMs, ...more });
 const faultsOf = (seeds: number, kinds: Kinds, more = {}) =>
   Array.from({ length: seeds }, (_, i) => draw(i + 1, kinds, more).faults).flat();
-const kindOf = (fault: Fault): string => (isIncident(fault) ? kindOfEffect[fault.name] : fault.fault === 'action' ? 'loss' : fault.fault);
+const kindOf = (fault: Fault): string => (isIncident(fault) ? effectOf(fault).kind : fault.fault === 'action' ? 'loss' : fault.fault);
 const kindsOf = (faults: readonly Fault[]) => [...new Set(faults.map(kindOf))].sort();
 
 it('forty seeds have every default kind of fault', () => {
@@ -73,6 +72,12 @@ it('a fail-over has rounds before its promotion, before its endpoint moves, and 
 it.each(allProgramFaults.filter((kind) => kind !== 'burst' && kind !== 'first-start'))('a list with only %s draws only that', (kind) => {
   // Without the lag before it, a crash would lose nothing.
   expect(kindsOf(faultsOf(40, [kind], replicated))).toEqual(kind === 'failover' ? [kind, 'replica-lag'] : [kind]);
+});
+
+it('each second seed of a theme starts the instances together, also in a cycle of even length', () => {
+  // Two seeds of the deployments and two mixed ones make a cycle of four.
+  const together = (seed: number) => draw(seed, ['start-together']).faults.some(({ atMs }) => atMs === 0);
+  expect([1, 5, 9, 13].map(together)).toEqual([false, true, false, true]);
 });
 
 it('an empty list draws nothing, and a stand-in is never stopped', () => {

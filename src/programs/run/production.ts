@@ -2,12 +2,15 @@
  * The surroundings of a program in production, for one run: a supervisor for its processes, a middlebox for its connections, and
  * the incidents of the plan. It also counts which faults took effect, and where.
  */
+
 import type { NodeId } from '../../core/index.ts';
 import { type Fault, momentaryFaults } from '../../scenario/index.ts';
 import type { FaultControls, FaultReactions, Settings } from '../../simulation/index.ts';
-import { Effects, type Running, type Target } from '../faults/effects.ts';
+import type { Running, Target } from '../faults/effect-context.ts';
+import { Effects } from '../faults/effects.ts';
 import { effectGoal, placeGoal, RESTART_GOAL } from '../faults/fault-coverage.ts';
-import { type Incident, isIncident, kindOfEffect, placeInWords } from '../faults/incident.ts';
+import { type Incident, placeInWords } from '../faults/incident.ts';
+import { effectOf, isIncident } from '../faults/kinds.ts';
 import { Middlebox, type Passage } from '../faults/middlebox.ts';
 import { placeKey } from '../faults/survey.ts';
 import type { Program } from './node-of-program.ts';
@@ -151,7 +154,7 @@ export class Production implements FaultReactions {
     const aim = incident.options ?? {};
     return (
       aim.moment === moment &&
-      !(incident.name === 'half-open' && (request.kind === 'connect' || request.kind === 'login')) &&
+      effectOf(incident).aim?.spares?.(request) !== true &&
       service === this.#run.serviceOf(id) &&
       (aim.request ?? request.kind) === request.kind &&
       (aim.statement ?? request.statement) === request.statement &&
@@ -165,8 +168,9 @@ export class Production implements FaultReactions {
     const what = this.#effects.carryOut(incident, target);
     if (what === null) return;
     this.supervisor.hasHadFault = true;
-    this.#reach(effectGoal(kindOfEffect[incident.name], when));
-    if (incident.name !== 'start-together' && this.#isFirstStart) this.#reach(effectGoal('first-start', when));
+    const { kind, isPartOfStart } = effectOf(incident);
+    this.#reach(effectGoal(kind, when));
+    if (isPartOfStart !== true && this.#isFirstStart) this.#reach(effectGoal('first-start', when));
     if (passage === null) return this.#controls.report(target.id, what);
     const { route, moment, request } = passage;
     this.#reach(placeGoal(placeKey(this.#run.serviceOf(target.id), this.#run.servers[route.peer - 1] as string, request)));

@@ -5,7 +5,7 @@ import { databaseNodesOf, nodesOf } from '../databases/replicas/layout.ts';
 import { ReplicaSets } from '../databases/replicas/replica-sets.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
-import type { Deployment } from '../faults/deployment.ts';
+import type { Deployment } from '../faults/effect-context.ts';
 import { Kernel } from '../runtime/network/kernel.ts';
 import { type HostRequest, StubbedHost } from '../runtime/network/stubbed-host.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';

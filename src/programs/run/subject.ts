@@ -9,9 +9,9 @@ import { serverNodeOf } from '../databases/lockstep/server-node.ts';
 import { databaseNodesOf } from '../databases/replicas/layout.ts';
 import type { CheckedProgram, CheckedService, NodeAddress } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
-import type { FaultTargets } from '../faults/drawn-faults.ts';
-import { effects, LOSE_ANSWER } from '../faults/incident.ts';
-import { isGeneralFault, type ProgramFault, programFaults } from '../faults/kinds.ts';
+import type { FaultTargets } from '../faults/fault-kind.ts';
+import { LOSE_ANSWER } from '../faults/incident.ts';
+import { effects, isGeneralFault, type ProgramFault, programFaults } from '../faults/kinds.ts';
 import { forgetDenials } from '../runtime/container/denials.ts';
 import { DATA_FOLDER } from '../runtime/disk/disk.ts';
 import { diskOf, removeDisks } from '../runtime/disk/disks.ts';
@@ -145,7 +145,7 @@ export function deployed(program: CheckedService): DeployedSubject {
       forgetDenials();
       return new Invariants();
     },
-    operatorActions: [LOSE_ANSWER, ...effects],
+    operatorActions: [LOSE_ANSWER, ...effects.keys()],
     reactToFaults(parts, reach) {
       const { settings } = parts.world.plan;
       run.serviceOrder = settings.serviceOrder as readonly string[] | undefined;

@@ -8,7 +8,7 @@ import type { EventEmitter } from 'node:events';
 import { constants } from 'node:os';
 import { InvariantViolation, type NodeId } from '../../core/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
-import type { Supervision } from '../faults/deployment.ts';
+import type { Supervision } from '../faults/effect-context.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import type { Life, UncaughtError } from '../runtime/process/life.ts';
 

@@ -16,10 +16,9 @@ import {
   type Subject,
   simulate,
 } from '../../simulation/index.ts';
-import { isPossible } from '../faults/drawn-faults.ts';
 import { type FaultCoverage, splitCoverage } from '../faults/fault-coverage.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
-import { isReplicaFault } from '../faults/replica-faults.ts';
+import { isPossible, isReplicaFault } from '../faults/kinds.ts';
 import { Complaints } from '../run/complaints.ts';
 import { uncheckedSeed } from '../run/operations/clients.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';

@@ -20,8 +20,9 @@ import {
   type ServiceDefinition,
 } from '../definition/definition.ts';
 import { checkDefinitionFields } from '../definition/deployment.ts';
-import { drawFault, type FaultTargets } from '../faults/drawn-faults.ts';
+import type { FaultTargets } from '../faults/fault-kind.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
+import { drawFault } from '../faults/kinds.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
 import { LINGER_MS } from '../run/operations/final-check.ts';
 import { PRODUCTION } from '../run/production.ts';

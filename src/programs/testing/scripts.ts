@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import type { Fault } from '../../scenario/index.ts';
 import { type JudgedRun, type Observer, type Plan, simulate } from '../../simulation/index.ts';
 import type { CheckContext, OperationResult } from '../definition/operations.ts';
-import type { Effect, IncidentOptions } from '../faults/incident.ts';
+import type { IncidentOptions } from '../faults/incident.ts';
 import { inTurn } from '../run/simulation.ts';
 import { searchedProgram } from '../search/searched-program.ts';
 import { folder } from '../testing.ts';
@@ -23,7 +23,7 @@ export const serving = (handle = ''): string => `
     (error) => response.writeHead(500).end(String(error.cause?.code ?? error.code ?? error.message)),
   )).listen(process.env.PORT);`;
 
-export const incident = (name: Effect, node: string, atMs: number, more: { options?: IncidentOptions; forMs?: number } = {}): Fault =>
+export const incident = (name: string, node: string, atMs: number, more: { options?: IncidentOptions; forMs?: number } = {}): Fault =>
   ({ fault: 'action', name, node, atMs, ...more }) as Fault;
 
 export interface Outcome {

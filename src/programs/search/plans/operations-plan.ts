@@ -2,12 +2,13 @@
  * The plan of a seed for a program with its own operations. Races need requests that overlap, and faults that hit work in flight.
  * So operations come in rounds that begin almost at once, and each fault begins with a round or shortly after it.
  */
+
 import { Random } from '../../../core/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import type { Plan, PlannedOperation } from '../../../simulation/index.ts';
-import type { FaultTargets } from '../../faults/drawn-faults.ts';
-import { isIncident } from '../../faults/incident.ts';
+import type { FaultTargets } from '../../faults/fault-kind.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
+import { isIncident, slowsStart } from '../../faults/kinds.ts';
 import { drawSchedule } from '../../faults/schedule.ts';
 import type { Place } from '../../faults/survey.ts';
 import { PRODUCTION } from '../../run/production.ts';
@@ -25,7 +26,7 @@ const SETTLE_MS = [1000, 1000, 5000, 15_000, LONG_SETTLE_MS];
 /** TCP retransmits after a pause that has grown as long as the outage, up to two minutes. */
 const LONGEST_RETRANSMISSION_MS = 125_000;
 /** More than the ten connections that pools commonly have. */
-const BURST = { least: 12, most: 30, everySeeds: 5 };
+const BURST = { least: 12, most: 30 };
 /** In one of three seeds, some packets are late, so that whole exchanges on other connections overtake them. */
 const JITTER = { tailPpm: 50_000, tailUs: 30_000 };
 const SURVEY_GAP_MS = 3000;
@@ -79,6 +80,7 @@ interface Rounds {
   readonly faults: readonly Fault[];
   /** When the faults are over. */
   readonly endMs: number;
+  readonly hasBurst: boolean;
 }
 
 /**
@@ -92,7 +94,7 @@ function drawRounds(random: Random, request: PlanRequest, startMs: number): Roun
   for (const rounds = Math.max(random.pick(ROUNDS), operations.length); drawn.length < rounds - 1; )
     drawn.push((drawn.at(-1) as number) + random.between(1, random.pick(GAPS_MS)));
   const schedule = drawSchedule({ seed: base.seed, random, kinds, targets, places, roundsMs: drawn });
-  const { faults, roundsMs: disturbed } = schedule;
+  const { faults, hasBurst, roundsMs: disturbed } = schedule;
   const endMs = Math.max(...disturbed, schedule.endMs);
   const longestMs = Math.min(LONGEST_RETRANSMISSION_MS, Math.max(0, ...faults.map(({ forMs = 0 }) => forMs)));
   // A killed service has to start, and TCP has to retransmit.
@@ -100,7 +102,7 @@ function drawRounds(random: Random, request: PlanRequest, startMs: number): Roun
   // Whether a service has recovered shows only in a round after the faults. Some rounds meet it while it reconnects.
   const hasRoom = disturbed.length + 1 < MOST_ROUNDS && faults.length > 0;
   const later = hasRoom ? [isCalmFirst && random.below(2) === 0 ? recoveredMs : endMs + random.between(1, 300)] : [];
-  return { starts: isCalmFirst ? [startMs, ...disturbed, ...later] : [...disturbed, ...later, recoveredMs], faults, endMs };
+  return { starts: isCalmFirst ? [startMs, ...disturbed, ...later] : [...disturbed, ...later, recoveredMs], faults, endMs, hasBurst };
 }
 
 function withOperations({ base, targets }: PlanRequest, planned: readonly PlannedOperation[], links: Plan['links']): Plan {
@@ -123,10 +125,8 @@ export function drawOperationsPlan(request: PlanRequest): Plan {
   const hasJitter = random.below(3) === 0;
   const links = { ...linksUpTo(random.pick([500, 2000, SLOWEST_LINK_US])), ...(hasJitter && JITTER) };
   const drawnSettleMs = random.pick(SETTLE_MS);
-  // Instances that start together may wait for each other's locks.
-  const startMs = request.faults.includes('start-together') || hasJitter ? 2 * request.startMs : request.startMs;
-  const { starts, faults, endMs } = drawRounds(random, request, startMs);
-  const hasBurst = request.faults.includes('burst') && (seed % BURST.everySeeds === 3 || request.faults.length === 1);
+  const startMs = request.faults.some(slowsStart) || hasJitter ? 2 * request.startMs : request.startMs;
+  const { starts, faults, endMs, hasBurst } = drawRounds(random, request, startMs);
   const planned = drawOperations(random, request.operations, starts, hasBurst ? random.between(1, starts.length) : 0);
   // The job of a worker that was hit runs again only after its lock has expired.
   const hitsWorker = faults.some(

@@ -1,22 +1,13 @@
-/** The faults of a database with replicas: how they are drawn, with rounds of operations that meet them, and what each asks for. */
-import type { Random } from '../../core/index.ts';
-import type { Fault } from '../../scenario/index.ts';
-import { ELECTION_TIMEOUT_MS } from '../databases/mongodb/agent.ts';
-import { DOWN_AFTER_MS } from '../databases/redis/sentinel.ts';
-import type { FailoverRequest } from '../databases/replicas/failover-steps.ts';
-import { type ClusterLayout, orchestratorOf } from '../databases/replicas/layout.ts';
-import { asFault, type Incident, type IncidentOptions } from './incident.ts';
-import type { Place } from './survey.ts';
+/** How a fail-over is drawn, with rounds of operations that meet its stages, and what it asks of its cluster. */
 
-export const failoverKinds = ['failover', 'switchover', 'split-brain'] as const;
-export const replicaFaults = ['replica-lag', 'replica-restart', ...failoverKinds] as const;
-export type ReplicaFault = (typeof replicaFaults)[number];
+import type { Random } from '../../../core/index.ts';
+import { ELECTION_TIMEOUT_MS } from '../../databases/mongodb/agent.ts';
+import { DOWN_AFTER_MS } from '../../databases/redis/sentinel.ts';
+import type { FailoverRequest } from '../../databases/replicas/failover-steps.ts';
+import { type ClusterLayout, orchestratorOf } from '../../databases/replicas/layout.ts';
+import type { ScheduleDraft } from '../fault-kind.ts';
+import { asFault, type Incident, type IncidentOptions } from '../incident.ts';
 
-export const isReplicaFault = (kind: string): kind is ReplicaFault => replicaFaults.some((each) => each === kind);
-const isFailover = (kind: string): kind is FailoverRequest['kind'] => failoverKinds.some((each) => each === kind);
-
-const LAGS_MS = [10, 100, 1000, 5000, 30_000, 150_000];
-const DOWNTIMES_MS = [500, 3000, 15_000];
 const DETECTIONS_MS = [300, 300, 2000, 10_000, 30_000];
 const ENDPOINT_DELAYS_MS = [100, 1000, 5000, 20_000];
 const REJOIN_DELAYS_MS = [100, 1000, 3000, 15_000];
@@ -30,31 +21,24 @@ const SENTINEL_REJOIN_MS = 12_000;
 /** MongoDB adds up to 15 % to its timeout. The winner waits as long again for the heartbeat of a silent member. */
 const ELECTION_MS = Math.round(1.15 * ELECTION_TIMEOUT_MS);
 
-export interface DrawnIncident {
-  readonly action: Pick<Incident, 'fault' | 'name' | 'node' | 'options'>;
-  /** Null: it ends by itself. */
-  readonly forMs: number | null;
-}
-
 function drawDelays(random: Random): Pick<IncidentOptions, 'detectMs' | 'endpointMs' | 'rejoinMs'> {
   return { detectMs: random.pick(DETECTIONS_MS), endpointMs: random.pick(ENDPOINT_DELAYS_MS), rejoinMs: random.pick(REJOIN_DELAYS_MS) };
 }
 
-export function drawReplicaFault(random: Random, kind: ReplicaFault, { database, members }: ClusterLayout): DrawnIncident {
-  if (isFailover(kind)) {
-    const options = { ...drawDelays(random), ...(kind === 'failover' && random.below(3) === 0 && { crash: 'silent' as const }) };
-    return { action: { fault: 'action', name: kind, node: members[0] as string, options }, forMs: null };
-  }
-  const name = kind === 'replica-lag' && database === 'postgres' && random.below(2) === 0 ? 'replay-lag' : kind;
-  const action = { fault: 'action', name, node: random.pick(members.slice(1)) } as const;
-  return { action, forMs: random.pick(kind === 'replica-lag' ? LAGS_MS : DOWNTIMES_MS) };
+type FailoverKind = FailoverRequest['kind'];
+
+/** A fault without its time. */
+export type DrawnIncident = Omit<Incident, 'atMs' | 'forMs'>;
+
+export function drawFailoverAction(random: Random, kind: FailoverKind, { members }: ClusterLayout): DrawnIncident {
+  const options = { ...drawDelays(random), ...(kind === 'failover' && random.below(3) === 0 && { crash: 'silent' as const }) };
+  return { fault: 'action', name: kind, node: members[0] as string, options };
 }
 
-/** Null if the incident is no fail-over. `random` draws what it leaves open. */
-export function failoverRequestOf({ name, options }: Incident, random: Random): FailoverRequest | null {
-  if (!isFailover(name)) return null;
+/** `random` draws what the incident leaves open. */
+export function failoverRequestOf(kind: FailoverKind, { options }: Incident, random: Random): FailoverRequest {
   const { detectMs = 0, endpointMs = 0, rejoinMs = 0, crash } = { ...drawDelays(random), ...options };
-  return { kind: name, isSilent: crash === 'silent', detectMs, endpointMs, rejoinMs };
+  return { kind, isSilent: crash === 'silent', detectMs, endpointMs, rejoinMs };
 }
 
 type Stages = { readonly [stage in 'promotedMs' | 'movedMs' | 'rejoinedMs' | 'endMs']: number };
@@ -75,44 +59,18 @@ export function stagesOf({ name, options }: Pick<Incident, 'name' | 'options'>, 
   return { promotedMs, movedMs, rejoinedMs, endMs: Math.max(movedMs, rejoinedMs) };
 }
 
-export interface ReplicaSeed {
-  readonly random: Random;
-  readonly kind: ReplicaFault;
-  readonly cluster: ClusterLayout;
-  /** The requests that the services send to the cluster. */
-  readonly places: readonly Place[];
-  readonly roundsMs: readonly number[];
-}
-
-export interface ReplicaSchedule {
-  readonly faults: readonly Fault[];
-  /** Replaces the times of the rounds. */
-  readonly roundsMs: readonly number[];
-}
-
 /** With the calm round and the one after the faults, a run has at most eight. */
 const MOST_ROUNDS = 6;
-
-/** A replica is behind or away when a round begins. */
-function drawDisturbedReplica({ random, kind, cluster, roundsMs }: ReplicaSeed): ReplicaSchedule {
-  const faults = Array.from({ length: random.between(1, 2) }, () => {
-    const { action, forMs } = drawReplicaFault(random, kind, cluster);
-    return asFault({
-      ...action,
-      atMs: random.pick(roundsMs) + (kind === 'replica-lag' ? 0 : random.between(0, 20)),
-      forMs: forMs as number,
-    });
-  });
-  return { faults, roundsMs };
-}
 
 /**
  * A fail-over begins in or after the first round, in many seeds right after a write that the replicas have not got. Further rounds meet
  * its stages: while there is no new primary, before the endpoint moves, and afterwards.
  */
-function drawFailover({ random, kind, cluster, places, roundsMs }: ReplicaSeed): ReplicaSchedule {
+export function drawFailover(draft: ScheduleDraft, kind: FailoverKind, cluster: ClusterLayout): void {
+  const { random, roundsMs } = draft;
+  const places = draft.places.filter(({ peer, isOfStart }) => !isOfStart && cluster.members.includes(peer));
   const [firstMs = 0] = roundsMs;
-  const { action } = drawReplicaFault(random, kind, cluster);
+  const action = drawFailoverAction(random, kind, cluster);
   const writes = places.filter(({ request }) => ['commit', 'lock', 'script', 'write', 'job'].includes(request.kind));
   const place = writes.length > 0 && random.below(2) === 0 ? random.pick(writes) : undefined;
   const aim = place && ({ moment: 'answered', peer: place.peer, request: place.request.kind, statement: place.request.statement } as const);
@@ -127,12 +85,6 @@ function drawFailover({ random, kind, cluster, places, roundsMs }: ReplicaSeed):
   const stagesMs = [random.between(20, 200), promotedMs + 100, Math.min(movedMs, rejoinedMs) + 200, endMs + 200, endMs + 2000];
   const laterMs = stagesMs.map((afterMs) => atMs + afterMs + random.between(0, 100));
   const paddingMs = roundsMs.slice(MOST_ROUNDS).map((roundMs) => roundMs + endMs);
-  return {
-    faults: [...(isBehind ? lags : []), failover].map(asFault),
-    roundsMs: [firstMs, ...laterMs, ...paddingMs].sort((a, b) => a - b),
-  };
+  for (const fault of [...(isBehind ? lags : []), failover]) draft.add(asFault(fault));
+  draft.roundsMs = [firstMs, ...laterMs, ...paddingMs].sort((a, b) => a - b);
 }
-
-/** The faults of a seed whose theme is one kind of fault of replicas. */
-export const drawReplicaSchedule = (seed: ReplicaSeed): ReplicaSchedule =>
-  isFailover(seed.kind) ? drawFailover(seed) : drawDisturbedReplica(seed);
