@@ -57,6 +57,8 @@ export interface Theme {
   readonly timedCounts?: readonly number[];
   /** Its faults hide what follows them. So mixed seeds leave them out, and no further fault waits for the recovery. */
   readonly standsAlone?: boolean;
+  /** Its aimed faults come one after the other, each with rounds of its own. At once, they would leave no instance to race with. */
+  readonly isSequential?: boolean;
   /** Replaces the usual way to draw a seed. `turn` counts the seeds of this theme before this one. */
   draw?(draft: ScheduleDraft, turn: number): void;
 }

@@ -80,6 +80,22 @@ it('each second seed of a theme starts the instances together, also in a cycle o
   expect([1, 5, 9, 13].map(together)).toEqual([false, true, false, true]);
 });
 
+it('aimed stalls come one after the other, and a round begins before each ends', () => {
+  const seeds = Array.from({ length: 40 }, (_, i) => i + 1).filter((seed) => draw(seed, ['pause']).roundsMs !== roundsMs);
+  expect(seeds.length).toBeGreaterThan(10);
+  for (const seed of seeds) {
+    const { faults, roundsMs: rounds } = draw(seed, ['pause']);
+    const stalls = faults.filter(isIncident).filter(({ options }) => options?.statement !== undefined);
+    expect(stalls.length, `seed ${seed}`).toBe(3);
+    for (const [i, { atMs, forMs = 0 }] of stalls.entries()) {
+      // Each place is sent up to 10 ms after the start of its round.
+      const endMs = atMs + 10 + forMs;
+      expect(rounds.filter((roundMs) => roundMs >= atMs && roundMs < endMs).length, `seed ${seed}`).toBe(2);
+      expect(stalls[i + 1]?.atMs ?? Number.POSITIVE_INFINITY, `seed ${seed}`).toBeGreaterThan(endMs);
+    }
+  }
+});
+
 it('an empty list draws nothing, and a stand-in is never stopped', () => {
   expect(faultsOf(20, [])).toEqual([]);
   const kinds = kindsOf(faultsOf(100, defaultFaults, { targets: { ...targets, realDatabases: [] } }));

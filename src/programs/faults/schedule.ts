@@ -33,6 +33,8 @@ export interface Schedule {
   readonly hasBurst: boolean;
 }
 
+type Pair = readonly [Aim, Place?];
+
 class Drawing implements ScheduleDraft {
   readonly seed: number;
   readonly isAlternate: boolean;
@@ -78,11 +80,13 @@ class Drawing implements ScheduleDraft {
     // A theme with one fault in a seed takes turns between aiming it and drawing its time.
     const alternates = theme.aimed === 1 && timed.length > 0;
     const isAimed = aims.length > 0 && (!alternates || (turn % 2 === 1 && pairs.length > 0));
+    const chosen: Pair[] = [];
     for (let i = 0; isAimed && i < theme.aimed; i++) {
       const number = alternates ? turn >> 1 : turn * theme.aimed + i;
-      const [aim, place] = pairs[theme === mixed ? random.below(pairs.length || 1) : number % pairs.length] ?? [random.pick(aims)];
-      this.#aim(aim, place);
+      chosen.push(pairs[theme === mixed ? random.below(pairs.length || 1) : number % pairs.length] ?? [random.pick(aims)]);
     }
+    if (theme.isSequential === true && pairs.length > 0) this.#aimInSequence(chosen);
+    else for (const [aim, place] of chosen) this.#aim(aim, place);
     const counts = theme.timedCounts ?? (!isAimed ? [1] : alternates ? [0] : [0, 0, 1]);
     for (let left = timed.length === 0 ? 0 : random.pick(counts); left > 0; left--) this.#time(timed);
     // Any request, also one that only a recovery sends: a reconnect, a rollback, a retry.
@@ -90,8 +94,24 @@ class Drawing implements ScheduleDraft {
     if (again) this.#aim(random.pick(aims), undefined, this.faults.at(-1)?.atMs);
   }
 
+  /** Gives each fault two rounds of its own: one that triggers it, and one near its end. Any further rounds follow them. */
+  #aimInSequence(pairs: readonly Pair[]): void {
+    const { random, roundsMs: drawnMs } = this;
+    const roundsMs: number[] = [];
+    let [startMs = 0] = drawnMs;
+    for (const [aim, place] of pairs) {
+      this.roundsMs = [startMs];
+      this.#aim(aim, place);
+      const forMs = this.faults.at(-1)?.forMs ?? 0;
+      roundsMs.push(startMs, startMs + (place?.delayMs ?? 0) + Math.floor(0.8 * forMs));
+      startMs = this.endMs + random.between(100, 500);
+    }
+    const laterMs = drawnMs.slice(roundsMs.length).map((roundMs) => roundMs + startMs);
+    this.roundsMs = [...roundsMs, ...laterMs];
+  }
+
   /** Each place comes once before any comes again, each time with another effect. */
-  #pairsOf(aims: readonly Aim[], places: readonly Place[]): readonly (readonly [Aim, Place?])[] {
+  #pairsOf(aims: readonly Aim[], places: readonly Place[]): readonly Pair[] {
     return aims.flatMap((_, pass) =>
       places.flatMap((place, i) => {
         const aim = aims[(pass + i) % aims.length] as Aim;

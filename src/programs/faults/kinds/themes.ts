@@ -7,6 +7,6 @@ import type { Theme } from '../fault-kind.ts';
 /** The faults of links and processes, at random times. */
 export const general: Theme = { share: 2, aimed: 0, timedCounts: [1, 2, 3, 5, 8] };
 /** A request or its answer is late. */
-export const delays: Theme = { share: 3, aimed: 3 };
+export const delays: Theme = { share: 3, aimed: 3, isSequential: true };
 /** A process dies at a request. */
 export const crashes: Theme = { share: 2, aimed: 2 };
