@@ -17,11 +17,5 @@ it.each([...races, ...racesOfReplicas, ...racesOfOtherDatabases])(`%s passes ${S
   const args = ['bin/lightcone.js', 'simulate', `./examples/${folder}/fixed.ts`, '--seeds', String(SEEDS), '--json'];
   const env = { ...process.env, LIGHTCONE_ENGINE: 'real' };
   const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: root, env, encoding: 'utf8' });
-  // Runs that tested nothing are listed in `not_tested`. In a few, a crash loop ends a service's only instance in each request.
-  const hasOneInstance = /^replicas\/(demoted-pool|lost-payment|own-write)$/.test(folder);
-  const notTested = hasOneInstance ? [expect.stringMatching(/^\d of 200 runs, in which not one operation succeeded/)] : [];
-  // At seed 54 the database is down for the first rounds, and a deployment and a crash loop wait for the later ones.
-  if (/\/(lost-update|check-then-insert|write-skew)$/.test(folder))
-    notTested.push(expect.stringMatching(/^1 of 200 runs, in which not one operation/));
-  expect(stdout === '' ? stderr : JSON.parse(stdout)).toMatchObject({ verdict: 'pass', seeds: SEEDS, not_tested: notTested });
+  expect(stdout === '' ? stderr : JSON.parse(stdout)).toMatchObject({ verdict: 'pass', seeds: SEEDS, not_tested: [] });
 });

@@ -20,6 +20,25 @@ async function pay(faults: readonly Fault[], script = {}) {
 const atCall = (name: string, moment: Moment, more = {}, options = {}) =>
   incident(name, 'api-1', 500, { options: { moment, request: 'call', statement: 'POST /charges/#', ...options }, ...more });
 
+describe('the last round', () => {
+  const script = { callsMs: [1000, 5000, 9000], lastRound: 3 };
+  const crashLoop = (skip: number) => [atCall('crash-loop', 'after', { forMs: 200 }, { skip, times: 3 })];
+
+  it('waits for the heal if faults have kept all earlier rounds from a success', async () => {
+    const { answers, run } = await pay(crashLoop(0), script);
+    expect([answers, run.verdict]).toEqual([['ECONNRESET', 'ECONNRESET', 'charge 3'], 'pass']);
+  });
+
+  it('meets the faults if an earlier round has succeeded', async () => {
+    expect((await pay(crashLoop(1), script)).answers).toEqual(['charge 1', 'ECONNRESET', 'ECONNRESET']);
+  });
+
+  it('meets the faults if shrinking has removed all earlier rounds', async () => {
+    const faults = [...crashLoop(0), incident('pause', 'api-1', 600, { forMs: 10 })];
+    expect((await pay(faults, { callsMs: [1000], lastRound: 1 })).answers).toEqual(['ECONNRESET']);
+  });
+});
+
 describe('a fault that is aimed at a request', () => {
   it.each([
     ['reset', 'before', 'ECONNRESET', 0],

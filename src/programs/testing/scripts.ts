@@ -41,13 +41,15 @@ export interface Script {
   /** When an operation begins. */
   readonly callsMs?: readonly number[];
   readonly durationMs?: number;
+  /** The call, counted from 1, that waits for the heal if none before it has succeeded. */
+  readonly lastRound?: number;
 }
 
 export async function runScript(
   definition: { readonly [field: string]: unknown; check?(context: CheckContext): unknown },
   script: Script,
 ): Promise<Outcome> {
-  const { faults = [], callsMs = [1000], durationMs = 20_000 } = script;
+  const { faults = [], callsMs = [1000], durationMs = 20_000, lastRound = 0 } = script;
   let history: readonly OperationResult[] = [];
   const lines: string[] = [];
   const program = searchedProgram(
@@ -70,7 +72,8 @@ export async function runScript(
   const run = await inTurn(() => {
     const calm = program.plan?.(1, program.program.nodes, []) as Plan;
     const links = { ...calm.links, maxUs: 500, tailPpm: 0 };
-    const plan = { ...calm, links, clientLinks: links, faults, durationMs, workload: { ...calm.workload, planned } };
+    const settings = { ...calm.settings, lastRound };
+    const plan = { ...calm, links, clientLinks: links, faults, durationMs, settings, workload: { ...calm.workload, planned } };
     return simulate(program.subject, plan, { observer: lineRecorder(lines) });
   });
   return { run, violation: run.violation?.message ?? null, answers: history.map(({ value, error }) => value ?? error), lines };

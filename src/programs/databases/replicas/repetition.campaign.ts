@@ -60,10 +60,7 @@ it.for([
       return JSON.parse((await promisify(execFile)(process.execPath, args, { env: { ...process.env, ...env } })).stdout);
     };
     const first = await run(seeds);
-    const verdicts = Object.values(first).map(({ verdict }) => verdict);
-    expect(verdicts).not.toContain('violation');
-    // In a few seeds, a crash loop ends the only instance in each request.
-    expect(verdicts.filter((verdict) => verdict === 'pass').length).toBeGreaterThan(0.9 * count);
+    expect(Object.entries(first).filter(([, { verdict }]) => verdict !== 'pass')).toEqual([]);
     expect(new Set(Object.values(first).map(({ hash }) => hash)).size).toBe(count);
     expect(Object.values(first).filter(({ failedOver }) => failedOver).length).toBeGreaterThan(count / 5);
     // With a cluster from another initdb, as on another machine.

@@ -18,6 +18,8 @@ type AnyResponse = Partial<Response> & { readonly statusCode?: number };
 const POLL_MS = 20;
 /** `check` runs again while it meets the aftereffects of faults, but not for ever. */
 const CHECK_ATTEMPTS = 4;
+/** After the heal, pools need a moment to find and replace their broken connections. */
+const RECONNECT_MS = 5000;
 
 export const acknowledgedGoal = (name: string): Goal => ({ name: `${name} acknowledged`, about: `the operation ${name} was acknowledged` });
 /** Of a database or a host. */
@@ -41,6 +43,9 @@ export class Clients extends Invariants {
   readonly #used = new Set<NodeId>();
   /** The servers to which an operation has sent something. */
   readonly #asked = new Set<NodeId>();
+  #firstRound = Number.POSITIVE_INFINITY;
+  /** The faults have healed, and all instances and replicas are back. */
+  #hasRecovered = false;
   #violation: InvariantViolation | null = null;
   #unchecked: string | null = '`check` never ran';
 
@@ -61,13 +66,16 @@ export class Clients extends Invariants {
     if (isAssertion(error)) this.#violation ??= new InvariantViolation('assertion', describeError(error));
   }
 
-  async perform(life: Life, seed: number, planned: PlannedOperation): Promise<Pick<Reply, 'outcome' | 'code'>> {
+  /** `isLastRound`: the operation is the run's last chance of a success. */
+  async perform(life: Life, seed: number, planned: PlannedOperation, isLastRound: boolean): Promise<Pick<Reply, 'outcome' | 'code'>> {
     const { key: round, value: id } = planned;
     const name = (planned.op as { readonly f: string }).f;
     const operation = this.#program.operations[name];
     if (operation === undefined) throw new LightconeError('LC_USAGE', `the run has the operation ${name}, which \`operations\` lacks`);
     const row = this.#history.push(null) - 1;
+    this.#firstRound = Math.min(this.#firstRound, round);
     while (this.#run.starting() !== null) await sleep(life, POLL_MS);
+    if (isLastRound) await this.#awaitRecoveryIfUntested(life, round);
     const random = new Random(seed, 'operation', id);
     const context = { ...this.#surroundings(life), url: random.pick(this.#run.readyUrls), round, id, random };
     const [startMs, seen, abort] = [life.nowUs / 1000, [] as number[], new AbortController()];
@@ -95,6 +103,17 @@ export class Clients extends Invariants {
     if (error !== null) return { outcome: 'info', code: error };
     this.#reach(acknowledgedGoal(name).name);
     return { outcome: 'ok' };
+  }
+
+  /**
+   * An aimed fault waits for its request, so no plan can keep a round free of faults. If faults have kept all earlier rounds from a
+   * success, the last round therefore waits for the heal and the recovery. Otherwise the run could test nothing.
+   */
+  async #awaitRecoveryIfUntested(life: Life, round: number): Promise<void> {
+    const isDisturbed = this.#run.production?.supervisor.hasHadFault === true;
+    if (!isDisturbed || round === this.#firstRound || this.#history.some((result) => result?.ok === true)) return;
+    await this.#waitUntilNull(life, () => (this.#hasRecovered ? null : 'the recovery'), Number.POSITIVE_INFINITY);
+    await sleep(life, RECONNECT_MS);
   }
 
   async #attempt(name: string, requests: Required<Requests>, work: () => unknown): Promise<Ending> {
@@ -146,6 +165,7 @@ export class Clients extends Invariants {
     const missing = unsettled ?? (await this.#waitUntilNull(life, () => this.#run.starting() ?? this.#run.restarting()));
     this.#unchecked = `\`check\` ${missing === null ? 'did not run to its end' : `never ran, because ${missing}`} in seed ${seed}`;
     if (missing !== null) return;
+    this.#hasRecovered = true;
     while (this.#history.includes(null)) await sleep(life, 10 * POLL_MS);
     if (this.#violation === null) await sleep(life, settleMs ?? drawnSettleMs);
     if (this.#violation !== null) return;

@@ -134,7 +134,9 @@ export function drawOperationsPlan(request: PlanRequest): Plan {
       'node' in fault && fault.atMs > 0 && (request.workers.includes(fault.node) || (isIncident(fault) && request.workers.length > 0)),
   );
   const plan = withOperations(request, planned, links);
-  const settings = { ...plan.settings, settleMs: hitsWorker ? LONG_SETTLE_MS : drawnSettleMs, startMs, ...(hasBurst && { burst: true }) };
+  const settleMs = hitsWorker ? LONG_SETTLE_MS : drawnSettleMs;
+  // Plans that earlier releases saved lack `lastRound`, so their last round never waits.
+  const settings = { ...plan.settings, settleMs, startMs, lastRound: starts.length, ...(hasBurst && { burst: true }) };
   return { ...plan, settings, durationMs: Math.max(endMs, (starts.at(-1) as number) + 100) + 1, faults };
 }
 
