@@ -21,7 +21,8 @@ export function isRequestError(error: unknown): boolean {
   return /^(ECONN|EPIPE|ETIMEDOUT|UND_ERR)/.test(String(cause?.code ?? code)) || (response?.status ?? response?.statusCode ?? 0) >= 500;
 }
 
-const OWN_FRAME = /^ +at .*programs[\\/](?:operations[\\/](?:clients|final-check)|process[\\/](?:node-internals|life))\.[jt]s/m;
+const OWN_FRAME =
+  /^ +at .*programs[\\/](?:run[\\/]operations[\\/](?:clients|final-check)|runtime[\\/]process[\\/](?:node-internals|life))\.[jt]s/m;
 
 /** The error's text, and the place in the user's code that threw it. */
 export function describeError(error: unknown): string {
