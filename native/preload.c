@@ -20,7 +20,7 @@ __attribute__((constructor)) static void begin(void) { join_world(); }
 static void note_clock_read(void) {}
 
 /* A server that finds there that the processor's clock is steady reads it directly, and not the simulated one. */
-static FILE *describe_processor(const char *path) { return errno = ENOENT, NULL; }
+static FILE *describe_processor(IGNORED const char *path) { return errno = ENOENT, NULL; }
 
 /* ---- Turns ---- */
 
@@ -127,13 +127,13 @@ int sem_post(sem_t *semaphore) {
 }
 
 /* A commit takes 0.2 to 2.2 ms, in which others do not see it yet. That is what lets single statements race. */
-int fdatasync(int fd) {
+int fdatasync(IGNORED int fd) {
   if (!takes_turns || !world->booted) return 0;
   for (int64_t end_us = world->now_us + 200 + draw(world) % 2000; world->now_us < end_us;) yield(end_us);
   return 0;
 }
 
-int setitimer(__itimer_which_t which, const struct itimerval *timer, struct itimerval *old) {
+int setitimer(IGNORED __itimer_which_t which, const struct itimerval *timer, struct itimerval *old) {
   int64_t us = timer->it_value.tv_sec * 1000000LL + timer->it_value.tv_usec;
   alarm_us = us > 0 ? world->now_us + us : NEVER;
   if (old) memset(old, 0, sizeof *old);
@@ -205,7 +205,7 @@ int accept4(int fd, __SOCKADDR_ARG address, socklen_t *length, int flags) {
 int accept(int fd, __SOCKADDR_ARG address, socklen_t *length) { return accept4(fd, address, length, 0); }
 
 /* A killed PostgreSQL would leave its System V segment behind. This one goes with the last process that uses it. */
-int shmget(key_t key, size_t size, int flags) {
+int shmget(IGNORED key_t key, size_t size, int flags) {
   int id = REAL(shmget)(IPC_PRIVATE, size, flags);
   if (id >= 0 && shmat(id, NULL, SHM_RDONLY) != (void *)-1) shmctl(id, IPC_RMID, NULL);
   return id;
@@ -222,7 +222,7 @@ int madvise(void *address, size_t length, int advice) {
 
 static int may_dial(int family) { return takes_turns && world->may_dial && family == AF_INET; }
 
-int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length) {
+int connect(int fd, __CONST_SOCKADDR_ARG address, IGNORED socklen_t length) {
   if (!may_dial(address.__sockaddr__->sa_family)) return refuse(CONNECTS_OUT);
   if (fd >= 0 && fd < MAX_DIALED_FD) was_dialed[fd] = 1;
   return dial(fd, address.__sockaddr_in__);

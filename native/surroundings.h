@@ -18,7 +18,7 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
   return 0;
 }
 
-int gettimeofday(struct timeval *time, void *zone) {
+int gettimeofday(struct timeval *time, IGNORED void *zone) {
   struct timespec now;
   clock_gettime(CLOCK_REALTIME, &now);
   *time = (struct timeval){now.tv_sec, now.tv_nsec / 1000};
@@ -32,7 +32,7 @@ time_t time(time_t *seconds) {
   return now.tv_sec;
 }
 
-int getrusage(__rusage_who_t who, struct rusage *usage) {
+int getrusage(IGNORED __rusage_who_t who, struct rusage *usage) {
   memset(usage, 0, sizeof *usage);
   return 0;
 }
@@ -112,8 +112,8 @@ void uuid_generate_time(unsigned char uuid[16]) {
 /* ---- Files and sockets ---- */
 
 /* The files need not survive the real machine. */
-int fsync(int fd) { return 0; }
-int sync_file_range(int fd, off64_t offset, off64_t length, unsigned flags) { return 0; }
+int fsync(IGNORED int fd) { return 0; }
+int sync_file_range(IGNORED int fd, IGNORED off64_t offset, IGNORED off64_t length, IGNORED unsigned flags) { return 0; }
 
 /* Writing through a mapping need not change a file's date, by which the next run tells what to restore. */
 void *mmap(void *address, size_t length, int protection, int flags, int fd, off_t offset) {
@@ -137,6 +137,6 @@ static int refuse(enum Failure failure) {
   return errno = EPERM, -1;
 }
 
-int execve(const char *path, char *const arguments[], char *const environment[]) { return refuse(STARTS_PROGRAM); }
-int system(const char *command) { return refuse(STARTS_PROGRAM); }
-FILE *popen(const char *command, const char *mode) { return refuse(STARTS_PROGRAM), NULL; }
+int execve(IGNORED const char *path, IGNORED char *const arguments[], IGNORED char *const environment[]) { return refuse(STARTS_PROGRAM); }
+int system(IGNORED const char *command) { return refuse(STARTS_PROGRAM); }
+FILE *popen(IGNORED const char *command, IGNORED const char *mode) { return refuse(STARTS_PROGRAM), NULL; }

@@ -32,28 +32,28 @@ long sysconf(int name) { return name == _SC_NPROCESSORS_ONLN || name == _SC_NPRO
 int get_nprocs(void) { return 1; }
 int sched_getcpu(void) { return 0; }
 
-int sched_getaffinity(pid_t pid, size_t size, cpu_set_t *set) {
+int sched_getaffinity(IGNORED pid_t pid, size_t size, cpu_set_t *set) {
   memset(set, 0, size);
   CPU_SET_S(0, size, set);
   return 0;
 }
 
-int pthread_getaffinity_np(pthread_t thread, size_t size, cpu_set_t *set) { return sched_getaffinity(0, size, set); }
+int pthread_getaffinity_np(IGNORED pthread_t thread, size_t size, cpu_set_t *set) { return sched_getaffinity(0, size, set); }
 
 /* Without it, MongoDB uses the timeout of epoll. */
-int timerfd_create(int clock, int flags) { return errno = ENOSYS, -1; }
+int timerfd_create(IGNORED int clock, IGNORED int flags) { return errno = ENOSYS, -1; }
 
 int gethostname(char *name, size_t length) { return snprintf(name, length, "database") < 0; }
 int getifaddrs(struct ifaddrs **list) { return *list = NULL, 0; }
 
 /* std::random_device, which would ask the processor. */
-unsigned _ZNSt13random_device9_M_getvalEv(void *device) { return draw(world); }
+unsigned _ZNSt13random_device9_M_getvalEv(IGNORED void *device) { return draw(world); }
 
 /* ---- The processor's clock. Reading it raises SIGSEGV here, so that signal is never blocked, and its handler is ours. ---- */
 
 static struct sigaction own_fault_action;
 
-static void answer_clock_read(int number, siginfo_t *info, void *context) {
+static void answer_clock_read(IGNORED int number, siginfo_t *info, void *context) {
   greg_t *registers = ((ucontext_t *)context)->uc_mcontext.gregs;
   const unsigned char *code = (const unsigned char *)registers[REG_RIP];
   int is_trap = info->si_code == SI_KERNEL && code[0] == 0x0f;

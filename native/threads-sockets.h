@@ -21,15 +21,15 @@ static int poll_until(struct pollfd *fds, nfds_t count, int64_t end_us) {
 static int64_t after_ms(int ms) { return ms < 0 ? NEVER : world->now_us + ms * 1000LL; }
 
 int poll(struct pollfd *fds, nfds_t count, int ms) { return poll_until(fds, count, after_ms(ms)); }
-int __poll_chk(struct pollfd *fds, nfds_t count, int ms, size_t size) { return poll(fds, count, ms); }
-int ppoll(struct pollfd *fds, nfds_t count, const struct timespec *time, const sigset_t *mask) { return poll_until(fds, count, after_us(time)); }
-int __ppoll_chk(struct pollfd *fds, nfds_t count, const struct timespec *time, const sigset_t *mask, size_t size) { return ppoll(fds, count, time, mask); }
+int __poll_chk(struct pollfd *fds, nfds_t count, int ms, IGNORED size_t size) { return poll(fds, count, ms); }
+int ppoll(struct pollfd *fds, nfds_t count, const struct timespec *time, IGNORED const sigset_t *mask) { return poll_until(fds, count, after_us(time)); }
+int __ppoll_chk(struct pollfd *fds, nfds_t count, const struct timespec *time, const sigset_t *mask, IGNORED size_t size) { return ppoll(fds, count, time, mask); }
 
 int epoll_wait(int fd, struct epoll_event *events, int count, int ms) {
   for (int64_t end_us = after_ms(ms);;) {
     int ready = REAL(epoll_wait)(fd, events, count, 0);
     if (ready != 0 || world->now_us >= end_us) return ready;
-    wait_for((Wait){.fds = &(struct pollfd){fd, POLLIN}, .fd_count = 1}, end_us);
+    wait_for((Wait){.fds = &(struct pollfd){.fd = fd, .events = POLLIN}, .fd_count = 1}, end_us);
   }
 }
 
@@ -38,7 +38,7 @@ int select(int count, fd_set *reads, fd_set *writes, fd_set *errors, struct time
   int used = 0;
   for (int fd = 0; fd < count && fd < FD_SETSIZE; fd++) {
     short events = (reads && FD_ISSET(fd, reads) ? POLLIN : 0) | (writes && FD_ISSET(fd, writes) ? POLLOUT : 0);
-    if (events) fds[used++] = (struct pollfd){fd, events};
+    if (events) fds[used++] = (struct pollfd){.fd = fd, .events = events};
   }
   poll_until(fds, used, timeout ? world->now_us + timeout->tv_sec * 1000000LL + timeout->tv_usec : NEVER);
   return REAL(select)(count, reads, writes, errors, &(struct timeval){0});
@@ -50,7 +50,7 @@ static int await_socket(int fd, short event, int flags) {
   struct timeval limit = {0};
   syscall(SYS_getsockopt, fd, SOL_SOCKET, event == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &limit, &(socklen_t){sizeof limit});
   int64_t limit_us = limit.tv_sec * 1000000LL + limit.tv_usec;
-  int ready = poll_until(&(struct pollfd){fd, event}, 1, limit_us > 0 ? world->now_us + limit_us : NEVER);
+  int ready = poll_until(&(struct pollfd){.fd = fd, .events = event}, 1, limit_us > 0 ? world->now_us + limit_us : NEVER);
   if (ready == 0) errno = EAGAIN;
   return ready > 0;
 }
@@ -67,7 +67,7 @@ ssize_t send(int fd, const void *bytes, size_t length, int flags) { RETURN_WHEN_
 ssize_t sendmsg(int fd, const struct msghdr *message, int flags) { RETURN_WHEN_DONE(POLLOUT, REAL(sendmsg)(fd, message, flags | MSG_DONTWAIT)) }
 
 static void await_input(int fd) {
-  struct pollfd input = {fd, POLLIN};
+  struct pollfd input = {.fd = fd, .events = POLLIN};
   if (takes_turns && fd >= 0 && poll(&input, 1, 0) == 0 && !(fcntl(fd, F_GETFL) & O_NONBLOCK)) poll(&input, 1, -1);
 }
 
@@ -105,7 +105,7 @@ int getsockname(int fd, __SOCKADDR_ARG address, socklen_t *length) {
 }
 
 int getpeername(int fd, __SOCKADDR_ARG address, socklen_t *length) {
-  struct sockaddr_in client = {AF_INET, htons(FIRST_CLIENT_PORT + fd), {htonl(CLIENT_NETWORK + 1)}};
+  struct sockaddr_in client = {.sin_family = AF_INET, .sin_port = htons(FIRST_CLIENT_PORT + fd), .sin_addr = {htonl(CLIENT_NETWORK + 1)}};
   return own_address.sin_port ? tell_address(client, address.__sockaddr__, length) : syscall(SYS_getpeername, fd, address.__sockaddr__, length);
 }
 
@@ -156,7 +156,7 @@ static int is_own(const struct sockaddr_in *address) {
   return address->sin_family == AF_INET && address->sin_port == own_address.sin_port && address->sin_addr.s_addr == own_address.sin_addr.s_addr;
 }
 
-int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length) {
+int connect(int fd, __CONST_SOCKADDR_ARG address, IGNORED socklen_t length) {
   /* MongoDB 8.0 monitors its set even as the only member, and works without that. */
   if (!world->may_dial && is_own(address.__sockaddr_in__)) return errno = ECONNREFUSED, -1;
   if (!world->may_dial || address.__sockaddr__->sa_family != AF_INET) return refuse(CONNECTS_OUT);

@@ -214,7 +214,7 @@ static Thread *thread_of(pthread_t handle) {
 }
 
 int pthread_join(pthread_t handle, void **result) {
-  for (Thread *thread; (thread = thread_of(handle)) && thread != me;) wait_for((Wait){thread}, NEVER);
+  for (Thread *thread; (thread = thread_of(handle)) && thread != me;) wait_for((Wait){.object = thread}, NEVER);
   return REAL(pthread_join)(handle, result);
 }
 
@@ -251,7 +251,7 @@ static void count_lock(void) {
     if ((error = attempt(lock)) != EBUSY) return error;          \
     if (is_late) return ETIMEDOUT;                               \
     lock_waiters++;                                              \
-    is_late = wait_for((Wait){(const void *)lock}, until_us);    \
+    is_late = wait_for((Wait){.object = (const void *)lock}, until_us);    \
     lock_waiters--;                                              \
   }
 
@@ -263,7 +263,7 @@ static void count_lock(void) {
 
 #define TIMED_LOCKS(timed, clocked, type, attempt)                                                                \
   int timed(type *lock, const struct timespec *at) { RETURN_WHEN_LOCKED(attempt, lock, at_us(at)) }               \
-  int clocked(type *lock, clockid_t clock, const struct timespec *at) { return timed(lock, at); }
+  int clocked(type *lock, IGNORED clockid_t clock, const struct timespec *at) { return timed(lock, at); }
 
 #define UNLOCK(name, type)                                                                                        \
   int name(type *lock) {                                                                                          \
@@ -292,26 +292,26 @@ int pthread_once(pthread_once_t *once, void (*run)(void)) {
 
 static int wait_on_condition(pthread_cond_t *condition, pthread_mutex_t *mutex, int64_t until_us) {
   pthread_mutex_unlock(mutex);
-  int result = wait_for((Wait){condition}, until_us);
+  int result = wait_for((Wait){.object = condition}, until_us);
   pthread_mutex_lock(mutex);
   return result;
 }
 
 int pthread_cond_wait(pthread_cond_t *c, pthread_mutex_t *m) { return wait_on_condition(c, m, NEVER); }
 int pthread_cond_timedwait(pthread_cond_t *c, pthread_mutex_t *m, const struct timespec *at) { return wait_on_condition(c, m, at_us(at)); }
-int pthread_cond_clockwait(pthread_cond_t *c, pthread_mutex_t *m, clockid_t clock, const struct timespec *at) { return wait_on_condition(c, m, at_us(at)); }
+int pthread_cond_clockwait(pthread_cond_t *c, pthread_mutex_t *m, IGNORED clockid_t clock, const struct timespec *at) { return wait_on_condition(c, m, at_us(at)); }
 int pthread_cond_signal(pthread_cond_t *condition) { return wake(condition, 1), 0; }
 int pthread_cond_broadcast(pthread_cond_t *condition) { return wake(condition, MAX_THREADS), 0; }
 
 static int wait_on_semaphore(sem_t *semaphore, int64_t until_us) {
   while (sem_trywait(semaphore) != 0)
-    if (wait_for((Wait){semaphore}, until_us)) return errno = ETIMEDOUT, -1;
+    if (wait_for((Wait){.object = semaphore}, until_us)) return errno = ETIMEDOUT, -1;
   return 0;
 }
 
 int sem_wait(sem_t *semaphore) { return wait_on_semaphore(semaphore, NEVER); }
 int sem_timedwait(sem_t *semaphore, const struct timespec *at) { return wait_on_semaphore(semaphore, at_us(at)); }
-int sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *at) { return wait_on_semaphore(semaphore, at_us(at)); }
+int sem_clockwait(sem_t *semaphore, IGNORED clockid_t clock, const struct timespec *at) { return wait_on_semaphore(semaphore, at_us(at)); }
 int sem_post(sem_t *semaphore) { return wake(semaphore, 1), REAL(sem_post)(semaphore); }
 
 /* A thread that spins lets those run that it wakes. Otherwise it may hold their lock again at each of its pauses, and they starve. */
@@ -325,7 +325,7 @@ static long futex(int *word, int operation, int value, const struct timespec *ti
   if (operation == FUTEX_WAKE || operation == FUTEX_WAKE_BITSET) return wake_futex(word, value);
   if (operation != FUTEX_WAIT && operation != FUTEX_WAIT_BITSET) return errno = ENOSYS, -1;
   if (*word != value) return errno = EAGAIN, -1;
-  return wait_for((Wait){word}, operation == FUTEX_WAIT ? after_us(time) : at_us(time)) ? (errno = ETIMEDOUT, -1) : 0;
+  return wait_for((Wait){.object = word}, operation == FUTEX_WAIT ? after_us(time) : at_us(time)) ? (errno = ETIMEDOUT, -1) : 0;
 }
 
 /* ---- Sleeping ---- */
@@ -334,7 +334,7 @@ int nanosleep(const struct timespec *duration, struct timespec *left) {
   return takes_turns ? sleep_until(after_us(duration)) : REAL(nanosleep)(duration, left);
 }
 
-int clock_nanosleep(clockid_t clock, int flags, const struct timespec *time, struct timespec *left) {
+int clock_nanosleep(IGNORED clockid_t clock, int flags, const struct timespec *time, IGNORED struct timespec *left) {
   return sleep_until(flags & TIMER_ABSTIME ? at_us(time) : after_us(time));
 }
 
@@ -350,7 +350,7 @@ int sched_yield(void) {
   return 0;
 }
 
-int fdatasync(int fd) { return takes_turns && world->listens ? stall() : 0; }
+int fdatasync(IGNORED int fd) { return takes_turns && world->listens ? stall() : 0; }
 
 #include "surroundings.h"
 #include "threads-machine.h"

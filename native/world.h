@@ -24,6 +24,8 @@ enum { MAX_PROCESSES = 2048 };
 /* Above the largest pid of Linux, so a simulated pid that reaches the kernel names no process. */
 enum { FIRST_PID = 5000000 };
 #define NEVER INT64_MAX
+/* Marks a parameter that a signature requires, such as that of a function of the C library. */
+#define IGNORED __attribute__((unused))
 
 enum State { UNUSED, ALIVE, EXITED };
 /* Why a run cannot go on. The same list is in src/programs/databases/lockstep/conductor.ts. */
