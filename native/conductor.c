@@ -17,8 +17,14 @@
 /* The same lists and layouts are in src/programs/databases/lockstep/conductor.ts. */
 enum { START, OPEN, SEND, END, CLOSE, TICK, SIGNAL, STOP, TERMINATE };
 enum { DATA, CLOSED, DIALED, BUSY, RESTING, FAILED };
-typedef struct { int64_t now_us; uint32_t kind, id, length, is_internal; } Order;
-typedef struct { int32_t kind, id; int64_t value; } Report;
+typedef struct {
+  int64_t now_us;
+  uint32_t kind, id, length, is_internal;
+} Order;
+typedef struct {
+  int32_t kind, id;
+  int64_t value;
+} Report;
 
 enum { MAX_CONNECTIONS = 16384, BUSY_REPORT_MS = 250, MAX_OUTPUT = 256 << 20 };
 /* The ids of connections that the server opens. Those that it accepts are counted from 1. */
@@ -39,7 +45,10 @@ static int pidfds[MAX_PROCESSES];
 static Connection connections[MAX_CONNECTIONS];
 static int connection_count, dialed_count, dials_fd;
 /* What the current order has cost, and the CPU time that it may cost. */
-static struct { int64_t reported_ms, last_cpu_ms, cpu_ms, idle_ms, output; } cost;
+static struct {
+  int64_t reported_ms, last_cpu_ms, cpu_ms, idle_ms;
+  int64_t output;
+} cost;
 static int64_t limit_ms;
 
 /* Returns the socket of the next connection that the server has opened, or -1. */
@@ -54,8 +63,10 @@ static int receive_dial(Dial *dial) {
 }
 
 static void stop_server(void) {
-  FOR_EACH_PROCESS(p) if (p->state == ALIVE) kill(p->real_pid, SIGKILL);
-  while (wait(NULL) > 0) {} /* As a subreaper, this process inherits all of them. */
+  FOR_EACH_PROCESS(p)
+    if (p->state == ALIVE) kill(p->real_pid, SIGKILL);
+  /* As a subreaper, this process inherits all of them. */
+  while (wait(NULL) > 0) continue;
   for (int i = 0; i < world->count; i++) {
     if (pidfds[i] > 0) close(pidfds[i]);
     pidfds[i] = 0;
@@ -92,7 +103,8 @@ static void watch_cost(void) {
   int64_t now_ms = read_ms(CLOCK_MONOTONIC), cpu_ms = 0;
   if (now_ms - cost.reported_ms < BUSY_REPORT_MS) return;
   clockid_t clock;
-  FOR_EACH_PROCESS(p) if (p->state == ALIVE && clock_getcpuclockid(p->real_pid, &clock) == 0) cpu_ms += read_ms(clock);
+  FOR_EACH_PROCESS(p)
+    if (p->state == ALIVE && clock_getcpuclockid(p->real_pid, &clock) == 0) cpu_ms += read_ms(clock);
   if (cost.last_cpu_ms > 0 && cpu_ms > cost.last_cpu_ms) cost.cpu_ms += cpu_ms - cost.last_cpu_ms;
   cost.idle_ms = cpu_ms == cost.last_cpu_ms ? cost.idle_ms + BUSY_REPORT_MS : 0;
   cost.last_cpu_ms = cpu_ms;
@@ -132,7 +144,9 @@ static void give_turn(Process *p) {
 
 static void wake_reader(const Connection *c) {
   int found = 0;
-  if (forks_for_connections) FOR_EACH_PROCESS(p) if (p->state == ALIVE && p->connection == c->id) found = p->runnable = 1;
+  if (forks_for_connections)
+    FOR_EACH_PROCESS(p)
+      if (p->state == ALIVE && p->connection == c->id) found = p->runnable = 1;
   if (!found) world->processes[c->dialer].runnable = 1;
 }
 
@@ -297,7 +311,8 @@ static void start_server(uint32_t seed, char *text, size_t length) {
 /* Sends SIGTERM to the process that was forked for a connection, as pg_terminate_backend does. */
 static void terminate_backend(int connection) {
   Process *backend = NULL;
-  FOR_EACH_PROCESS(p) if (p->state == ALIVE && p->connection == connection && (!backend || p->pid < backend->pid)) backend = p;
+  FOR_EACH_PROCESS(p)
+    if (p->state == ALIVE && p->connection == connection && (!backend || p->pid < backend->pid)) backend = p;
   if (!backend) return;
   backend->signals |= 1ULL << SIGTERM;
   backend->runnable = 1;
@@ -327,7 +342,8 @@ static void carry_out(const Order *order, char *data) {
     return;
   }
   int64_t wake_us = NEVER;
-  FOR_EACH_PROCESS(p) if (p->state == ALIVE && p->wake_us < wake_us) wake_us = p->wake_us;
+  FOR_EACH_PROCESS(p)
+    if (p->state == ALIVE && p->wake_us < wake_us) wake_us = p->wake_us;
   report(RESTING, world->listens, wake_us == NEVER ? -1 : wake_us - world->now_us);
 }
 

@@ -65,11 +65,11 @@ static int yield(int64_t until_us) {
 /* ---- Waiting ---- */
 
 /* Repeats `attempt`, which does not block, once in each turn until it is not 0. A negative timeout never ends. */
-#define RETURN_WHEN_READY(timeout_us, attempt)                                           \
+#define RETURN_WHEN_READY(timeout_us, attempt)                                            \
   for (int64_t span = (timeout_us), end_us = span < 0 ? NEVER : world->now_us + span;;) { \
-    int result = (attempt);                                                              \
-    if (result != 0 || world->now_us >= end_us) return result;                           \
-    if (yield(end_us)) return errno = EINTR, -1;                                         \
+    int result = (attempt);                                                               \
+    if (result != 0 || world->now_us >= end_us) return result;                            \
+    if (yield(end_us)) return errno = EINTR, -1;                                          \
   }
 
 int epoll_wait(int fd, struct epoll_event *events, int count, int ms) {
@@ -122,7 +122,8 @@ int sem_wait(sem_t *semaphore) {
 }
 
 int sem_post(sem_t *semaphore) {
-  if (takes_turns) FOR_EACH_PROCESS(p) p->runnable |= p->semaphore == semaphore;
+  if (takes_turns)
+    FOR_EACH_PROCESS(p) p->runnable |= p->semaphore == semaphore;
   return REAL(sem_post)(semaphore);
 }
 
@@ -147,7 +148,8 @@ pid_t fork(void) {
   while (child < world->processes + world->count && child->state != UNUSED) child++;
   if (child == world->processes + MAX_PROCESSES) return errno = EAGAIN, -1;
   if (child == world->processes + world->count) world->count++;
-  *child = (Process){.pid = FIRST_PID + ++world->forks, .parent = self - world->processes, .connection = world->accepted, .runnable = 1, .is_new = 1};
+  *child = (Process){
+      .pid = FIRST_PID + ++world->forks, .parent = self - world->processes, .connection = world->accepted, .runnable = 1, .is_new = 1};
 
   sigset_t before = block_signals();
   pid_t parent = self->real_pid, real_pid = REAL(fork)();

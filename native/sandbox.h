@@ -21,6 +21,8 @@
 /* Returns 0, or -1 with errno. */
 static int enter_sandbox(void) {
   enum { X32_CALLS = 0x40000000 };
+  /* One line for each test and its verdict. */
+  /* clang-format off */
   struct sock_filter rules[] = {
       LOAD(arch), SKIP(BPF_JEQ, OWN_ARCHITECTURE, 1, 0), DENY,
       LOAD(nr), SKIP(BPF_JGE, X32_CALLS, 0, 1), DENY,
@@ -34,6 +36,7 @@ static int enter_sandbox(void) {
       LOAD(args[1]), BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 0xf), SKIP(BPF_JEQ, SOCK_STREAM, 1, 0), DENY,
       ALLOW,
   };
+  /* clang-format on */
   struct sock_fprog filter = {sizeof rules / sizeof *rules, rules};
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return -1;
   return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter, 0, 0);

@@ -22,8 +22,12 @@ static int64_t after_ms(int ms) { return ms < 0 ? NEVER : world->now_us + ms * 1
 
 int poll(struct pollfd *fds, nfds_t count, int ms) { return poll_until(fds, count, after_ms(ms)); }
 int __poll_chk(struct pollfd *fds, nfds_t count, int ms, IGNORED size_t size) { return poll(fds, count, ms); }
-int ppoll(struct pollfd *fds, nfds_t count, const struct timespec *time, IGNORED const sigset_t *mask) { return poll_until(fds, count, after_us(time)); }
-int __ppoll_chk(struct pollfd *fds, nfds_t count, const struct timespec *time, const sigset_t *mask, IGNORED size_t size) { return ppoll(fds, count, time, mask); }
+int ppoll(struct pollfd *fds, nfds_t count, const struct timespec *time, IGNORED const sigset_t *mask) {
+  return poll_until(fds, count, after_us(time));
+}
+int __ppoll_chk(struct pollfd *fds, nfds_t count, const struct timespec *time, const sigset_t *mask, IGNORED size_t size) {
+  return ppoll(fds, count, time, mask);
+}
 
 int epoll_wait(int fd, struct epoll_event *events, int count, int ms) {
   for (int64_t end_us = after_ms(ms);;) {
@@ -61,10 +65,16 @@ static int await_socket(int fd, short event, int flags) {
     if (result >= 0 || !await_socket(fd, event, flags)) return result; \
   }
 
-ssize_t recv(int fd, void *bytes, size_t length, int flags) { RETURN_WHEN_DONE(POLLIN, REAL(recv)(fd, bytes, length, flags | MSG_DONTWAIT)) }
-ssize_t recvmsg(int fd, struct msghdr *message, int flags) { RETURN_WHEN_DONE(POLLIN, REAL(recvmsg)(fd, message, flags | MSG_DONTWAIT)) }
-ssize_t send(int fd, const void *bytes, size_t length, int flags) { RETURN_WHEN_DONE(POLLOUT, REAL(send)(fd, bytes, length, flags | MSG_DONTWAIT)) }
-ssize_t sendmsg(int fd, const struct msghdr *message, int flags) { RETURN_WHEN_DONE(POLLOUT, REAL(sendmsg)(fd, message, flags | MSG_DONTWAIT)) }
+ssize_t recv(int fd, void *bytes, size_t length, int flags) {
+  RETURN_WHEN_DONE(POLLIN, REAL(recv)(fd, bytes, length, flags | MSG_DONTWAIT));
+}
+ssize_t recvmsg(int fd, struct msghdr *message, int flags) { RETURN_WHEN_DONE(POLLIN, REAL(recvmsg)(fd, message, flags | MSG_DONTWAIT)); }
+ssize_t send(int fd, const void *bytes, size_t length, int flags) {
+  RETURN_WHEN_DONE(POLLOUT, REAL(send)(fd, bytes, length, flags | MSG_DONTWAIT));
+}
+ssize_t sendmsg(int fd, const struct msghdr *message, int flags) {
+  RETURN_WHEN_DONE(POLLOUT, REAL(sendmsg)(fd, message, flags | MSG_DONTWAIT));
+}
 
 static void await_input(int fd) {
   struct pollfd input = {.fd = fd, .events = POLLIN};
@@ -101,12 +111,14 @@ static int tell_address(struct sockaddr_in known, struct sockaddr *address, sock
 }
 
 int getsockname(int fd, __SOCKADDR_ARG address, socklen_t *length) {
-  return own_address.sin_port ? tell_address(own_address, address.__sockaddr__, length) : syscall(SYS_getsockname, fd, address.__sockaddr__, length);
+  return own_address.sin_port ? tell_address(own_address, address.__sockaddr__, length)
+                              : syscall(SYS_getsockname, fd, address.__sockaddr__, length);
 }
 
 int getpeername(int fd, __SOCKADDR_ARG address, socklen_t *length) {
   struct sockaddr_in client = {.sin_family = AF_INET, .sin_port = htons(FIRST_CLIENT_PORT + fd), .sin_addr = {htonl(CLIENT_NETWORK + 1)}};
-  return own_address.sin_port ? tell_address(client, address.__sockaddr__, length) : syscall(SYS_getpeername, fd, address.__sockaddr__, length);
+  return own_address.sin_port ? tell_address(client, address.__sockaddr__, length)
+                              : syscall(SYS_getpeername, fd, address.__sockaddr__, length);
 }
 
 int accept4(int fd, __SOCKADDR_ARG address, socklen_t *length, int flags) {
@@ -142,7 +154,10 @@ int getaddrinfo(const char *host, const char *service, const struct addrinfo *hi
 #include "dialing.h"
 
 /* MongoDB adds a socket to epoll before it connects. `dial` replaces the socket, so the new one has to be added again. */
-static struct { int epoll_fd; struct epoll_event event; } registrations[MAX_WATCHED];
+static struct {
+  int epoll_fd;
+  struct epoll_event event;
+} registrations[MAX_WATCHED];
 
 int epoll_ctl(int epoll_fd, int operation, int fd, struct epoll_event *event) {
   if (operation != EPOLL_CTL_DEL && fd >= 0 && fd < MAX_WATCHED) {
@@ -153,7 +168,8 @@ int epoll_ctl(int epoll_fd, int operation, int fd, struct epoll_event *event) {
 }
 
 static int is_own(const struct sockaddr_in *address) {
-  return address->sin_family == AF_INET && address->sin_port == own_address.sin_port && address->sin_addr.s_addr == own_address.sin_addr.s_addr;
+  return address->sin_family == AF_INET && address->sin_port == own_address.sin_port &&
+         address->sin_addr.s_addr == own_address.sin_addr.s_addr;
 }
 
 int connect(int fd, __CONST_SOCKADDR_ARG address, IGNORED socklen_t length) {

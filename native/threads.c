@@ -42,10 +42,10 @@ typedef struct {
   void *(*run)(void *), *argument;
   Wait wait;
   int64_t wake_us;
-  uint64_t ticket;  /* those that have waited longest are woken first */
-  uint64_t signals; /* sent to this thread */
-  int has_received; /* from a socket, so it is no background thread */
-  int locks;        /* taken in this turn */
+  uint64_t ticket;    /* those that have waited longest are woken first */
+  uint64_t signals;   /* sent to this thread */
+  int has_received;   /* from a socket, so it is no background thread */
+  int locks;          /* taken in this turn */
   int locks_to_stall; /* after a request; 0: none is due */
   int instant_wakes;  /* waits in a row that took no time */
   int pauses, yields; /* since it last waited for anything */
@@ -65,10 +65,11 @@ static void wake_for_descriptors(void) {
   static struct pollfd watched[MAX_WATCHED];
   static Thread *owners[MAX_WATCHED];
   int count = 0;
-  FOR_EACH_THREAD(t) for (nfds_t i = 0; t->state == WAITING && i < t->wait.fd_count && count < MAX_WATCHED; i++) {
-    owners[count] = t;
-    watched[count++] = t->wait.fds[i];
-  }
+  FOR_EACH_THREAD(t)
+    for (nfds_t i = 0; t->state == WAITING && i < t->wait.fd_count && count < MAX_WATCHED; i++) {
+      owners[count] = t;
+      watched[count++] = t->wait.fds[i];
+    }
   if (syscall(SYS_ppoll, watched, count, &(struct timespec){0}, NULL, 0) <= 0) return;
   for (int i = 0; i < count; i++)
     if (watched[i].revents) owners[i]->state = READY;
@@ -92,7 +93,8 @@ static Thread *next_thread(void) {
     wake_for_descriptors();
     if ((next = choose_thread())) return next;
     int64_t wake_us = NEVER;
-    FOR_EACH_THREAD(t) if (t->state == WAITING && t->wake_us < wake_us) wake_us = t->wake_us;
+    FOR_EACH_THREAD(t)
+      if (t->state == WAITING && t->wake_us < wake_us) wake_us = t->wake_us;
     end_turn(wake_us);
   }
 }
@@ -158,7 +160,8 @@ static int wake(const void *object, int most) {
   int woken = 0;
   for (Thread *first; takes_turns && woken < most; woken++) {
     first = NULL;
-    FOR_EACH_THREAD(t) if (t->state == WAITING && t->wait.object == object && (!first || t->ticket < first->ticket)) first = t;
+    FOR_EACH_THREAD(t)
+      if (t->state == WAITING && t->wait.object == object && (!first || t->ticket < first->ticket)) first = t;
     if (!first) break;
     first->state = READY;
     first->wait.object = NULL;
@@ -209,7 +212,8 @@ int pthread_create(pthread_t *handle, const pthread_attr_t *attributes, void *(*
 }
 
 static Thread *thread_of(pthread_t handle) {
-  FOR_EACH_THREAD(t) if (t->state != ABSENT && pthread_equal(t->handle, handle)) return t;
+  FOR_EACH_THREAD(t)
+    if (t->state != ABSENT && pthread_equal(t->handle, handle)) return t;
   return NULL;
 }
 
@@ -245,30 +249,30 @@ static void count_lock(void) {
   if (++me->locks >= LOCKS_IN_A_TURN && draw(world) % 16 == 0) pause_briefly();
 }
 
-#define RETURN_WHEN_LOCKED(attempt, lock, until_us)              \
-  count_lock();                                                  \
-  for (int error, is_late = 0;;) {                               \
-    if ((error = attempt(lock)) != EBUSY) return error;          \
-    if (is_late) return ETIMEDOUT;                               \
-    lock_waiters++;                                              \
-    is_late = wait_for((Wait){.object = (const void *)lock}, until_us);    \
-    lock_waiters--;                                              \
+#define RETURN_WHEN_LOCKED(attempt, lock, until_us)                     \
+  count_lock();                                                         \
+  for (int error, is_late = 0;;) {                                      \
+    if ((error = attempt(lock)) != EBUSY) return error;                 \
+    if (is_late) return ETIMEDOUT;                                      \
+    lock_waiters++;                                                     \
+    is_late = wait_for((Wait){.object = (const void *)lock}, until_us); \
+    lock_waiters--;                                                     \
   }
 
-#define LOCK(name, type, attempt)                                                                                 \
-  int name(type *lock) {                                                                                          \
-    if (!takes_turns) return REAL(name)(lock);                                                                    \
-    RETURN_WHEN_LOCKED(attempt, lock, NEVER)                                                                      \
+#define LOCK(name, type, attempt)              \
+  int name(type *lock) {                       \
+    if (!takes_turns) return REAL(name)(lock); \
+    RETURN_WHEN_LOCKED(attempt, lock, NEVER)   \
   }
 
-#define TIMED_LOCKS(timed, clocked, type, attempt)                                                                \
-  int timed(type *lock, const struct timespec *at) { RETURN_WHEN_LOCKED(attempt, lock, at_us(at)) }               \
+#define TIMED_LOCKS(timed, clocked, type, attempt)                                                  \
+  int timed(type *lock, const struct timespec *at) { RETURN_WHEN_LOCKED(attempt, lock, at_us(at)) } \
   int clocked(type *lock, IGNORED clockid_t clock, const struct timespec *at) { return timed(lock, at); }
 
-#define UNLOCK(name, type)                                                                                        \
-  int name(type *lock) {                                                                                          \
-    if (lock_waiters) wake((const void *)lock, MAX_THREADS);                                                      \
-    return REAL(name)(lock);                                                                                      \
+#define UNLOCK(name, type)                                   \
+  int name(type *lock) {                                     \
+    if (lock_waiters) wake((const void *)lock, MAX_THREADS); \
+    return REAL(name)(lock);                                 \
   }
 
 LOCK(pthread_mutex_lock, pthread_mutex_t, pthread_mutex_trylock)
@@ -299,7 +303,9 @@ static int wait_on_condition(pthread_cond_t *condition, pthread_mutex_t *mutex, 
 
 int pthread_cond_wait(pthread_cond_t *c, pthread_mutex_t *m) { return wait_on_condition(c, m, NEVER); }
 int pthread_cond_timedwait(pthread_cond_t *c, pthread_mutex_t *m, const struct timespec *at) { return wait_on_condition(c, m, at_us(at)); }
-int pthread_cond_clockwait(pthread_cond_t *c, pthread_mutex_t *m, IGNORED clockid_t clock, const struct timespec *at) { return wait_on_condition(c, m, at_us(at)); }
+int pthread_cond_clockwait(pthread_cond_t *c, pthread_mutex_t *m, IGNORED clockid_t clock, const struct timespec *at) {
+  return wait_on_condition(c, m, at_us(at));
+}
 int pthread_cond_signal(pthread_cond_t *condition) { return wake(condition, 1), 0; }
 int pthread_cond_broadcast(pthread_cond_t *condition) { return wake(condition, MAX_THREADS), 0; }
 

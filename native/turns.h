@@ -3,7 +3,11 @@
 #include <dlfcn.h>
 
 /* The C library's own function of that name. */
-#define REAL(name) ({ static __typeof__(name) *real; real ? real : (real = dlsym(RTLD_NEXT, #name)); })
+#define REAL(name)                                  \
+  ({                                                \
+    static __typeof__(name) *real;                  \
+    real ? real : (real = dlsym(RTLD_NEXT, #name)); \
+  })
 
 static World *world;
 static Process *self;

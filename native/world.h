@@ -33,7 +33,7 @@ enum Failure { NO_FAILURE, SERVER_ENDED, ENDLESS, CONNECTS_OUT, STARTS_PROGRAM }
 
 typedef struct {
   enum State state;
-  int has_turn;     /* the futex on which it waits */
+  int has_turn; /* the futex on which it waits */
   int real_pid, pid;
   int parent;       /* an index of `processes` */
   int connection;   /* the last one that was accepted before it was forked */
@@ -48,7 +48,7 @@ typedef struct {
   int64_t now_us; /* since 1970 */
   uint64_t random;
   int listens, booted, forks, accepted;
-  int may_dial; /* it is a member of a cluster, and connects to the others */
+  int may_dial;    /* it is a member of a cluster, and connects to the others */
   int is_internal; /* the current order comes from a peer or from the simulator itself, so its request does not stall */
   enum Failure failure;
   int count; /* the slots of `processes` that were ever used */
@@ -56,7 +56,9 @@ typedef struct {
 } World;
 
 /* A connection that a server opens. It comes with the far end of its socket pair. */
-typedef struct { uint32_t process, address, port; } Dial;
+typedef struct {
+  uint32_t process, address, port;
+} Dial;
 
 #define FOR_EACH_PROCESS(p) for (Process *p = world->processes; p < world->processes + world->count; p++)
 
