@@ -1,12 +1,13 @@
 /**
- * The servers and the browser that tests need: installs what is missing where it was told to (`LIGHTCONE_INSTALL=1`, or
- * CI) on Debian and its kin, without starting any of them, and names what could not be had.
+ * The servers and tools that tests need: installs what is missing where it was told to (`LIGHTCONE_INSTALL=1`, or
+ * CI) on Debian and its kin, without starting any of them, and names what could not be had. MongoDB comes from conda-forge.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { LightconeError } from '../src/core/index.ts';
 import { doctor, findBinary, type Requirement, systems } from '../src/systems/index.ts';
+import { condaBinary, installFromConda } from './conda.ts';
 import { isContinuous } from './continuous.ts';
 
 const browser: Requirement = { binary: 'chromium', package: 'chromium' };
@@ -18,25 +19,30 @@ export const mariadbd: Requirement = { binary: 'mariadbd', paths: ['/usr/sbin'],
 export const pgbouncer: Requirement = { binary: 'pgbouncer', paths: ['/usr/sbin'], package: 'pgbouncer' };
 export const patroni: Requirement = { binary: 'patroni', package: 'patroni' };
 export const etcdctl: Requirement = { binary: 'etcdctl', package: 'etcd-client' };
+export const clangFormat: Requirement = { binary: 'clang-format', package: 'clang-format' };
 
 /** dpkg asks it whether a service may be started; 101: no. */
 const POLICY = '/usr/sbin/policy-rc.d';
 const CLUSTERS = '/etc/postgresql-common/createcluster.conf';
 
 export interface Missing {
-  /** A system, `browser`, `clocks`, `promtool`, `patroni`, `pgbouncer`, `etcdctl` or `mariadbd`. */
+  /** A system, `browser`, `clocks`, `promtool`, `patroni`, `pgbouncer`, `etcdctl`, `mariadbd`, `clang-format` or `mongodb`. */
   readonly name: string;
   readonly packages: readonly string[];
 }
 
-export function missingServers(): Missing[] {
+function missingFromDebian(): Missing[] {
   const lacking: Missing[] = doctor(Object.values(systems))
     .filter(({ missing }) => missing.length > 0)
     .map(({ system, missing }) => ({ name: system, packages: [...new Set(missing.map((requirement) => requirement.package))] }));
-  for (const [name, requirement] of Object.entries({ browser, clocks, promtool, patroni, pgbouncer, etcdctl, mariadbd }))
+  const others = { browser, clocks, promtool, patroni, pgbouncer, etcdctl, mariadbd, 'clang-format': clangFormat };
+  for (const [name, requirement] of Object.entries(others))
     if (findBinary(requirement) === null) lacking.push({ name, packages: [requirement.package] });
   return lacking;
 }
+
+/** The program that simulated services use as MongoDB in tests, or null. */
+export const findMongod = (environment: NodeJS.ProcessEnv): string | null => environment.LIGHTCONE_MONGODB ?? condaBinary('mongodb');
 
 export const mayInstall = (environment: NodeJS.ProcessEnv): boolean => environment.LIGHTCONE_INSTALL === '1' || isContinuous(environment);
 
@@ -86,15 +92,23 @@ export function blockStarts(prefix: readonly string[], policy = POLICY, clusters
   return () => asRoot('', 'rm', '-f', policy);
 }
 
-/** Installs what is missing where that is wanted; what is missing then. */
-export function prepareServers(environment: NodeJS.ProcessEnv): Missing[] {
-  const missing = missingServers();
-  if (missing.length === 0 || !mayInstall(environment)) return missing;
-  const packages = [...new Set(missing.flatMap((one) => one.packages))];
+function installFromDebian(): void {
+  const packages = [...new Set(missingFromDebian().flatMap((one) => one.packages))];
+  if (packages.length === 0) return;
   console.log(`Installing ${packages.join(', ')} ...`);
   const refusal = install(packages);
   if (refusal !== null) console.log(`LC_ENVIRONMENT: ${packages.join(', ')} could not be installed: ${refusal}`);
-  return missingServers();
+}
+
+/** Installs what is missing where that is wanted; what is missing then. */
+export function prepareServers(environment: NodeJS.ProcessEnv): Missing[] {
+  if (mayInstall(environment)) {
+    installFromDebian();
+    const failure = findMongod(environment) === null ? installFromConda('mongodb') : null;
+    if (failure !== null) console.log(`LC_ENVIRONMENT: ${failure}`);
+  }
+  const mongodb = findMongod(environment) === null ? [{ name: 'mongodb', packages: ['mongodb (with micromamba)'] }] : [];
+  return [...missingFromDebian(), ...mongodb];
 }
 
 /** The last lines of a run of tests: what was not tested, and what would change that. */

@@ -1,9 +1,8 @@
 /** The servers with threads that simulated services can use, and the variables that name their programs. */
 import { findBinary } from '../../src/systems/index.ts';
-import { condaBinary } from '../../tools/further-servers.ts';
-import { mariadbd } from '../../tools/servers.ts';
+import { findMongod, mariadbd } from '../../tools/servers.ts';
 
-const mongod = process.env.LIGHTCONE_MONGODB ?? condaBinary('mongodb');
+const mongod = findMongod(process.env);
 
 /** `lacks` says why one cannot be tested here. */
 export const threadedServers = [

@@ -24,11 +24,14 @@ export function runTool(path: string, args: readonly string[], options: SpawnSyn
 
 const SHARED_LIBRARY = ['-shared', '-fPIC', '-ftls-model=initial-exec', '-ldl', '-pthread'];
 
-function compile(sources: string, folder: string, hasThreads: boolean): void {
+const sourceFolder = (): string => fileURLToPath(new URL('../../../../native/', import.meta.url));
+
+/** Writes the programs into `folder`. Only tests pass `moreFlags`: a warning of a user's compiler must not stop a build. */
+export function compileNativeCode(folder: string, hasThreads: boolean, moreFlags: readonly string[] = []): void {
   const compiler = ['cc', 'gcc', 'clang'].map((binary) => findBinary({ binary, package: 'gcc' })).find((path) => path !== null);
   if (compiler === undefined) throw new Error('no C compiler is installed (Debian: apt-get install gcc libc6-dev)');
   const build = (source: string, output: string, ...flags: readonly string[]): void => {
-    runTool(compiler, ['-std=gnu11', '-O1', join(sources, source), '-o', join(folder, output), ...flags]);
+    runTool(compiler, ['-std=gnu11', '-O1', ...moreFlags, join(sourceFolder(), source), '-o', join(folder, output), ...flags]);
     // Whatever the umask is: under root, the server runs as another user.
     chmodSync(join(folder, output), 0o755);
   };
@@ -42,11 +45,11 @@ function compile(sources: string, folder: string, hasThreads: boolean): void {
 export function buildNativeCode(hasThreads = false): NativeCode {
   if (process.platform !== 'linux') throw new Error(`this needs Linux, not ${process.platform}`);
   if (hasThreads && process.arch !== 'x64') throw new Error(`this needs an x86-64 processor, not ${process.arch}`);
-  const sources = fileURLToPath(new URL('../../../../native/', import.meta.url));
+  const sources = sourceFolder();
   const files = readdirSync(sources).filter((name) => /\.[ch]$/.test(name));
   const texts = files.sort().map((name) => readFileSync(join(sources, name)));
   const name = hasThreads ? 'native-threads' : 'native';
-  const folder = cached(name, [process.arch, libcVersion(), ...texts], (draft) => compile(sources, draft, hasThreads));
+  const folder = cached(name, [process.arch, libcVersion(), ...texts], (draft) => compileNativeCode(draft, hasThreads));
   const conductor = join(folder, 'conductor');
   runTool(conductor, []);
   return { conductor, library: join(folder, 'preload.so'), userNameLibrary: join(folder, 'user-name.so') };
