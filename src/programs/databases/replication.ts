@@ -40,6 +40,10 @@ export interface Agent<Mark = unknown> {
   markOf?(exchange: Exchange): Mark;
   /** For each write, whether a read on this server sees it. */
   hasApplied(marks: readonly Mark[]): readonly boolean[] | null;
+  /** Present if the server can apply a write during a read. Whether the answer shows that the read did not see that write. */
+  hasMissed?(read: Exchange, mark: Mark): boolean;
+  /** Returns what has to see the bytes that the server sends on one connection that fetches its log. */
+  createStreamReader?(): (data: Buffer) => void;
   /** A primary takes no more writes, and sends its replicas what they lack. */
   stopWrites(): void;
   /** Absent: the members elect their primary. */

@@ -8,7 +8,7 @@ import { type RealServer, stuckSeconds } from './real-server.ts';
 
 const SHOWN_CHARACTERS = 200;
 
-/** Sees one connection of a client. */
+/** Sees one connection of a client or a peer. */
 export interface ClientWatcher {
   request(data: Buffer): void;
   reply(data: Buffer): void;
@@ -18,7 +18,7 @@ export interface ClientWatcher {
 export interface Membership {
   /** Where a connection that the server opens leads. `refused`: it fails. `outside`: its address is not one of the cluster. */
   route(dial: Dial): { readonly host: string; readonly port: number } | 'refused' | 'outside';
-  acceptedPeer(socket: Socket): void;
+  acceptedPeer(socket: Socket): ClientWatcher | undefined;
   acceptedClient(socket: Socket): ClientWatcher | undefined;
   /** Data of a client is about to reach the server. */
   beforeRequest(): void;
@@ -157,7 +157,6 @@ export class ServerNode {
       return;
     }
     const id = ++this.#opened;
-    if (kind === 'peer') this.#membership?.acceptedPeer(socket);
     this.#attach(id, socket, kind);
     this.#order({ kind: 'open', id }, kind);
   }
@@ -170,9 +169,9 @@ export class ServerNode {
     else this.#attach(id, connect({ host: route.host, port: peerPortOf(route.port), noDelay: true, allowHalfOpen: true }), 'dialed');
   }
 
-  #attach(id: number, socket: Socket, kind: Client['kind']): void {
+  #attach(id: number, socket: Socket, kind: 'client' | 'peer' | 'dialed'): void {
     const filter = kind === 'dialed' ? undefined : this.#server.kind.createFilter?.(this.#membership !== undefined);
-    const watcher = kind === 'client' ? this.#membership?.acceptedClient(socket) : undefined;
+    const watcher = kind === 'dialed' ? undefined : this.#membership?.[kind === 'client' ? 'acceptedClient' : 'acceptedPeer'](socket);
     const deliver = (data: Buffer | null): void => {
       if (data === null) return socket.destroySoon();
       watcher?.reply(data);

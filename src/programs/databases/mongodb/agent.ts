@@ -3,19 +3,15 @@ import type { Exchange } from '../../traffic/exchange.ts';
 import { LocalSession } from '../lockstep/local-session.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberStatus } from '../replication.ts';
+import type { MongodbExchange } from './decoder.ts';
 import { documentsIn, foundIn, MONGODB_PORT } from './in-words.ts';
 import { type Document, encodeCommand, isDocument, Messages, timestampOf, timestampValue } from './messages.ts';
+import type { Oplog, OpTime } from './oplog.ts';
 import { REPLICA_SET } from './server.ts';
 
 /** Half of MongoDB's default, so that a run with a failover is shorter. */
 export const ELECTION_TIMEOUT_MS = 5000;
 const AN_HOUR_MS = 3_600_000;
-
-/** The place of a write in the oplog. Two primaries can give out the same timestamp, but not in the same term. */
-interface OpTime {
-  readonly term: number;
-  readonly timestamp: bigint;
-}
 
 export interface Role {
   readonly state: 'primary' | 'secondary' | 'other';
@@ -51,11 +47,14 @@ export class MongodbAgent implements Agent<OpTime> {
   readonly #changes: LocalSession<Document>;
   /** Has a `hello` open, which the server answers when its role changes. */
   readonly #monitor: LocalSession<Document>;
+  readonly #oplog: Oplog;
   #hello: Document = {};
   /** The latest in which it was the primary. */
   #ownTerm = 0;
 
-  constructor(server: ServerNode) {
+  /** The agents of one replica set share `oplog`. */
+  constructor(server: ServerNode, oplog: Oplog) {
+    this.#oplog = oplog;
     this.#questions = openSession(server);
     this.#changes = openSession(server);
     this.#monitor = openSession(server, (hello) => {
@@ -114,6 +113,14 @@ export class MongodbAgent implements Agent<OpTime> {
       newest.set(term, timestampValue(foundIn(reply)?.[0]?.ts));
     }
     return marks.map(({ term, timestamp }) => timestamp <= (newest.get(term) ?? 0n));
+  }
+
+  createStreamReader(): (data: Buffer) => void {
+    return this.#oplog.createReader();
+  }
+
+  hasMissed({ read }: MongodbExchange, mark: OpTime): boolean {
+    return read !== undefined && this.#oplog.hasMissed(read, mark);
   }
 
   /** Turns its set of one member into one of these hosts. Returns whether it has done so. */

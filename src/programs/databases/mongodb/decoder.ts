@@ -2,14 +2,18 @@
 import { type Access, type Decoder, type Exchange, oneLine, type Row, wholeAccess } from '../../traffic/exchange.ts';
 import type { RetryableExchange } from '../replication.ts';
 import { type Command, commandInWords, commandOf, documentsIn, errorIn, foundIn, replyInWords, textOf } from './in-words.ts';
-import { type Document, isDocument, isPattern, Messages, timestampValue } from './messages.ts';
+import { type Document, isDocument, isPlain, Messages, timestampValue } from './messages.ts';
+import type { AnsweredRead } from './oplog.ts';
 
 const LONGEST_COMMAND = 300;
 const LONGEST_RESULT = 120;
 const MOST_DOCUMENTS = 50;
 const DUPLICATE_KEY = 11_000;
 
-const isPlain = (value: unknown): boolean => value !== null && !Array.isArray(value) && !isDocument(value) && !isPattern(value);
+export interface MongodbExchange extends RetryableExchange {
+  /** Present once a query has succeeded. */
+  read?: AnsweredRead;
+}
 
 const rowOf = (document: Document): Row =>
   new Map(Object.entries(document).flatMap(([field, value]) => (isPlain(value) ? [[field, textOf(value)] as const] : [])));
@@ -102,7 +106,7 @@ function writeIdOf({ body: { lsid, txnNumber } }: Command): Pick<RetryableExchan
   return isDocument(lsid) && txnNumber !== undefined ? { writeId: `${lsid.id} ${txnNumber}` } : {};
 }
 
-function answer(exchange: Exchange, command: Command, reply: Document, most: number): void {
+function answer(exchange: MongodbExchange, command: Command, reply: Document, most: number): void {
   const isBulk = command.name === 'bulkWrite';
   const writeErrors = isBulk ? (foundIn(reply) ?? []).filter(({ ok }) => ok === 0) : documentsIn(reply.writeErrors);
   const [error, found] = [errorIn(reply) ?? writeErrors[0], isBulk ? undefined : foundIn(reply)];
@@ -117,6 +121,7 @@ function answer(exchange: Exchange, command: Command, reply: Document, most: num
   else if (error?.code === DUPLICATE_KEY)
     exchange.accesses = exchange.accesses.map((access) => (access.insert ? { ...access, insert: 'upsert' } : access));
   if (exchange.failed) return;
+  if (/^(find|count|distinct|aggregate)$/.test(command.name)) exchange.read = { command: command.body, reply };
   exchange.accesses = exchange.accesses.map((access) => ({
     ...access,
     writes: access.writes && isWritten,

@@ -54,7 +54,8 @@ export function encodeCommand(command: Document): Buffer {
   return Buffer.concat([head, body]);
 }
 
-export const isPattern = (value: unknown): boolean => value instanceof RegExp || value instanceof bson().BSONRegExp;
+const isPattern = (value: unknown): boolean => value instanceof RegExp || value instanceof bson().BSONRegExp;
+export const isPlain = (value: unknown): boolean => value !== null && !Array.isArray(value) && !isDocument(value) && !isPattern(value);
 
 function documentAt(bytes: Buffer, at: number): Document {
   const encoded = bytes.subarray(at, at + bytes.readInt32LE(at));

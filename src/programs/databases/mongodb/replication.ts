@@ -4,6 +4,7 @@ import { MongodbAgent } from './agent.ts';
 import { MongodbDecoder } from './decoder.ts';
 import { foundIn, MONGODB_PORT } from './in-words.ts';
 import { type Document, isDocument, Messages } from './messages.ts';
+import { Oplog } from './oplog.ts';
 import { DEFAULT_DATABASE, memberAddress, memberArgs, REPLICA_SET } from './server.ts';
 
 const URL_OPTIONS = {
@@ -42,7 +43,10 @@ export const mongodbReplication: Replication = {
   isStream: (greeting) => greeting.includes('OplogFetcher'),
   args: ({ index }) => memberArgs(index),
   files: () => ({}),
-  createAgents: () => (server) => new MongodbAgent(server),
+  createAgents() {
+    const oplog = new Oplog();
+    return (server) => new MongodbAgent(server, oplog);
+  },
   createDecoder: () => new MongodbDecoder(Number.POSITIVE_INFINITY),
   describe,
 };

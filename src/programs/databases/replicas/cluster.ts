@@ -12,7 +12,7 @@ import { type DatabaseName, databases } from '../databases.ts';
 import type { Dial } from '../lockstep/conductor.ts';
 import type { FileTree } from '../lockstep/folders.ts';
 import type { RealServer } from '../lockstep/real-server.ts';
-import { type Membership, ServerNode } from '../lockstep/server-node.ts';
+import { type ClientWatcher, type Membership, ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberSetup, Replication } from '../replication.ts';
 import { type ReplicaEvent, replicaGoal } from './coverage.ts';
 import { type ClusterLayout, orchestratorOf } from './layout.ts';
@@ -265,17 +265,25 @@ export class Cluster {
     for (const [name, content] of Object.entries(this.replication.files(setup))) real.writeFile(name, content);
   }
 
+  #acceptPeer(member: Member, socket: Socket): ClientWatcher | undefined {
+    const replica = this.members.find(({ address }) => address === socket.remoteAddress);
+    if (replica === undefined) return undefined;
+    let readStream: ((data: Buffer) => void) | undefined;
+    const beginStream = (): void => {
+      addStream(replica, socket);
+      readStream = member.process?.agent.createStreamReader?.();
+    };
+    const { isStream } = this.replication;
+    if (isStream === undefined) beginStream();
+    else socket.once('data', (greeting: Buffer) => isStream(greeting) && beginStream());
+    return { request: () => undefined, reply: (data) => readStream?.(data) };
+  }
+
   #membershipOf(member: Member): Membership {
     const { name } = member;
     return {
       route: (dial) => this.route(dial),
-      acceptedPeer: (socket) => {
-        const replica = this.members.find(({ address }) => address === socket.remoteAddress);
-        const { isStream } = this.replication;
-        if (replica === undefined) return;
-        if (isStream === undefined) addStream(replica, socket);
-        else socket.once('data', (greeting: Buffer) => isStream(greeting) && addStream(replica, socket));
-      },
+      acceptedPeer: (socket) => this.#acceptPeer(member, socket),
       acceptedClient: ({ remoteAddress = '', remotePort = 0 }) =>
         this.ledger.watch(name, { address: remoteAddress, port: remotePort }, this.replication.createDecoder()),
       beforeRequest: () => {

@@ -106,10 +106,7 @@ describe.each([
     const runs = await runSeeds(database, replicas, seeds);
     // The answer to a write may be lost on its way, so the service knows of fewer than the server has acknowledged.
     expect(runs.filter(({ missing: [least, most], lostWrites }) => lostWrites < least || lostWrites > most)).toEqual([]);
-    expect(runs.filter(({ isStale, hasUnansweredRead }) => isStale && !hasUnansweredRead)).toEqual([]);
-    // The ledger asks a server after its answer. Another thread of MongoDB can apply the write between the read and that answer.
-    const uncounted = runs.filter(({ isStale, readMissedRow }) => readMissedRow && !isStale);
-    expect(uncounted.length, JSON.stringify(uncounted)).toBeLessThanOrEqual(database === 'mongodb' ? 1 : 0);
+    expect(runs.filter(({ readMissedRow, isStale, hasUnansweredRead }) => (isStale ? !hasUnansweredRead : readMissedRow))).toEqual([]);
     expect(runs.filter(({ missing }) => missing[0] > 0).length).toBeGreaterThan(seeds / 20);
     expect(runs.filter(({ readMissedRow }) => readMissedRow).length).toBeGreaterThan(seeds / 20);
   });

@@ -2,7 +2,8 @@
 import { BSONRegExp } from 'bson';
 import { describe, expect, it } from 'vitest';
 import { encodeCommand } from '../../../systems/index.ts';
-import { type Document, encodeCommand as encodeMessage } from '../mongodb/messages.ts';
+import type { ServerNode } from '../lockstep/server-node.ts';
+import { type Document, encodeCommand as encodeMessage, timestampOf } from '../mongodb/messages.ts';
 import { mongodbReplication } from '../mongodb/replication.ts';
 import { PostgresDecoder } from '../postgres/decoder.ts';
 import { query, startup } from '../postgres/messages.ts';
@@ -152,5 +153,32 @@ describe('MongoDB', () => {
     }
     ledger.promoted('replica');
     expect(seen).toEqual({ read, lost: 1 });
+  });
+
+  it.each([
+    ['stale', 'lacks the document', [], [true]],
+    ['fresh', 'has the document', [{ _id: 1 }], [true]],
+    ['stale', 'lacks the document, and the member is too busy to be asked', [], null],
+  ])('a read during which its member applies the write is %s if it %s', (read, _, firstBatch, applied) => {
+    const { ledger, seen } = createLedger();
+    const agent = mongodbReplication.createAgents()({} as ServerNode);
+    agent.hasApplied = () => applied;
+    const operationTime = timestampOf(1n);
+    const send = (server: string, command: Document): ((reply: Document) => void) => {
+      const watcher = ledger.watch(server, { address: 'n1', port: 1 }, mongodbReplication.createDecoder());
+      watcher.request(encodeMessage({ ...command, $db: 'test' }));
+      return (reply) => {
+        watcher.reply(encodeMessage({ ...reply, operationTime, ok: 1 }));
+        ledger.judgeAnswers(server, agent, 0);
+      };
+    };
+    send('primary', { insert: 't', documents: [{ _id: 1 }] })({ n: 1 });
+    const answerRead = send('replica', { find: 't', filter: { _id: 1 } });
+    const nextBatch = [{ op: 'i', ns: 'test.t', o: { _id: 1 }, t: 0, ts: operationTime }];
+    agent.createStreamReader?.()(encodeMessage({ cursor: { ns: 'local.oplog.rs', nextBatch } }));
+    // Another read overtakes it, after which the ledger knows that the member has the write.
+    send('replica', { find: 'other' })({ cursor: { id: 0, firstBatch: [] } });
+    answerRead({ cursor: { id: 0, firstBatch } });
+    expect(seen.read).toBe(read);
   });
 });

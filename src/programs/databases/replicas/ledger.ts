@@ -81,6 +81,8 @@ export class Ledger {
   /** Former primaries that do not follow the current one yet. */
   readonly #deposed = new Set<string>();
   readonly #unjudged = new Map<string, Unjudged[]>();
+  /** For each request to a replica, the writes that the replica was not known to have when the request arrived. */
+  readonly #missingAtRequest = new WeakMap<Exchange, readonly Pending[]>();
   readonly #transactions = new Map<string, Effect[]>();
   /** Of the acknowledged writes that are not lost. */
   readonly #writeIds = new Set<string>();
@@ -105,13 +107,19 @@ export class Ledger {
         return [];
       }
     };
+    const requested = (data: Buffer): void => {
+      const exchanges = decode('sent', data);
+      if (server === this.#primary) return;
+      const missing = this.#missingOn(server);
+      for (const exchange of exchanges) this.#missingAtRequest.set(exchange, missing);
+    };
     const answered = (exchange: Exchange): void => {
       const outcome = session.add(exchange);
       const unjudged = this.#unjudged.get(server) ?? [];
       if (!exchange.failed) unjudged.push({ server, client, exchange, ...outcome });
       this.#unjudged.set(server, unjudged);
     };
-    return { request: (data) => void decode('sent', data), reply: (data) => decode('received', data).forEach(answered) };
+    return { request: requested, reply: (data) => decode('received', data).forEach(answered) };
   }
 
   /** Judges what the server has just answered. Call it whenever a client has been heard or answered. */
@@ -123,9 +131,16 @@ export class Ledger {
     if (agent.markOf !== undefined) for (const write of changesAmong(answers)) this.#acknowledged(write, agent.markOf(write.exchange));
     if (server === this.#primary) return;
     const reads = answers.flatMap((answer) => readsOf(answer, mark !== null).map((effect) => ({ answer, effect })));
-    if (reads.length === 0 || !this.update(server, agent)) return;
-    for (const { answer, effect } of reads)
-      this.#judgeRead({ server, client: answer.client, exchange: effect.exchange, atUs: nowUs }, effect.accesses);
+    if (reads.length === 0) return;
+    const stillMissing = this.update(server, agent) ? this.#missingOn(server) : null;
+    for (const { answer, effect } of reads) {
+      const { exchange, accesses } = effect;
+      // The server is asked after its answer. Another of its threads may have applied a write since the read took its snapshot.
+      const justMissed = this.#missingAtRequest.get(exchange)?.filter(({ mark }) => agent.hasMissed?.(exchange, mark)) ?? [];
+      if (stillMissing === null && justMissed.length === 0) continue;
+      const lacked = new Set([...justMissed, ...(stillMissing ?? [])]);
+      this.#judgeRead({ server, client: answer.client, exchange, atUs: nowUs }, accesses, [...lacked]);
+    }
   }
 
   #acknowledged(write: AcknowledgedWrite, mark: unknown): void {
@@ -137,8 +152,8 @@ export class Ledger {
     else if (hasData(write)) this.#listener.lost(write);
   }
 
-  #judgeRead(read: Answered, accesses: readonly Access[]): void {
-    const missing = this.#missingOn(read.server).flatMap(({ write, hasData }) => (hasData ? [write] : []));
+  #judgeRead(read: Answered, accesses: readonly Access[], lacked: readonly Pending[]): void {
+    const missing = lacked.flatMap(({ write, hasData }) => (hasData ? [write] : []));
     const overlaps = missing.map(({ effects }) =>
       effects.flatMap(writesOf).flatMap((written) => accesses.flatMap((access) => overlapOf(access, written) ?? [])),
     );
