@@ -5,7 +5,7 @@ import { parseReplay, simulate } from '../../simulation/index.ts';
 import { type CheckContext, inTurn, type OperationContext, searchedProgram, searchProgram, smallFailure } from '../index.ts';
 import { incident, runScript, serving, writeService } from '../testing/scripts.ts';
 import { createFolder, folder } from '../testing.ts';
-import type { Effect, Moment } from './incident.ts';
+import type { Moment } from './incident.ts';
 
 afterAll(createFolder());
 
@@ -19,7 +19,7 @@ const COUNT = `
     return (await client.query('SELECT count(*) FROM t')).rows[0].count;
   } finally { client.release(); }`;
 const counter = { services: { api: { entry: writeService(POOL + LISTENERS + serving(COUNT)) } }, databases: ['postgres'], engine: 'real' };
-const atCommit = (name: Effect, moment: Moment, forMs: number) =>
+const atCommit = (name: string, moment: Moment, forMs: number) =>
   incident(name, 'api-1', 1500, { options: { moment, request: 'commit' }, forMs });
 
 describe('the real PostgreSQL', () => {
