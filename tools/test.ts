@@ -1,6 +1,6 @@
 /**
  * The test commands: `test.ts LEVEL [arguments of vitest]`, where LEVEL is `test`, `ci` or `all` (see CONTRIBUTING.md).
- * Without arguments, `test` and `all` also check types and format. Every step runs whatever the others say, and the last
+ * Without arguments, `ci` and `all` also check types and format. Every step runs whatever the others say, and the last
  * lines sum up.
  */
 import { existsSync, readFileSync } from 'node:fs';
@@ -41,7 +41,7 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
     ]),
     await check('biome', [['biome', 'check', '.']]),
   ];
-  const [checked, tested] = await Promise.all([isWhole && level !== 'ci' ? checks() : [], runSuite(level, args)]);
+  const [checked, tested] = await Promise.all([isWhole && level !== 'test' ? checks() : [], runSuite(level, args)]);
   steps.push(...checked, tested);
   if (isWhole && isContinuous(process.env)) {
     const failed = lacking.length === 0 ? 0 : 1;
