@@ -28,6 +28,8 @@ async function exchange(a: Connects, b: Connects): Promise<readonly [number, num
   for (let quiet = 0, last = 0; quiet < 5; quiet = sent[0] + sent[1] === last ? quiet + 1 : 0) {
     last = sent[0] + sent[1];
     await settled();
+    // A saved replica sends and applies only what is on its disk.
+    for (const side of [a, b]) if (side instanceof SavedReplica) await side.settled();
   }
   for (const link of links) link.close();
   return sent;
