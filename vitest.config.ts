@@ -4,19 +4,29 @@ import { join } from 'node:path';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
 import { isPure, moduleOf, root } from './tools/modules.ts';
 
+const CHANGES_PROCESS = /\bvi\.(useFakeTimers|stub|spyOn\((globalThis|performance|Math|fs)\b)|needs its own process/;
+
+/**
+ * Most tests end before V8's top tier of compilation pays off, and each full collection marks all the loaded sources again.
+ * The other levels run with the defaults.
+ */
+const SHORT_RUN_FLAGS = ['--max-opt=2', '--initial-old-space-size=512'];
+
 /**
  * Starting a process and loading the sources costs more than most test files do, so the files of `npm test` share workers.
- * Simulated programs patch Node.js, and share only with each other. A file runs alone if it uses `vi` (mocks, fake timers)
- * or says in a comment that it "needs its own process". A campaign that "needs idle cores" runs after all others, by itself.
+ * In CI, those of pure modules do. Simulated programs patch Node.js, and share only with each other. Vitest restores spies
+ * after each file, but a file runs alone if it replaces timers, globals or built-in modules, or says in a comment that it
+ * "needs its own process". A campaign that "needs idle cores" runs after all others, by itself.
  */
 function workersOf(path: string): 'idle cores' | 'own process' | 'programs' | 'shared' | 'shared, pure' {
   const text = readFileSync(join(root, path), 'utf8');
   if (path.endsWith('.campaign.ts') && text.includes('needs idle cores')) return 'idle cores';
-  if (!path.endsWith('.test.ts')) return 'own process';
-  if (/\bvi\.\w|needs its own process/.test(text)) return 'own process';
+  if (!/\.(test|ci)\.ts$/.test(path) || CHANGES_PROCESS.test(text)) return 'own process';
   const module = moduleOf(path);
-  if (module === 'programs' || text.includes('/programs/')) return 'programs';
-  return module !== null && isPure(module) ? 'shared, pure' : 'shared';
+  const usesPrograms = module === 'programs' || text.includes('/programs/');
+  if (!usesPrograms && module !== null && isPure(module)) return 'shared, pure';
+  if (path.endsWith('.ci.ts')) return 'own process';
+  return usesPrograms ? 'programs' : 'shared';
 }
 
 /** The configuration that runs the files `*.SUFFIX.ts`. `timeoutMinutes` ends a hang, but not a test on a busy machine. */
@@ -35,6 +45,7 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
       maxConcurrency: 3,
       // Tests with real servers wait more than they work. Vitest would take a share of more than 100 % for 100 %.
       maxWorkers: Math.ceil(1.5 * availableParallelism()),
+      execArgv: suffixes.join() === 'test' ? SHORT_RUN_FLAGS : [],
       experimental: {
         // Node.js runs the sources itself, as it does for users. Vite's module runner makes every call between files slower.
         viteModuleRunner: false,

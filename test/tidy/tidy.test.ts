@@ -1,3 +1,4 @@
+/** The syntax trees of all files would slow down every later garbage collection of a shared worker, so this file needs its own process. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
