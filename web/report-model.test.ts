@@ -12,6 +12,8 @@ import { axisMarks, showDuration, showMoment } from './shared/format.ts';
 import { contrast, faultColour, inkOn, okabeIto, statusColours } from './shared/palette.ts';
 import { hostile, passing, violating } from './testing-reports.ts';
 
+const [passed, violated] = [passing(), violating()];
+
 const opened = (document: ReportDocument): Promise<Report> => decodeReport(htmlReport(document, '%%LIGHTCONE_DATA%%'));
 
 describe('what is written is what is read', () => {
@@ -39,7 +41,7 @@ describe('what is written is what is read', () => {
   });
 
   it('every operation of a run: who, what, when, how it ended', async () => {
-    const document = violating();
+    const document = violated;
     const { history } = document.view;
     const { operations, meta } = await opened(document);
     expect(meta.counts.operations).toBe(history.count);
@@ -62,7 +64,7 @@ describe('what is written is what is read', () => {
   });
 
   it('a history without times stands in its own order', async () => {
-    const document = passing();
+    const document = passed;
     const { meta, operations } = await opened({ ...document, view: { ...document.view, timed: false } });
     expect([meta.timed, operations.begin[0], operations.moment(5)]).toEqual([false, document.view.history.invoke[0], '#5']);
   });
@@ -86,7 +88,7 @@ describe('beliefs', () => {
   });
 
   it('a node that was killed holds nothing true until it is back', async () => {
-    const { meta } = await opened(violating());
+    const { meta } = await opened(violated);
     const kill = meta.faults.find(({ fault }) => fault === 'kill');
     const segments = meta.beliefs.find(({ node }) => node === kill?.nodes[0])?.segments ?? [];
     expect(segments.filter(([x]) => x >= (kill?.from ?? 0) && x < (kill?.to ?? 0))).toEqual([[kill?.from, 'down', '', null]]);
@@ -95,7 +97,7 @@ describe('beliefs', () => {
 
 describe('latency, rate and order', () => {
   it('quantiles are those of the sorted latencies of each step', async () => {
-    const { operations, meta } = await opened(violating());
+    const { operations, meta } = await opened(violated);
     const { rows } = shownOperations(operations, everything);
     const result = buckets(operations, rows, [meta.from, meta.to], 7, true, 1);
     const width = (meta.to - meta.from) / 7;
@@ -112,7 +114,7 @@ describe('latency, rate and order', () => {
   });
 
   it('a filter leaves its lanes only, and finds what is under a point', async () => {
-    const { operations } = await opened(passing());
+    const { operations } = await opened(passed);
     const shown = shownOperations(operations, { ...everything, process: 3 });
     expect(shown.lanes.map(({ process }) => process)).toEqual([3]);
     const lane = shown.lanes[0] as (typeof shown.lanes)[number];
