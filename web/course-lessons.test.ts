@@ -55,7 +55,7 @@ describe.each(entries.filter((entry) => 'lesson' in entry))('the lesson $id', (e
 
   it('hands the playground the very same runs', async () => {
     const lesson = await wholeLesson((await entry.lesson()).default);
-    const choices = [initialChoice(lesson), ...allChoices(lesson).slice(byLevel({ test: -2, all: 0 }))];
+    const choices = [initialChoice(lesson), ...allChoices(lesson).slice(byLevel({ test: -1, all: 0 }))];
     for (const chosen of new Map(choices.map((each) => [JSON.stringify(each), each])).values()) {
       const clips = lesson
         .exercise(chosen)
@@ -114,7 +114,9 @@ it('in the highest card, the dealer’s answer is not shown as the belief of the
 
 it.each(entries)('no review question of $id has a plural after 1, or a unit that gives the answer away', async (entry) => {
   for (const { id, question } of await cardsOf(entry)) {
-    const all = Array.from({ length: 400 }, (_, seed) => question.pose(new Random(seed, id))).filter((posed) => 'value' in posed);
+    const all = Array.from({ length: byLevel({ test: 100, all: 400 }) }, (_, seed) => question.pose(new Random(seed, id))).filter(
+      (posed) => 'value' in posed,
+    );
     const texts = all.map((posed) => `${posed.prompt} ${figure(posed.value)} ${unitOf(posed)}. ${posed.why}`);
     expect(
       texts.find((text) => /(?<![\d.,]|\+ )1 (?!ms\b|is\b|has\b)[a-z]+s\b/.test(text)),

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LightconeError } from '../src/core/index.ts';
+import { byLevel } from '../test/support/level.ts';
 import { entries } from './course/contents.ts';
 import { addDays, dayOf, isDay, relativeDay } from './course/model/calendar.ts';
 import { cardsOf } from './course/model/entry.ts';
@@ -22,7 +23,7 @@ import { spansOf } from './course/model/prose.ts';
 import { gradeTyped, readingsOf, tiers, unitOf } from './course/model/question.ts';
 import { finishEntry, isDue, isLearned, recordAnswer } from './course/model/schedule.ts';
 
-const seeded = { seed: 1, numRuns: 200 };
+const seeded = { seed: 1, numRuns: byLevel({ test: 50, all: 200 }) };
 
 const days = fc.integer({ min: 0, max: 5 }).map((n) => addDays('2028-02-27', n));
 const ids = fc.oneof(fc.constantFrom('cap', 'cap/a', '__proto__', 'constructor', '7', '10'), fc.string({ unit: 'binary', maxLength: 4 }));

@@ -90,7 +90,7 @@ function statesWithConeOnly(subject: Subject, { plan, recording }: StoryRun, nod
 }
 
 const seedsOf = (name: string) =>
-  Array.from({ length: byLevel({ test: 2, all: 60 }) }, (_, i) => i + 1 + 100 * Object.keys(courseShelf).indexOf(name));
+  Array.from({ length: byLevel({ test: 1, all: 60 }) }, (_, i) => i + 1 + 100 * Object.keys(courseShelf).indexOf(name));
 
 describe.each(Object.keys(courseShelf))('gestures on %s', (name) => {
   it('a gesture never changes the past, and the result can be shared and replayed', async () => {

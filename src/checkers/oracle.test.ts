@@ -21,7 +21,7 @@ import { decideUniqueValues } from './unique-values.ts';
 import { searchPart } from './wgl.ts';
 import { clash, type Zones } from './zones.ts';
 
-const COUNT = byLevel({ test: 300, all: 5_000 });
+const COUNT = byLevel({ test: 150, all: 5_000 });
 const FIRST_SEED = 1;
 
 for (const name of Object.keys(workloads)) {

@@ -97,7 +97,7 @@ it.each([
   'in generated plans of %s, all advice parses again, keeps quorums that meet, and keeps every need that was met',
   (_, generate, all) => {
     let checked = 0;
-    const plans = byLevel({ test: 8, all });
+    const plans = byLevel({ test: 3, all });
     for (let seed = 1; seed <= plans; seed++) {
       const plan = generate(seed);
       const met = metNeeds(plan);

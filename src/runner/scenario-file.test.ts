@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { LightconeError } from '../core/index.ts';
 import { readScenario, readScenarioFile } from './index.ts';
 
@@ -112,6 +113,6 @@ test('damaged files are refused with LightconeErrors only', () => {
       for (const { at, cut, put } of mutations) text = text.slice(0, at % text.length) + put + text.slice((at % text.length) + cut);
       expect(refusal(text)).toMatch(/^(?:accepted|LC_SCENARIO)/);
     }),
-    { numRuns: 1500 },
+    { numRuns: byLevel({ test: 200, all: 1500 }) },
   );
 });

@@ -11,7 +11,7 @@ it('a shared text keeps every line under all faults, and a run repeats exactly',
     const hashes: string[] = [];
     const { failures, acknowledged } = campaign({
       subject: text.subject(),
-      seeds: byLevel({ test: 2, all: 6 }),
+      seeds: byLevel({ test: 1, all: 6 }),
       onRun: (_, { hash }) => void hashes.push(hash),
     });
     expect(failures).toEqual([]);

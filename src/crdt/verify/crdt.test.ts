@@ -10,7 +10,7 @@ import { neighboursOf, topologies } from './topology.ts';
 
 describe.each(replicatedKinds)('$name', (kind) => {
   it('shows what its operations mean, under all faults', () => {
-    const seeds = byLevel({ test: 3, all: 40 });
+    const seeds = byLevel({ test: 2, all: 40 });
     const { failures, acknowledged, coverage } = campaign({ subject: crdtSubject(kind), seeds });
     expect(failures).toEqual([]);
     expect(acknowledged).toBeGreaterThan(25 * seeds);

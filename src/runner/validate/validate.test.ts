@@ -85,7 +85,7 @@ test('the side without a majority answers writes, and never with ok', async () =
 });
 
 test('other sizes: an even split has no majority, and there nobody has to lead and nobody may acknowledge', async () => {
-  for (const nodes of byLevel({ test: [3, 4], all: [3, 4, 7] })) {
+  for (const nodes of byLevel({ test: [4], all: [3, 4, 7] })) {
     const results = await resultsOf(simulatorTarget(raftSubject(), nodes, 'crashes'));
     for (const [name, { verdict, reason }] of results) expect([name, verdict === 'FAIL' ? reason : '']).toEqual([name, '']);
   }
@@ -168,12 +168,13 @@ test('a stale read is found, told, and fails', async () => {
   expect(found?.fields.violationDetails).toHaveLength(1);
 });
 
-test('the checked history has unknown outcomes in it, from 50 operations by 5 processes to 20,000 by 64', async () => {
-  for (const [operations, processes, unknown] of [
+test('the checked history has unknown outcomes in it, with few operations and processes and with many', async () => {
+  const sizes = [
     [50, 5, 0],
     [2000, 16, 1],
     [20_000, 64, 1],
-  ] as const) {
+  ] as const;
+  for (const [operations, processes, unknown] of sizes.slice(0, byLevel({ test: 2, all: 3 }))) {
     const result = await linearizabilityViolations(raft, 1, { operations, processes });
     expect(result).toMatchObject({ verdict: 'PASS', fields: { concurrentOperations: operations, processes } });
     expect(result.fields.operationsUnknown).toBeGreaterThanOrEqual(unknown);

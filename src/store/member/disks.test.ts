@@ -16,7 +16,7 @@ async function onSimulatedDisks(count: number, electionTimeoutMs: number): Promi
   return [cluster, diskOf];
 }
 
-const cuts = byLevel({ test: 25, all: 1000 });
+const cuts = byLevel({ test: 8, all: 1000 });
 
 test(`${cuts} power cuts of one, two or all members under load lose no acknowledged write, and repeat none`, async () => {
   const [cluster, diskOf] = await onSimulatedDisks(3, 200);
