@@ -1,4 +1,4 @@
-/** The mutants whose recorded runs are long: most of them only stop the protocol from making progress. */
+/** The mutants whose recorded runs are long. */
 import { testRecordedSeeds } from './mutant-search.ts';
 
 testRecordedSeeds('ci');

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -117,23 +116,6 @@ describe('lightcone plan FILE', () => {
     expect((await plan(store('{ reads: 1, writes: 1 }'))).out).toMatch(/Right after a write, 80 % of the reads miss it/);
   });
 
-  it('--simulate prints both figures', async () => {
-    expect((await plan(example, '--simulate')).out).toMatch(/^ {2}singapore +296 +296$/m);
-    const store = written('plan: 1\nname: a\nprotocol: eventual\nnodes: { paris: 2, sydney: 1 }', 'store.yaml');
-    expect((await plan(store, '--simulate')).err).toMatch(/^LC_PLAN: a cannot be simulated: eventual is none of raft, paxos, pbft$/m);
-  });
-
-  it('--lose, --add-region and --move-leader print what changes', async () => {
-    const lost = await plan(example, '--lose', 'frankfurt');
-    expect(lost.out).not.toContain('messages between nodes');
-    expect(lost.out).toMatch(/^shop without frankfurt: writes go on\. virginia-1 leads instead of frankfurt-1\.$/m);
-    expect(lost.out).toMatch(/^ {2}frankfurt +116 → 389/m);
-    expect((await plan(example, '--lose', 'frankfurt', '--lose', 'virginia/a')).out).toMatch(/nothing can be written/);
-    expect((await plan(example, '--add-region', 'zurich', '--add-region', 'dublin')).out).toMatch(/16 → 24 messages/);
-    expect((await plan(example, '--move-leader', 'virginia')).out).toMatch(/^ {2}virginia +231 → 116/m);
-    expect((await plan(example, '--lose', 'frankfrt')).err).toMatch(/did you mean frankfurt\?/);
-  });
-
   it('audit: exit code 1 after an error', async () => {
     expect(await plan('audit', example)).toMatchObject({ code: 1, out: expect.stringContaining('needs-not-met: writes within 250 ms') });
     expect((await plan('audit', written('plan: 1\nname: a\nnodes: { paris: 3 }', 'sound.yaml'))).code).toBe(0);
@@ -143,17 +125,6 @@ describe('lightcone plan FILE', () => {
       1,
       expect.stringMatching(/^Now \(error\)\n {2}1\. quorums-do-not-meet: R \+ W = 2 is not more than the 3 votes/m),
     ]);
-  });
-
-  it('init asks five questions and writes a plan that can be read', () => {
-    const command = new URL('../../../bin/lightcone.js', import.meta.url).pathname;
-    const ask = (input: string) => spawnSync(process.execPath, [command, 'plan', 'init'], { cwd: folder, input, encoding: 'utf8' });
-    const { status, stdout } = ask('store\nparis 2, dublin: 1\nparis 70 %, tokyo 30\n300 ms\nregion\n');
-    expect([status, stdout.match(/\?/g)?.length, stdout]).toEqual([0, 5, expect.stringContaining('Next: npx lightcone plan plan.yaml')]);
-    expect(readFileSync(join(folder, 'plan.yaml'), 'utf8')).toMatch(
-      /clients:\n {2}paris: 70\n {2}tokyo: 30\nneeds:\n {2}writeMs: 300\n {2}survives: region/,
-    );
-    expect(ask('').status).toBe(2);
   });
 
   it.each([

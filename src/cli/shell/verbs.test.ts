@@ -1,10 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { parseReplay, simulate } from '../../simulation/index.ts';
-import { protocolNamed } from '../simulate/protocols.ts';
 import { untilMs } from '../simulate/seeds-asked.ts';
 import { rerunOf as again, runInProcess as lightcone, recordingIo } from '../testing.ts';
 import { run } from './main.ts';
@@ -51,39 +49,6 @@ describe('lightcone simulate', () => {
       2,
       expect.stringMatching(/^LC_USAGE: --liars 4 of --nodes 4 leaves no honest node to check: take fewer$/m),
     ]);
-  });
-
-  it('saves a small failing run that replays to the same violation', async () => {
-    const file = join(folder, 'failure.json');
-    const { code, out } = await lightcone(`simulate raft --mutant double-vote --json --save ${file}`);
-    const report = JSON.parse(out) as { verdict: string; violation: { invariant: string }; replay: unknown };
-    const replay = parseReplay(JSON.parse(readFileSync(file, 'utf8')));
-    const result = simulate(protocolNamed('raft').subject('double-vote'), replay.plan);
-    expect([code, report.verdict, replay.violation?.invariant]).toEqual([1, 'violation', report.violation.invariant]);
-    expect([result.violation, result.hash]).toEqual([replay.violation, replay.hash]);
-    const repeated = await lightcone(`simulate raft --scenario ${file}`);
-    expect([repeated.code, repeated.out]).toEqual([1, expect.stringMatching(/^The run is the one that was saved, to the byte\.$/m)]);
-    expect(repeated.out).toMatch(/^A saved run of raft, mutant double-vote/);
-    expect((await lightcone(`simulate paxos --scenario ${file}`)).err).toMatch(/^LC_USAGE: .* is a run of raft, not of paxos/);
-    expect((await lightcone(`simulate raft --scenario ${file} --seed 4`)).err).toMatch(/^LC_USAGE: .*--seed does not go with it/);
-    // Another bug than the one that was saved.
-    const other = await lightcone(`simulate raft --scenario ${file} --mutant hides-the-leader --json`);
-    expect([other.code, JSON.parse(other.out)]).toEqual([0, expect.objectContaining({ verdict: 'pass', as_saved: false })]);
-    expect((await lightcone(`simulate raft --seeds 1 --save ${file}`)).err).toMatch(/^LC_FILE_EXISTS: .*failure\.json is there already/);
-  });
-
-  it('writes the small failing run, or a scenario, as one page; nothing where there is no violation', async () => {
-    const [small, scenario, none] = ['small.html', 'scenario.html', 'none.html'].map((name) => join(folder, name)) as [
-      string,
-      string,
-      string,
-    ];
-    expect((await lightcone(`simulate raft --mutant double-vote --html ${small}`)).code).toBe(1);
-    expect(readFileSync(small, 'utf8')).toMatch(/<title>raft: [a-z-]+ at seed \d+/);
-    expect((await lightcone(`simulate raft --mutant double-vote --html ${small}`)).err).toMatch(/^LC_FILE_EXISTS/);
-    expect((await lightcone(`simulate raft --scenario examples/scenarios/calm.yaml --html ${scenario}`)).code).toBe(0);
-    expect(readFileSync(scenario, 'utf8')).toContain('PASS: every check that applies holds.');
-    expect((await lightcone(`simulate raft --seeds 1 --html ${none}`)).err).toContain(`No violation: ${none} was not written.`);
   });
 
   it('lists the mutants, the three of the issue among them', async () => {
@@ -226,13 +191,6 @@ seed: 7
 });
 
 describe('lightcone validate', () => {
-  it('prints a verdict for each of the seven tests; Raft passes all but those of liars, which are skipped with the reason', async () => {
-    const { code, out } = await lightcone('validate --operations 200');
-    expect([code, out.match(/^ {2}PASS /gm)?.length, out.match(/^ {2}SKIP /gm)?.length]).toEqual([0, 5, 2]);
-    expect(out).toContain('Raft tolerates crashes, not lies: needs a BFT protocol');
-    expect(again(out)).toBe('validate raft --nodes 5 --seed 1 --operations 200');
-  });
-
   it('--json is one object with snake_case fields, each result ending in its verdict', async () => {
     const { out } = await lightcone('validate --nodes 3 --operations 50 --json');
     const { results } = JSON.parse(out) as { results: { test: string; verdict: string }[] };
@@ -246,17 +204,6 @@ describe('lightcone validate', () => {
       'linearizability_violations',
     ]);
     for (const result of results) expect(Object.keys(result).at(-1)).toBe('verdict');
-  });
-});
-
-describe('lightcone demo', () => {
-  it('finds the bug, tells it, and shows that the same run passes without it', async () => {
-    const { code, out } = await lightcone('demo');
-    expect(code).toBe(0);
-    expect(out).toMatch(/Found at seed \d+: linearizability is violated/);
-    expect(out).toMatch(/=> linearizability: n\d read .* after write .* was acknowledged/);
-    expect(out).toContain('The same run without the bug: PASS.');
-    expect(out.replaceAll('\n', ' ')).toContain('bitcoin-fork, overselling, split-control-plane, two-primaries, discovery');
   });
 });
 

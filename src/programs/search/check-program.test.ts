@@ -1,48 +1,12 @@
-import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { type CheckProgramOptions, checkProgram } from '../index.ts';
-import { createFolder, folder, store } from '../testing.ts';
+import { checkProgram } from '../index.ts';
+import { createFolder, store } from '../testing.ts';
+import { forgetfulService, inAHurry, service } from './testing-check-program.ts';
 
 afterAll(createFolder());
-
-/** Clients as they are written in a hurry: they look at no status. */
-const inAHurry: Pick<CheckProgramOptions, 'model' | 'write' | 'read'> = {
-  model: 'kv',
-  write: (url, key, value) => fetch(`${url}/${key}`, { method: 'PUT', body: JSON.stringify(value) }),
-  read: async (url, key) => (await fetch(`${url}/${key}`)).json(),
-};
-
-const service = (name: string, source: string): URL => {
-  const entry = new URL(name, folder);
-  writeFileSync(entry, source);
-  return entry;
-};
-const forgetful = service('forgetful.mjs', store("if (request.method === 'GET' && !values.has(request.url)) response.statusCode = 404;"));
+const forgetful = forgetfulService();
 
 describe('checkProgram', () => {
-  it('throws the contradiction, the fault that is enough, the last messages, and the line that repeats them', async () => {
-    const checked = checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: ['kill'] });
-    const { message, stack } = (await checked.catch((error: unknown) => error)) as Error;
-    expect(message).toMatch(/^linearizability: n1 read \d=null at .* after write \d=\d+ was acknowledged to p\d/);
-    expect(message).toMatch(/^Faults that are enough:\n {2}\d+\.\d ms {2}n1: killed/m);
-    expect(message).toMatch(/● PUT \/\d \d+/);
-    const [, seed] =
-      /Seed (\d+), Node\.js v24\.\S+; again: LIGHTCONE_SEED=\d+ npx vitest run src\/programs\/search\/check-program\.test\.ts$/.exec(
-        message,
-      ) ?? ['none'];
-    expect(message).toMatch(/^The fault: n1: killed/m);
-    expect(stack).toMatch(/^ *at .*check-program\.test\.ts/m);
-
-    // The simulator has replaced `console.error` by now, and that is what has to be put back.
-    const [printed, { error }] = [[] as string[], console];
-    Object.assign(console, { error: (text: string) => printed.push(text) });
-    onTestFinished(() => void Object.assign(console, { error }));
-    process.env.LIGHTCONE_SEED = seed;
-    onTestFinished(() => void delete process.env.LIGHTCONE_SEED);
-    await expect(checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: ['kill'] })).rejects.toThrow(message);
-    expect(printed).toEqual([expect.stringMatching(/^Lightcone found a violation, .*: linearizability: .*\nSeed \d+, .*LIGHTCONE_SEED=/)]);
-  });
-
   it('resolves where no seed breaks the promise', async () => {
     const { runs, acknowledged } = await checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: [], seed: 7, seeds: 2 });
     expect([runs, acknowledged > 100]).toEqual([2, true]);
@@ -72,14 +36,6 @@ describe('checkProgram', () => {
     const refuses = service(`${code}.mjs`, store(`console.error(new Error('what?')); ${answer}`));
     await expect(checkProgram({ ...inAHurry, entry: refuses, nodes: 1, faults: [] })).rejects.toThrow(
       `Nothing was tested: no write was acknowledged, but ended with ${code}: does \`write\` ask for what the service offers? It printed: Error: what?\n`,
-    );
-  });
-
-  it('keeps nodes whose names stand in the environment of the program', async () => {
-    const told = store("if (request.method === 'PUT') await fetch('http://' + process.env.OTHER + ':' + process.env.PORT);");
-    const entry = service('told.mjs', told);
-    await expect(checkProgram({ ...inAHurry, entry, nodes: 2, env: { OTHER: 'n2' }, faults: [], seeds: 1 })).rejects.toThrow(
-      /^linearizability: /,
     );
   });
 

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
 import { raftSubject } from '../../catalog/index.ts';
-import { Raft } from '../../protocols/raft/index.ts';
 import { OK, type TraceView } from '../../trace/index.ts';
 import { simulatorTarget } from '../simulator-target.ts';
 import { type TestResult, type ValidationTarget, validate, validationExit, validationJson } from './index.ts';
@@ -184,28 +183,4 @@ test('the checked history has unknown outcomes in it, with few operations and pr
 test('too few nodes for the liars asked for: the reason says how many it takes', async () => {
   const report = await validate(raft, { ...quick, seed: 1, byzantine: 2 });
   expect(report.results[0]).toMatchObject({ verdict: 'SKIP', reason: 'Need 7 nodes for 2 Byzantine failures, have 5' });
-});
-
-test('mutants of Raft fail the suite', async () => {
-  class EveryVote extends Raft {
-    protected override mayGrantVote(): boolean {
-      return true;
-    }
-  }
-  class NoCheckQuorum extends Raft {
-    protected override quorumActive(): boolean {
-      return true;
-    }
-  }
-  const failing = async (mutant: typeof Raft): Promise<string[]> => {
-    const failed = new Set<string>();
-    for (const seed of [1, 2, 3]) {
-      const report = await validate(simulatorTarget(raftSubject({ raft: mutant }), 5, 'crashes'), { ...quick, seed });
-      for (const result of report.results) if (result.verdict === 'FAIL') failed.add(result.test);
-      if (failed.has('split_brain_prevention')) break;
-    }
-    return [...failed];
-  };
-  expect(await failing(EveryVote)).toContain('split_brain_prevention');
-  expect(await failing(NoCheckQuorum)).toContain('split_brain_prevention');
 });

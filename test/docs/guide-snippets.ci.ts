@@ -47,7 +47,7 @@ it('the snippets of the guides compile under --strict', () => {
     };
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
     const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
-    // The snippets see the declarations that users get. After `npm test` has built them, this does nothing.
+    // The snippets see the declarations that users get. After the test command has built them, this does nothing.
     spawnSync(process.execPath, [tsc, '-b'], { cwd: root });
     const { status, stdout } = spawnSync(process.execPath, [tsc, '-p', '.'], { cwd: folder, encoding: 'utf8' });
     expect([stdout, status]).toEqual(['', 0]);
