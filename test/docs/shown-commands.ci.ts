@@ -96,7 +96,7 @@ async function execute(command: string, shown: ShownResult): Promise<Ended> {
   if (after !== undefined) await resultOf(after);
   const directory = join(clone, cwd);
   mkdirSync(directory, { recursive: true });
-  const words = withoutTimeLimit(withOptions(command, byLevel({ test: ci, all })), expected);
+  const words = withoutTimeLimit(withOptions(command, byLevel({ test: ci || undefined, all })), expected);
   const child = spawn(process.execPath, [join(clone, 'bin', 'lightcone.js'), ...words], {
     cwd: directory,
     env: {
@@ -125,8 +125,10 @@ function resultOf(command: string): Promise<Ended> {
 /** The line that a run on real processes must print with each exit code. A crash prints none of them. */
 const verdictLines: { readonly [code: number]: RegExp } = { 0: /^PASS: /m, 1: /^FAIL: /m, 3: /^UNKNOWN: /m };
 
+const commandsOfLevel = Object.entries(shownResults).filter(([, { ci }]) => byLevel({ test: ci !== false, all: true }));
+
 describe('in a fresh clone, after `npm ci` alone', () => {
-  for (const [command, expected] of Object.entries(shownResults))
+  for (const [command, expected] of commandsOfLevel)
     it.concurrent(command, async ({ expect, skip }) => {
       const needed = Object.values(systems).filter(
         ({ name }) => command === 'doctor' || new RegExp(`^(check|validate) ${name}`).test(command),

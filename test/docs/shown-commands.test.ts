@@ -15,5 +15,11 @@ describe('every command that the README, the guides and the examples show', () =
     expect(Object.keys(shownResults).sort()).toEqual([...runnable].sort());
   });
 
+  it('runs in CI if the README shows it', () => {
+    const inReadme = shownCommands.filter(({ page }) => page === 'README.md').map(({ words }) => words.join(' '));
+    expect(inReadme).not.toEqual([]);
+    expect(inReadme.filter((command) => shownResults[command]?.ci === false)).toEqual([]);
+  });
+
   it('are more than a few', () => expect(shownCommands.length).toBeGreaterThan(15));
 });
