@@ -7,16 +7,11 @@ import { isPure, moduleOf, root } from './tools/modules.ts';
 const CHANGES_PROCESS = /\bvi\.(useFakeTimers|stub|spyOn\((globalThis|performance|Math|fs)\b)|needs its own process/;
 
 /**
- * Most tests end before V8's top tier of compilation pays off, and each full collection marks all the loaded sources again.
- * The other levels run with the defaults.
- */
-const SHORT_RUN_FLAGS = ['--max-opt=2', '--initial-old-space-size=512'];
-
-/**
  * Starting a process and loading the sources costs more than most test files do, so the files of `npm test` share workers.
- * In CI, those of pure modules do. Simulated programs patch Node.js, and share only with each other. Vitest restores spies
- * after each file, but a file runs alone if it replaces timers, globals or built-in modules, or says in a comment that it
- * "needs its own process". A campaign that "needs idle cores" runs after all others, by itself.
+ * A file of CI does so if its module is pure, or if it says in a comment that it "can share its process". Simulated programs
+ * patch Node.js, and share only with each other. Vitest restores spies after each file, but a file runs alone if it replaces
+ * timers, globals or built-in modules, or says that it "needs its own process". A campaign that "needs idle cores" runs
+ * after all others, by itself.
  */
 function workersOf(path: string): 'idle cores' | 'own process' | 'programs' | 'shared' | 'shared, pure' {
   const text = readFileSync(join(root, path), 'utf8');
@@ -25,7 +20,7 @@ function workersOf(path: string): 'idle cores' | 'own process' | 'programs' | 's
   const module = moduleOf(path);
   const usesPrograms = module === 'programs' || text.includes('/programs/');
   if (!usesPrograms && module !== null && isPure(module)) return 'shared, pure';
-  if (path.endsWith('.ci.ts')) return 'own process';
+  if (path.endsWith('.ci.ts') && !text.includes('can share its process')) return 'own process';
   return usesPrograms ? 'programs' : 'shared';
 }
 
@@ -45,7 +40,8 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
       maxConcurrency: 3,
       // Tests with real servers wait more than they work. Vitest would take a share of more than 100 % for 100 %.
       maxWorkers: Math.ceil(1.5 * availableParallelism()),
-      execArgv: suffixes.join() === 'test' ? SHORT_RUN_FLAGS : [],
+      // Each full garbage collection marks all the loaded sources again. Campaigns measure memory, and keep the default.
+      execArgv: suffixes.includes('campaign') ? [] : ['--initial-old-space-size=512'],
       experimental: {
         // Node.js runs the sources itself, as it does for users. Vite's module runner makes every call between files slower.
         viteModuleRunner: false,

@@ -1,3 +1,4 @@
+/** This file can share its process. */
 import { describe, expect, test } from 'vitest';
 import { inVirtualTime } from '../../test/support/virtual-time.ts';
 import type { ClusterUnderTest } from '../runner/index.ts';

@@ -1,4 +1,7 @@
-/** The documentation of public names: each has a comment, and the examples of the root entry compile and show true results. */
+/**
+ * The documentation of public names: each has a comment, and the examples of the root entry compile and show true results.
+ * This file can share its process.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

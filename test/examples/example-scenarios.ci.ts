@@ -1,3 +1,4 @@
+/** This file can share its process. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

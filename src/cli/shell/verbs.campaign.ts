@@ -15,6 +15,21 @@ describe('lightcone validate', () => {
     expect(out).toContain('Raft tolerates crashes, not lies: needs a BFT protocol');
     expect(again(out)).toBe('validate raft --nodes 5 --seed 1 --operations 200');
   });
+
+  it('--json is one object with snake_case fields, each result ending in its verdict', async () => {
+    const { out } = await lightcone('validate --nodes 3 --operations 50 --json');
+    const { results } = JSON.parse(out) as { results: { test: string; verdict: string }[] };
+    expect(results.map(({ test }) => test)).toEqual([
+      'network_partition_byzantine',
+      'network_partition_split_brain',
+      'network_partition_convergence',
+      'eventual_consistency_bounds',
+      'split_brain_prevention',
+      'byzantine_fault_tolerance',
+      'linearizability_violations',
+    ]);
+    for (const result of results) expect(Object.keys(result).at(-1)).toBe('verdict');
+  });
 });
 
 describe('lightcone demo', () => {

@@ -1,4 +1,4 @@
-/** The failures that `checkProgram` finds and shrinks. */
+/** The failures that `checkProgram` finds and shrinks. This file can share its process. */
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { checkProgram } from '../index.ts';
 import { createFolder, store } from '../testing.ts';

@@ -1,4 +1,7 @@
-/** Replay files of replicated data that release c06e937 wrote. Their hashes cover the bytes of every change and state. */
+/**
+ * Replay files of replicated data that release c06e937 wrote. Their hashes cover the bytes of every change and state.
+ * This file can share its process.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** A malformed operation or a failing state machine fails one client. All replicas stay up and stay equal. */
+/**
+ * A malformed operation or a failing state machine fails one client. All replicas stay up and stay equal.
+ * This file can share its process.
+ */
 import { deepStrictEqual } from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
