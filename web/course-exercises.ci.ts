@@ -34,7 +34,7 @@ const votes = allLooks.map((looks) => ({
 describe.skipIf(browserMissing)('the design exercises (need Chromium)', { timeout: 120_000 }, () => {
   const openLab = labInBrowser();
 
-  it.each([...exercises, ...byLevel({ test: [], all: votes })])(
+  it.each([...exercises, ...votes].slice(0, byLevel({ test: 2, all: undefined })))(
     '$id breaks a wrong design and passes a right one at $looks.width px',
     async ({ id, looks, breaks, changes }) => {
       const { page, trouble } = await openLab(looks);

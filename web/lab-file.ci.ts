@@ -2,11 +2,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { accessibilityComplaints, contrastComplaints } from './accessibility.ts';
-import { Browser, browserMissing } from './browser.ts';
+import { afterAll, describe, expect, it } from 'vitest';
+import { browserMissing } from './browser.ts';
 import { startCommand } from './testing-command.ts';
+import { labFileInBrowser } from './testing-lab-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-lab-file-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -42,32 +41,7 @@ const staleRead = [
   .join('');
 
 describe.skipIf(browserMissing)('lightcone lab FILE in Chromium (skipped where /usr/bin/chromium is missing)', { timeout: 180_000 }, () => {
-  let browser: Browser;
-  beforeAll(async () => {
-    browser = await Browser.launch();
-  });
-  afterAll(() => browser?.close());
-
-  async function opened(command: string): Promise<Page> {
-    const { child, out, ended } = startCommand(`${command} --port 0 --no-open`, folder);
-    await vi.waitUntil(() => out().includes('Ctrl-C') || child.exitCode !== null, { timeout: 150_000 });
-    onTestFinished(async () => void (child.kill('SIGINT') && (await ended)));
-    const url = /http:\S+/.exec(out())?.[0] ?? expect.fail((await ended).err);
-    const { page, trouble } = await browser.open(url, { width: 390 });
-    onTestFinished(async () => {
-      await page.close();
-      expect(trouble).toEqual([]);
-    });
-    expect([await page.evaluate(accessibilityComplaints), await page.evaluate(contrastComplaints)]).toEqual([[], []]);
-    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
-    return page;
-  }
-
-  /** Saves a failure, and returns the command that the terminal offers. */
-  async function saved(command: string): Promise<string> {
-    const { out } = await startCommand(command, folder).ended;
-    return /^Step through it: npx lightcone (.*)$/m.exec(out)?.[1] ?? expect.fail(out);
-  }
+  const { opened, saved } = labFileInBrowser(folder);
 
   it('plays a protocol in TypeScript with its own imports and a CommonJS package, and serves nothing else', async () => {
     write('node_modules/half/index.js', "exports.half = (count) => count / require('./two.json');");
@@ -97,44 +71,6 @@ describe.skipIf(browserMissing)('lightcone lab FILE in Chromium (skipped where /
     await page.keyboard.press('ArrowRight');
     await page.getByText('Broken: election-safety').waitFor();
     expect(await page.locator('.events button').first().innerText()).toContain('vote');
-  });
-
-  it('shows the failure of a Node.js service with its requests', async () => {
-    const page = await opened(await saved(`simulate ${example('my-program/program.mjs')} --seed 1 --save service.json`));
-    expect(await page.locator('header .verdict').innerText()).toBe('Broken: linearizability');
-    expect(await page.locator('.space-time .label.marked').count()).toBeGreaterThan(0);
-    expect(await page.locator('.events').innerText()).toMatch(/(GET|PUT|POST) \//);
-    expect(await page.locator('.footnotes').innerText()).not.toContain('differs');
-    expect(await page.locator('.footnotes').innerText()).toMatch(/the moment when \S+ answered/);
-  });
-
-  it("opens on a service's race, as its report does, and the axis follows the steps", async () => {
-    const command = await saved(`simulate ${example('checkout/program.ts')} --seed 1 --parallel 1 --save race.json --html race.html`);
-    const report = await browser.open(join(folder, 'race.html'), { width: 390 });
-    onTestFinished(() => report.page.close());
-    expect([await report.page.evaluate(accessibilityComplaints), await report.page.evaluate(contrastComplaints)]).toEqual([[], []]);
-    const lab = await opened(command);
-    const ticksOf = async (page: Page): Promise<string> => (await page.locator('.space-time .tick').allTextContents()).join();
-    for (const page of [report.page, lab]) {
-      expect(await page.locator('.explanation h2').innerText()).toMatch(/^The race: A and B each read orders \(id = \d+\)/);
-      expect(await page.locator('.explanation .conflicts').first().innerText()).toMatch(/FROM orders WHERE id = \d+.*server\.js:\d+/s);
-      expect(await page.locator('.space-time .step-ray').count()).toBe(6);
-      expect((await page.locator('.space-time .said').allTextContents()).join()).toMatch(/B POST payments/);
-      expect(await ticksOf(page)).toMatch(/ ms$/);
-    }
-    const before = await ticksOf(lab);
-    await lab.getByRole('button', { name: 'Go to the violation' }).click();
-    await expect.poll(() => ticksOf(lab)).not.toBe(before);
-    await lab.locator('.explanation button').first().click();
-    await expect.poll(() => lab.locator('.events button').first().innerText()).toMatch(/#\d SELECT status, cents FROM orders/);
-  });
-
-  it('opens a stale read on the light cone of the replica', async () => {
-    const page = await opened(
-      await saved(`simulate ${example('replicas/overselling/program.ts')} --seed 1 --parallel 1 --save stale.json`),
-    );
-    expect(await page.locator('.explanation h2').innerText()).toMatch(/^The stale read: .* postgres-2/);
-    expect(await page.getByLabel('Space-time diagram with the past light cone of postgres-2').count()).toBe(1);
   });
 
   it('shows the folder of a run with the verdict of its report, and no light cone without messages', async () => {

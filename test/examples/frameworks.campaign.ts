@@ -30,7 +30,7 @@ const notes = (service: string, reads: 'copies' | 'primary'): ProgramDefinition 
 });
 
 async function run(definition: ProgramDefinition, seed: number): Promise<RunResult> {
-  const { subject } = simulatedProgram(defineProgram(definition), 'frameworks.ci.ts', folder);
+  const { subject } = simulatedProgram(defineProgram(definition), 'frameworks.campaign.ts', folder);
   return inTurn(() => simulate(subject, drawProgramPlan(subject, seed, 3, ['partition', 'pause'])));
 }
 
