@@ -10,7 +10,7 @@ import { ownFolder } from '../support/command-line.ts';
 import { byLevel } from '../support/level.ts';
 import { type OwnEtcd, ownEtcd } from '../support/own-etcd.ts';
 
-const REQUESTS = byLevel({ test: 1500, all: 60_000 });
+const REQUESTS = byLevel({ test: 4000, all: 60_000 });
 const folder = ownFolder('differential');
 let etcd: OwnEtcd;
 let store: RunningStore;
@@ -68,8 +68,7 @@ it('answers seeded requests as etcd does, over gRPC and JSON, and sends the same
     if (ours instanceof ErrorStatus) errors.add(ours.message);
     else commands.revision = (ours as { header: { revision: number } }).header.revision;
   }
-  expect(errors.size).toBeGreaterThan(0);
-  if (byLevel({ test: false, all: true })) expect(errors.size).toBe(9);
+  expect(errors.size).toBe(9);
   for (const pair of watches) {
     const events = (at: number) => pair[at]?.responses.flatMap((response) => response.events ?? []) ?? [];
     await expect.poll(() => events(0).length === events(1).length, { timeout: 30_000 }).toBe(true);
