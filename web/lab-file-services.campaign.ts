@@ -13,7 +13,7 @@ const folder = mkdtempSync(join(tmpdir(), 'lightcone-lab-file-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const example = (name: string): string => fileURLToPath(new URL(`../examples/${name}`, import.meta.url));
 
-describe.skipIf(browserMissing)('lightcone lab FILE in Chromium (skipped where /usr/bin/chromium is missing)', { timeout: 180_000 }, () => {
+describe.skipIf(browserMissing)('lightcone lab FILE in Chromium (skipped where /usr/bin/chromium is missing)', () => {
   const { opened, saved, openFile } = labFileInBrowser(folder);
 
   it('shows the failure of a Node.js service with its requests', async () => {
