@@ -22,29 +22,25 @@ async function rudeServer(): Promise<string> {
 /** CI runs one architecture; `test:all` runs each, over regions and over zones. */
 const distinct = [...new Map(allNeeds.map((needs) => [`${playbookOf(needs).title}, without a ${needs.survives}`, needs]))];
 
-it.each(byLevel({ test: distinct.slice(0, 1), all: distinct }))(
-  'the three commands run as printed: %s',
-  { timeout: 60_000 },
-  async (_, needs) => {
-    const folder = mkdtempSync(join(tmpdir(), 'lightcone-playbook-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-    vi.stubEnv('WATCHER_PASSWORD', 'secret');
-    onTestFinished(() => void vi.unstubAllEnvs());
-    const hosts = [await rudeServer(), await rudeServer(), await rudeServer()] as Needs['hosts'];
-    const results = [];
-    for (const { name, text, command } of playbookOf({ ...needs, hosts }).files) {
-      writeFileSync(join(folder, name), text);
-      const line = command.replace('npx lightcone ', '');
-      const { code, out, err } = await startCommand(name === 'watch.yaml' ? `${line} --once` : line, folder).ended;
-      results.push([code, out + err]);
-    }
-    expect(results).toEqual([
-      [0, expect.stringMatching(/^orders: 3 nodes/)],
-      [0, expect.stringMatching(/PASS +(split-brain|convergence)/)],
-      [3, expect.stringContaining(hosts[2])],
-    ]);
-  },
-);
+it.each(byLevel({ test: distinct.slice(0, 1), all: distinct }))('the three commands run as printed: %s', async (_, needs) => {
+  const folder = mkdtempSync(join(tmpdir(), 'lightcone-playbook-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  vi.stubEnv('WATCHER_PASSWORD', 'secret');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const hosts = [await rudeServer(), await rudeServer(), await rudeServer()] as Needs['hosts'];
+  const results = [];
+  for (const { name, text, command } of playbookOf({ ...needs, hosts }).files) {
+    writeFileSync(join(folder, name), text);
+    const line = command.replace('npx lightcone ', '');
+    const { code, out, err } = await startCommand(name === 'watch.yaml' ? `${line} --once` : line, folder).ended;
+    results.push([code, out + err]);
+  }
+  expect(results).toEqual([
+    [0, expect.stringMatching(/^orders: 3 nodes/)],
+    [0, expect.stringMatching(/PASS +(split-brain|convergence)/)],
+    [3, expect.stringContaining(hosts[2])],
+  ]);
+});
 
 describe.skipIf(browserMissing)('the playbook’s page (needs Chromium)', { timeout: 120_000 }, () => {
   const openLab = labInBrowser();
