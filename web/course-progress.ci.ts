@@ -1,3 +1,4 @@
+/** This file can share its process. */
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
