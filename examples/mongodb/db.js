@@ -1,4 +1,6 @@
-/** The client that these services share. It connects when it is first used, and again after a fault. */
+/** The client that these services share. */
 import { MongoClient } from 'mongodb';
 
-export const db = new MongoClient(process.env.MONGODB_URL).db();
+// A client that first connects for a request stays closed for ever if that attempt fails. A start that fails is repeated.
+const client = await new MongoClient(process.env.MONGODB_URL).connect();
+export const db = client.db();
