@@ -80,7 +80,7 @@ const PROJECTS = {
   'dynamic imports with queries, and one that throws': {
     'main.mjs': `const found = [];
       for (const name of ['a.mjs', 'a.mjs', 'a.mjs?2', 'b.mjs', 'b.mjs', 'absent.mjs'])
-        found.push(await import('.//' + name).then(({ state, url }) => [++state.n, url], (error) => error.code ?? ++error.n));
+        found.push(await import('./' + name).then(({ state, url }) => [++state.n, url], (error) => error.code ?? ++error.n));
       ${report('found')}`,
     'a.mjs': 'export const state = { n: 0 }, { url } = import.meta;',
     'b.mjs': 'throw { n: 0 };',

@@ -25,7 +25,7 @@ test('a search', () => checkProgram({
 }));
 test('a scenario', () => simulateProgram(service, async () => {
   const name = 'scenario';
-  expect((await import('.//' + name + '.mjs')).default).toBe(name);
+  expect((await import('./' + name + '.mjs')).default).toBe(name);
   expect((await import('./known.mjs')).state).toBe(known.state);
 }));`;
 
