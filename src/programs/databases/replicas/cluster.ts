@@ -48,7 +48,7 @@ export interface Member extends Administered<Agent> {
   pauses: number;
 }
 
-/** Those of one cluster. */
+/** The real servers of one cluster. */
 export interface RealServers {
   /** The user's settings, as arguments. */
   readonly settings: readonly string[];
