@@ -3,12 +3,11 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFil
 import { dirname, join, relative } from 'node:path';
 import { build } from 'vite';
 import { describe, expect, it } from 'vitest';
-import { root } from '../../tools/modules.ts';
-import { Browser, browserMissing } from '../../web/browser.ts';
-import { bundleForBrowser } from '../support/browser-bundle.ts';
-import { command, installedPackage, systemNode } from '../support/installed-package.ts';
-
-const { home, installed } = installedPackage();
+import { root } from '../../../tools/modules.ts';
+import { Browser, browserMissing } from '../../../web/browser.ts';
+import { bundleForBrowser } from '../../support/browser-bundle.ts';
+import { command, systemNode } from '../../support/installed-package.ts';
+import { home, installed } from './installation.ts';
 
 const read = (path: string): string => readFileSync(join(installed, path), 'utf8');
 const shipped = (name: RegExp): string[] =>
