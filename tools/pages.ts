@@ -98,7 +98,7 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
   'ARCHITECTURE.md': (before) => between(between(before, 'layers', layerDiagram()), 'modules', moduleTable()),
 };
 
-/** The pages that take seconds to generate. CI checks them; `npm test` checks the others. */
+/** The pages that take seconds to generate. slow-pages.ci.ts checks them; `npm test` checks the others. */
 export const slowPages: readonly string[] = [
   'ARCHITECTURE.md',
   'docs/reference/comparison.md',

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
 import { printed, transcriptsIn, withoutTimes } from '../../tools/transcripts.ts';
+import { byLevel } from '../support/level.ts';
 
 const guide = readFileSync(join(root, 'docs/guides/your-own-protocol.md'), 'utf8');
 const [, text = ''] = /```ts\n([\s\S]*?)```/.exec(guide) ?? [];
@@ -25,8 +26,9 @@ it('the example has a bug, which the line of the guide mends', () => {
   const mended = before.replace(wrong, right);
   expect(mended).not.toBe(before);
   writeFileSync(file, mended);
-  const passed = printed('simulate ./lightcone/my-protocol.ts --seeds 150', folder);
-  expect(passed).toContain('PASS    no violation in 150 seeds');
+  const seeds = byLevel({ test: 60, all: 150 });
+  const passed = printed(`simulate ./lightcone/my-protocol.ts --seeds ${seeds}`, folder);
+  expect(passed).toContain(`PASS    no violation in ${seeds} seeds`);
   expect(passed.replace(/\s+/g, ' ')).toContain('any goal that needs a leader');
   expect(passed).not.toContain('leader-crashed');
   expect(printed('simulate ./lightcone/my-protocol.ts --mutant one-is-enough --seeds 20', folder)).toContain('VIOLATION');

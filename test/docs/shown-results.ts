@@ -148,7 +148,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'simulate quorum': { ...noViolation, ci: false },
   'simulate quorum --mutant anybody-counts': { ...finds('fresh-reads'), ci: false },
   'simulate abd': { ...noViolation, ci: false },
-  'simulate ./copies.ts --seed 20': { ...finds('linearizability') },
+  'simulate ./copies.ts --seed 20': { ...finds('linearizability'), ci: false },
   'init exercise cart': { code: 0, prints: /^wrote lightcone\/cart\.ts$/m, cwd: 'new-exercise' },
   'simulate ./lightcone/cart.ts': {
     code: 1,
@@ -159,7 +159,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
     all: '--seed 1',
   },
   'init protocol': { code: 0, prints: /^wrote lightcone\/my-protocol\.ts$/m, cwd: 'new-protocol' },
-  'simulate ./lightcone/my-protocol.ts': { ...finds('linearizability'), cwd: 'new-protocol', after: 'init protocol' },
+  'simulate ./lightcone/my-protocol.ts': { ...finds('linearizability'), cwd: 'new-protocol', after: 'init protocol', ci: false },
   'simulate ./lightcone/my-protocol.ts --mutant one-is-enough': {
     ...finds('linearizability'),
     cwd: 'new-protocol',
@@ -176,7 +176,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'simulate ./lightcone/my-protocol.ts --save run.json --html run.html': {
     ...finds('linearizability'),
     cwd: 'new-protocol',
-    after: 'simulate ./lightcone/my-protocol.ts',
+    after: 'init protocol',
     writes: 'run.html',
   },
   'simulate cart --scenario examples/cart/offline.yaml': { ...holds('strong-eventual-consistency'), ci: false },

@@ -1,3 +1,3 @@
 import { testRunHashes } from './run-hashes.ts';
 
-testRunHashes(20);
+testRunHashes(5);

@@ -1,6 +1,7 @@
 /**
  * One anomaly and one control for each real system. Each step waits for the one before it, so the anomaly is forced
  * whatever the speed of the machine. proofs.campaign.ts looks for the same anomalies with concurrent clients and timed faults.
+ * This file takes minutes.
  */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { checkOperations, type RecordedOperation } from '../../src/checkers/index.ts';
@@ -8,6 +9,7 @@ import type { Value } from '../../src/core/index.ts';
 import { doctor, type SystemClient, systemNamed } from '../../src/systems/index.ts';
 import { cutOff, startForTest, type TestRun } from '../../src/systems/testing.ts';
 import type { Completion, Operation } from '../../src/workloads/index.ts';
+import { byLevel } from '../support/level.ts';
 
 type Settings = { readonly [name: string]: Value };
 
@@ -196,6 +198,8 @@ describe.skipIf(isMissing('rabbitmq'))(title('rabbitmq'), () => {
     expect(taken.filter((value) => confirmed.includes(value))).toHaveLength(1);
   });
 
+  // Three more nodes of RabbitMQ cost as much as all other systems of this file, so only `test:all` runs the control.
+  if (byLevel({ test: true, all: false })) return;
   it('control: only the majority of a quorum queue confirms a message, and it is delivered', async () => {
     const { cluster, leader, other } = await isolateLeader({ queueType: 'quorum' });
     expect((await cluster.ask(leader, { ...enqueue, value: 0 }, BLOCKED_MS)).outcome).toMatch(/^(info|fail)$/);
