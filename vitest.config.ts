@@ -7,22 +7,27 @@ import { isPure, moduleOf, root } from './tools/modules.ts';
 const CHANGES_PROCESS = /\bvi\.(useFakeTimers|stub|spyOn\((globalThis|performance|Math|fs)\b)|needs its own process/;
 
 /**
- * Starting a process and loading the sources costs more than most test files do, so the files of `npm test` share workers.
- * A file of CI does so if its module is pure, or if it says in a comment that it "can share its process". Simulated programs
- * patch Node.js, and share only with each other. Vitest restores spies after each file, but a file runs alone if it replaces
- * timers, globals or built-in modules, or says that it "needs its own process". A campaign that "needs idle cores" runs
- * after all others, by itself.
+ * Starting a process and loading the sources costs more than most test files do, so all files except campaigns share workers.
+ * Simulated programs patch Node.js, and share only with each other. Vitest restores spies after each file, but a file runs alone
+ * if it replaces timers, globals or built-in modules, or says in a comment that it "needs its own process". A file that "takes
+ * minutes" runs alone too, and starts first. A campaign that "needs idle cores" runs after all others, by itself.
  */
-function workersOf(path: string): 'idle cores' | 'own process' | 'programs' | 'shared' | 'shared, pure' {
+function workersOf(path: string): 'idle cores' | 'long' | 'own process' | 'programs' | 'shared' | 'shared, pure' {
   const text = readFileSync(join(root, path), 'utf8');
-  if (path.endsWith('.campaign.ts') && text.includes('needs idle cores')) return 'idle cores';
-  if (!/\.(test|ci)\.ts$/.test(path) || CHANGES_PROCESS.test(text)) return 'own process';
+  if (path.endsWith('.campaign.ts')) return text.includes('needs idle cores') ? 'idle cores' : 'own process';
+  if (text.includes('This file takes minutes')) return 'long';
+  if (CHANGES_PROCESS.test(text)) return 'own process';
   const module = moduleOf(path);
-  const usesPrograms = module === 'programs' || text.includes('/programs/');
-  if (!usesPrograms && module !== null && isPure(module)) return 'shared, pure';
-  if (path.endsWith('.ci.ts') && !text.includes('can share its process')) return 'own process';
-  return usesPrograms ? 'programs' : 'shared';
+  if (module === 'programs' || text.includes('/programs/')) return 'programs';
+  return module !== null && isPure(module) ? 'shared, pure' : 'shared';
 }
+
+const workerFlags = [
+  // Each full garbage collection marks all the loaded sources again.
+  '--initial-old-space-size=512',
+  // Most tests end before the optimising compiler has paid off.
+  '--invocation-count-for-turbofan=40000',
+];
 
 /** The configuration that runs the files `*.SUFFIX.ts`. `timeoutMinutes` ends a hang, but not a test on a busy machine. */
 export function configFor(suffixes: readonly string[], timeoutMinutes: number, env: { [name: string]: string } = {}): ViteUserConfig {
@@ -38,10 +43,11 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
       expect: { poll: { timeout: 60_000 } },
       // Of the tests that a file marks as concurrent.
       maxConcurrency: 3,
-      // Tests with real servers wait more than they work. Vitest would take a share of more than 100 % for 100 %.
-      maxWorkers: Math.ceil(1.5 * availableParallelism()),
-      // Each full garbage collection marks all the loaded sources again. Campaigns measure memory, and keep the default.
-      execArgv: suffixes.includes('campaign') ? [] : ['--initial-old-space-size=512'],
+      // Tests with real servers, of which CI has most, wait more than they work.
+      // Vitest would take a share of more than 100 % for 100 %.
+      maxWorkers: Math.ceil((suffixes.join() === 'ci' ? 2 : 1.5) * availableParallelism()),
+      // Campaigns measure memory and speed, and keep the defaults.
+      execArgv: suffixes.includes('campaign') ? [] : workerFlags,
       experimental: {
         // Node.js runs the sources itself, as it does for users. Vite's module runner makes every call between files slower.
         viteModuleRunner: false,
@@ -57,7 +63,7 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
         test: {
           name,
           include: files.filter((path) => workersOf(path) === name),
-          isolate: name === 'own process' || name === 'idle cores',
+          isolate: ['idle cores', 'long', 'own process'].includes(name),
           ...(name === 'idle cores' && { maxWorkers: 1, sequence: { groupOrder: 1 } }),
         },
       })),

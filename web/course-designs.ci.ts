@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { describe, expect, it } from 'vitest';
 import { answer, parsePlan } from '../src/planner/index.ts';
 import { byLevel } from '../test/support/level.ts';

@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

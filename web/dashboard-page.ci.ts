@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { accessibilityComplaints, contrastComplaints } from './accessibility.ts';

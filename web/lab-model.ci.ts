@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { describe, expect, it } from 'vitest';
 import { type NodeId, Random } from '../src/core/index.ts';
 import { faultsAt, lightCone, type Recording, serversOf, stateAt } from '../src/report/index.ts';

@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
 import type { BeliefSegment, ReportBeliefs, ReportDocument } from '../src/report/index.ts';

@@ -1,7 +1,4 @@
-/**
- * What happens to replicas when their stream loses messages. `channels.ci.ts` has the ordinary cases.
- * This file can share its process.
- */
+/** What happens to replicas when their stream loses messages. `channels.ci.ts` has the ordinary cases. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';

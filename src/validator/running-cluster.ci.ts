@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { describe, expect, test } from 'vitest';
 import { inVirtualTime } from '../../test/support/virtual-time.ts';
 import type { ClusterUnderTest } from '../runner/index.ts';

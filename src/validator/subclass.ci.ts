@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { describe, expect, test } from 'vitest';
 import { inVirtualTime, sleep } from '../../test/support/virtual-time.ts';
 import { type ClusterMethods, ConsensusTestFramework, DistributedKnowledgeValidator, isSystem, openTarget } from './index.ts';

@@ -1,4 +1,4 @@
-/** Clusters that are broken, or only partly reachable, in ways that a careless test would pass. This file can share its process. */
+/** Clusters that are broken, or only partly reachable, in ways that a careless test would pass. */
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../test/support/level.ts';
 import { inVirtualTime } from '../../test/support/virtual-time.ts';

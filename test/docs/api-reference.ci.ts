@@ -1,7 +1,4 @@
-/**
- * The documentation of public names: each has a comment, and the examples of the root entry compile and show true results.
- * This file can share its process.
- */
+/** The documentation of public names: each has a comment, and the examples of the root entry compile and show true results. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

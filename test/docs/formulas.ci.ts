@@ -1,4 +1,4 @@
-/** The pages of `docs/formulas` and the guide to quorums: their code returns what they show. This file can share its process. */
+/** The pages of `docs/formulas` and the guide to quorums: their code returns what they show. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

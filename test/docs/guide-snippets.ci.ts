@@ -1,7 +1,4 @@
-/**
- * Every TypeScript snippet of the guides compiles under --strict, alone or as a continuation of its guide's earlier snippets.
- * This file can share its process.
- */
+/** Every TypeScript snippet of the guides compiles under --strict, alone or as a continuation of its guide's earlier snippets. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

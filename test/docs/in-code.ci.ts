@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

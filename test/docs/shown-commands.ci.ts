@@ -1,4 +1,4 @@
-/** Runs the documented commands in a fresh clone, and compares each result with shown-results.ts. */
+/** Runs the documented commands in a fresh clone, and compares each result with shown-results.ts. This file takes minutes. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';

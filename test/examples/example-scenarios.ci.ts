@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+/** The gallery of races on real databases. This file takes minutes. */
 import { describe, it } from 'vitest';
 import { expectFixed, expectFound, races } from './races.ts';
 

@@ -1,7 +1,4 @@
-/**
- * Replay files of replicated data that release c06e937 wrote. Their hashes cover the bytes of every change and state.
- * This file can share its process.
- */
+/** Replay files of replicated data that release c06e937 wrote. Their hashes cover the bytes of every change and state. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

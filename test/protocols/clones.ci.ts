@@ -1,7 +1,6 @@
 /**
  * A node and its clone, on which the explorer relies: the same bytes, the same effects for the same inputs, and no
  * influence on each other. A field that `clone` or `encode` forgets shows here.
- * This file can share its process.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';

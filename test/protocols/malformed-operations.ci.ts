@@ -1,7 +1,4 @@
-/**
- * A malformed operation or a failing state machine fails one client. All replicas stay up and stay equal.
- * This file can share its process.
- */
+/** A malformed operation or a failing state machine fails one client. All replicas stay up and stay equal. */
 import { deepStrictEqual } from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

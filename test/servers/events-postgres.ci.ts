@@ -1,4 +1,4 @@
-/** The contract of event stores, kept by PostgreSQL, and what many writers and a killed server leave. This file can share its process. */
+/** The contract of event stores, kept by PostgreSQL, and what many writers and a killed server leave. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

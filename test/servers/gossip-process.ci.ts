@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { expect, it, onTestFinished } from 'vitest';
 import { Membership } from '../../src/membership/index.ts';
 import { begin, ownFolder } from '../support/command-line.ts';

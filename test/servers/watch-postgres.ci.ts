@@ -1,4 +1,4 @@
-/** `lightcone watch` on real PostgreSQL servers. This file can share its process. */
+/** `lightcone watch` on real PostgreSQL servers. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The uses of `lightcone plan` that take seconds; the others are in plan.test.ts. This file can share its process. */
+/** The uses of `lightcone plan` that take seconds; the others are in plan.test.ts. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

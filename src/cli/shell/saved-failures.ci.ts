@@ -1,4 +1,4 @@
-/** The files that `lightcone simulate` writes for a failure. This file can share its process. */
+/** The files that `lightcone simulate` writes for a failure. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { expect, test } from 'vitest';
 import { drawPlan } from '../../simulation/index.ts';
 import { protocolNamed, protocolNames } from './protocols.ts';

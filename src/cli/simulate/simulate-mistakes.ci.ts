@@ -1,4 +1,4 @@
-/** Typical mistakes in a protocol of one's own, and protocols that promise less than linearizability. This file can share its process. */
+/** Typical mistakes in a protocol of one's own, and protocols that promise less than linearizability. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

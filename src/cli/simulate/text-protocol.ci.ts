@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { beforeAll, expect, it } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
 import { crdtMutantsOf } from '../../catalog/index.ts';

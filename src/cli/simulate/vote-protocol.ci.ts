@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { expect, it } from 'vitest';
 import { run } from '../shell/main.ts';
 import { recordingIo } from '../testing.ts';

@@ -1,4 +1,4 @@
-/** The failures that `checkProgram` finds and shrinks. This file can share its process. */
+/** The failures that `checkProgram` finds and shrinks. */
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { checkProgram } from '../index.ts';
 import { createFolder, store } from '../testing.ts';

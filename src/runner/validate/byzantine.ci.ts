@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import { describe, expect, test } from 'vitest';
 import { paxosSubject, raftSubject } from '../../catalog/index.ts';
 import { SCENARIO_VERSION, type Scenario } from '../../scenario/index.ts';

@@ -1,4 +1,3 @@
-/** This file can share its process. */
 import * as runner from 'vitest';
 import { systemConformance } from '../testing.ts';
 import { postgres } from './postgres.ts';

@@ -1,4 +1,4 @@
-/** Subclasses of Raft that were written against release 832b9c7. This file can share its process. */
+/** Subclasses of Raft that were written against release 832b9c7. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { Writer } from '../../../src/api/core.ts';
