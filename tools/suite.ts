@@ -45,6 +45,8 @@ export async function check(name: string, commands: readonly (readonly [keyof ty
     const child = spawn(process.execPath, [join(root, 'node_modules', programs[program]), ...args], {
       cwd: root,
       stdio: ['ignore', 'pipe', 'pipe'],
+      // TypeScript is a Go program, which is quicker if it collects garbage less often.
+      env: { GOGC: '300', ...process.env },
     });
     let printed = '';
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => (printed += text));

@@ -35,9 +35,10 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
   // Some tests and the other type checks read `dist`, so it is built first.
   const steps: Step[] = [await check('build', [['tsc', '-b']])];
   const checks = async (): Promise<Step[]> => [
+    // The tests keep the cores busy, and several checkers would repeat each other's work.
     await check('types', [
-      ['tsc', '-p', 'tsconfig.tests.json'],
-      ['tsc', '-p', 'web/tsconfig.tests.json'],
+      ['tsc', '-p', 'tsconfig.tests.json', '--checkers', '1'],
+      ['tsc', '-p', 'web/tsconfig.tests.json', '--checkers', '1'],
     ]),
     await check('biome', [['biome', 'check', '.']]),
   ];
