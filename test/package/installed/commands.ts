@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { root } from '../../../tools/modules.ts';
 import { command, dependencies, systemNode } from '../../support/installed-package.ts';
+import { byLevel } from '../../support/level.ts';
 import { folder, home, installed } from './installation.ts';
 
 describe('the published package', () => {
@@ -46,7 +47,8 @@ describe('the published package', () => {
   });
 
   it('could be published', () => {
-    const { code, out } = command('npm', ['publish', '--dry-run', '--ignore-scripts'], root);
+    const tarballs = readdirSync(folder).filter((name) => /^lightcone-.*\.tgz$/.test(name));
+    const { code, out } = command('npm', ['publish', ...tarballs.map((name) => join(folder, name)), '--dry-run'], home);
     expect([code, out]).toEqual([0, expect.stringMatching(/^\+ lightcone@/)]);
   });
 
@@ -114,6 +116,8 @@ describe('what `npx lightcone init program` writes', () => {
     return own;
   };
   const lightcone = join(installed, 'bin', 'lightcone.js');
+  const shrinking = byLevel<object>({ test: { LIGHTCONE_SHRINK_SECONDS: '0' }, all: {} });
+  const seeds = byLevel<object>({ test: { LIGHTCONE_SEED: '1' }, all: {} });
 
   it('finds the bug of its example in an empty folder, with the command that is named and as a test', () => {
     const own = project('empty', {});
@@ -121,11 +125,11 @@ describe('what `npx lightcone init program` writes', () => {
     const [, next = '', file = ''] =
       /^Next: npx lightcone (.*) \(finds the bug in the example\)\nAs a test: node --test (.*)$/m.exec(out) ?? [];
     expect([code, next, file]).toEqual([0, 'simulate ./lightcone/program.mjs', 'lightcone/program.test.mjs']);
-    expect(command('node', [lightcone, ...next.split(' ')], own)).toMatchObject({
+    expect(command('node', [lightcone, ...next.split(' ')], own, shrinking)).toMatchObject({
       code: 1,
       out: expect.stringContaining('PUT /settings/'),
     });
-    expect(command('node', ['--test', file], own)).toMatchObject({
+    expect(command('node', ['--test', file], own, shrinking)).toMatchObject({
       code: 1,
       out: expect.stringContaining('; again: LIGHTCONE_SEED=1 node --test'),
     });
@@ -147,7 +151,7 @@ describe('what `npx lightcone init program` writes', () => {
     const definition = join(own, 'lightcone', 'program.mjs');
     writeFileSync(definition, readFileSync(definition, 'utf8').replace('nodes: 3', 'nodes: 1'));
     symlinkSync(join(root, 'node_modules', 'vitest'), join(home, 'node_modules', 'vitest'));
-    const tested = command('node', ['node_modules/vitest/vitest.mjs', 'run'], own);
+    const tested = command('node', ['node_modules/vitest/vitest.mjs', 'run'], own, seeds);
     rmSync(join(home, 'node_modules', 'vitest'));
     expect([tested.code, tested.out]).toEqual([0, expect.stringMatching(/Tests .*1 passed/)]);
   });
