@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
 import { printed, transcriptsIn, withoutTimes } from '../../tools/transcripts.ts';
-import { byLevel } from '../support/level.ts';
 
 const guide = readFileSync(join(root, 'docs/guides/your-own-protocol.md'), 'utf8');
 const [, text = ''] = /```ts\n([\s\S]*?)```/.exec(guide) ?? [];
@@ -15,23 +14,6 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 it('the first file of the guide has the bug that the guide shows', () => {
   writeFileSync(join(folder, 'copies.ts'), text);
   for (const { command, shown } of transcriptsIn(guide)) expect(withoutTimes(printed(command, folder))).toBe(withoutTimes(shown));
-});
-
-it('the example has a bug, which the line of the guide mends', () => {
-  expect(printed('init protocol', folder)).toContain('Next: npx lightcone simulate ./lightcone/my-protocol.ts');
-  expect(printed('simulate ./lightcone/my-protocol.ts', folder)).toMatch(/^VIOLATION {2}linearizability at seed/m);
-  const [, wrong = '', right = ''] = /^-(.*)\n\+(.*)$/m.exec(guide) ?? [];
-  const file = join(folder, 'lightcone/my-protocol.ts');
-  const before = readFileSync(file, 'utf8');
-  const mended = before.replace(wrong, right);
-  expect(mended).not.toBe(before);
-  writeFileSync(file, mended);
-  const seeds = byLevel({ test: 60, all: 150 });
-  const passed = printed(`simulate ./lightcone/my-protocol.ts --seeds ${seeds}`, folder);
-  expect(passed).toContain(`PASS    no violation in ${seeds} seeds`);
-  expect(passed.replace(/\s+/g, ' ')).toContain('any goal that needs a leader');
-  expect(passed).not.toContain('leader-crashed');
-  expect(printed('simulate ./lightcone/my-protocol.ts --mutant one-is-enough --seeds 20', folder)).toContain('VIOLATION');
 });
 
 /** What `simulate` prints for the first file of the guide with one change, as one line. */

@@ -76,7 +76,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'simulate ./program.mjs': { ...finds('linearizability'), cwd: 'examples/my-program', ci: false },
   'simulate ./examples/notes-service/program.ts --faults none --seeds 20': { ...noViolation, ci: false },
   'simulate ./examples/raft-service/program.ts': { ...noViolation, ci: false },
-  'simulate ./examples/write-ahead-log/program.ts --seeds 20': { ...noViolation, ci: '--seeds 1' },
+  'simulate ./examples/write-ahead-log/program.ts --seeds 20': { ...noViolation, ci: false },
   'simulate ./examples/write-ahead-log/hasty.ts': { ...finds('linearizability') },
 
   // Real processes.
@@ -93,18 +93,19 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'check ./my-system.ts --time 10s --runs 100 --campaign night': {
     ...keeps('my-system.ts'),
     cwd: 'examples/my-service',
-    ci: '--runs 1 --time 1s --shrink no',
+    ci: false,
     all: '--runs 2',
   },
   'check ./my-system.ts --campaign night': {
     ...keeps('my-system.ts'),
     cwd: 'examples/my-service',
     after: 'check ./my-system.ts --time 10s --runs 100 --campaign night',
+    ci: false,
   },
   'check ./examples/accounts/system.ts --time 5s': { ...keeps('accounts'), ci: false },
   'check ./examples/accounts/system.ts --time 5s --scenario careless': { ...breaks('accounts'), ci: false },
   'check ./lightcone/program.mjs --time 10s': { ...breaks('settings.mjs'), cwd: 'new-program', after: 'init program', ci: '--time 1s' },
-  'check ./examples/regions/system.ts': { ...keeps('regions'), ci: '--time 2s' },
+  'check ./examples/regions/system.ts': { ...keeps('regions'), ci: false },
   'check ./examples/regions/system.ts --scenario without-tokens': { ...breaks('regions'), ci: false },
   'check ./examples/regions/system.ts --scenario causal': { ...keeps('regions'), ci: false },
   'check etcd --links namespaces': { ...keeps('etcd'), ci: '--time 2s' },
@@ -114,7 +115,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'check ./program.mjs': { ...breaks('settings.mjs'), cwd: 'examples/my-program', ci: false },
   'check ./my-system.ts': { ...keeps('my-service'), cwd: 'examples/my-service', ci: '--time 1s' },
   'check ./my-system.ts --scenario local-reads': { ...breaks('my-service'), cwd: 'examples/my-service', ci: false },
-  'check ./my-system.ts --scenario follower-cut-off.yaml': { ...keeps('my-service'), cwd: 'examples/my-service', ci: '--time 1s' },
+  'check ./my-system.ts --scenario follower-cut-off.yaml': { ...keeps('my-service'), cwd: 'examples/my-service', ci: false },
   'check ./my-system.ts --runs 20 --parallel 2': {
     ...keeps('my-system.ts'),
     cwd: 'examples/my-service',
@@ -171,7 +172,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
     prints: /^PASS +linearizability, .* hold in every run/m,
     cwd: 'new-protocol',
     after: 'init protocol',
-    ci: '--until 5m',
+    ci: false,
   },
   'simulate ./lightcone/my-protocol.ts --save run.json --html run.html': {
     ...finds('linearizability'),

@@ -1,5 +1,4 @@
 import { describe, expect, it, test } from 'vitest';
-import { byLevel } from '../../../../test/support/level.ts';
 import type { Value } from '../../../core/index.ts';
 import { AddWinsSet, Counter, latticeOf } from '../../../crdt/index.ts';
 import { campaign } from '../../../simulation/index.ts';
@@ -8,7 +7,7 @@ import { antiEntropy, differs, gossip, rumours } from './spreading.ts';
 
 describe.each([gossip, rumours, antiEntropy])('$name', (protocol) => {
   it('comes to rest after all faults, and nothing acknowledged is forgotten', () => {
-    const { failures } = campaign({ subject: protocol.subject(), seeds: byLevel({ test: 3, all: 15 }) });
+    const { failures } = campaign({ subject: protocol.subject(), seeds: 15 });
     expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
   });
 });
@@ -45,6 +44,6 @@ test.each(types)('replicated %s come together over gossip', (_name, lattice) => 
     create: (id: number, peers: readonly number[]) => new Spreading(id, peers, config),
     differs,
   };
-  const { failures } = campaign({ subject: subject as never, seeds: byLevel({ test: 1, all: 15 }) });
+  const { failures } = campaign({ subject: subject as never, seeds: 15 });
   expect(failures.map(({ seed, result }) => [seed, result.violation?.message])).toEqual([]);
 });

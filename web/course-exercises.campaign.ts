@@ -1,6 +1,5 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { byLevel } from '../test/support/level.ts';
 import { browserMissing } from './browser.ts';
 import { entries } from './course/contents.ts';
 import { allLooks, narrow, visit, wide } from './testing-course.ts';
@@ -34,7 +33,7 @@ const votes = allLooks.map((looks) => ({
 describe.skipIf(browserMissing)('the design exercises (need Chromium)', { timeout: 120_000 }, () => {
   const openLab = labInBrowser();
 
-  it.each([...exercises, ...votes].slice(0, byLevel({ test: 2, all: undefined })))(
+  it.each([...exercises, ...votes])(
     '$id breaks a wrong design and passes a right one at $looks.width px',
     async ({ id, looks, breaks, changes }) => {
       const { page, trouble } = await openLab(looks);
@@ -64,22 +63,18 @@ describe.skipIf(browserMissing)('the design exercises (need Chromium)', { timeou
     },
   );
 
-  const linked = byLevel({ test: [['byzantine', 'consensus-timeouts', 'playbook']], all: entries.map(({ id }) => [id]) });
-
-  it.each(linked.map((ids) => ({ ids })))('a link to $ids loads at most 300 kB gzipped', async ({ ids }) => {
+  it.each(entries)('a link to $id loads at most 300 kB gzipped', async ({ id }) => {
     const { page } = await openLab();
-    for (const id of ids) {
-      await visit(page, id);
-      await page.reload();
-      await page.locator('.picture svg, .layout, .advice, .reading').first().waitFor();
-      const urls = await page.evaluate(async () => {
-        await document.fonts.ready;
-        return [location.href, ...performance.getEntriesByType('resource').map(({ name }) => name)];
-      });
-      const sizes = await Promise.all(urls.map(async (url) => gzipSync(await (await fetch(url)).arrayBuffer()).length));
-      const total = sizes.reduce((a, b) => a + b);
-      expect.soft(total, id).toBeLessThanOrEqual(300_000);
-    }
+    await visit(page, id);
+    await page.reload();
+    await page.locator('.picture svg, .layout, .advice, .reading').first().waitFor();
+    const urls = await page.evaluate(async () => {
+      await document.fonts.ready;
+      return [location.href, ...performance.getEntriesByType('resource').map(({ name }) => name)];
+    });
+    const sizes = await Promise.all(urls.map(async (url) => gzipSync(await (await fetch(url)).arrayBuffer()).length));
+    const total = sizes.reduce((a, b) => a + b);
+    expect(total).toBeLessThanOrEqual(300_000);
     await page.close();
   });
 });

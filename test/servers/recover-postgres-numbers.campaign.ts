@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { missingFor } from '../../tools/drills/table/programs.ts';
-import { byLevel } from '../support/level.ts';
 import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
 
 /** Each table has a unique index on names. The winner creates a row and then updates it, before or after the save. */
@@ -159,7 +158,7 @@ async function recovered() {
 }
 
 describe.skipIf(missingFor('postgres').length > 0)('references without a foreign key (needs PostgreSQL)', { timeout: 600_000 }, () => {
-  it.for(byLevel({ test: ['the SQL file'], all: ['the SQL file', 'the command'] }))(
+  it.for(['the SQL file', 'the command'])(
     '%s holds back shared numbers, contested locks and deleted rows, and puts back the rest',
     async (way) => {
       const { winner, lightcone, folder, xids, reapplySql } = await recovered();

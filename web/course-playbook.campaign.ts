@@ -3,7 +3,6 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { byLevel } from '../test/support/level.ts';
 import { browserMissing } from './browser.ts';
 import { type Needs, playbookOf } from './course/playbook/playbook.ts';
 import { startCommand } from './testing-command.ts';
@@ -19,10 +18,10 @@ async function rudeServer(): Promise<string> {
   return `127.0.0.1:${(server.address() as { port: number }).port}`;
 }
 
-/** CI runs one architecture; `test:all` runs each, over regions and over zones. */
+/** Each architecture, over regions and over zones. */
 const distinct = [...new Map(allNeeds.map((needs) => [`${playbookOf(needs).title}, without a ${needs.survives}`, needs]))];
 
-it.each(byLevel({ test: distinct.slice(0, 1), all: distinct }))('the three commands run as printed: %s', async (_, needs) => {
+it.each(distinct)('the three commands run as printed: %s', async (_, needs) => {
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-playbook-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   vi.stubEnv('WATCHER_PASSWORD', 'secret');
