@@ -1,7 +1,6 @@
 /**
  * One anomaly and one control for each real system. Each step waits for the one before it, so the anomaly is forced
  * whatever the speed of the machine. proofs.campaign.ts looks for the same anomalies with concurrent clients and timed faults.
- * This file takes minutes.
  */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { checkOperations, type RecordedOperation } from '../../src/checkers/index.ts';
@@ -164,46 +163,48 @@ describe.skipIf(isMissing('nats'))(title('nats'), () => {
   });
 });
 
-describe.skipIf(isMissing('rabbitmq'))(title('rabbitmq'), () => {
-  const enqueue = { f: 'enqueue' };
+/** RabbitMQ costs more CPU than all other systems together, so only `test:all` starts it. */
+const queues = byLevel({ test: [], all: ['rabbitmq'] });
 
-  async function isolateLeader(settings: Settings) {
-    const cluster = await Cluster.start('rabbitmq', 'queue', { ...settings, partitionHandling: 'autoheal', netTickSeconds: 8 });
-    for (const node of cluster.run.nodes) await cluster.update(node, enqueue);
-    const leader = await cluster.leader();
-    const other = cluster.run.nodes.find((node) => node !== leader) as string;
-    await cutOff(cluster.run, leader, cluster.run.nodes);
-    // A cut that heals when only one of the two has noticed it is a partial partition to RabbitMQ, which then cuts more links itself.
-    const majority = cluster.run.nodes.filter((node) => node !== leader);
-    for (const node of majority)
-      await expect.poll(() => cluster.run.system.beliefs(node), PATIENCE).toContainEqual({ kind: 'x-running', value: majority });
-    return { cluster, leader, other };
-  }
+for (const system of queues)
+  describe.skipIf(isMissing(system))(title(system), () => {
+    const enqueue = { f: 'enqueue' };
 
-  async function healAndDrain(cluster: Cluster, node: string): Promise<Value[]> {
-    await cluster.run.links.heal();
-    await cluster.run.system.ready(PATIENCE.timeout);
-    const taken: Value[] = [];
-    for (;;) {
-      const value = (await cluster.answer(node, () => ({ f: 'dequeue' }))) ?? null;
-      if (value === null) return taken;
-      taken.push(value);
+    async function isolateLeader(settings: Settings) {
+      const cluster = await Cluster.start(system, 'queue', { ...settings, partitionHandling: 'autoheal', netTickSeconds: 8 });
+      for (const node of cluster.run.nodes) await cluster.update(node, enqueue);
+      const leader = await cluster.leader();
+      const other = cluster.run.nodes.find((node) => node !== leader) as string;
+      await cutOff(cluster.run, leader, cluster.run.nodes);
+      // A cut that heals when only one of the two has noticed it is a partial partition to RabbitMQ, which then cuts more links itself.
+      const majority = cluster.run.nodes.filter((node) => node !== leader);
+      for (const node of majority)
+        await expect.poll(() => cluster.run.system.beliefs(node), PATIENCE).toContainEqual({ kind: 'x-running', value: majority });
+      return { cluster, leader, other };
     }
-  }
 
-  it('both sides of a split mirrored queue confirm messages, and healing drops those of one side', async () => {
-    const { cluster, leader, other } = await isolateLeader({ queueType: 'mirrored' });
-    const confirmed = [await cluster.update(leader, enqueue), await cluster.update(other, enqueue)];
-    const taken = await healAndDrain(cluster, other);
-    expect(taken.filter((value) => confirmed.includes(value))).toHaveLength(1);
-  });
+    async function healAndDrain(cluster: Cluster, node: string): Promise<Value[]> {
+      await cluster.run.links.heal();
+      await cluster.run.system.ready(PATIENCE.timeout);
+      const taken: Value[] = [];
+      for (;;) {
+        const value = (await cluster.answer(node, () => ({ f: 'dequeue' }))) ?? null;
+        if (value === null) return taken;
+        taken.push(value);
+      }
+    }
 
-  // Three more nodes of RabbitMQ cost as much as all other systems of this file, so only `test:all` runs the control.
-  if (byLevel({ test: true, all: false })) return;
-  it('control: only the majority of a quorum queue confirms a message, and it is delivered', async () => {
-    const { cluster, leader, other } = await isolateLeader({ queueType: 'quorum' });
-    expect((await cluster.ask(leader, { ...enqueue, value: 0 }, BLOCKED_MS)).outcome).toMatch(/^(info|fail)$/);
-    const confirmed = await cluster.update(other, enqueue);
-    expect(await healAndDrain(cluster, other)).toContain(confirmed);
+    it('both sides of a split mirrored queue confirm messages, and healing drops those of one side', async () => {
+      const { cluster, leader, other } = await isolateLeader({ queueType: 'mirrored' });
+      const confirmed = [await cluster.update(leader, enqueue), await cluster.update(other, enqueue)];
+      const taken = await healAndDrain(cluster, other);
+      expect(taken.filter((value) => confirmed.includes(value))).toHaveLength(1);
+    });
+
+    it('control: only the majority of a quorum queue confirms a message, and it is delivered', async () => {
+      const { cluster, leader, other } = await isolateLeader({ queueType: 'quorum' });
+      expect((await cluster.ask(leader, { ...enqueue, value: 0 }, BLOCKED_MS)).outcome).toMatch(/^(info|fail)$/);
+      const confirmed = await cluster.update(other, enqueue);
+      expect(await healAndDrain(cluster, other)).toContain(confirmed);
+    });
   });
-});

@@ -3,7 +3,6 @@ import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { connectStore } from '../../src/store/client/index.ts';
 import { begin, lightcone, ownFolder } from '../support/command-line.ts';
-import { byLevel } from '../support/level.ts';
 import { portRange } from '../support/port-range.ts';
 
 const PATIENT = { timeout: 90_000, interval: 50 };
@@ -66,7 +65,6 @@ it('a first member with an empty disk and its usual command rejoins the members 
   await expect.poll(first.said, PATIENT).toMatch(/as member 4[\s\S]*"kind":"ready"/);
   expect((await client(a).get('setting')).value).toBe('real');
   expect(readdirSync(`${folder}/a`).filter((name) => name.startsWith('n1.old-'))).toHaveLength(1);
-  if (!byLevel({ test: false, all: true })) return;
 
   await first.stop();
   wipe('a');
