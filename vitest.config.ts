@@ -4,13 +4,14 @@ import { join } from 'node:path';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
 import { isPure, moduleOf, root } from './tools/modules.ts';
 
-const CHANGES_PROCESS = /\bvi\.(useFakeTimers|stub|spyOn\((globalThis|performance|Math|fs)\b)|needs its own process/;
+const CHANGES_PROCESS = /\bvi\.(useFakeTimers|stub|spyOn\((globalThis|performance|Math|fs)\b)|support\/terminals|needs its own process/;
 
 /**
  * Starting a process and loading the sources costs more than most test files do, so all files except campaigns share workers.
- * Simulated programs patch Node.js, and share only with each other. Vitest restores spies after each file, but a file runs alone
- * if it replaces timers, globals or built-in modules, or says in a comment that it "needs its own process". A file that "takes
- * minutes" runs alone too, and starts first. A campaign that "needs idle cores" runs after all others, by itself.
+ * Simulated programs patch Node.js: those of `npm test` share only with each other, and those of CI run alone. Vitest restores
+ * spies after each file, but a file runs alone if it replaces timers, globals or built-in modules, uses the terminals (whose
+ * module cleans up only once), or says in a comment that it "needs its own process". A file that "takes minutes" runs alone
+ * too, and starts first. A campaign that "needs idle cores" runs after all others, by itself.
  */
 function workersOf(path: string): 'idle cores' | 'long' | 'own process' | 'programs' | 'shared' | 'shared, pure' {
   const text = readFileSync(join(root, path), 'utf8');
@@ -18,7 +19,7 @@ function workersOf(path: string): 'idle cores' | 'long' | 'own process' | 'progr
   if (text.includes('This file takes minutes')) return 'long';
   if (CHANGES_PROCESS.test(text)) return 'own process';
   const module = moduleOf(path);
-  if (module === 'programs' || text.includes('/programs/')) return 'programs';
+  if (module === 'programs' || text.includes('/programs/')) return path.endsWith('.ci.ts') ? 'own process' : 'programs';
   return module !== null && isPure(module) ? 'shared, pure' : 'shared';
 }
 

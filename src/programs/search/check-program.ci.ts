@@ -9,7 +9,7 @@ const forgetful = forgetfulService();
 
 describe('checkProgram', () => {
   it('throws the contradiction, the fault that is enough, the last messages, and the line that repeats them', async () => {
-    const checked = checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: ['kill'] });
+    const checked = checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: ['kill'], seeds: 200 });
     const { message, stack } = (await checked.catch((error: unknown) => error)) as Error;
     expect(message).toMatch(/^linearizability: n1 read \d=null at .* after write \d=\d+ was acknowledged to p\d/);
     expect(message).toMatch(/^Faults that are enough:\n {2}\d+\.\d ms {2}n1: killed/m);
@@ -27,7 +27,7 @@ describe('checkProgram', () => {
     onTestFinished(() => void Object.assign(console, { error }));
     process.env.LIGHTCONE_SEED = seed;
     onTestFinished(() => void delete process.env.LIGHTCONE_SEED);
-    await expect(checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: ['kill'] })).rejects.toThrow(message);
+    await expect(checkProgram({ ...inAHurry, entry: forgetful, nodes: 1, faults: ['kill'], seeds: 200 })).rejects.toThrow(message);
     expect(printed).toEqual([expect.stringMatching(/^Lightcone found a violation, .*: linearizability: .*\nSeed \d+, .*LIGHTCONE_SEED=/)]);
   });
 
