@@ -1,14 +1,20 @@
-/** The example of the guide to a protocol of one's own, with its bug and with its fix. */
+/** The guide to a protocol of one's own, step by step. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
-import { printed } from '../../tools/transcripts.ts';
+import { printed, transcriptsIn, withoutTimes } from '../../tools/transcripts.ts';
 
 const guide = readFileSync(join(root, 'docs/guides/your-own-protocol.md'), 'utf8');
+const [, text = ''] = /```ts\n([\s\S]*?)```/.exec(guide) ?? [];
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-protocol-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+it('the first file of the guide has the bug that the guide shows', () => {
+  writeFileSync(join(folder, 'copies.ts'), text);
+  for (const { command, shown } of transcriptsIn(guide)) expect(withoutTimes(printed(command, folder))).toBe(withoutTimes(shown));
+});
 
 it('the example has a bug, which the line of the guide mends', () => {
   expect(printed('init protocol', folder)).toContain('Next: npx lightcone simulate ./lightcone/my-protocol.ts');
@@ -24,4 +30,29 @@ it('the example has a bug, which the line of the guide mends', () => {
   expect(passed.replace(/\s+/g, ' ')).toContain('any goal that needs a leader');
   expect(passed).not.toContain('leader-crashed');
   expect(printed('simulate ./lightcone/my-protocol.ts --mutant one-is-enough --seeds 20', folder)).toContain('VIOLATION');
+});
+
+/** What `simulate` prints for the first file of the guide with one change, as one line. */
+function changed(from: string, to: string, options: string): string {
+  writeFileSync(join(folder, 'changed.ts'), text.replace(from, to));
+  return printed(`simulate ./changed.ts ${options}`, folder).replace(/\s+/g, ' ');
+}
+
+it.each(['--seed 20', '--explore'])('an error in a node names its file and line: %s', (options) => {
+  const line = text.split('\n').findIndex((each) => each.includes('values[key] = value')) + 1;
+  expect(changed('values[key] = value', "JSON.parse('{')", options)).toMatch(
+    new RegExp(`node-failed: SyntaxError: .*, at changed.ts:${line} `),
+  );
+});
+
+it.each(['0', '99', '"2"'])('a message to %s is a violation that names the receiver', (to) => {
+  expect(changed('out.send(other', `out.send(${to}`, '--seed 20')).toContain(`sends to ${to}, which is not a node`);
+});
+
+it('a scenario passes its settings to the protocol that it names', () => {
+  const scenario = { scenario: 1, name: 's', target: 'copies', nodes: 2, workload: { kind: 'register', clients: 2, operations: 10 } };
+  writeFileSync(join(folder, 's.json'), JSON.stringify({ ...scenario, settings: { size: 7 } }));
+  const create =
+    'settings: { size: 1 }, create: (id, peers, { settings }) => ({ step() { throw new Error("size " + settings.size); } }), //';
+  expect(changed('create:', create, '--scenario s.json')).toContain('size 7');
 });

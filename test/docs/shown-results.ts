@@ -55,7 +55,11 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
     code: 1,
     prints: /^The stale read: a read of request B went to the replica postgres-2/m,
   },
-  'simulate ./examples/replicas/lost-payment/program.ts': { code: 1, prints: /^The lost write: 1 acknowledged commit was lost/m },
+  'simulate ./examples/replicas/lost-payment/program.ts': {
+    code: 1,
+    prints: /^The lost write: 1 acknowledged commit was lost/m,
+    ci: false,
+  },
   'simulate ./examples/replicas/lost-payment/fixed.ts': { ...noViolation, ci: false },
   'simulate ./examples/mysql/lost-update/program.ts': { code: 1, prints: /^The race: A and B each read accounts \(id = 1\)/m },
   'simulate ./examples/notes-service/program.ts': { ...finds('linearizability'), ci: false },
@@ -77,11 +81,11 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'simulate ./examples/notes-service/program.ts --faults none --seeds 20': { ...noViolation, ci: false },
   'simulate ./examples/raft-service/program.ts': { ...noViolation, ci: false },
   'simulate ./examples/write-ahead-log/program.ts --seeds 20': { ...noViolation, ci: false },
-  'simulate ./examples/write-ahead-log/hasty.ts': { ...finds('linearizability') },
+  'simulate ./examples/write-ahead-log/hasty.ts': { ...finds('linearizability'), ci: false },
 
   // Real processes.
   'check etcd --time 20s': { ...keeps('etcd'), ci: '--time 3s' },
-  'check lightcone --time 20s': { ...keeps('lightcone'), ci: '--time 3s' },
+  'check lightcone --time 20s': { ...keeps('lightcone'), ci: false },
   'simulate store --seeds 100': { ...noViolation, ci: false },
   'check redis-sentinel': { ...breaks('redis-sentinel'), ci: '--time 3s' },
   'check etcd --runs 50 --parallel 2': { ...keeps('etcd'), all: '--runs 2', ci: false },
@@ -149,7 +153,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'simulate quorum': { ...noViolation, ci: false },
   'simulate quorum --mutant anybody-counts': { ...finds('fresh-reads'), ci: false },
   'simulate abd': { ...noViolation, ci: false },
-  'simulate ./copies.ts --seed 20': { ...finds('linearizability'), ci: false },
+  'simulate ./copies.ts --seed 20': { ...finds('linearizability') },
   'init exercise cart': { code: 0, prints: /^wrote lightcone\/cart\.ts$/m, cwd: 'new-exercise' },
   'simulate ./lightcone/cart.ts': {
     code: 1,

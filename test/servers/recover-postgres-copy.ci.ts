@@ -5,6 +5,7 @@ import { commandIn } from '../../src/cli/testing.ts';
 import { commandsFor, rewindablePrimary } from '../../tools/drills/recover/postgres-scenes.ts';
 import { savedFiles } from '../../tools/drills/recover/scene.ts';
 import { missingPrograms } from '../../tools/drills/table/postgres-servers.ts';
+import { byLevel } from '../support/level.ts';
 import { openedCopy } from '../support/opened-postgres-copy.ts';
 import { connect, splitPostgres, stageOfTest } from '../support/split-postgres.ts';
 
@@ -55,30 +56,31 @@ describe.skipIf(missingPrograms().length > 0)(
       expect(changedMs()).toEqual(before);
     });
 
-    it('a standby replays what it has received before it is saved, also where transactions are serializable', async () => {
-      const stage = stageOfTest();
-      const old = await rewindablePrimary(stage);
-      await old.sql('CREATE TABLE kv (v text PRIMARY KEY)');
-      const [winner, loser] = [await old.standby(), await old.standby("recovery_min_apply_delay = '1h'")];
-      await winner.catchUp(old);
-      await loser.sql('SELECT pg_wal_replay_pause()');
-      await winner.promote();
-      const end = await old.sql("INSERT INTO kv VALUES ('only stored')", 'SELECT pg_current_wal_flush_lsn()');
-      await loser.until(`pg_last_wal_receive_lsn() >= '${end}'`);
-      await old.kill();
-      await winner.set('default_transaction_isolation', 'serializable');
-      stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: commandsFor(stage, loser.port, loser.data) }));
-      const servers = `${loser.address('postgres')} ${winner.address('postgres')}`;
-      const { code, out, err } = await commandIn(stage.folder).lightcone(
-        `recover ${servers} --apply --keep ${winner.node} --hosts hosts.json`,
-      );
-      expect(code, out + err).toBe(0);
-      expect(savedFiles(stage.path('lightcone-recovery/1'), '.rows.jsonl').map((path) => readFileSync(path, 'utf8'))).toEqual([
-        expect.stringContaining('only stored'),
-      ]);
-      const copy = await openedCopy(stage);
-      expect(copy.sql('SELECT v FROM kv')).toBe('only stored');
-      await copy.close();
-    });
+    if (byLevel({ test: false, all: true }))
+      it('a standby replays what it has received before it is saved, also where transactions are serializable', async () => {
+        const stage = stageOfTest();
+        const old = await rewindablePrimary(stage);
+        await old.sql('CREATE TABLE kv (v text PRIMARY KEY)');
+        const [winner, loser] = [await old.standby(), await old.standby("recovery_min_apply_delay = '1h'")];
+        await winner.catchUp(old);
+        await loser.sql('SELECT pg_wal_replay_pause()');
+        await winner.promote();
+        const end = await old.sql("INSERT INTO kv VALUES ('only stored')", 'SELECT pg_current_wal_flush_lsn()');
+        await loser.until(`pg_last_wal_receive_lsn() >= '${end}'`);
+        await old.kill();
+        await winner.set('default_transaction_isolation', 'serializable');
+        stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: commandsFor(stage, loser.port, loser.data) }));
+        const servers = `${loser.address('postgres')} ${winner.address('postgres')}`;
+        const { code, out, err } = await commandIn(stage.folder).lightcone(
+          `recover ${servers} --apply --keep ${winner.node} --hosts hosts.json`,
+        );
+        expect(code, out + err).toBe(0);
+        expect(savedFiles(stage.path('lightcone-recovery/1'), '.rows.jsonl').map((path) => readFileSync(path, 'utf8'))).toEqual([
+          expect.stringContaining('only stored'),
+        ]);
+        const copy = await openedCopy(stage);
+        expect(copy.sql('SELECT v FROM kv')).toBe('only stored');
+        await copy.close();
+      });
   },
 );

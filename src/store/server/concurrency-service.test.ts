@@ -1,4 +1,4 @@
-/** Where the Lock and Election services are stricter than etcd's. test/servers/store-differential.ci.ts compares the rest. */
+/** Where the Lock and Election services are stricter than etcd's. test/servers/store-differential.campaign.ts compares the rest. */
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { methods } from '../messages/index.ts';
 import { type RunningStore, startStore } from './index.ts';

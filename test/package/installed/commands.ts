@@ -61,19 +61,20 @@ describe('the published package', () => {
     expect(lightcone('simulate', 'raft', '--seeds', '1')).toMatchObject({ code: 0, out: expect.stringMatching(/^PASS /m), err: quiet });
   });
 
-  it("opens a user's protocol and its saved failure in the lab, on the system's own Node.js", () => {
-    const project = join(home, 'own-protocol');
-    mkdirSync(project);
-    const bin = join(installed, 'bin', 'lightcone.js');
-    const lightcone = (words: string) => command(systemNode, [bin, ...words.split(' ')], project, { PATH: dirname(systemNode) });
-    const file = './lightcone/my-protocol.ts';
-    expect(lightcone('init protocol').code).toBe(0);
-    expect(lightcone(`lab ${file} --out play`)).toMatchObject({ code: 0, err: '' });
-    expect(readFileSync(join(project, 'play', 'protocol.js'), 'utf8')).toContain('from "./api/simulation.js"');
-    expect(lightcone(`simulate ${file} --seed 53 --save run.json`).out).toContain(`lightcone lab run.json --module ${file}`);
-    expect(lightcone(`lab run.json --module ${file} --out run`).code).toBe(0);
-    expect(JSON.parse(readFileSync(join(project, 'run', 'file.json'), 'utf8'))).toMatchObject({ verdict: 'violation', notes: [] });
-  });
+  if (byLevel({ test: false, all: true }))
+    it("opens a user's protocol and its saved failure in the lab, on the system's own Node.js", () => {
+      const project = join(home, 'own-protocol');
+      mkdirSync(project);
+      const bin = join(installed, 'bin', 'lightcone.js');
+      const lightcone = (words: string) => command(systemNode, [bin, ...words.split(' ')], project, { PATH: dirname(systemNode) });
+      const file = './lightcone/my-protocol.ts';
+      expect(lightcone('init protocol').code).toBe(0);
+      expect(lightcone(`lab ${file} --out play`)).toMatchObject({ code: 0, err: '' });
+      expect(readFileSync(join(project, 'play', 'protocol.js'), 'utf8')).toContain('from "./api/simulation.js"');
+      expect(lightcone(`simulate ${file} --seed 53 --save run.json`).out).toContain(`lightcone lab run.json --module ${file}`);
+      expect(lightcone(`lab run.json --module ${file} --out run`).code).toBe(0);
+      expect(JSON.parse(readFileSync(join(project, 'run', 'file.json'), 'utf8'))).toMatchObject({ verdict: 'violation', notes: [] });
+    });
 
   it('opens every module, with types', () => {
     const modules = Object.keys(JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')).exports)

@@ -7,10 +7,9 @@ import { type RunningStore, startStore } from '../../src/store/server/index.ts';
 import { RawClient } from '../../src/store/server/testing.ts';
 import { RandomCommands } from '../../src/store/state/testing.ts';
 import { ownFolder } from '../support/command-line.ts';
-import { byLevel } from '../support/level.ts';
 import { type OwnEtcd, ownEtcd } from '../support/own-etcd.ts';
 
-const REQUESTS = byLevel({ test: 4000, all: 60_000 });
+const REQUESTS = 60_000;
 const folder = ownFolder('differential');
 let etcd: OwnEtcd;
 let store: RunningStore;
