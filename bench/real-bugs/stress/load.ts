@@ -86,7 +86,7 @@ export class Load {
     const history = this.history.toSorted((a, b) => a.id - b.id);
     const context: CheckContext<unknown> = { ...this.#surroundings, history, hosts: this.#deployment.hosts, eventually };
     try {
-      return (await this.#program.check(context)) === false ? '`check` returned false' : null;
+      return (await this.#program.check?.(context)) === false ? '`check` returned false' : null;
     } catch (error) {
       return error instanceof Error ? error.message : String(error);
     }

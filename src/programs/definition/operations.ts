@@ -68,7 +68,13 @@ export interface OperationsDefinition<State = undefined> extends DeploymentDefin
   /** What clients do, by name. An operation is acknowledged if it resolves, not with an Error, and the service answered with a success status. */
   readonly operations: { readonly [name: string]: (context: OperationContext<State>) => unknown };
   /** The invariant: throws, or returns false or an Error, if it is broken. It runs after the faults have healed and all operations have ended. */
-  check(context: CheckContext<State>): unknown;
+  check?(context: CheckContext<State>): unknown;
+  /** Whether overlapping and interrupted requests are compared with serial runs. The default is true without `check`, and false with it. */
+  readonly compare?: boolean;
+  /** Findings that are no violation, by name, each with your reason: `{ 'race:view+view:pages': 'the count is an estimate' }`. */
+  readonly accept?: { readonly [finding: string]: string };
+  /** What the comparison leaves out: tables, columns (`users.last_seen`), Redis keys and hosts. `*` stands for any text. */
+  readonly ignore?: readonly string[];
   /** The simulated time between the heal and `check`. By default the seed draws it. */
   readonly settleMs?: number;
   /** How long a client waits for an operation. The default is 10 seconds. */
@@ -79,6 +85,9 @@ export interface CheckedOperations extends CheckedService, Pick<OperationsDefini
   readonly faults: readonly ProgramFault[];
   readonly hasDefaultFaults: boolean;
   readonly timeoutMs: number;
+  readonly compare: boolean;
+  readonly accept: { readonly [finding: string]: string };
+  readonly ignore: readonly string[];
 }
 
 export const OPERATIONS_FIELDS: OptionFields<OperationsDefinition> = {
@@ -86,11 +95,30 @@ export const OPERATIONS_FIELDS: OptionFields<OperationsDefinition> = {
   faults: 'refuse',
   operations: 'refuse',
   check: 'refuse',
+  compare: 'refuse',
+  accept: 'refuse',
+  ignore: 'refuse',
   settleMs: 'refuse',
   timeoutMs: 'refuse',
 };
 const TIMEOUT_MS = 10_000;
 export const LONGEST_MS = 86_400_000;
+
+function checkedComparison(
+  given: { readonly [field: string]: unknown },
+  source: string,
+): Pick<CheckedOperations, 'compare' | 'accept' | 'ignore'> {
+  const { compare = given.check === undefined, accept = {}, ignore = [] } = given;
+  const isText = (value: unknown): boolean => typeof value === 'string' && value.trim() !== '';
+  if (typeof compare !== 'boolean') return refuseDefinition(source, `\`compare\` must be true or false, not ${JSON.stringify(compare)}`);
+  if (typeof accept !== 'object' || accept === null || Array.isArray(accept))
+    return refuseDefinition(source, `\`accept\` must map the names of findings to reasons, not ${JSON.stringify(accept)}`);
+  for (const [name, reason] of Object.entries(accept))
+    if (!isText(reason)) refuseDefinition(source, `\`accept\` needs a reason for ${JSON.stringify(name)}, not ${JSON.stringify(reason)}`);
+  if (!Array.isArray(ignore) || !ignore.every(isText))
+    return refuseDefinition(source, `\`ignore\` must be a list of tables, columns, keys or hosts, not ${JSON.stringify(ignore)}`);
+  return { compare, accept: accept as CheckedOperations['accept'], ignore };
+}
 
 /** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
 export function checkedOperations(given: { readonly [field: string]: unknown }, source: string, base: URL): CheckedOperations {
@@ -98,13 +126,15 @@ export function checkedOperations(given: { readonly [field: string]: unknown }, 
   const { operations, check, faults = defaultFaults, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;
   for (const [name, operation] of namedIn(operations, 'operations', source))
     if (typeof operation !== 'function') refuseDefinition(source, `\`operations.${name}\` must be a function`);
-  if (typeof check !== 'function') refuseDefinition(source, '`check` must be a function that throws if your invariant is broken');
+  if (check !== undefined && typeof check !== 'function')
+    refuseDefinition(source, '`check` must be a function that throws if your invariant is broken');
   for (const [field, ms, least] of [['settleMs', settleMs, 0] as const, ['timeoutMs', timeoutMs, 1] as const])
     if (typeof ms !== 'number' || !(ms >= least && ms <= LONGEST_MS))
       refuseDefinition(source, `\`${field}\` must be ${least} to ${LONGEST_MS}, not ${JSON.stringify(ms)}`);
   return {
     ...(given as unknown as CheckedOperations),
     ...service,
+    ...checkedComparison(given, source),
     faults: checkedFaults(faults, source),
     hasDefaultFaults: given.faults === undefined,
     timeoutMs: timeoutMs as number,

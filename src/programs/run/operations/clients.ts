@@ -188,7 +188,7 @@ export class Clients extends Invariants {
    * of the service, so `check` runs again if one of its requests failed while something of the kind happened.
    */
   async #runCheck(life: Life): Promise<CheckOutcome> {
-    const { settleMs, check } = this.#program;
+    const { settleMs, check = () => undefined } = this.#program;
     const { production } = this.#run;
     const context = { ...this.#surroundings(life), hosts: this.#run.hostRequests, failovers: this.#run.replicas.failovers };
     const history = this.#history as readonly OperationResult[];

@@ -1,0 +1,37 @@
+/** How the serial comparison reads what a run has changed in a database, and takes those changes back. */
+
+export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
+export type JsonObject = { readonly [field: string]: Json };
+
+/** The net change of one row, document or Redis key. */
+export interface Change {
+  /** `postgres`, `mysql`, `mongodb`, `redis` or `sqlite`. */
+  readonly store: string;
+  /** The table or collection, qualified only outside the default schema and database. For Redis, the key. */
+  readonly table: string;
+  /** The columns of the primary key. Empty if there is none, and for Redis. */
+  readonly keyColumns: readonly string[];
+  /** Null for an insert. */
+  readonly before: JsonObject | null;
+  /** Null for a delete. */
+  readonly after: JsonObject | null;
+}
+
+/** The databases of one run, as a client of the test sees them. The services do not notice any of these methods. */
+export interface Contents {
+  /** The net changes since the previous call, or since `restore` or the opening if that was later. Only committed changes count. */
+  takeChanges(): Promise<readonly Change[]>;
+  /**
+   * Moves the n-th sequence or auto-increment counter, counted from 0, so that its next value is `first + COUNTER_RANGE * n`. Its values
+   * can then be recognised wherever they are copied. A counter that is already further, or whose type is too small, stays as it is.
+   */
+  spreadCounters(first: number): Promise<void>;
+  /** Puts rows, keys and counters back as they were at the opening. False: that was not possible, and the run has to end. */
+  restore(): Promise<boolean>;
+}
+
+export const COUNTER_RANGE = 1000;
+/** Counters after these are not moved. */
+export const MOST_COUNTERS = 1000;
+/** Between two calls of `takeChanges`. */
+export const MOST_CHANGES = 10_000;
