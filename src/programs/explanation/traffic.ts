@@ -1,14 +1,7 @@
 /** Collects what the services of one run send to databases and over HTTP: each exchange with its connection, request and origin. */
 
 import type { NodeId } from '../../core/index.ts';
-import { MongodbDecoder } from '../databases/mongodb/decoder.ts';
-import { MONGODB_PORT } from '../databases/mongodb/in-words.ts';
-import { MysqlDecoder } from '../databases/mysql/decoder.ts';
-import { MYSQL_PORT } from '../databases/mysql/in-words.ts';
-import { PostgresDecoder } from '../databases/postgres/decoder.ts';
-import { POSTGRES_PORT } from '../databases/postgres/in-words.ts';
-import { RedisDecoder } from '../databases/redis/decoder.ts';
-import { REDIS_PORT, SENTINEL_PORT } from '../databases/redis/in-words.ts';
+import { createDecoder } from '../databases/decoders.ts';
 import type { Failover } from '../databases/replicas/cluster.ts';
 import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
 import type { Tap } from '../run/tap.ts';
@@ -99,14 +92,6 @@ export interface Surroundings {
 /** The first segment in each direction opens the connection. */
 const FIRST_DATA = 2;
 
-const DECODERS: { readonly [port: number]: new () => Decoder } = {
-  [POSTGRES_PORT]: PostgresDecoder,
-  [REDIS_PORT]: RedisDecoder,
-  [SENTINEL_PORT]: RedisDecoder,
-  [MYSQL_PORT]: MysqlDecoder,
-  [MONGODB_PORT]: MongodbDecoder,
-};
-
 /** Bytes that break their protocol must not end the run. */
 function decode(opened: Opened, direction: keyof Decoder, data: Uint8Array): readonly Exchange[] {
   try {
@@ -164,7 +149,7 @@ export class Traffic implements Tap {
     const peer = this.#around.names[to - 1] as string;
     const number = (this.#counts.get(`${node} ${peer}`) ?? 0) + 1;
     this.#counts.set(`${node} ${peer}`, number);
-    const decoder = new (DECODERS[target] ?? HttpDecoder)();
+    const decoder = createDecoder(target);
     const client = { address: addressOf(this.#around.names.indexOf(node) + 1), port };
     const connection = { node, peer, number, process, client, isDatabase: !(decoder instanceof HttpDecoder) };
     // The HTTP of a client of the test is seen where it arrives.
