@@ -22,6 +22,15 @@ describe('a request to PostgreSQL', () => {
     ['UPDATE a SET n = n + 1', 'write', 'UPDATE a SET n = n + #'],
   ])('%s is a %s', (sql, kind, statement) => expect(new PostgresRequests().read(query(sql))).toEqual({ kind, statement }));
 
+  it.each([
+    ['SELECT * FROM a WHERE id IN (#)', ['SELECT * FROM a WHERE id IN ($1)', 'SELECT * FROM a WHERE id IN (1, 2.5, 3)']],
+    ['INSERT INTO a VALUES (#, #)', ["INSERT INTO a VALUES (1, 'a--b')", "INSERT INTO a VALUES (1, E'\\'x'), (2, '/*')"]],
+    ['UPDATE a SET b = #', ["UPDATE a SET b = 'x'", `UPDATE a SET b = '${'cut off '.repeat(1000)}'`]],
+    ['LISTEN "#"', ['LISTEN "V1StGXR8_Z5jdHi6B-myT"', 'LISTEN "ab-Uakgb_J5m9g-0JDMbc"']],
+  ])('is %s whatever its values', (statement, texts) => {
+    for (const sql of texts) expect(new PostgresRequests().read(query(sql))?.statement).toBe(statement);
+  });
+
   it('is a prepared statement only when that is bound', () => {
     const reader = new PostgresRequests();
     expect(reader.read(startup('postgres'))?.kind).toBe('login');
@@ -37,6 +46,12 @@ describe('a request to Redis', () => {
     [['bzpopmin', 'marker', '5'], 'job', 'BZPOPMIN marker'],
     [['hgetall', 'user:0b9c5a1e-8c1f-4a57-9a1e-3f1b2c4d5e6f'], 'read', 'HGETALL user:#'],
   ])('%j is a %s', (words, kind, statement) => expect(redisRequests.read(command(...words))).toEqual({ kind, statement }));
+
+  it('loses a random key, and keeps the text by which earlier releases aimed at it', () => {
+    const request = redisRequests.read(command('get', 'sess:ab-Uakgb_J5m9g-0JDMbc'));
+    expect(request).toEqual({ kind: 'read', statement: 'GET sess:#', formerStatement: 'GET sess:ab-Uakgb_#' });
+    expect(redisRequests.read(command('get', 'a:\x01:b'))?.statement).toBe('GET #');
+  });
 
   it('is the same for a script and its digest, and the commit of a transaction', () => {
     const digest = createHash('sha1').update('return 1').digest('hex');

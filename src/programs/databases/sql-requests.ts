@@ -1,5 +1,6 @@
 /** What a statement of SQL is, as far as faults are aimed at it. */
-import { type RequestKind, type ServiceRequest, shortened, withoutValues } from '../traffic/requests.ts';
+import { createRequest, type RequestKind, type ServiceRequest } from '../traffic/requests.ts';
+import { withoutValuesAsFormerly, withoutValuesInNames } from '../traffic/values.ts';
 
 /** More of a statement is not read. */
 export const LONGEST_SQL = 4000;
@@ -14,6 +15,22 @@ const KINDS: readonly (readonly [RegExp, RequestKind])[] = [
   [/^(select|show|set|values)\b/i, 'read'],
 ];
 
+/** Comments, quoted names and strings, in one pattern, since each may contain the others. The last may be cut off. */
+const QUOTED = /\/\*.*?(?:\*\/|$)|--[^\n]*|"[^"]*"|\bE'(?:[^'\\]|\\.?|'')*(?:'|$)|'(?:[^']|'')*(?:'|$)/gis;
+
+function maskQuoted(quoted: string): string {
+  if (quoted.startsWith('"')) return quoted;
+  return quoted.startsWith('/*') || quoted.startsWith('--') ? ' ' : '#';
+}
+
+/** Lists of values count as one, whatever their length. */
+function sqlWithoutValues(sql: string): string {
+  return withoutValuesInNames(sql.replace(QUOTED, maskQuoted).replace(/\s+/g, ' ').trim())
+    .replace(/\$#|#\.#/g, '#')
+    .replace(/(\bIN ?\(|\bARRAY ?\[)#(?:, ?#)+/gi, '$1#')
+    .replace(/(\([^()]*\))(?:, ?\1)+/g, '$1');
+}
+
 export function requestOfSql(sql: string): ServiceRequest {
   const text = sql
     .replace(/\/\*.*?\*\/|--[^\n]*/gs, ' ')
@@ -21,5 +38,5 @@ export function requestOfSql(sql: string): ServiceRequest {
     .replace(/\s+/g, ' ')
     .trim();
   const kind = KINDS.find(([pattern]) => pattern.test(text))?.[1] ?? 'write';
-  return { kind, statement: shortened(withoutValues(text).replace(/\$#/g, '#')) };
+  return createRequest(kind, sqlWithoutValues(sql), withoutValuesAsFormerly(text).replace(/\$#/g, '#'));
 }

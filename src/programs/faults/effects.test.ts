@@ -66,6 +66,15 @@ describe('a fault that is aimed at a request', () => {
     expect([answers, [...run.coverage.keys()].filter((goal) => goal.startsWith('fault'))]).toEqual([['charge 1'], []]);
   });
 
+  it('knows the request by its former text in a plan that an earlier release saved', async () => {
+    const services = { api: { entry: writeService(serving(PAY.replace('Date.now()', "'ab-Uakgb_J5m9g-0JDMbc'"))) } };
+    const hosts = { 'https://pay.example': () => new Response('paid') };
+    const faults = [atCall('reset', 'after', {}, { statement: 'POST /charges/ab-Uakgb_#' })];
+    const saved = await runScript({ services, hosts }, { faults, settings: { masksRandomValues: false } });
+    expect(saved.lines[0]).toContain('after POST /charges/ab-Uakgb_# was carried out');
+    expect((await runScript({ services, hosts }, { faults })).answers).toEqual(['paid']);
+  });
+
   it('closes each new connection while a proxy has no server', async () => {
     const { answers, charges } = await pay([atCall('flap', 'after', { forMs: 3000 })], { callsMs: [1000, 2000, 5000] });
     expect([answers, charges]).toEqual([['UND_ERR_SOCKET', 'UND_ERR_SOCKET', 'charge 2'], 2]);

@@ -13,12 +13,13 @@ import { type Incident, placeInWords } from '../faults/incident.ts';
 import { effectOf, isIncident } from '../faults/kinds.ts';
 import { Middlebox, type Passage } from '../faults/middlebox.ts';
 import { placeKey } from '../faults/survey.ts';
+import { asFormerly } from '../traffic/requests.ts';
 import type { Program } from './node-of-program.ts';
 import type { RunOfProgram } from './run-of-program.ts';
 import { RECOVERY_MS, Supervisor, staysDown } from './supervisor.ts';
 
-/** Plans that earlier releases saved lack this setting, and run as they did then. */
-export const PRODUCTION = { production: true } as const;
+/** Plans that earlier releases saved lack these settings, and run as they did then. */
+export const PRODUCTION = { production: true, masksRandomValues: true } as const;
 export const isProduction = (settings: Settings): boolean => settings.production === true;
 
 export interface ProductionOptions {
@@ -47,6 +48,7 @@ export class Production implements FaultReactions {
   readonly #troubles = new Map<Fault, () => void>();
   /** No `check` waits for the services at the end of the run. */
   readonly #awaitsRecovery: boolean;
+  readonly #masksRandomValues: boolean;
   #armed: Armed[] = [];
   #lateResets = 0;
   #watcher: ((id: NodeId, passage: Passage) => void) | null = null;
@@ -56,6 +58,7 @@ export class Production implements FaultReactions {
     this.#controls = controls;
     this.#reach = reach;
     this.#awaitsRecovery = settings.awaitsRecovery === true;
+    this.#masksRandomValues = settings.masksRandomValues === true;
     this.supervisor = new Supervisor(controls, {
       allows: (error) => (typeof allowUncaught === 'boolean' ? allowUncaught : error.search(allowUncaught) >= 0),
       firstStartUs: Number(settings.startMs ?? 0) * 1000,
@@ -79,7 +82,8 @@ export class Production implements FaultReactions {
   hooksOf(id: NodeId): Pick<Program, 'attach' | 'ended'> {
     const isInstance = this.#run.isInstance(id);
     const listener = {
-      passes: (passage: Passage) => this.#passes(id, passage),
+      passes: (passage: Passage) =>
+        this.#passes(id, this.#masksRandomValues ? passage : { ...passage, request: asFormerly(passage.request) }),
       failed: () => {
         if (this.supervisor.hasHadFault) this.#lateResets++;
         this.supervisor.lostConnection(id);

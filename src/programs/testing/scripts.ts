@@ -43,6 +43,8 @@ export interface Script {
   readonly durationMs?: number;
   /** The call, counted from 1, that waits for the heal if none before it has succeeded. */
   readonly lastRound?: number;
+  /** They replace those of the plan. */
+  readonly settings?: Plan['settings'];
 }
 
 export async function runScript(
@@ -72,7 +74,7 @@ export async function runScript(
   const run = await inTurn(() => {
     const calm = program.plan?.(1, program.program.nodes, []) as Plan;
     const links = { ...calm.links, maxUs: 500, tailPpm: 0 };
-    const settings = { ...calm.settings, lastRound };
+    const settings = { ...calm.settings, lastRound, ...script.settings };
     const plan = { ...calm, links, clientLinks: links, faults, durationMs, settings, workload: { ...calm.workload, planned } };
     return simulate(program.subject, plan, { observer: lineRecorder(lines) });
   });

@@ -1,4 +1,7 @@
 /** The requests that a service sends, as far as faults are aimed at them. */
+import { withoutValues, withoutValuesAsFormerly } from './values.ts';
+
+export { withoutValues };
 
 /** Each kind in words, with those first at which a fault most often shows a bug. */
 export const requestKinds = {
@@ -21,6 +24,8 @@ export interface ServiceRequest {
   readonly kind: RequestKind;
   /** The same for all requests from one place in the code: values are left out. */
   readonly statement: string;
+  /** The statement by which the saved runs of earlier releases know it, if that is another. */
+  readonly formerStatement?: string;
 }
 
 /** Reads what one connection carries. */
@@ -33,13 +38,20 @@ export interface RequestReader {
 
 const LONGEST_STATEMENT = 120;
 
-/** Replaces numbers, ids and tokens by `#`. */
-export const withoutValues = (text: string): string =>
-  text.replace(/[A-Za-z0-9]{20,}|[A-Za-z]*\d[A-Za-z0-9]*/g, '#').replace(/#(-#)+/g, '#');
-
 /** Keeps the start and the end of a long statement. */
-export const shortened = (text: string): string =>
+const shortened = (text: string): string =>
   text.length <= LONGEST_STATEMENT ? text : `${text.slice(0, LONGEST_STATEMENT / 2)}...${text.slice(-LONGEST_STATEMENT / 2)}`;
+
+export function createRequest(kind: RequestKind, text: string, formerText: string): ServiceRequest {
+  const [statement, formerStatement] = [shortened(text), shortened(formerText)];
+  return statement === formerStatement ? { kind, statement } : { kind, statement, formerStatement };
+}
+
+/** The request as the saved runs of earlier releases know it. */
+export const asFormerly = ({ kind, statement, formerStatement = statement }: ServiceRequest): ServiceRequest => ({
+  kind,
+  statement: formerStatement,
+});
 
 /** Of several requests that are sent together, the one that matters most. */
 export function mostImportant(requests: readonly ServiceRequest[]): ServiceRequest | null {
@@ -51,6 +63,8 @@ export function mostImportant(requests: readonly ServiceRequest[]): ServiceReque
 export const httpRequests: RequestReader = {
   read(data) {
     const [, method, path = ''] = /^([A-Z]+) ([^\s?]+)\S* HTTP\/1/.exec(data.toString('latin1', 0, 2000)) ?? [];
-    return method === undefined ? null : { kind: 'call', statement: shortened(`${method} ${withoutValues(path)}`) };
+    if (method === undefined) return null;
+    const segments = path.split('/').map(withoutValues);
+    return createRequest('call', `${method} ${segments.join('/')}`, `${method} ${withoutValuesAsFormerly(path)}`);
   },
 };

@@ -1,12 +1,6 @@
 /** Recognises the commands that a client sends to MongoDB, so that faults can be aimed at them. */
-import {
-  mostImportant,
-  type RequestKind,
-  type RequestReader,
-  type ServiceRequest,
-  shortened,
-  withoutValues,
-} from '../../traffic/requests.ts';
+import { createRequest, mostImportant, type RequestKind, type RequestReader, type ServiceRequest } from '../../traffic/requests.ts';
+import { withoutValuesAsFormerly, withoutValuesInNames } from '../../traffic/values.ts';
 import { argumentsOf, type Command, commandOf } from './in-words.ts';
 import { type Document, isDocument, Messages } from './messages.ts';
 
@@ -26,10 +20,10 @@ function requestOf(body: Document | null): ServiceRequest | null {
   const command = commandOf(body);
   if (command === null) return null;
   const fields = argumentsOf(command).flatMap((part) => (isDocument(part) ? Object.keys(part) : []));
-  return {
-    kind: kindOf(command),
-    statement: shortened(withoutValues([command.name, command.collection, ...new Set(fields)].join(' ').trim())),
-  };
+  const describe = (names: readonly string[]): string => [command.name, command.collection, ...new Set(names)].join(' ').trim();
+  // Fields whose names differ only in a value count once.
+  const text = withoutValuesInNames(describe(fields.map(withoutValuesInNames)));
+  return createRequest(kindOf(command), text, withoutValuesAsFormerly(describe(fields)));
 }
 
 export class MongodbRequests implements RequestReader {
