@@ -22,6 +22,8 @@ export interface Passage {
 export interface MiddleboxListener {
   /** May call `hold` of the route, which then also holds the segment that is passing. */
   passes(passage: Passage): void;
+  /** New bytes of a connection, before `passes` hears of them. */
+  carries?(route: Route, direction: 'sent' | 'received', data: Buffer): void;
   /** A connection was refused or reset, or a request went into a dead end. */
   failed(): void;
 }
@@ -44,6 +46,8 @@ const bytesOf = ({ data }: Segment): Buffer => Buffer.from(data.buffer, data.byt
 export class Route {
   readonly peer: NodeId;
   readonly port: number;
+  /** The port of the peer. */
+  readonly target: number;
   /** A proxy has accepted the connection, and has no server to pass its data to. */
   isDeadEnd = false;
   readonly #wiring: Wiring;
@@ -64,6 +68,7 @@ export class Route {
   constructor(peer: NodeId, open: Segment, wiring: Wiring, listener: MiddleboxListener) {
     this.peer = peer;
     this.port = open.port;
+    this.target = open.target;
     this.#last = { ...open, number: 0 };
     this.#wiring = wiring;
     this.#listener = listener;
@@ -96,6 +101,7 @@ export class Route {
   send(segment: Segment): void {
     if (segment.kind !== 'ack' && segment.number > this.#last.number) {
       this.#last = segment;
+      if (segment.kind === 'data') this.#listener.carries?.(this, 'sent', bytesOf(segment));
       const request = segment.kind === 'open' ? CONNECTING : segment.kind === 'data' ? this.#reader.read(bytesOf(segment)) : null;
       if (request !== null) {
         this.#unanswered.push(request);
@@ -114,6 +120,7 @@ export class Route {
   receive(segment: Segment): void {
     const isNew = (segment.kind === 'data' || segment.kind === 'opened') && segment.number > this.#received && this.#state === 'open';
     if (isNew) this.#received = segment.number;
+    if (isNew && segment.kind === 'data') this.#listener.carries?.(this, 'received', bytesOf(segment));
     const request = isNew ? this.#answered(segment) : null;
     if (request !== null) this.#lastAnswer = segment;
     if (request !== null) this.#announce('after', request, segment.data.length);

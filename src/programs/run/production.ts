@@ -6,13 +6,14 @@
 import type { NodeId } from '../../core/index.ts';
 import { type Fault, momentaryFaults } from '../../scenario/index.ts';
 import type { FaultControls, FaultReactions, Settings } from '../../simulation/index.ts';
-import type { Running, Target } from '../faults/effect-context.ts';
+import type { EffectContext, Running, Target } from '../faults/effect-context.ts';
 import { Effects } from '../faults/effects.ts';
 import { effectGoal, placeGoal, RESTART_GOAL } from '../faults/fault-coverage.ts';
 import { type Incident, placeInWords } from '../faults/incident.ts';
 import { effectOf, isIncident } from '../faults/kinds.ts';
-import { Middlebox, type Passage } from '../faults/middlebox.ts';
+import { Middlebox, type MiddleboxListener, type Passage } from '../faults/middlebox.ts';
 import { placeKey } from '../faults/survey.ts';
+import type { Life } from '../runtime/process/life.ts';
 import { asFormerly } from '../traffic/requests.ts';
 import type { Program } from './node-of-program.ts';
 import type { RunOfProgram } from './run-of-program.ts';
@@ -27,6 +28,12 @@ export interface ProductionOptions {
   readonly settings: Settings;
   readonly reach: (goal: string) => void;
   readonly allowUncaught: boolean | RegExp | undefined;
+}
+
+/** Sees the traffic of the instances. */
+export interface InstanceWatcher {
+  /** Returns the listener for a new process. */
+  started(id: NodeId, life: Life): Omit<MiddleboxListener, 'failed'>;
 }
 
 const POLL_US = 100_000;
@@ -51,7 +58,7 @@ export class Production implements FaultReactions {
   readonly #masksRandomValues: boolean;
   #armed: Armed[] = [];
   #lateResets = 0;
-  #watcher: ((id: NodeId, passage: Passage) => void) | null = null;
+  #watcher: InstanceWatcher | null = null;
 
   constructor(run: RunOfProgram, controls: FaultControls, { seed, settings, reach, allowUncaught = false }: ProductionOptions) {
     this.#run = run;
@@ -75,7 +82,23 @@ export class Production implements FaultReactions {
 
   /** `watcher` sees each request of a service, and its answer. */
   watchRequests(watcher: (id: NodeId, passage: Passage) => void): void {
+    this.watchInstances({ started: (id) => ({ passes: (passage) => watcher(id, passage) }) });
+  }
+
+  /** Call it before the first process starts. */
+  watchInstances(watcher: InstanceWatcher): void {
     this.#watcher = watcher;
+  }
+
+  get effects(): EffectContext {
+    return this.#effects;
+  }
+
+  /** Carries out an incident at the request that is passing. */
+  inject(incident: Incident, id: NodeId, passage: Passage): void {
+    const { route, moment } = passage;
+    route.hold();
+    this.#controls.after(0, () => this.#carryOut(incident, { id, route, moment }, passage));
   }
 
   /** What the node needs in order to take part. */

@@ -10,14 +10,19 @@ interface Written {
   readonly number: number;
 }
 
-const flows = new AsyncLocalStorage<object>();
+export interface Flow {
+  /** The node whose connection the code serves, also behind a timer. Absent for work that the process began itself. */
+  readonly client?: number | undefined;
+}
+
+const flows = new AsyncLocalStorage<Flow>();
 const last = new Map<string, Written>();
 let writes = 0;
 
-export const currentFlow = (): object | undefined => flows.getStore();
+export const currentFlow = (): Flow | undefined => flows.getStore();
 
 /** Without a flow that it goes on with, `work` begins one. */
-export const inFlow = <T>(work: () => T, flow: object = {}): T => flows.run(flow, work);
+export const inFlow = <T>(work: () => T, flow: Flow = { client: currentFlow()?.client }): T => flows.run(flow, work);
 
 /** `connection`: the address and the port of the side that opened it. */
 export const writtenTo = (connection: string): void => void last.set(connection, { flow: flows.getStore(), number: ++writes });

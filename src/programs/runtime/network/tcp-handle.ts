@@ -8,7 +8,7 @@ import { bindUnixSocket, portOfUnixSocket } from '../container/unix-sockets.ts';
 import { current, type Life, perLife, refuse } from '../process/life.ts';
 import { binding, hiddenSymbol, type StreamWrap, type Uv } from '../process/node-internals.ts';
 import type { Connection, End } from './connection.ts';
-import { currentFlow, inFlow, leftBehind, writtenTo } from './flows.ts';
+import { currentFlow, type Flow, inFlow, leftBehind, writtenTo } from './flows.ts';
 import { addressOf, type Host, isLocal } from './host.ts';
 
 /** Node's own objects for one request to a handle. */
@@ -39,7 +39,7 @@ export class TcpHandle implements End {
   /** Of a connection that it opened. */
   #name: string | null = null;
   /** The code that opened it, or wrote to it last: an answer goes on with it. */
-  #flow: object | undefined;
+  #flow: Flow | undefined;
   #listens = false;
   /** `#bound` is then its path. */
   #isUnixSocket = false;
@@ -95,7 +95,8 @@ export class TcpHandle implements End {
       client.#port = this.#port;
       connection.end = client;
       // Node.js runs all requests of a connection as it ran this.
-      inFlow(() => this.onconnection?.(0, client));
+      const flow = { client: connection.peer };
+      inFlow(() => this.onconnection?.(0, client), flow);
     };
     this.#listens = this.#host.listen(
       this.#port,

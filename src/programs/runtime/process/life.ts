@@ -170,6 +170,8 @@ export class Life {
   lastPrinted = '';
   wiretap: Wiretap | null = null;
   diagnostics: Diagnostics | null = null;
+  /** Gives the running code random numbers of its request, for one kind of use. Undefined: it gets those of the process. */
+  requestRandom: ((use: string) => Random | undefined) | null = null;
   readonly #agenda = new Agenda();
   #isExiting = false;
 
@@ -188,7 +190,8 @@ export class Life {
 
   /** In [0, 1), 53 bits, as Math.random. */
   float(): number {
-    return ((this.random.u32() >>> 5) * 67108864 + (this.random.u32() >>> 6)) / 9007199254740992;
+    const random = this.requestRandom?.('float') ?? this.random;
+    return ((random.u32() >>> 5) * 67108864 + (random.u32() >>> 6)) / 9007199254740992;
   }
 
   schedule(delayUs: number, run: () => void): Scheduled {

@@ -7,7 +7,8 @@ type Done = (error: null, value: unknown) => void;
 
 function fill(life: Life, view: ArrayBufferView | ArrayBuffer, from = 0, size = view.byteLength - from): unknown {
   const bytes = ArrayBuffer.isView(view) ? new Uint8Array(view.buffer, view.byteOffset + from, size) : new Uint8Array(view, from, size);
-  for (let i = 0; i < bytes.length; i++) bytes[i] = life.random.u32() & 255;
+  const random = life.requestRandom?.(`${bytes.length} bytes`) ?? life.random;
+  for (let i = 0; i < bytes.length; i++) bytes[i] = random.u32() & 255;
   return view;
 }
 
