@@ -6,6 +6,7 @@ import type { RealServer } from './lockstep/real-server.ts';
 import type { ServerKind } from './lockstep/servers.ts';
 import type { SqlFile } from './migrations.ts';
 import type { Replication } from './replication.ts';
+import type { Store } from './store.ts';
 
 /** How long a database has to start. */
 export const START_MS = 10_000;
@@ -46,6 +47,8 @@ export interface Database {
   describe(data: Uint8Array, fromClient: boolean): string;
   /** Returns what recognises the requests of one connection, so that faults can be aimed at them. */
   createRequestReader(): RequestReader;
+  /** Starts to record changes, within a simulated process. Tables outside `defaultDatabase` get qualified names. */
+  contents?(defaultDatabase: string | undefined): Promise<readonly Store[]>;
   /** The real server in simulated time. */
   readonly server: ServerKind;
   readonly settings: ServerSettings;

@@ -1,6 +1,7 @@
 /** PostgreSQL as a database of programs. */
 import { systemNamed } from '../../../systems/index.ts';
 import { type Database, START_MS } from '../database.ts';
+import { openPostgresStores } from './contents.ts';
 import { POSTGRES_PORT, postgresInWords } from './in-words.ts';
 import { connectPostgres } from './queries.ts';
 import { postgresReplication } from './replication.ts';
@@ -24,6 +25,7 @@ export const postgres: Database = {
   urlVariable: 'DATABASE_URL',
   describe: postgresInWords,
   createRequestReader: () => new PostgresRequests(),
+  contents: (defaultDatabase) => openPostgresStores((name) => postgres.url('postgres', POSTGRES_PORT, name), defaultDatabase),
   server: postgresServer,
   settings: { args: (name, value) => ['-c', `${name}=${value}`], reserved: new RegExp(`^(${RESERVED_SETTINGS.join('|')})$`, 'i') },
   replication: postgresReplication,

@@ -3,6 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Database, START_MS } from '../database.ts';
 import { HOST, listens } from '../listening.ts';
+import { openRedisStore } from './contents.ts';
 import { REDIS_PORT, redisInWords } from './in-words.ts';
 import { redisReplication } from './replication.ts';
 import { redisRequests } from './requests.ts';
@@ -22,6 +23,7 @@ export const redis: Database = {
   urlVariable: 'REDIS_URL',
   describe: (data) => redisInWords(new TextDecoder('latin1').decode(data)),
   createRequestReader: () => redisRequests,
+  contents: async () => [await openRedisStore()],
   server: redisServer,
   settings: { args: (name, value) => [`--${name}`, value], reserved: new RegExp(`^(${RESERVED_SETTINGS.join('|')})$`, 'i') },
   replication: redisReplication,

@@ -31,6 +31,8 @@ export class Keyspace {
   readonly #entries = new Map<string, Entry>();
   /** How often each key was changed: what WATCH compares. */
   readonly #changes = new Map<string, number>();
+  /** Null until somebody asks for them. */
+  #changedNames: Set<string> | null = null;
 
   #live(key: string): Entry | undefined {
     const entry = this.#entries.get(key);
@@ -109,6 +111,14 @@ export class Keyspace {
 
   changed(key: string): void {
     this.#changes.set(key, this.changesOf(key) + 1);
+    this.#changedNames?.add(key);
+  }
+
+  /** The keys that were changed since the previous call. */
+  takeChangedNames(): readonly string[] {
+    const names = [...(this.#changedNames ?? [])];
+    this.#changedNames = new Set();
+    return names;
   }
 
   changesOf(key: string): number {

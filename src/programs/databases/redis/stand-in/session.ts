@@ -3,6 +3,7 @@ import { blockingCommands, patienceMs } from './blocking-commands.ts';
 import { fits, Unsupported } from './command.ts';
 import { commands } from './commands.ts';
 import { Keyspace } from './keyspace.ts';
+import { READ_KEYS, readKeys } from './read-keys.ts';
 import { encode, Failure, NO_LIST, OK, type Reply, Status } from './reply.ts';
 import { sessionCommands } from './session-commands.ts';
 
@@ -88,6 +89,7 @@ export class Session {
   }
 
   #check(name: string, count: number): void {
+    if (name === READ_KEYS) return;
     const least = sessionCommands[name]?.[0] ?? blockingCommands[name]?.words ?? commands[name]?.[0];
     if (least === undefined) throw new Unsupported(name);
     const listens = this.protocol === 2 && this.channels.size + this.patterns.size > 0;
@@ -100,6 +102,7 @@ export class Session {
   }
 
   #run(name: string, words: Words): Reply | undefined {
+    if (name === READ_KEYS) return readKeys(this.shared.databases, words);
     const own = sessionCommands[name];
     if (own !== undefined) return own[1](this, ...words);
     const blocking = blockingCommands[name];

@@ -13,6 +13,7 @@ import { refuseWhileSimulated, whileSimulated } from '../../process/replace.ts';
 import { fileSystemOf, onHost } from '../file-system.ts';
 import { type Connection, DatabaseFile } from './database-file.ts';
 import { type Define, simulateFunctions } from './functions.ts';
+import { watchConnections } from './watch-sqlite.ts';
 
 /** What SQLite puts beside a database. */
 const BESIDES = ['-wal', '-journal', '-shm'];
@@ -67,6 +68,7 @@ function refuseText(life: Life, sql: unknown): void {
 
 /** What both packages have. */
 function simulateMethods(prototype: object): void {
+  watchConnections(prototype);
   for (const name of ['exec', 'prepare'])
     whileSimulated(prototype, name, (life, args, _, original) => {
       refuseText(life, args[0]);

@@ -1,0 +1,55 @@
+import { afterAll, describe, expect, it } from 'vitest';
+import { postgresDriver, redisDriver, runRandomWrites, withClient } from '../testing/contents.ts';
+import { checkPostgresSchema, checkRedisTypes } from '../testing/contents-cases.ts';
+import { connectPostgres } from '../testing/real-servers.ts';
+import { createFolder } from '../testing.ts';
+
+afterAll(createFolder());
+
+const [postgres, redis] = [postgresDriver('real'), redisDriver('real')];
+
+it.each([postgres, redis])('$title reports the net changes between two dumps, and restores the first dump', async (driver) => {
+  const { actual, expected } = await runRandomWrites(driver, 4);
+  expect(actual).toEqual(expected);
+});
+
+describe('the contents of PostgreSQL', () => {
+  it('restore unusual tables and values exactly', () => withClient(postgres.options, checkPostgresSchema));
+
+  it('leave lastval() and serializable transactions alone, and give up on an open transaction', () =>
+    withClient(postgres.options, async ({ sql, open }) => {
+      await sql('CREATE TABLE a (id serial); CREATE TABLE b (id int GENERATED ALWAYS AS IDENTITY (CACHE 20)); CREATE ROLE app');
+      await sql('GRANT ALL ON b, b_id_seq TO app; INSERT INTO b DEFAULT VALUES');
+      const contents = await open();
+      await contents.spreadCounters(7000);
+      expect(await sql('SET ROLE app; INSERT INTO b DEFAULT VALUES; SELECT lastval()')).toEqual([{ lastval: '8000' }]);
+      const other = await connectPostgres();
+      await sql('BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO b DEFAULT VALUES');
+      await other.query('BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO a DEFAULT VALUES; COMMIT');
+      expect((await contents.takeChanges()).map(({ after }) => after)).toEqual([{ id: 7000 }, { id: 8000 }]);
+      expect(await contents.restore()).toBe(false);
+      await sql('COMMIT');
+      expect(await contents.restore()).toBe(true);
+      expect(await sql('INSERT INTO b DEFAULT VALUES RETURNING id')).toEqual([{ id: 21 }]);
+    }));
+});
+
+describe('the contents of Redis', () => {
+  it('cover each type, TTLs and a flush', () => withClient(redis.options, checkRedisTypes));
+
+  it('cover streams, consumer groups, numbered databases and SWAPDB', () =>
+    withClient(redis.options, async ({ redis, open }) => {
+      await redis('XADD', 'events', '*', 'kind', 'old');
+      await redis('XGROUP', 'CREATE', 'events', 'workers', 0);
+      const contents = await open();
+      const read = () => redis<unknown[] | null>('XREADGROUP', 'GROUP', 'workers', 'w', 'STREAMS', 'events', '>');
+      const delivered = await read();
+      expect([await contents.restore(), await read()]).toEqual([true, delivered]);
+      await redis('XADD', 'events', '*', 'kind', 'new');
+      expect((await contents.takeChanges())[0]?.after?.value).toEqual([{ kind: 'old' }, { kind: 'new' }]);
+      await redis('SWAPDB', 0, 3);
+      expect((await contents.takeChanges()).map(({ table }) => table)).toEqual(['3/events', 'events']);
+      expect([await contents.restore(), await read()]).toEqual([true, delivered]);
+      expect(await redis('INFO', 'keyspace')).not.toContain('db3');
+    }));
+});
