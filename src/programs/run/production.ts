@@ -34,6 +34,8 @@ export interface ProductionOptions {
 export interface InstanceWatcher {
   /** Returns the listener for a new process. */
   started(id: NodeId, life: Life): Omit<MiddleboxListener, 'failed'>;
+  /** If present, an uncaught error that the program does not allow is reported here, and the run goes on. */
+  crashed?(error: string): void;
 }
 
 const POLL_US = 100_000;
@@ -67,7 +69,11 @@ export class Production implements FaultReactions {
     this.#awaitsRecovery = settings.awaitsRecovery === true;
     this.#masksRandomValues = settings.masksRandomValues === true;
     this.supervisor = new Supervisor(controls, {
-      allows: (error) => (typeof allowUncaught === 'boolean' ? allowUncaught : error.search(allowUncaught) >= 0),
+      allows: (error) => {
+        if (typeof allowUncaught === 'boolean' ? allowUncaught : error.search(allowUncaught) >= 0) return true;
+        this.#watcher?.crashed?.(error);
+        return this.#watcher?.crashed !== undefined;
+      },
       firstStartUs: Number(settings.startMs ?? 0) * 1000,
       restarted: () => reach(RESTART_GOAL),
     });
@@ -104,18 +110,21 @@ export class Production implements FaultReactions {
   /** What the node needs in order to take part. */
   hooksOf(id: NodeId): Pick<Program, 'attach' | 'ended'> {
     const isInstance = this.#run.isInstance(id);
-    const listener = {
-      passes: (passage: Passage) =>
-        this.#passes(id, this.#masksRandomValues ? passage : { ...passage, request: asFormerly(passage.request) }),
+    const listenerOf = (watcher: ReturnType<InstanceWatcher['started']> | undefined): MiddleboxListener => ({
+      ...watcher,
+      passes: (passage) => {
+        watcher?.passes(passage);
+        this.#passes(id, this.#masksRandomValues ? passage : { ...passage, request: asFormerly(passage.request) });
+      },
       failed: () => {
         if (this.supervisor.hasHadFault) this.#lateResets++;
         this.supervisor.lostConnection(id);
         this.#effects.connectionFailed();
       },
-    };
+    });
     return {
       attach: (wiring) => {
-        const middlebox = isInstance ? new Middlebox(wiring, listener) : undefined;
+        const middlebox = isInstance ? new Middlebox(wiring, listenerOf(this.#watcher?.started(id, wiring.life))) : undefined;
         this.#running.set(id, { life: wiring.life, middlebox });
         return middlebox;
       },
@@ -167,14 +176,11 @@ export class Production implements FaultReactions {
   }
 
   #passes(id: NodeId, passage: Passage): void {
-    this.#watcher?.(id, passage);
     if (passage.moment === 'after' && passage.request.kind === 'connect') this.#effects.connected(id, passage.route);
     const armed = this.#armed.find((one) => this.#matches(one, id, passage) && one.skip-- <= 0);
     if (armed === undefined) return;
     if (--armed.times === 0) this.#armed = this.#armed.filter((other) => other !== armed);
-    const { route, moment } = passage;
-    route.hold();
-    this.#controls.after(0, () => this.#carryOut(armed.incident, { id, route, moment }, passage));
+    this.inject(armed.incident, id, passage);
   }
 
   #matches({ incident, service }: Armed, id: NodeId, { route, moment, request, answerBytes }: Passage): boolean {

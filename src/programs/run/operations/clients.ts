@@ -1,19 +1,15 @@
 /** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
-import { InvariantViolation, isError, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
+import { InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
 import { type Goal, Invariants, type PlannedOperation } from '../../../simulation/index.ts';
 import { createQueries } from '../../databases/queries.ts';
 import type { CheckContext, CheckedOperations, OperationResult } from '../../definition/operations.ts';
-import { parseBody } from '../../runtime/network/stubbed-host.ts';
-import { type Life, perLife, sleep, stopRun } from '../../runtime/process/life.ts';
-import { codeOf, type Requests, withRequests } from '../operation.ts';
+import { type Life, perLife, sleep } from '../../runtime/process/life.ts';
+import { withRequests } from '../operation.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
+import { attemptOperation, type Ending } from './attempt.ts';
 import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
-import { describeError, isAssertion, isMistake, isRequestError } from './user-errors.ts';
-
-type Ending = Pick<OperationResult, 'value' | 'error'>;
-/** A response of `fetch`, or of another HTTP client. */
-type AnyResponse = Partial<Response> & { readonly statusCode?: number };
+import { describeError, isAssertion, isRequestError } from './user-errors.ts';
 
 const POLL_MS = 20;
 /** `check` runs again while it meets the aftereffects of faults, but not for ever. */
@@ -24,9 +20,6 @@ const RECONNECT_MS = 5000;
 export const acknowledgedGoal = (name: string): Goal => ({ name: `${name} acknowledged`, about: `the operation ${name} was acknowledged` });
 /** Of a database or a host. */
 export const usedGoal = (name: string): Goal => ({ name: `${name} used`, about: `a service used ${name}` });
-
-/** A redirect that the operation asked to see is a success. */
-const errorOfStatus = (status = 0): string | null => (status >= 400 ? `HTTP_${status}` : null);
 
 /** The seed in a run's reason for not having been checked. Undefined: it is another reason. */
 export const uncheckedSeed = (reason: string): string | undefined => /`check` .*? in seed (\d+)/.exec(reason)?.[1];
@@ -84,7 +77,12 @@ export class Clients extends Invariants {
         resolve({ value: undefined, error: 'LC_TIMEOUT' });
         abort.abort();
       });
-      void this.#attempt(name, { seen, started: [], signal: abort.signal }, () => operation(context)).then((ending) => {
+      void attemptOperation(
+        name,
+        { seen, started: [], signal: abort.signal },
+        () => operation(context),
+        (error) => this.uncaughtInOperation(error),
+      ).then((ending) => {
         timeout.run = null;
         resolve(ending);
       });
@@ -114,30 +112,6 @@ export class Clients extends Invariants {
     if (!isDisturbed || round === this.#firstRound || this.#history.some((result) => result?.ok === true)) return;
     await this.#waitUntilNull(life, () => (this.#hasRecovered ? null : 'the recovery'), Number.POSITIVE_INFINITY);
     await sleep(life, RECONNECT_MS);
-  }
-
-  async #attempt(name: string, requests: Required<Requests>, work: () => unknown): Promise<Ending> {
-    const { seen, started } = requests;
-    try {
-      const result = (await withRequests(requests, work)) as AnyResponse | null | undefined;
-      if (isError(result)) return { value: result, error: this.#failureOf(name, result, seen) };
-      if (typeof result?.text === 'function' && result.status !== undefined)
-        return { value: result.bodyUsed ? undefined : parseBody(await result.text()), error: errorOfStatus(result.status) };
-      // The operation may not have awaited its request, or may have caught its failure.
-      const last = (await Promise.allSettled(started)).at(-1);
-      if (last?.status === 'rejected') return { value: result, error: codeOf(last.reason) };
-      const status = result?.headers === undefined ? undefined : (result.statusCode ?? result.status);
-      return { value: result, error: errorOfStatus(status ?? seen.at(-1)) };
-    } catch (error) {
-      return { value: undefined, error: this.#failureOf(name, error, seen) };
-    }
-  }
-
-  /** Handles what an operation threw, or an Error that it returned. Returns the code for the history. */
-  #failureOf(name: string, error: unknown, statuses: readonly number[]): string {
-    if (isMistake(error)) stopRun(new LightconeError('LC_USAGE', `the operation ${name} has a mistake: ${describeError(error)}`));
-    this.uncaughtInOperation(error);
-    return errorOfStatus(statuses.at(-1)) ?? codeOf(error);
   }
 
   /** Returns what `missing` says when it is null, or else when the time is up. */

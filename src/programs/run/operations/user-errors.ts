@@ -22,7 +22,7 @@ export function isRequestError(error: unknown): boolean {
 }
 
 const OWN_FRAME =
-  /^ +at .*programs[\\/](?:run[\\/]operations[\\/](?:clients|final-check)|runtime[\\/]process[\\/](?:node-internals|life))\.[jt]s/m;
+  /^ +at .*programs[\\/](?:run[\\/]operations[\\/](?:attempt|clients|final-check)|runtime[\\/]process[\\/](?:node-internals|life))\.[jt]s/m;
 
 /** The error's text, and the place in the user's code that threw it. */
 export function describeError(error: unknown): string {
