@@ -20,17 +20,18 @@ export { drawProgramPlan } from './run/subject.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';
 export type { HostRequest, HostStub } from './runtime/network/stubbed-host.ts';
 export { hasStayedInUtc } from './runtime/process/time-zone.ts';
+export { acceptedReason, acceptLine } from './search/acceptance.ts';
 export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';
+export { compareAgain, isComparisonPlan } from './search/comparison/compare.ts';
+export { tooFewSeeds } from './search/coverage-goal.ts';
+export { type ExplainedFinding, explainFindings } from './search/explain-findings.ts';
+export type { Finding } from './search/finding.ts';
+export type { JudgedProgram, SearchOutcome } from './search/outcome.ts';
+export { outcomeLines } from './search/outcome-lines.ts';
 export { checkSavedServers } from './search/saved-servers.ts';
-export {
-  PROGRAM_SEEDS,
-  type RunOptions,
-  type RunSeeds,
-  type SeedsResult,
-  searchProgram,
-  seedsInThisThread,
-} from './search/search.ts';
-export { type SearchedProgram, searchedProgram } from './search/searched-program.ts';
+export { PROGRAM_SEEDS, searchProgram } from './search/search.ts';
+export { ownOperationsOf, type SearchedProgram, searchedProgram } from './search/searched-program.ts';
+export { type RunOptions, type RunSeeds, type SeedsResult, seedsInThisThread } from './search/seeds.ts';
 export { parseShard, seedsOfShard } from './search/shards.ts';
-export { shrinkInTime, shrinkLimitMs, smallFailure } from './search/shrinking.ts';
+export { shrinkLimitMs, smallFailure } from './search/shrinking.ts';
 export { type SimulateProgramOptions, type Simulation, simulateProgram } from './search/simulate-program.ts';

@@ -48,6 +48,6 @@ export {
 } from './recording-queries.ts';
 export { type CheckOutcome, countsOf, exitCodeOf, type HistoryCounts, type HistoryReport, overall } from './report.ts';
 export { jsonReport, REPORT_VERSION, renderJson } from './report-json.ts';
-export { escapeXml, renderJunit } from './report-junit.ts';
+export { escapeXml, renderJunit, renderJunitSuite } from './report-junit.ts';
 export { duration, notTestedLines, plural, renderCheck, renderText } from './report-text.ts';
 export { shellWord } from './shell-word.ts';

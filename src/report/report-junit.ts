@@ -10,15 +10,25 @@ function casesOf({ checks, verdict }: HistoryReport): readonly CheckOutcome[] {
 }
 
 export function renderJunit(report: HistoryReport): string {
-  const { source } = report;
-  const checks = casesOf(report);
+  return renderJunitSuite({ command: 'lightcone check', source: report.source, cases: casesOf(report), otherMs: report.readMs });
+}
+
+export interface JunitSuite {
+  readonly command: string;
+  readonly source: string;
+  readonly cases: readonly CheckOutcome[];
+  /** The time that belongs to no case. */
+  readonly otherMs?: number;
+}
+
+export function renderJunitSuite({ command, source, cases: checks, otherMs = 0 }: JunitSuite): string {
   const count = (verdict: string) => checks.filter(({ result }) => result.verdict === verdict).length;
-  const seconds = (checks.reduce((sum, { durationMs }) => sum + durationMs, report.readMs) / 1000).toFixed(3);
+  const seconds = (checks.reduce((sum, { durationMs }) => sum + durationMs, otherMs) / 1000).toFixed(3);
   const totals = `tests="${checks.length}" failures="${count('violation')}" errors="${count('unknown')}" skipped="${count('skip')}" time="${seconds}"`;
   const cases = checks.map((outcome) => renderCase(outcome, source));
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites name="lightcone check" ${totals}>`,
+    `<testsuites name="${escapeXml(command)}" ${totals}>`,
     `  <testsuite name="${escapeXml(source)}" ${totals}>`,
     ...cases,
     '  </testsuite>',

@@ -31,6 +31,7 @@ export function seedsInThreads(file: string, simulated: SearchedProgram, options
         return true;
       },
       seedsPerThread: SEEDS_OF_THREAD,
+      keepGoing: options.keepGoing === true,
     };
     try {
       return await searchInThreads(pool, range, noResults(simulated.subject));

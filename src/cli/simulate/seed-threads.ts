@@ -24,6 +24,8 @@ export interface SeedThreads {
   isWorthThreads(runs: number): boolean;
   /** A thread is replaced after this many seeds, and this one runs no more once others do. Absent: there is no limit. */
   readonly seedsPerThread?: number;
+  /** A failure does not end the search. */
+  readonly keepGoing?: boolean;
 }
 
 export interface SeedSearch {
@@ -31,6 +33,8 @@ export interface SeedSearch {
   readonly seeds: number;
   /** Called after each seed, in order. False ends the search. */
   readonly onSeed?: ((sofar: CampaignResult) => boolean | undefined | Promise<boolean | undefined>) | undefined;
+  /** Called after `onSeed`. True ends the search at exactly this seed, as it would end in a single thread. */
+  readonly isCovered?: (sofar: CampaignResult) => boolean;
 }
 
 /** The shared words: the next seed that nobody has taken, and the first that is not needed. */
@@ -50,7 +54,9 @@ interface SeedDone {
   readonly isLast?: boolean;
 }
 
-const endsSearch = ({ failures, unsteady }: SeedsResult): boolean => failures.length > 0 || unsteady !== undefined;
+const hasFailed = ({ failures, unsteady }: SeedsResult): boolean => failures.length > 0 || unsteady !== undefined;
+const endsSearch = (result: SeedsResult, { keepGoing }: SeedThreads): boolean =>
+  keepGoing === true ? result.unsteady !== undefined : hasFailed(result);
 
 function takeSeed(counters: BigInt64Array): number | null {
   const seed = Atomics.add(counters, NEXT, 1n);
@@ -71,14 +77,15 @@ export async function serveSeeds<Data>(prepare: (data: Data) => Promise<RunSeed>
   }
 }
 
-/** Ends at the first violation. `none` is the result of no seeds. */
+/** Ends at the first violation, unless `keepGoing`. `none` is the result of no seeds. */
 export async function searchInThreads(
   options: SeedThreads,
-  { firstSeed, seeds, onSeed }: SeedSearch,
+  { firstSeed, seeds, onSeed, isCovered }: SeedSearch,
   none: CampaignResult,
 ): Promise<SeedsResult> {
   const pool = new Pool(options, firstSeed, firstSeed + seeds);
   let total = none;
+  let lastSeed = Number.POSITIVE_INFINITY;
   try {
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
       const result = await pool.resultOf(seed);
@@ -86,7 +93,8 @@ export async function searchInThreads(
       if (result.unsteady !== undefined) return { ...total, unsteady: result.unsteady };
       const goesOn = (await onSeed?.(total)) !== false;
       // A failure that a thread has found further on is not given up.
-      if (endsSearch(result) || (!goesOn && !pool.hasFailure)) break;
+      if (!goesOn) lastSeed = Math.min(lastSeed, pool.lastFailedSeed);
+      if (endsSearch(result, options) || seed >= lastSeed || isCovered?.(total) === true) break;
       if (total.runs < seeds) pool.startIfWorthIt(total.runs);
     }
     // Otherwise nobody would know why the search was slow.
@@ -99,7 +107,8 @@ export async function searchInThreads(
 }
 
 class Pool {
-  hasFailure = false;
+  /** The highest seed that has failed in any thread so far. */
+  lastFailedSeed = -1;
   threadError: unknown = null;
   readonly #options: SeedThreads;
   readonly #counters = new BigInt64Array(new SharedArrayBuffer(2 * BigInt64Array.BYTES_PER_ELEMENT));
@@ -151,10 +160,9 @@ class Pool {
 
   #add({ seed, result }: SeedDone): void {
     this.#results.set(seed, result);
-    if (endsSearch(result) && BigInt(seed) < Atomics.load(this.#counters, END)) {
-      this.hasFailure = true;
+    if (hasFailed(result)) this.lastFailedSeed = Math.max(this.lastFailedSeed, seed);
+    if (endsSearch(result, this.#options) && BigInt(seed) < Atomics.load(this.#counters, END))
       Atomics.store(this.#counters, END, BigInt(seed));
-    }
     this.#wake();
   }
 

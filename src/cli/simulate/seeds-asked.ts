@@ -24,7 +24,7 @@ export function untilMs(text: string): number {
   const [, number = '', unit = 's'] = /^([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)?$/.exec(text) ?? [];
   const value = Number(number) * { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit as 'ms' | 's' | 'm' | 'h'];
   if (number === '' || value <= 0)
-    throw usageError(`--until takes a time such as 90s or 10m, or \`violation\`, not ${JSON.stringify(text)}`, { given: text });
+    throw usageError(`--until takes a time such as 90s or 10m, \`violation\` or \`covered\`, not ${JSON.stringify(text)}`, { given: text });
   return value;
 }
 
@@ -48,8 +48,9 @@ export function seedsAsked(args: Arguments, preset: number, hasDefaultLimit = tr
   if (count > left)
     throw usageError(`--seeds ${count} from --seed ${first} on go beyond the last seed, ${LAST_SEED}: take fewer`, { asked: count });
   const { firstSeed, seeds } = shardAsked(args, { firstSeed: first, seeds: count });
-  const isDefaultLimit = hasDefaultLimit && !['seed', 'seeds', 'until'].some((name) => args.has(name));
-  const limitMs = until !== undefined ? untilMs(until) : isDefaultLimit ? DEFAULT_LIMIT_MS : Number.POSITIVE_INFINITY;
+  const isDefaultLimit = hasDefaultLimit && !['seed', 'seeds', 'until', 'only'].some((name) => args.has(name));
+  const limitMs =
+    until !== undefined && until !== 'covered' ? untilMs(until) : isDefaultLimit ? DEFAULT_LIMIT_MS : Number.POSITIVE_INFINITY;
   const range = until !== undefined && !args.has('seeds') ? `from ${firstSeed} on` : `${firstSeed} to ${firstSeed + seeds - 1}`;
   const which = seeds === 1 ? `seed ${firstSeed}` : `seeds ${range}`;
   return { firstSeed, seeds, which, limitMs, isDefaultLimit, threads: args.integer('parallel') ?? availableParallelism() };

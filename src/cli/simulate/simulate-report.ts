@@ -23,6 +23,19 @@ export interface Searched {
   readonly engines?: Subject['engines'];
   /** Of a program. */
   readonly faults?: FaultCoverage | undefined;
+  readonly program?: SearchedProgramReport;
+}
+
+/** What the search of a program adds to the report. */
+interface SearchedProgramReport {
+  readonly lines: readonly string[];
+  /** For `--json`. */
+  readonly fields: object;
+  /** A violation was seen, but could not be confirmed. */
+  readonly hasSeenViolation: boolean;
+  readonly hasCompared: boolean;
+  /** Undefined for a key-value program, which has no goals of coverage. */
+  readonly isCovered: boolean | undefined;
 }
 
 interface Ended extends Searched {
@@ -56,7 +69,8 @@ export function showEngines(io: Io, engines: Subject['engines'], indent = ''): v
 export function reportSearched(io: Io, args: Arguments, judged: Judged, searched: Searched): number {
   const isPartial = judged.runs < searched.asked.seeds;
   const interrupted = isPartial && io.signal.aborted;
-  const cutShort = isPartial && !interrupted && searched.asked.isDefaultLimit && searched.seconds * 1000 >= searched.asked.limitMs;
+  const isUnfinished = isPartial && searched.program?.isCovered !== true;
+  const cutShort = isUnfinished && !interrupted && searched.asked.isDefaultLimit && searched.seconds * 1000 >= searched.asked.limitMs;
   const ended = { ...searched, interrupted, cutShort };
   const gaps = [...(interrupted ? ['interrupted'] : []), ...(judged.reason === undefined ? [] : [judged.reason])];
   const result = { ...judged, ...conclude(judged.verdict, { gaps, limits: judged.notTested }) };
@@ -66,18 +80,20 @@ export function reportSearched(io: Io, args: Arguments, judged: Judged, searched
   return exitCodeOf(result.verdict, interrupted);
 }
 
-function showSearched(io: Io, result: Judged, { asked, seconds, again, interrupted, cutShort, engines, faults }: Ended): void {
-  const { firstSeed } = asked;
+function showVerdict(io: Io, { verdict, reason = '', runs }: Judged, { asked, interrupted, program }: Ended): void {
+  const seeds = `${interrupted ? `the ${counted(runs, 'seed')} done` : counted(runs, 'seed')} (from ${asked.firstSeed})`;
+  const searched = program?.hasCompared !== true ? seeds : `the serial comparison${runs === 0 ? '' : ` and ${seeds}`}`;
+  const found = `${program?.hasSeenViolation === true ? 'a violation that could not be confirmed' : 'no violation'} in ${searched}`;
+  if (verdict === 'pass') io.out(`PASS    ${found}`);
+  else if (interrupted) io.out(`UNKNOWN interrupted; ${found}`);
+  else io.out(`UNKNOWN ${wrapped(reason, '        ', io.width).trimStart()}\n        ${found}`);
+  for (const line of program?.lines ?? []) io.out(wrapped(line, '        ', io.width));
+}
+
+function showSeeds(io: Io, result: Judged, { seconds, faults }: Ended): void {
   const hours = result.simulatedUs / 3.6e9;
   const simulated =
     hours >= 1 ? `${figure(Number(hours.toPrecision(3)))} hours` : `${figure(Math.round(result.simulatedUs / 1e6))} seconds`;
-  const seeds = counted(result.runs, 'seed');
-  if (result.verdict === 'pass') io.out(`PASS    no violation in ${seeds} (from ${firstSeed})`);
-  else if (interrupted) io.out(`UNKNOWN interrupted; no violation in the ${seeds} done (from ${firstSeed})`);
-  else {
-    io.out(`UNKNOWN ${wrapped(result.reason ?? '', '        ', io.width).trimStart()}`);
-    io.out(`        no violation in ${seeds} (from ${firstSeed})`);
-  }
   const did = `${figure(result.steps)} steps, ${figure(result.acknowledged)} operations acknowledged, ${simulated} simulated, in ${seconds.toFixed(1)} s`;
   io.out(wrapped(did, '        ', io.width));
   const reached = [...result.coverage].filter(([, count]) => count > 0);
@@ -89,8 +105,15 @@ function showSearched(io: Io, result: Judged, { asked, seconds, again, interrupt
     io.out(wrapped(`progress was not checked in ${counted(count, 'run')}: ${reason}`, '        ', io.width));
   if (faults !== undefined) showFaultCoverage(io, faults);
   for (const line of replicaLines(faults?.replicas)) io.out(wrapped(line, '        ', io.width));
+}
+
+function showSearched(io: Io, result: Judged, ended: Ended): void {
+  const { asked, again, cutShort, engines, program } = ended;
+  showVerdict(io, result, ended);
+  if (result.runs > 0) showSeeds(io, result, ended);
   showEngines(io, engines, '        ');
   showNotTested(io, result.notTested, '        ');
+  if (program?.isCovered === false) return io.out(`To cover the rest: ${again}`);
   if (cutShort) {
     const covered = `${figure(result.runs)} of ${counted(asked.seeds, 'seed')}`;
     io.out(
@@ -208,7 +231,7 @@ const replicasJson = ({ read, readBehind, staleRead, failover, lostWrite }: Repl
   lost_write: lostWrite,
 });
 
-function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engines, faults }: Ended): object {
+function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engines, faults, program }: Ended): object {
   return {
     verdict: result.verdict,
     reason: result.reason,
@@ -224,6 +247,7 @@ function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engin
     faults: faults && { effects: faults.effects, requests: faults.requests, requests_not_hit: faults.requestsNotHit },
     replicas: faults?.replicas && Object.fromEntries(Object.entries(faults.replicas).map(([name, runs]) => [name, replicasJson(runs)])),
     not_held_to_progress: Object.fromEntries(result.stalled),
+    ...program?.fields,
     rerun,
   };
 }

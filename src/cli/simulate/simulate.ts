@@ -5,7 +5,7 @@
 
 import { exitCodes } from '../../core/index.ts';
 import { isExercise } from '../../exercises/index.ts';
-import { allProgramFaults, isProgram, PROGRAM_SEEDS } from '../../programs/index.ts';
+import { allProgramFaults, isProgram, PROGRAM_SEEDS, tooFewSeeds } from '../../programs/index.ts';
 import { htmlReport } from '../../report/node/index.ts';
 import { failureDocument, makeSmall } from '../../runner/index.ts';
 import { type FaultKind, faultKinds } from '../../scenario/index.ts';
@@ -27,6 +27,7 @@ import { annotate, counted, inColumns, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import { defaultExportOf, isModule } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { COVERAGE_LIMIT_MS, refuseOptionsOfOperations } from './program-options.ts';
 import { searchProtocol } from './protocol-threads.ts';
 import { type CalledProtocol, protocolNamed, protocolNames } from './protocols.ts';
 import { DEFAULT_LIMIT_MS, LAST_SEED, seedsAsked, untilMs } from './seeds-asked.ts';
@@ -127,7 +128,9 @@ async function searchSeeds(protocol: CalledProtocol, args: Arguments, io: Io): P
   const ran = { seed: namesSeed ? firstSeed : undefined, seeds: namesSeed && result.runs === 1 ? undefined : result.runs };
   const all = rerunCommand(['simulate', protocol.called], { ...ran, ...same });
   const limits = blackBox ? ["the protocol's own invariants, because of --black-box"] : [];
-  const conclusion = concludeCampaign(result, { needsFaults: namesFaults(options), limits });
+  const left = asked.isDefaultLimit && !io.signal.aborted ? tooFewSeeds(result.runs, seeds) : [];
+  const gaps = left.map((what) => `the search was stopped before it had covered ${what}`);
+  const conclusion = concludeCampaign(result, { needsFaults: namesFaults(options), limits, gaps });
   const exitCode = reportSearched(io, args, { ...result, ...conclusion }, { asked, seconds, again: all });
   if (exitCode !== exitCodes.pass || json || !isWholeHunt(args) || result.runs < seeds) return exitCode;
   // The whole budget of a hunt ends with small worlds.
@@ -194,6 +197,8 @@ async function run(args: Arguments, io: Io): Promise<number> {
 async function simulateProtocol(protocol: CalledProtocol, args: Arguments, io: Io): Promise<number> {
   if (args.has('jitter'))
     throw usageError(`--jitter is for programs, not for ${protocol.called}, which has no clock of its own: leave it out`);
+  if (args.has('junit')) throw usageError(`--junit is for programs, not for ${protocol.called}: leave it out`);
+  refuseOptionsOfOperations(args, protocol.called);
   if (args.text('mutant') === 'list') return listMutants(protocol, io, args.has('json'));
   await protocol.load?.();
   checkModes(args);
@@ -229,7 +234,7 @@ export const simulateVerb: Verb = {
       value: 'N',
       min: 1,
       max: 1_000_000_000,
-      summary: `number of seeds to run, from --seed or 1 upwards; default: as many as fit into ${DEFAULT_LIMIT_MS / 1000} s, at most ${DEFAULT_SEEDS} (programs: ${PROGRAM_SEEDS})`,
+      summary: `number of seeds to run, from --seed or 1 upwards; default: as many as fit into ${DEFAULT_LIMIT_MS / 1000} s, at most ${DEFAULT_SEEDS} (key-value programs: ${PROGRAM_SEEDS}); a program with \`operations\` runs until it is covered, for at most ${COVERAGE_LIMIT_MS / 60_000} minutes`,
     },
     { name: 'seed', kind: 'integer', value: 'S', max: LAST_SEED, summary: 'first seed; the only one, unless --seeds or --until is given' },
     {
@@ -241,7 +246,21 @@ export const simulateVerb: Verb = {
     },
     { name: 'mutant', kind: 'text', value: 'ID', summary: 'add a known bug to the protocol; `list` shows the bugs' },
     { name: 'black-box', kind: 'flag', summary: "check only what clients see, not the protocol's invariants" },
-    { name: 'until', kind: 'text', value: 'WHEN', summary: 'run for a time, e.g. 10m, or until a `violation`' },
+    {
+      name: 'until',
+      kind: 'text',
+      value: 'WHEN',
+      summary: 'run for a time, e.g. 10m, until a `violation`, or until a program is `covered`',
+    },
+    { name: 'keep-going', kind: 'flag', summary: 'for programs: go on after a finding, and list all of them; default: on without `check`' },
+    { name: 'no-keep-going', kind: 'flag', excludes: ['keep-going'], summary: 'for programs: stop at the first finding' },
+    {
+      name: 'only',
+      kind: 'text',
+      value: 'NAME',
+      excludes: ['seed', 'seeds', 'shard'],
+      summary: 'for programs: repeat one finding of the comparison with serial runs, and run no seeds',
+    },
     {
       name: 'parallel',
       kind: 'integer',
@@ -256,6 +275,7 @@ export const simulateVerb: Verb = {
     { name: 'scenario', kind: 'text', value: 'FILE', summary: 'run a scenario (YAML or JSON), or repeat a run from --save' },
     { name: 'save', kind: 'text', value: 'FILE', summary: 'write the shrunk failing run; --scenario repeats it' },
     { name: 'html', kind: 'text', value: 'FILE', summary: 'write the shrunk failing run, or the scenario, as an HTML page' },
+    { name: 'junit', kind: 'text', value: 'FILE', summary: 'for programs: write JUnit XML, with a test case for each finding' },
     { name: 'json', kind: 'flag', summary: 'print the result as JSON' },
   ],
   examples: [

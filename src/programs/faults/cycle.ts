@@ -62,9 +62,13 @@ export interface SeedTurn {
   readonly isAlternate: boolean;
 }
 
-/** Seed 1 has the first theme of the cycle. A program leaves out the themes that cannot happen to it. */
+/** The themes of consecutive seeds. A program leaves out the themes that cannot happen to it. */
+export const cycleOf = (kinds: readonly ProgramFault[], targets: FaultTargets): readonly ThemeFaults[] =>
+  CYCLE.map((theme) => faultsOfTheme(theme, kinds, targets)).filter(({ aims, timed }) => aims.length + timed.length > 0);
+
+/** Seed 1 has the first theme of the cycle. */
 export function turnOfSeed(seed: number, kinds: readonly ProgramFault[], targets: FaultTargets): SeedTurn {
-  const cycle = CYCLE.map((theme) => faultsOfTheme(theme, kinds, targets)).filter(({ aims, timed }) => aims.length + timed.length > 0);
+  const cycle = cycleOf(kinds, targets);
   const length = Math.max(1, cycle.length);
   const [lap, index] = [Math.floor(Math.max(0, seed - 1) / length), (seed + length - 1) % length];
   const faults = cycle[index] ?? null;

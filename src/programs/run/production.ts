@@ -16,6 +16,7 @@ import { placeKey } from '../faults/survey.ts';
 import type { Life } from '../runtime/process/life.ts';
 import { asFormerly } from '../traffic/requests.ts';
 import type { Program } from './node-of-program.ts';
+import { recordCrash } from './recorded-crashes.ts';
 import type { RunOfProgram } from './run-of-program.ts';
 import { RECOVERY_MS, Supervisor, staysDown } from './supervisor.ts';
 
@@ -74,6 +75,7 @@ export class Production implements FaultReactions {
         this.#watcher?.crashed?.(error);
         return this.#watcher?.crashed !== undefined;
       },
+      survives: (id, error) => recordCrash(settings, { service: run.serviceOf(id), error }, reach),
       firstStartUs: Number(settings.startMs ?? 0) * 1000,
       restarted: () => reach(RESTART_GOAL),
     });

@@ -11,20 +11,23 @@ import { PROGRAM_FIELDS, type ProgramDefinition } from '../definition/definition
 import { checkDefinitionFields } from '../definition/deployment.ts';
 import { OPERATIONS_FIELDS, type OperationsDefinition } from '../definition/operations.ts';
 import { deniedCalls } from '../runtime/container/denials.ts';
-import { failureInWords } from './failure-message.ts';
+import { findingsInWords } from './failure-message.ts';
+import type { Finding } from './finding.ts';
+import type { JudgedProgram } from './outcome.ts';
+import { outcomeLines } from './outcome-lines.ts';
 import { PROGRAM_SEEDS, searchProgram } from './search.ts';
-import { searchedProgram } from './searched-program.ts';
+import { SEARCH_OF_TEST_FIELDS, type SearchOfTest, searchOfTest } from './search-of-test.ts';
+import { type SearchedProgram, searchedProgram } from './searched-program.ts';
+import { keepsGoing } from './seeds.ts';
 import {
   againInWords,
+  compareAgainInWords,
   errorAt,
   printCovered,
   printFaults,
   printPass,
   printReplicas,
-  SEED_FIELDS,
   type SeedsOfTest,
-  seedsOfTest,
-  timeLimitMs,
   warnNotTested,
 } from './seeds-of-test.ts';
 import { takeTime } from './time-in-vitest.ts';
@@ -35,12 +38,16 @@ takeTime();
 /** A relative `entry` is a path from the working directory. Each seed draws its own faults and workload. */
 export interface CheckProgramOptions extends ProgramDefinition, SeedsOfTest {}
 
-const CHECK_FIELDS: OptionFields<OperationsDefinition | CheckProgramOptions> = { ...OPERATIONS_FIELDS, ...PROGRAM_FIELDS, ...SEED_FIELDS };
+const CHECK_FIELDS: OptionFields<(OperationsDefinition & SearchOfTest) | CheckProgramOptions> = {
+  ...OPERATIONS_FIELDS,
+  ...PROGRAM_FIELDS,
+  ...SEARCH_OF_TEST_FIELDS,
+};
 
 /**
  * Simulates a Node.js service under the faults of many seeds, and resolves if it kept its promise. Throws an Error with a small
  * failing run if it did not, another Error if nothing was tested, and LC_NOT_SIMULATED if the program uses an API that is not
- * simulated. Without `seeds` it runs as many as fit into a minute, at most 200, and prints their number. Needs Node.js 24.
+ * simulated. Without `seeds` it has a minute to cover the program, and throws if that is too little. Needs Node.js 24.
  *
  * @example
  * ```ts
@@ -51,30 +58,60 @@ const CHECK_FIELDS: OptionFields<OperationsDefinition | CheckProgramOptions> = {
  * await checkProgram({ ...program, seeds: 100 });
  * ```
  */
-export function checkProgram<State = undefined>(options: OperationsDefinition<State> & SeedsOfTest): Promise<JudgedCampaign>;
+export function checkProgram<State = undefined>(options: OperationsDefinition<State> & SearchOfTest): Promise<JudgedCampaign>;
 /** The same for a key-value service. */
 export function checkProgram(options: CheckProgramOptions): Promise<JudgedCampaign>;
-export async function checkProgram(options: SeedsOfTest): Promise<JudgedCampaign> {
+export async function checkProgram(options: SearchOfTest): Promise<JudgedCampaign> {
   checkDefinitionFields('checkProgram', '', options, CHECK_FIELDS);
-  const { seed, seeds, ...definition } = options;
+  const { seed, seeds, keepGoing, until, ...definition } = options;
   const frames = callersOf(checkProgram);
-  const range = seedsOfTest({ seed, seeds }, PROGRAM_SEEDS);
-  const limitMs = seeds === undefined ? timeLimitMs() : Number.POSITIVE_INFINITY;
-  const endMs = performance.now() + limitMs;
   const simulated = searchedProgram(definition, 'checkProgram', pathToFileURL(`${process.cwd()}/`));
-  const searched = await searchProgram(simulated, { ...range, onSeed: () => performance.now() < endMs });
-  const { engines } = simulated.subject;
-  warnNotTested(simulated.subject.model === null && searched.verdict === 'pass' ? searched.result : simulated.subject);
+  const { subject } = simulated;
+  const { limitMs, ...asked } = searchOfTest(simulated, { seed, seeds, keepGoing, until });
+  const endMs = performance.now() + limitMs;
+  const again = ({ origin, name, failure }: Finding): string =>
+    origin === 'seed' ? againInWords(failure.seed, frames, subject) : compareAgainInWords(name, frames);
+  // The test may run out of time before the error is thrown.
+  const announce = (finding: Finding, next: string): void => {
+    const { name, summary, origin, failure } = finding;
+    const what = origin === 'seed' ? failure.result.violation?.message : `${name}: ${summary}`;
+    console.error(`Lightcone found a violation, and ${next}: ${what}\n${again(finding)}`);
+  };
+  const goesOn = keepsGoing(simulated, asked);
+  const searched = await searchProgram(simulated, {
+    ...asked,
+    onProgress: () => performance.now() < endMs,
+    onFinding: (finding) => void (goesOn && announce(finding, 'looks for more')),
+  });
+  warnNotTested(subject.model === null && searched.verdict === 'pass' ? searched.result : subject);
   warnNotTested({ notTested: deniedCalls() });
-  if (searched.verdict === 'pass') {
-    if (seeds === undefined) printCovered(searched.result.runs, range.seeds, limitMs, simulated.subject);
-    else printPass(searched.result.runs, simulated.subject);
-    if (seeds === undefined || engines !== undefined) printFaults(searched.faultCoverage);
-    printReplicas(searched.faultCoverage);
-    return engines === undefined ? searched.result : { ...searched.result, engines };
+  if (searched.verdict === 'unknown') throw errorAt(frames, describeUnknown(simulated, searched, limitMs, frames));
+  if (searched.verdict === 'violation') {
+    if (!goesOn)
+      for (const finding of searched.findings) announce(finding, finding.origin === 'seed' ? 'shrinks it now' : 'explains it now');
+    throw errorAt(frames, await findingsInWords(simulated, searched, again));
   }
-  const again = againInWords(searched.seed, frames, simulated.subject);
-  const told =
-    searched.verdict === 'unknown' ? `Nothing was tested: ${searched.reason}` : await failureInWords(simulated, searched.failure, again);
-  throw errorAt(frames, `${told}\n\n${again}`);
+  const { runs } = searched.result;
+  const { engines } = subject;
+  if (seeds === undefined) printCovered(runs, subject.model === null ? runs : asked.seeds, limitMs, subject);
+  else printPass(runs, subject);
+  for (const line of outcomeLines(searched)) console.info(`Lightcone: ${line}`);
+  if (seeds === undefined || engines !== undefined) printFaults(searched.faultCoverage);
+  printReplicas(searched.faultCoverage);
+  return engines === undefined ? searched.result : { ...searched.result, engines };
+}
+
+function describeUnknown(
+  { subject }: SearchedProgram,
+  searched: JudgedProgram & { verdict: 'unknown' },
+  limitMs: number,
+  frames: string,
+): string {
+  const { reason, left, seed } = searched;
+  const lines = outcomeLines(searched);
+  if (left.length === 0 || searched.unconfirmed.length > 0)
+    return [`Nothing was tested: ${reason}`, ...lines, '', againInWords(seed, frames, subject)].join('\n');
+  const option = subject.model === null ? "until: 'covered'" : `seeds: ${PROGRAM_SEEDS}`;
+  const advice = `The time limit is ${Number((limitMs / 1000).toPrecision(3))} s. \`${option}\` runs without it; give the test enough time.`;
+  return [`Too little was tested: ${reason}`, ...lines, '', advice].join('\n');
 }

@@ -1,10 +1,13 @@
 /** The message of the error that `checkProgram` throws for a violation. */
-import { explanationLines } from '../../report/index.ts';
-import { type Failure, storyOf } from '../../simulation/index.ts';
-import { explainRun } from '../explanation/explain-run.ts';
-import { inTurn } from '../run/simulation.ts';
-import type { SearchedProgram } from './searched-program.ts';
-import { shrinkInTime, shrinkLimitMs } from './shrinking.ts';
+import { explanationLines, plural } from '../../report/index.ts';
+import { type Subject, storyOf } from '../../simulation/index.ts';
+import { acceptLine } from './acceptance.ts';
+import { type ExplainedFinding, explainFindings } from './explain-findings.ts';
+import type { Finding } from './finding.ts';
+import type { SearchOutcome } from './outcome.ts';
+import { outcomeLines } from './outcome-lines.ts';
+import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
+import { shrinkLimitMs } from './shrinking.ts';
 
 /** The size of the diagram in a message. */
 const DIAGRAM = { rows: 14, width: 100 };
@@ -13,20 +16,43 @@ const LOG_LINES = 8;
 const section = (title: string, lines: readonly string[]): string[] =>
   lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`)];
 
-/** Prints the violation and `again`, the line that repeats it, before it shrinks: the test may run out of time meanwhile. */
-export async function failureInWords(simulated: SearchedProgram, failure: Failure, again: string): Promise<string> {
-  console.error(`Lightcone found a violation, and shrinks it now: ${failure.result.violation?.message}\n${again}`);
-  const { small, cutShort } = await shrinkInTime(simulated, failure, { limitMs: shrinkLimitMs(), nowMs: () => performance.now() });
-  const run = await inTurn(() => explainRun(simulated.subject, small.replay));
-  const { faults, diagram, logs = [] } = storyOf(simulated.subject, small.replay, run, DIAGRAM);
-  const { explanation } = run;
-  return [
-    small.replay.violation?.message,
+function describeFinding(subject: Subject, { finding, small, run, cutShort }: ExplainedFinding): readonly string[] {
+  const isOfSeed = finding.origin === 'seed';
+  const explanation = run?.explanation ?? null;
+  const lines = [
+    ...(isOfSeed
+      ? [small.replay.violation?.message ?? '']
+      : [`${finding.kind}: ${finding.summary}`, ...finding.details.map((line) => `  ${line}`)]),
     '',
     ...(explanation === null ? [] : [...explanationLines(explanation, DIAGRAM.width), '']),
-    ...(faults.length === 0 ? ['No fault is needed.'] : section('Faults that are enough:', faults)),
-    ...section('The last lines of the logs:', logs.slice(-LOG_LINES)),
-    ...section('The last messages:', explanation?.kind === 'race' ? [] : diagram),
-    ...(cutShort === null ? [] : [cutShort]),
-  ].join('\n');
+  ];
+  if (isOfSeed && run !== null) {
+    const { faults, diagram, logs = [] } = storyOf(subject, small.replay, run, DIAGRAM);
+    lines.push(
+      ...(faults.length === 0 ? ['No fault is needed.'] : section('Faults that are enough:', faults)),
+      ...section('The last lines of the logs:', logs.slice(-LOG_LINES)),
+      ...section('The last messages:', explanation?.kind === 'race' ? [] : diagram),
+    );
+  }
+  return cutShort === null ? lines : [...lines, cutShort];
+}
+
+/** `again` gives the line that repeats a finding. */
+export async function findingsInWords(
+  simulated: SearchedProgram,
+  outcome: SearchOutcome,
+  again: (finding: Finding) => string,
+): Promise<string> {
+  const { findings } = outcome;
+  const isNamed = ownOperationsOf(simulated) !== null;
+  const reports: string[] = [];
+  for await (const explained of explainFindings(simulated, findings, { limitMs: shrinkLimitMs(), nowMs: () => performance.now() })) {
+    const { finding } = explained;
+    const title = findings.length === 1 ? [] : [`Finding ${reports.length + 1} of ${findings.length}: ${finding.name}`];
+    const accepting = isNamed ? [`If this is intended, add to the definition: ${acceptLine(finding.name)}`] : [];
+    reports.push([...title, ...describeFinding(simulated.subject, explained), ...accepting, '', again(finding)].join('\n'));
+  }
+  const names = findings.map(({ name, summary }) => `${name}: ${summary}`);
+  const list = findings.length === 1 ? [] : section(`${plural(findings.length, 'finding')}:`, names);
+  return [list.join('\n'), ...reports, outcomeLines(outcome).join('\n')].filter((part) => part !== '').join('\n\n');
 }

@@ -4,7 +4,7 @@ import { inTurn } from '../run/simulation.ts';
 import { disturbed } from './disturbance.ts';
 import { describeFirstDifference, RunLog } from './first-difference.ts';
 
-const KEEP_STATE = 'if `hosts`, `operations` or `check` keep data in variables of their module, move it into `state`';
+const KEEP_STATE = 'if the definition keeps data in variables of its module, move it into `state`';
 
 interface LoggedRun {
   readonly result: RunResult;

@@ -1,65 +1,51 @@
-/**
- * The search for a seed at which a program breaks its promise, for the command and for tests. Nothing that happens only
- * sometimes is a verdict: one seed is run again after all others, and has to give the same bytes.
- */
+/** The search for the bugs of a program, for the command and for tests: one run without faults, the serial comparison, then the seeds. */
 
-import { checkFields, type OptionFields, pickFields } from '../../core/index.ts';
-import { type SearchOptions, search } from '../../runner/index.ts';
-import {
-  type CampaignResult,
-  concludeCampaign,
-  evidenceIn,
-  type Failure,
-  type JudgedCampaign,
-  type Plan,
-  type RunResult,
-  type Subject,
-  simulate,
-} from '../../simulation/index.ts';
-import { type FaultCoverage, splitCoverage } from '../faults/fault-coverage.ts';
-import type { ProgramFault } from '../faults/kinds.ts';
-import { isPossible, isReplicaFault } from '../faults/kinds.ts';
+import { checkFields, LightconeError, type OptionFields, pickFields } from '../../core/index.ts';
+import { plural } from '../../report/index.ts';
+import { type CampaignResult, noResults, runSeed } from '../../simulation/index.ts';
 import { Complaints } from '../run/complaints.ts';
-import { uncheckedSeed } from '../run/operations/clients.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
-import { faultTargetsOf } from '../run/subject.ts';
-import { deniedCalls } from '../runtime/container/denials.ts';
-import { disturbed } from './disturbance.ts';
+import { compareWithSerialRuns } from './comparison/compare.ts';
+import type { ComparisonResult } from './comparison/result.ts';
+import { CoverageGoal, tooFewSeeds } from './coverage-goal.ts';
+import type { Finding } from './finding.ts';
+import { FindingList } from './finding-list.ts';
 import { whyNothing } from './nothing-acknowledged.ts';
-import { drawKeyValuePlan } from './plans/key-value-plan.ts';
-import { whyNotRepeated, whyStateLeaks, whyUnsteady } from './repetition.ts';
-import type { SearchedProgram } from './searched-program.ts';
+import type { JudgedProgram } from './outcome.ts';
+import { describeComparison } from './outcome-lines.ts';
+import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
+import { withoutEmptyRuns } from './seed-evidence.ts';
+import { findingOfSeed } from './seed-findings.ts';
+import { seedsByFinding } from './seed-goals.ts';
+import {
+  drawSeedPlan,
+  faultsOf,
+  keepsGoing,
+  RUN_FIELDS,
+  type RunOptions,
+  type RunSeeds,
+  type SeedRange,
+  type SeedsResult,
+  seedsInThisThread,
+} from './seeds.ts';
+import { type FirstRun, judgeSearch, verdictOf } from './verdict.ts';
 
-/** The default number of seeds. One seed takes some hundred milliseconds. */
+/** The default number of seeds of a key-value program. One seed takes some hundred milliseconds. */
 export const PROGRAM_SEEDS = 200;
 
-export interface SeedRange extends Pick<SearchOptions, 'onSeed'> {
-  readonly firstSeed: number;
-  readonly seeds: number;
-}
-
-/** How each seed is run. */
-export interface RunOptions {
-  /** The number of instances. The default is that of the definition. */
-  readonly nodes?: number | undefined;
-  readonly faults?: readonly ProgramFault[] | undefined;
-  /** Each seed is run again under real delays and garbage collections, and has to give the same bytes. */
-  readonly jitter?: boolean;
-}
-
-const RUN_FIELDS: OptionFields<RunOptions> = { nodes: 'refuse', faults: 'refuse', jitter: 'refuse' };
-
-export interface SeedsResult extends CampaignResult {
-  /** The seed whose repetition differed, which ended the search. */
-  readonly unsteady?: number;
-}
-
-/** Runs seeds in order, up to the first violation. */
-export type RunSeeds = (range: SeedRange) => Promise<SeedsResult>;
-
-export interface ProgramSearch extends SeedRange, RunOptions {
+export interface ProgramSearch extends Omit<SeedRange, 'isCovered'>, RunOptions {
   /** Default: one after the other in this thread. */
   readonly runSeeds?: RunSeeds;
+  /** True leaves out the serial comparison of a program that has one. */
+  readonly skipComparison?: boolean;
+  /** The name of a finding of the serial comparison. Only its operations are compared, and no seeds run. */
+  readonly only?: string | undefined;
+  /** The seeds of a program with `operations` end when they have covered each request and family of faults. Less is no pass. */
+  readonly untilCovered?: boolean;
+  /** Called after each experiment and each seed, with a line that shows the progress. False stops the search. */
+  readonly onProgress?: (progress: string) => boolean;
+  /** Called for each finding that is not accepted, as soon as it is seen. */
+  readonly onFinding?: (finding: Finding) => void;
 }
 
 const SEARCH_FIELDS: OptionFields<ProgramSearch> = {
@@ -68,156 +54,139 @@ const SEARCH_FIELDS: OptionFields<ProgramSearch> = {
   seeds: 'refuse',
   onSeed: 'refuse',
   runSeeds: 'refuse',
+  skipComparison: 'refuse',
+  only: 'refuse',
+  untilCovered: 'refuse',
+  onProgress: 'refuse',
+  onFinding: 'refuse',
 };
 
-export type ProgramVerdict = { readonly result: CampaignResult } & (
-  | { readonly verdict: 'pass' }
-  | { readonly verdict: 'violation'; readonly seed: number; readonly failure: Failure }
-  | { readonly verdict: 'unknown'; readonly seed: number; readonly reason: string }
-);
+const NO_OUTCOME = { findings: [], unconfirmed: [], accepted: [], acceptedNotSeen: [], left: [] };
 
-/** Its `result` also lists what was not tested. */
-type JudgedProgram = { readonly result: JudgedCampaign; readonly faultCoverage?: FaultCoverage } & ProgramVerdict;
+class Search {
+  readonly #simulated: SearchedProgram;
+  readonly #asked: ProgramSearch;
+  readonly #keepGoing: boolean;
+  readonly #findings: FindingList;
+  /** Null for a key-value program. */
+  readonly #goal: CoverageGoal | null;
+  #comparison: ComparisonResult | undefined;
+  #seeds: SeedsResult;
+  #isStopped = false;
 
-const faultsOf = ({ faults, productionFaults = [] }: SearchedProgram['program']): readonly ProgramFault[] => [
-  ...faults,
-  ...productionFaults,
-];
+  constructor(simulated: SearchedProgram, asked: ProgramSearch) {
+    this.#simulated = simulated;
+    this.#asked = asked;
+    this.#keepGoing = keepsGoing(simulated, asked);
+    this.#findings = new FindingList(simulated, asked.onFinding);
+    this.#goal = ownOperationsOf(simulated) === null ? null : new CoverageGoal(simulated, asked);
+    this.#seeds = noResults(simulated.subject);
+  }
 
-const planner =
-  ({ program, subject, plan }: SearchedProgram, { nodes = program.nodes, faults = faultsOf(program) }: RunOptions) =>
-  (seed: number): Plan =>
-    plan?.(seed, nodes, faults) ?? drawKeyValuePlan({ program, subject }, seed, nodes, faults);
+  /** `early` are the findings of the first run. */
+  async run(first: FirstRun, early: readonly Finding[]): Promise<JudgedProgram> {
+    const findings = this.#findings;
+    const needsSeeds = this.#asked.only === undefined;
+    let error: string | undefined;
+    if (this.#keepGoing && needsSeeds) for (const finding of early) findings.add(finding);
+    try {
+      if (ownOperationsOf(this.#simulated)?.compare === true && this.#asked.skipComparison !== true) await this.#compare();
+      if (needsSeeds && !this.#isStopped && !this.#endsAtFinding) await this.#runSeeds();
+    } catch (thrown) {
+      if (findings.isEmpty) throw thrown;
+      error = thrown instanceof LightconeError ? `${thrown.code}: ${thrown.message}` : String((thrown as Error).stack ?? thrown);
+    }
+    if (findings.isEmpty && needsSeeds) for (const finding of early) findings.add(finding);
+    return judgeSearch(this.#simulated, {
+      options: this.#asked,
+      first,
+      seeds: this.#seeds,
+      needsSeeds,
+      findings: findings.sorted,
+      accepted: findings.accepted,
+      acceptedNotSeen: error === undefined && this.#isComplete ? findings.acceptedNotSeen : [],
+      comparison: this.#comparison,
+      left: this.#endsAtFinding ? [] : [...(this.#comparison?.left ?? []), ...(needsSeeds ? this.#seedsLeft : [])],
+      error,
+    });
+  }
 
-export function seedsInThisThread(simulated: SimulatedProgram | SearchedProgram, options: RunOptions): RunSeeds {
-  checkFields('seedsInThisThread', options, RUN_FIELDS);
-  const { subject } = simulated;
-  const plan = planner(simulated, options);
-  return async ({ firstSeed, seeds, onSeed }) => {
-    let hash = '';
-    let unsteady: number | undefined;
-    const repeats = async (seed: number): Promise<boolean> =>
-      options.jitter !== true || (await inTurn(() => disturbed(() => simulate(subject, plan(seed))))).hash === hash;
-    const result = await search({
-      subject,
+  get #endsAtFinding(): boolean {
+    return !this.#keepGoing && !this.#findings.isEmpty;
+  }
+
+  get #seedsLeft(): readonly string[] {
+    if (this.#asked.untilCovered !== true) return this.#seeds.runs === 0 ? ['all seeds'] : [];
+    return this.#goal?.left ?? tooFewSeeds(this.#seeds.runs, this.#asked.seeds);
+  }
+
+  /** Whether the search has covered the program as it is defined. */
+  get #isComplete(): boolean {
+    const isCompared = ownOperationsOf(this.#simulated)?.compare !== true || this.#comparison?.left.length === 0;
+    return isCompared && this.#goal?.isReached === true && this.#asked.faults === undefined && this.#asked.nodes === undefined;
+  }
+
+  #goesOn(progress: string): boolean {
+    const found = this.#findings.isEmpty ? '' : `; ${plural(this.#findings.sorted.length, 'finding')}`;
+    this.#isStopped ||= this.#asked.onProgress?.(progress + found) === false;
+    return !this.#isStopped;
+  }
+
+  async #compare(): Promise<void> {
+    const { program } = this.#simulated;
+    const { nodes = program.nodes, faults = faultsOf(program), only } = this.#asked;
+    this.#comparison = await compareWithSerialRuns(this.#simulated, {
+      nodes,
+      faults,
+      keepGoing: this.#keepGoing,
+      only,
+      onProgress: (coverage) => this.#goesOn(`comparing with serial runs: ${describeComparison(coverage)}`),
+      onFinding: (finding) => this.#findings.add(finding),
+    });
+    for (const finding of this.#comparison.findings) this.#findings.add(finding);
+  }
+
+  async #runSeeds(): Promise<void> {
+    const { firstSeed, seeds, onSeed, untilCovered = false } = this.#asked;
+    const { runSeeds = seedsInThisThread(this.#simulated, pickFields(this.#asked, RUN_FIELDS)) } = this.#asked;
+    const result = await runSeeds({
       firstSeed,
       seeds,
-      turn: inTurn,
-      draw: (_, seed) => plan(seed),
-      onRun: (_, run) => {
-        hash = run.hash;
-        return undefined;
-      },
-      async onSeed(sofar) {
-        const seed = firstSeed + sofar.runs - 1;
-        if (await repeats(seed)) return onSeed?.(sofar);
-        unsteady = seed;
-        return false;
+      isCovered: () => untilCovered && this.#goal?.isReached === true,
+      onSeed: async (sofar) => {
+        this.#noteSeeds(sofar);
+        this.#goal?.update(sofar);
+        const covered = this.#goal?.describeProgress() || `${plural(sofar.acknowledged, 'operation')} acknowledged`;
+        const goesOn = this.#goesOn(`${plural(sofar.runs, 'seed')}, ${covered}`);
+        return (await onSeed?.(sofar)) !== false && goesOn;
       },
     });
-    return unsteady === undefined ? result : { ...result, unsteady };
-  };
-}
+    this.#noteSeeds(result);
+  }
 
-/** For a verdict that has a better reason than theirs. */
-const withoutEmptyRuns = (result: CampaignResult): CampaignResult => ({ ...result, evidence: { ...evidenceIn(result), empty: new Map() } });
-
-/** Before hundreds of seeds run: what is wrong with the definition itself shows in one. `judged` is null where nothing is. */
-async function tryOnce(
-  { subject, complaints }: SearchedProgram,
-  seed: number,
-  draw: () => Plan,
-): Promise<{ run: RunResult; judged: JudgedProgram | null }> {
-  const runs: RunResult[] = [];
-  const result = await search({ subject, firstSeed: seed, seeds: 1, turn: inTurn, draw, onRun: (_, run) => void runs.push(run) });
-  const run = runs[0] as RunResult;
-  const reason = whyNothing(subject, run, complaints?.() ?? new Complaints());
-  return {
-    run,
-    judged: reason === null ? null : verdictOf(withoutEmptyRuns(result), seed, [reason], false),
-  };
-}
-
-/** `seed` is the one to run again. */
-function verdictOf(results: CampaignResult, seed: number, gaps: readonly string[], needsFaults: boolean): JudgedProgram {
-  const { runs, steps, acknowledged, simulatedUs, coverage, stalled } = results;
-  // A violation that does not repeat is none.
-  const failures = gaps.length > 0 ? [] : results.failures;
-  const plain = { runs, steps, acknowledged, simulatedUs, coverage, stalled, evidence: evidenceIn(results), failures };
-  const result = { ...plain, ...concludeCampaign(plain, { needsFaults, gaps }) };
-  const [failure] = failures;
-  if (failure !== undefined) return { result, verdict: 'violation', seed, failure };
-  return result.reason === undefined ? { result, verdict: 'pass' } : { result, verdict: 'unknown', seed, reason: result.reason };
+  #noteSeeds(sofar: CampaignResult): void {
+    for (const failure of sofar.failures.slice(this.#seeds.failures.length)) this.#findings.add(findingOfSeed(this.#simulated, failure));
+    for (const name of seedsByFinding(sofar.coverage).keys()) this.#findings.noteIfAccepted(name);
+    this.#seeds = sofar;
+  }
 }
 
 /** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */
 export async function searchProgram(simulated: SimulatedProgram | SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
   checkFields('searchProgram', asked, SEARCH_FIELDS);
-  const { subject } = simulated;
-  const { runSeeds = seedsInThisThread(simulated, pickFields(asked, RUN_FIELDS)), ...range } = asked;
-  const calm = (): Plan => planner(simulated, { ...asked, faults: [] })(range.firstSeed);
-  const tried = await tryOnce(simulated, range.firstSeed, calm);
-  if (tried.judged !== null) return tried.judged;
-  const seeds = await runSeeds(range);
-  const { faultCoverage, ...result } = withFaultEvidence(simulated, asked, seeds);
-  return { ...(await judge(simulated, asked, withUnreached(subject, result), { calm, run: tried.run })), faultCoverage };
-}
-
-/** `first` is the very first run, which had no faults. */
-async function judge(
-  simulated: SearchedProgram,
-  asked: ProgramSearch,
-  result: SeedsResult,
-  first: { calm(): Plan; readonly run: RunResult },
-): Promise<JudgedProgram> {
-  const { subject } = simulated;
-  const plan = planner(simulated, asked);
-  const needsFaults = (asked.faults?.length ?? 0) > 0;
-  const { unsteady } = result;
-  if (unsteady !== undefined) return verdictOf(result, unsteady, [await whyUnsteady(subject, unsteady, () => plan(unsteady))], needsFaults);
-  const [failure] = result.failures;
-  // A service that keeps `check` from ending may be broken, so other seeds do not make up for such a run.
-  const unchecked = failure === undefined ? [...evidenceIn(result).empty.keys()].find((reason) => uncheckedSeed(reason)) : undefined;
-  if (unchecked !== undefined) return verdictOf(withoutEmptyRuns(result), Number(uncheckedSeed(unchecked)), [unchecked], needsFaults);
-  const seed = failure?.seed ?? asked.firstSeed;
-  const unrepeated = await whyNotRepeated(subject, seed, () => plan(seed), failure?.result);
-  if (unrepeated !== null) return verdictOf(result, seed, [unrepeated], needsFaults);
-  const leak =
-    failure === undefined || subject.model !== null ? null : await whyStateLeaks(subject, asked.firstSeed, first.calm, first.run);
-  return verdictOf(result, seed, leak === null ? [] : [leak], needsFaults);
-}
-
-/** A kind of fault counts as tested in the runs in which it took effect. */
-function withFaultEvidence(
-  { program, places }: SearchedProgram,
-  { nodes = program.nodes, faults }: RunOptions,
-  result: SeedsResult,
-): SeedsResult & { readonly faultCoverage: FaultCoverage } {
-  const { coverage, faultCoverage } = splitCoverage(
-    result.coverage,
-    places?.(nodes) ?? [],
-    program.clusters?.map(({ database }) => database),
-  );
-  const targets = faultTargetsOf(program, nodes);
-  // Of the default kinds, one that cannot happen to this program is not missed, unless that is due to a stand-in.
-  const withRealServers = { ...targets, realDatabases: targets.databases };
-  // A list that is made from `defaultFaults` has those of replicas, whether the program has any or not.
-  const isOptional = (kind: ProgramFault): boolean =>
-    program.hasDefaultFaults === true || (isReplicaFault(kind) && !faultsOf(program).every(isReplicaFault));
-  const wanted = faults ?? faultsOf(program).filter((kind) => !isOptional(kind) || isPossible(kind, withRealServers));
-  const runsOf = (kind: string): number => Math.max(0, ...Object.values(faultCoverage.effects[kind] ?? {}));
-  const evidence = { ...evidenceIn(result), faults: new Map(wanted.map((kind) => [kind, runsOf(kind)])) };
-  return { ...result, coverage, evidence, faultCoverage };
-}
-
-/** An operation that was never acknowledged, and a database or host that no service used, was not tested. */
-function withUnreached({ goals, model }: Subject, result: SeedsResult): SeedsResult {
-  const { reads, ...withoutReads } = evidenceIn(result);
-  // One of the user's own operations may be named `read`, but has no written value to find.
-  const evidence = model === null ? withoutReads : evidenceIn(result);
-  const never = result.failures.length > 0 ? [] : goals.filter(({ name }) => result.coverage.get(name) === 0);
-  return {
-    ...result,
-    evidence: { ...evidence, limits: [...evidence.limits, ...deniedCalls(), ...never.map(({ about }) => `runs in which ${about}`)] },
-  };
+  const { subject, complaints }: SearchedProgram = simulated;
+  const seed = asked.firstSeed;
+  // Before hundreds of runs: what is wrong with the definition itself shows in one.
+  const { plan, run, results } = await inTurn(() => {
+    const calm = drawSeedPlan(simulated, { ...asked, faults: [] }, seed);
+    // A crash has to end this run. If it were survived, it would look like a mistake of the definition.
+    const { survivesCrashes, ...settings } = calm.settings;
+    const drawn = { ...calm, settings };
+    return { plan: drawn, ...runSeed({ subject, draw: () => drawn }, seed) };
+  });
+  const reason = whyNothing(subject, run, complaints?.() ?? new Complaints());
+  if (reason !== null)
+    return verdictOf(withoutEmptyRuns(results), NO_OUTCOME, { seed, gaps: [reason], needsFaults: false, needsSeeds: true });
+  const early = results.failures.map((failure) => findingOfSeed(simulated, failure));
+  return new Search(simulated, asked).run({ plan, run }, early);
 }

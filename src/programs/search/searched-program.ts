@@ -1,7 +1,7 @@
 /** A program of either form, ready for a search: with `model`, `write` and `read`, or with its own `operations`. */
 import type { Subject } from '../../simulation/index.ts';
 import { type CheckedProgram, type CheckedService, hasOwnOperations } from '../definition/definition.ts';
-import { checkedOperations } from '../definition/operations.ts';
+import { type CheckedOperations, checkedOperations } from '../definition/operations.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
 import type { Complaints } from '../run/complaints.ts';
 import { operationsSubjects } from '../run/operations/subject.ts';
@@ -24,3 +24,7 @@ export function searchedProgram(definition: unknown, source: string, base: URL):
   const subjects = operationsSubjects(program);
   return { program, subject: subjects.subject, complaints: () => subjects.currentRun().complaints, ...createPlanner(program, subjects) };
 }
+
+/** The definition of a program with its own operations. Null for a key-value program. */
+export const ownOperationsOf = ({ program }: SearchedProgram): CheckedOperations | null =>
+  'operations' in program ? (program as CheckedOperations) : null;

@@ -1,7 +1,7 @@
 /** The seeds that a test asks for, and how its failure names the one that repeats it. */
 
 import { LightconeError, type OptionFields } from '../../core/index.ts';
-import { plural } from '../../report/index.ts';
+import { plural, shellWord } from '../../report/index.ts';
 import { commandOfTest } from '../../runner/index.ts';
 import type { Subject } from '../../simulation/index.ts';
 import { replicaLines } from '../databases/replicas/coverage.ts';
@@ -20,10 +20,12 @@ export const SEED_FIELDS: OptionFields<SeedsOfTest> = { seed: 'refuse', seeds: '
 
 /** Set by the line that repeats a failure: a test then tries this seed alone. */
 const VARIABLE = 'LIGHTCONE_SEED';
+/** The same for a finding of the serial comparison: a test then compares only its operations. */
+const ONLY_VARIABLE = 'LIGHTCONE_ONLY';
 /** Set by a job of CI: a test then tries its share of the seeds. */
 const SHARD_VARIABLE = 'LIGHTCONE_SHARD';
 const TIME_LIMIT_MS = 60_000;
-const LAST_SEED = 4_294_967_295;
+export const LAST_SEED = 4_294_967_295;
 
 function checked(name: string, value: unknown, least: number): number {
   if (Number.isInteger(value) && (value as number) >= least && (value as number) <= LAST_SEED) return value as number;
@@ -44,6 +46,17 @@ export function seedsOfTest({ seed = 1, seeds }: SeedsOfTest, preset: number): {
   return all.seeds < shard.count ? all : seedsOfShard(all, shard);
 }
 
+/** The finding of the serial comparison that a test is to repeat. */
+export const repeatedFinding = (): string | undefined => process.env[ONLY_VARIABLE] || undefined;
+
+export const repeatsSeed = (): boolean => Boolean(process.env[VARIABLE]);
+
+/** Also true without shards. */
+export function isFirstShard(): boolean {
+  const text = process.env[SHARD_VARIABLE];
+  return text === undefined || text === '' || parseShard(text, SHARD_VARIABLE).index === 1;
+}
+
 /** The timeout of `node --test --test-timeout=MS`, which it hands on to the process of each file. */
 function nodeTestTimeoutMs(): number | undefined {
   const [, ms] = /--test-timeout[= ](\d+)/.exec(process.execArgv.join(' ')) ?? [];
@@ -60,6 +73,10 @@ export function timeLimitMs(): number {
 /** The last line of a failure. `frames`: where the test called, as `callersOf` gives it. */
 export const againInWords = (seed: number, frames: string, { engines = {} }: Pick<Subject, 'engines'> = {}): string =>
   `Seed ${seed}, ${[`Node.js ${process.version}`, ...Object.values(engines)].join(', ')}; again: ${VARIABLE}=${seed} ${commandOfTest(frames)}`;
+
+/** The same for a finding of the serial comparison. */
+export const compareAgainInWords = (name: string, frames: string): string =>
+  `Again: ${ONLY_VARIABLE}=${shellWord(name)} ${commandOfTest(frames)}`;
 
 /** An error that points to the test, wherever it was made. */
 export function errorAt(frames: string, message: string): Error {

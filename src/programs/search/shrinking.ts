@@ -8,6 +8,7 @@ import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
 import { takeRefusal } from '../runtime/process/life.ts';
 import { withoutValues } from '../traffic/requests.ts';
 import type { SearchedProgram } from './searched-program.ts';
+import { findingOfSeed } from './seed-findings.ts';
 
 /** All attempts together take at most so many steps, or as many as so many failing runs if that is more. */
 const SHRINK_STEPS = 60_000;
@@ -20,7 +21,8 @@ const DEFAULT_SECONDS = 30;
 const crashOf = ({ violation }: RunResult): string => (violation?.invariant === 'program-ended' ? withoutValues(violation.message) : '');
 
 /** A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
-function shrinkUntil({ subject }: SimulatedProgram | SearchedProgram, failure: Failure, shouldStop: () => boolean): Promise<SmallFailure> {
+function shrinkUntil(simulated: SearchedProgram, failure: Failure, shouldStop: () => boolean): Promise<SmallFailure> {
+  const { subject } = simulated;
   const { violation, acknowledged, steps } = failure.result;
   const alike = failsAlike(violation?.invariant ?? '');
   // Another assertion of `check` is another failure, and with no operation left many a check fails.
@@ -31,8 +33,12 @@ function shrinkUntil({ subject }: SimulatedProgram | SearchedProgram, failure: F
   const isSameCrash = (result: RunResult): boolean => crashOf(result) === crashOf(failure.result);
   // Faults move forward as a run gets shorter. In a migration they would cause another failure.
   const keepsStart = (result: RunResult): boolean => !hitsFirstStart(result.coverage) || hitsFirstStart(failure.result.coverage);
+  const nameOf = (result: RunResult): string => findingOfSeed(simulated, { ...failure, result }).name;
+  // The place of an assertion says more than its words, which may depend on values.
+  const keepsName = (result: RunResult): boolean =>
+    subject.model !== null || signatureOf(violation?.message ?? '') !== '' || nameOf(result) === nameOf(failure.result);
   const fails = (result: RunResult): boolean =>
-    takeRefusal() === null && alike(result) && isSameCheck(result) && isSameCrash(result) && keepsStart(result);
+    takeRefusal() === null && alike(result) && isSameCheck(result) && isSameCrash(result) && keepsStart(result) && keepsName(result);
   const maxSteps = Math.max(SHRINK_STEPS, SHRINK_RUNS * steps);
   return inTurn(() => makeSmall(subject, failure, { maxSteps, shouldStop, found: failure.result }, fails));
 }
@@ -50,6 +56,8 @@ export function shrinkLimitMs(): number {
 
 export interface ShrinkLimits {
   readonly limitMs: number;
+  /** The part of `limitMs` that this failure may use. The default is all of it. */
+  readonly shareMs?: number;
   nowMs(): number;
   /** Ctrl-C. */
   readonly signal?: { readonly aborted: boolean };
@@ -67,7 +75,7 @@ export async function shrinkInTime(simulated: SearchedProgram, failure: Failure,
   let cutShort: string | null = null;
   const small = await shrinkUntil(simulated, failure, () => {
     if (limits.signal?.aborted === true) cutShort = 'Shrinking was interrupted.';
-    else if (limits.nowMs() - startMs >= limits.limitMs)
+    else if (limits.nowMs() - startMs >= (limits.shareMs ?? limits.limitMs))
       cutShort = `Shrinking stopped at its limit of ${limits.limitMs / 1000} s; ${VARIABLE} sets another.`;
     return cutShort !== null;
   });

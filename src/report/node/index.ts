@@ -1,3 +1,4 @@
+export { htmlFindings } from './html-findings.ts';
 export { htmlReport } from './html-report.ts';
 export { labSite, type Site } from './lab-site.ts';
 export { type PageName, pageTemplate } from './page-template.ts';

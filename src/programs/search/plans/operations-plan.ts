@@ -12,6 +12,7 @@ import { isIncident, slowsStart } from '../../faults/kinds.ts';
 import { drawSchedule } from '../../faults/schedule.ts';
 import type { Place } from '../../faults/survey.ts';
 import { PRODUCTION } from '../../run/production.ts';
+import { survivingCrashes } from '../../run/recorded-crashes.ts';
 
 /** The first client runs `check`, and the others the operations. */
 const CLIENTS = 7;
@@ -145,6 +146,7 @@ export function surveyPlan(request: PlanRequest): { readonly plan: Plan; readonl
   const { operations, startMs } = request;
   const roundsMs = Array.from({ length: Math.max(MOST_ROUNDS, operations.length) }, (_, i) => startMs + i * SURVEY_GAP_MS);
   const planned = drawOperations(new Random(0, 'survey'), operations, roundsMs);
-  const plan = withOperations(request, planned, linksUpTo(SLOWEST_LINK_US));
+  // A crash must not hide the requests behind it.
+  const plan = survivingCrashes(withOperations(request, planned, linksUpTo(SLOWEST_LINK_US)));
   return { plan: { ...plan, durationMs: (roundsMs.at(-1) as number) + SURVEY_GAP_MS }, roundsMs };
 }

@@ -1,0 +1,50 @@
+/** The fields of `--json` for the findings of a program with `operations`. */
+import { acceptLine, type ExplainedFinding, type SearchOutcome } from '../../programs/index.ts';
+
+export interface ReportedFinding extends ExplainedFinding {
+  /** The command that repeats it. */
+  readonly rerun: string;
+  /** Its report as the terminal shows it. */
+  readonly text: string;
+}
+
+export function findingJson({ finding, small, run, cutShort, rerun }: Omit<ReportedFinding, 'text'>): object {
+  const { name, kind, summary, details, origin, failure } = finding;
+  return {
+    name,
+    kind,
+    summary,
+    details,
+    origin,
+    seed: origin === 'seed' ? failure.seed : null,
+    accept: acceptLine(name),
+    violation: failure.result.violation,
+    explanation: run?.explanation ?? null,
+    shrinking_cut_short: cutShort !== null,
+    replay: small.replay,
+    rerun,
+  };
+}
+
+function comparisonJson({ coverage, notes, gaps, notTested }: NonNullable<SearchOutcome['comparison']>): object {
+  const { operations, pairs, skippedPairs, retries, experiments } = coverage;
+  return { operations, pairs, skipped_pairs: skippedPairs, retries, experiments, notes, gaps, not_tested: notTested };
+}
+
+export function outcomeJson(outcome: SearchOutcome, findings: readonly ReportedFinding[]): object {
+  return {
+    findings: findings.map(findingJson),
+    unconfirmed: outcome.unconfirmed.map(({ finding: { name, kind, summary, failure }, reason }) => ({
+      name,
+      kind,
+      summary,
+      seed: failure.seed,
+      reason,
+    })),
+    accepted: outcome.accepted,
+    accepted_not_seen: outcome.acceptedNotSeen,
+    comparison: outcome.comparison && comparisonJson(outcome.comparison),
+    left: outcome.left,
+    search_error: outcome.error,
+  };
+}

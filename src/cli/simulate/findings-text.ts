@@ -1,0 +1,62 @@
+/** The findings of a program in the terminal. */
+import { acceptLine, type ExplainedFinding, type Finding, outcomeLines, type SearchOutcome } from '../../programs/index.ts';
+import { explanationLines } from '../../report/index.ts';
+import type { Subject } from '../../simulation/index.ts';
+import { counted, wrapped } from '../shell/report.ts';
+import type { Io } from '../shell/verb.ts';
+import { showEngines, showNotTested, shrunkInWords, tellSmall } from './simulate-report.ts';
+
+const INDENT = '  ';
+
+const foundBy = ({ origin, failure }: Finding): string => (origin === 'seed' ? `seed ${failure.seed}` : 'serial comparison');
+
+/** One line, as soon as the finding is seen. */
+export const showNotice = (io: Io, finding: Finding): void => io.out(`found ${finding.name} (${foundBy(finding)})`);
+
+export const showAcceptLine = (io: Io, { name }: Finding): void => io.out(`If this is intended: ${acceptLine(name)}`);
+
+/** The name, the summary and the details. `position` is for example `1 of 3`. */
+export function showHeading(io: Io, finding: Finding, position: string): void {
+  io.out(`FINDING ${position}  ${finding.name}`);
+  io.out(wrapped(finding.summary, INDENT, io.width));
+  for (const line of finding.details) io.out(`${INDENT}${line}`.trimEnd());
+}
+
+/** The explanation. A finding of a seed also has the story of its shrunk run. */
+export function showRun(io: Io, subject: Subject, { finding, small, seconds, cutShort, run }: ExplainedFinding): void {
+  const isOfSeed = finding.origin === 'seed';
+  if (isOfSeed) io.out(`\n${wrapped(shrunkInWords(small, seconds), '', io.width)}`);
+  if (cutShort !== null) io.out(wrapped(cutShort, '', io.width));
+  if (run === null) return;
+  if (isOfSeed) tellSmall(io, subject, small, run);
+  else io.out(['', ...(run.explanation === null ? [] : [...explanationLines(run.explanation, io.width), ''])].join('\n'));
+}
+
+export function showRerun(io: Io, { origin, failure }: Finding, rerun: string): void {
+  io.out(origin === 'seed' ? `Seed ${failure.seed}; again: ${rerun}` : `Again: ${rerun}`);
+}
+
+export function showOutcome(io: Io, outcome: SearchOutcome, indent: string): void {
+  for (const line of outcomeLines(outcome)) io.out(wrapped(line, indent, io.width));
+}
+
+export interface Summary {
+  readonly outcome: SearchOutcome;
+  /** What was searched, such as `50 seeds`. */
+  readonly searched: string;
+  readonly notTested: readonly string[];
+  readonly engines: Subject['engines'];
+}
+
+/** The short list that ends the output. */
+export function showSummary(io: Io, { outcome, searched, notTested, engines }: Summary): void {
+  io.out(`VIOLATION  ${counted(outcome.findings.length, 'finding')} in ${searched}`);
+  for (const [index, { name, summary }] of outcome.findings.entries()) {
+    const number = `${index + 1}. `;
+    io.out(`${INDENT}${number}${name}`);
+    io.out(wrapped(summary, INDENT + ' '.repeat(number.length), io.width));
+  }
+  showOutcome(io, outcome, INDENT);
+  showEngines(io, engines, INDENT);
+  showNotTested(io, notTested, INDENT);
+}

@@ -1,0 +1,82 @@
+/** `lightcone simulate FILE --scenario SAVED` repeats a run of a program that `--save` wrote. */
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { exitCodes } from '../../core/index.ts';
+import {
+  acceptedReason,
+  checkSavedServers,
+  compareAgain,
+  enginesOfPlan,
+  explainFindings,
+  explainRun,
+  inTurn,
+  isComparisonPlan,
+  ownOperationsOf,
+  type SearchedProgram,
+  searchedProgram,
+} from '../../programs/index.ts';
+import { readReplayFile } from '../../runner/index.ts';
+import type { ReplayFile } from '../../simulation/index.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { annotate, counted } from '../shell/report.ts';
+import { rerunCommand } from '../shell/rerun.ts';
+import type { Io } from '../shell/verb.ts';
+import { findingJson } from './findings-json.ts';
+import { showAcceptLine, showHeading, showOutcome, showRun } from './findings-text.ts';
+import { runReplay } from './simulate-replay.ts';
+import { showEngines } from './simulate-report.ts';
+
+/** A run of the serial comparison has a verdict only together with its serial runs. */
+async function repeatComparison(file: string, simulated: SearchedProgram, saved: ReplayFile, args: Arguments, io: Io): Promise<number> {
+  const { subject } = simulated;
+  const accept = ownOperationsOf(simulated)?.accept ?? {};
+  const rerun = rerunCommand(['simulate', file], { scenario: args.text('scenario') });
+  const all = await compareAgain(simulated, saved.plan);
+  const findings = all.filter(({ name }) => acceptedReason(accept, name) === undefined);
+  const accepted = all.filter((one) => !findings.includes(one)).map(({ name }) => ({ name, reason: acceptedReason(accept, name) ?? '' }));
+  const explained = [];
+  for await (const one of explainFindings(simulated, findings, { limitMs: 0, nowMs: () => io.nowMs() })) explained.push(one);
+  for (const { name, summary } of findings) annotate(io, `lightcone simulate ${file}`, `${name}: ${summary}`);
+  const verdict = findings.length === 0 ? 'pass' : 'violation';
+  if (args.has('json')) {
+    const fields = {
+      verdict,
+      engines: subject.engines,
+      violation: findings[0]?.failure.result.violation ?? null,
+      saved: saved.violation,
+      name: findings[0]?.name,
+      explanation: explained[0]?.run?.explanation,
+      findings: explained.map((one) => findingJson({ ...one, rerun })),
+      accepted,
+      rerun,
+    };
+    io.out(JSON.stringify(fields, null, 2));
+    return exitCodes[verdict];
+  }
+  io.out(`A saved run of ${file}, compared with its serial runs.`);
+  for (const [index, one] of explained.entries()) {
+    showHeading(io, one.finding, `${index + 1} of ${findings.length}`);
+    showRun(io, subject, one);
+    showAcceptLine(io, one.finding);
+  }
+  io.out(verdict === 'pass' ? 'PASS    no violation in this run' : `VIOLATION  ${counted(findings.length, 'finding')}`);
+  showOutcome(io, { findings, accepted, unconfirmed: [], acceptedNotSeen: [], left: [] }, '        ');
+  showEngines(io, subject.engines, '        ');
+  io.out(`Again: ${rerun}`);
+  return exitCodes[verdict];
+}
+
+export async function repeatSaved(file: string, definition: object, args: Arguments, io: Io): Promise<number> {
+  const path = args.text('scenario') as string;
+  const saved = await readReplayFile(path);
+  if (saved === null) throw usageError(`${path} was not written by --save: a program takes no other scenario`, { path });
+  for (const option of ['seed', 'html', 'junit', 'only'])
+    if (args.has(option)) throw usageError(`${path} is a run that was saved: --${option} does not go with it`, { option });
+  const simulated = searchedProgram({ ...definition, engine: enginesOfPlan(saved.plan) }, file, pathToFileURL(resolve(file)));
+  const { subject } = simulated;
+  if (saved.subject !== subject.name) throw usageError(`${path} is a run of ${saved.subject}, not of ${subject.name}`, { path });
+  checkSavedServers(path, saved.plan, subject);
+  if (isComparisonPlan(saved.plan)) return repeatComparison(file, simulated, saved, args, io);
+  const asProtocol = { name: file, called: file, subject: () => subject, explain: () => explainRun(subject, saved) };
+  return inTurn(() => runReplay(asProtocol, path, { ...saved, subject: file }, args, io));
+}

@@ -1,0 +1,54 @@
+/** Shrinks and explains the findings of a search. They share the time for shrinking. */
+import type { SmallFailure } from '../../runner/index.ts';
+import type { Failure } from '../../simulation/index.ts';
+import { type ExplainedRun, explainRun } from '../explanation/explain-run.ts';
+import { inTurn } from '../run/simulation.ts';
+import type { Finding } from './finding.ts';
+import type { SearchedProgram } from './searched-program.ts';
+import { type ShrinkLimits, shrinkInTime, type TimedShrinking } from './shrinking.ts';
+
+export interface ExplainedFinding extends TimedShrinking {
+  readonly finding: Finding;
+  /** Null if an error kept the run from being explained. `cutShort` then names the error. */
+  readonly run: ExplainedRun | null;
+}
+
+export interface ExplainLimits extends ShrinkLimits {
+  onProgress?(step: 'shrinking' | 'explaining', finding: Finding): void;
+}
+
+function unshrunk({ plan, result, replay }: Failure): TimedShrinking {
+  const size = { nodes: plan.nodes, faults: result.resolved.length, operations: result.invoked, steps: result.steps };
+  const small: SmallFailure = { replay, attempts: 0, before: size, after: size };
+  return { small, seconds: 0, cutShort: null };
+}
+
+async function explainFinding(simulated: SearchedProgram, finding: Finding, limits: ExplainLimits): Promise<ExplainedFinding> {
+  let shrunk = unshrunk(finding.failure);
+  try {
+    if (finding.origin === 'seed') {
+      limits.onProgress?.('shrinking', finding);
+      shrunk = await shrinkInTime(simulated, finding.failure, limits);
+    }
+    const onProgress = (): void => limits.onProgress?.('explaining', finding);
+    onProgress();
+    return { ...shrunk, finding, run: await inTurn(() => explainRun(simulated.subject, shrunk.small.replay, { onProgress })) };
+  } catch (error) {
+    return { ...shrunk, finding, run: null, cutShort: `The run could not be explained: ${(error as Error).message}` };
+  }
+}
+
+/** Each finding of a seed gets an equal part of the time that is left. */
+export async function* explainFindings(
+  simulated: SearchedProgram,
+  findings: readonly Finding[],
+  limits: ExplainLimits,
+): AsyncGenerator<ExplainedFinding> {
+  let leftMs = limits.limitMs;
+  for (const [index, finding] of findings.entries()) {
+    const sharers = findings.slice(index).filter(({ origin }) => origin === 'seed').length;
+    const explained = await explainFinding(simulated, finding, { ...limits, shareMs: leftMs / Math.max(1, sharers) });
+    leftMs -= explained.seconds * 1000;
+    yield explained;
+  }
+}

@@ -1,0 +1,42 @@
+/** What the search of a program gives. */
+import type { CampaignResult, Failure, JudgedCampaign } from '../../simulation/index.ts';
+import type { FaultCoverage } from '../faults/fault-coverage.ts';
+import type { ComparisonResult } from './comparison/result.ts';
+import type { Finding } from './finding.ts';
+
+export interface AcceptedFinding {
+  readonly name: string;
+  /** From the definition. */
+  readonly reason: string;
+}
+
+export interface UnconfirmedFinding {
+  readonly finding: Finding;
+  /** Why its run is no proof, such as that it does not repeat. */
+  readonly reason: string;
+}
+
+export interface SearchOutcome {
+  /** The violations, in the order of `findingKinds`. */
+  readonly findings: readonly Finding[];
+  readonly unconfirmed: readonly UnconfirmedFinding[];
+  readonly accepted: readonly AcceptedFinding[];
+  /** The entries of `accept` that nothing matched. Empty unless the search was complete. */
+  readonly acceptedNotSeen: readonly string[];
+  /** Absent: the serial comparison did not run to a result. */
+  readonly comparison?: ComparisonResult | undefined;
+  /** What the search had to cover and did not, because it was stopped. */
+  readonly left: readonly string[];
+  /** The message of an error that ended the search after a finding. */
+  readonly error?: string | undefined;
+}
+
+/** `failure` is that of the first finding. */
+export type ProgramVerdict = { readonly result: CampaignResult } & (
+  | { readonly verdict: 'pass' }
+  | { readonly verdict: 'violation'; readonly seed: number; readonly failure: Failure }
+  | { readonly verdict: 'unknown'; readonly seed: number; readonly reason: string }
+);
+
+/** Its `result` also lists what was not tested. */
+export type JudgedProgram = { readonly result: JudgedCampaign; readonly faultCoverage?: FaultCoverage } & SearchOutcome & ProgramVerdict;

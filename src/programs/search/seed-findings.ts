@@ -1,0 +1,44 @@
+/** Turns the failure of a seed into a finding, whose name depends on its cause alone. */
+import type { Failure } from '../../simulation/index.ts';
+import { signatureOf } from '../run/operations/final-check.ts';
+import { crashName } from './crash-name.ts';
+import type { Finding, FindingKind } from './finding.ts';
+import { joinName, nameWords } from './name-words.ts';
+import type { SearchedProgram } from './searched-program.ts';
+
+/** The first line of `assert.ok` without a message. The expression follows. */
+const FALSY_EXPRESSION = /^The expression evaluated to a falsy value:\s+(assert(\.ok)?\()?/;
+
+const serviceOf = ({ program }: SearchedProgram, instance: string | undefined): string =>
+  program.instances?.find(({ name }) => name === instance)?.service ?? 'default';
+
+function assertionWords(text: string): string {
+  const withoutPlace = text.slice(0, text.length - signatureOf(text).length);
+  return nameWords(withoutPlace.replace(FALSY_EXPRESSION, '')) || 'failed';
+}
+
+/** `text` is the violation's message without the name of its invariant. */
+function classify(simulated: SearchedProgram, invariant: string, text: string): { readonly kind: FindingKind; readonly name: string } {
+  switch (invariant) {
+    case 'program-ended':
+      return { kind: 'crash', name: crashName(serviceOf(simulated, text.split(' ', 1)[0]), text) };
+    case 'stays-down':
+      return { kind: invariant, name: joinName(invariant, serviceOf(simulated, /healed, (\S+)/.exec(text)?.[1])) };
+    case 'broken':
+      return { kind: invariant, name: `broken:${/^the operation (.*?) worked before/.exec(text)?.[1]}` };
+    case 'check':
+    case 'assertion':
+      return { kind: invariant, name: `${invariant}:${assertionWords(text)}` };
+    case 'node-failed':
+      return { kind: 'error', name: `error:${assertionWords(text)}` };
+    default:
+      return { kind: 'check', name: `check:${invariant}` };
+  }
+}
+
+export function findingOfSeed(simulated: SearchedProgram, failure: Failure): Finding {
+  const { invariant = '', message = '' } = failure.result.violation ?? {};
+  const text = message.startsWith(`${invariant}: `) ? message.slice(invariant.length + 2) : message;
+  const [summary = '', ...details] = text.split('\n');
+  return { ...classify(simulated, invariant, text), summary, details, failure, origin: 'seed' };
+}

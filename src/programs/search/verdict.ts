@@ -1,0 +1,113 @@
+/** The verdict of a search. Nothing that happens only sometimes is one: runs are repeated at the end, and have to give the same bytes. */
+import { type CampaignResult, concludeCampaign, evidenceIn, type Plan, type RunResult } from '../../simulation/index.ts';
+import { uncheckedSeed } from '../run/operations/clients.ts';
+import type { Finding } from './finding.ts';
+import type { JudgedProgram, SearchOutcome, UnconfirmedFinding } from './outcome.ts';
+import { whyNotRepeated, whyStateLeaks, whyUnsteady } from './repetition.ts';
+import type { SearchedProgram } from './searched-program.ts';
+import { withFaultEvidence, withoutEmptyRuns, withUnreached } from './seed-evidence.ts';
+import { drawSeedPlan, type RunOptions, type SeedsResult } from './seeds.ts';
+
+/** The very first run of a search, which has no faults. */
+export interface FirstRun {
+  readonly plan: Plan;
+  readonly run: RunResult;
+}
+
+export interface EndedSearch extends Omit<SearchOutcome, 'unconfirmed'> {
+  readonly options: RunOptions;
+  readonly first: FirstRun;
+  readonly seeds: SeedsResult;
+  /** False if only the serial comparison was asked for. */
+  readonly needsSeeds: boolean;
+}
+
+/** A reason for the verdict `unknown`, with the seed that shows it. */
+interface Doubt {
+  readonly seed: number;
+  readonly reason: string;
+  /** It explains why runs tested nothing. */
+  readonly replacesEmptyRuns?: boolean;
+}
+
+/** Null if the finding holds. The comparison confirms its own findings. */
+async function whyUnconfirmed({ subject }: SearchedProgram, { origin, failure }: Finding, first: FirstRun): Promise<string | null> {
+  if (origin === 'comparison') return null;
+  const unrepeated = await whyNotRepeated(subject, failure.seed, () => failure.plan, failure.result);
+  return unrepeated ?? (subject.model === null ? whyStateLeaks(subject, first.plan.seed, () => first.plan, first.run) : null);
+}
+
+async function confirm(simulated: SearchedProgram, { findings, first }: EndedSearch, unsteady: Doubt | null) {
+  const unconfirmed: UnconfirmedFinding[] = [];
+  for (const finding of findings) {
+    const isUnsteady = finding.origin === 'seed' && finding.failure.seed === unsteady?.seed;
+    const reason = isUnsteady
+      ? unsteady.reason
+      : await whyUnconfirmed(simulated, finding, first).catch((error: Error) => `its run could not be repeated: ${error.message}`);
+    if (reason !== null) unconfirmed.push({ finding, reason });
+  }
+  return { unconfirmed, findings: findings.filter((finding) => !unconfirmed.some((other) => other.finding === finding)) };
+}
+
+async function unsteadyDoubt(simulated: SearchedProgram, { seeds: { unsteady: seed }, options }: EndedSearch): Promise<Doubt | null> {
+  if (seed === undefined) return null;
+  return { seed, reason: await whyUnsteady(simulated.subject, seed, () => drawSeedPlan(simulated, options, seed)) };
+}
+
+/** For seeds without any finding. */
+async function doubtOfPass(simulated: SearchedProgram, { seeds, options, first }: EndedSearch): Promise<Doubt | null> {
+  if (seeds.runs === 0) return null;
+  // A service that keeps `check` from ending may be broken, so other seeds do not make up for such a run.
+  const unchecked = [...evidenceIn(seeds).empty.keys()].find((reason) => uncheckedSeed(reason));
+  if (unchecked !== undefined) return { seed: Number(uncheckedSeed(unchecked)), reason: unchecked, replacesEmptyRuns: true };
+  const { seed } = first.plan;
+  const reason = await whyNotRepeated(simulated.subject, seed, () => drawSeedPlan(simulated, options, seed));
+  return reason === null ? null : { seed, reason };
+}
+
+interface Circumstances {
+  /** The seed to run again if the verdict is unknown. */
+  readonly seed: number;
+  readonly gaps: readonly string[];
+  readonly needsFaults: boolean;
+  /** False: to have run no seed is no gap. */
+  readonly needsSeeds: boolean;
+}
+
+export function verdictOf(results: CampaignResult, outcome: SearchOutcome, circumstances: Circumstances): JudgedProgram {
+  const { runs, steps, acknowledged, simulatedUs, coverage, stalled } = results;
+  const { seed, gaps, needsFaults, needsSeeds } = circumstances;
+  const failures = outcome.findings.map(({ failure }) => failure);
+  const plain = { runs, steps, acknowledged, simulatedUs, coverage, stalled, evidence: evidenceIn(results), failures };
+  const limits = outcome.comparison?.notTested ?? [];
+  const concluded = needsSeeds ? plain : { ...plain, runs: 1, evidence: { ...plain.evidence, faults: new Map() } };
+  const result = { ...plain, ...concludeCampaign(concluded, { needsFaults, gaps, limits }) };
+  const [failure] = failures;
+  if (failure !== undefined) return { ...outcome, result, verdict: 'violation', seed: failure.seed, failure };
+  if (result.reason === undefined) return { ...outcome, result, verdict: 'pass' };
+  return { ...outcome, result, verdict: 'unknown', seed, reason: result.reason };
+}
+
+export async function judgeSearch(simulated: SearchedProgram, ended: EndedSearch): Promise<JudgedProgram> {
+  const { options, first, seeds, needsSeeds, ...found } = ended;
+  const { faultCoverage, ...counted } = withFaultEvidence(simulated, options, seeds);
+  const result = withUnreached(simulated.subject, counted);
+  const unsteady = await unsteadyDoubt(simulated, ended);
+  const outcome = { ...found, ...(await confirm(simulated, ended, unsteady)) };
+  const [dropped] = outcome.unconfirmed.map(({ finding, reason }): Doubt => ({ seed: finding.failure.seed, reason }));
+  const doubt = unsteady ?? dropped ?? (found.findings.length === 0 ? await doubtOfPass(simulated, ended) : null);
+  const gaps = [
+    ...(doubt === null ? [] : [doubt.reason]),
+    ...(found.error === undefined ? [] : [found.error]),
+    ...(found.comparison?.gaps ?? []),
+    ...(found.left.length === 0 ? [] : [`the search was stopped before it had covered ${found.left.join(', ')}`]),
+  ];
+  const judged = verdictOf(doubt?.replacesEmptyRuns === true ? withoutEmptyRuns(result) : result, outcome, {
+    seed: doubt?.seed ?? first.plan.seed,
+    gaps,
+    needsFaults: (options.faults?.length ?? 0) > 0,
+    // Whatever kept the seeds from running is a finding or a gap already.
+    needsSeeds: needsSeeds && (seeds.runs > 0 || gaps.length + found.findings.length === 0),
+  });
+  return { ...judged, faultCoverage };
+}
