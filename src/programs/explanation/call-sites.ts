@@ -19,7 +19,18 @@ const OWN_FOLDER = fileURLToPath(new URL('../..', import.meta.url));
 const MOST_LINES = 2;
 /** Packages that only carry statements. Where the user's code is not involved, the line of the package that called them is shown. */
 const CARRIERS =
-  /[\\/]node_modules[\\/](pg(-[\w-]+)?|postgres|ioredis|redis|@redis|undici|kysely|knex|tarn|drizzle-orm|[@.]prisma|sequelize|typeorm|@mikro-orm|@opentelemetry|@sentry)[\\/]|adapter|[\\/](db|instrumentation|context)[\\/]/;
+  /[\\/]node_modules[\\/](pg(-(?!boss)[\w-]+)?|postgres|ioredis|redis|@redis|undici|kysely|knex|tarn|drizzle-orm|[@.]prisma|sequelize|typeorm|@mikro-orm|@opentelemetry|@sentry)[\\/]|adapter|[\\/](db|instrumentation|context)[\\/]/;
+
+/** Names of functions that say nothing about what a script does. */
+const WRAPPERS = /^$|^_?(exec|run|eval|send|call)|[.<]/i;
+const PACKAGE = /.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
+
+export interface PackageFunction {
+  /** Of the package. */
+  readonly name: string;
+  /** Empty if it is anonymous. */
+  readonly functionName: string;
+}
 
 const isUsers = ({ path }: Frame): boolean => !/[\\/](node_modules|generated)[\\/]/.test(path);
 
@@ -109,6 +120,28 @@ export class CallSites {
     const frames = own.length > 0 ? own : this.#nearest(origin, ({ path }) => !CARRIERS.test(path)).slice(0, 1);
     const firsts = frames.filter((frame, i) => frames.findIndex(({ path }) => path === frame.path) === i);
     return firsts.slice(0, MOST_LINES).map((frame) => this.#place(frame));
+  }
+
+  /** The user's code is on its stack, and does not only await it. */
+  isInUserCode(origin: Origin<unknown>): boolean {
+    return this.#framesOf(origin).some((frame) => isUsers(frame) && !frame.isAsync);
+  }
+
+  /** The same text for origins that the user's code made itself with the same stack. Null for those that a package made. */
+  userStackOf(origin: Origin<unknown>): string | null {
+    const frames = this.#framesOf(origin).filter(({ isAsync }) => !isAsync);
+    return frames[0] !== undefined && isUsers(frames[0])
+      ? frames.map(({ path, line, column }) => `${path}:${line}:${column}`).join()
+      : null;
+  }
+
+  /** The package that made the call, apart from those that only carry statements. Null if the user's code made it. */
+  packageOf(origin: Origin<unknown>): PackageFunction | null {
+    const frames = this.#nearest(origin, (frame) => isUsers(frame) || !CARRIERS.test(frame.path));
+    const name = PACKAGE.exec(frames[0]?.path ?? '')?.[1];
+    if (name === undefined) return null;
+    const named = frames.find((frame) => PACKAGE.exec(frame.path)?.[1] === name && !WRAPPERS.test(frame.name));
+    return { name, functionName: named?.name ?? '' };
   }
 
   /** A pool that takes a connection back gives it to the next in line, whose statement is then written on the wrong stack. */

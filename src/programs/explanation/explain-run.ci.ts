@@ -1,4 +1,4 @@
-import { symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, assert, describe, expect, it } from 'vitest';
 import { type Explanation, explanationLines } from '../../report/index.ts';
@@ -127,6 +127,41 @@ describe('the explanation of a failure', () => {
         '/2 SET by 2 at counter.mts:3',
       ]),
     );
+  });
+
+  const ADD = `import Redis from 'ioredis'; const [redis, blocking] = [1, 2].map(() => new Redis(process.env.REDIS_URL));
+    async function add() { const n = Number(await redis.get('n')); await new Promise((done) => setTimeout(done, 50)); await redis.set('n', n + 1); }`;
+  const RACE_ON_N = "The race: A and B each read n before the other's write took effect.";
+  const withRedis = { databases: ['redis'], settleMs: 500 };
+
+  it.each([
+    ['one by one', "(async () => { for (;;) if (await blocking.brpop('jobs', 0)) add(); })()"],
+    ['in a batch', "setInterval(async () => Promise.all(((await redis.lpop('jobs', 5)) ?? []).map(add)), 150)"],
+  ])('gives a letter to each job that a poller fetches %s', async (_, poller) => {
+    const source = service(`${ADD}; ${poller}`, "await redis.lpush('jobs', id);");
+    const { headline, actors } = await explained(`poller-${poller.length}.mjs`, source, { more: withRedis });
+    expect([headline, actors.map(({ text }) => text)]).toEqual([RACE_ON_N, ['a job on api-1', 'a job on api-1']]);
+  });
+
+  it('gives a letter to each job of a queue that fetches ahead, and shows its scripts in a few words', async () => {
+    mkdirSync(new URL('own/node_modules/queue', folder), { recursive: true });
+    writeFileSync(
+      new URL('own/node_modules/queue/index.js', folder),
+      `const takeJob = (redis) => redis.eval("return redis.call('rpop', KEYS[1])", 1, 'jobs');
+      exports.work = async (redis, handle) => {
+        for (const jobs = []; ; ) {
+          const job = await takeJob(redis);
+          if (job !== null) { jobs.push(job); continue; }
+          while (jobs.length > 0) await void handle(jobs.shift());
+          await new Promise((done) => setTimeout(done, 150));
+        }
+      };`,
+    );
+    const source = service(`${ADD}; import { work } from 'queue'; work(blocking, add)`, "await redis.lpush('jobs', 'job');");
+    const { headline, actors } = await explained('own/queued.mjs', source, { more: withRedis });
+    expect([headline, actors.map(({ text }) => text)]).toEqual([RACE_ON_N, ['a job of queue on api-1', 'a job of queue on api-1']]);
+    const { steps } = await explained('own/queued.mjs', source, { requests: 1, more: withRedis });
+    expect(steps.map(({ text }) => text)).toEqual(['LPUSH jobs job', 'a script of queue (takeJob)', 'GET n', 'SET n 1']);
   });
 
   it('shows a reset at its place, and the caller of the statement that it left unanswered', async () => {

@@ -21,10 +21,12 @@ import type { TraceRecord } from '../../trace/index.ts';
 import { LOSE_ANSWER } from '../faults/incident.ts';
 import { TAP, type Tap, type TappingObserver } from '../run/tap.ts';
 import type { Segment } from '../runtime/network/segment.ts';
-import { oneLine } from '../traffic/exchange.ts';
+import { type Exchange, oneLine } from '../traffic/exchange.ts';
 import { CallSites } from './call-sites.ts';
 import { citedOperationsOf } from './cited-operations.ts';
 import { explanationOf, type FaultMoment } from './explanation.ts';
+import { queueTextOf } from './queue-statements.ts';
+import { statementsOf } from './statements.ts';
 import { type Connection, type Sent, Traffic } from './traffic.ts';
 
 type Record = TraceRecord & TraceDetails;
@@ -105,10 +107,10 @@ class TrafficRecorder extends Recorder implements TappingObserver {
   }
 
   /** A single segment does not say which statement a name stands for, nor which of a pool's connections it is on. */
-  labelled(record: Record): Record {
+  labelled(record: Record, shortTexts: ReadonlyMap<Exchange, string | null>): Record {
     const content = record.type === 'msg' && record.body !== '' ? this.#contents.get(record.id) : undefined;
     if (record.type !== 'msg' || content?.connection.isDatabase !== true) return record;
-    const text = content.begun.map(({ exchange }) => exchange.text).join('; ') || record.body;
+    const text = content.begun.map(({ exchange }) => shortTexts.get(exchange) ?? exchange.text).join('; ') || record.body;
     return { ...record, body: `#${content.connection.number} ${oneLine(text, LONGEST_MESSAGE)}` };
   }
 }
@@ -145,13 +147,14 @@ function record(subject: Subject, plan: Plan, { maxSteps, onProgress }: ExplainO
   const hasEnded = result.violation?.invariant === 'program-ended';
   const faults = faultsIn(records, namesOf(plan));
   const cited = citedOperationsOf(result.history, observer.citedRows);
+  const sites = new CallSites();
+  const statements = result.violation === null ? [] : statementsOf(traffic.sent, sites);
+  const shortTexts = new Map(statements.map((statement) => [statement.exchange, queueTextOf(statement)]));
   const explanation =
-    result.violation === null
-      ? null
-      : explanationOf({ traffic, faults, crashes: traffic.crashes, hasEnded, cited, sites: new CallSites() });
+    result.violation === null ? null : explanationOf({ traffic, statements, faults, crashes: traffic.crashes, hasEnded, cited, sites });
   // The contradiction of a key-value program is in its operations, which its story shows.
   const isNeeded = subject.model === null || explanation?.kind !== 'sequence';
-  return { result, records: records.map((each) => observer.labelled(each)), explanation: isNeeded ? explanation : null };
+  return { result, records: records.map((each) => observer.labelled(each, shortTexts)), explanation: isNeeded ? explanation : null };
 }
 
 /** Call it within a turn. */

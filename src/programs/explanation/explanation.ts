@@ -6,10 +6,11 @@ import type { CallSites } from './call-sites.ts';
 import { type CitedOperation, citationOf } from './cited-operations.ts';
 import { groupBy } from './group-by.ts';
 import { type KnowledgeGap, knowledgeGapsOf } from './knowledge-gaps.ts';
+import { queueResultOf, queueTextOf } from './queue-statements.ts';
 import { type Conflict, conflictsOf, type Race, racesOf } from './races.ts';
 import { repeatedEffect, selectStatements } from './selection.ts';
-import { isHeldUp, type Statement, statementsOf } from './statements.ts';
-import type { Actor, Crash, Traffic } from './traffic.ts';
+import { isHeldUp, type Statement } from './statements.ts';
+import { type Actor, type Crash, isBackground, type Traffic } from './traffic.ts';
 
 export interface FaultMoment {
   readonly atUs: number;
@@ -20,7 +21,8 @@ export interface FaultMoment {
 }
 
 export interface FailedRun {
-  readonly traffic: Pick<Traffic, 'sent' | 'requests' | 'staleReads' | 'lostWrites' | 'failovers'>;
+  readonly traffic: Pick<Traffic, 'requests' | 'staleReads' | 'lostWrites' | 'failovers'>;
+  readonly statements: readonly Statement[];
   readonly faults: readonly FaultMoment[];
   readonly crashes: readonly Crash[];
   /** The violation is the end of a process. */
@@ -39,8 +41,11 @@ const NO_ANSWER = 'no answer';
 
 const labelOf = (index: number): string => String.fromCharCode(65 + (index % 26)) + (index < 26 ? '' : Math.floor(index / 26));
 /** A call gets its host: `POST payments.example/charges`. */
-const textOf = ({ exchange: { text }, connection }: Statement): string =>
-  connection.isDatabase ? text : text.replace(' /', () => ` ${connection.peer}/`);
+function textOf(statement: Statement): string {
+  const { exchange, connection } = statement;
+  return connection.isDatabase ? (queueTextOf(statement) ?? exchange.text) : exchange.text.replace(' /', () => ` ${connection.peer}/`);
+}
+
 const listed = (items: readonly string[], most: number): string =>
   items.length > most ? `${items.slice(0, most).join(', ')} and ${items.length - most} more` : items.join(' and ');
 
@@ -69,9 +74,10 @@ function repetitionInWords(same: readonly Statement[], label: (actor: Actor) => 
   return ` ${oneLine(textOf(same[0]), 80)} is sent ${times}, by ${listed(senders, 3)}.`;
 }
 
-function actorInWords({ node, request }: Actor, label: string, isRestarted: boolean): ExplainedActor {
+function actorInWords({ node, request, job }: Actor, label: string, isRestarted: boolean): ExplainedActor {
   if (request !== null)
     return { label, text: `${request.text} on ${node}`, result: oneLine(request.result ?? NO_ANSWER, LONGEST_RESPONSE) };
+  if (job !== undefined) return { label, text: `a job${job.queue === null ? '' : ` of ${job.queue}`} on ${node}`, result: null };
   return { label, text: `${node}${isRestarted ? ' after a restart' : ''}, not traced to a request`, result: null };
 }
 
@@ -116,7 +122,7 @@ class Explainer {
 
   constructor(run: FailedRun) {
     this.#run = run;
-    const all = statementsOf(run.traffic.sent, run.sites);
+    const all = run.statements;
     const { requests, staleReads, lostWrites, failovers } = run.traffic;
     const citation = citationOf(run.cited, requests, all);
     this.#cited = citation?.statements ?? [];
@@ -133,7 +139,7 @@ class Explainer {
     // With a fault, that is the better lead unless the race is a clear one. A crash can follow only from a race of its own process.
     const isRelevant = ({ actors, isMutual, isCertain }: Race): boolean => {
       if (run.hasEnded) return run.faults.length === 0 && actors.some(({ node }) => node === crashed?.node);
-      return run.faults.length === 0 || (isMutual && (isCertain || actors.every(({ request }) => request !== null)));
+      return run.faults.length === 0 || (isMutual && (isCertain || !actors.some(isBackground)));
     };
     // A race that is certain would also happen on one server.
     this.#races = races.filter((race) => isRelevant(race) && (this.#gaps.length === 0 || (race.isMutual && race.isCertain)));
@@ -173,7 +179,7 @@ class Explainer {
     const steps = [...work, ...this.#events(work)].sort((a, b) => a.atUs - b.atUs);
     if (steps.length === 0) return null;
     // Polling may have gone on long before anything happened.
-    const polls = new Set(work.filter((_, i) => shown[i]?.actor.request === null && counts.get(shown[i]) !== 1));
+    const polls = new Set(work.filter((_, i) => shown[i] !== undefined && isBackground(shown[i].actor) && counts.get(shown[i]) !== 1));
     const timed = polls.size === steps.length ? steps : steps.filter((step) => !polls.has(step));
     const times = [...timed.map(({ atUs }) => atUs), ...this.#timesOfRequests(actors, race)];
     const viewpoint = race === null ? this.#gaps[0]?.viewpoint : undefined;
@@ -181,7 +187,7 @@ class Explainer {
     return {
       ...this.#headline(race, repeated, label),
       ...(viewpoint !== undefined && { viewpoint }),
-      legend: conflicting.size === 0 ? null : `Same ${subject} as another request or process, and at least one writes.`,
+      legend: conflicting.size === 0 ? null : `Same ${subject} as another request, job or process, and at least one writes.`,
       actors: actors.map((actor) => actorInWords(actor, label(actor), this.#isRestarted(actor))),
       steps,
       leftOut: this.#statements.length - shown.length,
@@ -223,7 +229,7 @@ class Explainer {
       atUs,
       actor,
       text: textOf(statement),
-      result: exchange.result ?? (endUs === null ? NO_ANSWER : `${NO_ANSWER}: the connection was lost`),
+      result: queueResultOf(statement) ?? exchange.result ?? (endUs === null ? NO_ANSWER : `${NO_ANSWER}: the connection was lost`),
       failed: exchange.failed || exchange.result === null,
       conflicts,
       link: [connection.node, connection.peer],

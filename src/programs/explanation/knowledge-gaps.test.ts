@@ -5,6 +5,7 @@ import { wholeAccess } from '../traffic/exchange.ts';
 import { CallSites } from './call-sites.ts';
 import type { CitedOperation } from './cited-operations.ts';
 import { explanationOf, type FailedRun } from './explanation.ts';
+import { statementsOf } from './statements.ts';
 import type { Actor, Sent } from './traffic.ts';
 
 const client = { address: '10.0.0.1', port: 1 };
@@ -47,8 +48,17 @@ const stale = (read: Request, write: Request): StaleRead => ({
 
 function explain(requests: readonly Request[], events: Partial<FailedRun['traffic']>, more: Partial<FailedRun> = {}): Explanation {
   const [sent, actors] = [requests.map((each) => each.sent), requests.map(({ actor }) => actor)];
-  const traffic = { sent, requests: actors, staleReads: [], lostWrites: [], failovers: [], ...events };
-  return explanationOf({ traffic, faults: [], crashes: [], hasEnded: false, cited: [], sites, ...more }) as Explanation;
+  const traffic = { requests: actors, staleReads: [], lostWrites: [], failovers: [], ...events };
+  return explanationOf({
+    traffic,
+    statements: statementsOf(sent, sites),
+    faults: [],
+    crashes: [],
+    hasEnded: false,
+    cited: [],
+    sites,
+    ...more,
+  }) as Explanation;
 }
 
 const noted = ({ steps }: Explanation, note: string): readonly string[] =>

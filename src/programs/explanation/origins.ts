@@ -12,6 +12,10 @@ export interface Origin<Request> {
   readonly trace: { readonly stack?: unknown };
   /** What was running when this was made. */
   readonly parent: Origin<Request> | null;
+  /** All that was made in the same callback or continuation, in order, including this. */
+  readonly siblings: readonly Origin<Request>[];
+  /** The promise that bytes from a socket settled, if this was made by code that awaited it, directly or through other promises. */
+  readonly cause: Origin<Request> | null;
   /** Counts all origins. */
   readonly number: number;
 }
@@ -28,16 +32,34 @@ export class Origins<Request> {
   readonly #origins = new Map<number, Origin<Request>>();
   #arrival: Arrival<Request> | null = null;
   #count = 0;
+  #siblings: Origin<Request>[] = [];
+  /** For each promise of a `then` or an `await`, the promise that it waits for. */
+  readonly #awaited = new Map<number, number>();
+  /** The cause of the code that settled each promise. */
+  readonly #causes = new Map<number, Origin<Request>>();
   readonly #hook = createHook({
-    init: (id, type) => {
+    init: (id, type, triggerId) => {
       // A parser of HTTP lives as long as its connection, and runs the code of many requests.
-      if (isSimulating() && !type.startsWith('HTTP')) this.#origins.set(id, this.here());
+      if (!isSimulating() || type.startsWith('HTTP')) return;
+      this.#origins.set(id, this.here());
+      if (type === 'PROMISE' && triggerId !== executionAsyncId()) this.#awaited.set(id, triggerId);
+    },
+    before: () => {
+      this.#siblings = [];
     },
     promiseResolve: (id) => {
       const origin = this.#origins.get(id);
-      if (origin !== undefined) this.#arrival?.settled.push(origin);
+      if (origin === undefined) return;
+      this.#arrival?.settled.push(origin);
+      const cause = this.#arrival === null ? this.#cause() : origin;
+      if (cause === null) this.#causes.delete(id);
+      else this.#causes.set(id, cause);
     },
   });
+
+  #cause(): Origin<Request> | null {
+    return this.#causes.get(this.#awaited.get(executionAsyncId()) ?? 0) ?? null;
+  }
 
   watch<T>(work: () => T): T {
     this.#hook.enable();
@@ -56,7 +78,10 @@ export class Origins<Request> {
     Error.stackTraceLimit = FRAMES;
     Error.captureStackTrace(trace);
     Error.stackTraceLimit = stackTraceLimit;
-    return { request: parent === null ? (this.#arrival?.request ?? null) : parent.request, trace, parent, number: ++this.#count };
+    const request = parent === null ? (this.#arrival?.request ?? null) : parent.request;
+    const origin = { request, trace, parent, siblings: this.#siblings, cause: this.#cause(), number: ++this.#count };
+    this.#siblings.push(origin);
+    return origin;
   }
 
   /**

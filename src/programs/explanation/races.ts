@@ -1,13 +1,14 @@
 /**
  * Finds two actors that interleave: each has a statement that conflicts with a later one of the other, so neither ran as if it were
  * first (a cycle of length two in the precedence graph; Bernstein, Hadzilacos and Goodman 1987, 2.3). That shows a race, and not
- * that it is the cause. Longer cycles, and races within one request or one background process, are not found.
+ * that it is the cause. Longer cycles, and races within one request, job or background process, are not found.
  */
 
 import { type Overlap, overlapOf } from '../traffic/overlap.ts';
 import { groupBy } from './group-by.ts';
+import { isQueueScript } from './queue-statements.ts';
 import type { Statement } from './statements.ts';
-import type { Actor } from './traffic.ts';
+import { type Actor, isBackground } from './traffic.ts';
 
 /** Two statements of different actors on the same data, of which at least one writes. */
 export interface Conflict extends Overlap {
@@ -34,7 +35,10 @@ const MOST_ACCESSES = 400;
 const databaseOf = ({ connection }: Statement): string => connection.peer.replace(/-\d+$/, '');
 
 export function conflictsOf(statements: readonly Statement[]): readonly Conflict[] {
-  const accesses = statements.flatMap((statement) => statement.accesses.map((access) => ({ statement, access })));
+  // The scripts of a queue are atomic, and alternate on its keys by design.
+  const accesses = statements
+    .filter((statement) => !isQueueScript(statement))
+    .flatMap((statement) => statement.accesses.map((access) => ({ statement, access })));
   const byName = groupBy(accesses, ({ statement, access }) => `${databaseOf(statement)} ${access.name}`);
   const conflicts: Conflict[] = [];
   const timeOf = ({ statement, access }: (typeof accesses)[number]): number => (access.writes ? statement.writeUs : statement.readUs);
@@ -65,7 +69,7 @@ function raceOf(all: readonly Conflict[], isCertain: boolean, polls: ReadonlySet
 export const shapeOf = ({ exchange }: Statement): string => exchange.text.replace(/\d{4}-\d\d-\d\d[T ][\d:.]+|\d{10,}/g, '');
 
 function pollsOf(statements: readonly Statement[]): ReadonlySet<Statement> {
-  const background = statements.filter(({ actor }) => actor.request === null);
+  const background = statements.filter(({ actor }) => isBackground(actor));
   const repeats = [...groupBy(background, ({ actor }) => actor).values()].flatMap((own) => [...groupBy(own, shapeOf).values()]);
   return new Set(
     repeats.flatMap((same) =>
@@ -75,7 +79,7 @@ function pollsOf(statements: readonly Statement[]): ReadonlySet<Statement> {
 }
 
 const rankOf = ({ isCertain, isMutual, actors }: Race): number =>
-  4 * Number(isMutual) + 2 * Number(isCertain) + Number(actors.every(({ request }) => request !== null));
+  4 * Number(isMutual) + 2 * Number(isCertain) + Number(!actors.some(isBackground));
 
 /** The clearest first. */
 export function racesOf(statements: readonly Statement[], conflicts: readonly Conflict[]): readonly Race[] {

@@ -1,7 +1,10 @@
 /** Chooses the statements that an explanation shows, of the thousands that a run may have. */
+
+import { fetchOf } from './fetches.ts';
 import { groupBy } from './group-by.ts';
 import { type Race, shapeOf } from './races.ts';
 import { isHeldUp, type Statement } from './statements.ts';
+import { isBackground } from './traffic.ts';
 
 const MOST_STEPS = 24;
 /** With more steps than this, reads that conflict with nothing are left out. */
@@ -45,11 +48,11 @@ export function repeatedEffect(statements: readonly Statement[]): readonly State
   return [...groups.values()].find(({ length }) => length > 1 && length <= MOST_REPEATS) ?? [];
 }
 
-/** Only the statements of the two actors. Of a process outside requests, only those between the first conflict and the last. */
+/** Only the statements of the two actors. Of a process outside requests and jobs, only those between the first conflict and the last. */
 function ofRace(statements: readonly Statement[], { actors, conflicts }: Race): readonly Statement[] {
   const times = conflicts.flatMap(({ first, second }) => [first.atUs, first.writeUs, second.atUs, second.writeUs]);
   const [fromUs, toUs] = [times.reduce((a, b) => Math.min(a, b)), times.reduce((a, b) => Math.max(a, b))];
-  return statements.filter(({ actor, atUs }) => actors.includes(actor) && (actor.request !== null || (atUs >= fromUs && atUs <= toUs)));
+  return statements.filter(({ actor, atUs }) => actors.includes(actor) && (!isBackground(actor) || (atUs >= fromUs && atUs <= toUs)));
 }
 
 /** If a crash caught requests in flight, the requests that were over by then are left out. */
@@ -58,13 +61,13 @@ function ofCrash(statements: readonly Statement[], { hasCrashed, inFlight }: Foc
   return hasCrashed && caught.size > 0 ? statements.filter(({ actor, exchange }) => caught.has(actor) || exchange.failed) : statements;
 }
 
-/** All statements of the same requests. Of a process outside requests, `count` on each side. */
+/** All statements of the same requests and jobs. Of a process outside requests and jobs, `count` on each side. */
 const neighboursOf = (central: readonly Statement[], statements: readonly Statement[], count: number): ReadonlySet<Statement> =>
   new Set(
     central.flatMap((statement) => {
       const own = statements.filter(({ actor }) => actor === statement.actor);
       const at = own.indexOf(statement);
-      return statement.actor.request === null ? own.slice(Math.max(0, at - count), at + count + 1) : own;
+      return isBackground(statement.actor) ? own.slice(Math.max(0, at - count), at + count + 1) : own;
     }),
   );
 
@@ -89,11 +92,13 @@ function weightOf(statement: Statement, { conflicting, inFlight, race, repeated,
   if (exchange.result !== null && exchange.text.startsWith('CLIENT ')) return 0;
   if (inFlight.has(statement)) return 5;
   if (conflicting.has(statement)) return race === null ? 3 : 5;
+  // Of what a queue sends by itself, only the delivery of a job is more than routine.
+  if (statement.queue && !exchange.failed && !isHeldUp(statement)) return !isBackground(actor) || fetchOf(exchange)?.jobs ? READ : 0;
   if (exchange.failed || exchange.result === null || isHeldUp(statement)) return 4;
   if (/\b(pg_catalog|information_schema)\./.test(exchange.text)) return 0;
   if (!connection.isDatabase || exchange.accesses.some(({ writes }) => writes)) return 3;
-  if (exchange.control !== undefined || /\bpg_(try_)?advisory/.test(exchange.text)) return actor.request !== null || race !== null ? 3 : 1;
-  return actor.request !== null || race !== null ? READ : Number(exchange.accesses.length > 0);
+  if (exchange.control !== undefined || /\bpg_(try_)?advisory/.test(exchange.text)) return !isBackground(actor) || race !== null ? 3 : 1;
+  return !isBackground(actor) || race !== null ? READ : Number(exchange.accesses.length > 0);
 }
 
 function candidatesOf(statements: readonly Statement[], focus: Focus): readonly Statement[] {
@@ -104,7 +109,7 @@ function candidatesOf(statements: readonly Statement[], focus: Focus): readonly 
 /** Returns the statements in their order, each with the number of times that it was sent. */
 export function selectStatements(statements: readonly Statement[], focus: Focus): ReadonlyMap<Statement, number> {
   const candidates = candidatesOf(statements, focus);
-  const lastUs = candidates.findLast(({ actor }) => actor.request !== null)?.atUs ?? candidates.at(-1)?.atUs ?? 0;
+  const lastUs = candidates.findLast(({ actor }) => !isBackground(actor))?.atUs ?? candidates.at(-1)?.atUs ?? 0;
   const distanceOf = ({ atUs }: Statement): number =>
     Math.min(...(focus.moments.length > 0 ? focus.moments : [lastUs]).map((us) => Math.abs(us - atUs)));
   const counts = new Map<Statement, number>();
@@ -112,7 +117,8 @@ export function selectStatements(statements: readonly Statement[], focus: Focus)
     for (const same of groupBy(own, (statement) => `${shapeOf(statement)} ${statement.exchange.result}`).values()) {
       const isRepeated = same.length > MOST_REPEATS && same[0]?.exchange.control === undefined;
       // A request's retries are told from their beginning, and polling where it matters.
-      const sample = same[0]?.actor.request === null ? same.reduce((a, b) => (distanceOf(b) < distanceOf(a) ? b : a)) : same[0];
+      const sample =
+        same[0] !== undefined && isBackground(same[0].actor) ? same.reduce((a, b) => (distanceOf(b) < distanceOf(a) ? b : a)) : same[0];
       for (const statement of same)
         if (focus.ofGaps.includes(statement)) counts.set(statement, 1);
         else if (!isRepeated || statement === sample) counts.set(statement, isRepeated ? same.length : 1);

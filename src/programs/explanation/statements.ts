@@ -2,10 +2,11 @@
 
 import { Session } from '../databases/replicas/session.ts';
 import type { Access, Exchange } from '../traffic/exchange.ts';
-import type { CallSites } from './call-sites.ts';
+import type { CallSites, PackageFunction } from './call-sites.ts';
 import { groupBy } from './group-by.ts';
+import { assignJobs } from './jobs.ts';
 import type { Origin } from './origins.ts';
-import type { Actor, Connection, Sent } from './traffic.ts';
+import { type Actor, type Connection, isBackground, type Sent } from './traffic.ts';
 
 export interface Statement {
   readonly exchange: Exchange;
@@ -13,6 +14,12 @@ export interface Statement {
   actor: Actor;
   /** Null: the caller is not known. */
   readonly origin: Origin<Actor> | null;
+  /** The promises that its answer settled. */
+  readonly settled: readonly Origin<Actor>[];
+  /** With it, a poller of the user's asks for a job. */
+  isFetch?: boolean;
+  /** The job queue that sent it for itself. */
+  queue?: PackageFunction | null;
   readonly sentUs: number;
   readonly atUs: number;
   /** When the server had carried it out, which may take a while for a commit or a lock. */
@@ -35,7 +42,7 @@ export const isHeldUp = ({ exchange, doneUs, endUs }: Statement): boolean =>
   exchange.result !== null && endUs !== null && endUs - doneUs > LATE_US;
 
 function statementOf(
-  { exchange, connection, sentUs, arrivedUs, executedUs, answeredUs, writer, waiter, doubtfulUpTo = 0 }: Sent,
+  { exchange, connection, sentUs, arrivedUs, executedUs, answeredUs, writer, waiter, settled = [], doubtfulUpTo = 0 }: Sent,
   sites: CallSites,
 ): Statement {
   const isSure = waiter !== null && waiter.number > doubtfulUpTo;
@@ -44,7 +51,20 @@ function statementOf(
   const accesses = arrivedUs === null ? [] : exchange.accesses;
   const actor = origin?.request ?? connection.process;
   const doneUs = executedUs ?? atUs;
-  return { exchange, connection, actor, origin, sentUs, atUs, doneUs, endUs: answeredUs, readUs: doneUs, writeUs: doneUs, accesses };
+  return {
+    exchange,
+    connection,
+    actor,
+    origin,
+    settled,
+    sentUs,
+    atUs,
+    doneUs,
+    endUs: answeredUs,
+    readUs: doneUs,
+    writeUs: doneUs,
+    accesses,
+  };
 }
 
 /** `last` ends the transaction; null if nothing did. A write that failed is kept: it may have failed because of the other's. */
@@ -53,9 +73,12 @@ function settleTransaction(statements: readonly Statement[], last: Statement | n
   const isQueued = statements[0]?.exchange.text === 'MULTI';
   const isSnapshot = statements.some(({ exchange }) => exchange.control === 'snapshot' || exchange.transaction !== undefined);
   const snapshotUs = statements.find(({ exchange }) => exchange.control === undefined)?.atUs;
-  const request = statements.find(({ actor }) => actor.request !== null)?.actor;
+  // A poller begins the transaction of its next job while it still counts as the previous one.
+  const fetch = statements.find(({ isFetch }) => isFetch === true);
+  if (fetch !== undefined) for (const statement of statements.slice(0, statements.indexOf(fetch))) statement.actor = fetch.actor;
+  const owner = statements.find(({ actor }) => !isBackground(actor))?.actor;
   for (const statement of statements) {
-    if (statement.actor.request === null && request !== undefined) statement.actor = request;
+    if (isBackground(statement.actor) && owner !== undefined) statement.actor = owner;
     if (isQueued || isSnapshot) statement.readUs = (isQueued ? last?.doneUs : snapshotUs) ?? statement.doneUs;
     if (isCommitted) statement.writeUs = last.doneUs;
     else if (!statement.exchange.failed) statement.accesses = statement.accesses.map((access) => ({ ...access, writes: false }));
@@ -74,6 +97,7 @@ function followSession(statements: readonly Statement[]): void {
 export function statementsOf(sent: readonly Sent[], sites: CallSites): readonly Statement[] {
   const statements = sent.filter(({ exchange }) => exchange.text !== '').map((each) => statementOf(each, sites));
   for (const own of groupBy(statements, ({ connection }) => connection).values()) followSession(own);
+  assignJobs(statements, sites);
   const open = new Map<Connection | string, Statement[]>();
   for (const statement of statements) {
     const { connection, exchange } = statement;

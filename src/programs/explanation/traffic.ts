@@ -13,15 +13,20 @@ import type { Decoder, Exchange } from '../traffic/exchange.ts';
 import { HttpDecoder } from '../traffic/http-decoder.ts';
 import { type Origin, Origins } from './origins.ts';
 
-/** A request that a service got, or the rest of what one process does. */
+/** A request that a service got, a job of a worker, or the rest of what one process does. */
 export interface Actor {
   readonly node: string;
   readonly request: Exchange | null;
+  /** Present for a job. `queue` is the package that runs it, if one does. */
+  readonly job?: { readonly queue: string | null };
   /** The request came from `check`, and so has no part in the failure. */
   readonly isOfCheck?: boolean;
   readonly startUs: number;
   endUs: number | null;
 }
+
+/** It is neither a request nor a job. */
+export const isBackground = ({ request, job }: Actor): boolean => request === null && job === undefined;
 
 export interface Connection {
   readonly node: string;
@@ -47,6 +52,8 @@ export interface Sent {
   readonly writer: Origin<Actor>;
   /** The code that waited for its answer. */
   waiter: Origin<Actor> | null;
+  /** The promises that its answer settled. */
+  settled?: readonly Origin<Actor>[];
   /** The end of a connection also settles promises that were made when it was opened, for another caller: those up to this number. */
   doubtfulUpTo?: number;
 }
@@ -109,7 +116,10 @@ function decode(opened: Opened, direction: keyof Decoder, data: Uint8Array): rea
 function findWaiters(ended: readonly Sent[], settled: readonly Origin<Actor>[]): void {
   const older = settled.filter(({ number }) => number < (ended.at(-1)?.writer.number ?? 0));
   if (ended.length > 1 && older.length !== ended.length) return;
-  for (const [i, sent] of ended.entries()) sent.waiter ??= older.at(i - ended.length) ?? null;
+  for (const [i, sent] of ended.entries()) {
+    sent.waiter ??= older.at(i - ended.length) ?? null;
+    sent.settled ??= sent.waiter === null ? settled : [sent.waiter];
+  }
 }
 
 export class Traffic implements Tap {
