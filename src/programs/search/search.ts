@@ -174,14 +174,12 @@ class Search {
 /** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */
 export async function searchProgram(simulated: SimulatedProgram | SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
   checkFields('searchProgram', asked, SEARCH_FIELDS);
-  const { subject, complaints }: SearchedProgram = simulated;
+  const { program, subject, complaints, plan: draw }: SearchedProgram = simulated;
   const seed = asked.firstSeed;
   // Before hundreds of runs: what is wrong with the definition itself shows in one.
   const { plan, run, results } = await inTurn(() => {
-    const calm = drawSeedPlan(simulated, { ...asked, faults: [] }, seed);
-    // A crash has to end this run. If it were survived, it would look like a mistake of the definition.
-    const { survivesCrashes, ...settings } = calm.settings;
-    const drawn = { ...calm, settings };
+    // It has no probe, and a crash ends it. A crash that it survived would look like a mistake of the definition.
+    const drawn = draw?.(seed, asked.nodes ?? program.nodes, []) ?? drawSeedPlan(simulated, { ...asked, faults: [] }, seed);
     return { plan: drawn, ...runSeed({ subject, draw: () => drawn }, seed) };
   });
   const reason = whyNothing(subject, run, complaints?.() ?? new Complaints());

@@ -2,6 +2,7 @@
 import { type CampaignResult, evidenceIn, type Subject } from '../../simulation/index.ts';
 import { type FaultCoverage, splitCoverage } from '../faults/fault-coverage.ts';
 import { isPossible, isReplicaFault, type ProgramFault } from '../faults/kinds.ts';
+import { excusedInGoal } from '../run/operations/probe.ts';
 import { faultTargetsOf } from '../run/subject.ts';
 import { deniedCalls } from '../runtime/container/denials.ts';
 import type { SearchedProgram } from './searched-program.ts';
@@ -37,10 +38,15 @@ export function withUnreached({ goals, model }: Subject, result: CampaignResult)
   // One of the user's own operations may be named `read`, but has no written value to find.
   const evidence = model === null ? withoutReads : evidenceIn(result);
   const never = result.failures.length > 0 || result.runs === 0 ? [] : goals.filter(({ name }) => result.coverage.get(name) === 0);
-  return {
-    ...result,
-    evidence: { ...evidence, limits: [...evidence.limits, ...deniedCalls(), ...never.map(({ about }) => `runs in which ${about}`)] },
-  };
+  const excused = [...result.coverage.keys()].flatMap((goal) => excusedInGoal(goal) ?? []).sort();
+  const limits = [
+    ...evidence.limits,
+    ...deniedCalls(),
+    ...never.map(({ about }) => `runs in which ${about}`),
+    ...excused.map((name) => `whether ${name} works after the heal, because it also gets server errors or timeouts without any fault`),
+  ];
+  const coverage = new Map([...result.coverage].filter(([goal]) => excusedInGoal(goal) === undefined));
+  return { ...result, coverage, evidence: { ...evidence, limits } };
 }
 
 /** For a verdict that has a better reason than theirs. */

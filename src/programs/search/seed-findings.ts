@@ -1,6 +1,7 @@
 /** Turns the failure of a seed into a finding, whose name depends on its cause alone. */
 import type { Failure } from '../../simulation/index.ts';
 import { signatureOf } from '../run/operations/final-check.ts';
+import { brokenOperation } from '../run/operations/probe.ts';
 import { crashName } from './crash-name.ts';
 import type { Finding, FindingKind } from './finding.ts';
 import { joinName, nameWords } from './name-words.ts';
@@ -25,7 +26,7 @@ function classify(simulated: SearchedProgram, invariant: string, text: string): 
     case 'stays-down':
       return { kind: invariant, name: joinName(invariant, serviceOf(simulated, /healed, (\S+)/.exec(text)?.[1])) };
     case 'broken':
-      return { kind: invariant, name: `broken:${/^the operation (.*?) worked before/.exec(text)?.[1]}` };
+      return { kind: invariant, name: `broken:${brokenOperation(text)}` };
     case 'check':
     case 'assertion':
       return { kind: invariant, name: `${invariant}:${assertionWords(text)}` };

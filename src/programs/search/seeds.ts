@@ -13,12 +13,14 @@ import {
   simulate,
 } from '../../simulation/index.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
+import { brokenOperation, withProbe } from '../run/operations/probe.ts';
 import { endingAtCrash, type RecordedCrash, recordedCrashes, survivingCrashes } from '../run/recorded-crashes.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
 import { acceptedReason } from './acceptance.ts';
 import { crashName } from './crash-name.ts';
 import { disturbed } from './disturbance.ts';
 import { drawKeyValuePlan } from './plans/key-value-plan.ts';
+import { failsWithoutFaults } from './probe-control.ts';
 import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
 import { findingOfSeed } from './seed-findings.ts';
 import { aimGoals, findingGoal, withoutSearchGoals } from './seed-goals.ts';
@@ -61,13 +63,13 @@ export function keepsGoing(simulated: SearchedProgram, { keepGoing }: RunOptions
   return keepGoing ?? (definition !== null && definition.check === undefined);
 }
 
-/** Draws the plan of a seed. Call it within a turn. */
-export function drawSeedPlan(simulated: SearchedProgram, options: RunOptions, seed: number): Plan {
+/** Draws the plan of a seed, within a turn. The probe does not blame the operations in `excused`. */
+export function drawSeedPlan(simulated: SearchedProgram, options: RunOptions, seed: number, excused: readonly string[] = []): Plan {
   const { program, subject, plan } = simulated;
   const { nodes = program.nodes, faults = faultsOf(program) } = options;
   if (plan === undefined) return drawKeyValuePlan({ program, subject }, seed, nodes, faults);
   const acceptsAny = Object.keys(ownOperationsOf(simulated)?.accept ?? {}).length > 0;
-  const drawn = plan(seed, nodes, faults);
+  const drawn = withProbe(plan(seed, nodes, faults), excused);
   return acceptsAny || keepsGoing(simulated, options) ? survivingCrashes(drawn) : drawn;
 }
 
@@ -82,6 +84,8 @@ class SeedRunner {
   readonly #options: RunOptions;
   /** The findings for which an earlier seed gave a failure. */
   readonly #reported = new Set<string>();
+  /** The result of the control, for each operation that the probe has blamed. */
+  readonly #failsWithoutFaults = new Map<string, boolean>();
 
   constructor(simulated: SearchedProgram, options: RunOptions) {
     this.#simulated = simulated;
@@ -90,7 +94,7 @@ class SeedRunner {
 
   /** Its `failures` are those that are neither accepted nor reported already. */
   async run(seed: number): Promise<SeedsResult> {
-    const { plan, run, results } = await this.#runPlan(seed, () => drawSeedPlan(this.#simulated, this.#options, seed));
+    const { plan, run, results } = await this.#runSeed(seed);
     const names = new Set<string>();
     const failures: Failure[] = [];
     const isNew = (name: string): boolean => {
@@ -107,11 +111,21 @@ class SeedRunner {
     return { ...results, failures, coverage, ...(!(await this.#isSteady(plan, run)) && { unsteady: seed }) };
   }
 
-  #runPlan(seed: number, draw: () => Plan): Promise<SeedRun> {
-    return inTurn(() => {
-      const plan = draw();
-      return { plan, ...runSeed({ subject: this.#simulated.subject, draw: () => plan }, seed) };
-    });
+  /** If the probe blames an operation that also fails without faults, the seed runs again with that operation excused. */
+  async #runSeed(seed: number): Promise<SeedRun> {
+    const { subject, program } = this.#simulated;
+    for (;;) {
+      const excused = [...this.#failsWithoutFaults].flatMap(([name, fails]) => (fails ? [name] : []));
+      const ran = await inTurn(() => {
+        const plan = drawSeedPlan(this.#simulated, this.#options, seed, excused);
+        return { plan, ...runSeed({ subject, draw: () => plan }, seed) };
+      });
+      const name = ran.run.violation?.invariant === 'broken' ? brokenOperation(ran.run.violation.message) : undefined;
+      if (name === undefined || this.#failsWithoutFaults.has(name)) return ran;
+      const fails = await inTurn(() => failsWithoutFaults(this.#simulated, this.#options.nodes ?? program.nodes, name));
+      this.#failsWithoutFaults.set(name, fails);
+      if (!fails) return ran;
+    }
   }
 
   #needsFailure(name: string): boolean {

@@ -1,6 +1,6 @@
 /** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
 import { InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
-import { type Goal, Invariants, type PlannedOperation } from '../../../simulation/index.ts';
+import { type Goal, Invariants, type PlannedOperation, type Settings } from '../../../simulation/index.ts';
 import { createQueries } from '../../databases/queries.ts';
 import type { CheckContext, CheckedOperations, OperationResult } from '../../definition/operations.ts';
 import { type Life, perLife, sleep } from '../../runtime/process/life.ts';
@@ -9,6 +9,7 @@ import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
 import { attemptOperation, type Ending } from './attempt.ts';
 import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
+import { excusedOf, isServerFailure, type ProbeCall, probe } from './probe.ts';
 import { describeError, isAssertion, isRequestError } from './user-errors.ts';
 
 const POLL_MS = 20;
@@ -22,7 +23,7 @@ export const acknowledgedGoal = (name: string): Goal => ({ name: `${name} acknow
 export const usedGoal = (name: string): Goal => ({ name: `${name} used`, about: `a service used ${name}` });
 
 /** The seed in a run's reason for not having been checked. Undefined: it is another reason. */
-export const uncheckedSeed = (reason: string): string | undefined => /`check` .*? in seed (\d+)/.exec(reason)?.[1];
+export const uncheckedSeed = (reason: string): string | undefined => /(?:`check`|the final probe) .*? in seed (\d+)/.exec(reason)?.[1];
 
 export class Clients extends Invariants {
   readonly #program: CheckedOperations;
@@ -40,7 +41,9 @@ export class Clients extends Invariants {
   /** The faults have healed, and all instances and replicas are back. */
   #hasRecovered = false;
   #violation: InvariantViolation | null = null;
-  #unchecked: string | null = '`check` never ran';
+  #unchecked: string | null;
+  /** What ends a run, for messages. */
+  readonly #lastStep: string;
 
   /** `reach` is told the name of each goal that the run reaches. */
   constructor(program: CheckedOperations, run: RunOfProgram, reach: (name: string) => void) {
@@ -48,6 +51,8 @@ export class Clients extends Invariants {
     this.#program = program;
     this.#run = run;
     this.#reach = reach;
+    this.#lastStep = program.check === undefined ? 'the final probe' : '`check`';
+    this.#unchecked = `${this.#lastStep} never ran`;
   }
 
   uncaughtInCheck(error: unknown): void {
@@ -71,22 +76,14 @@ export class Clients extends Invariants {
     if (isLastRound) await this.#awaitRecoveryIfUntested(life, round);
     const random = new Random(seed, 'operation', id);
     const context = { ...this.#surroundings(life), url: random.pick(this.#run.readyUrls), round, id, random };
-    const [startMs, seen, abort] = [life.nowUs / 1000, [] as number[], new AbortController()];
-    const { value, error } = await new Promise<Ending>((resolve) => {
-      const timeout = life.schedule(this.#program.timeoutMs * 1000, () => {
-        resolve({ value: undefined, error: 'LC_TIMEOUT' });
-        abort.abort();
-      });
-      void attemptOperation(
-        name,
-        { seen, started: [], signal: abort.signal },
-        () => operation(context),
-        (error) => this.uncaughtInOperation(error),
-      ).then((ending) => {
-        timeout.run = null;
-        resolve(ending);
-      });
-    });
+    const [startMs, seen] = [life.nowUs / 1000, [] as number[]];
+    const { value, error } = await this.#attemptInTime(
+      life,
+      name,
+      seen,
+      () => operation(context),
+      (thrown) => this.uncaughtInOperation(thrown),
+    );
     this.#history[row] = {
       name,
       round,
@@ -101,6 +98,21 @@ export class Clients extends Invariants {
     if (error !== null) return { outcome: 'info', code: error };
     this.#reach(acknowledgedGoal(name).name);
     return { outcome: 'ok' };
+  }
+
+  /** `seen` gets the statuses of the responses. */
+  #attemptInTime(life: Life, name: string, seen: number[], work: () => unknown, onError?: (error: unknown) => void): Promise<Ending> {
+    const abort = new AbortController();
+    return new Promise((resolve) => {
+      const timeout = life.schedule(this.#program.timeoutMs * 1000, () => {
+        resolve({ value: undefined, error: 'LC_TIMEOUT' });
+        abort.abort();
+      });
+      void attemptOperation(name, { seen, started: [], signal: abort.signal }, work, onError).then((ending) => {
+        timeout.run = null;
+        resolve(ending);
+      });
+    });
   }
 
   /**
@@ -130,24 +142,41 @@ export class Clients extends Invariants {
   }
 
   /** Resolves when the run can end. */
-  async check(life: Life, seed: number, drawnSettleMs: number): Promise<void> {
+  async check(life: Life, settings: Settings): Promise<void> {
+    const seed = Number(settings.seed);
     const { settleMs } = this.#program;
     const { replicas } = this.#run;
     replicas.settle();
     const unsettled = await this.#waitUntilNull(life, () => replicas.settling(), RECOVERY_MS);
     if (this.#run.production !== null && !(await this.#recovers(life))) return;
     const missing = unsettled ?? (await this.#waitUntilNull(life, () => this.#run.starting() ?? this.#run.restarting()));
-    this.#unchecked = `\`check\` ${missing === null ? 'did not run to its end' : `never ran, because ${missing}`} in seed ${seed}`;
+    this.#unchecked = `${this.#lastStep} ${missing === null ? 'did not run to its end' : `never ran, because ${missing}`} in seed ${seed}`;
     if (missing !== null) return;
     this.#hasRecovered = true;
     while (this.#history.includes(null)) await sleep(life, 10 * POLL_MS);
-    if (this.#violation === null) await sleep(life, settleMs ?? drawnSettleMs);
+    if (this.#violation === null) await sleep(life, settleMs ?? Number(settings.settleMs));
     if (this.#violation !== null) return;
     const outcome = await this.#runCheck(life);
     if (outcome.kind === 'failed') this.#violation ??= new InvariantViolation('check', outcome.message);
     if (outcome.kind === 'failed') this.#unchecked = null;
     else if (outcome.kind === 'undecided') this.#unchecked = `\`check\` could not decide in seed ${seed}: ${outcome.message}`;
     else if (outcome.kind === 'passed') this.#unchecked = this.#whyPassIsEmpty(seed);
+    const excused = excusedOf(settings);
+    if (excused !== undefined && this.#violation === null) await this.#probe(life, seed, excused);
+  }
+
+  /** A run without a fault and without a server error needs no probe. */
+  async #probe(life: Life, seed: number, excused: readonly string[]): Promise<void> {
+    const { operations } = this.#program;
+    const history = this.#history as readonly OperationResult[];
+    if (this.#run.production?.supervisor.hasHadFault !== true && !history.some(({ error }) => isServerFailure(error))) return;
+    const call = async ({ name, ...own }: ProbeCall): Promise<string | null> => {
+      const context = { ...this.#surroundings(life), ...own, random: new Random(seed, 'operation', own.id) };
+      return (await this.#attemptInTime(life, name, [], () => operations[name]?.(context))).error;
+    };
+    const urls = this.#run.frontUrls;
+    const violation = await probe(life, { operations: Object.keys(operations), history, urls, excused, call, reach: this.#reach });
+    this.#violation ??= violation;
   }
 
   /** Waits until all instances are up. If one stays down, that is the violation. */
@@ -182,7 +211,7 @@ export class Clients extends Invariants {
 
   #whyPassIsEmpty(seed: number): string | null {
     const dead = this.#run.deadService();
-    if (dead !== null) return `\`check\` passed in seed ${seed}, but ${dead}`;
+    if (dead !== null) return `${this.#lastStep} passed in seed ${seed}, but ${dead}`;
     const isHost = (id: NodeId): boolean => this.#run.hostAt(id) !== undefined;
     // Operations may also leave work for a service: in a database, or in the `state` of a stub.
     const usedNames = [...this.#used].map((id) => this.#run.backendBetween(1, id));

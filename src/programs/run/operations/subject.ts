@@ -43,7 +43,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
       if (count > 0) world.invoke(checker, { id: 0, session: 0, op: null, mode: 'admin' });
       return count === 0 ? 0 : AFTER_HEAL_US;
     },
-    client: (id, _servers, { settleMs, seed, lastRound }) =>
+    client: (id, _servers, settings) =>
       new NodeOfProgram({
         id,
         name: 'a client of the test',
@@ -58,8 +58,8 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
         start: () => undefined,
         ask(life, { op }, answer) {
           const planned = op as unknown as PlannedOperation;
-          if (op === null) clients.check(life, Number(seed), Number(settleMs)).then(stop, stopRun);
-          else clients.perform(life, Number(seed), planned, planned.key === lastRound).then(answer, stopRun);
+          if (op === null) clients.check(life, settings).then(stop, stopRun);
+          else clients.perform(life, Number(settings.seed), planned, planned.key === settings.lastRound).then(answer, stopRun);
         },
       }),
   };

@@ -1,0 +1,135 @@
+/**
+ * The probe at the end of a run: an operation that worked before must work again on each instance. Any answer but a server error
+ * will do. It runs after `check`, and its operations are not part of the history.
+ */
+import { InvariantViolation } from '../../../core/index.ts';
+import type { Plan, Settings } from '../../../simulation/index.ts';
+import type { OperationResult } from '../../definition/operations.ts';
+import { type Life, sleep } from '../../runtime/process/life.ts';
+
+/** Outlasts a lease of 15 minutes, and the 924 seconds after which Linux gives up a connection to a silent peer. */
+const LIMIT_MS = 1_000_000;
+/** Each attempt may use up one dead connection of a pool, which commonly has ten. */
+const LEAST_ATTEMPTS = 12;
+const ATTEMPTS_IF_EXCUSED = 4;
+const FIRST_PAUSE_MS = 250;
+const LONGEST_PAUSE_MS = 60_000;
+/** The seeds use the rounds up to this one, so a definition may have prepared data for no others. */
+const USUAL_ROUNDS = 8;
+const EXCUSED_GOAL = 'probe gave up ';
+
+/** Whether the code of a failed operation stands for a status from 500 on, a timeout or a lost connection. */
+export const isServerFailure = (code: string | null): boolean =>
+  code !== null && /^(HTTP_5|LC_TIMEOUT|ECONN|EPIPE|ETIMEDOUT|UND_ERR|ERR_BAD_RESPONSE|TimeoutError)/.test(code);
+
+/** The same plan with the probe. `excused` are the operations that also fail without any fault. Plans of earlier releases have no probe. */
+export const withProbe = (plan: Plan, excused: readonly string[]): Plan => ({
+  ...plan,
+  settings: { ...plan.settings, probe: { excused } },
+});
+
+/** Undefined if the plan has no probe. */
+export const excusedOf = ({ probe }: Settings): readonly string[] | undefined =>
+  (probe as { readonly excused: readonly string[] } | undefined)?.excused;
+
+/** The operation in a violation of the probe. */
+export const brokenOperation = (message: string): string | undefined =>
+  /^(?:broken: )?the operation (.*?) worked before/.exec(message)?.[1];
+
+/** The excused operation that kept failing in a run with this goal. Undefined for any other goal. */
+export const excusedInGoal = (goal: string): string | undefined =>
+  goal.startsWith(EXCUSED_GOAL) ? goal.slice(EXCUSED_GOAL.length) : undefined;
+
+export interface ProbeCall {
+  readonly name: string;
+  readonly url: string;
+  readonly round: number;
+  readonly id: number;
+}
+
+export interface ProbeRequest {
+  /** The names of all operations, in the order of the definition. */
+  readonly operations: readonly string[];
+  readonly history: readonly OperationResult[];
+  readonly urls: readonly string[];
+  readonly excused: readonly string[];
+  /** Resolves with the code of the failure, or with null. */
+  call(call: ProbeCall): Promise<string | null>;
+  reach(goal: string): void;
+}
+
+interface Target {
+  readonly url: string;
+  /** Absent if the run has left no usual round unused. */
+  readonly unusedRound: number | undefined;
+  /** The operations that have not worked on this instance yet, each with its latest failure. */
+  readonly failing: Map<string, string>;
+}
+
+class Probe {
+  readonly #request: ProbeRequest;
+  /** The operations that worked, each with a round in which it did. */
+  readonly #worked: ReadonlyMap<string, number>;
+  readonly #targets: readonly Target[];
+  #lastId: number;
+  #lastRound: number;
+
+  constructor(request: ProbeRequest) {
+    const { operations, history, urls } = request;
+    const lastSuccess = (name: string) => history.findLast((result) => result.ok && result.name === name) ?? [];
+    const usualRounds = Array.from({ length: USUAL_ROUNDS }, (_, i) => i + 1);
+    const unused = usualRounds.filter((round) => !history.some((result) => result.round === round));
+    this.#request = request;
+    this.#worked = new Map(operations.flatMap(lastSuccess).map(({ name, round }) => [name, round]));
+    this.#targets = urls.map((url, i) => ({
+      url,
+      unusedRound: unused[i],
+      failing: new Map([...this.#worked.keys()].map((name) => [name, ''])),
+    }));
+    this.#lastId = Math.max(0, ...history.map(({ id }) => id));
+    this.#lastRound = Math.max(USUAL_ROUNDS, ...history.map(({ round }) => round));
+  }
+
+  async run(life: Life): Promise<InvariantViolation | null> {
+    const startUs = life.nowUs;
+    for (let attempt = 1; ; attempt++) {
+      for (const target of this.#targets) if (target.failing.size > 0) await this.#attempt(target, attempt);
+      if (attempt === ATTEMPTS_IF_EXCUSED) this.#giveUpExcused();
+      const target = this.#targets.find(({ failing }) => failing.size > 0);
+      if (target === undefined) return null;
+      const waitedMs = (life.nowUs - startUs) / 1000;
+      if (attempt >= LEAST_ATTEMPTS && waitedMs >= LIMIT_MS) return violationOf(target, attempt, waitedMs);
+      await sleep(life, Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (attempt - 1)));
+    }
+  }
+
+  /** Runs all operations, because a failing one may need another one first. Every second attempt has a round that is new to the service. */
+  async #attempt({ url, unusedRound, failing }: Target, attempt: number): Promise<void> {
+    const newRound = attempt % 2 === 0 ? ++this.#lastRound : undefined;
+    for (const [name, workedRound] of this.#worked) {
+      if (failing.size === 0) return;
+      const code = await this.#request.call({ name, url, round: newRound ?? unusedRound ?? workedRound, id: ++this.#lastId });
+      if (!isServerFailure(code)) failing.delete(name);
+      else if (failing.has(name)) failing.set(name, code as string);
+    }
+  }
+
+  #giveUpExcused(): void {
+    for (const { failing } of this.#targets)
+      for (const name of this.#request.excused) if (failing.delete(name)) this.#request.reach(EXCUSED_GOAL + name);
+  }
+}
+
+function violationOf({ url, failing }: Target, attempts: number, waitedMs: number): InvariantViolation {
+  const [[name, code] = []] = failing;
+  const where = url === '' ? '' : ` on ${new URL(url).hostname}`;
+  const others = failing.size === 1 ? '' : `. These fail too: ${[...failing.keys()].slice(1).join(', ')}`;
+  const tried = `${attempts} attempts in the ${Math.round(waitedMs / 60_000)} minutes after the heal`;
+  return new InvariantViolation(
+    'broken',
+    `the operation ${name} worked before, but keeps failing${where} with ${code} (${tried})${others}`,
+  );
+}
+
+/** Resolves with null if all is well, which costs one call of each operation on each instance. */
+export const probe = (life: Life, request: ProbeRequest): Promise<InvariantViolation | null> => new Probe(request).run(life);

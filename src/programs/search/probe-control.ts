@@ -1,0 +1,48 @@
+/**
+ * The control for the probe. Some services refuse with a server error, as when a key is taken or the stock is sold out. So before
+ * the probe blames an operation, a run without faults and without overlap has to show that the operation can be repeated.
+ */
+import { type Plan, type PlannedOperation, simulate } from '../../simulation/index.ts';
+import { NONE } from '../../trace/index.ts';
+import { isServerFailure } from '../run/operations/probe.ts';
+import { survivingCrashes } from '../run/recorded-crashes.ts';
+import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
+
+/** More operations than any seed has. */
+const REPETITIONS = 70;
+const GAP_MS = 200;
+/** After the last operation has begun, for each one. The only client runs them one after the other, and may fall behind. */
+const LONGEST_DELAY_MS = 2000;
+
+/** All operations in turn, then `name` after each other one, then `name` alone. */
+function controlRounds(operations: readonly string[], name: string): readonly (readonly string[])[] {
+  return [
+    ...Array.from({ length: Math.ceil(REPETITIONS / operations.length) }, () => operations),
+    ...operations.filter((other) => other !== name).map((other) => [other, name]),
+    ...Array.from({ length: operations.length === 1 ? 0 : REPETITIONS }, () => [name]),
+  ];
+}
+
+function controlPlan(calm: Plan, rounds: readonly (readonly string[])[]): Plan {
+  const startMs = Number(calm.settings.startMs);
+  const planned = rounds
+    .flatMap((names, index) => names.map((f) => ({ f, round: index + 1 })))
+    .map(({ f, round }, index): PlannedOperation => {
+      const atUs = (startMs + index * GAP_MS) * 1000;
+      return { atUs, client: 1, f: 'call', key: round, value: index + 1, expected: null, op: { f, value: { round } } };
+    });
+  return survivingCrashes({
+    ...calm,
+    settings: { ...calm.settings, lastRound: 0 },
+    durationMs: startMs + planned.length * (GAP_MS + LONGEST_DELAY_MS),
+    workload: { ...calm.workload, operations: planned.length, planned },
+  });
+}
+
+/** Whether the operation ends with a server error or a timeout when it is merely repeated. Call it within a turn. */
+export function failsWithoutFaults(simulated: SearchedProgram, nodes: number, name: string): boolean {
+  const operations = Object.keys(ownOperationsOf(simulated)?.operations ?? {});
+  const plan = controlPlan(simulated.plan?.(1, nodes, []) as Plan, controlRounds(operations, name));
+  const { f, functions, code, codes } = simulate({ ...simulated.subject, healed: () => 0 }, plan).history;
+  return [...f.keys()].some((row) => functions[f[row] as number] === name && isServerFailure(codes?.[code?.[row] ?? NONE] ?? null));
+}
