@@ -1,9 +1,9 @@
 /** How often the validator gives the right verdict on a zoo of subtly broken clusters, and of correct but awkward ones. */
 import type { Figure } from './measure.ts';
-import { awkward } from './zoo/awkward.ts';
-import { brokenLeaders } from './zoo/broken-leaders.ts';
-import { brokenMerging } from './zoo/broken-merging.ts';
-import { runTest, type Specimen, type TestName, testNames } from './zoo/specimen.ts';
+import { awkward } from './validator/awkward.ts';
+import { brokenLeaders } from './validator/broken-leaders.ts';
+import { brokenMerging } from './validator/broken-merging.ts';
+import { runTest, type Specimen, type TestName, testNames } from './validator/specimen.ts';
 
 export const name = 'validator';
 export const nodeOptions = ['--max-semi-space-size=64', '--single-threaded-gc'];
