@@ -1,13 +1,11 @@
 /** Publicly reported bugs in npm packages: how many the simulator finds, and how many a stress test does (real-bugs/README.md). */
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
-import { root } from '../tools/modules.ts';
+import { buildCommand } from './command/simulate.ts';
 import type { Figure } from './measure.ts';
 import { type Bug, bugs } from './real-bugs/catalog.ts';
-import { simulate, stress } from './real-bugs/children.ts';
+import { simulateWithCheck, simulateWithoutCheck, stress } from './real-bugs/children.ts';
 import { describeResult, figuresOf, stressBudget } from './real-bugs/figures.ts';
 import { install } from './real-bugs/install.ts';
-import type { Part } from './real-bugs/outcome.ts';
+import { type Part, parts } from './real-bugs/outcome.ts';
 import { type Checkout, currentCheckout, type Result, savedResult, saveResult } from './real-bugs/saved.ts';
 import { readSettings, SEEDS, type Settings } from './real-bugs/settings.ts';
 
@@ -33,10 +31,11 @@ async function measure(run: Run, bug: Bug, part: Part): Promise<string> {
   const limit = limitOf(run, bug, part);
   if (typeof limit === 'string') return limit;
   const saved = run.reuse === 'none' ? undefined : resultOf(run, bug, part);
-  const isFinal = saved?.verdict === 'violation' && part !== 'stress';
+  const isFinal = saved?.verdict === 'violation' && (part === 'affected' || part === 'fixed');
   if (saved !== undefined && saved.verdict !== 'unknown' && (isFinal || saved.limit >= limit))
     return `${describeResult(bug, part, saved)}, saved at ${saved.commit}`;
   const program = await install(bug, part === 'fixed' ? 'fixed' : 'affected');
+  const simulate = part === 'without-check' ? simulateWithoutCheck : simulateWithCheck;
   const outcome = await (part === 'stress' ? stress(bug, program, limit) : simulate(program, limit));
   saveResult(bug, part, { ...outcome, ...run.checkout, limit });
   return describeResult(bug, part, savedResult(bug, part));
@@ -56,12 +55,8 @@ async function measurePart(run: Run, part: Part): Promise<void> {
 
 export async function run(): Promise<Figure[]> {
   const asked: Run = { ...readSettings(process.env), checkout: currentCheckout() };
-  if (asked.parts.some((part) => part !== 'stress'))
-    execFileSync(process.execPath, [join(root, 'tools', 'build.ts')], { stdio: 'inherit' });
+  if (asked.parts.some((part) => part !== 'stress')) buildCommand();
   for (const part of asked.parts) await measurePart(asked, part);
-  const rows = bugs.map((bug) => {
-    const [affected, fixed, stressed] = [resultOf(asked, bug, 'affected'), resultOf(asked, bug, 'fixed'), resultOf(asked, bug, 'stress')];
-    return { bug, affected, fixed, stress: stressed };
-  });
+  const rows = bugs.map((bug) => ({ bug, ...Object.fromEntries(parts.map((part) => [part, resultOf(asked, bug, part)])) }));
   return figuresOf(rows);
 }

@@ -19,6 +19,11 @@ export interface Bug {
   readonly hasStressTest: boolean;
   /** The message of a violation must match this. Any other violation does not count as a find. */
   readonly reason: RegExp;
+  /**
+   * Without `check`, the name, summary and details of a finding, a line each, must match this. If it is absent, the bug is a crash
+   * that matches `reason`. Null: only `check` can see the symptom, so the bug counts as not found.
+   */
+  readonly withoutCheck?: RegExp | null;
 }
 
 export type Version = 'affected' | 'fixed';
@@ -37,6 +42,7 @@ const known: readonly Entry[] = [
     report: 'https://github.com/bee-queue/bee-queue/issues/189',
     summary: 'A job never emits `succeeded` if the event arrives before the reply to `save`.',
     reason: /succeeded without an event of their own/,
+    withoutCheck: null,
   },
   {
     name: 'better-auth-magic-link',
@@ -47,6 +53,7 @@ const known: readonly Entry[] = [
     report: 'https://github.com/better-auth/better-auth/pull/9572',
     summary: 'Two simultaneous requests with one single-use link both get a session.',
     reason: /one link gave several sessions/,
+    withoutCheck: /^race:openLink\+openLink.*session/s,
   },
   {
     name: 'bullmq-worker-never-resumes',
@@ -57,6 +64,7 @@ const known: readonly Entry[] = [
     report: 'https://github.com/taskforcesh/bullmq/issues/4585',
     summary: 'A worker fetches no more jobs after Redis was away for some seconds.',
     reason: /jobs wait, and the worker does not fetch them/,
+    withoutCheck: /^retry:order:.*wait/,
   },
   {
     name: 'connect-session-knex-upsert',
@@ -67,6 +75,7 @@ const known: readonly Entry[] = [
     report: 'https://github.com/gx0r/connect-session-knex/issues/113',
     summary: 'Of two simultaneous saves of a new session, one fails with a duplicate key.',
     reason: /saving a session failed with a duplicate key/,
+    withoutCheck: /^error:save\+save.*duplicate key/s,
   },
   {
     name: 'dbos-recv-twice',
@@ -77,6 +86,7 @@ const known: readonly Entry[] = [
     report: 'https://github.com/dbos-inc/dbos-transact-ts/pull/1205',
     summary: 'A recovered workflow that also still runs elsewhere ends with a result that contradicts the message it received.',
     reason: /result contradicts the message/,
+    withoutCheck: /^(race|retry):[^\n]*(workflow_status|operation_outputs).*paid/s,
   },
   {
     name: 'drizzle-pool-leak',
@@ -87,6 +97,7 @@ const known: readonly Entry[] = [
     report: 'https://github.com/drizzle-team/drizzle-orm/issues/6241',
     summary: 'A connection is never returned to the pool if the `BEGIN` of a transaction fails.',
     reason: /never returned a connection to its pool/,
+    withoutCheck: /^broken:order/,
   },
   {
     name: 'kysely-migrations-twice',
@@ -120,6 +131,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/OptimalBits/bull/issues/1618',
     summary: 'With several named processors, `close` returns while a job is still running.',
     reason: /close\(\) returned while jobs were running/,
+    withoutCheck: null,
   },
   {
     name: 'cache-manager-stampede',
@@ -130,6 +142,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/jaredwray/cacheable/pull/599',
     summary: 'Simultaneous calls of `wrap` with one key each load the value.',
     reason: /one process loaded a cached value several times/,
+    withoutCheck: /^(race|answer):quote\+quote/,
   },
   {
     name: 'connect-redis-logout',
@@ -140,6 +153,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/tj/connect-redis/issues/328',
     summary: 'A request that overlaps a logout saves the destroyed session again.',
     reason: /still signed in after a logout/,
+    withoutCheck: /^race:(addToCart\+logout|logout\+addToCart).*sess:/s,
   },
   {
     name: 'graphile-worker-install',
@@ -160,6 +174,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/redis/ioredis/issues/1718',
     summary: 'Commands in flight never settle if the connection breaks again while the client reconnects.',
     reason: /commands neither succeeded nor failed/,
+    withoutCheck: null,
   },
   {
     name: 'ioredis-stops-reconnecting',
@@ -170,6 +185,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/redis/ioredis/issues/2099',
     summary: 'Without the ready check, a client whose connection closes during its setup never reconnects.',
     reason: /never reconnected to Redis/,
+    withoutCheck: /^broken:view/,
   },
   {
     name: 'knex-two-lock-rows',
@@ -180,6 +196,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/knex/knex/issues/3538',
     summary: 'Instances that migrate an empty database together insert two lock rows, after which no migration can run.',
     reason: /the lock table has several rows/,
+    withoutCheck: /^broken:order|^race:.*knex_migrations_lock/,
   },
   {
     name: 'node-fetch-body-hangs',
@@ -190,6 +207,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/node-fetch/node-fetch/issues/739',
     summary: 'Reading a chunked body never ends if the connection closes halfway.',
     reason: /downloads neither ended nor failed/,
+    withoutCheck: null,
   },
   {
     name: 'node-redis-pool-rejection',
@@ -210,6 +228,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/timgit/pg-boss/issues/535',
     summary: 'A stately queue stops for good if a job fails while the next one with its key is waiting.',
     reason: /the queue is stuck on a retry and a new job with one key/,
+    withoutCheck: /^(race|retry):[^\n]*job.*state\W+(created|retry)\b/s,
   },
   {
     name: 'postgres-migrations-deadlock',
@@ -230,6 +249,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/express-rate-limit/rate-limit-postgresql/issues/17',
     summary: 'Of two simultaneous requests that open a new window, one fails with a duplicate key.',
     reason: /the rate limiter failed with a duplicate key/,
+    withoutCheck: /^error:browse\+browse.*duplicate key/s,
   },
   {
     name: 'redis-semaphore-lost-lock',
@@ -240,6 +260,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/swarthy/redis-semaphore/pull/206',
     summary: 'A refresh that overlaps the release reports the released lock as lost.',
     reason: /reported as lost after their release/,
+    withoutCheck: /^(race|retry):.*lost-locks.*released/s,
   },
   {
     name: 'typeorm-connection-error',
@@ -263,6 +284,7 @@ const blindWithReplicas: readonly Entry[] = [
     report: 'https://github.com/taskforcesh/bullmq/issues/648',
     summary: 'A worker fetches no more jobs once its server has become a replica.',
     reason: /the worker stopped fetching jobs after a fail-over/,
+    withoutCheck: /^retry:order:.*wait/,
   },
   {
     name: 'connect-session-sequelize-replica',
@@ -273,6 +295,7 @@ const blindWithReplicas: readonly Entry[] = [
     report: 'https://github.com/mweibel/connect-session-sequelize/pull/157',
     summary: 'Sessions are read from a replica, so a user who has just signed in is signed out.',
     reason: /signed out right after their login/,
+    withoutCheck: /^answer:signIn.*isSignedIn/s,
   },
   {
     name: 'mikro-orm-upsert-replica',
@@ -284,6 +307,7 @@ const blindWithReplicas: readonly Entry[] = [
     report: 'https://github.com/mikro-orm/mikro-orm/issues/4868',
     summary: '`upsert` reads its row back from a replica, and throws a `TypeError` if it has not arrived.',
     reason: /an upsert did not find its own row/,
+    withoutCheck: /^(error|broken):register.*Cannot read properties of null/s,
   },
   {
     name: 'node-redis-forgets-sentinels',
@@ -294,6 +318,7 @@ const blindWithReplicas: readonly Entry[] = [
     report: 'https://github.com/redis/node-redis/issues/3127',
     summary: 'The client forgets a Sentinel whose connection breaks, and stops for good if it was the only one.',
     reason: /never found the primary again/,
+    withoutCheck: /^broken:view/,
   },
   {
     name: 'payload-create-replica',
@@ -305,6 +330,7 @@ const blindWithReplicas: readonly Entry[] = [
     report: 'https://github.com/payloadcms/payload/pull/16083',
     summary: 'Without a transaction, `create` reads its document back from a replica, and fails if it has not arrived.',
     reason: /create did not find its own document/,
+    withoutCheck: /^(error|broken):publish.*search for '_rels' in undefined/s,
   },
   {
     name: 'postgres-js-read-write',
@@ -315,6 +341,7 @@ const blindWithReplicas: readonly Entry[] = [
     report: 'https://github.com/porsager/postgres/issues/815',
     summary: 'With several hosts, `target_session_attrs: read-write` accepts a standby, such as the old primary after a fail-over.',
     reason: /asked for a read-write server wrote to a standby/,
+    withoutCheck: /^(error|broken):order.*read-only transaction/s,
   },
   {
     name: 'sequelize-hooks-replica',
@@ -325,6 +352,7 @@ const blindWithReplicas: readonly Entry[] = [
     report: 'https://github.com/sequelize/sequelize/issues/14172',
     summary: '`update` with `individualHooks` looks for its rows on a replica, and updates those that it misses without their hooks.',
     reason: /stored without the hook that hashes them/,
+    withoutCheck: /^(race|retry):[^\n]*accounts.*token-\d/s,
   },
 ];
 
@@ -338,6 +366,7 @@ const blindOnMysqlOrMongodb: readonly Entry[] = [
     report: 'https://github.com/seppevs/migrate-mongo/pull/479',
     summary: 'Two instances both see that the migration lock is free, and both take it.',
     reason: /several instances held the migration lock/,
+    withoutCheck: /^race:.*(runs|changelog)/,
   },
   {
     name: 'mongoose-push-twice',
@@ -348,6 +377,7 @@ const blindOnMysqlOrMongodb: readonly Entry[] = [
     report: 'https://github.com/Automattic/mongoose/issues/14848',
     summary: 'When a transaction is retried, `save` adds an element that was pushed to an array several times.',
     reason: /one push added its item several times/,
+    withoutCheck: /^race:add\+add.*carts/,
   },
   {
     name: 'mysql2-stream-hangs',
@@ -358,6 +388,7 @@ const blindOnMysqlOrMongodb: readonly Entry[] = [
     report: 'https://github.com/sidorares/node-mysql2/issues/3082',
     summary: 'The stream of a query neither ends nor fails if its connection is lost.',
     reason: /a stream of rows that neither ends nor fails/,
+    withoutCheck: /^broken:export/,
   },
   {
     name: 'sequelize-deadlock-leak',
@@ -368,6 +399,7 @@ const blindOnMysqlOrMongodb: readonly Entry[] = [
     report: 'https://github.com/sequelize/sequelize/issues/11571',
     summary: 'The victim of an InnoDB deadlock never returns its connection to the pool.',
     reason: /never returned a connection to its pool/,
+    withoutCheck: /^broken:transfer/,
   },
 ];
 

@@ -1,7 +1,7 @@
 /** The bars of the benchmark, and a line for each bug. A part that did not run, or ran with too few seeds, never meets a bar. */
 import type { Figure } from '../measure.ts';
 import type { Bug } from './catalog.ts';
-import { isFound, type Part, parts } from './outcome.ts';
+import { isFound, type Part, parts, rightFinding } from './outcome.ts';
 import type { Result } from './saved.ts';
 import { SEEDS } from './settings.ts';
 
@@ -23,12 +23,15 @@ export function describeResult(bug: Bug, part: Part, result: Result | undefined)
   if (part === 'fixed' && bug.fixed === null) return 'no release';
   if (part === 'stress' && !bug.hasStressTest) return 'not compared';
   if (result === undefined) return 'not run';
-  const { verdict, message, count, cpuSeconds } = result;
+  const { verdict, message, count, cpuSeconds, findings = [] } = result;
   const effort = `${count} ${part === 'stress' ? 'operation' : 'seed'}${count === 1 ? '' : 's'}, ${cpuSeconds.toFixed(1)} CPU s`;
+  const right = rightFinding(bug, result);
+  if (right !== undefined) return `found (${effort}): ${quote(right.name)}`;
+  if (findings.length > 0) return `other findings (${effort}): ${quote(findings.map(({ name }) => name).join(', '))}`;
   if (verdict === 'unknown') return `unknown (${effort}): ${quote(message)}`;
   if (part === 'fixed') return verdict === 'pass' ? `passes (${effort})` : `FAILS (${effort}): ${quote(message)}`;
   if (verdict === 'pass') return `not found (${effort})`;
-  return isFound(bug, result) ? `found (${effort})` : `another violation (${effort}): ${quote(message)}`;
+  return part !== 'without-check' && isFound(bug, result) ? `found (${effort})` : `another violation (${effort}): ${quote(message)}`;
 }
 
 const namesOf = (rows: readonly Row[]): string => rows.map(({ bug }) => bug.name).join(', ');
@@ -76,6 +79,17 @@ function simulatorFigures(rows: readonly Row[]): Figure[] {
   ];
 }
 
+function withoutCheckFigure(rows: readonly Row[]): Figure {
+  const found = rows.filter((row) => rightFinding(row.bug, row['without-check']) !== undefined);
+  return {
+    metric: 'found without `check`, for the right reason',
+    value: Math.floor((1000 * found.length) / rows.length) / 10,
+    unit: '%',
+    bar: '>= 50',
+    note: `${found.length} of ${rows.length}`,
+  };
+}
+
 function stressFigures(rows: readonly Row[]): Figure[] {
   const compared = rows.filter(isCompared);
   const coverage = {
@@ -103,7 +117,7 @@ function stressFigures(rows: readonly Row[]): Figure[] {
 
 function bugFigure(row: Row): Figure {
   const { bug, affected } = row;
-  const results = parts.map((part) => `${part}: ${describeResult(bug, part, row[part])}`);
+  const results = parts.map((part) => `${part === 'without-check' ? 'without `check`' : part}: ${describeResult(bug, part, row[part])}`);
   return {
     metric: `${bug.name}${bug.blind ? ' (blind)' : ''}`,
     value: Number(isFound(bug, affected)),
@@ -114,6 +128,7 @@ function bugFigure(row: Row): Figure {
 
 export const figuresOf = (rows: readonly Row[]): Figure[] => [
   ...simulatorFigures(rows),
+  withoutCheckFigure(rows),
   ...stressFigures(rows.filter(({ bug }) => bug.hasStressTest)),
   ...rows.map(bugFigure),
 ];

@@ -1,8 +1,9 @@
 /** What one part of the benchmark says about one bug. */
+import { type Finding, isCrash, textOf } from '../command/simulate.ts';
 import type { Bug } from './catalog.ts';
 
-/** The simulator on the affected version, the simulator on the fixed one, and the stress test on the affected one. */
-export const parts = ['affected', 'fixed', 'stress'] as const;
+/** The simulator on the affected version, the same without `check`, the simulator on the fixed one, and the stress test on the affected one. */
+export const parts = ['affected', 'without-check', 'fixed', 'stress'] as const;
 export type Part = (typeof parts)[number];
 
 export interface Outcome {
@@ -13,7 +14,18 @@ export interface Outcome {
   /** The seeds that ran, or the operations of a stress test. */
   readonly count: number;
   readonly cpuSeconds: number;
+  /** Only the part `without-check` has them. */
+  readonly findings?: readonly Finding[];
 }
 
 export const isFound = (bug: Bug, outcome: Outcome | undefined): boolean =>
   outcome?.verdict === 'violation' && bug.reason.test(outcome.message);
+
+function isRightFinding({ reason, withoutCheck }: Bug, finding: Finding): boolean {
+  if (withoutCheck === undefined) return isCrash(finding) && reason.test(textOf(finding));
+  return withoutCheck?.test(textOf(finding)) ?? false;
+}
+
+/** The finding of a search without `check` that shows the bug. */
+export const rightFinding = (bug: Bug, outcome: Outcome | undefined): Finding | undefined =>
+  outcome?.findings?.find((finding) => isRightFinding(bug, finding));

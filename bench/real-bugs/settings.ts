@@ -3,7 +3,7 @@ import { type Bug, bugs } from './catalog.ts';
 import { type Part, parts } from './outcome.ts';
 
 /** The seeds of the bars. */
-export const SEEDS = { affected: 100, fixed: 200 } as const;
+export const SEEDS = { affected: 100, 'without-check': 100, fixed: 200 } as const;
 
 const REUSE = ['none', 'same', 'any'] as const;
 

@@ -41,12 +41,17 @@ describe('the entries of the benchmark real-bugs', () => {
 });
 
 describe('the figures of the benchmark real-bugs', () => {
-  const bug: Bug = { ...(bugs[0] as Bug), fixed: '9.9.9', blind: true, reason: /lost update/ };
+  const bug: Bug = { ...(bugs[0] as Bug), fixed: '9.9.9', blind: true, reason: /lost update/, withoutCheck: /^race:.*wallets/ };
   const passed: Result = { verdict: 'pass', message: '', count: 200, cpuSeconds: 30, limit: 200, commit: 'abc', sources: '', service: '' };
   const found: Result = { ...passed, verdict: 'violation', message: 'check: a lost update' };
+  const race = { name: 'race:pay+pay:wallets', kind: 'race', summary: 'a lost update', details: [] };
+  const withoutCheck: Result = { ...found, findings: [{ ...race, name: 'race:pay+pay:log' }, race] };
   const withReplicas: Row = { bug: { ...bug, needsReplicas: true, hasStressTest: false }, affected: found, fixed: passed };
   const figuresWith = (changes: Partial<Row>, replicated = withReplicas): Figure[] =>
-    figuresOf([...Array(20).fill({ bug, affected: found, fixed: passed, stress: passed, ...changes }), ...Array(5).fill(replicated)]);
+    figuresOf([
+      ...Array(20).fill({ bug, affected: found, 'without-check': withoutCheck, fixed: passed, stress: passed, ...changes }),
+      ...Array(5).fill(replicated),
+    ]);
   const missedBars = (changes: Partial<Row>, replicated?: Row): string[] =>
     figuresWith(changes, replicated)
       .filter((figure) => meets(figure) === false)
@@ -58,6 +63,15 @@ describe('the figures of the benchmark real-bugs', () => {
 
   it('do not count a violation for another reason', () => {
     expect(missedBars({ affected: { ...found, message: 'a crash' } })).toContain('found within 100 seeds, for the right reason');
+  });
+
+  it('count a search without check only if a finding shows the bug', () => {
+    const bar = ['found without `check`, for the right reason'];
+    const { withoutCheck: _, ...crashing } = bug;
+    expect(missedBars({ 'without-check': { ...found, findings: [{ ...race, name: 'race:pay+pay:log' }] } })).toEqual(bar);
+    expect(missedBars({ bug: { ...bug, withoutCheck: null } })).toEqual(bar);
+    expect(missedBars({ bug: crashing })).toEqual(bar);
+    expect(missedBars({ bug: crashing, 'without-check': { ...found, findings: [{ ...race, kind: 'crash' }] } })).toEqual([]);
   });
 
   it('do not count a fixed version that did not run, ran too few seeds or is unknown', () => {
@@ -93,6 +107,6 @@ describe('the figures of the benchmark real-bugs', () => {
 
 it('the benchmark real-bugs refuses an unknown part', () => {
   expect(() => readSettings({ REAL_BUGS_PARTS: 'fixed,buggy' })).toThrow(
-    'REAL_BUGS_PARTS takes affected, fixed, stress, none, not "buggy"',
+    'REAL_BUGS_PARTS takes affected, without-check, fixed, stress, none, not "buggy"',
   );
 });

@@ -6,8 +6,8 @@
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Random } from '../../../src/core/index.ts';
+import { familyCpuSeconds } from '../../command/cpu-time.ts';
 import { type Bug, bugs } from '../catalog.ts';
-import { familyCpuSeconds } from '../cpu-time.ts';
 import type { Outcome } from '../outcome.ts';
 import { Deployment } from './deployment.ts';
 import { Load } from './load.ts';

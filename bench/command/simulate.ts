@@ -1,0 +1,71 @@
+/** Runs the built `lightcone simulate` on a program, with its default settings and in one thread, and measures its CPU time. */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { root } from '../../tools/modules.ts';
+import { runNode } from './run-node.ts';
+
+export interface Finding {
+  readonly name: string;
+  readonly kind: string;
+  readonly summary: string;
+  readonly details: readonly string[];
+}
+
+/** What `lightcone simulate --json` prints. */
+interface Report {
+  readonly verdict: 'pass' | 'violation' | 'unknown';
+  readonly seeds: number;
+  readonly reason?: string;
+  readonly violation?: { readonly message: string };
+  readonly findings?: readonly Finding[];
+}
+
+export interface Simulation extends Pick<Report, 'verdict' | 'seeds'> {
+  /** The first violation, or why the verdict is unknown. */
+  readonly message: string;
+  readonly findings: readonly Finding[];
+  /** With the database servers. */
+  readonly cpuSeconds: number;
+}
+
+/** The name is the first line. */
+export const textOf = ({ name, summary, details }: Finding): string => [name, summary, ...details].join('\n');
+
+export const isCrash = ({ kind }: Finding): boolean => kind === 'crash' || kind === 'stays-down';
+
+export function buildCommand(): void {
+  execFileSync(process.execPath, [join(root, 'tools', 'build.ts')], { stdio: 'inherit' });
+}
+
+function parseReport(stdout: string, stderr: string): Report {
+  try {
+    const report = JSON.parse(stdout) as Partial<Report>;
+    if (report.verdict !== undefined && report.seeds !== undefined) return report as Report;
+  } catch {
+    // The command failed before it had a verdict.
+  }
+  return { verdict: 'unknown', seeds: 0, reason: `${stdout}${stderr}`.trim() };
+}
+
+export async function simulate(program: string, { seeds, limitMs }: { seeds: number; limitMs?: number }): Promise<Simulation> {
+  const temporary = mkdtempSync(join(tmpdir(), 'lightcone-bench-'));
+  const cpuFile = join(temporary, 'cpu-seconds');
+  try {
+    const node = ['--import', import.meta.resolve('./report-cpu-time.ts'), join(root, 'bench', 'built-command.js')];
+    const command = ['simulate', program, '--seeds', String(seeds), '--parallel', '1', '--json'];
+    const env = { BENCH_CPU_FILE: cpuFile, LIGHTCONE_ENGINE: 'real' };
+    const { stdout, stderr } = await runNode([...node, ...command], { cwd: dirname(program), env, limitMs });
+    const report = parseReport(stdout, stderr);
+    return {
+      verdict: report.verdict,
+      seeds: report.seeds,
+      message: report.violation?.message ?? report.reason ?? '',
+      findings: (report.findings ?? []).map(({ name, kind, summary, details }) => ({ name, kind, summary, details })),
+      cpuSeconds: Number(readFileSync(cpuFile, 'utf8')),
+    };
+  } finally {
+    rmSync(temporary, { recursive: true, force: true });
+  }
+}
