@@ -74,7 +74,7 @@ export function benchPage(newest: readonly BenchRecord[]): string {
     '`npm run bench` runs all benchmarks, `npm run bench -- NAME...` the named ones, each in a process of its own. A run writes',
     '`records/NAME.json`, which holds the newest figures, and then this page. Tests do not assert the figures, because machines',
     'differ. A benchmark is a file in this folder that exports `name` and `run()`; `run` returns `Figure`s (`measure.ts`).',
-    'The method of `real-bugs`, and how to run parts of it, is in the repository, in `bench/real-bugs/README.md`.',
+    'The methods of `real-bugs` and `zoo`, and how to run parts of them, are in the repository, in the `README.md` of their folders in `bench`.',
   ];
   for (const { name, date, commit, machine, figures } of newest) {
     lines.push(

@@ -1,0 +1,38 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { Simulation } from '../../bench/command/simulate.ts';
+import { buggy, correct } from '../../bench/zoo/catalog.ts';
+import { figuresOf } from '../../bench/zoo/figures.ts';
+import { root } from '../../tools/modules.ts';
+
+describe('the benchmark zoo', () => {
+  const passed: Simulation = { verdict: 'pass', seeds: 1, message: '', findings: [], cpuSeconds: 1 };
+  const race = { name: 'race:topUp+topUp:wallets', kind: 'race', summary: '', details: [] };
+  const failed = (changes = {}): Simulation => ({ ...passed, verdict: 'violation', findings: [{ ...race, ...changes }] });
+
+  function percentages(ofBuggy: Simulation | undefined, ofCorrect: Simulation | undefined): object {
+    const service = { name: 'wallet', databases: [], summary: '' };
+    const [found, falseAlarms] = figuresOf([
+      { service: { ...service, reason: /wallets/ }, result: ofBuggy },
+      { service, result: ofCorrect },
+    ]);
+    return { found: found?.value, falseAlarms: falseAlarms?.value };
+  }
+
+  it.each([['buggy', buggy] as const, ['correct', correct] as const])('lists each service of the folder %s', (folder, services) => {
+    expect(services.map(({ name }) => name).sort()).toEqual(readdirSync(join(root, 'bench', 'zoo', folder)).sort());
+    for (const { reason } of services) expect(reason !== undefined).toBe(folder === 'buggy');
+  });
+
+  it('counts a bug only if a finding other than a crash matches its reason', () => {
+    expect(percentages(failed(), passed)).toEqual({ found: 100, falseAlarms: 0 });
+    for (const result of [failed({ name: 'race:topUp+topUp:log' }), failed({ kind: 'crash' }), passed, undefined])
+      expect(percentages(result, passed)).toEqual({ found: 0, falseAlarms: 0 });
+  });
+
+  it('counts a correct service without a pass as a false alarm', () => {
+    for (const result of [failed(), { ...passed, verdict: 'unknown' as const }, undefined])
+      expect(percentages(failed(), result)).toEqual({ found: 100, falseAlarms: 100 });
+  });
+});
