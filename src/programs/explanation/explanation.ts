@@ -2,9 +2,9 @@
 
 import type { ExplainedActor, ExplainedStep, Explanation } from '../../report/index.ts';
 import { oneLine } from '../traffic/exchange.ts';
+import { groupBy } from '../traffic/group-by.ts';
 import type { CallSites } from './call-sites.ts';
 import { type CitedOperation, citationOf } from './cited-operations.ts';
-import { groupBy } from './group-by.ts';
 import { type KnowledgeGap, knowledgeGapsOf } from './knowledge-gaps.ts';
 import { queueResultOf, queueTextOf } from './queue-statements.ts';
 import { type Conflict, conflictsOf, type Race, racesOf } from './races.ts';

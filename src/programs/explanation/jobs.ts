@@ -4,10 +4,11 @@
  * * A package polls on its own: one call of the user's code leads to several fetches. Each time that it calls the user's code is a job.
  * * The user's code polls. What follows from an answer that delivered a job is that job, up to the answer to the next fetch.
  */
+
+import { groupBy } from '../traffic/group-by.ts';
 import { withoutValues } from '../traffic/values.ts';
 import type { CallSites, PackageFunction } from './call-sites.ts';
 import { type Fetch, fetchOf, isScript } from './fetches.ts';
-import { groupBy } from './group-by.ts';
 import type { Origin as AnyOrigin } from './origins.ts';
 import type { Statement } from './statements.ts';
 import type { Actor } from './traffic.ts';

@@ -1,7 +1,7 @@
 /** Chooses the statements that an explanation shows, of the thousands that a run may have. */
 
+import { groupBy } from '../traffic/group-by.ts';
 import { fetchOf } from './fetches.ts';
-import { groupBy } from './group-by.ts';
 import { type Race, shapeOf } from './races.ts';
 import { isHeldUp, type Statement } from './statements.ts';
 import { isBackground } from './traffic.ts';

@@ -2,8 +2,8 @@
 
 import { Session } from '../databases/replicas/session.ts';
 import type { Access, Exchange } from '../traffic/exchange.ts';
+import { groupBy } from '../traffic/group-by.ts';
 import type { CallSites, PackageFunction } from './call-sites.ts';
-import { groupBy } from './group-by.ts';
 import { assignJobs } from './jobs.ts';
 import type { Origin } from './origins.ts';
 import { type Actor, type Connection, isBackground, type Sent } from './traffic.ts';

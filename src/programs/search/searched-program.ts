@@ -4,7 +4,7 @@ import { type CheckedProgram, type CheckedService, hasOwnOperations } from '../d
 import { type CheckedOperations, checkedOperations } from '../definition/operations.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
 import type { Complaints } from '../run/complaints.ts';
-import { operationsSubjects } from '../run/operations/subject.ts';
+import { operationsSubjects, type Subjects } from '../run/operations/subject.ts';
 import { prepared, simulatedProgram } from '../run/simulation.ts';
 import { createPlanner, type Planner } from './plans/planner.ts';
 
@@ -15,6 +15,8 @@ export interface SearchedProgram extends Partial<Planner> {
   readonly subject: Subject;
   /** Of the latest run. */
   complaints?(): Complaints;
+  /** The subject for experiments of the serial comparison. */
+  experiments?: Subjects['experiments'];
 }
 
 /** `source`: the name of the file that exports `definition`, `base`: its address. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */
@@ -22,7 +24,8 @@ export function searchedProgram(definition: unknown, source: string, base: URL):
   if (!hasOwnOperations(definition)) return simulatedProgram(definition, source, base);
   const program = prepared(() => checkedOperations(definition as { readonly [field: string]: unknown }, source, base));
   const subjects = operationsSubjects(program);
-  return { program, subject: subjects.subject, complaints: () => subjects.currentRun().complaints, ...createPlanner(program, subjects) };
+  const { subject, experiments, currentRun } = subjects;
+  return { program, subject, experiments, complaints: () => currentRun().complaints, ...createPlanner(program, subjects) };
 }
 
 /** The definition of a program with its own operations. Null for a key-value program. */

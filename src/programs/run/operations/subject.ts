@@ -4,6 +4,8 @@ import type { PlannedOperation, Subject } from '../../../simulation/index.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
 import { stopRun } from '../../runtime/process/life.ts';
+import type { ExperimentSource } from '../experiments/session.ts';
+import { experimentSubject, withExperiments } from '../experiments/subject.ts';
 import { NodeOfProgram } from '../node-of-program.ts';
 import { type DeployedSubject, deployed, faultTargetsOf } from '../subject.ts';
 import { acknowledgedGoal, Clients, usedGoal } from './clients.ts';
@@ -14,6 +16,8 @@ const AFTER_HEAL_US = 31_536_000_000_000;
 export interface Subjects extends DeployedSubject {
   /** The same without the clients. */
   readonly services: Subject;
+  /** The same for the experiments of the serial comparison. */
+  experiments(source: ExperimentSource): Subject;
 }
 
 export function operationsSubjects(program: CheckedOperations): Subjects {
@@ -63,5 +67,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
         },
       }),
   };
-  return { subject, services, currentRun };
+  const deployment = { subject: services, currentRun };
+  const experiments = (source: ExperimentSource): Subject => experimentSubject(program, deployment, source);
+  return { subject: withExperiments(subject, program, deployment), services, currentRun, experiments };
 }

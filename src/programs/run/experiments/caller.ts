@@ -1,0 +1,187 @@
+/** A client process that runs one call at a time. Its requests wait at a gate, so that a schedule can order them, whatever the HTTP client. */
+import { Random } from '../../../core/index.ts';
+import { databaseAtPort } from '../../databases/databases.ts';
+import { createQueries, type Queries } from '../../databases/queries.ts';
+import type { CheckedOperations } from '../../definition/operations.ts';
+import { Middlebox, type Passage, type Route, type Wiring } from '../../faults/middlebox.ts';
+import type { Life, Scheduled } from '../../runtime/process/life.ts';
+import { attemptOperation, type Ending } from '../operations/attempt.ts';
+import type { RunOfProgram } from '../run-of-program.ts';
+import { Choices } from './choices.ts';
+import type { Answer, Call, Turn } from './experiment.ts';
+import type { ClientView } from './instances.ts';
+import { plainValue } from './plain-value.ts';
+
+export interface CallerParts {
+  readonly program: CheckedOperations;
+  readonly run: RunOfProgram;
+  /** Makes the node of this process step. */
+  wake(): void;
+  /** Something has happened that a schedule may wait for. */
+  changed(): void;
+}
+
+export interface CallOptions {
+  readonly streamName: string;
+  readonly state: unknown;
+  /** Is added to the client's timeout. */
+  readonly delayMs: number;
+}
+
+/** Of the requests of one call, only so much is kept. */
+const LONGEST_REQUEST = 4000;
+
+export class Caller implements ClientView {
+  readonly middlebox: Middlebox;
+  streamName: string | null = null;
+  /** Of the latest call. Null while it runs. */
+  answer: Answer | null = null;
+  /** The number of requests of the call that have passed the gate. */
+  sent = 0;
+  readonly #parts: CallerParts;
+  readonly #life: Life;
+  readonly #queries: Queries;
+  #isRunning = false;
+  #allowed = 0;
+  #loses: Turn['loses'];
+  #waiting: Route[] = [];
+  readonly #open = new Set<Route>();
+  #requests: string[] = [];
+  #restartTimeout = (): void => undefined;
+
+  constructor(parts: CallerParts, wiring: Wiring) {
+    this.#parts = parts;
+    this.#life = wiring.life;
+    this.#queries = createQueries(parts.program);
+    this.middlebox = new Middlebox(wiring, {
+      passes: (passage) => this.#passes(passage),
+      carries: (_, direction, data) => {
+        if (direction === 'sent' && this.#isRunning) this.#noteBytes(data.toString('latin1', 0, LONGEST_REQUEST));
+      },
+      failed: () => undefined,
+    });
+  }
+
+  get hasOpenRequest(): boolean {
+    return this.#open.size > 0;
+  }
+
+  /** The call has ended, or can go on only when more requests are allowed. */
+  get isAtRest(): boolean {
+    return this.answer !== null || (this.#waiting.length > 0 && this.sent >= this.#allowed && !this.hasOpenRequest);
+  }
+
+  /** Starts the operation. Its first request waits for `allow`. */
+  begin(call: Call, options: CallOptions): void {
+    this.streamName = options.streamName;
+    this.answer = null;
+    this.#isRunning = true;
+    this.sent = 0;
+    this.#allowed = 0;
+    this.#loses = undefined;
+    this.#requests = [];
+    this.#within(() => void this.#perform(call, options));
+  }
+
+  /** Lets so many further requests pass. With `loses`, the last of them and all after it fail. */
+  allow(requests = Number.POSITIVE_INFINITY, loses?: Turn['loses']): void {
+    this.#allowed = this.sent + requests;
+    this.#loses = loses;
+    this.#within(() => {
+      this.#restartTimeout();
+      for (const route of this.#waiting.splice(0)) this.#atGate(route);
+    });
+  }
+
+  /** Ends the connections, because a server closes one that is idle even while a request waits at the gate. */
+  hangUp(): void {
+    this.streamName = null;
+    this.#within(() => {
+      for (const route of this.middlebox.routes) if (databaseAtPort(route.target) === undefined) route.close();
+    });
+  }
+
+  #within(work: () => void): void {
+    this.#life.schedule(0, work);
+    this.#parts.wake();
+  }
+
+  #noteBytes(text: string): void {
+    if (/^[A-Z]+ \S+ HTTP\/1/.test(text) || this.#requests.length === 0) this.#requests.push(text.replace(/^host: .*\r\n/im, ''));
+    else this.#requests.push(`${this.#requests.pop()}${text}`.slice(0, LONGEST_REQUEST));
+  }
+
+  #passes({ route, moment, request }: Passage): void {
+    if (request.kind === 'connect' || request.kind === 'login' || !this.#isRunning) return;
+    if (moment === 'before') {
+      route.hold();
+      this.#atGate(route);
+    } else if (moment === 'answered') this.#open.delete(route);
+    else if (this.#loses === 'answer' && this.sent >= this.#allowed) {
+      route.hold();
+      this.#break(route);
+    }
+    if (this.isAtRest) this.#parts.changed();
+  }
+
+  /** `route` is held. */
+  #atGate(route: Route): void {
+    const lastToPass = this.#loses === 'request' ? this.#allowed - 1 : this.#allowed;
+    if (this.sent < lastToPass) {
+      this.sent++;
+      this.#open.add(route);
+      route.release();
+    } else if (this.#loses === undefined) this.#waiting.push(route);
+    else this.#break(route);
+  }
+
+  #break(route: Route): void {
+    this.#open.delete(route);
+    this.#life.schedule(0, () => {
+      route.reset();
+      route.release();
+    });
+  }
+
+  async #perform({ operation: name, id, variant, instance }: Call, { streamName, state, delayMs }: CallOptions): Promise<void> {
+    const { program, run } = this.#parts;
+    const life = this.#life;
+    const { frontUrls, urls } = run;
+    const random = new Choices(variant);
+    // A retry draws the same idempotency key.
+    const stream = new Random(0, 'client', streamName);
+    life.requestRandom = () => stream;
+    const context = { ...this.#queries, url: frontUrls[instance % frontUrls.length] as string, urls, state, round: 1, id, random };
+    const [seen, abort] = [[] as number[], new AbortController()];
+    let startUs = life.nowUs;
+    let timeout: Scheduled | null = null;
+    const { value, error } = await new Promise<Ending>((resolve) => {
+      this.#restartTimeout = () => {
+        if (this.sent === 0) startUs = life.nowUs;
+        if (timeout !== null) timeout.run = null;
+        timeout = life.schedule((program.timeoutMs + delayMs) * 1000, () => {
+          if (this.answer !== null) return;
+          if (this.isAtRest) return this.#restartTimeout();
+          resolve({ value: undefined, error: 'LC_TIMEOUT' });
+          abort.abort();
+        });
+      };
+      this.#restartTimeout();
+      void attemptOperation(name, { seen, started: [], signal: abort.signal }, () => program.operations[name]?.(context)).then(resolve);
+    });
+    this.#isRunning = false;
+    this.#open.clear();
+    for (const route of this.#waiting.splice(0)) this.#break(route);
+    this.answer = {
+      id,
+      ok: error === null,
+      status: error === null || error.startsWith('HTTP_') ? Number(error?.slice('HTTP_'.length) ?? seen.at(-1) ?? 200) : null,
+      body: plainValue(value),
+      error,
+      requests: this.#requests,
+      hasChoices: random.draws > 0,
+      durationMs: (life.nowUs - startUs) / 1000,
+    };
+    this.#parts.changed();
+  }
+}

@@ -1,0 +1,161 @@
+/** An experiment is plain data: some calls of operations, and how they are ordered or disturbed. Running it gives an outcome. */
+import type { Change, Json } from '../../databases/contents.ts';
+import type { HostRequest } from '../../runtime/network/stubbed-host.ts';
+import type { RequestKind } from '../../traffic/requests.ts';
+
+/** One execution of an operation. */
+export interface Call {
+  readonly operation: string;
+  /** The operation's `id`. The calls of the group have 1 to `MOST_CALLS`. */
+  readonly id: number;
+  /** Decides what the operation's `random` picks. Calls with the same variant pick the same. */
+  readonly variant: number;
+  /** Counts the instances that clients ask, from 0. */
+  readonly instance: number;
+  /** The time that its background work needs. */
+  readonly settleMs: number;
+}
+
+export const MOST_CALLS = 3;
+
+/** Names a step in another run of the same operation. */
+export interface Aim {
+  readonly signature: string;
+  /** How many steps with that signature come first. */
+  readonly occurrence: number;
+}
+
+/** The answer to a step is delayed. */
+export interface Hold {
+  readonly aim: Aim;
+  readonly forMs: number;
+}
+
+/** In a serial schedule, one call sends requests while all others wait. */
+export interface Turn {
+  readonly id: number;
+  /** Absent: all that are left. */
+  readonly requests?: number;
+  /** The last of these requests fails in this way. The call's next turn starts the operation again. */
+  readonly loses?: 'request' | 'answer';
+  /** The time before the turn. */
+  readonly pauseMs?: number;
+}
+
+export interface SerialSchedule {
+  readonly kind: 'serial';
+  readonly turns: readonly Turn[];
+  /** Delays a step of the call `id`. The next turn still waits for the end of that call. */
+  readonly hold?: Hold & { readonly id: number };
+  /** Background work waits for the end of the last turn. */
+  readonly postponesBackground?: boolean;
+}
+
+/** The first call is held. After `leadMs` the others run, one after the other. The hold ends with them, or after its time. */
+export interface OverlapSchedule {
+  readonly kind: 'overlap';
+  readonly hold: Hold;
+  readonly leadMs: number;
+}
+
+/** One request of each call begins `offsetUs` after that of the call before it. All other requests are sent one after the other. */
+export interface TogetherSchedule {
+  readonly kind: 'together';
+  readonly offsetUs: number;
+  /** For each call, how many of its requests come before that. */
+  readonly leading: readonly number[];
+}
+
+/** A fault hits the only call after a step. If the call fails, its client tries again after `waitMs`. */
+export interface RetrySchedule {
+  readonly kind: 'retry';
+  readonly aim: Aim;
+  readonly fault: 'kill' | 'reset' | 'stall';
+  readonly waitMs: number;
+}
+
+export type Schedule = SerialSchedule | OverlapSchedule | TogetherSchedule | RetrySchedule;
+
+/** Longer than the usual timeouts and short leases. */
+export const STALL_MS = 8000;
+
+export interface Experiment {
+  /** These run first, one after the other. */
+  readonly prefix: readonly Call[];
+  /** The group, whose effects are compared. */
+  readonly calls: readonly Call[];
+  readonly schedule: Schedule;
+  /** The time between the last answer and the reading of the databases. */
+  readonly settleMs: number;
+  /** Reads at the end, which show what caches hold. */
+  readonly probes: readonly Call[];
+  /** The same experiment with other random numbers, counters, times and latencies. What differs then is noise. */
+  readonly isTwin?: boolean;
+}
+
+/** A statement, command or outside call of a service, with its answer. */
+export interface Step extends Aim {
+  readonly kind: RequestKind;
+  /** The database, host or service that it went to, or `sqlite`. */
+  readonly peer: string;
+  readonly text: string;
+  /** Since the start of the group. */
+  readonly atUs: number;
+  /** No client waited for it. */
+  readonly isBackground: boolean;
+  /** A transaction is open after it. */
+  readonly isInTransaction: boolean;
+  /** It found nothing and changed nothing. */
+  readonly isEmpty: boolean;
+  /** It broke a unique index. */
+  readonly isDuplicate: boolean;
+  /** Tables, patterns of keys, and hosts, each as `PEER NAME`. The name `*` stands for unknown data. */
+  readonly reads: readonly string[];
+  readonly writes: readonly string[];
+}
+
+/** How a call ended. */
+export interface Answer {
+  readonly id: number;
+  readonly ok: boolean;
+  /** Null if there was no response. */
+  readonly status: number | null;
+  /** What the operation returned, or the body of its Response. */
+  readonly body: Json;
+  /** Why it is not `ok`, such as `HTTP_409`. */
+  readonly error: string | null;
+  /** The bytes of each request, without the header that names the instance. */
+  readonly requests: readonly string[];
+  /** The operation used its `random`. */
+  readonly hasChoices: boolean;
+  readonly durationMs: number;
+}
+
+export interface Crash {
+  readonly service: string;
+  readonly error: string;
+}
+
+export interface Outcome {
+  /** In the order in which the calls ended. A call that was retried has two. */
+  readonly answers: readonly Answer[];
+  /** Of each call of the prefix, with the signatures of its steps. */
+  readonly prefixAnswers: readonly (Answer & { readonly signatures: readonly string[] })[];
+  readonly probeAnswers: readonly Answer[];
+  readonly prefixChanges: readonly Change[];
+  readonly changes: readonly Change[];
+  /** In the order of their arrival, for each host. */
+  readonly outsideCalls: readonly (HostRequest & { readonly origin: string })[];
+  /** The final values of the parts of `state` that stubs wrote more than once. */
+  readonly stubState: { readonly [path: string]: Json };
+  readonly steps: readonly Step[];
+  /** Null if the schedule has no aim, or its step never came. */
+  readonly hit: { readonly step: Step; readonly request: number } | null;
+  /** Another call could not end while the first was held. */
+  readonly wasBlocked: boolean;
+  readonly crashes: readonly Crash[];
+  /** The date at the start of the group. */
+  readonly startMs: number;
+  /** From the start of the prefix to the reading of the databases. */
+  readonly durationMs: number;
+}

@@ -1,0 +1,164 @@
+/** The instances during experiments: records their steps, and holds or breaks the step that is aimed at. */
+import { type NodeId, Random } from '../../../core/index.ts';
+import type { MiddleboxListener, Passage, Route } from '../../faults/middlebox.ts';
+import { watchSqlite } from '../../runtime/disk/sqlite/watch-sqlite.ts';
+import { currentFlow } from '../../runtime/network/flows.ts';
+import type { Life } from '../../runtime/process/life.ts';
+import type { InstanceWatcher, Production } from '../production.ts';
+import type { RunOfProgram } from '../run-of-program.ts';
+import type { Aim, Crash, Step } from './experiment.ts';
+import { type StepContent, StepReader, sqliteStep } from './step-reader.ts';
+import { StubWrites } from './test-state.ts';
+
+/** What the instances know of the client at a node. */
+export interface ClientView {
+  readonly hasOpenRequest: boolean;
+  /** Names the random numbers of its call. Null between calls. */
+  readonly streamName: string | null;
+}
+
+interface Armed extends Aim {
+  readonly effect: 'hold' | 'kill' | 'reset';
+  readonly onHit: (step: Step) => void;
+}
+
+const DOWNTIME_MS = 200;
+/** In a twin each answer takes this much longer, so that measured durations show as noise. */
+const TWIN_DELAY_US = 3000;
+
+export class Instances implements InstanceWatcher {
+  /** Since `beginPhase`. */
+  steps: Step[] = [];
+  stubWrites: StubWrites;
+  readonly crashes: Crash[] = [];
+  isSlow = false;
+  /** While it is true, statements for which no client waits are held. */
+  postponesBackground = false;
+  readonly #run: RunOfProgram;
+  readonly #production: Production;
+  readonly #clientAt: (id: NodeId) => ClientView | undefined;
+  readonly #occurrences = new Map<string, number>();
+  readonly #streams = new Map<string, Random>();
+  readonly #held: (() => void)[] = [];
+  readonly #processes = new Map<NodeId, Life>();
+  #armed: Armed | null = null;
+  #startUs = 0;
+
+  constructor(run: RunOfProgram, production: Production, clientAt: (id: NodeId) => ClientView | undefined) {
+    this.#run = run;
+    this.#production = production;
+    this.#clientAt = clientAt;
+    this.stubWrites = new StubWrites(run.state);
+  }
+
+  /** Steps and random numbers are counted anew from here. */
+  beginPhase(): void {
+    this.steps = [];
+    this.stubWrites = new StubWrites(this.#run.state);
+    this.#occurrences.clear();
+    this.#streams.clear();
+    this.#armed = null;
+    this.#startUs = this.#production.effects.controls.nowUs;
+  }
+
+  /** The occurrences of `aim` count from now. */
+  arm(aim: Aim, effect: Armed['effect'], onHit: Armed['onHit']): void {
+    this.#armed = { ...aim, occurrence: aim.occurrence + (this.#occurrences.get(aim.signature) ?? 0), effect, onHit };
+  }
+
+  /** Ends all holds, and withdraws an aim that has not been hit. */
+  release(): void {
+    this.#armed = null;
+    this.postponesBackground = false;
+    for (const release of this.#held.splice(0)) release();
+  }
+
+  started(id: NodeId, life: Life): Omit<MiddleboxListener, 'failed'> {
+    const connections = new WeakMap<Route, { readonly reader: StepReader; isBackground: boolean }>();
+    const connectionOf = (route: Route): { readonly reader: StepReader; isBackground: boolean } => {
+      const known = connections.get(route) ?? { reader: new StepReader(this.#peerName(id, route), route.target), isBackground: true };
+      connections.set(route, known);
+      return known;
+    };
+    this.#processes.set(id, life);
+    life.requestRandom = (use) => this.#streamOf(use);
+    watchSqlite(life, ({ sql, isInTransaction }) => {
+      const step = this.#add(id, sqliteStep(sql, isInTransaction), this.#isBackground());
+      if (this.#hits(step)?.effect !== 'kill') return;
+      this.#production.supervisor.hasHadFault = true;
+      this.#production.effects.controls.report(id, `${life.name} is killed, after ${step.text} was carried out`);
+      life.exits('it was killed', null);
+    });
+    return {
+      carries: (route, direction, data) => connectionOf(route).reader.add(direction, data),
+      passes: (passage) => {
+        const { route, moment, request } = passage;
+        if (request.kind === 'connect' || request.kind === 'login' || moment === 'answered') return;
+        const connection = connectionOf(route);
+        const isToStub = this.#run.hostAt(route.peer) !== undefined;
+        if (isToStub) this.stubWrites[moment === 'before' ? 'beforeCall' : 'afterCall']();
+        if (moment === 'after') return this.#answered(id, passage, this.#add(id, connection.reader.take(request), connection.isBackground));
+        connection.isBackground = this.#isBackground();
+        if (connection.isBackground && this.postponesBackground) this.#held.push(this.#hold(id, route));
+      },
+    };
+  }
+
+  crashed(error: string): void {
+    const [id = 1] = [...this.#processes].find(([, life]) => life.ended !== null && life.uncaught?.text === error) ?? [];
+    this.crashes.push({ service: this.#run.serviceOf(id), error });
+  }
+
+  #peerName(id: NodeId, { peer }: Route): string {
+    return this.#run.backendBetween(id, peer) ?? this.#run.serviceOf(peer);
+  }
+
+  /** A request of another service counts as one for which a client waits. */
+  #isBackground(): boolean {
+    const client = currentFlow()?.client;
+    return client === undefined || this.#clientAt(client)?.hasOpenRequest === false;
+  }
+
+  #streamOf(use: string): Random | undefined {
+    const client = currentFlow()?.client;
+    const name = client === undefined ? null : (this.#clientAt(client)?.streamName ?? null);
+    if (name === null) return undefined;
+    const stream = this.#streams.get(`${name} ${use}`) ?? new Random(0, 'request', name, use);
+    this.#streams.set(`${name} ${use}`, stream);
+    return stream;
+  }
+
+  #add(id: NodeId, { statement, ...content }: StepContent, isBackground: boolean): Step {
+    // A poll that finds a job is another step than the polls before it.
+    const role = isBackground ? (content.isEmpty ? 'idle' : 'background') : 'request';
+    const signature = `${this.#run.serviceOf(id)} ${role}: ${statement}`;
+    const occurrence = this.#occurrences.get(signature) ?? 0;
+    this.#occurrences.set(signature, occurrence + 1);
+    const step = { ...content, signature, occurrence, isBackground, atUs: this.#production.effects.controls.nowUs - this.#startUs };
+    this.steps.push(step);
+    return step;
+  }
+
+  #hits(step: Step): Armed | null {
+    const armed = this.#armed;
+    if (armed?.signature !== step.signature || armed.occurrence !== step.occurrence) return null;
+    this.#armed = null;
+    armed.onHit(step);
+    return armed;
+  }
+
+  #answered(id: NodeId, passage: Passage, step: Step): void {
+    const effect = this.#hits(step)?.effect;
+    const { effects } = this.#production;
+    if (effect === 'hold') this.#held.push(this.#hold(id, passage.route));
+    else if (effect !== undefined)
+      this.#production.inject({ fault: 'action', name: effect, node: effects.nameOf(id), atMs: 0, forMs: DOWNTIME_MS }, id, passage);
+    else if (this.isSlow) effects.controls.after(TWIN_DELAY_US, this.#hold(id, passage.route));
+  }
+
+  /** Returns the function that ends the hold. */
+  #hold(id: NodeId, route: Route): () => void {
+    route.hold();
+    return () => this.#production.effects.within(id, () => route.release());
+  }
+}

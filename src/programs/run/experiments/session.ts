@@ -1,0 +1,239 @@
+/** Runs experiments one after the other within one run. The processes live on, and the databases are put back in between. */
+import { InvariantViolation, type NodeId } from '../../../core/index.ts';
+import type { FaultControls } from '../../../simulation/index.ts';
+import type { Contents } from '../../databases/contents.ts';
+import { openContents } from '../../databases/open-contents.ts';
+import type { CheckedOperations } from '../../definition/operations.ts';
+import type { Wiring } from '../../faults/middlebox.ts';
+import { Kernel } from '../../runtime/network/kernel.ts';
+import { type Life, outside, sleep } from '../../runtime/process/life.ts';
+import { NodeOfProgram } from '../node-of-program.ts';
+import type { Production } from '../production.ts';
+import type { RunOfProgram } from '../run-of-program.ts';
+import { RECOVERY_MS, staysDown } from '../supervisor.ts';
+import { Caller } from './caller.ts';
+import type { Answer, Call, Experiment, Outcome } from './experiment.ts';
+import { Instances } from './instances.ts';
+import { Group, type Stage } from './schedules.ts';
+import { copyState, resetState } from './test-state.ts';
+
+/** Decides what a run does. Its methods are called outside the simulation. */
+export interface ExperimentSource {
+  readonly first: Experiment;
+  /** Returns the next experiment, or null to end the run. The run may also end without doing it. */
+  next(outcome: Outcome): Experiment | null;
+}
+
+const POLL_MS = 50;
+/** Services may still load data or fill tables for a moment after they listen. */
+const WARM_UP_MS = 1000;
+/** More than a second, so that times in seconds differ. */
+const TWIN_SHIFT_MS = 1700;
+/** Generated ids begin here. They are easy to tell from amounts and counts. */
+const FIRST_ID = 7_310_101;
+const FIRST_ID_OF_TWIN = 7_310_601;
+
+export class Session implements Stage {
+  readonly instances: Instances;
+  /** The first crash of the current experiment, or an instance that stays down. */
+  violation: InvariantViolation | null = null;
+  readonly #program: CheckedOperations;
+  readonly #run: RunOfProgram;
+  readonly #production: Production;
+  readonly #controls: FaultControls;
+  readonly #source: ExperimentSource;
+  /** By node. The first client directs, and runs the prefix and the probes. */
+  readonly #callers = new Map<NodeId, Caller>();
+  #life: Life | null = null;
+  #wakeUp = (): void => undefined;
+  #count = 0;
+  #isTwin = false;
+
+  constructor(program: CheckedOperations, run: RunOfProgram, source: ExperimentSource) {
+    this.#program = program;
+    this.#run = run;
+    this.#production = run.production as Production;
+    this.#controls = this.#production.effects.controls;
+    this.#source = source;
+    this.instances = new Instances(run, this.#production, (id) => this.#callers.get(id));
+    this.#production.watchInstances(this.instances);
+  }
+
+  get #directorId(): NodeId {
+    return this.#run.serverCount + 1;
+  }
+
+  createClient(id: NodeId): NodeOfProgram {
+    const run = this.#run;
+    const parts = { program: this.#program, run, wake: () => this.#controls.wake(id), changed: () => this.changed() };
+    const attach = (wiring: Wiring) => {
+      const caller = new Caller(parts, wiring);
+      this.#callers.set(id, caller);
+      return caller.middlebox;
+    };
+    const start = (life: Life): void => {
+      if (id !== this.#directorId) return;
+      this.#life = life;
+      this.#direct().then(
+        () => this.#controls.stop(),
+        (error: unknown) => this.#fail(error),
+      );
+    };
+    // The seeds report the failed assertions of operations.
+    const listener = { printed: () => undefined, failed: () => undefined };
+    const { network, listeners } = run;
+    return new NodeOfProgram({
+      id,
+      name: 'a client of the test',
+      env: {},
+      ...network,
+      ...listeners,
+      kernel: new Kernel(),
+      listener,
+      attach,
+      start,
+    });
+  }
+
+  #fail(error: unknown): void {
+    this.#controls.after(0, () => {
+      throw error;
+    });
+  }
+
+  // The stage of a schedule.
+
+  callerOf(id: number): Caller {
+    return this.#callers.get(this.#directorId + id) as Caller;
+  }
+
+  begin(call: Call, delayMs: number): void {
+    this.callerOf(call.id).begin(call, { streamName: `${call.id} ${this.#isTwin}`, state: this.#run.state, delayMs });
+  }
+
+  sleep(ms: number): Promise<void> {
+    return sleep(this.#life as Life, ms);
+  }
+
+  async until(condition: () => boolean, limitMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+    const life = this.#life as Life;
+    let isLate = false;
+    const giveUp = (): void => {
+      isLate = true;
+      this.#wakeUp();
+    };
+    const timer = Number.isFinite(limitMs) ? life.schedule(limitMs * 1000, giveUp) : null;
+    while (!condition() && !isLate)
+      await new Promise<void>((resolve) => {
+        this.#wakeUp = resolve;
+      });
+    if (timer !== null) timer.run = null;
+    return condition();
+  }
+
+  changed(): void {
+    // The director's promises have to be resolved within its own process.
+    this.#life?.schedule(0, () => this.#wakeUp());
+    this.#controls.wake(this.#directorId);
+  }
+
+  async recover(): Promise<void> {
+    const missing = (): string | null => this.#run.starting() ?? this.#run.notRecovered();
+    for (let waitedMs = 0; missing() !== null; waitedMs += POLL_MS) {
+      if (waitedMs > RECOVERY_MS) throw staysDown(missing() as string);
+      await this.sleep(POLL_MS);
+    }
+  }
+
+  // Experiments.
+
+  async #direct(): Promise<void> {
+    const run = this.#run;
+    await this.sleep(POLL_MS);
+    await this.recover();
+    await this.sleep(WARM_UP_MS);
+    const instances = run.instanceIds.map((id) => ({ id, name: run.servers[id - 1] as string }));
+    const contents = await openContents(this.#program, instances);
+    for (let experiment: Experiment | null = this.#source.first; experiment !== null; ) {
+      const outcome = await this.#carryOut(experiment, contents);
+      experiment = outside(() => this.#source.next(outcome));
+      if (experiment !== null && !(await this.#reset(outcome, contents))) return;
+    }
+  }
+
+  /** Returns false if the next experiment needs new processes. */
+  async #reset({ answers }: Outcome, contents: Contents): Promise<boolean> {
+    // The service may still be working on such a request.
+    if (answers.some(({ error }) => error === 'LC_TIMEOUT')) return false;
+    const fresh = outside(() => this.#program.state?.());
+    for (const caller of this.#callers.values()) caller.hangUp();
+    this.violation = null;
+    this.#count++;
+    return resetState(this.#run.state, fresh) && contents.restore();
+  }
+
+  /** Runs a call of the prefix, or a probe. */
+  async #callAlone(call: Call, state: unknown): Promise<Answer> {
+    const caller = this.callerOf(0);
+    // A process may remember the tokens of earlier experiments, so these must not come again.
+    caller.begin(call, { streamName: `${call.id} ${this.#isTwin} ${this.#count}`, state, delayMs: 0 });
+    caller.allow();
+    await this.until(() => caller.answer !== null);
+    return caller.answer as Answer;
+  }
+
+  async #runPrefix(prefix: readonly Call[]): Promise<Outcome['prefixAnswers']> {
+    const answers: Outcome['prefixAnswers'][number][] = [];
+    for (const call of prefix) {
+      this.instances.beginPhase();
+      const answer = await this.#callAlone(call, this.#run.state);
+      answers.push({
+        ...answer,
+        signatures: this.instances.steps.flatMap((step) => (step.isBackground ? [] : `${step.signature} ${step.isEmpty}`)),
+      });
+      await this.sleep(call.settleMs);
+    }
+    return answers;
+  }
+
+  /** Each probe is sent twice, because an answer may say whether it came from a cache. */
+  async #runProbes(probes: readonly Call[], state: unknown): Promise<readonly Answer[]> {
+    const answers: Answer[] = [];
+    for (const probe of probes) {
+      await this.#callAlone(probe, copyState(state));
+      answers.push(await this.#callAlone(probe, copyState(state)));
+    }
+    return answers;
+  }
+
+  async #carryOut({ prefix, calls, schedule, settleMs, probes, isTwin = false }: Experiment, contents: Contents): Promise<Outcome> {
+    const { instances } = this;
+    const life = this.#life as Life;
+    this.#isTwin = isTwin;
+    if (isTwin) await this.sleep(TWIN_SHIFT_MS);
+    const prefixStartMs = life.dateMs;
+    const prefixAnswers = await this.#runPrefix(prefix);
+    const prefixChanges = prefix.length === 0 ? [] : await contents.takeChanges();
+    await contents.spreadCounters(isTwin ? FIRST_ID_OF_TWIN : FIRST_ID);
+    const stateOfProbes = copyState(this.#run.state);
+    const hosts = Object.entries(this.#run.hostRequests).map(([origin, requests]) => ({ origin, requests, earlier: requests.length }));
+    const startMs = life.dateMs;
+    instances.beginPhase();
+    instances.isSlow = isTwin;
+    const group = await new Group(this, calls).run(schedule);
+    await this.sleep(settleMs);
+    await this.recover();
+    instances.isSlow = false;
+    const [steps, stubState] = [[...instances.steps], instances.stubWrites.overwritten];
+    const outsideCalls = hosts.flatMap(({ origin, requests, earlier }) =>
+      requests.slice(earlier).map((request) => ({ ...request, origin })),
+    );
+    const probeAnswers = await this.#runProbes(probes, stateOfProbes);
+    const changes = await contents.takeChanges();
+    const crashes = instances.crashes.splice(0);
+    if (crashes[0] !== undefined)
+      this.violation = new InvariantViolation('program-ended', `a process ended by itself: ${crashes[0].error}`);
+    const durationMs = life.dateMs - prefixStartMs;
+    return { ...group, prefixAnswers, probeAnswers, prefixChanges, changes, outsideCalls, stubState, steps, crashes, startMs, durationMs };
+  }
+}

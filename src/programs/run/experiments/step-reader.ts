@@ -1,0 +1,88 @@
+/** Describes the statements and calls of a service as steps: which data they touch, and whether they did anything. */
+import { createDecoder } from '../../databases/decoders.ts';
+import { REDIS_PORT } from '../../databases/redis/in-words.ts';
+import { requestOfSql } from '../../databases/sql-requests.ts';
+import { type Access, type Decoder, type Exchange, oneLine } from '../../traffic/exchange.ts';
+import { type ServiceRequest, withoutValues } from '../../traffic/requests.ts';
+import { accessesOf } from '../../traffic/sql-access.ts';
+import { tokensOf } from '../../traffic/sql-text.ts';
+import type { Step } from './experiment.ts';
+
+export type StepContent = Omit<Step, 'signature' | 'occurrence' | 'atUs' | 'isBackground'> & Pick<ServiceRequest, 'statement'>;
+
+export const SQLITE = 'sqlite';
+const LONGEST_TEXT = 100;
+const NOTHING_FOUND = /^(no (rows|documents?)|nil|\[\]|0)(?!\S)/;
+const DUPLICATE = /^error:? (23505|1062|11000|ER_DUP_ENTRY)\b|E11000|duplicate (key|entry)/i;
+/** Statements that name no table, and certainly touch none. */
+const WITHOUT_DATA =
+  /^(begin|start transaction|commit|end|rollback|savepoint|release|set |show |pragma |select [^(]*$|multi|exec$|ping|unwatch)/i;
+const SAFE_METHOD = /^(GET|HEAD|OPTIONS) /;
+
+function dataOf(peer: string, { kind, statement }: ServiceRequest, accesses: readonly Access[]): Pick<Step, 'reads' | 'writes'> {
+  if (kind === 'call') return SAFE_METHOD.test(statement) ? { reads: [`${peer} *`], writes: [] } : { reads: [], writes: [`${peer} *`] };
+  const isUnknown = kind === 'script' || (accesses.length === 0 && !WITHOUT_DATA.test(statement));
+  const names = (list: readonly Access[]): string[] => list.map(({ name }) => `${peer} ${name.toLowerCase()}`);
+  return { reads: [...names(accesses), ...(isUnknown ? [`${peer} *`] : [])], writes: names(accesses.filter(({ writes }) => writes)) };
+}
+
+/** Reads one connection of a service. */
+export class StepReader {
+  readonly #peer: string;
+  readonly #hasKeys: boolean;
+  /** Null after bytes that it could not read. */
+  #decoder: Decoder | null;
+  #answered: Exchange[] = [];
+  /** What the open transaction has written. Null: none is open. */
+  #written: string[] | null = null;
+
+  /** `peer`: the name of the database, host or service at `port`. */
+  constructor(peer: string, port: number) {
+    this.#peer = peer;
+    this.#hasKeys = port === REDIS_PORT;
+    this.#decoder = createDecoder(port);
+  }
+
+  add(direction: keyof Decoder, data: Uint8Array): void {
+    try {
+      const exchanges = this.#decoder?.[direction](data) ?? [];
+      if (direction === 'received') this.#answered.push(...exchanges);
+    } catch {
+      this.#decoder = null;
+    }
+  }
+
+  /** The step whose answer has just been added. */
+  take(request: ServiceRequest): StepContent {
+    const exchanges = this.#answered.splice(0);
+    const accesses = exchanges
+      .flatMap((exchange) => exchange.accesses)
+      .map((access) => (this.#hasKeys ? { ...access, name: withoutValues(access.name) } : access));
+    const { reads, writes: own } = dataOf(this.#peer, request, accesses);
+    if (exchanges.some(({ control, transaction }) => control === 'begin' || control === 'snapshot' || transaction !== undefined))
+      this.#written ??= [];
+    this.#written?.push(...own);
+    const writes = request.kind === 'commit' ? (this.#written ?? own) : own;
+    if (exchanges.some(({ control }) => control === 'commit' || control === 'rollback')) this.#written = null;
+    const last = exchanges.at(-1);
+    return {
+      kind: request.kind,
+      statement: request.statement,
+      peer: this.#peer,
+      text: oneLine(last?.text || request.statement, LONGEST_TEXT),
+      isInTransaction: this.#written !== null,
+      isEmpty: request.kind === 'commit' ? writes.length === 0 : NOTHING_FOUND.test(last?.result ?? ''),
+      isDuplicate: exchanges.some(({ failed, result }) => failed && DUPLICATE.test(result ?? '')),
+      reads,
+      writes,
+    };
+  }
+}
+
+/** SQLite runs within the service, and its results are not seen. */
+export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
+  const request = requestOfSql(sql);
+  const { own, inner } = accessesOf(tokensOf(sql, []));
+  const data = dataOf(SQLITE, request, [...own, ...inner]);
+  return { ...request, ...data, peer: SQLITE, text: oneLine(sql, LONGEST_TEXT), isInTransaction, isEmpty: false, isDuplicate: false };
+}

@@ -1,0 +1,255 @@
+/** One comparison from the survey to its result: goes through the pairs and the retries, and collects the findings. */
+import { plural } from '../../../report/index.ts';
+import type { Plan } from '../../../simulation/index.ts';
+import type { CheckedOperations } from '../../definition/operations.ts';
+import type { Experiment, Outcome } from '../../run/experiments/experiment.ts';
+import { instancesOf } from '../../run/start-command.ts';
+import { acceptedReason } from '../acceptance.ts';
+import { crashName } from '../crash-name.ts';
+import type { Finding } from '../finding.ts';
+import { conflicts } from './data-use.ts';
+import { Effects } from './effects.ts';
+import { Examiner, labelOf, nameOf } from './examiner.ts';
+import { isObjection, type Knowledge, type Objection } from './judge.ts';
+import { BrokenRun, Outcomes } from './outcomes.ts';
+import { type CaseContext, PairCases } from './pair-cases.ts';
+import type { ComparisonCoverage, ComparisonRequest, ComparisonResult } from './result.ts';
+import { interruptionsOf, retryCases } from './retry-cases.ts';
+import type { Work } from './runner.ts';
+import { type Profile, Survey } from './survey.ts';
+import { describe } from './words.ts';
+
+/** The experiments of one pair, or the retries of one operation. */
+interface Unit {
+  readonly kind: 'pairs' | 'retries';
+  readonly label: string;
+  cases(context: CaseContext): Work<void>;
+}
+
+/** What is known of the unit that is being tried. */
+interface UnitState {
+  readonly label: string;
+  isOver: boolean;
+  /** A wrong answer or an error. It is reported only if the unit has no wrong data, which would probably be its cause. */
+  lesser: Objection | null;
+}
+
+export class Comparison {
+  readonly #program: CheckedOperations;
+  readonly #request: ComparisonRequest;
+  readonly #knowledge: Knowledge;
+  readonly #survey: Survey;
+  readonly #examiner: Examiner;
+  readonly #findings = new Map<string, Finding>();
+  /** The details of each race, by the step that was held and the place that was damaged. */
+  readonly #causes = new Map<string, string[]>();
+  readonly #examinedCrashes = new Set<string>();
+  readonly #notes = new Set<string>();
+  readonly #gaps = new Set<string>();
+  readonly #done = { pairs: 0, retries: 0 };
+  /** Null during the survey. */
+  #units: readonly Unit[] | null = null;
+  #skippedPairs = 0;
+  #missedSteps = 0;
+
+  /** `base` is a plan of the program without faults. */
+  constructor(program: CheckedOperations, base: Plan, request: ComparisonRequest) {
+    this.#program = program;
+    this.#request = request;
+    const names = instancesOf(program, request.nodes).map(({ name }) => name);
+    this.#knowledge = { outcomes: new Outcomes(), effects: new Effects(program.ignore, names) };
+    this.#survey = new Survey(this.#knowledge, Object.keys(program.operations), program.settleMs);
+    this.#examiner = new Examiner(this.#knowledge, base, program.name);
+  }
+
+  get coverage(): ComparisonCoverage {
+    const progressOf = (kind: Unit['kind']) => ({
+      done: this.#done[kind],
+      total: this.#units?.filter((unit) => unit.kind === kind).length ?? 0,
+    });
+    const total = Object.keys(this.#program.operations).length;
+    return {
+      operations: { done: this.#units === null ? this.#survey.profiles.size : total, total },
+      pairs: progressOf('pairs'),
+      skippedPairs: this.#skippedPairs,
+      retries: progressOf('retries'),
+      experiments: this.#knowledge.outcomes.count,
+    };
+  }
+
+  get result(): ComparisonResult {
+    const { coverage } = this;
+    const { failures, profiles } = this.#survey;
+    const { idlePlaces, unusedPatterns } = this.#knowledge.effects.exclusions;
+    const parts = [
+      [coverage.operations, 'operation', 'to survey'],
+      [coverage.pairs, 'pair', 'to compare'],
+      [coverage.retries, 'operation', 'to interrupt'],
+    ] as const;
+    const left = parts.flatMap(([{ done, total }, noun, what]) =>
+      done < total ? `${total - done} of ${plural(total, noun)} ${what}` : [],
+    );
+    const never = [...failures].map(
+      ([operation, error]) => `${operation}, which never succeeded alone or after other operations (${error})`,
+    );
+    const isComplete = left.length === 0 && this.#request.only === undefined;
+    return {
+      findings: [...this.#findings.values()],
+      coverage,
+      left: this.#units === null && left.length === 0 ? ['all pairs'] : left,
+      gaps: [...this.#gaps, ...(this.#units !== null && profiles.size === 0 ? [`nothing was compared: ${never.join('; ')}`] : [])],
+      notTested: [
+        ...never.map((operation) => `the races of ${operation}`),
+        ...(idlePlaces.length > 0 ? [`races in ${idlePlaces.join(', ')}, which the services also write without any operation`] : []),
+        ...(this.#missedSteps > 0 ? [`${plural(this.#missedSteps, 'step')} that did not come again when an operation was repeated`] : []),
+      ],
+      notes: [
+        ...this.#notes,
+        ...(isComplete ? unusedPatterns.map((pattern) => `\`ignore\` has ${JSON.stringify(pattern)}, which matched nothing`) : []),
+      ],
+    };
+  }
+
+  get #hasToStop(): boolean {
+    const { keepGoing, only } = this.#request;
+    const names = [...this.#findings.keys()];
+    return only === undefined ? !keepGoing && names.some((name) => !this.#isAccepted(name)) : names.includes(only);
+  }
+
+  #isAccepted(name: string): boolean {
+    return acceptedReason(this.#program.accept, name) !== undefined;
+  }
+
+  *run(): Work<void> {
+    if (!(yield* this.#guarded(this.#survey.run())))
+      return void this.#gaps.add('nothing was compared, because a service failed without any overlap or fault');
+    this.#units = this.#listUnits();
+    for (const { kind, label, cases } of this.#units) {
+      if (this.#hasToStop) return;
+      const state = { label, isOver: false, lesser: null };
+      yield* this.#guarded(this.#tryUnit(state, cases(this.#contextOf(state))));
+      this.#done[kind]++;
+    }
+  }
+
+  /** Judges a single experiment. */
+  *repeat(experiment: Experiment): Work<void> {
+    if (!(yield* this.#guarded(this.#survey.run()))) return;
+    const state = { label: '', isOver: false, lesser: null };
+    const work = experiment.schedule.kind === 'serial' ? this.#knowledge.outcomes.of(experiment, true) : this.#attempt(state, experiment);
+    yield* this.#guarded(this.#tryUnit(state, work));
+  }
+
+  #listUnits(): readonly Unit[] {
+    const profiles = [...this.#survey.profiles.values()];
+    const { faults, only } = this.#request;
+    // An operation with itself is the likeliest to race.
+    const pairs = [
+      ...profiles.map((each) => [each, each] as const),
+      ...profiles.flatMap((a, i) => profiles.slice(i + 1).map((b) => [a, b] as const)),
+    ];
+    const mayRace = ([a, b]: readonly [Profile, Profile]): boolean => conflicts(a.data, b.data) || (a === b && this.#survey.isSmall);
+    this.#skippedPairs = pairs.filter((pair) => !mayRace(pair)).length;
+    const interruptions = interruptionsOf(faults);
+    const units = [
+      ...pairs.filter(mayRace).map(
+        ([a, b]): Unit => ({
+          kind: 'pairs',
+          label: labelOf([a.operation, b.operation]),
+          cases: (context) => new PairCases(context, a, b).run(),
+        }),
+      ),
+      ...profiles
+        .filter(({ isReader }) => !isReader && interruptions.length > 0)
+        .map((each): Unit => ({ kind: 'retries', label: each.operation, cases: (context) => retryCases(context, each, interruptions) })),
+    ];
+    const named = units.filter(({ label }) => only !== undefined && `${only.slice(only.indexOf(':') + 1)}:`.startsWith(`${label}:`));
+    return named.length > 0 ? named : units;
+  }
+
+  #contextOf(state: UnitState): CaseContext {
+    const { nodes, faults } = this.#request;
+    const instances = instancesOf(this.#program, nodes);
+    const front = instances.find(({ port }) => port !== null);
+    return {
+      survey: this.#survey,
+      outcomes: this.#knowledge.outcomes,
+      instances: instances.filter(({ service }) => service === front?.service).length,
+      mayStall: interruptionsOf(faults).includes('stall'),
+      attempt: (experiment) => this.#attempt(state, experiment),
+    };
+  }
+
+  /** Returns false if a service has ended a run, which is then a finding. */
+  *#guarded(work: Work<void>): Work<boolean> {
+    try {
+      yield* work;
+      yield* this.#examineCrashes();
+      return true;
+    } catch (error) {
+      if (!(error instanceof BrokenRun)) throw error;
+      const instances = instancesOf(this.#program, this.#request.nodes);
+      const serviceOf = (text: string): string => instances.find(({ name }) => text.split(/[ ,]/).includes(name))?.service ?? 'default';
+      this.#add(this.#examiner.findingOfBrokenRun(error, serviceOf));
+      return false;
+    }
+  }
+
+  *#tryUnit(state: UnitState, cases: Work<unknown>): Work<void> {
+    yield* cases;
+    if (!state.isOver && state.lesser !== null) yield* this.#examine(state, state.lesser);
+  }
+
+  *#attempt(state: UnitState, experiment: Experiment): Work<Outcome | null> {
+    const { outcome, verdict } = yield* this.#examiner.judge(experiment);
+    if (outcome.hit === null && experiment.schedule.kind !== 'together') this.#missedSteps++;
+    if (verdict.kind === 'repetition') this.#notes.add(`${state.label}: both calls can be acknowledged, with the effect of one`);
+    else if (verdict.kind === 'answer' || verdict.kind === 'error') state.lesser ??= verdict;
+    else if (isObjection(verdict)) yield* this.#examine(state, verdict);
+    else if (experiment.schedule.kind !== 'retry' && outcome.answers.some(({ status }) => status === 500))
+      this.#notes.add(`${state.label}: a call can get status 500, and nothing is damaged`);
+    yield* this.#examineCrashes();
+    return state.isOver || this.#hasToStop ? null : outcome;
+  }
+
+  *#examine(state: UnitState, objection: Objection): Work<void> {
+    if (this.#findings.has(nameOf(objection))) return;
+    const { experiment, outcome } = objection.trial;
+    const { kind, place } = describe(objection);
+    const cause =
+      kind === 'race' && outcome.hit !== null ? `${experiment.calls[0]?.operation} ${outcome.hit.step.signature} ${place}` : null;
+    const known = cause === null ? undefined : this.#causes.get(cause);
+    if (known !== undefined) {
+      known.push(`The same step also races with ${experiment.calls[1]?.operation}.`);
+      state.isOver = true;
+      return;
+    }
+    const finding = yield* this.#examiner.confirm(objection, this.#survey.hasPeriodicWork);
+    if (finding === null) return;
+    const details = [...finding.details];
+    this.#add({ ...finding, details });
+    // Behind an accepted finding there may be another.
+    if (this.#isAccepted(finding.name) || (this.#request.only ?? finding.name) !== finding.name) return;
+    if (cause !== null) this.#causes.set(cause, details);
+    state.isOver = true;
+  }
+
+  *#examineCrashes(): Work<void> {
+    for (const { service, error, experiment } of this.#knowledge.outcomes.crashes.splice(0)) {
+      const name = crashName(service, error);
+      if (this.#findings.has(name) || this.#examinedCrashes.has(name + JSON.stringify(experiment))) continue;
+      this.#examinedCrashes.add(name + JSON.stringify(experiment));
+      const finding = yield* this.#examiner.confirmCrash(experiment);
+      const gap = `a process that had served earlier experiments crashed (${error}), but a fresh one did not`;
+      if (finding !== null) this.#add(finding);
+      if (this.#findings.has(name)) this.#gaps.delete(gap);
+      else if (!this.#isAccepted(name)) this.#gaps.add(gap);
+    }
+  }
+
+  #add(finding: Finding): void {
+    if (this.#findings.has(finding.name)) return;
+    this.#findings.set(finding.name, finding);
+    this.#request.onFinding?.(finding);
+  }
+}

@@ -1,0 +1,115 @@
+/** Compares the effects of two experiments, with all that has been learnt about the program. */
+import type { Answer, Experiment, Outcome } from '../../run/experiments/experiment.ts';
+import { withoutCounters, withoutRowIds } from './counters.ts';
+import { Comparer, type Difference, isEmpty, type Line, type Owners, overwritingTokens, type Side } from './difference.ts';
+import { Exclusions } from './exclusions.ts';
+import { type Fact, factsOfChanges, factsOfProbes, plainFact } from './facts.ts';
+import { type Circumstances, harmlessLines, withoutBookkeeping, withoutNames } from './harmless.ts';
+import { Noise } from './noise.ts';
+import { factsOfCalls, factsOfStubs, idsOfStubs } from './outside-calls.ts';
+import { expand, printValue } from './values.ts';
+
+/** An experiment with its outcome. */
+export interface Trial {
+  readonly experiment: Experiment;
+  readonly outcome: Outcome;
+}
+
+export const operationOf = ({ calls }: Experiment, { id }: Answer): string => calls.find((call) => call.id === id)?.operation ?? '';
+
+function circumstancesOf({ experiment: { schedule }, outcome }: Trial): Circumstances {
+  const isStalled = schedule.kind === 'overlap' && schedule.leadMs > 0;
+  return {
+    isDisturbed: schedule.kind === 'retry' || isStalled || outcome.crashes.length > 0,
+    hasRefusal: outcome.answers.some(({ ok }) => !ok),
+  };
+}
+
+export class Effects {
+  readonly noise = new Noise();
+  readonly exclusions: Exclusions;
+  readonly #instanceNames: readonly string[];
+
+  /** `ignore` is that of the definition. */
+  constructor(ignore: readonly string[], instanceNames: readonly string[]) {
+    this.exclusions = new Exclusions(ignore);
+    this.#instanceNames = instanceNames;
+  }
+
+  /** What the group has stored and sent. */
+  factsOf({ outcome }: Pick<Trial, 'outcome'>, isDisturbed = false): readonly Fact[] {
+    return this.exclusions.apply([...factsOfChanges(outcome.changes, outcome.durationMs), ...factsOfCalls(outcome, isDisturbed)]);
+  }
+
+  #answerFacts({ experiment }: Trial, answers: readonly Answer[]): readonly Fact[] {
+    return this.exclusions.apply(
+      answers.map((answer) => plainFact('read', 'answer', operationOf(experiment, answer), { body: expand(answer.body) })),
+    );
+  }
+
+  #side({ outcome }: Trial, facts: readonly Fact[]): Side {
+    const { startMs, durationMs, prefixChanges } = outcome;
+    const names = new Set([...this.#instanceNames, ...idsOfStubs(outcome)]);
+    return { facts: withoutNames(facts, names), earlier: factsOfChanges(prefixChanges, durationMs), startMs, durationMs };
+  }
+
+  #allFacts(trial: Trial): readonly Fact[] {
+    const { experiment, outcome } = trial;
+    const rest = [...factsOfProbes(experiment, outcome), ...factsOfStubs(outcome), ...this.#answerFacts(trial, outcome.answers)];
+    return this.#side(trial, [...this.factsOf(trial), ...rest]).facts;
+  }
+
+  learnNoise(trial: Trial, twin: Trial): void {
+    this.noise.learn(this.#allFacts(trial), this.#allFacts(twin));
+  }
+
+  /** Whether two runs of one experiment differ in more than ids, tokens and times. */
+  differBeyondChance(a: Trial, b: Trial): boolean {
+    const [facts, others, noise] = [this.#allFacts(a), this.#allFacts(b), new Noise()];
+    noise.learn(facts, others);
+    const shapeOf = (trial: Trial, all: readonly Fact[]): string =>
+      [trial.outcome.answers.map(({ status }) => status), all.map(({ value, scope }) => printValue(value, scope, () => '')).sort()].join();
+    return noise.hasShortValues || shapeOf(a, facts) !== shapeOf(b, others);
+  }
+
+  /** `solos`: for each call of a group, the run that it has alone. */
+  ownersOf(solos: readonly Trial[]): Owners {
+    const tokens = solos.flatMap((solo) =>
+      overwritingTokens(this.noise, this.factsOf(solo)).map(([token]) => [token, solo.experiment.calls[0]?.id ?? 0] as const),
+    );
+    const owners = new Map(tokens);
+    for (const [token, id] of tokens) if (owners.get(token) !== id) owners.delete(token);
+    return owners;
+  }
+
+  /** What `actual` has done otherwise than `expected`, without noise and harmless differences. */
+  differenceOf(actual: Trial, expected: Trial, owners?: Owners): Difference {
+    const circumstances = circumstancesOf(actual);
+    const hasSameCalls = actual.outcome.outsideCalls.length === expected.outcome.outsideCalls.length;
+    const sideOf = (trial: Trial): Side => {
+      const later = [...factsOfProbes(trial.experiment, trial.outcome), ...(hasSameCalls ? factsOfStubs(trial.outcome) : [])];
+      return this.#side(trial, withoutRowIds([...this.factsOf(trial, circumstances.isDisturbed), ...this.exclusions.apply(later)]));
+    };
+    const [own, other] = [sideOf(actual), sideOf(expected)];
+    const [facts, otherFacts] = withoutBookkeeping(...withoutCounters(own.facts, other.facts), circumstances);
+    const comparer = new Comparer(this.noise, { ...own, facts }, { ...other, facts: otherFacts }, owners);
+    const difference = comparer.ofValues();
+    if (isEmpty(difference)) return comparer.ofLinks();
+    const harmless = harmlessLines(difference, circumstances);
+    const isHarmful = (line: Line): boolean => !harmless.has(line);
+    return { ...difference, extra: difference.extra.filter(isHarmful), missing: difference.missing.filter(isHarmful) };
+  }
+
+  /** Compares the bodies of the answers to one call. */
+  differenceOfAnswers(actual: Trial, expected: Trial, id: number): Difference {
+    const sideOf = (trial: Trial): Side =>
+      this.#side(
+        trial,
+        this.#answerFacts(
+          trial,
+          trial.outcome.answers.filter((answer) => answer.id === id),
+        ),
+      );
+    return new Comparer(this.noise, sideOf(actual), sideOf(expected)).ofValues();
+  }
+}

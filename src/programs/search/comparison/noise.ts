@@ -1,0 +1,103 @@
+/**
+ * Learns which values are generated: those that differ between a serial run and its twin, which has other random numbers, counters,
+ * times and latencies. Only the varying pieces of such a field count as generated. The rest of it, and all other fields, stay exact.
+ */
+import { groupBy } from '../../traffic/group-by.ts';
+import type { Fact } from './facts.ts';
+import { leavesOf } from './values.ts';
+
+/** Dates in ISO form, and seconds, milliseconds or microseconds since 1970 that lie in the years 2027 to 2099. */
+const DATE = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)?`;
+const EPOCH = String.raw`(?:1[89]|[23]\d|40)\d{8}(?:\d{3}){0,2}(?:\.\d+)?`;
+const TIME = `(?<![A-Za-z\\d])(${DATE}|${EPOCH})(?![A-Za-z\\d])`;
+const piecesUpTo = (delimiters: string): RegExp => new RegExp(`${TIME}|(?:(?!${TIME})[^${delimiters}])+`, 'g');
+const DELIMITERS = String.raw`\s:?&=,;"'<>()|#@\[\]{}`;
+const PIECES = piecesUpTo(DELIMITERS);
+/** Elsewhere a slash may be a character of base64. */
+const PIECES_OF_URL = piecesUpTo(`${DELIMITERS}/`);
+
+/** Shorter values can be equal by chance, so their equality says nothing. */
+const SHORTEST_TOKEN = 6;
+
+export type Piece =
+  | { readonly kind: 'time'; readonly text: string; readonly ms: number }
+  /** An id, a token or a hash. */
+  | { readonly kind: 'token'; readonly text: string }
+  /** A duration, a short code and the like. */
+  | { readonly kind: 'measure'; readonly text: string };
+
+const patternOf = (text: string): RegExp => (/^\/|:\/\//.test(text) ? PIECES_OF_URL : PIECES);
+export const piecesOf = (text: string): readonly string[] => text.match(patternOf(text)) ?? [];
+
+function millisecondsOf(time: string): number {
+  if (!time.includes('-')) return Number(time) * 1000 ** ((13 - (time.split('.')[0] as string).length) / 3);
+  const iso = time.replace(' ', 'T').replace(/(T.*[+-]\d\d)$/, '$1:00');
+  return Date.parse(/T.*[Z+-]/.test(iso) ? iso : `${iso}Z`);
+}
+
+interface NoisyField {
+  /** The length of the shortest varying piece that is not a time. */
+  shortest: number;
+  /** Pieces that both twins had. */
+  readonly stable: Set<string>;
+}
+
+function piecesByPath(facts: readonly Fact[]): ReadonlyMap<string, ReadonlyMap<string, boolean>> {
+  const leaves = new Map<string, string[]>();
+  for (const { value, before, scope } of facts) for (const row of [value, before]) leavesOf(row, scope, leaves);
+  const isTimeByPiece = (text: string): [string, boolean][] =>
+    [...text.matchAll(patternOf(text))].map(([piece, time]) => [piece, time !== undefined]);
+  return new Map([...leaves].map(([path, texts]) => [path, new Map(texts.flatMap(isTimeByPiece))]));
+}
+
+const countsOf = (facts: readonly Fact[]): ReadonlyMap<string, number> =>
+  new Map([...groupBy(facts, ({ scope }) => scope)].map(([scope, same]) => [scope, same.length]));
+
+export class Noise {
+  readonly #fields = new Map<string, NoisyField>();
+
+  /** Takes the facts of a run and of its twin. */
+  learn(first: readonly Fact[], twin: readonly Fact[]): void {
+    const [counts, twinCounts] = [countsOf(first), countsOf(twin)];
+    // Where the twin has done something else, values do not correspond.
+    const isComparable = ({ scope }: Fact): boolean => counts.get(scope) === twinCounts.get(scope);
+    const others = piecesByPath(twin.filter(isComparable));
+    for (const [path, pieces] of piecesByPath(first.filter(isComparable))) {
+      const other = others.get(path) ?? pieces;
+      const varying = [...pieces, ...other].filter(([piece]) => !pieces.has(piece) || !other.has(piece));
+      if (varying.length === 0 && !this.#fields.has(path)) continue;
+      const field = this.#fields.get(path) ?? { shortest: Number.POSITIVE_INFINITY, stable: new Set() };
+      this.#fields.set(path, field);
+      for (const piece of pieces.keys()) if (other.has(piece)) field.stable.add(piece);
+      for (const [piece, isTime] of varying) {
+        field.stable.delete(piece);
+        if (!isTime) field.shortest = Math.min(field.shortest, piece.length);
+      }
+    }
+  }
+
+  /** Some field varies in short values, as a counter does. */
+  get hasShortValues(): boolean {
+    return [...this.#fields.values()].some(({ shortest }) => shortest < SHORTEST_TOKEN);
+  }
+
+  isNoisy(path: string): boolean {
+    return this.#fields.has(path);
+  }
+
+  /** Replaces each generated piece of a leaf by what `label` returns. */
+  mask(text: string, path: string, label: (piece: Piece) => string): string {
+    const field = this.#fields.get(path);
+    if (field === undefined) return text;
+    const { shortest, stable } = field;
+    return text.replace(patternOf(text), (piece: string, time: string | undefined) => {
+      const ms = time === undefined ? Number.NaN : millisecondsOf(time);
+      if (!Number.isNaN(ms)) return label({ kind: 'time', text: piece, ms });
+      const isMeasured = shortest < SHORTEST_TOKEN && /^-?[\d.]+[a-z]{0,2}$/.test(piece);
+      // A random number may have fewer digits than the examples.
+      const isLongEnough = piece.length >= Math.min(shortest, SHORTEST_TOKEN + 2) - 2 && shortest !== Number.POSITIVE_INFINITY;
+      if (!isMeasured && (stable.has(piece) || !isLongEnough)) return piece;
+      return label({ kind: piece.length < SHORTEST_TOKEN || /^-?\d+\.\d+[a-z]*$/.test(piece) ? 'measure' : 'token', text: piece });
+    });
+  }
+}

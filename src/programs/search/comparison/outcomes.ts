@@ -1,0 +1,61 @@
+/** Gets the outcomes of experiments, and remembers those of serial runs. */
+import type { RunResult } from '../../../simulation/index.ts';
+import type { Crash, Experiment, Outcome } from '../../run/experiments/experiment.ts';
+import type { Reply, Request, Work } from './runner.ts';
+
+/** A service has ended the run of an experiment, as by staying down. */
+export class BrokenRun extends Error {
+  readonly experiment: Experiment;
+  readonly run: RunResult;
+
+  constructor(experiment: Experiment, run: RunResult) {
+    super(run.violation?.message);
+    this.experiment = experiment;
+    this.run = run;
+  }
+}
+
+const MOST_REMEMBERED = 2000;
+
+/** What used processes do when earlier experiments have exhausted a rate limit or a pool, or filled a cache. */
+function isDoubtful({ schedule }: Experiment, { answers, prefixAnswers, hit }: Outcome): boolean {
+  const hasAim = schedule.kind === 'overlap' || schedule.kind === 'retry';
+  const hasOnlyErrors = answers.length > 1 && answers.every(({ ok, status }) => !ok && (status ?? 500) >= 500);
+  return (
+    (hasAim && hit === null) || hasOnlyErrors || [...prefixAnswers.slice(0, 1), ...answers.slice(0, 1)].some(({ status }) => status === 429)
+  );
+}
+
+export class Outcomes {
+  /** Operations whose results depend on the memory of a process. Their experiments always get fresh processes. */
+  readonly statefulOperations = new Set<string>();
+  /** The crashes that have not been reported yet, each with the experiment that had it. */
+  readonly crashes: (Crash & { readonly experiment: Experiment })[] = [];
+  count = 0;
+  readonly #known = new Map<string, { readonly outcome: Outcome; readonly isFresh: boolean }>();
+
+  needsFreshProcesses({ prefix, calls, probes }: Experiment): boolean {
+    return [...prefix, ...calls, ...probes].some(({ operation }) => this.statefulOperations.has(operation));
+  }
+
+  /** A remembered outcome if there is one. With `mustBeFresh`, it comes from processes that had served no other experiment. */
+  *of(experiment: Experiment, mustBeFresh = false): Work<Outcome> {
+    const needsFresh = mustBeFresh || this.needsFreshProcesses(experiment);
+    const known = this.#known.get(JSON.stringify(experiment));
+    if (known !== undefined && (known.isFresh || !needsFresh)) return known.outcome;
+    const { outcome, isFresh } = yield* this.run(experiment, needsFresh ? 'fresh' : 'any');
+    return isFresh || !isDoubtful(experiment, outcome) ? outcome : (yield* this.run(experiment, 'fresh')).outcome;
+  }
+
+  /** Throws a BrokenRun. */
+  *run(experiment: Experiment, processes: Request['processes']): Work<Reply & { readonly outcome: Outcome }> {
+    this.count++;
+    const reply = yield { experiment, processes };
+    const { outcome, isFresh, run } = reply;
+    if (outcome === null) throw new BrokenRun(experiment, run as RunResult);
+    this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
+    if (this.#known.size >= MOST_REMEMBERED) this.#known.delete(this.#known.keys().next().value as string);
+    if (experiment.schedule.kind === 'serial' || isFresh) this.#known.set(JSON.stringify(experiment), { outcome, isFresh });
+    return { ...reply, outcome };
+  }
+}

@@ -1,0 +1,76 @@
+/** The effects of calls to third parties. Their order matters only where one call replaces the effect of another. */
+
+import type { Json } from '../../databases/contents.ts';
+import type { Outcome } from '../../run/experiments/experiment.ts';
+import { groupBy } from '../../traffic/group-by.ts';
+import { withoutValues } from '../../traffic/values.ts';
+import { type Fact, plainFact } from './facts.ts';
+import { expand, isObject, leavesOf } from './values.ts';
+
+type OutsideCall = Outcome['outsideCalls'][number];
+
+const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS'];
+const REPLACING_METHODS = ['PUT', 'PATCH', 'DELETE'];
+/** Headers and fields by which a receiver recognises a repetition. */
+const DEDUPLICATION_KEY = /idempoten|dedup|(event|message|msg|delivery|webhook)[-_]?id$/i;
+/** Fields by which a receiver can discard an update that arrives late. */
+const ORDERING_FIELD = /version|revision|(^|[._])seq|updated_?at/i;
+
+function fieldsOf({ headers, body, path }: OutsideCall): readonly (readonly [string, Json])[] {
+  const parsed = expand(body as Json);
+  return [...Object.entries(headers), ...new URLSearchParams(path.split('?')[1]), ...(isObject(parsed) ? Object.entries(parsed) : [])];
+}
+
+/** Calls with the same identity have the effect of one. Null: each call has an effect. */
+function identityOf(call: OutsideCall, isDisturbed: boolean): string | null {
+  const { method, origin, path, body } = call;
+  const fields = fieldsOf(call);
+  const key = fields.find(([name]) => DEDUPLICATION_KEY.test(name));
+  if (key !== undefined) return JSON.stringify([method, origin, path.split('?')[0], key[1]]);
+  // Delivery at least once is the usual contract of a message that carries its id.
+  return isDisturbed && fields.some(([name]) => name === 'id') ? JSON.stringify([method, origin, path, body]) : null;
+}
+
+function factOf({ method, origin, path, body }: OutsideCall): Fact {
+  const { host } = new URL(origin);
+  const pattern = (path.split('?')[0] as string).split('/').map(withoutValues).join('/');
+  const fact = plainFact('called', 'host', host, { method, path, body: expand(body as Json) });
+  return { ...fact, title: `${method} ${host}${pattern}` };
+}
+
+/** Of several calls that replace one resource, those that decide what the receiver ends with. */
+function decidingCalls(calls: readonly OutsideCall[]): readonly OutsideCall[] {
+  const versionOf = (call: OutsideCall): string => JSON.stringify(fieldsOf(call).find(([name]) => ORDERING_FIELD.test(name))?.[1] ?? '');
+  const ordered = calls.toSorted((a, b) => versionOf(a).localeCompare(versionOf(b), 'en', { numeric: true }));
+  const partOf = ({ method, body }: OutsideCall): string =>
+    method === 'PATCH' ? [...leavesOf(expand(body as Json), '').keys()].sort().join() : '';
+  return [...new Map(ordered.map((call) => [partOf(call), call])).values()];
+}
+
+/** `isDisturbed`: a fault may have made the service repeat a call. */
+export function factsOfCalls({ outsideCalls }: Outcome, isDisturbed: boolean): readonly Fact[] {
+  const effective = outsideCalls.filter(({ method, status }) => !SAFE_METHODS.includes(method) && status < 400);
+  const distinct = new Map(effective.toReversed().map((call, i) => [identityOf(call, isDisturbed) ?? i, call]));
+  const calls = [...distinct.values()].reverse();
+  const isReplacing = ({ method }: OutsideCall): boolean => REPLACING_METHODS.includes(method);
+  const resources = groupBy(calls.filter(isReplacing), ({ origin, path }) => origin + path.split('?')[0]);
+  return [...calls.filter((call) => !isReplacing(call)), ...[...resources.values()].flatMap(decidingCalls)].map(factOf);
+}
+
+/** A stub that overwrites a part of `state` says that the order of its calls matters. */
+export const factsOfStubs = ({ stubState }: Outcome): readonly Fact[] =>
+  Object.entries(stubState).map(([path, value]) => {
+    const place = path.split('.', 2).join('.');
+    return { ...plainFact('remembered', 'stub', place, { path, value: expand(value) }), title: path };
+  });
+
+/** The ids that stubs have made up, such as `ch_1`. They depend on the order of the calls, as those of a sequence do. */
+export function idsOfStubs({ outsideCalls }: Outcome): ReadonlySet<string> {
+  const ids = outsideCalls.flatMap(({ path, body, answer }) => {
+    const sent = path + JSON.stringify(body);
+    return [...leavesOf(expand(answer as Json), '').values()]
+      .flat()
+      .filter((text) => /^[A-Za-z][\w-]*\d$/.test(text) && !sent.includes(text));
+  });
+  return new Set(ids);
+}
