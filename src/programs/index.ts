@@ -28,6 +28,7 @@ export { type ExplainedFinding, explainFindings } from './search/explain-finding
 export type { Finding } from './search/finding.ts';
 export type { JudgedProgram, SearchOutcome } from './search/outcome.ts';
 export { outcomeLines } from './search/outcome-lines.ts';
+export { planOfSavedSeed } from './search/saved-seed.ts';
 export { checkSavedServers } from './search/saved-servers.ts';
 export { PROGRAM_SEEDS, searchProgram } from './search/search.ts';
 export { ownOperationsOf, type SearchedProgram, searchedProgram } from './search/searched-program.ts';

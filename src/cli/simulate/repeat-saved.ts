@@ -12,6 +12,7 @@ import {
   inTurn,
   isComparisonPlan,
   ownOperationsOf,
+  planOfSavedSeed,
   type SearchedProgram,
   searchedProgram,
 } from '../../programs/index.ts';
@@ -77,6 +78,15 @@ export async function repeatSaved(file: string, definition: object, args: Argume
   if (saved.subject !== subject.name) throw usageError(`${path} is a run of ${saved.subject}, not of ${subject.name}`, { path });
   checkSavedServers(path, saved.plan, subject);
   if (isComparisonPlan(saved.plan)) return repeatComparison(file, simulated, saved, args, io);
-  const asProtocol = { name: file, called: file, subject: () => subject, explain: () => explainRun(subject, saved) };
-  return inTurn(() => runReplay(asProtocol, path, { ...saved, subject: file }, args, io));
+  const { plan, accepted, endsAtAccepted } = await planOfSavedSeed(simulated, saved.plan);
+  const replay = { ...saved, plan, subject: file };
+  const asProtocol = {
+    name: file,
+    called: file,
+    subject: () => subject,
+    explain: () => explainRun(subject, replay),
+    accepted,
+    endsAtAccepted,
+  };
+  return inTurn(() => runReplay(asProtocol, path, replay, args, io));
 }

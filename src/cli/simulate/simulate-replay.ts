@@ -1,7 +1,7 @@
 /** `lightcone simulate --scenario FILE` for a file that `--save` wrote: repeats that run step by step. */
 import { type Conclusion, conclude } from '../../checkers/index.ts';
 import { exitCodes } from '../../core/index.ts';
-import type { ExplainedRun } from '../../programs/index.ts';
+import type { ExplainedRun, SearchOutcome } from '../../programs/index.ts';
 import { type JudgedRun, type ReplayFile, simulate } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
@@ -10,8 +10,16 @@ import type { Io } from '../shell/verb.ts';
 import type { CalledProtocol } from './protocols.ts';
 import { showEngines, showNotTested, tellSmall } from './simulate-report.ts';
 
+/** What a program adds to the repetition of its run. */
+interface SavedProgram {
+  explain?(): ExplainedRun;
+  readonly accepted?: SearchOutcome['accepted'];
+  /** The violation that ends the run is among `accepted`. */
+  readonly endsAtAccepted?: boolean;
+}
+
 export function runReplay(
-  protocol: Pick<CalledProtocol, 'name' | 'called' | 'subject'> & { explain?(): ExplainedRun },
+  protocol: Pick<CalledProtocol, 'name' | 'called' | 'subject'> & SavedProgram,
   path: string,
   saved: ReplayFile,
   args: Arguments,
@@ -30,6 +38,8 @@ export function runReplay(
     const other = simulate(blackBox, saved.plan);
     if (other.hash === saved.hash) [subject, result] = [blackBox, other];
   }
+  const { accepted = [], endsAtAccepted = false } = protocol;
+  if (endsAtAccepted) result = { ...result, ...conclude('pass', result.evidence), violation: null };
   const explained = result.violation === null ? undefined : protocol.explain?.();
   const same = result.hash === saved.hash;
   const { verdict, reason, notTested } = conclusionOf(result, saved);
@@ -49,6 +59,7 @@ export function runReplay(
           saved: saved.violation,
           steps: result.steps,
           explanation: explained?.explanation,
+          accepted: accepted.length === 0 ? undefined : accepted,
           rerun: again,
         },
         null,
@@ -69,6 +80,7 @@ export function runReplay(
       if (subject.engines !== undefined) showNotTested(io, subject.notTested, '  ');
       tellSmall(io, subject, { replay: { ...saved, violation: result.violation } }, explained);
     }
+    for (const { name, reason: why } of accepted) io.out(wrapped(`accepted: ${name} (${why})`, '', io.width));
     io.out(same ? 'The run is the one that was saved, to the byte.' : `The run differs from the saved one, which ${was(saved)}.`);
     for (const [name, engine] of Object.entries(subject.engines ?? {})) {
       const savedEngine = saved.plan.settings[name] ?? engine;

@@ -16,9 +16,9 @@ import { placeKey } from '../faults/survey.ts';
 import type { Life } from '../runtime/process/life.ts';
 import { asFormerly } from '../traffic/requests.ts';
 import type { Program } from './node-of-program.ts';
-import { recordCrash } from './recorded-crashes.ts';
 import type { RunOfProgram } from './run-of-program.ts';
 import { RECOVERY_MS, Supervisor, staysDown } from './supervisor.ts';
+import { survive } from './survived-violations.ts';
 
 /** Plans that earlier releases saved lack these settings, and run as they did then. */
 export const PRODUCTION = { production: true, masksRandomValues: true } as const;
@@ -75,7 +75,7 @@ export class Production implements FaultReactions {
         this.#watcher?.crashed?.(error);
         return this.#watcher?.crashed !== undefined;
       },
-      survives: (id, error) => recordCrash(settings, { service: run.serviceOf(id), error }, reach),
+      survives: (crash) => survive(settings, crash, reach),
       firstStartUs: Number(settings.startMs ?? 0) * 1000,
       restarted: () => reach(RESTART_GOAL),
     });

@@ -62,7 +62,7 @@ export interface SupervisorOptions {
   /** Whether the program allows an uncaught error with this text. */
   allows(error: string): boolean;
   /** Is told of an end that is not allowed. True: the process is restarted all the same, and the run goes on. */
-  survives?(id: NodeId, objection: string): boolean;
+  survives?(crash: InvariantViolation): boolean;
   /** When the first start of all instances is over. */
   readonly firstStartUs: number;
   /** Is told of each restart, for the report. */
@@ -176,10 +176,12 @@ export class Supervisor implements Supervision {
     const instance = this.#instance(id);
     const { life, isTerminating, startedUs, startUs, isFirst } = instance.process;
     const objection = this.#objectionToEnd(instance.process);
-    if (objection !== null && this.#options.survives?.(id, objection) !== true)
-      throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${objection}`);
-    // To the other processes, a crash is a fault.
-    if (objection !== null) this.hasHadFault = true;
+    if (objection !== null) {
+      const crash = new InvariantViolation('program-ended', `${life.name} ended by itself: ${objection}`);
+      if (this.#options.survives?.(crash) !== true) throw crash;
+      // To the other processes, a crash is a fault.
+      this.hasHadFault = true;
+    }
     if (isTerminating) return this.#restart(id, `${life.name} has ended after SIGTERM`, BACKOFF_SECONDS[0] as number);
     if (this.#controls.nowUs - startedUs > AFTERMATH_US) instance.exits = 0;
     const backoff = this.#isHealed ? BACKOFF_SECONDS_AFTER_HEAL : BACKOFF_SECONDS;

@@ -5,7 +5,7 @@
 import { type Plan, type PlannedOperation, simulate } from '../../simulation/index.ts';
 import { NONE } from '../../trace/index.ts';
 import { isServerFailure } from '../run/operations/probe.ts';
-import { survivingCrashes } from '../run/recorded-crashes.ts';
+import { surviving } from '../run/survived-violations.ts';
 import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
 
 /** More operations than any seed has. */
@@ -31,7 +31,7 @@ function controlPlan(calm: Plan, rounds: readonly (readonly string[])[]): Plan {
       const atUs = (startMs + index * GAP_MS) * 1000;
       return { atUs, client: 1, f: 'call', key: round, value: index + 1, expected: null, op: { f, value: { round } } };
     });
-  return survivingCrashes({
+  return surviving({
     ...calm,
     settings: { ...calm.settings, lastRound: 0 },
     durationMs: startMs + planned.length * (GAP_MS + LONGEST_DELAY_MS),

@@ -2,6 +2,7 @@
 import type { Failure } from '../../simulation/index.ts';
 import { signatureOf } from '../run/operations/final-check.ts';
 import { brokenOperation } from '../run/operations/probe.ts';
+import type { SurvivedViolation } from '../run/survived-violations.ts';
 import { crashName } from './crash-name.ts';
 import type { Finding, FindingKind } from './finding.ts';
 import { joinName, nameWords } from './name-words.ts';
@@ -18,8 +19,15 @@ function assertionWords(text: string): string {
   return nameWords(withoutPlace.replace(FALSY_EXPRESSION, '')) || 'failed';
 }
 
-/** `text` is the violation's message without the name of its invariant. */
-function classify(simulated: SearchedProgram, invariant: string, text: string): { readonly kind: FindingKind; readonly name: string } {
+const textOf = ({ invariant, message }: SurvivedViolation): string =>
+  message.startsWith(`${invariant}: `) ? message.slice(invariant.length + 2) : message;
+
+export function classifyViolation(
+  simulated: SearchedProgram,
+  violation: SurvivedViolation,
+): { readonly kind: FindingKind; readonly name: string } {
+  const { invariant } = violation;
+  const text = textOf(violation);
   switch (invariant) {
     case 'program-ended':
       return { kind: 'crash', name: crashName(serviceOf(simulated, text.split(' ', 1)[0]), text) };
@@ -38,8 +46,7 @@ function classify(simulated: SearchedProgram, invariant: string, text: string): 
 }
 
 export function findingOfSeed(simulated: SearchedProgram, failure: Failure): Finding {
-  const { invariant = '', message = '' } = failure.result.violation ?? {};
-  const text = message.startsWith(`${invariant}: `) ? message.slice(invariant.length + 2) : message;
-  const [summary = '', ...details] = text.split('\n');
-  return { ...classify(simulated, invariant, text), summary, details, failure, origin: 'seed' };
+  const violation = failure.result.violation ?? { invariant: '', message: '' };
+  const [summary = '', ...details] = textOf(violation).split('\n');
+  return { ...classifyViolation(simulated, violation), summary, details, failure, origin: 'seed' };
 }

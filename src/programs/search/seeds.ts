@@ -3,6 +3,7 @@ import { checkFields, type OptionFields } from '../../core/index.ts';
 import type { SearchOptions } from '../../runner/index.ts';
 import {
   type CampaignResult,
+  evidenceIn,
   type Failure,
   joinResults,
   noResults,
@@ -14,15 +15,14 @@ import {
 } from '../../simulation/index.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
 import { brokenOperation, withProbe } from '../run/operations/probe.ts';
-import { endingAtCrash, type RecordedCrash, recordedCrashes, survivingCrashes } from '../run/recorded-crashes.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
+import { endingAt, type SurvivedViolation, survivedViolations, surviving } from '../run/survived-violations.ts';
 import { acceptedReason } from './acceptance.ts';
-import { crashName } from './crash-name.ts';
 import { disturbed } from './disturbance.ts';
 import { drawKeyValuePlan } from './plans/key-value-plan.ts';
 import { failsWithoutFaults } from './probe-control.ts';
 import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
-import { findingOfSeed } from './seed-findings.ts';
+import { classifyViolation } from './seed-findings.ts';
 import { aimGoals, findingGoal, withoutSearchGoals } from './seed-goals.ts';
 
 export interface SeedRange extends Pick<SearchOptions, 'onSeed'> {
@@ -70,7 +70,7 @@ export function drawSeedPlan(simulated: SearchedProgram, options: RunOptions, se
   if (plan === undefined) return drawKeyValuePlan({ program, subject }, seed, nodes, faults);
   const acceptsAny = Object.keys(ownOperationsOf(simulated)?.accept ?? {}).length > 0;
   const drawn = withProbe(plan(seed, nodes, faults), excused);
-  return acceptsAny || keepsGoing(simulated, options) ? survivingCrashes(drawn) : drawn;
+  return acceptsAny || keepsGoing(simulated, options) ? surviving(drawn) : drawn;
 }
 
 interface SeedRun {
@@ -97,18 +97,22 @@ class SeedRunner {
     const { plan, run, results } = await this.#runSeed(seed);
     const names = new Set<string>();
     const failures: Failure[] = [];
-    const isNew = (name: string): boolean => {
-      const isFirstOfRun = !names.has(name);
+    for (const violation of [...(run.violation === null ? [] : [run.violation]), ...survivedViolations(run.coverage)]) {
+      const name = this.#nameOf(violation);
+      if (!names.has(name) && this.#needsFailure(name))
+        failures.push(violation === run.violation ? (results.failures[0] as Failure) : await this.#failureAt(violation, plan));
       names.add(name);
-      return isFirstOfRun && this.#needsFailure(name);
-    };
-    for (const failure of results.failures) if (isNew(findingOfSeed(this.#simulated, failure).name)) failures.push(failure);
-    for (const crash of recordedCrashes(run.coverage))
-      if (isNew(crashName(crash.service, crash.error))) failures.push(await this.#failureAt(crash, plan));
+    }
     if (keepsGoing(this.#simulated, this.#options)) for (const name of names) this.#reported.add(name);
     const goals = [...aimGoals(plan), ...[...names].map(findingGoal)];
     const coverage = new Map([...withoutSearchGoals(results.coverage), ...goals.map((goal) => [goal, 1] as const)]);
-    return { ...results, failures, coverage, ...(!(await this.#isSteady(plan, run)) && { unsteady: seed }) };
+    return {
+      ...results,
+      failures,
+      coverage,
+      evidence: this.#evidenceOf(run, results),
+      ...(!(await this.#isSteady(plan, run)) && { unsteady: seed }),
+    };
   }
 
   /** If the probe blames an operation that also fails without faults, the seed runs again with that operation excused. */
@@ -129,18 +133,32 @@ class SeedRunner {
   }
 
   #needsFailure(name: string): boolean {
-    return !this.#reported.has(name) && acceptedReason(ownOperationsOf(this.#simulated)?.accept ?? {}, name) === undefined;
+    return !this.#reported.has(name) && !this.#isAccepted(name);
   }
 
-  /** Runs the plan again up to the crash. If the crash does not come again, the failure still says what was seen. */
-  async #failureAt(crash: RecordedCrash, surviving: Plan): Promise<Failure> {
-    const { subject, program } = this.#simulated;
-    const plan = endingAtCrash(surviving, crash);
+  #isAccepted(name: string): boolean {
+    return acceptedReason(ownOperationsOf(this.#simulated)?.accept ?? {}, name) !== undefined;
+  }
+
+  #nameOf(violation: SurvivedViolation): string {
+    return classifyViolation(this.#simulated, violation).name;
+  }
+
+  /** A run that ended at an accepted violation has tested nothing, unless only the probe was left. */
+  #evidenceOf({ violation }: RunResult, results: CampaignResult): NonNullable<CampaignResult['evidence']> {
+    const evidence = evidenceIn(results);
+    if (violation === null || !this.#isAccepted(this.#nameOf(violation))) return evidence;
+    if (violation.invariant === 'broken') return { ...evidence, passed: 1 };
+    return { ...evidence, empty: new Map([[`the accepted finding ${this.#nameOf(violation)} ended the run`, 1]]) };
+  }
+
+  /** Runs the plan again up to the violation. If it does not come again, the failure still says what was seen. */
+  async #failureAt(seen: SurvivedViolation, survivingPlan: Plan): Promise<Failure> {
+    const { subject } = this.#simulated;
+    const plan = endingAt(survivingPlan, seen);
     const run = await inTurn(() => simulate(subject, plan));
-    const instance = program.instances?.find(({ service }) => service === crash.service)?.name ?? program.name;
-    const message = `program-ended: ${instance} ended by itself: ${crash.error}`;
-    const seen = { invariant: 'program-ended', message, step: run.steps, timeUs: run.timeUs };
-    const result = run.violation?.invariant === seen.invariant ? run : { ...run, violation: seen };
+    const hasRepeated = run.violation !== null && this.#nameOf(run.violation) === this.#nameOf(seen);
+    const result = hasRepeated ? run : { ...run, violation: { ...seen, step: run.steps, timeUs: run.timeUs } };
     return { seed: plan.seed, plan, result, replay: replayOf(subject.name, plan, result) };
   }
 

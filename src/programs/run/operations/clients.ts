@@ -7,6 +7,7 @@ import { type Life, perLife, sleep } from '../../runtime/process/life.ts';
 import { withRequests } from '../operation.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
+import { survive } from '../survived-violations.ts';
 import { attemptOperation, type Ending } from './attempt.ts';
 import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
 import { excusedOf, isServerFailure, type ProbeCall, probe } from './probe.ts';
@@ -29,6 +30,7 @@ export class Clients extends Invariants {
   readonly #program: CheckedOperations;
   readonly #run: RunOfProgram;
   readonly #reach: (name: string) => void;
+  readonly #settings: Settings;
   readonly #queriesOf = perLife(() => createQueries(this.#program));
   /** Null while the operation runs. */
   readonly #history: (OperationResult | null)[] = [];
@@ -46,11 +48,12 @@ export class Clients extends Invariants {
   readonly #lastStep: string;
 
   /** `reach` is told the name of each goal that the run reaches. */
-  constructor(program: CheckedOperations, run: RunOfProgram, reach: (name: string) => void) {
+  constructor(program: CheckedOperations, run: RunOfProgram, reach: (name: string) => void, settings: Settings) {
     super();
     this.#program = program;
     this.#run = run;
     this.#reach = reach;
+    this.#settings = settings;
     this.#lastStep = program.check === undefined ? 'the final probe' : '`check`';
     this.#unchecked = `${this.#lastStep} never ran`;
   }
@@ -61,7 +64,11 @@ export class Clients extends Invariants {
 
   /** Only assertions count: requests that nobody awaits may fail under faults. */
   uncaughtInOperation(error: unknown): void {
-    if (isAssertion(error)) this.#violation ??= new InvariantViolation('assertion', describeError(error));
+    if (isAssertion(error)) this.#violate(new InvariantViolation('assertion', describeError(error)));
+  }
+
+  #violate(violation: InvariantViolation): void {
+    if (!survive(this.#settings, violation, this.#reach)) this.#violation ??= violation;
   }
 
   /** `isLastRound`: the operation is the run's last chance of a success. */
@@ -142,7 +149,8 @@ export class Clients extends Invariants {
   }
 
   /** Resolves when the run can end. */
-  async check(life: Life, settings: Settings): Promise<void> {
+  async check(life: Life): Promise<void> {
+    const settings = this.#settings;
     const seed = Number(settings.seed);
     const { settleMs } = this.#program;
     const { replicas } = this.#run;
@@ -157,7 +165,7 @@ export class Clients extends Invariants {
     if (this.#violation === null) await sleep(life, settleMs ?? Number(settings.settleMs));
     if (this.#violation !== null) return;
     const outcome = await this.#runCheck(life);
-    if (outcome.kind === 'failed') this.#violation ??= new InvariantViolation('check', outcome.message);
+    if (outcome.kind === 'failed') this.#violate(new InvariantViolation('check', outcome.message));
     if (outcome.kind === 'failed') this.#unchecked = null;
     else if (outcome.kind === 'undecided') this.#unchecked = `\`check\` could not decide in seed ${seed}: ${outcome.message}`;
     else if (outcome.kind === 'passed') this.#unchecked = this.#whyPassIsEmpty(seed);

@@ -32,10 +32,10 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
     goals: [...operations.map(acknowledgedGoal), ...[...program.databases, ...faultTargetsOf(program, 0).hosts].map(usedGoal)],
     tellsWholeStory: true,
     operation: (planned) => planned as unknown as Value,
-    invariants(reach, ...rest) {
-      services.invariants?.(reach, ...rest);
+    invariants(reach, world, settings) {
+      services.invariants?.(reach, world, settings);
       checker = null;
-      clients = new Clients(program, currentRun(), reach);
+      clients = new Clients(program, currentRun(), reach, settings);
       return clients;
     },
     healed(world) {
@@ -62,7 +62,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
         start: () => undefined,
         ask(life, { op }, answer) {
           const planned = op as unknown as PlannedOperation;
-          if (op === null) clients.check(life, settings).then(stop, stopRun);
+          if (op === null) clients.check(life).then(stop, stopRun);
           else clients.perform(life, Number(settings.seed), planned, planned.key === settings.lastRound).then(answer, stopRun);
         },
       }),

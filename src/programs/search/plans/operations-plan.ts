@@ -12,7 +12,7 @@ import { isIncident, slowsStart } from '../../faults/kinds.ts';
 import { drawSchedule } from '../../faults/schedule.ts';
 import type { Place } from '../../faults/survey.ts';
 import { PRODUCTION } from '../../run/production.ts';
-import { survivingCrashes } from '../../run/recorded-crashes.ts';
+import { surviving } from '../../run/survived-violations.ts';
 
 /** The first client runs `check`, and the others the operations. */
 const CLIENTS = 7;
@@ -147,6 +147,6 @@ export function surveyPlan(request: PlanRequest): { readonly plan: Plan; readonl
   const roundsMs = Array.from({ length: Math.max(MOST_ROUNDS, operations.length) }, (_, i) => startMs + i * SURVEY_GAP_MS);
   const planned = drawOperations(new Random(0, 'survey'), operations, roundsMs);
   // A crash must not hide the requests behind it.
-  const plan = survivingCrashes(withOperations(request, planned, linksUpTo(SLOWEST_LINK_US)));
+  const plan = surviving(withOperations(request, planned, linksUpTo(SLOWEST_LINK_US)));
   return { plan: { ...plan, durationMs: (roundsMs.at(-1) as number) + SURVEY_GAP_MS }, roundsMs };
 }
