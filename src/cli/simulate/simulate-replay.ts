@@ -2,7 +2,7 @@
 import { type Conclusion, conclude } from '../../checkers/index.ts';
 import { exitCodes } from '../../core/index.ts';
 import type { ExplainedRun, SearchOutcome } from '../../programs/index.ts';
-import { type JudgedRun, type ReplayFile, simulate } from '../../simulation/index.ts';
+import { type JudgedRun, type ReplayFile, type Subject, simulate } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
@@ -82,14 +82,18 @@ export function runReplay(
     }
     for (const { name, reason: why } of accepted) io.out(wrapped(`accepted: ${name} (${why})`, '', io.width));
     io.out(same ? 'The run is the one that was saved, to the byte.' : `The run differs from the saved one, which ${was(saved)}.`);
-    for (const [name, engine] of Object.entries(subject.engines ?? {})) {
-      const savedEngine = saved.plan.settings[name] ?? engine;
-      if (savedEngine !== engine) io.out(`It was saved with ${savedEngine}, and this is ${engine}.`);
-    }
+    showOtherEngines(io, subject, saved);
     io.out(`Again: ${again}`);
   }
   if (result.violation !== null) annotate(io, `lightcone simulate ${protocol.called}`, result.violation.message);
   return exitCodes[verdict];
+}
+
+function showOtherEngines(io: Io, subject: Subject, saved: ReplayFile): void {
+  for (const [name, engine] of Object.entries(subject.engines ?? {})) {
+    const savedEngine = saved.plan.settings[name] ?? engine;
+    if (savedEngine !== engine) io.out(`It was saved with ${savedEngine}, and this is ${engine}.`);
+  }
 }
 
 /** If the saved violation needed no client, a run without clients tests whether it is gone. */

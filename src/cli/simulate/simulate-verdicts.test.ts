@@ -38,12 +38,13 @@ async function slowly(line: string): Promise<{ code: number; out: string }> {
   return { code, out: io.outText() };
 }
 
-it('without --seeds or --until the search ends after 15 s and says what it covered', async () => {
+it('without --seeds or --until the search ends after 15 s, and too few seeds are no pass', async () => {
   const { code, out } = await slowly('simulate abd');
-  expect([code, rerunOf(out)]).toEqual([0, 'simulate abd --seeds 3']);
+  expect([code, rerunOf(out)]).toEqual([3, 'simulate abd --seeds 3']);
+  expect(out).toContain('UNKNOWN the search was stopped before it had covered 22 of the 25 seeds that a pass needs');
   expect(out).toContain('Stopped after 15 s, with 3 of 2,000 seeds covered. For more: --seeds 2000, or --until 10m');
   expect(JSON.parse((await slowly('simulate abd --json')).out)).toMatchObject({
-    verdict: 'pass',
+    verdict: 'unknown',
     seeds: 3,
     stopped_by_default_limit: true,
   });

@@ -12,21 +12,18 @@ describe('checkProgram', () => {
     expect([runs, acknowledged > 100]).toEqual([2, true]);
   });
 
-  it("stops within Vitest's timeout and says how many seeds it covered, unless `seeds` is given", async () => {
+  it("stops within Vitest's timeout and does not pass with too few seeds, unless `seeds` is given", async () => {
     const { config } = Reflect.get(globalThis, '__vitest_worker__') as { config: { testTimeout: number } };
-    const [{ testTimeout }, { info }] = [config, console];
-    const printed: string[] = [];
+    const { testTimeout } = config;
     onTestFinished(() => {
       config.testTimeout = testTimeout;
-      console.info = info;
     });
     config.testTimeout = 0.003;
-    console.info = (text: string) => printed.push(text);
     const program = { ...inAHurry, entry: forgetful, nodes: 1, faults: [] };
-    expect([(await checkProgram(program)).runs, (await checkProgram({ ...program, seeds: 2 })).runs]).toEqual([1, 2]);
-    expect(printed).toEqual([
-      'Lightcone: 1 of 200 seeds passed; the time limit of 0.000001 s ended the search. `seeds: 200` runs them all',
-    ]);
+    await expect(checkProgram(program)).rejects.toThrow(
+      /^Too little was tested: .* 24 of the 25 seeds .*\n\n.* `seeds: 200` runs without it/,
+    );
+    expect((await checkProgram({ ...program, seeds: 2 })).runs).toBe(2);
   });
 
   it.each([

@@ -11,14 +11,14 @@ import { PROGRAM_FIELDS, type ProgramDefinition } from '../definition/definition
 import { checkDefinitionFields } from '../definition/deployment.ts';
 import { OPERATIONS_FIELDS, type OperationsDefinition } from '../definition/operations.ts';
 import { deniedCalls } from '../runtime/container/denials.ts';
-import { findingsInWords } from './failure-message.ts';
 import type { Finding } from './finding.ts';
-import type { JudgedProgram } from './outcome.ts';
-import { outcomeLines } from './outcome-lines.ts';
+import { findingsInWords } from './findings/failure-message.ts';
+import type { JudgedProgram } from './findings/outcome.ts';
+import { outcomeLines } from './findings/outcome-lines.ts';
 import { PROGRAM_SEEDS, searchProgram } from './search.ts';
 import { SEARCH_OF_TEST_FIELDS, type SearchOfTest, searchOfTest } from './search-of-test.ts';
 import { type SearchedProgram, searchedProgram } from './searched-program.ts';
-import { keepsGoing } from './seeds.ts';
+import { keepsGoing } from './seeds/seeds.ts';
 import {
   againInWords,
   compareAgainInWords,

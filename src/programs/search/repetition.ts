@@ -1,8 +1,8 @@
 /** A verdict needs a run that repeats. These functions run a seed again, and say where it differs. */
 import { type Plan, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
 import { inTurn } from '../run/simulation.ts';
-import { disturbed } from './disturbance.ts';
 import { describeFirstDifference, RunLog } from './first-difference.ts';
+import { disturbed } from './seeds/disturbance.ts';
 
 const KEEP_STATE = 'if the definition keeps data in variables of its module, move it into `state`';
 

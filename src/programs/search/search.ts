@@ -7,16 +7,17 @@ import { Complaints } from '../run/complaints.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
 import { compareWithSerialRuns } from './comparison/compare.ts';
 import type { ComparisonResult } from './comparison/result.ts';
-import { CoverageGoal, tooFewSeeds } from './coverage-goal.ts';
 import type { Finding } from './finding.ts';
-import { FindingList } from './finding-list.ts';
+import { FindingList } from './findings/finding-list.ts';
+import type { JudgedProgram } from './findings/outcome.ts';
+import { describeComparison } from './findings/outcome-lines.ts';
+import { findingOfSeed } from './findings/seed-findings.ts';
+import { type FirstRun, judgeSearch, verdictOf } from './findings/verdict.ts';
 import { whyNothing } from './nothing-acknowledged.ts';
-import type { JudgedProgram } from './outcome.ts';
-import { describeComparison } from './outcome-lines.ts';
 import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
-import { withoutEmptyRuns } from './seed-evidence.ts';
-import { findingOfSeed } from './seed-findings.ts';
-import { seedsByFinding } from './seed-goals.ts';
+import { CoverageGoal, tooFewSeeds } from './seeds/coverage-goal.ts';
+import { withoutEmptyRuns } from './seeds/seed-evidence.ts';
+import { seedsByFinding } from './seeds/seed-goals.ts';
 import {
   drawSeedPlan,
   faultsOf,
@@ -27,8 +28,7 @@ import {
   type SeedRange,
   type SeedsResult,
   seedsInThisThread,
-} from './seeds.ts';
-import { type FirstRun, judgeSearch, verdictOf } from './verdict.ts';
+} from './seeds/seeds.ts';
 
 /** The default number of seeds of a key-value program. One seed takes some hundred milliseconds. */
 export const PROGRAM_SEEDS = 200;

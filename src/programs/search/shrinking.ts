@@ -7,8 +7,8 @@ import { signatureOf } from '../run/operations/final-check.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
 import { takeRefusal } from '../runtime/process/life.ts';
 import { withoutValues } from '../traffic/requests.ts';
+import { findingOfSeed } from './findings/seed-findings.ts';
 import type { SearchedProgram } from './searched-program.ts';
-import { findingOfSeed } from './seed-findings.ts';
 
 /** All attempts together take at most so many steps, or as many as so many failing runs if that is more. */
 const SHRINK_STEPS = 60_000;

@@ -239,7 +239,7 @@ describe('a program with its own operations', () => {
   });
 
   it.each([
-    [{ check: undefined }, '`check` must be a function'],
+    [{ check: true }, '`check` must be a function'],
     [{ operations: {} }, '`operations` must be an object with at least one field'],
     [{ nodes: 2 }, 'a program with `services` has no `nodes` of its own'],
     [{ services: { API: { entry: retrying } } }, '"API" cannot name a service'],

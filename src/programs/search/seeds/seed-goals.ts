@@ -1,7 +1,7 @@
 /** What a search counts for itself among the goals of its seeds, so that seeds and threads add up. */
-import type { Plan } from '../../simulation/index.ts';
-import { isIncident } from '../faults/kinds.ts';
-import { isSurvivedGoal } from '../run/survived-violations.ts';
+import type { Plan } from '../../../simulation/index.ts';
+import { isIncident } from '../../faults/kinds.ts';
+import { isSurvivedGoal } from '../../run/survived-violations.ts';
 
 type Goals = ReadonlyMap<string, number>;
 

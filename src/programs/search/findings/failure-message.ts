@@ -1,13 +1,13 @@
 /** The message of the error that `checkProgram` throws for a violation. */
-import { explanationLines, plural } from '../../report/index.ts';
-import { type Subject, storyOf } from '../../simulation/index.ts';
-import { acceptLine } from './acceptance.ts';
+import { explanationLines, plural } from '../../../report/index.ts';
+import { type Subject, storyOf } from '../../../simulation/index.ts';
+import { acceptLine } from '../acceptance.ts';
+import type { Finding } from '../finding.ts';
+import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
+import { shrinkLimitMs } from '../shrinking.ts';
 import { type ExplainedFinding, explainFindings } from './explain-findings.ts';
-import type { Finding } from './finding.ts';
 import type { SearchOutcome } from './outcome.ts';
 import { outcomeLines } from './outcome-lines.ts';
-import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
-import { shrinkLimitMs } from './shrinking.ts';
 
 /** The size of the diagram in a message. */
 const DIAGRAM = { rows: 14, width: 100 };

@@ -1,11 +1,11 @@
 /** Decides how the saved run of a seed is repeated, now that the service or `accept` may have changed. */
-import { type Plan, simulate } from '../../simulation/index.ts';
-import { inTurn } from '../run/simulation.ts';
-import { endingAt, type SurvivedViolation, survivedViolations, surviving } from '../run/survived-violations.ts';
-import { FindingList } from './finding-list.ts';
-import type { AcceptedFinding } from './outcome.ts';
-import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
-import { classifyViolation } from './seed-findings.ts';
+import { type Plan, simulate } from '../../../simulation/index.ts';
+import { inTurn } from '../../run/simulation.ts';
+import { endingAt, type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
+import { FindingList } from '../findings/finding-list.ts';
+import type { AcceptedFinding } from '../findings/outcome.ts';
+import { classifyViolation } from '../findings/seed-findings.ts';
+import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 
 export interface RepeatedSeed {
   /** The saved plan if it still ends at a violation that is not accepted. Otherwise one that ends at any such violation. */

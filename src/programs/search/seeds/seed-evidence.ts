@@ -1,11 +1,11 @@
 /** What the seeds of a program tested, and what they did not. */
-import { type CampaignResult, evidenceIn, type Subject } from '../../simulation/index.ts';
-import { type FaultCoverage, splitCoverage } from '../faults/fault-coverage.ts';
-import { isPossible, isReplicaFault, type ProgramFault } from '../faults/kinds.ts';
-import { excusedInGoal } from '../run/operations/probe.ts';
-import { faultTargetsOf } from '../run/subject.ts';
-import { deniedCalls } from '../runtime/container/denials.ts';
-import type { SearchedProgram } from './searched-program.ts';
+import { type CampaignResult, evidenceIn, type Subject } from '../../../simulation/index.ts';
+import { type FaultCoverage, splitCoverage } from '../../faults/fault-coverage.ts';
+import { isPossible, isReplicaFault, type ProgramFault } from '../../faults/kinds.ts';
+import { excusedInGoal } from '../../run/operations/probe.ts';
+import { faultTargetsOf } from '../../run/subject.ts';
+import { deniedCalls } from '../../runtime/container/denials.ts';
+import type { SearchedProgram } from '../searched-program.ts';
 import { withoutSearchGoals } from './seed-goals.ts';
 import { faultsOf, type RunOptions } from './seeds.ts';
 

@@ -1,12 +1,12 @@
 /** The verdict of a search. Nothing that happens only sometimes is one: runs are repeated at the end, and have to give the same bytes. */
-import { type CampaignResult, concludeCampaign, evidenceIn, type Plan, type RunResult } from '../../simulation/index.ts';
-import { uncheckedSeed } from '../run/operations/clients.ts';
-import type { Finding } from './finding.ts';
+import { type CampaignResult, concludeCampaign, evidenceIn, type Plan, type RunResult } from '../../../simulation/index.ts';
+import { uncheckedSeed } from '../../run/operations/clients.ts';
+import type { Finding } from '../finding.ts';
+import { whyNotRepeated, whyStateLeaks, whyUnsteady } from '../repetition.ts';
+import type { SearchedProgram } from '../searched-program.ts';
+import { withFaultEvidence, withoutEmptyRuns, withUnreached } from '../seeds/seed-evidence.ts';
+import { drawSeedPlan, type RunOptions, type SeedsResult } from '../seeds/seeds.ts';
 import type { JudgedProgram, SearchOutcome, UnconfirmedFinding } from './outcome.ts';
-import { whyNotRepeated, whyStateLeaks, whyUnsteady } from './repetition.ts';
-import type { SearchedProgram } from './searched-program.ts';
-import { withFaultEvidence, withoutEmptyRuns, withUnreached } from './seed-evidence.ts';
-import { drawSeedPlan, type RunOptions, type SeedsResult } from './seeds.ts';
 
 /** The very first run of a search, which has no faults. */
 export interface FirstRun {

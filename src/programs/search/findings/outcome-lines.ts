@@ -1,6 +1,6 @@
 /** The sentences about a search that the command and `checkProgram` both print. */
-import { plural } from '../../report/index.ts';
-import type { ComparisonCoverage } from './comparison/result.ts';
+import { plural } from '../../../report/index.ts';
+import type { ComparisonCoverage } from '../comparison/result.ts';
 import type { SearchOutcome } from './outcome.ts';
 
 export function describeComparison({ operations, pairs, skippedPairs, retries, experiments }: ComparisonCoverage): string {

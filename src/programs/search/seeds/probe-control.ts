@@ -2,11 +2,11 @@
  * The control for the probe. Some services refuse with a server error, as when a key is taken or the stock is sold out. So before
  * the probe blames an operation, a run without faults and without overlap has to show that the operation can be repeated.
  */
-import { type Plan, type PlannedOperation, simulate } from '../../simulation/index.ts';
-import { NONE } from '../../trace/index.ts';
-import { isServerFailure } from '../run/operations/probe.ts';
-import { surviving } from '../run/survived-violations.ts';
-import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
+import { type Plan, type PlannedOperation, simulate } from '../../../simulation/index.ts';
+import { NONE } from '../../../trace/index.ts';
+import { isServerFailure } from '../../run/operations/probe.ts';
+import { surviving } from '../../run/survived-violations.ts';
+import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 
 /** More operations than any seed has. */
 const REPETITIONS = 70;

@@ -1,12 +1,12 @@
 /** Turns the failure of a seed into a finding, whose name depends on its cause alone. */
-import type { Failure } from '../../simulation/index.ts';
-import { signatureOf } from '../run/operations/final-check.ts';
-import { brokenOperation } from '../run/operations/probe.ts';
-import type { SurvivedViolation } from '../run/survived-violations.ts';
-import { crashName } from './crash-name.ts';
-import type { Finding, FindingKind } from './finding.ts';
+import type { Failure } from '../../../simulation/index.ts';
+import { signatureOf } from '../../run/operations/final-check.ts';
+import { brokenOperation } from '../../run/operations/probe.ts';
+import type { SurvivedViolation } from '../../run/survived-violations.ts';
+import { crashName } from '../crash-name.ts';
+import type { Finding, FindingKind } from '../finding.ts';
+import type { SearchedProgram } from '../searched-program.ts';
 import { joinName, nameWords } from './name-words.ts';
-import type { SearchedProgram } from './searched-program.ts';
 
 /** The first line of `assert.ok` without a message. The expression follows. */
 const FALSY_EXPRESSION = /^The expression evaluated to a falsy value:\s+(assert(\.ok)?\()?/;

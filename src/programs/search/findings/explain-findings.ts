@@ -1,11 +1,11 @@
 /** Shrinks and explains the findings of a search. They share the time for shrinking. */
-import type { SmallFailure } from '../../runner/index.ts';
-import type { Failure } from '../../simulation/index.ts';
-import { type ExplainedRun, explainRun } from '../explanation/explain-run.ts';
-import { inTurn } from '../run/simulation.ts';
-import type { Finding } from './finding.ts';
-import type { SearchedProgram } from './searched-program.ts';
-import { type ShrinkLimits, shrinkInTime, type TimedShrinking } from './shrinking.ts';
+import type { SmallFailure } from '../../../runner/index.ts';
+import type { Failure } from '../../../simulation/index.ts';
+import { type ExplainedRun, explainRun } from '../../explanation/explain-run.ts';
+import { inTurn } from '../../run/simulation.ts';
+import type { Finding } from '../finding.ts';
+import type { SearchedProgram } from '../searched-program.ts';
+import { type ShrinkLimits, shrinkInTime, type TimedShrinking } from '../shrinking.ts';
 
 export interface ExplainedFinding extends TimedShrinking {
   readonly finding: Finding;

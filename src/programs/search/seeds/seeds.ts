@@ -1,6 +1,6 @@
 /** Runs the seeds of a program in this thread. */
-import { checkFields, type OptionFields } from '../../core/index.ts';
-import type { SearchOptions } from '../../runner/index.ts';
+import { checkFields, type OptionFields } from '../../../core/index.ts';
+import type { SearchOptions } from '../../../runner/index.ts';
 import {
   type CampaignResult,
   evidenceIn,
@@ -12,17 +12,17 @@ import {
   replayOf,
   runSeed,
   simulate,
-} from '../../simulation/index.ts';
-import type { ProgramFault } from '../faults/kinds.ts';
-import { brokenOperation, withProbe } from '../run/operations/probe.ts';
-import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
-import { endingAt, type SurvivedViolation, survivedViolations, surviving } from '../run/survived-violations.ts';
-import { acceptedReason } from './acceptance.ts';
+} from '../../../simulation/index.ts';
+import type { ProgramFault } from '../../faults/kinds.ts';
+import { brokenOperation, withProbe } from '../../run/operations/probe.ts';
+import { inTurn, type SimulatedProgram } from '../../run/simulation.ts';
+import { endingAt, type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
+import { acceptedReason } from '../acceptance.ts';
+import { classifyViolation } from '../findings/seed-findings.ts';
+import { drawKeyValuePlan } from '../plans/key-value-plan.ts';
+import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { disturbed } from './disturbance.ts';
-import { drawKeyValuePlan } from './plans/key-value-plan.ts';
 import { failsWithoutFaults } from './probe-control.ts';
-import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
-import { classifyViolation } from './seed-findings.ts';
 import { aimGoals, findingGoal, withoutSearchGoals } from './seed-goals.ts';
 
 export interface SeedRange extends Pick<SearchOptions, 'onSeed'> {

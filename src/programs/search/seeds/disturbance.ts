@@ -4,7 +4,7 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { onSwitch } from '../runtime/process/life.ts';
+import { onSwitch } from '../../runtime/process/life.ts';
 
 /** Of the events of a run, one in so many is followed by a delay, or by a collection. */
 const DELAY_EVERY = 50;

@@ -1,8 +1,8 @@
 /** The findings of one search: the first of each name, apart from those that the definition accepts. */
-import { acceptedReason, unusedEntries } from './acceptance.ts';
-import { type Finding, findingKinds } from './finding.ts';
+import { acceptedReason, unusedEntries } from '../acceptance.ts';
+import { type Finding, findingKinds } from '../finding.ts';
+import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import type { AcceptedFinding } from './outcome.ts';
-import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
 
 export class FindingList {
   readonly #accept: { readonly [name: string]: string };

@@ -1,8 +1,8 @@
 /** What the search of a program gives. */
-import type { CampaignResult, Failure, JudgedCampaign } from '../../simulation/index.ts';
-import type { FaultCoverage } from '../faults/fault-coverage.ts';
-import type { ComparisonResult } from './comparison/result.ts';
-import type { Finding } from './finding.ts';
+import type { CampaignResult, Failure, JudgedCampaign } from '../../../simulation/index.ts';
+import type { FaultCoverage } from '../../faults/fault-coverage.ts';
+import type { ComparisonResult } from '../comparison/result.ts';
+import type { Finding } from '../finding.ts';
 
 export interface AcceptedFinding {
   readonly name: string;
