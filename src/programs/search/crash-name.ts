@@ -1,5 +1,5 @@
 /** The name of a crash. Crashes with equal names are one finding, whichever oracle saw them. */
-import { joinName, nameWords } from './findings/name-words.ts';
+import { joinName, nameWords } from './name-words.ts';
 
 /** What the supervisor puts around the text of the error. */
 const SUPERVISOR_WORDS = /^(program-ended: )?\S+ ended by itself: | \(its handler of uncaught errors then ended it\)$/g;

@@ -5,8 +5,8 @@ import { brokenOperation } from '../../run/operations/probe.ts';
 import type { SurvivedViolation } from '../../run/survived-violations.ts';
 import { crashName } from '../crash-name.ts';
 import type { Finding, FindingKind } from '../finding.ts';
+import { joinName, nameWords } from '../name-words.ts';
 import type { SearchedProgram } from '../searched-program.ts';
-import { joinName, nameWords } from './name-words.ts';
 
 /** The first line of `assert.ok` without a message. The expression follows. */
 const FALSY_EXPRESSION = /^The expression evaluated to a falsy value:\s+(assert(\.ok)?\()?/;
