@@ -5,7 +5,7 @@ import { digestOf, planOfExperiment, type WrongOutcome } from '../../run/experim
 import { RECOVERY_MS } from '../../run/supervisor.ts';
 import { crashName } from '../crash-name.ts';
 import type { Finding } from '../finding.ts';
-import { joinName } from '../findings/name-words.ts';
+import { joinName } from '../name-words.ts';
 import { isEmpty } from './difference.ts';
 import type { Trial } from './effects.ts';
 import { isObjection, Judge, type Knowledge, type Objection, type Verdict } from './judge.ts';
