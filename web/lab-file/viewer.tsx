@@ -3,12 +3,13 @@ import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { lightCone, NO_NEWS, nameOf, type RecordedMessage, type SavedRun } from '../../src/report/index.ts';
 import { Brand } from '../shared/brand.tsx';
-import { beliefOf, contradictionOf, truthOf, type Viewpoint } from '../shared/caption.ts';
+import { beliefOf, contradictionOf, splitHeadline, truthOf, type Viewpoint } from '../shared/caption.ts';
 import { classes, shortened } from '../shared/drawing.ts';
 import { excerptNotes, offenceUs, offenderOf, openingUs } from '../shared/excerpt.ts';
 import { ExplanationView } from '../shared/explanation.tsx';
 import { type Playhead, usePlayhead } from '../shared/hooks.ts';
 import { Knowledge } from '../shared/knowledge.tsx';
+import { MessageDetails } from '../shared/message-details.tsx';
 import { Scrubber, step, togglePlay } from '../shared/scrubber.tsx';
 import { SpaceTime } from '../shared/space-time.tsx';
 import { textsOf } from '../shared/space-time-texts.tsx';
@@ -61,20 +62,22 @@ function Insight({
 }): JSX.Element {
   const { excerpt, verdict, notes } = file;
   const { contradiction, recording, runUs } = excerpt;
-  const sentence =
-    contradiction && shortened(contradictionOf({ invariant: contradiction.check, message: contradiction.message }, recording), 500);
+  const message =
+    contradiction && splitHeadline(contradictionOf({ invariant: contradiction.check, message: contradiction.message }, recording));
   const isShown = atUs >= (recording.violations[0]?.atUs ?? 0);
   const { explanation } = excerpt;
+  const shown = isShown || !hasCone || explanation !== undefined ? message : null;
   return (
     <section class="panel insight" aria-label={explanation === undefined ? 'Knowledge and truth' : 'What happened'}>
       <h1 class="headline">
         {hasCone && explanation === undefined && <span class="amber">{beliefOf(viewpoint)}</span>}{' '}
-        {sentence !== null && (isShown || !hasCone || explanation !== undefined) ? (
-          <span class="red contradiction">{sentence}</span>
+        {shown !== null ? (
+          <span class="red contradiction">{shortened(shown.headline, 500)}</span>
         ) : (
           <span>{hasCone ? truthOf(viewpoint) : `${verdictNames[verdict]}.`}</span>
         )}
       </h1>
+      <MessageDetails text={shown?.details ?? null} />
       {explanation !== undefined && <ExplanationView explanation={explanation} atUs={atUs} seek={seek} />}
       {explanation === undefined && hasCone && recording.servers <= MOST_ON_STAGE && <Knowledge {...viewpoint} />}
       <p class="footnotes soft">

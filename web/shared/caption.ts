@@ -132,3 +132,10 @@ export function contradictionOf(
   const sentence = /^[a-z]+ /.test(text) && !beginsWithName ? text.charAt(0).toUpperCase() + text.slice(1) : text;
   return sentence.endsWith('.') ? sentence : `${sentence}.`;
 }
+
+/** Splits a message of several lines, such as the diff of `deepEqual`, into a headline and the lines that have to keep their form. */
+export function splitHeadline(message: string): { readonly headline: string; readonly details: string | null } {
+  const [headline = '', ...rest] = message.split('\n');
+  const details = rest.join('\n').replace(/^\n+|\.$/g, '');
+  return { headline, details: details === '' ? null : details };
+}

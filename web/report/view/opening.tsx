@@ -1,10 +1,11 @@
 /** What the report opens with: the verdict, the contradiction in one sentence, and the space-time diagram around it. */
 import type { Verdict } from '../../../src/checkers/index.ts';
 import { type Excerpt, electionsOf, type PageMeta } from '../../../src/report/index.ts';
-import { contradictionOf } from '../../shared/caption.ts';
+import { contradictionOf, splitHeadline } from '../../shared/caption.ts';
 import { classes, shortened } from '../../shared/drawing.ts';
 import { excerptNotes, offenceUs, offenderOf } from '../../shared/excerpt.ts';
 import { ExplanationView } from '../../shared/explanation.tsx';
+import { MessageDetails } from '../../shared/message-details.tsx';
 import { MessageTable } from '../../shared/message-table.tsx';
 import { SpaceTime } from '../../shared/space-time.tsx';
 import { textsOf } from '../../shared/space-time-texts.tsx';
@@ -84,7 +85,8 @@ function Diagram({ meta }: { readonly meta: PageMeta }) {
 
 export function Opening({ meta }: { readonly meta: PageMeta }) {
   const { excerpt, verdict, title, checks, summary } = meta;
-  const sentence = shortened(conclusion(meta), LONGEST_SENTENCE);
+  const { headline, details } = splitHeadline(conclusion(meta));
+  const sentence = shortened(headline, LONGEST_SENTENCE);
   const broken = checks.filter((check) => check.verdict === 'violation').map(({ check }) => check);
   return (
     <section class="card panel opening" aria-label="The verdict" id="opening">
@@ -102,6 +104,7 @@ export function Opening({ meta }: { readonly meta: PageMeta }) {
             </span>
           )}
         </h1>
+        <MessageDetails text={details} />
         {excerpt.explanation !== undefined && <ExplanationView explanation={excerpt.explanation} />}
       </div>
       {hasPicture(excerpt) && !isOfOtherTest(meta) ? <Diagram meta={meta} /> : <p />}
