@@ -1,4 +1,4 @@
-/** Explains a run without faults in which no operation succeeded. That is a mistake of the definition, not a bug of the service. */
+/** Explains a run without faults in which no operation succeeded. That is mostly a mistake of the definition, and not a bug of the service. */
 import type { RunResult, Subject } from '../../simulation/index.ts';
 import { NONE, OK } from '../../trace/index.ts';
 import type { Complaints } from '../run/complaints.ts';
@@ -8,17 +8,22 @@ export function whyNothing({ model }: Subject, { violation, history }: RunResult
   const { f, functions, status, code, codes } = history;
   const isOwn = model === null;
   const tries = [...f.keys()].filter((row) => isOwn || functions[f[row] as number] === 'write');
-  // A check that fails although nothing was acknowledged says nothing about the service.
   if ((violation !== null && violation.invariant !== 'check') || tries.length === 0 || tries.some((row) => status[row] === OK)) return null;
   const [first = 0] = tries;
-  const got = codes?.[code?.[first] ?? NONE] ?? 'no answer';
+  const codeOf = (row: number): string => codes?.[code?.[row] ?? NONE] ?? 'no answer';
+  const failed = complaints.describeFailedConnections();
+  // The operations reached a service that lacks no server and is broken, as after a bug in its start, and `check` says how.
+  if (violation !== null && failed === null && tries.every((row) => codeOf(row).startsWith('HTTP_5'))) return null;
+  const got = codeOf(first);
   const name = functions[f[first] as number];
   const isAnswered = got.startsWith('HTTP_') || isOwn;
   const question = isAnswered ? `does \`${name}\` ask for what the service offers?` : 'does the service listen on process.env.PORT?';
-  const failed = complaints.describeFailedConnections();
   const what =
     failed === null ? question : complaints.missesKnownServer() ? `${failed}.` : `${failed}. If that does not matter, ${question}`;
   const complaint = complaints.last;
   const none = isOwn ? `no operation was acknowledged; ${name} ended` : 'no write was acknowledged, but ended';
-  return `${none} with ${got}: ${what}${complaint === null ? '' : ` It printed: ${complaint}`}`;
+  const printed = complaint === null ? '' : ` It printed: ${complaint}`;
+  // That may only follow from the missing operations, so it is no verdict.
+  const checked = violation === null ? '' : ` (\`check\` failed too: ${violation.message.replace(/^check: /, '')})`;
+  return `${none} with ${got}: ${what}${printed}${checked}`;
 }

@@ -119,6 +119,13 @@ describe('a program with its own operations', () => {
     await expect(calm({ services, operations: { pay } })).rejects.toThrow(`no operation was acknowledged; pay ended with ${code}`);
   });
 
+  it('reports the failure of `check` if a service answers only with server errors, and mentions it if the operation may be wrong', async () => {
+    const check = (): never => assert.fail('seeded twice');
+    const [broken, missing] = [service('broken.mjs', 'throw 1;'), service('missing.mjs', 'response.statusCode = 404;')];
+    await expect(calm({ services: { api: { entry: broken } }, check })).rejects.toThrow(/^check: seeded twice/);
+    await expect(calm({ services: { api: { entry: missing } }, check })).rejects.toThrow(/acknowledged.*`check` failed too: seeded twice/s);
+  });
+
   it.each([0, '', null, Number.NaN])('takes %j for a success neither in `eventually` nor from check', async (value) => {
     await expect(calm({ check: ({ eventually }: CheckContext) => eventually(() => value) })).rejects.toThrow(
       /^check: it returned (0|''|null|NaN)\. It still failed/,
