@@ -9,6 +9,7 @@ import { addressOf } from '../runtime/network/host.ts';
 import type { Segment } from '../runtime/network/segment.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { current, type Life } from '../runtime/process/life.ts';
+import { withRealPaths } from '../runtime/process/stack-traces.ts';
 import type { Decoder, Exchange } from '../traffic/exchange.ts';
 import { HttpDecoder } from '../traffic/http-decoder.ts';
 import { type Origin, Origins } from './origins.ts';
@@ -242,7 +243,8 @@ export class Traffic implements Tap {
 
   uncaught(life: Parameters<Tap['uncaught']>[0], error: unknown): void {
     if (life.listener !== null || life.ended !== null) return;
-    const [message, stack] = error instanceof Error ? [`${error.name}: ${error.message}`, String(error.stack)] : [String(error), ''];
+    const [message, stack] =
+      error instanceof Error ? [`${error.name}: ${error.message}`, withRealPaths(String(error.stack))] : [String(error), ''];
     this.crashes.push({ node: life.name, atUs: this.#around.nowUs(), message, stack });
   }
 

@@ -89,6 +89,11 @@ export class Route {
     return this.#unanswered.some(({ kind }) => kind === 'connect' || kind === 'login');
   }
 
+  /** The process waits for an answer on it, and not merely for work. */
+  get isBusy(): boolean {
+    return this.#unanswered.some(({ kind }) => kind !== 'job' && kind !== 'subscribe');
+  }
+
   /** The process waits for an answer or a notification on it. */
   get isAwaited(): boolean {
     return this.#unanswered.length > 0 || this.#missesAnswer || this.#subscription !== null;

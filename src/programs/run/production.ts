@@ -109,6 +109,10 @@ export class Production implements FaultReactions {
     this.#controls.after(0, () => this.#carryOut(incident, { id, route, moment }, passage));
   }
 
+  isBusy(id: NodeId): boolean {
+    return this.#running.get(id)?.middlebox?.routes.some(({ isBusy }) => isBusy) === true;
+  }
+
   /** What the node needs in order to take part. */
   hooksOf(id: NodeId): Pick<Program, 'attach' | 'ended'> {
     const isInstance = this.#run.isInstance(id);

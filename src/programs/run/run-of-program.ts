@@ -26,6 +26,8 @@ const UNSETTLED_AWAIT = 13;
 const SPREADS_US = [100, 2000, 20_000];
 /** A worker may never listen, and its module may never finish loading. */
 const WORKER_START_US = 500_000;
+/** A worker may never come to rest, and a service may wait for a later one before it listens. */
+const LONGEST_START_US = 10_000_000;
 
 export const urlOfInstance = ({ name, port }: Instance): string => `http://${name}:${port ?? PORT}`;
 
@@ -44,6 +46,8 @@ export class RunOfProgram implements Deployment {
   startsTogether = false;
   /** Present if some services need others in order to start. Each then waits for those before it. */
   serviceOrder: readonly string[] | undefined;
+  /** A first start lasts until the instance listens, or has no more statements to send. False in runs that earlier releases saved. */
+  awaitsStartUp = false;
   readonly #program: CheckedService;
   readonly #databaseNodes: readonly string[];
   #instances: readonly Instance[] = [];
@@ -252,9 +256,18 @@ export class RunOfProgram implements Deployment {
     const instance = this.#instances[id - 1] as Instance;
     const [isFront, startUs] = [this.#front.includes(instance), life.nowUs];
     const supervisor = this.production?.supervisor;
+    const isAwaited = this.awaitsStartUp && rolling && !this.#up.has(id);
+    let quietPolls = 0;
+    const isWorkerUp = (waitedUs: number): boolean => {
+      quietPolls = this.production?.isBusy(id) === true ? 0 : quietPolls + 1;
+      // A single poll may fall between two statements of a migration.
+      const isStarting = instance.mustListen === true || quietPolls < 2;
+      if (isAwaited && isStarting && waitedUs < LONGEST_START_US) return false;
+      return waitedUs >= (isLoaded() ? WORKER_START_US / 10 : WORKER_START_US);
+    };
     const poll = (): void => {
       const waitedUs = life.nowUs - startUs;
-      if (hostOf(life).listensOn(instance.port) || (!isFront && waitedUs >= (isLoaded() ? WORKER_START_US / 10 : WORKER_START_US))) {
+      if (hostOf(life).listensOn(instance.port) || (!isFront && isWorkerUp(waitedUs))) {
         if (rolling) this.#up.add(id);
         supervisor?.isUp(id);
       } else if (supervisor === undefined) life.schedule(POLL_US, poll);

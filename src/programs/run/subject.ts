@@ -19,6 +19,8 @@ import { Kernel } from '../runtime/network/kernel.ts';
 import { createConnectionQueues, type Segment } from '../runtime/network/segment.ts';
 import { releaseRun } from '../runtime/process/after-run.ts';
 import { type Life, stopRun } from '../runtime/process/life.ts';
+import { undoPatchesOfEarlierRun } from '../runtime/process/patches.ts';
+import { shortenStackPaths } from '../runtime/process/stack-traces.ts';
 import { type Backends, backendsOf } from './backends.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { carriedOut, type Operation } from './operation.ts';
@@ -136,12 +138,19 @@ export function deployed(program: CheckedService): DeployedSubject {
     withoutCas: true,
     goals: [],
     tolerates: () => programFaults,
-    drawSettings: () => ({ timeoutMs: TIMEOUT_MS, tcpResets: true, ...(hasCodeInSetup && { afterSetup: true }), ...backends.settings }),
+    drawSettings: () => ({
+      timeoutMs: TIMEOUT_MS,
+      tcpResets: true,
+      relativeStacks: true,
+      ...(hasCodeInSetup && { afterSetup: true }),
+      ...backends.settings,
+    }),
     mustConverge: () => false,
     invariants() {
       run = new RunOfProgram(program);
       removeDisks();
       releaseRun();
+      undoPatchesOfEarlierRun();
       forgetDenials();
       return new Invariants();
     },
@@ -149,6 +158,8 @@ export function deployed(program: CheckedService): DeployedSubject {
     reactToFaults(parts, reach) {
       const { settings } = parts.world.plan;
       run.serviceOrder = settings.serviceOrder as readonly string[] | undefined;
+      run.awaitsStartUp = settings.awaitsStartUp === true;
+      if (settings.relativeStacks === true) shortenStackPaths((instancesOf(program, 1)[0] as Instance).entry);
       run.tap = tapOf(parts.observer);
       const controls = new CausedFaults(parts);
       run.resize(parts.world.plan.nodes);

@@ -48,6 +48,8 @@ type Properties = Map<PropertyKey, PropertyDescriptor | undefined>;
 let builtIns: readonly object[] | null = null;
 /** What the current run restores at its end, by owner. */
 let originals: ReadonlyMap<object, Properties> = new Map();
+/** A run has begun since `originals` were saved. */
+let hasRunBegun = false;
 
 const saveAll = (owners: Iterable<object>): Map<object, Properties> =>
   new Map([...owners].map((owner) => [owner, new Map(ownKeys(owner).map((key) => [key, getOwnPropertyDescriptor(owner, key)]))]));
@@ -58,8 +60,15 @@ const hasCode = (property: PropertyDescriptor | undefined): boolean =>
 const isSame = (a: PropertyDescriptor | undefined, b: PropertyDescriptor | undefined): boolean =>
   a !== undefined && b !== undefined && Object.is(a.value, b.value) && a.get === b.get && a.set === b.set;
 
+/** It is checked before each run, and most owners are never patched. */
+function isUntouched(owner: object, saved: Properties): boolean {
+  for (const [key, before] of saved) if (!isSame(before, getOwnPropertyDescriptor(owner, key))) return false;
+  return ownKeys(owner).length === saved.size;
+}
+
 /** Returns whether anything was changed. */
 function restore(owner: object, saved: Properties): boolean {
+  if (isUntouched(owner, saved)) return false;
   let changed = false;
   for (const key of [...saved.keys(), ...ownKeys(owner).filter((name) => !saved.has(name))]) {
     const [before, now] = [saved.get(key), getOwnPropertyDescriptor(owner, key)];
@@ -120,11 +129,18 @@ export function keepingPatches(work: () => void): void {
     for (const [key, now] of properties) if (!isSame(before.get(owner)?.get(key), now)) originals.get(owner)?.set(key, now);
 }
 
+/** Call it when a run begins. Several runs may share one `undoingPatches`, as while a failure is shrunk. */
+export function undoPatchesOfEarlierRun(): void {
+  if (hasRunBegun) restoreAll();
+  hasRunBegun = true;
+}
+
 /** Runs `work`, and then takes back what it did to the functions of built-in objects. */
 export function undoingPatches<T>(work: () => T): T {
   builtIns ??= findBuiltIns();
   const endDefinitions = keepDefinitionsRemovable();
   originals = saveAll(builtIns);
+  hasRunBegun = false;
   try {
     return work();
   } finally {

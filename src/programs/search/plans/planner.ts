@@ -28,7 +28,10 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
   const workers = instances.filter(({ service }) => service !== instances[0]?.service).map(({ name }) => name);
   const calm = (seed: number, nodes: number, { startMs, serviceOrder }: Start): PlanRequest => {
     const drawn = drawProgramPlan(subject, seed, nodes, []);
-    const base = { ...drawn, settings: { ...drawn.settings, seed, ...(serviceOrder !== undefined && { serviceOrder }) } };
+    const base = {
+      ...drawn,
+      settings: { ...drawn.settings, seed, awaitsStartUp: true, ...(serviceOrder !== undefined && { serviceOrder }) },
+    };
     return { base, operations, faults: [], places: [], workers, targets: faultTargetsOf(program, nodes), startMs };
   };
   const starts = new Map<number, Start>();
