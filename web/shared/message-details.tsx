@@ -1,8 +1,8 @@
+/** The further lines of the message of a violation, such as a diff, below its headline. */
 import { shortened } from './drawing.ts';
 
 const LONGEST_DETAILS = 4000;
 
-/** The further lines of a violation's message, below its headline. */
 export function MessageDetails({ text }: { readonly text: string | null }) {
   return text === null ? null : (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, which has to work with a keyboard

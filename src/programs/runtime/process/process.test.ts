@@ -47,8 +47,8 @@ it('a stack trace tells of the program alone, whoever runs it', async () => {
   const lines = String(trace).split('\n');
   expect(lines.slice(0, 3)).toEqual([
     'Error: no',
-    expect.stringMatching(/^ {4}at fail \(file:.*\/traces\.mjs:1:20\)$/),
-    expect.stringMatching(/^ {4}at Server\.<anonymous> \(file:.*\/traces\.mjs:\d+:\d+\)$/),
+    expect.stringMatching(/^ {4}at fail \(\.\/traces\.mjs:1:20\)$/),
+    expect.stringMatching(/^ {4}at Server\.<anonymous> \(\.\/traces\.mjs:\d+:\d+\)$/),
   ]);
   expect(lines.slice(3).filter((line) => !line.includes('node:'))).toEqual([]);
 });
