@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import { postgresDriver, redisDriver, runRandomWrites, withClient } from '../testing/contents.ts';
-import { checkPostgresSchema, checkRedisTypes } from '../testing/contents-cases.ts';
+import { postgresDriver, redisDriver, runRandomWrites, sqliteDriver, withClient } from '../testing/contents.ts';
+import { checkPostgresSchema, checkRedisTypes, checkSqliteSchema } from '../testing/contents-cases.ts';
 import { connectPostgres } from '../testing/real-servers.ts';
 import { createFolder } from '../testing.ts';
 
@@ -8,10 +8,13 @@ afterAll(createFolder());
 
 const [postgres, redis] = [postgresDriver('real'), redisDriver('real')];
 
-it.each([postgres, redis])('$title reports the net changes between two dumps, and restores the first dump', async (driver) => {
-  const { actual, expected } = await runRandomWrites(driver, 4);
-  expect(actual).toEqual(expected);
-});
+it.each([postgres, redis, sqliteDriver()])(
+  '$title reports the net changes between two dumps, and restores the first dump',
+  async (driver) => {
+    const { actual, expected } = await runRandomWrites(driver, 4);
+    expect(actual).toEqual(expected);
+  },
+);
 
 describe('the contents of PostgreSQL', () => {
   it('restore unusual tables and values exactly', () => withClient(postgres.options, checkPostgresSchema));
@@ -51,5 +54,24 @@ describe('the contents of Redis', () => {
       expect((await contents.takeChanges()).map(({ table }) => table)).toEqual(['3/events', 'events']);
       expect([await contents.restore(), await read()]).toEqual([true, delivered]);
       expect(await redis('INFO', 'keyspace')).not.toContain('db3');
+    }));
+});
+
+describe('the contents of SQLite', () => {
+  it('restore unusual tables and values exactly', () => withClient(sqliteDriver().options, checkSqliteSchema));
+
+  it('name the instance if there are several, and need no open connection', () =>
+    withClient({ ...sqliteDriver().options, nodes: 2 }, async ({ evaluate, open, sim }) => {
+      for (const instance of ['n1', 'n2']) await evaluate("db.exec('PRAGMA journal_mode = WAL; CREATE TABLE t (v)')", instance);
+      const contents = await open();
+      await evaluate("db.exec('INSERT INTO t VALUES (1); BEGIN; INSERT INTO t VALUES (2)')", 'n2');
+      sim.kill('n2');
+      await sim.sleep(10);
+      expect(await contents.takeChanges()).toEqual([{ store: 'sqlite', table: 'n2/t', keyColumns: [], before: null, after: { v: 1 } }]);
+      sim.start('n2');
+      await sim.sleep(100);
+      await evaluate('db.close()', 'n2');
+      expect(await contents.restore()).toBe(true);
+      expect(await evaluate("return open('app.db').prepare('SELECT * FROM t').all()", 'n2')).toEqual([]);
     }));
 });

@@ -48,7 +48,7 @@ export interface Database {
   /** Returns what recognises the requests of one connection, so that faults can be aimed at them. */
   createRequestReader(): RequestReader;
   /** Starts to record changes, within a simulated process. Tables outside `defaultDatabase` get qualified names. */
-  contents?(defaultDatabase: string | undefined): Promise<readonly Store[]>;
+  contents(defaultDatabase: string | undefined): Promise<readonly Store[]>;
   /** The real server in simulated time. */
   readonly server: ServerKind;
   readonly settings: ServerSettings;

@@ -1,17 +1,15 @@
 /** Joins the stores of all databases of a program into one `Contents`. */
-import type { NodeId } from '../../core/index.ts';
 import type { ProgramDatabases } from './addresses.ts';
 import { type Change, COUNTER_RANGE, type Contents, MOST_COUNTERS } from './contents.ts';
 import { databases } from './databases.ts';
+import { type Instance, openSqliteStore } from './sqlite/contents.ts';
 import { checkChangeCount, type Store } from './store.ts';
 
 /** Call it once in a run, within a simulated client process, after the services have started and migrated. */
-export async function openContents(
-  program: ProgramDatabases,
-  _instances: readonly { readonly id: NodeId; readonly name: string }[],
-): Promise<Contents> {
+export async function openContents(program: ProgramDatabases, instances: readonly Instance[]): Promise<Contents> {
   const stores: Store[] = [];
-  for (const name of program.databases) stores.push(...((await databases[name].contents?.(program.servers?.[name]?.databases?.[0])) ?? []));
+  for (const name of program.databases) stores.push(...(await databases[name].contents(program.servers?.[name]?.databases?.[0])));
+  stores.push(await openSqliteStore(instances));
   return {
     async takeChanges(): Promise<readonly Change[]> {
       const changes = (await Promise.all(stores.map((store) => store.takeChanges()))).flat();

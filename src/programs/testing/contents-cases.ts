@@ -105,3 +105,49 @@ export async function checkRedisTypes({ redis, open, sim }: Client): Promise<voi
     );
   }
 }
+
+const SQLITE_SCHEMA = `
+PRAGMA foreign_keys = ON;
+CREATE TABLE "a""b" (id INTEGER PRIMARY KEY AUTOINCREMENT, twice AS (id * 2), big, ratio, bytes, doc JSON, note);
+CREATE TABLE child (parent REFERENCES "a""b" ON DELETE CASCADE);
+CREATE TABLE pairs (a, b, c UNIQUE, PRIMARY KEY (b, a)) WITHOUT ROWID;
+CREATE TABLE audit (what);
+CREATE VIRTUAL TABLE search USING fts5 (words);
+INSERT INTO "a""b" VALUES (1, 9007199254740993, 0.1 + 0.2, X'00ff', '{"a":  1}', 'é,' || char(10, 0) || '''');
+INSERT INTO child VALUES (1), (1);
+INSERT INTO pairs VALUES ('x', 1, 1);
+CREATE TRIGGER audit AFTER INSERT ON pairs BEGIN INSERT INTO audit VALUES ('insert'); END;`;
+
+export async function checkSqliteSchema({ evaluate, open }: Client): Promise<void> {
+  const exec = (sql: string) => evaluate(`db.exec(${JSON.stringify(sql)})`);
+  const select = (sql: string) => evaluate(`return db.prepare(${JSON.stringify(sql)}).all().map(Object.values).flat()`);
+  const dump = () =>
+    select(`SELECT quote(big) || quote(ratio) || quote(bytes) || doc || hex(note) FROM "a""b" UNION ALL SELECT rowid || parent FROM child
+      UNION ALL SELECT a FROM pairs UNION ALL SELECT what FROM audit UNION ALL SELECT seq FROM sqlite_sequence`);
+  await exec(SQLITE_SCHEMA);
+  const original = await dump();
+  const contents = await open();
+  for (let round = 0; round < 2; round++) {
+    await exec(`DELETE FROM "a""b"; REPLACE INTO pairs VALUES ('y', 1, 1)`);
+    assert.deepEqual(summarize(await contents.takeChanges()), [
+      ['a"b', { id: 1, twice: 2, big: '9007199254740993', ratio: 0.1 + 0.2, bytes: '\\x00ff', doc: { a: 1 }, note: "é,\n\0'" }, null],
+      ['audit', null, { what: 'insert' }],
+      ['child', { parent: 1 }, null],
+      ['child', { parent: 1 }, null],
+      ['pairs', { a: 'x', b: 1, c: 1 }, null],
+      ['pairs', null, { a: 'y', b: 1, c: 1 }],
+    ]);
+    await contents.spreadCounters(7000);
+    await exec('INSERT INTO "a""b" DEFAULT VALUES');
+    assert.deepEqual([await contents.restore(), await dump(), await select('SELECT last_insert_rowid()')], [true, original, [7000]]);
+  }
+
+  await exec("BEGIN; INSERT INTO search VALUES ('a')");
+  assert.deepEqual([await contents.takeChanges(), await contents.restore()], [[], false]);
+  await exec('COMMIT; CREATE TABLE later AS SELECT 1 AS n');
+  assert.deepEqual(summarize(await contents.takeChanges()), [
+    ['later', null, { n: 1 }],
+    ['search', null, { words: 'a' }],
+  ]);
+  assert.equal(await contents.restore(), false);
+}

@@ -42,7 +42,7 @@ createServer(async (request, response) => {
 export function withClient<T>(options: Driver['options'], scenario: (client: Client) => Promise<T>): Promise<T> {
   const entry = new URL('evaluating.mjs', folder);
   writeFileSync(entry, SERVICE);
-  const instances = Array.from({ length: options.nodes ?? 1 }, (_, i) => ({ id: i, name: `n${i + 1}` }));
+  const instances = Array.from({ length: options.nodes ?? 1 }, (_, i) => ({ id: i + 1, name: `n${i + 1}` }));
   return simulateProgram({ entry, nodes: 1, ...options }, async (sim, queries) => {
     await sim.sleep(100);
     return scenario({
@@ -94,9 +94,11 @@ export const mysqlDriver: Driver = {
   ...sqlDriver('mysql', 'ON DUPLICATE KEY UPDATE', (client, sql) => client.sql(sql)),
 };
 
-export const sqliteDriver = (library: 'node:sqlite' | 'better-sqlite3', file = 'app.db'): Driver => ({
-  title: `${library} (${file})`,
-  options: { databases: [], env: { FILE: file, PACKAGE: library === 'node:sqlite' ? '' : library } },
+/** With the folder of `better-sqlite3`, the service uses that package. */
+export const sqliteDriver = (file = 'app.db', packageFolder = ''): Driver => ({
+  title: `SQLite (${file})`,
+  // The repeat check replays only the packets of a scenario, and SQLite is restored without any.
+  options: { databases: [], repeat: false, env: { FILE: file, PACKAGE: packageFolder } },
   ...sqlDriver('sqlite', ON_CONFLICT, (client, sql) =>
     client.evaluate(`return db.prepare(${JSON.stringify(sql)}).${sql.startsWith('SELECT') ? 'all' : 'run'}()`),
   ),

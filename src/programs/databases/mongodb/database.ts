@@ -1,5 +1,6 @@
 /** MongoDB as a database of programs. */
 import type { Database } from '../database.ts';
+import { openMongodbStore } from './contents.ts';
 import { MONGODB_PORT, mongodbInWords } from './in-words.ts';
 import { mongodbReplication } from './replication.ts';
 import { MongodbRequests } from './requests.ts';
@@ -11,6 +12,7 @@ export const mongodb: Database = {
   urlVariable: 'MONGODB_URL',
   describe: mongodbInWords,
   createRequestReader: () => new MongodbRequests(),
+  contents: async (defaultDatabase) => [await openMongodbStore(defaultDatabase)],
   server: mongodbServer,
   beforeSnapshot: dropStartupLog,
   replication: mongodbReplication,

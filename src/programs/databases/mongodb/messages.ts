@@ -12,7 +12,7 @@ export const isDocument = (value: unknown): value is Document =>
 let library: typeof BSON | undefined;
 
 /** Loaded on first use, and in the real world, because it draws random bytes then. */
-function bson(): typeof BSON {
+export function bson(): typeof BSON {
   library ??= outside(() => createRequire(import.meta.url)('bson') as typeof BSON);
   return library;
 }

@@ -71,6 +71,8 @@ async function make(): Promise<Engine> {
   const greeting = execute(startup('postgres'));
   // It reads what each query reads. It may draw nothing at random: that would differ between two processes.
   execute(query('SELECT now()'));
+  // A library that is loaded after a snapshot cannot be loaded again when that is restored.
+  execute(query("LOAD 'plpgsql'"));
   const snapshot = (): (() => void) => {
     if (status !== 'I') execute(query('ROLLBACK'));
     const restore = firstState(postgres.Module as unknown as Machine);

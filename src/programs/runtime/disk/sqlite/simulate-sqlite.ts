@@ -13,6 +13,7 @@ import { refuseWhileSimulated, whileSimulated } from '../../process/replace.ts';
 import { fileSystemOf, onHost } from '../file-system.ts';
 import { type Connection, DatabaseFile } from './database-file.ts';
 import { type Define, simulateFunctions } from './functions.ts';
+import { nodeConnection, registerConnection, type SqlConnection } from './known-databases.ts';
 import { watchConnections } from './watch-sqlite.ts';
 
 /** What SQLite puts beside a database. */
@@ -43,16 +44,17 @@ function placeOf(life: Life, { path, readOnly, mustExist }: Asked): string {
 const opened = new WeakMap<object, { readonly file: DatabaseFile; readonly connection: Connection }>();
 
 /** `place`: null for one in memory. */
-function adopt(life: Life, database: object, place: string | null, connection: Connection, define: Define): void {
+function adopt(life: Life, database: object, place: string | null, connection: SqlConnection, define: Define): void {
   outside(() => {
     simulateFunctions(life, define);
-    if (place === null) return;
     const { disk } = fileSystemOf(life);
+    if (place === null) return registerConnection(disk, connection, null);
     const inode = disk.inode(statSync(place).ino, life.dateMs);
     inode.native ??= new DatabaseFile(disk, inode, place);
     const file = inode.native as DatabaseFile;
     file.opened(connection, place);
     opened.set(database, { file, connection });
+    registerConnection(disk, connection, { place, tracker: file });
   });
 }
 
@@ -99,12 +101,8 @@ function askedOf(life: Life, given: unknown, { readOnly = false }: DatabaseSyncO
 }
 
 function adoptSync(life: Life, database: DatabaseSync, place: string | null): void {
-  const connection: Connection = {
-    pragma: (name) => Object.values(database.prepare(`PRAGMA ${name}`).get() ?? {})[0],
-    close: () => database.close(),
-  };
   const define: Define = (name, deterministic, run) => database.function(name, { varargs: true, deterministic }, run);
-  adopt(life, database, place, connection, define);
+  adopt(life, database, place, nodeConnection(database), define);
 }
 
 /** The first versions of Node.js 24 warn of it, also where no program uses it. */
@@ -167,7 +165,10 @@ function simulateNodeSqlite(): void {
 
 /** Its native part, which JavaScript of the package stands on. */
 interface NativeDatabase {
-  prepare(sql: string, owner: object, isPragma: boolean, isExplained: boolean): { pluck(): { get(): unknown } };
+  prepare(sql: string, owner: object, isPragma: boolean, isExplained: boolean): { pluck(): { get(): unknown; all(): unknown[] } };
+  exec(sql: string): void;
+  readonly open: boolean;
+  readonly inTransaction: boolean;
   function(run: unknown, name: string, count: number, wholeNumbers: number, deterministic: boolean, directOnly: boolean): void;
   close(): void;
 }
@@ -205,9 +206,13 @@ function simulateBetterSqlite(addon: Addon): void {
     const heard = typeof verbose === 'function' ? (sql: unknown) => current() !== null && verbose(sql) : null;
     const rest = [isAnonymous, readOnly, mustExist, 0, heard, buffer, ...args.slice(8)];
     const database = construct(place ?? path, given, ...rest) as NativeDatabase;
-    const connection: Connection = {
+    const connection: SqlConnection = {
       pragma: (name) => database.prepare(`PRAGMA ${name}`, database, true, false).pluck().get(),
       close: () => database.close(),
+      isOpen: () => database.open,
+      isInTransaction: () => database.inTransaction,
+      exec: (sql) => database.exec(sql),
+      texts: (sql) => database.prepare(sql, database, false, false).pluck().all() as (string | null)[],
     };
     adopt(life, database, place, connection, (name, isSteady, run) => database.function(run, name, ANY_NUMBER, AS_SET, isSteady, false));
     return database;

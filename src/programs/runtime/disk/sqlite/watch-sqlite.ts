@@ -30,7 +30,7 @@ export function watchSqlite(life: Life, listener: Listener): void {
   listeners.set(life, [...(listeners.get(life) ?? []), listener]);
 }
 
-export const isInTransaction = (connection: Connection): boolean =>
+const isInTransaction = (connection: Connection): boolean =>
   connection.inTransaction ?? (connection.isOpen === true && connection.isTransaction === true);
 
 function report(life: Life, connection: Connection, sql: string): void {

@@ -1,0 +1,254 @@
+/**
+ * Reads and undoes the changes in MySQL. Triggers name the rows that were written, and a second session, which keeps a snapshot from
+ * the opening, reads their originals. Cascades fire no triggers, so the foreign keys are followed here.
+ */
+import { type Change, COUNTER_RANGE } from '../contents.ts';
+import { type Counters, changesOf, checkChangeCount, type RowDelta, retryWhileBusy, type Store, wholeTableChange } from '../store.ts';
+import {
+  COUNT_DDL,
+  COUNT_UNCOMMITTED,
+  CREATE_LOG,
+  createTriggers,
+  deleteEntries,
+  dropTrigger,
+  guardTriggers,
+  isOwnTrigger,
+  READ_LOG,
+} from './change-log.ts';
+import { connectOwnSession, isServerError, type OwnSession, type Rows, runWhenFree, tryWhenFree } from './own-session.ts';
+import { AUTO_INCREMENTS, type Counter, readSchema, type Schema } from './schema.ts';
+import { DEFAULT_DATABASE } from './server.ts';
+import { columnsNamed, idOf, project, rowOf, type Table } from './tables.ts';
+import { WrittenRows } from './written-rows.ts';
+
+const STORE = 'mysql';
+/** It releases the metadata locks of the snapshot's reads, which would block the DDL of a service. */
+const RELEASE_LOCKS = 'ROLLBACK TO SAVEPOINT opening';
+
+/** For each table, keys with whether their deletion or update may have cascaded. */
+type Keys = Map<WrittenRows, Map<string, boolean>>;
+
+function addKey(keys: Keys, rows: WrittenRows, key: string, mayCascade: boolean): void {
+  const known = keys.get(rows) ?? new Map<string, boolean>();
+  keys.set(rows, known.set(key, mayCascade || known.get(key) === true));
+}
+
+/** Runs several groups of SELECTs in one round trip, and returns the lines of each group. */
+async function selectLines(
+  session: OwnSession,
+  groups: readonly (readonly string[])[],
+  after: readonly string[] = [],
+): Promise<string[][]> {
+  const results = await session([...groups.flat(), ...after]);
+  return groups.map((group) => results.splice(0, group.length).flatMap((rows) => rows.map(([line = '']) => line)));
+}
+
+const setCounter = ({ id, isSequence }: Counter, value: string | number): string =>
+  isSequence ? `ALTER SEQUENCE ${id} RESTART WITH ${value}` : `ALTER TABLE ${id} AUTO_INCREMENT = ${value}`;
+
+class MysqlStore implements Store {
+  readonly counters: Counters;
+  readonly #session: OwnSession;
+  readonly #snapshot: OwnSession;
+  readonly #defaultDatabase: string;
+  readonly #countersAtOpening: readonly Counter[];
+  readonly #tables = new Map<string, WrittenRows>();
+  #schema: Schema;
+  #ddlCount: string | undefined;
+  #isRestorable = true;
+
+  constructor(session: OwnSession, snapshot: OwnSession, schema: Schema, defaultDatabase: string) {
+    this.#session = session;
+    this.#snapshot = snapshot;
+    this.#schema = schema;
+    this.#defaultDatabase = defaultDatabase;
+    this.#countersAtOpening = schema.counters;
+    this.counters = { count: schema.counters.length, advance: (nextValues) => this.#advanceCounters(nextValues) };
+  }
+
+  async start(): Promise<void> {
+    const { tables, triggers, counters } = this.#schema;
+    await guardTriggers(this.#session, triggers);
+    // A sequence tells only where its cached values end, so it starts from there.
+    const restarts = counters.filter(({ isSequence }) => isSequence).map((counter) => setCounter(counter, counter.nextValue));
+    await runWhenFree(this.#session, [...CREATE_LOG, ...restarts, ...[...tables.values()].flatMap(createTriggers)]);
+    for (const table of tables.values()) this.#tables.set(table.id, new WrittenRows(table));
+    const whole = [...this.#tables.values()].filter((rows) => rows.isReadWholly);
+    await this.#snapshot(['START TRANSACTION READ ONLY, WITH CONSISTENT SNAPSHOT', 'SAVEPOINT opening']);
+    const originals = await this.#selectOriginals(whole.map((rows) => rows.select([''])));
+    for (const [i, rows] of whole.entries()) rows.setOriginals([''], originals[i] ?? []);
+    this.#ddlCount = (await this.#session([COUNT_DDL]))[0]?.[0]?.[0];
+  }
+
+  async takeChanges(): Promise<readonly Change[]> {
+    const [log = [], ddl = []] = await this.#session([READ_LOG, COUNT_DDL]);
+    return this.#changesFrom(log, ddl);
+  }
+
+  async restore(): Promise<boolean> {
+    const state = await retryWhileBusy(async () => {
+      const [uncommitted = [], log = [], ddl = [], counters = []] = await this.#session([
+        ...COUNT_UNCOMMITTED,
+        READ_LOG,
+        COUNT_DDL,
+        AUTO_INCREMENTS,
+      ]);
+      return Number(uncommitted[0]?.[0]) > log.length ? 'busy' : { log, ddl, counters };
+    });
+    if (state === 'busy') return false;
+    await this.#changesFrom(state.log, state.ddl);
+    if (!this.#isRestorable) return false;
+    const nextValues = new Map(state.counters.map(([database = '', table = '', value]) => [idOf(database, table), value]));
+    const moved = this.#countersAtOpening.filter(({ id, nextValue }) => nextValues.get(id) !== nextValue);
+    const writes = [...this.#tables.values()].flatMap((rows) => rows.statementsToRestore());
+    const statements = [
+      ...(writes.length > 0 ? ['BEGIN', ...writes, 'COMMIT'] : []),
+      ...moved.map((each) => setCounter(each, each.nextValue)),
+    ];
+    try {
+      if (!(await tryWhenFree(this.#session, statements))) return false;
+    } catch (error) {
+      if (isServerError(error)) return false;
+      throw error;
+    }
+    for (const rows of this.#tables.values()) rows.markRestored();
+    return true;
+  }
+
+  async #advanceCounters(nextValues: readonly number[]): Promise<void> {
+    // ALTER TABLE never sets a counter below the highest value in its column.
+    const statements = nextValues.flatMap((value, i) => {
+      const counter = this.#countersAtOpening[i] as Counter;
+      const fits = Number(counter.nextValue) < value && value + COUNTER_RANGE <= counter.highest;
+      if (!fits || !this.#schema.definitions.has(counter.id)) return [];
+      return [counter.isSequence ? `DO SETVAL(${counter.id}, ${value}, 0)` : setCounter(counter, value)];
+    });
+    await runWhenFree(this.#session, statements);
+  }
+
+  #nameOf({ database, name }: Table): string {
+    return database === this.#defaultDatabase ? name : `${database}.${name}`;
+  }
+
+  #selectOriginals(groups: readonly (readonly string[])[]): Promise<string[][]> {
+    return selectLines(this.#snapshot, groups, groups.flat().length > 0 ? [RELEASE_LOCKS] : []);
+  }
+
+  async #changesFrom(log: Rows, ddl: Rows): Promise<Change[]> {
+    let keys: Keys = new Map();
+    const events = ddl[0]?.[0] === this.#ddlCount ? [] : await this.#followDdl(keys);
+    this.#ddlCount = ddl[0]?.[0];
+    for (const [, tableId = '', key = '', mayCascade] of log) {
+      const rows = this.#tables.get(tableId);
+      if (rows !== undefined) addKey(keys, rows, rows.isReadWholly ? '' : key, mayCascade === '1');
+    }
+    const deltas: RowDelta[][] = [];
+    const followed: Keys = new Map();
+    for (let cleanup = log.length > 0 ? [deleteEntries(log.map(([id = '']) => id))] : []; keys.size + cleanup.length > 0; cleanup = []) {
+      const reread = await this.#reread(keys, cleanup);
+      deltas.push(reread.deltas);
+      keys = await this.#findChildren(reread.cascading, followed);
+    }
+    checkChangeCount(Math.ceil(deltas.flat().reduce((sum, { count }) => sum + Math.abs(count), 0) / 2));
+    return [...events, ...changesOf(STORE, deltas.flat())];
+  }
+
+  /** Also returns each known version of the rows whose change may have cascaded. */
+  async #reread(keys: Keys, cleanup: readonly string[]): Promise<{ deltas: RowDelta[]; cascading: Map<WrittenRows, string[]> }> {
+    const tables = [...keys].map(([rows, flags]) => {
+      const written = [...flags.keys()];
+      return { rows, written, unknown: written.filter((key) => !rows.has(key)), cascading: written.filter((key) => flags.get(key)) };
+    });
+    const [originals, currents] = await Promise.all([
+      this.#selectOriginals(tables.map(({ rows, unknown }) => rows.select(unknown))),
+      selectLines(
+        this.#session,
+        tables.map(({ rows, written }) => rows.select(written)),
+        cleanup,
+      ),
+    ]);
+    const versions = new Map<WrittenRows, string[]>();
+    const deltas = tables.flatMap(({ rows, written, unknown, cascading }, i) => {
+      const table = { name: this.#nameOf(rows.table), keyColumns: rows.table.primaryKey.map(({ name }) => name) };
+      rows.setOriginals(unknown, originals[i] ?? []);
+      const previous = cascading.flatMap((key) => rows.linesOf(key));
+      const difference = rows.setCurrent(written, currents[i] ?? []);
+      if (cascading.length > 0) versions.set(rows, [...previous, ...cascading.flatMap((key) => rows.linesOf(key))]);
+      if (rows.table.isVersioned) this.#isRestorable = false;
+      return difference.map(([line, count]) => ({ table, row: rowOf(rows.table, line), count }));
+    });
+    return { deltas, cascading: versions };
+  }
+
+  /** The rows that refer or have referred to one of `parents`, except those in `followed`, to which they are added. */
+  async #findChildren(parents: ReadonlyMap<WrittenRows, readonly string[]>, followed: Keys): Promise<Keys> {
+    const searches = [...parents].flatMap(([{ table }, lines]) =>
+      table.cascades.flatMap(({ childId, childColumns, parentColumns }) => {
+        const child = this.#tables.get(childId);
+        if (child === undefined) return [];
+        const values = new Set(lines.map((line) => project(table, line, columnsNamed(table, parentColumns))));
+        return [{ child, selects: child.isReadWholly ? [] : child.selectWhere(columnsNamed(child.table, childColumns), [...values]) }];
+      }),
+    );
+    const groups = searches.map(({ selects }) => selects);
+    const [originals, currents] = await Promise.all([this.#selectOriginals(groups), selectLines(this.#session, groups)]);
+    const children: Keys = new Map();
+    for (const [i, { child }] of searches.entries()) {
+      // A row that was written since the opening may have referred to the parent only in between.
+      const found = [...child.keys, ...[...(originals[i] ?? []), ...(currents[i] ?? [])].map((line) => child.keyOf(line))];
+      for (const key of found.filter((each) => !followed.get(child)?.has(each))) {
+        addKey(children, child, key, true);
+        addKey(followed, child, key, true);
+      }
+    }
+    return children;
+  }
+
+  /** The snapshot cannot read a table that was truncated or rebuilt. */
+  async #findRebuilt(ids: readonly string[]): Promise<string[]> {
+    try {
+      await this.#selectOriginals([ids.map((id) => `SELECT 1 FROM ${id} LIMIT 1`)]);
+      return [];
+    } catch (error) {
+      if (!isServerError(error)) throw error;
+      await this.#snapshot([RELEASE_LOCKS]);
+      if (ids.length === 1) return [...ids];
+      const half = ids.length >> 1;
+      return [...(await this.#findRebuilt(ids.slice(0, half))), ...(await this.#findRebuilt(ids.slice(half)))];
+    }
+  }
+
+  /** From here on, a new or rewritten table is read wholly, and all its rows count as inserted. Adds what has to be read to `keys`. */
+  async #followDdl(keys: Keys): Promise<Change[]> {
+    const [old, schema] = [this.#schema, await readSchema(this.#session)];
+    this.#schema = schema;
+    const ownTriggers = schema.triggers.filter(isOwnTrigger);
+    const isIntact = (id: string): boolean =>
+      old.definitions.get(id) === schema.definitions.get(id) && ownTriggers.filter(({ tableId }) => tableId === id).length === 3;
+    const intact = [...schema.tables.keys()].filter(isIntact);
+    const rebuilt = await this.#findRebuilt(intact.filter((id) => this.#tables.get(id)?.isReadWholly === false));
+    const lost = [...this.#tables.values()].filter(({ table }) => !intact.includes(table.id) || rebuilt.includes(table.id));
+    for (const { table } of lost) this.#tables.delete(table.id);
+    const added = [...schema.tables.values()].filter(({ id }) => !this.#tables.has(id)).map((table) => ({ ...table, lookupKey: [] }));
+    const stale = ownTriggers.filter(({ tableId }) => !this.#tables.has(tableId));
+    await runWhenFree(this.#session, [...stale.map(dropTrigger), ...added.flatMap(createTriggers)]);
+    for (const table of added) {
+      const rows = new WrittenRows(table);
+      rows.setOriginals([''], []);
+      this.#tables.set(table.id, rows);
+    }
+    for (const rows of this.#tables.values()) if (rows.isReadWholly) addKey(keys, rows, '', false);
+    const outline = ({ definitions, triggers }: Schema): string =>
+      JSON.stringify([[...definitions], triggers.filter((t) => !isOwnTrigger(t))]);
+    if (lost.length > 0 || outline(old) !== outline(schema)) this.#isRestorable = false;
+    return lost.map(({ table }) => wholeTableChange(STORE, this.#nameOf(table), schema.tables.has(table.id) ? 'rewritten' : 'dropped'));
+  }
+}
+
+export async function openMysqlStore(url: string, defaultDatabase = DEFAULT_DATABASE): Promise<Store> {
+  const session = await connectOwnSession(url, 'READ COMMITTED');
+  const snapshot = await connectOwnSession(url, 'REPEATABLE READ');
+  const store = new MysqlStore(session, snapshot, await readSchema(session), defaultDatabase);
+  await store.start();
+  return store;
+}

@@ -1,0 +1,121 @@
+/** Reads the tables, triggers and counters of all databases of MySQL. */
+import type { OwnSession, Rows } from './own-session.ts';
+import { type Cascade, type Column, columnsNamed, idOf, type Table } from './tables.ts';
+
+export interface Trigger {
+  readonly database: string;
+  readonly name: string;
+  readonly tableId: string;
+}
+
+export interface Counter {
+  readonly id: string;
+  readonly isSequence: boolean;
+  readonly nextValue: string;
+  readonly highest: number;
+}
+
+export interface Schema {
+  readonly tables: ReadonlyMap<string, Table>;
+  /** In the order in which they fire. */
+  readonly triggers: readonly Trigger[];
+  readonly counters: readonly Counter[];
+  /** For each table, a text that changes with its columns, indexes and foreign keys. */
+  readonly definitions: ReadonlyMap<string, string>;
+}
+
+const ofUser = (column: string): string => `${column} NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys', 'lightcone')`;
+
+/** The first two columns of each are the database and the table. */
+const QUERIES = [
+  `SELECT table_schema, table_name, table_type, engine, auto_increment FROM information_schema.tables
+    WHERE ${ofUser('table_schema')} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') ORDER BY 1, BINARY table_name`,
+  `SELECT table_schema, table_name, column_name, data_type, is_generated, column_key, extra, column_type, is_nullable, column_default
+    FROM information_schema.columns WHERE ${ofUser('table_schema')} ORDER BY ordinal_position`,
+  `SELECT table_schema, table_name, index_name, column_name, non_unique FROM information_schema.statistics
+    WHERE ${ofUser('table_schema')} ORDER BY index_name, seq_in_index`,
+  `SELECT constraint_schema, table_name, check_clause FROM information_schema.check_constraints WHERE ${ofUser('constraint_schema')} ORDER BY 3`,
+  `SELECT table_schema, table_name, constraint_name, column_name, referenced_table_schema, referenced_table_name, referenced_column_name
+    FROM information_schema.key_column_usage WHERE ${ofUser('table_schema')} AND referenced_table_name IS NOT NULL
+    ORDER BY constraint_name, ordinal_position`,
+  `SELECT constraint_schema, table_name, constraint_name FROM information_schema.referential_constraints
+    WHERE ${ofUser('constraint_schema')} AND (delete_rule IN ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL')) ORDER BY 3`,
+  `SELECT event_object_schema, event_object_table, trigger_name FROM information_schema.triggers
+    WHERE ${ofUser('event_object_schema')} ORDER BY action_order, trigger_name`,
+];
+
+export const AUTO_INCREMENTS = `SELECT table_schema, table_name, auto_increment FROM information_schema.tables
+  WHERE ${ofUser('table_schema')} AND auto_increment IS NOT NULL`;
+
+const INTEGER_BITS: { readonly [type: string]: number } = { tinyint: 8, smallint: 16, mediumint: 24, int: 32, bigint: 64 };
+
+function kindOf(type: string): Column['kind'] {
+  if (type in INTEGER_BITS || type === 'decimal' || type === 'year') return 'number';
+  if (type === 'float' || type === 'double') return 'float';
+  if (type === 'bit' || type === 'timestamp') return type;
+  return /binary|blob|geometry|point|linestring|polygon|vector/.test(type) ? 'binary' : 'text';
+}
+
+/** Without their first two columns. */
+function groupByTable(rows: Rows = []): Map<string, string[][]> {
+  const groups = new Map<string, string[][]>();
+  for (const [database = '', table = '', ...rest] of rows)
+    groups.set(idOf(database, table), [...(groups.get(idOf(database, table)) ?? []), rest]);
+  return groups;
+}
+
+function cascadesByParent(references: ReadonlyMap<string, Rows>, cascading: ReadonlyMap<string, Rows>): Map<string, Cascade[]> {
+  const cascades = new Map<string, Cascade[]>();
+  for (const [childId, constraints] of cascading)
+    for (const [constraint] of constraints) {
+      const pairs = (references.get(childId) ?? []).filter(([name]) => name === constraint);
+      const parentId = idOf(pairs[0]?.[2] ?? '', pairs[0]?.[3] ?? '');
+      const cascade = { childId, childColumns: pairs.map((pair) => pair[1] ?? ''), parentColumns: pairs.map((pair) => pair[4] ?? '') };
+      cascades.set(parentId, [...(cascades.get(parentId) ?? []), cascade]);
+    }
+  return cascades;
+}
+
+export async function readSchema(session: OwnSession): Promise<Schema> {
+  const [listed = [], ...details] = await session(QUERIES);
+  const groups = details.slice(0, -1).map(groupByTable);
+  const [columnRows, indexes, checks, references = new Map(), cascading = new Map()] = groups;
+  const cascades = cascadesByParent(references, cascading);
+  const [tables, definitions, counters] = [new Map<string, Table>(), new Map<string, string>(), [] as Counter[]];
+  for (const [database = '', name = '', type, engine, nextValue = ''] of listed) {
+    const id = idOf(database, name);
+    definitions.set(id, JSON.stringify([type, engine, groups.map((group) => group.get(id))]));
+    if (type === 'SEQUENCE') {
+      const [next = '', highest, step] =
+        (await session([`SELECT next_not_cached_value, maximum_value, increment FROM ${id}`]))[0]?.[0] ?? [];
+      counters.push({ id, isSequence: true, nextValue: next, highest: Number(step) < 0 ? 0 : Number(highest) });
+      continue;
+    }
+    const rows = columnRows?.get(id) ?? [];
+    // JSON is a text with this check.
+    const isJson = (column: string): boolean => checks?.get(id)?.some(([clause]) => clause === `json_valid(\`${column}\`)`) === true;
+    const columns = rows.map(([column = '', dataType = '', generated]): Column => {
+      return { name: column, kind: isJson(column) ? 'json' : kindOf(dataType), isGenerated: generated === 'ALWAYS' };
+    });
+    const primaryNames = (indexes?.get(id) ?? []).filter(([index]) => index === 'PRIMARY').map(([, column = '']) => column);
+    tables.set(id, {
+      id,
+      database,
+      name,
+      columns,
+      primaryKey: columnsNamed({ columns }, primaryNames).filter((column) => column !== undefined),
+      lookupKey: engine === 'InnoDB' ? columns.filter((_, i) => rows[i]?.[3] === 'PRI') : [],
+      isVersioned: type === 'SYSTEM VERSIONED',
+      cascades: cascades.get(id) ?? [],
+    });
+    const [, dataType = '', , , , columnType = ''] = rows.find((row) => row[4]?.includes('auto_increment')) ?? [];
+    const bits = (INTEGER_BITS[dataType] ?? 0) - (columnType.includes('unsigned') ? 0 : 1);
+    if (nextValue !== '') counters.push({ id, isSequence: false, nextValue, highest: 2 ** bits - 1 });
+  }
+  const triggers = (details.at(-1) ?? []).map(([database = '', table = '', name = '']) => ({
+    database,
+    name,
+    tableId: idOf(database, table),
+  }));
+  return { tables, triggers, counters, definitions };
+}
