@@ -49,14 +49,14 @@ function parseReport(stdout: string, stderr: string): Report {
   return { verdict: 'unknown', seeds: 0, reason: `${stdout}${stderr}`.trim() };
 }
 
-export async function simulate(program: string, { seeds, limitMs }: { seeds: number; limitMs?: number }): Promise<Simulation> {
+export async function simulate(program: string, { seeds, until }: { seeds: number; until?: string }): Promise<Simulation> {
   const temporary = mkdtempSync(join(tmpdir(), 'lightcone-bench-'));
   const cpuFile = join(temporary, 'cpu-seconds');
   try {
     const node = ['--import', import.meta.resolve('./report-cpu-time.ts'), join(root, 'bench', 'built-command.js')];
-    const command = ['simulate', program, '--seeds', String(seeds), '--parallel', '1', '--json'];
+    const command = ['simulate', program, '--seeds', String(seeds), '--parallel', '1', '--json', ...(until ? ['--until', until] : [])];
     const env = { BENCH_CPU_FILE: cpuFile, LIGHTCONE_ENGINE: 'real' };
-    const { stdout, stderr } = await runNode([...node, ...command], { cwd: dirname(program), env, limitMs });
+    const { stdout, stderr } = await runNode([...node, ...command], dirname(program), env);
     const report = parseReport(stdout, stderr);
     return {
       verdict: report.verdict,
