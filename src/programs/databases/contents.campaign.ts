@@ -18,6 +18,7 @@ import {
 } from '../testing/contents.ts';
 import { checkPostgresSchema, checkRedisTypes, checkSqliteSchema, summarize } from '../testing/contents-cases.ts';
 import { createFolder } from '../testing.ts';
+import { chunksOf } from './store.ts';
 
 afterAll(createFolder());
 
@@ -209,8 +210,8 @@ const fillRedis = (client: Client, count: number) => client.redis('EVAL', `for i
 
 async function fillMongodb(client: Client): Promise<void> {
   for (const create of TABLES) await client.mongodb?.({ create });
-  for (let first = 10; first < 200_000; first += 50_000)
-    await client.mongodb?.({ insert: 'items', documents: Array.from({ length: 50_000 }, (_, i) => ({ _id: first + i, n: i })) });
+  for (let first = 10; first < 200_000; first += 500)
+    await client.mongodb?.({ insert: 'items', documents: Array.from({ length: 500 }, (_, i) => ({ _id: first + i, n: i })) });
 }
 
 async function fillSql(client: Client, numbers: string): Promise<void> {
@@ -242,6 +243,37 @@ describe('with 200,000 rows and 100 tables, an experiment takes about as long as
   ];
   for (const [driver, fill] of cases)
     it.skipIf(lacks(driver))(driver.title, async () => expect(await measure(driver, fill)).toBeLessThan(4 * (await measure(driver)) + 10));
+});
+
+describe('3,000 rows are changed and restored at once', () => {
+  const putAll = async (client: Client, driver: Driver, n: number): Promise<void> => {
+    const ids = Array.from({ length: 3000 }, (_, i) => i + 1000 * n);
+    if (driver === redis)
+      return void (await client.redis(
+        'MSET',
+        ids.flatMap((id) => [id, n]),
+      ));
+    if (driver !== mongodbDriver) {
+      const upsert = driver === postgres ? 'ON CONFLICT (id) DO UPDATE SET' : 'ON DUPLICATE KEY UPDATE';
+      return void (await client.sql(`INSERT INTO items VALUES ${ids.map((id) => `(${id}, ${n})`).join()} ${upsert} n = ${n}`));
+    }
+    for (const chunk of chunksOf(ids))
+      await client.mongodb?.({ update: 'items', updates: chunk.map((_id) => ({ q: { _id }, u: { n }, upsert: true })) });
+  };
+  for (const driver of [postgres, redis, mysqlDriver, mongodbDriver])
+    it.skipIf(lacks(driver))(driver.title, () =>
+      withClient({ ...driver.options, repeat: false }, async (client) => {
+        await driver.create(client);
+        await putAll(client, driver, 0);
+        const [original, contents] = [await driver.dump(client), await client.open()];
+        await putAll(client, driver, 1);
+        expect([(await contents.takeChanges()).length, await contents.restore(), await driver.dump(client)]).toEqual([
+          3000,
+          true,
+          original,
+        ]);
+      }),
+    );
 });
 
 describe('a refusal states the limit', () => {

@@ -18,7 +18,7 @@ export interface Counters {
 }
 
 /** How long an open transaction of a service is waited for, and how often it is polled. */
-export const BUSY_TIMEOUT_MS = 2000;
+const BUSY_TIMEOUT_MS = 2000;
 export const BUSY_POLL_MS = 100;
 
 /** Repeats `attempt` while it reports an open transaction, until the timeout. */
@@ -55,6 +55,12 @@ export const heldOpen = (title: string): LightconeError =>
     `a transaction in ${title} stays open for more than ${BUSY_TIMEOUT_MS} ms, so its tables cannot be watched for the comparison with serial runs`,
     'end that transaction',
   );
+
+/** Keeps a statement of MySQL well below max_allowed_packet. A longer command of MongoDB takes milliseconds for each further document. */
+const CHUNK_LENGTH = 100;
+
+export const chunksOf = <T>(items: readonly T[]): T[][] =>
+  Array.from({ length: Math.ceil(items.length / CHUNK_LENGTH) }, (_, i) => items.slice(i * CHUNK_LENGTH, (i + 1) * CHUNK_LENGTH));
 
 export const hexOf = (bytes: Uint8Array): string => `\\x${Buffer.from(bytes).toString('hex')}`;
 export const textOrHex = (bytes: Buffer): string => (isUtf8(bytes) ? bytes.toString('utf8') : hexOf(bytes));

@@ -4,10 +4,10 @@
  */
 import type { Change, JsonObject } from '../contents.ts';
 import {
-  BUSY_TIMEOUT_MS,
   cannotCompare,
   changesOf,
   checkChangeCount,
+  chunksOf,
   type RowDelta,
   retryWhileBusy,
   type Store,
@@ -24,6 +24,8 @@ const OPLOG = 'local.oplog.rs';
 const INTERNAL_DATABASES = ['admin', 'config', 'local'];
 /** The default of 5 minutes is shorter than a run can be. */
 const SNAPSHOT_HISTORY_SECONDS = 86_400;
+/** For a transaction that begins during `restore`. A chunk of writes can take seconds by itself. */
+const WRITE_TIMEOUT_MS = 20_000;
 
 /** A document that was written since the opening. Null: it does not exist. */
 interface Touched {
@@ -150,16 +152,16 @@ class MongodbStore implements Store {
   async #restoreCollection(namespace: string, documents: ReadonlyMap<string, Touched>): Promise<boolean> {
     const changed = [...documents.values()].filter(({ original, current }) => !isSame(original, current));
     const [$db, collection] = splitNamespace(namespace);
-    const common = { maxTimeMS: BUSY_TIMEOUT_MS, $db };
+    const common = { maxTimeMS: WRITE_TIMEOUT_MS, $db };
     const replacements = changed.flatMap(({ id, original }) =>
       original ? [encodeWith({ q: { _id: id }, upsert: true }, 'u', original)] : [],
     );
     const write = async (deleted: readonly Touched[]): Promise<boolean> => {
-      const deletes = [{ q: { _id: { $in: deleted.map(({ id }) => id) } }, limit: 0 }];
       const update = { update: collection, bypassDocumentValidation: true, ...common };
       try {
-        if (deleted.length > 0) await this.#connection.run({ delete: collection, deletes, ...common });
-        if (replacements.length > 0) await this.#connection.run(update, { name: 'updates', documents: replacements });
+        for (const ids of chunksOf(deleted.map(({ id }) => id)))
+          await this.#connection.run({ delete: collection, deletes: [{ q: { _id: { $in: ids } }, limit: 0 }], ...common });
+        for (const chunk of chunksOf(replacements)) await this.#connection.run(update, { name: 'updates', documents: chunk });
         return true;
       } catch (error) {
         if (error instanceof MongodbError) return false;

@@ -1,16 +1,9 @@
 /** The rows of one table of MySQL that were written since the opening, each as it was then and as it is now. */
-import { checkSize } from '../store.ts';
+import { checkSize, chunksOf } from '../store.ts';
 import { type Column, lineOf, matching, project, quoteName, type Table, tupleOf } from './tables.ts';
 
 /** For a table that has to be read wholly: one without a key, or of another engine than InnoDB. */
 export const MOST_ROWS = 50_000;
-/** Keeps a statement well below max_allowed_packet. */
-const ROWS_PER_STATEMENT = 500;
-
-const chunksOf = <T>(items: readonly T[]): T[][] =>
-  Array.from({ length: Math.ceil(items.length / ROWS_PER_STATEMENT) }, (_, i) =>
-    items.slice(i * ROWS_PER_STATEMENT, (i + 1) * ROWS_PER_STATEMENT),
-  );
 
 /** The rows with one key. A table that is read wholly has only the key ''. */
 interface Versions {
