@@ -17,7 +17,7 @@ function stuckSeconds(): number {
 function told({ what, seed }: StuckRun, violation: number | null, seconds: number | null): readonly [text: string, exit: number] {
   if (violation !== null)
     return [
-      `LC_STUCK: seed ${violation} found a violation, but a run that shrinks it does not end: look for an endless loop`,
+      `LC_STUCK: seed ${violation} found a violation, but a later run does not end: look for an endless loop`,
       exitCodes.violation,
     ];
   if (seconds === null) return [`interrupted: ${what} was making no progress, and there is no result`, exitCodes.interrupted];

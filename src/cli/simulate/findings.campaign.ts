@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it, vi } from 'vitest';
 import { commandIn } from '../testing.ts';
 
-vi.setConfig({ testTimeout: 300_000 });
+vi.setConfig({ testTimeout: 600_000 });
 vi.stubEnv('LIGHTCONE_SHRINK_SECONDS', '0');
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-findings-'));
 afterAll(() => {

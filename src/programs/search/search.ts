@@ -61,8 +61,6 @@ const SEARCH_FIELDS: OptionFields<ProgramSearch> = {
   onFinding: 'refuse',
 };
 
-const NO_OUTCOME = { findings: [], unconfirmed: [], accepted: [], acceptedNotSeen: [], left: [] };
-
 class Search {
   readonly #simulated: SearchedProgram;
   readonly #asked: ProgramSearch;
@@ -183,8 +181,8 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
     return { plan: drawn, ...runSeed({ subject, draw: () => drawn }, seed) };
   });
   const reason = whyNothing(subject, run, complaints?.() ?? new Complaints());
-  if (reason !== null)
-    return verdictOf(withoutEmptyRuns(results), NO_OUTCOME, { seed, gaps: [reason], needsFaults: false, needsSeeds: true });
   const early = results.failures.map((failure) => findingOfSeed(simulated, failure));
-  return new Search(simulated, asked).run({ plan, run }, early);
+  if (reason === null) return new Search(simulated, asked).run({ plan, run }, early);
+  const outcome = { findings: [], unconfirmed: early.map((finding) => ({ finding, reason })), accepted: [], acceptedNotSeen: [], left: [] };
+  return verdictOf(withoutEmptyRuns(results), outcome, { seed, gaps: [reason], needsFaults: false, needsSeeds: true });
 }
