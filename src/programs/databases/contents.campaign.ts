@@ -78,6 +78,25 @@ it('each database that `servers` names is covered, and its counters get their ow
     ]);
   }));
 
+describe('views are listed by their plain names', () => {
+  const view = 'CREATE VIEW Totals AS SELECT sum(n) AS n FROM items';
+  const cases: readonly [Driver, (client: Client) => Promise<unknown> | undefined][] = [
+    [postgres, ({ sql }) => sql(view)],
+    [postgres, ({ sql }) => sql('CREATE SCHEMA other; CREATE MATERIALIZED VIEW other."Totals" AS SELECT 1')],
+    [mysqlDriver, ({ sql }) => sql(view)],
+    [sqliteDriver(), ({ evaluate }) => evaluate(`db.exec('${view}')`)],
+    [mongodbDriver, (client) => client.mongodb?.({ create: 'Totals', viewOn: 'items', pipeline: [] })],
+  ];
+  for (const [driver, createView] of cases)
+    it.skipIf(lacks(driver))(driver.title, () =>
+      withClient(driver.options, async (client) => {
+        await driver.create(client);
+        await createView(client);
+        expect(await (await client.open()).viewNames()).toEqual(['totals']);
+      }),
+    );
+});
+
 const MYSQL_SCHEMA = [
   `CREATE TABLE \`a\`\`b\` (id int AUTO_INCREMENT PRIMARY KEY, twice int AS (big % 2) STORED, big bigint, price decimal(30, 2), ratio float,
     bytes blob, doc json, mood enum('ok', 'sad'), flags bit(9), at timestamp(3) NULL, day date, note varchar(9) CHARACTER SET latin1)`,
@@ -138,6 +157,17 @@ describe.skipIf(mysql.lacks !== null)('the contents of MySQL', () => {
       }
       await sql('INSERT INTO `a``b` () VALUES ()');
       expect(await sql('SELECT LAST_INSERT_ID() AS id')).toEqual([{ id: 2 }]);
+    }));
+
+  it('alter only the counters of the listed tables, and keep their ranges', () =>
+    withClient(mysqlDriver.options, async ({ sql, open }) => {
+      for (const table of ['a', 'b', 'c', 'd']) await sql(`CREATE TABLE ${table}X (id serial)`);
+      const contents = await open();
+      await contents.spreadCounters(5000, ['bx', 'test.dx']);
+      for (const table of ['bX', 'dX']) await sql(`INSERT INTO ${table} () VALUES ()`);
+      expect((await contents.takeChanges()).map(({ after }) => after)).toEqual([{ id: 6000 }, { id: 8000 }]);
+      expect(await contents.restore()).toBe(true);
+      expect(await sql("SHOW GLOBAL STATUS LIKE 'com_alter_table'")).toMatchObject([{ Value: '4' }]);
     }));
 
   it('give up on an open transaction, and report TRUNCATE and a new table', () =>

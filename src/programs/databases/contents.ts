@@ -24,8 +24,13 @@ export interface Contents {
   /**
    * Moves the n-th sequence or auto-increment counter, counted from 0, so that its next value is `first + COUNTER_RANGE * n`. Its values
    * can then be recognised wherever they are copied. A counter that is already further, or whose type is too small, stays as it is.
+   *
+   * In MySQL, each move takes milliseconds. With `tables`, which are lower-case names with or without their database, only the
+   * auto-increment counters of these tables move, each to the same range as without the list. Other counters move regardless.
    */
-  spreadCounters(first: number): Promise<void>;
+  spreadCounters(first: number, tables?: readonly string[]): Promise<void>;
+  /** The current views, also materialized views, in lower case and without schema or database. Sorted, and each name once. */
+  viewNames(): Promise<readonly string[]>;
   /** Puts rows, keys and counters back as they were at the opening. False: that was not possible, and the run has to end. */
   restore(): Promise<boolean>;
 }

@@ -16,13 +16,18 @@ export async function openContents(program: ProgramDatabases, instances: readonl
       checkChangeCount(changes.length);
       return changes;
     },
-    async spreadCounters(first: number): Promise<void> {
+    async spreadCounters(first: number, tables?: readonly string[]): Promise<void> {
       let used = 0;
       for (const { counters } of stores) {
         const length = Math.min(counters?.count ?? 0, MOST_COUNTERS - used);
-        if (length > 0) await counters?.advance(Array.from({ length }, (_, i) => first + COUNTER_RANGE * (used + i)));
+        const nextValues = Array.from({ length }, (_, i) => first + COUNTER_RANGE * (used + i));
+        if (length > 0) await counters?.advance(nextValues, tables);
         used += length;
       }
+    },
+    async viewNames(): Promise<readonly string[]> {
+      const names = await Promise.all(stores.map((store) => store.viewNames?.() ?? []));
+      return [...new Set(names.flat().map((name) => name.toLowerCase()))].sort();
     },
     restore: async () => (await Promise.all(stores.map((store) => store.restore()))).every(Boolean),
   };

@@ -8,13 +8,15 @@ import { type Change, type Contents, type Json, type JsonObject, MOST_CHANGES } 
 export interface Store extends Pick<Contents, 'takeChanges' | 'restore'> {
   /** Absent if it has no sequences or auto-increment columns. */
   readonly counters?: Counters;
+  /** Unqualified. Absent if it cannot have views. */
+  viewNames?(): Promise<readonly string[]>;
 }
 
 export interface Counters {
   /** The number of counters at the opening. */
   readonly count: number;
-  /** Gives the n-th counter `nextValues[n]` as its next value. The list may be shorter than `count`. */
-  advance(nextValues: readonly number[]): Promise<void>;
+  /** Gives the n-th counter `nextValues[n]` as its next value. The list may be shorter than `count`. For `tables`, see `Contents`. */
+  advance(nextValues: readonly number[], tables?: readonly string[]): Promise<void>;
 }
 
 /** How long an open transaction of a service is waited for, and how often it is polled. */

@@ -77,6 +77,15 @@ class MongodbStore implements Store {
     return restored.every(Boolean);
   }
 
+  async viewNames(): Promise<readonly string[]> {
+    const { databases } = await this.#connection.run({ listDatabases: 1, nameOnly: true, $db: 'admin' });
+    const names = documentsIn(databases).map(({ name }) => String(name));
+    const views: Buffer[] = [];
+    for (const name of names.filter((each) => !INTERNAL_DATABASES.includes(each)))
+      views.push(...(await this.#connection.find(`${name}.system.views`, {})));
+    return views.map((view) => splitNamespace(String(decode(view)._id))[1]);
+  }
+
   #tableOf(namespace: string): string {
     const [database, collection] = splitNamespace(namespace);
     return database === this.#defaultDatabase ? collection : namespace;

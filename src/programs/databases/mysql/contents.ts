@@ -16,7 +16,7 @@ import {
   READ_LOG,
 } from './change-log.ts';
 import { connectOwnSession, isServerError, type OwnSession, type Rows, runWhenFree, tryWhenFree } from './own-session.ts';
-import { AUTO_INCREMENTS, type Counter, readSchema, type Schema } from './schema.ts';
+import { AUTO_INCREMENTS, type Counter, readSchema, type Schema, VIEW_NAMES } from './schema.ts';
 import { DEFAULT_DATABASE } from './server.ts';
 import { columnsNamed, idOf, project, rowOf, type Table } from './tables.ts';
 import { WrittenRows } from './written-rows.ts';
@@ -63,7 +63,7 @@ class MysqlStore implements Store {
     this.#schema = schema;
     this.#defaultDatabase = defaultDatabase;
     this.#countersAtOpening = schema.counters;
-    this.counters = { count: schema.counters.length, advance: (nextValues) => this.#advanceCounters(nextValues) };
+    this.counters = { count: schema.counters.length, advance: (nextValues, tables) => this.#advanceCounters(nextValues, tables) };
   }
 
   async start(): Promise<void> {
@@ -115,12 +115,19 @@ class MysqlStore implements Store {
     return true;
   }
 
-  async #advanceCounters(nextValues: readonly number[]): Promise<void> {
+  async viewNames(): Promise<readonly string[]> {
+    const [views = []] = await this.#session([VIEW_NAMES]);
+    return views.map(([name = '']) => name);
+  }
+
+  async #advanceCounters(nextValues: readonly number[], tables?: readonly string[]): Promise<void> {
+    const isWanted = ({ isSequence, database, name }: Counter): boolean =>
+      isSequence || tables === undefined || [name, `${database}.${name}`].some((each) => tables.includes(each.toLowerCase()));
     // ALTER TABLE never sets a counter below the highest value in its column.
     const statements = nextValues.flatMap((value, i) => {
       const counter = this.#countersAtOpening[i] as Counter;
       const fits = Number(counter.nextValue) < value && value + COUNTER_RANGE <= counter.highest;
-      if (!fits || !this.#schema.definitions.has(counter.id)) return [];
+      if (!fits || !isWanted(counter) || !this.#schema.definitions.has(counter.id)) return [];
       return [counter.isSequence ? `DO SETVAL(${counter.id}, ${value}, 0)` : setCounter(counter, value)];
     });
     await runWhenFree(this.#session, statements);

@@ -10,6 +10,8 @@ export interface Trigger {
 
 export interface Counter {
   readonly id: string;
+  readonly database: string;
+  readonly name: string;
   readonly isSequence: boolean;
   readonly nextValue: string;
   readonly highest: number;
@@ -46,6 +48,8 @@ const QUERIES = [
 
 export const AUTO_INCREMENTS = `SELECT table_schema, table_name, auto_increment FROM information_schema.tables
   WHERE ${ofUser('table_schema')} AND auto_increment IS NOT NULL`;
+
+export const VIEW_NAMES = `SELECT table_name FROM information_schema.tables WHERE ${ofUser('table_schema')} AND table_type = 'VIEW'`;
 
 const INTEGER_BITS: { readonly [type: string]: number } = { tinyint: 8, smallint: 16, mediumint: 24, int: 32, bigint: 64 };
 
@@ -88,7 +92,7 @@ export async function readSchema(session: OwnSession): Promise<Schema> {
     if (type === 'SEQUENCE') {
       const [next = '', highest, step] =
         (await session([`SELECT next_not_cached_value, maximum_value, increment FROM ${id}`]))[0]?.[0] ?? [];
-      counters.push({ id, isSequence: true, nextValue: next, highest: Number(step) < 0 ? 0 : Number(highest) });
+      counters.push({ id, database, name, isSequence: true, nextValue: next, highest: Number(step) < 0 ? 0 : Number(highest) });
       continue;
     }
     const rows = columnRows?.get(id) ?? [];
@@ -110,7 +114,7 @@ export async function readSchema(session: OwnSession): Promise<Schema> {
     });
     const [, dataType = '', , , , columnType = ''] = rows.find((row) => row[4]?.includes('auto_increment')) ?? [];
     const bits = (INTEGER_BITS[dataType] ?? 0) - (columnType.includes('unsigned') ? 0 : 1);
-    if (nextValue !== '') counters.push({ id, isSequence: false, nextValue, highest: 2 ** bits - 1 });
+    if (nextValue !== '') counters.push({ id, database, name, isSequence: false, nextValue, highest: 2 ** bits - 1 });
   }
   const triggers = (details.at(-1) ?? []).map(([database = '', table = '', name = '']) => ({
     database,

@@ -10,6 +10,9 @@ const FIRST_DATABASE = 'postgres';
 /** lock_not_available and deadlock_detected. */
 const BUSY_CODES = ['55P03', '40P01'];
 
+const VIEW_NAMES = `SELECT relname FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE relkind IN ('v', 'm') AND nspname NOT IN ('pg_catalog', 'information_schema', 'lightcone')`;
+
 interface LoggedRow {
   readonly schema_name: string;
   readonly table_name: string;
@@ -63,6 +66,7 @@ async function openDatabase(query: Query, database: string | null): Promise<Stor
       });
       return [...dropped, ...changesOf(STORE, deltas)];
     },
+    viewNames: async () => (await queryWhenFree<{ readonly relname: string }>(query, VIEW_NAMES)).map(({ relname }) => relname),
     counters: {
       count: installed?.count ?? 0,
       advance: async (nextValues) => void (await queryWhenFree(query, `SELECT lightcone.advance_counters('{${nextValues.join()}}')`)),

@@ -16,6 +16,8 @@ export interface Instance {
 /** It differs after each write, by this connection or by another. */
 const VERSION = "SELECT total_changes() || ' ' || data_version || ' ' || schema_version FROM pragma_data_version, pragma_schema_version";
 
+const VIEW_NAMES = "SELECT name FROM main.sqlite_schema WHERE type = 'view'";
+
 class WatchedDatabase {
   readonly instance: Instance;
   readonly database: KnownDatabase;
@@ -43,6 +45,12 @@ class WatchedDatabase {
     const dump = await this.read();
     if (dump === 'busy') throw heldOpen('an in-memory database of SQLite');
     return dump;
+  }
+
+  async viewNames(): Promise<readonly string[]> {
+    const names = await retryWhileBusy(async () => outside(() => this.database.read((connection) => connection.texts(VIEW_NAMES))) ?? []);
+    if (names === 'busy') throw heldOpen('an in-memory database of SQLite');
+    return names as readonly string[];
   }
 
   async restore(): Promise<boolean> {
@@ -114,6 +122,7 @@ export async function openSqliteStore(instances: readonly Instance[]): Promise<S
       );
       return changesOf('sqlite', deltas);
     },
+    viewNames: async () => (await Promise.all(list().map((watched) => watched.viewNames()))).flat(),
     counters: {
       count: counters.length,
       async advance(nextValues): Promise<void> {
