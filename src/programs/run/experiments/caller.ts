@@ -22,7 +22,7 @@ export interface CallerParts {
 }
 
 export interface CallOptions {
-  readonly streamName: string;
+  streamName(use: string): string;
   readonly state: unknown;
   /** Is added to the client's timeout. */
   readonly delayMs: number;
@@ -33,7 +33,7 @@ const LONGEST_REQUEST = 4000;
 
 export class Caller implements ClientView {
   readonly middlebox: Middlebox;
-  streamName: string | null = null;
+  streamName: ClientView['streamName'] = null;
   /** Of the latest call. Null while it runs. */
   answer: Answer | null = null;
   /** The number of requests of the call that have passed the gate. */
@@ -149,7 +149,7 @@ export class Caller implements ClientView {
     const { frontUrls, urls } = run;
     const random = new Choices(variant);
     // A retry draws the same idempotency key.
-    const stream = new Random(0, 'client', streamName);
+    const stream = new Random(0, 'client', streamName('client'));
     life.requestRandom = () => stream;
     const context = { ...this.#queries, url: frontUrls[instance % frontUrls.length] as string, urls, state, round: 1, id, random };
     const [seen, abort] = [[] as number[], new AbortController()];

@@ -56,6 +56,8 @@ export interface OverlapSchedule {
   readonly kind: 'overlap';
   readonly hold: Hold;
   readonly leadMs: number;
+  /** The hold ends after the second call. The next such step is then held for the third: that of a retry, or of the call that had waited. */
+  readonly holdsAgain: boolean;
 }
 
 /** One request of each call begins `offsetUs` after that of the call before it. All other requests are sent one after the other. */
@@ -93,6 +95,14 @@ export interface Experiment {
   readonly isTwin?: boolean;
 }
 
+/** The rows of a table that a statement selects. */
+export interface RowFilter {
+  /** As in `reads`. */
+  readonly name: string;
+  /** The columns that it compares for equality, each with its alternatives. */
+  readonly equalities: { readonly [column: string]: readonly string[] };
+}
+
 /** A statement, command or outside call of a service, with its answer. */
 export interface Step extends Aim {
   readonly kind: RequestKind;
@@ -112,6 +122,7 @@ export interface Step extends Aim {
   /** Tables, patterns of keys, and hosts, each as `PEER NAME`. The name `*` stands for unknown data. */
   readonly reads: readonly string[];
   readonly writes: readonly string[];
+  readonly filters: readonly RowFilter[];
 }
 
 /** How a call ended. */
@@ -151,6 +162,8 @@ export interface Outcome {
   readonly steps: readonly Step[];
   /** Null if the schedule has no aim, or its step never came. */
   readonly hit: { readonly step: Step; readonly request: number } | null;
+  /** How long the first call was held. */
+  readonly heldMs: number;
   /** Another call could not end while the first was held. */
   readonly wasBlocked: boolean;
   readonly crashes: readonly Crash[];

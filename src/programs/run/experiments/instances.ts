@@ -13,8 +13,8 @@ import { StubWrites } from './test-state.ts';
 /** What the instances know of the client at a node. */
 export interface ClientView {
   readonly hasOpenRequest: boolean;
-  /** Names the random numbers of its call. Null between calls. */
-  readonly streamName: string | null;
+  /** Names the random numbers of its call for one kind of use. Null between calls. */
+  readonly streamName: ((use: string) => string) | null;
 }
 
 interface Armed extends Aim {
@@ -121,7 +121,7 @@ export class Instances implements InstanceWatcher {
 
   #streamOf(use: string): Random | undefined {
     const client = currentFlow()?.client;
-    const name = client === undefined ? null : (this.#clientAt(client)?.streamName ?? null);
+    const name = client === undefined ? null : (this.#clientAt(client)?.streamName?.(use) ?? null);
     if (name === null) return undefined;
     const stream = this.#streams.get(`${name} ${use}`) ?? new Random(0, 'request', name, use);
     this.#streams.set(`${name} ${use}`, stream);

@@ -3,6 +3,7 @@ import type { Caller } from './caller.ts';
 import {
   type Answer,
   type Call,
+  type Hold,
   type Outcome,
   type OverlapSchedule,
   type RetrySchedule,
@@ -16,6 +17,7 @@ import type { Instances } from './instances.ts';
 /** What a schedule acts on. */
 export interface Stage {
   readonly instances: Instances;
+  readonly nowMs: number;
   callerOf(id: number): Caller;
   /** Starts the call. Its first request waits at the gate. */
   begin(call: Call, delayMs: number): void;
@@ -28,7 +30,7 @@ export interface Stage {
   recover(): Promise<void>;
 }
 
-export type GroupResult = Pick<Outcome, 'answers' | 'hit' | 'wasBlocked'>;
+export type GroupResult = Pick<Outcome, 'answers' | 'hit' | 'heldMs' | 'wasBlocked'>;
 
 /** A server closes an idle connection after five seconds, so a further request of a call cannot wait for longer. */
 const LONGEST_GATE_MS = 3000;
@@ -40,6 +42,7 @@ export class Group {
   readonly #calls: readonly Call[];
   readonly #answers = new Set<Answer>();
   #hit: Outcome['hit'] = null;
+  #heldMs = 0;
   #wasBlocked = false;
 
   constructor(stage: Stage, calls: readonly Call[]) {
@@ -60,7 +63,7 @@ export class Group {
     else await this.#retry(schedule);
     for (const { id } of this.#calls) await this.#finish(id);
     this.#stage.instances.release();
-    return { answers: [...this.#answers], hit: this.#hit, wasBlocked: this.#wasBlocked };
+    return { answers: [...this.#answers], hit: this.#hit, heldMs: this.#heldMs, wasBlocked: this.#wasBlocked };
   }
 
   /** Returns false if the time is up first. */
@@ -108,19 +111,34 @@ export class Group {
     }
   }
 
-  async #overlap({ hold, leadMs }: OverlapSchedule): Promise<void> {
+  async #overlap({ hold, leadMs, holdsAgain }: OverlapSchedule): Promise<void> {
     const stage = this.#stage;
     const [held, ...others] = this.#calls as readonly [Call, ...Call[]];
     await this.#runUntilHit(held, hold.aim, 'hold');
     if (this.#hit === null) return stage.instances.release();
+    const startMs = stage.nowMs;
     stage.callerOf(held.id).allow(0);
     if (leadMs > 0) await stage.sleep(leadMs);
-    for (const { id, settleMs } of others) {
+    for (const [i, { id, settleMs }] of others.entries()) {
+      if (holdsAgain && i > 0) await this.#moveHold(hold);
       if (await this.#finish(id, (hold.forMs - leadMs) / others.length)) await stage.sleep(settleMs);
       else this.#wasBlocked = true;
     }
+    this.#heldMs = Math.ceil(stage.nowMs - startMs);
     stage.instances.release();
     for (const { id } of others) await this.#untilAtRest(id, LONGEST_GATE_MS / others.length);
+  }
+
+  /** Ends the hold, and holds the next step like it. */
+  async #moveHold({ aim, forMs }: Hold): Promise<void> {
+    const stage = this.#stage;
+    let isHeld = false;
+    stage.instances.release();
+    stage.instances.arm({ ...aim, occurrence: 0 }, 'hold', () => {
+      isHeld = true;
+      stage.changed();
+    });
+    if (!(await stage.until(() => isHeld, forMs))) stage.instances.release();
   }
 
   async #together({ offsetUs, leading }: TogetherSchedule): Promise<void> {

@@ -24,6 +24,7 @@ export interface ExperimentSource {
   next(outcome: Outcome): Experiment | null;
 }
 
+const SALT = '16 bytes';
 const POLL_MS = 50;
 /** Services may still load data or fill tables for a moment after they listen. */
 const WARM_UP_MS = 1000;
@@ -103,12 +104,16 @@ export class Session implements Stage {
 
   // The stage of a schedule.
 
+  get nowMs(): number {
+    return this.#controls.nowUs / 1000;
+  }
+
   callerOf(id: number): Caller {
     return this.#callers.get(this.#directorId + id) as Caller;
   }
 
   begin(call: Call, delayMs: number): void {
-    this.callerOf(call.id).begin(call, { streamName: `${call.id} ${this.#isTwin}`, state: this.#run.state, delayMs });
+    this.callerOf(call.id).begin(call, { streamName: () => `${call.id} ${this.#isTwin}`, state: this.#run.state, delayMs });
   }
 
   sleep(ms: number): Promise<void> {
@@ -175,8 +180,9 @@ export class Session implements Stage {
   /** Runs a call of the prefix, or a probe. */
   async #callAlone(call: Call, state: unknown): Promise<Answer> {
     const caller = this.callerOf(0);
-    // A process may remember the tokens of earlier experiments, so these must not come again.
-    caller.begin(call, { streamName: `${call.id} ${this.#isTwin} ${this.#count}`, state, delayMs: 0 });
+    // A process may remember the tokens of earlier experiments, so these must not come again. Salts may, which saves computing slow hashes.
+    const streamName = (use: string): string => `before ${call.id} ${this.#isTwin} ${use === SALT ? 0 : this.#count}`;
+    caller.begin(call, { streamName, state, delayMs: 0 });
     caller.allow();
     await this.until(() => caller.answer !== null);
     return caller.answer as Answer;

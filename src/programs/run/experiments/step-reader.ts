@@ -19,11 +19,21 @@ const WITHOUT_DATA =
   /^(begin|start transaction|commit|end|rollback|savepoint|release|set |show |pragma |select [^(]*$|multi|exec$|ping|unwatch)/i;
 const SAFE_METHOD = /^(GET|HEAD|OPTIONS) /;
 
-function dataOf(peer: string, { kind, statement }: ServiceRequest, accesses: readonly Access[]): Pick<Step, 'reads' | 'writes'> {
-  if (kind === 'call') return SAFE_METHOD.test(statement) ? { reads: [`${peer} *`], writes: [] } : { reads: [], writes: [`${peer} *`] };
+function dataOf(
+  peer: string,
+  { kind, statement }: ServiceRequest,
+  accesses: readonly Access[],
+): Pick<Step, 'reads' | 'writes' | 'filters'> {
+  const anything = [`${peer} *`];
+  if (kind === 'call')
+    return { filters: [], ...(SAFE_METHOD.test(statement) ? { reads: anything, writes: [] } : { reads: [], writes: anything }) };
   const isUnknown = kind === 'script' || (accesses.length === 0 && !WITHOUT_DATA.test(statement));
-  const names = (list: readonly Access[]): string[] => list.map(({ name }) => `${peer} ${name.toLowerCase()}`);
-  return { reads: [...names(accesses), ...(isUnknown ? [`${peer} *`] : [])], writes: names(accesses.filter(({ writes }) => writes)) };
+  const nameOf = ({ name }: Access): string => `${peer} ${name.toLowerCase()}`;
+  return {
+    reads: [...accesses.map(nameOf), ...(isUnknown ? anything : [])],
+    writes: accesses.filter(({ writes }) => writes).map(nameOf),
+    filters: accesses.map((access) => ({ name: nameOf(access), equalities: Object.fromEntries(access.where) })),
+  };
 }
 
 /** Reads one connection of a service. */
@@ -58,7 +68,7 @@ export class StepReader {
     const accesses = exchanges
       .flatMap((exchange) => exchange.accesses)
       .map((access) => (this.#hasKeys ? { ...access, name: withoutValues(access.name) } : access));
-    const { reads, writes: own } = dataOf(this.#peer, request, accesses);
+    const { reads, writes: own, filters } = dataOf(this.#peer, request, accesses);
     if (exchanges.some(({ control, transaction }) => control === 'begin' || control === 'snapshot' || transaction !== undefined))
       this.#written ??= [];
     this.#written?.push(...own);
@@ -75,6 +85,7 @@ export class StepReader {
       isDuplicate: exchanges.some(({ failed, result }) => failed && DUPLICATE.test(result ?? '')),
       reads,
       writes,
+      filters,
     };
   }
 }

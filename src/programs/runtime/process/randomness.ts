@@ -5,15 +5,15 @@ import { whileSimulated } from './replace.ts';
 
 type Done = (error: null, value: unknown) => void;
 
-function fill(life: Life, view: ArrayBufferView | ArrayBuffer, from = 0, size = view.byteLength - from): unknown {
+function fill(life: Life, view: ArrayBufferView | ArrayBuffer, from = 0, size = view.byteLength - from, use = `${size} bytes`): unknown {
   const bytes = ArrayBuffer.isView(view) ? new Uint8Array(view.buffer, view.byteOffset + from, size) : new Uint8Array(view, from, size);
-  const random = life.requestRandom?.(`${bytes.length} bytes`) ?? life.random;
+  const random = life.requestRandom?.(use) ?? life.random;
   for (let i = 0; i < bytes.length; i++) bytes[i] = random.u32() & 255;
   return view;
 }
 
 function uuid(life: Life): string {
-  const bytes = fill(life, Buffer.alloc(16)) as Buffer;
+  const bytes = fill(life, Buffer.alloc(16), 0, 16, 'uuid') as Buffer;
   bytes[6] = ((bytes[6] as number) & 15) | 64;
   bytes[8] = ((bytes[8] as number) & 63) | 128;
   return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');

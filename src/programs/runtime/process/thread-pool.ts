@@ -32,11 +32,31 @@ function simulateCompression(): void {
   }
 }
 
+const MOST_REMEMBERED_HASHES = 1000;
+const LONGEST_REMEMBERED_INPUT = 4000;
+
+/** Runs of one program hash the same passwords again and again, and each hash takes a tenth of a second by design. */
+function remembering(hash: Call): Call {
+  const known = new Map<string, Buffer>();
+  return (...args) => {
+    const isPlain = (arg: unknown): boolean =>
+      typeof arg !== 'object' || Buffer.isBuffer(arg) || Object.getPrototypeOf(arg ?? {}) === Object.prototype;
+    const key = args.every(isPlain) ? JSON.stringify(args) : '';
+    if (key === '' || key.length > LONGEST_REMEMBERED_INPUT) return hash(...args);
+    if (known.size >= MOST_REMEMBERED_HASHES) known.clear();
+    if (!known.has(key)) known.set(key, hash(...args) as Buffer);
+    // Not from the pool, as the original.
+    return Buffer.from(Uint8Array.from(known.get(key) as Buffer).buffer);
+  };
+}
+
 /** Each has a function that waits. */
 function simulateSlowHashes(): void {
   for (const name of ['pbkdf2', 'scrypt', 'hkdf', 'argon2']) {
-    const sync = Reflect.get(nodeCrypto, `${name}Sync`) as Call | undefined;
-    if (sync === undefined) continue;
+    const original = Reflect.get(nodeCrypto, `${name}Sync`) as Call | undefined;
+    if (original === undefined) continue;
+    const sync = name === 'pbkdf2' || name === 'scrypt' ? remembering(original) : original;
+    whileSimulated(nodeCrypto, `${name}Sync`, (_, args) => sync(...args));
     whileSimulated(nodeCrypto, name, (life, args) => {
       const result = sync(...args.slice(0, -1));
       afterThreadWork(life, () => (args.at(-1) as Call)(null, result));

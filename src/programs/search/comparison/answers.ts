@@ -3,10 +3,10 @@
  * reader may see work in progress, and a writer may report a newer balance. So only differences that mislead a client count.
  */
 import type { Answer } from '../../run/experiments/experiment.ts';
-import { type Difference, isEmpty } from './difference.ts';
-import { type Effects, operationOf, type Trial } from './effects.ts';
-import { changedFields, type Fact } from './facts.ts';
-import { expand, fieldOf, isNumber, leavesOf } from './values.ts';
+import { type Difference, isEmpty } from './effects/difference.ts';
+import { type Effects, operationOf, type Trial } from './effects/effects.ts';
+import { changedFields, type Fact } from './effects/facts.ts';
+import { expand, fieldOf, isNumber, leavesOf } from './effects/values.ts';
 
 const REMOVAL = /delete|remove|cancel|revoke|leave|log_?-?out|sign_?-?out|^un[a-z]|\/un[a-z]|close|reject|archive|disable|clear/i;
 /** Fields that name something which only one client may get. */
@@ -48,9 +48,13 @@ function handsOut(answer: Answer, others: readonly Answer[], facts: readonly Fac
   return textsOf(answer).some(isGiven) || [...leavesOf(expand(answer.body), '')].some(isOwnToken);
 }
 
-/** More calls were acknowledged than in the serial run with the same effects. That is harmless if they only asked for the same end state. */
-export function isHarmlessRepetition(effects: Effects, trial: Trial): boolean {
-  const answers = trial.outcome.answers.filter(({ ok }) => ok);
+/** `order` has the same effects. If it has refused a call that was acknowledged, that is harmless where several calls asked for the same end state. */
+export function isHarmlessRepetition(effects: Effects, trial: Trial, order: Trial): boolean {
+  const acknowledged = trial.outcome.answers.filter(({ ok }) => ok);
+  const surplus = acknowledged.filter(({ id }) => answerOf(order, id)?.ok !== true).map((answer) => operationOf(trial.experiment, answer));
+  if (acknowledged.length <= order.outcome.answers.filter(({ ok }) => ok).length) return false;
+  const alike = acknowledged.filter((answer) => surplus.includes(operationOf(trial.experiment, answer)));
+  const answers = alike.length > 1 ? alike : acknowledged;
   if (answers.every((answer) => REMOVAL.test(operationOf(trial.experiment, answer)) || REMOVAL.test(requestLineOf(answer)))) return true;
   if (new Set(answers.map(({ requests }) => requests.join())).size > 1) return false;
   const facts = effects.factsOf(trial);

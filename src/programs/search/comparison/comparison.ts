@@ -7,24 +7,17 @@ import { instancesOf } from '../../run/start-command.ts';
 import { acceptedReason } from '../acceptance.ts';
 import { crashName } from '../crash-name.ts';
 import type { Finding } from '../finding.ts';
-import { conflicts } from './data-use.ts';
-import { Effects } from './effects.ts';
-import { Examiner, labelOf, nameOf } from './examiner.ts';
+import type { CaseContext } from './cases/context.ts';
+import { interruptionsOf } from './cases/retry-cases.ts';
+import { Survey } from './cases/survey.ts';
+import { Effects } from './effects/effects.ts';
+import { Examiner, nameOf } from './examiner.ts';
 import { isObjection, type Knowledge, type Objection } from './judge.ts';
 import { BrokenRun, Outcomes } from './outcomes.ts';
-import { type CaseContext, PairCases } from './pair-cases.ts';
 import type { ComparisonCoverage, ComparisonRequest, ComparisonResult } from './result.ts';
-import { interruptionsOf, retryCases } from './retry-cases.ts';
 import type { Work } from './runner.ts';
-import { type Profile, Survey } from './survey.ts';
+import { listUnits, type Unit } from './units.ts';
 import { describe } from './words.ts';
-
-/** The experiments of one pair, or the retries of one operation. */
-interface Unit {
-  readonly kind: 'pairs' | 'retries';
-  readonly label: string;
-  cases(context: CaseContext): Work<void>;
-}
 
 /** What is known of the unit that is being tried. */
 interface UnitState {
@@ -43,10 +36,12 @@ export class Comparison {
   readonly #findings = new Map<string, Finding>();
   /** The details of each race, by the step that was held and the place that was damaged. */
   readonly #causes = new Map<string, string[]>();
+  /** The labels of the units that have a finding, also an accepted one. */
+  readonly #racing = new Set<string>();
   readonly #examinedCrashes = new Set<string>();
   readonly #notes = new Set<string>();
   readonly #gaps = new Set<string>();
-  readonly #done = { pairs: 0, retries: 0 };
+  readonly #done = { pairs: 0, triples: 0, retries: 0 };
   /** Null during the survey. */
   #units: readonly Unit[] | null = null;
   #skippedPairs = 0;
@@ -72,6 +67,7 @@ export class Comparison {
       operations: { done: this.#units === null ? this.#survey.profiles.size : total, total },
       pairs: progressOf('pairs'),
       skippedPairs: this.#skippedPairs,
+      triples: progressOf('triples'),
       retries: progressOf('retries'),
       experiments: this.#knowledge.outcomes.count,
     };
@@ -84,6 +80,7 @@ export class Comparison {
     const parts = [
       [coverage.operations, 'operation', 'to survey'],
       [coverage.pairs, 'pair', 'to compare'],
+      [coverage.triples, 'triple', 'to compare'],
       [coverage.retries, 'operation', 'to interrupt'],
     ] as const;
     const left = parts.flatMap(([{ done, total }, noun, what]) =>
@@ -123,11 +120,12 @@ export class Comparison {
   *run(): Work<void> {
     if (!(yield* this.#guarded(this.#survey.run())))
       return void this.#gaps.add('nothing was compared, because a service failed without any overlap or fault');
-    this.#units = this.#listUnits();
-    for (const { kind, label, cases } of this.#units) {
+    const { units, skippedPairs } = listUnits(this.#survey, this.#request);
+    [this.#units, this.#skippedPairs] = [units, skippedPairs];
+    for (const { kind, label, parts, cases } of units) {
       if (this.#hasToStop) return;
-      const state = { label, isOver: false, lesser: null };
-      yield* this.#guarded(this.#tryUnit(state, cases(this.#contextOf(state))));
+      const state = { label, isOver: parts.some((part) => this.#racing.has(part)), lesser: null };
+      if (!state.isOver) yield* this.#guarded(this.#tryUnit(state, cases(this.#contextOf(state))));
       this.#done[kind]++;
     }
   }
@@ -140,33 +138,6 @@ export class Comparison {
     yield* this.#guarded(this.#tryUnit(state, work));
   }
 
-  #listUnits(): readonly Unit[] {
-    const profiles = [...this.#survey.profiles.values()];
-    const { faults, only } = this.#request;
-    // An operation with itself is the likeliest to race.
-    const pairs = [
-      ...profiles.map((each) => [each, each] as const),
-      ...profiles.flatMap((a, i) => profiles.slice(i + 1).map((b) => [a, b] as const)),
-    ];
-    const mayRace = ([a, b]: readonly [Profile, Profile]): boolean => conflicts(a.data, b.data) || (a === b && this.#survey.isSmall);
-    this.#skippedPairs = pairs.filter((pair) => !mayRace(pair)).length;
-    const interruptions = interruptionsOf(faults);
-    const units = [
-      ...pairs.filter(mayRace).map(
-        ([a, b]): Unit => ({
-          kind: 'pairs',
-          label: labelOf([a.operation, b.operation]),
-          cases: (context) => new PairCases(context, a, b).run(),
-        }),
-      ),
-      ...profiles
-        .filter(({ isReader }) => !isReader && interruptions.length > 0)
-        .map((each): Unit => ({ kind: 'retries', label: each.operation, cases: (context) => retryCases(context, each, interruptions) })),
-    ];
-    const named = units.filter(({ label }) => only !== undefined && `${only.slice(only.indexOf(':') + 1)}:`.startsWith(`${label}:`));
-    return named.length > 0 ? named : units;
-  }
-
   #contextOf(state: UnitState): CaseContext {
     const { nodes, faults } = this.#request;
     const instances = instancesOf(this.#program, nodes);
@@ -176,6 +147,7 @@ export class Comparison {
       outcomes: this.#knowledge.outcomes,
       instances: instances.filter(({ service }) => service === front?.service).length,
       mayStall: interruptionsOf(faults).includes('stall'),
+      isOver: () => state.isOver || this.#hasToStop,
       attempt: (experiment) => this.#attempt(state, experiment),
     };
   }
@@ -201,6 +173,7 @@ export class Comparison {
   }
 
   *#attempt(state: UnitState, experiment: Experiment): Work<Outcome | null> {
+    if (state.isOver || this.#hasToStop) return null;
     const { outcome, verdict } = yield* this.#examiner.judge(experiment);
     if (outcome.hit === null && experiment.schedule.kind !== 'together') this.#missedSteps++;
     if (verdict.kind === 'repetition') this.#notes.add(`${state.label}: both calls can be acknowledged, with the effect of one`);
@@ -220,12 +193,14 @@ export class Comparison {
       kind === 'race' && outcome.hit !== null ? `${experiment.calls[0]?.operation} ${outcome.hit.step.signature} ${place}` : null;
     const known = cause === null ? undefined : this.#causes.get(cause);
     if (known !== undefined) {
+      this.#racing.add(state.label);
       known.push(`The same step also races with ${experiment.calls[1]?.operation}.`);
       state.isOver = true;
       return;
     }
     const finding = yield* this.#examiner.confirm(objection, this.#survey.hasPeriodicWork);
     if (finding === null) return;
+    this.#racing.add(state.label);
     const details = [...finding.details];
     this.#add({ ...finding, details });
     // Behind an accepted finding there may be another.

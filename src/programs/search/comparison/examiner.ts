@@ -6,21 +6,26 @@ import { RECOVERY_MS } from '../../run/supervisor.ts';
 import { crashName } from '../crash-name.ts';
 import type { Finding } from '../finding.ts';
 import { joinName } from '../name-words.ts';
-import { isEmpty } from './difference.ts';
-import type { Trial } from './effects.ts';
+import { LONG_WAIT_MS, QUIET_MS } from './cases/survey.ts';
+import { isEmpty } from './effects/difference.ts';
+import type { Trial } from './effects/effects.ts';
 import { isObjection, Judge, type Knowledge, type Objection, type Verdict } from './judge.ts';
 import type { BrokenRun } from './outcomes.ts';
 import type { Work } from './runner.ts';
-import { LONG_WAIT_MS, QUIET_MS } from './survey.ts';
 import { describe } from './words.ts';
 
-/** The operations of an experiment as part of a name. A third call is left out, so that it does not rename the finding of a pair. */
-export const labelOf = (operations: readonly string[]): string => operations.slice(0, 2).sort().join('+');
+/** The operations of an experiment as part of a name. A third call counts only if it is of a third operation. */
+export function labelOf(operations: readonly string[]): string {
+  const distinct = [...new Set(operations)];
+  return (distinct.length > 1 ? distinct : operations.slice(0, 2)).sort().join('+');
+}
 
 export function nameOf(objection: Objection): string {
   const { kind, place } = describe(objection);
-  const calls = objection.trial.experiment.calls.toSorted((a, b) => a.id - b.id);
-  return [kind, labelOf(calls.map(({ operation }) => operation)), ...(place === '' ? [] : [place.replace(/#/g, 'N')])].join(':');
+  const { calls } = objection.trial.experiment;
+  return [kind, labelOf(calls.map(({ operation }) => operation)), ...(place === '' ? [] : [place.replace(/[:._-]?#/g, '') || 'key'])].join(
+    ':',
+  );
 }
 
 export class Examiner {

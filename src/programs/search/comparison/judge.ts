@@ -1,12 +1,12 @@
 /** Decides whether a serial run explains an experiment. Serial runs are made only as they are needed. */
 import type { Experiment, Outcome, RetrySchedule } from '../../run/experiments/experiment.ts';
 import { AnswerJudge, answerOf, isHarmlessRepetition, type WrongAnswer } from './answers.ts';
-import { type Difference, isEmpty, type Line, type Owners } from './difference.ts';
-import type { Effects, Trial } from './effects.ts';
+import { type Difference, isEmpty, type Line, type Owners } from './effects/difference.ts';
+import type { Effects, Trial } from './effects/effects.ts';
+import { isNumber } from './effects/values.ts';
 import type { Outcomes } from './outcomes.ts';
 import type { Work } from './runner.ts';
 import { interleavings, retimings, retryOrders, soloRun, wholeOrders } from './serial-orders.ts';
-import { isNumber } from './values.ts';
 
 /** A serial run, and how the effects of the experiment differ from it. */
 interface Candidate {
@@ -134,7 +134,11 @@ export class Judge {
   #objection(): Objection {
     const distanceOf = ({ difference: { extra, missing }, hasSameResults, order }: Candidate): number => {
       const leftOut = this.#trial.experiment.calls.length - order.experiment.calls.length;
-      return extra.length + missing.length + (hasSameResults ? 0 : 0.5) + 0.1 * leftOut;
+      // Where either the database or a third party is wrong, the database is taken to be right.
+      const weights = [...extra, ...missing].map(({ fact }) =>
+        ['called', 'remembered', 'read'].includes(fact.kind) || fact.expires ? 0.9 : 1,
+      );
+      return weights.reduce((a, b) => a + b, 0) + (hasSameResults ? 0 : 0.5) + 0.1 * leftOut;
     };
     const [nearest] = this.#candidates.toSorted((a, b) => distanceOf(a) - distanceOf(b));
     const { order, difference } = nearest as Candidate;
@@ -156,20 +160,22 @@ export class Judge {
     const hasBackgroundWork = solos.some(({ outcome }) =>
       outcome.steps.some(({ isBackground, isEmpty: isIdle }) => isBackground && !isIdle),
     );
-    const retimed = whole.flatMap((order) => retimings(experiment, order, hasBackgroundWork));
+    const retimed = whole.flatMap((order) => retimings(trial, order, hasBackgroundWork));
     const readers = solos.filter((solo) => isReader(effects, solo)).map((solo) => solo.experiment.calls[0]?.id ?? 0);
     const match = (yield* this.#try(whole)) ?? (yield* this.#try(retimed));
     if (match !== undefined) return yield* this.#judgeAnswers(match.order, whole, retimed, readers);
     const objection = this.#objection();
     const mostSuccesses = Math.max(...this.#candidates.map(({ order }) => successesOf(order.outcome)));
     const exceedsLimit = successesOf(trial.outcome) > mostSuccesses;
-    if (objection.kind === 'results' && exceedsLimit && isHarmlessRepetition(effects, trial)) return { kind: 'repetition' };
-    // An operation of several requests need not be atomic. But taking turns must neither get around a limit nor lose an amount.
-    const hasLostAmount = objection.kind === 'effects' && losesAmount(objection.difference) && trial.outcome.answers.every(({ ok }) => ok);
-    if (exceedsLimit || hasLostAmount) return objection;
+    const repeats = ({ order, difference }: Candidate): boolean => isEmpty(difference) && isHarmlessRepetition(effects, trial, order);
+    if (this.#candidates.some(repeats)) return { kind: 'repetition' };
+    // An operation of several requests need not be atomic. But taking turns must neither get around a limit nor lose an update.
+    const isOverwritten = solos.some((solo) => isEmpty(effects.differenceOf(trial, solo)));
+    const losesUpdate = objection.kind === 'effects' && (isOverwritten || losesAmount(objection.difference));
+    if (exceedsLimit || (losesUpdate && trial.outcome.answers.every(({ ok }) => ok))) return objection;
     const turns = interleavings(trial);
     const interleaved =
-      (yield* this.#try(turns)) ?? (yield* this.#try(turns.flatMap((order) => retimings(experiment, order, hasBackgroundWork))));
+      (yield* this.#try(turns)) ?? (yield* this.#try(turns.flatMap((order) => retimings(trial, order, hasBackgroundWork))));
     return interleaved === undefined ? this.#objection() : EXPLAINED;
   }
 

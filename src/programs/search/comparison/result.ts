@@ -14,6 +14,8 @@ export interface ComparisonCoverage {
   readonly pairs: Progress;
   /** Pairs that share none. */
   readonly skippedPairs: number;
+  /** Orders of three operations, in a program with few operations. */
+  readonly triples: Progress;
   /** Operations that were interrupted at each of their writes, and then retried. */
   readonly retries: Progress;
   /** Serial, overlapping and interrupted runs of operations. */

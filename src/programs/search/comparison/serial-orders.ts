@@ -1,6 +1,6 @@
 /** The serial runs that may explain an experiment. */
 import type { Call, Experiment, Outcome, SerialSchedule, Turn } from '../../run/experiments/experiment.ts';
-import type { Trial } from './effects.ts';
+import type { Trial } from './effects/effects.ts';
 
 /** The id of the call of each request, in the order in which the requests are sent. */
 type Sequence = readonly number[];
@@ -87,9 +87,10 @@ export function interleavings(trial: Trial): readonly Experiment[] {
 }
 
 /** The same serial run with other timing: background work comes at once or last, and the held step is slow without an overlap. */
-export function retimings({ calls, schedule }: Experiment, order: Experiment, hasBackgroundWork: boolean): readonly Experiment[] {
+export function retimings({ experiment, outcome }: Trial, order: Experiment, hasBackgroundWork: boolean): readonly Experiment[] {
+  const { calls, schedule } = experiment;
   const { turns } = order.schedule as SerialSchedule;
-  const hold = schedule.kind === 'overlap' ? { ...schedule.hold, id: calls[0]?.id ?? 0 } : undefined;
+  const hold = schedule.kind === 'overlap' ? { aim: schedule.hold.aim, forMs: outcome.heldMs, id: calls[0]?.id ?? 0 } : undefined;
   const pauseMs = Math.min(LONGEST_PAUSE_MS, Math.max(hold?.forMs ?? 0, ...calls.map(({ settleMs }) => settleMs)));
   const isWhole = turns.every(({ requests }) => requests === undefined);
   const paused = turns.map((turn, i) => (i === 0 ? turn : { ...turn, pauseMs }));

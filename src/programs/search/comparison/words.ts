@@ -7,11 +7,11 @@ import { oneLine } from '../../traffic/exchange.ts';
 import { groupBy } from '../../traffic/group-by.ts';
 import type { FindingKind } from '../finding.ts';
 import { answerOf } from './answers.ts';
-import type { Difference, Line } from './difference.ts';
-import { operationOf, type Trial } from './effects.ts';
-import type { Fact } from './facts.ts';
+import type { Difference, Line } from './effects/difference.ts';
+import { operationOf, type Trial } from './effects/effects.ts';
+import type { Fact } from './effects/facts.ts';
+import { leavesOf } from './effects/values.ts';
 import type { Objection } from './judge.ts';
-import { leavesOf } from './values.ts';
 
 export interface Description {
   readonly kind: FindingKind;
@@ -54,7 +54,8 @@ function fieldsInWords({ fact }: Line, paths: readonly string[]): string {
   const nameOf = (path: string): string => path.slice(fact.scope.length + 1).replace(/^(value|body)(\.|$)/, '');
   const field = (path: string): string =>
     `${nameOf(path) === '' ? '' : `${nameOf(path)} = `}${oneLine(leaves.get(path)?.join(', ') ?? 'nothing', LONGEST_VALUE)}`;
-  return paths.slice(0, MOST_FIELDS).map(field).join(', ');
+  const present = paths.filter((path) => leaves.has(path));
+  return (present.length > 0 ? present : paths).slice(0, MOST_FIELDS).map(field).join(', ');
 }
 
 const subjectOf = ({ kind, store, title }: Fact): string =>
@@ -97,7 +98,7 @@ function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial): s
   const where = new Set(calls.map(({ instance }) => instance)).size > 1 ? 'on another instance' : 'on the same instance';
   const step = outcome.hit?.step.text;
   if (schedule.kind === 'overlap') {
-    const waits = schedule.leadMs > 0 ? `waits ${STALL_MS / 1000} s` : 'waits';
+    const waits = schedule.leadMs > 0 ? `waits ${(outcome.heldMs / 1000).toFixed(1)} s` : 'waits';
     const who = outcome.hit?.step.isBackground === true ? `The background work of ${first}` : first;
     return `${who} ${waits} for the answer to ${step}, while ${others.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
   }

@@ -1,6 +1,6 @@
 /** The values that are compared: JSON whose embedded documents are parsed, and whose order of items does not count. */
-import type { Json, JsonObject } from '../../databases/contents.ts';
-import { withoutValuesInNames } from '../../traffic/values.ts';
+import type { Json, JsonObject } from '../../../databases/contents.ts';
+import { withoutValuesInNames } from '../../../traffic/values.ts';
 
 export const isObject = (value: Json | undefined): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);

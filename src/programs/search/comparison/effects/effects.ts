@@ -1,5 +1,5 @@
 /** Compares the effects of two experiments, with all that has been learnt about the program. */
-import type { Answer, Experiment, Outcome } from '../../run/experiments/experiment.ts';
+import type { Answer, Experiment, Outcome } from '../../../run/experiments/experiment.ts';
 import { withoutCounters, withoutRowIds } from './counters.ts';
 import { Comparer, type Difference, isEmpty, type Line, type Owners, overwritingTokens, type Side } from './difference.ts';
 import { Exclusions } from './exclusions.ts';
@@ -15,12 +15,14 @@ export interface Trial {
   readonly outcome: Outcome;
 }
 
+/** A longer hold may end a lease or run into a timeout. */
+const SHORTEST_STALL_MS = 1000;
+
 export const operationOf = ({ calls }: Experiment, { id }: Answer): string => calls.find((call) => call.id === id)?.operation ?? '';
 
 function circumstancesOf({ experiment: { schedule }, outcome }: Trial): Circumstances {
-  const isStalled = schedule.kind === 'overlap' && schedule.leadMs > 0;
   return {
-    isDisturbed: schedule.kind === 'retry' || isStalled || outcome.crashes.length > 0,
+    isDisturbed: schedule.kind === 'retry' || outcome.heldMs > SHORTEST_STALL_MS || outcome.crashes.length > 0,
     hasRefusal: outcome.answers.some(({ ok }) => !ok),
   };
 }

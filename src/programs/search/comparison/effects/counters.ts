@@ -2,11 +2,13 @@
  * Numbers that the application or SQLite hands out in order, such as invoice numbers from INCR. As with a sequence, a gap does no harm,
  * and neither does the order in which two requests get theirs. A number that is handed out twice still shows.
  */
-import { groupBy } from '../../traffic/group-by.ts';
+import { groupBy } from '../../../traffic/group-by.ts';
 import { type Fact, mapFact } from './facts.ts';
 import { fieldOf, leavesOf } from './values.ts';
 
-const COUNTER_NAME = /seq|counter|next|last_?(id|no|num|val)|serial|[:_.]ids?\b|number/i;
+const COUNTER_NAME = /seq|counter|next|last_?(id|no|num|val)|serial|[:_.]ids?\b|number|fenc|epoch|generation|ticket/i;
+/** These names leave no doubt, even if the numbers are stored in a form that is not recognised. */
+const SEQUENCE_NAME = /seq|next_?(id|no|num|val)|last_?(id|no|num|val)|serial/i;
 const LAST_NUMBER = /\d+(?=\D*$)/;
 const ID_FIELD = /(^|_)id$|Id$/;
 
@@ -31,11 +33,12 @@ function countersIn(facts: readonly Fact[]): readonly Counter[] {
   });
 }
 
-/** The last number in each value of the rows that were inserted elsewhere, by path. */
+/** The last number in each value that was stored elsewhere, by path. An updated column counts only if it is named like a counter. */
 function numbersBeside(facts: readonly Fact[], counter: Counter): ReadonlyMap<string, readonly number[]> {
   const leaves = new Map<string, string[]>();
-  for (const { kind, place, value, scope } of facts)
-    if (kind !== 'deleted' && kind !== 'updated' && place !== counter.fact.place) leavesOf(value, scope, leaves);
+  for (const { kind, value, scope } of facts.filter((fact) => fact.kind !== 'deleted' && fact.place !== counter.fact.place))
+    for (const [path, texts] of leavesOf(value, scope))
+      if (kind !== 'updated' || COUNTER_NAME.test(fieldOf(path))) leaves.set(path, [...(leaves.get(path) ?? []), ...texts]);
   return new Map([...leaves].map(([path, texts]) => [path, texts.map((text) => Number(LAST_NUMBER.exec(text)?.[0]))]));
 }
 
@@ -62,7 +65,8 @@ export function withoutCounters(given: readonly Fact[], serial: readonly Fact[])
     const paths = [...issued.keys()].filter(
       (path) => areIssuedBy(issued.get(path), counter) && areIssuedBy(actuallyIssued.get(path), same),
     );
-    if (paths.length > 0) [actual, expected] = [withoutCounter(actual, same, paths), withoutCounter(expected, counter, paths)];
+    const isOnlyGap = same.to > counter.to && SEQUENCE_NAME.test(`${counter.fact.title} ${fieldOf(counter.path)}`);
+    if (paths.length > 0 || isOnlyGap) [actual, expected] = [withoutCounter(actual, same, paths), withoutCounter(expected, counter, paths)];
   }
   return [actual, expected];
 }

@@ -1,8 +1,8 @@
 /** Compares the facts of two runs up to a renaming of generated values. Which places hold the same generated value has to agree too. */
 
 import { hash } from 'node:crypto';
-import type { Json } from '../../databases/contents.ts';
-import { groupBy } from '../../traffic/group-by.ts';
+import type { Json } from '../../../databases/contents.ts';
+import { groupBy } from '../../../traffic/group-by.ts';
 import { changedFields, type Fact } from './facts.ts';
 import { type Noise, type Piece, piecesOf } from './noise.ts';
 import { labelTimes } from './times.ts';

@@ -1,7 +1,7 @@
 /** What an experiment has left behind, as a list of facts: changed rows and keys, outside calls, and what later reads returned. */
-import type { Change, Json, JsonObject } from '../../databases/contents.ts';
-import type { Experiment, Outcome } from '../../run/experiments/experiment.ts';
-import { withoutValues } from '../../traffic/values.ts';
+import type { Change, Json, JsonObject } from '../../../databases/contents.ts';
+import type { Experiment, Outcome } from '../../../run/experiments/experiment.ts';
+import { withoutValues } from '../../../traffic/values.ts';
 import { expand, expandFields, mapFields } from './values.ts';
 
 export interface Fact {

@@ -1,6 +1,7 @@
 /** Which tables, keys and hosts an operation reads and writes. Operations that share none of them cannot race. */
-import type { Outcome, Step } from '../../run/experiments/experiment.ts';
-import { withoutValues } from '../../traffic/values.ts';
+import type { Change } from '../../../databases/contents.ts';
+import type { Outcome, Step } from '../../../run/experiments/experiment.ts';
+import { withoutValues } from '../../../traffic/values.ts';
 
 /** Each name is `PEER NAME`, as in a step. */
 export type DataUse = Pick<Step, 'reads' | 'writes'>;
@@ -25,9 +26,11 @@ export const joinUses = (uses: readonly DataUse[]): DataUse => ({
   writes: [...new Set(uses.flatMap(({ writes }) => writes))],
 });
 
+export const nameOfChange = ({ store, table }: Change): string =>
+  `${store} ${(store === 'redis' ? withoutValues(table) : table).toLowerCase()}`;
+
 /** What was written although no statement names it: by triggers, cascades, functions and scripts. */
 export function hiddenWrites(steps: readonly Step[], { changes }: Outcome): readonly string[] {
   const named = joinUses(steps).writes;
-  const changed = changes.map(({ store, table }) => `${store} ${(store === 'redis' ? withoutValues(table) : table).toLowerCase()}`);
-  return [...new Set(changed)].filter((name) => !intersects([name], named));
+  return [...new Set(changes.map(nameOfChange))].filter((name) => !intersects([name], named));
 }

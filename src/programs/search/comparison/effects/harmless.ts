@@ -1,6 +1,6 @@
 /** Differences from a serial run that correct services have too: the traces of contention, of recovery and of caching. */
-import { groupBy } from '../../traffic/group-by.ts';
-import { withoutValues } from '../../traffic/values.ts';
+import { groupBy } from '../../../traffic/group-by.ts';
+import { withoutValues } from '../../../traffic/values.ts';
 import type { Difference, Line } from './difference.ts';
 import { type Fact, mapFact } from './facts.ts';
 import { fieldOf, leavesOf } from './values.ts';
@@ -81,7 +81,7 @@ export function harmlessLines({ extra, missing, expected }: Difference, { isDist
   const isRepeatedMessage = ({ fact, text }: Line): boolean =>
     isDisturbed && fact.kind === 'called' && NOTIFICATION.test(fact.title) && expected.some((line) => line.text === text);
   return new Set([
-    ...missing.filter(isCached),
+    ...missing.filter((line) => isCached(line) && !extra.some((other) => isCached(other) && other.fact.title === line.fact.title)),
     ...extra.filter((line) => isEvicted(line) || isRepeatedMessage(line) || ((isDisturbed || hasRefusal) && isGivenUp(line))),
     ...compensatedCalls(extra),
   ]);

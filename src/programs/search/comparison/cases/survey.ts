@@ -1,11 +1,11 @@
 /** Finds out for each operation what has to come before it, which data it uses, how long its background work takes, and where its limit is. */
 
-import { type Call, type Experiment, MOST_CALLS, type Outcome, type Step } from '../../run/experiments/experiment.ts';
-import { groupBy } from '../../traffic/group-by.ts';
+import { type Call, type Experiment, MOST_CALLS, type Outcome, type Step } from '../../../run/experiments/experiment.ts';
+import { groupBy } from '../../../traffic/group-by.ts';
+import type { Trial } from '../effects/effects.ts';
+import { isReader, type Knowledge } from '../judge.ts';
+import type { Work } from '../runner.ts';
 import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from './data-use.ts';
-import type { Trial } from './effects.ts';
-import { isReader, type Knowledge } from './judge.ts';
-import type { Work } from './runner.ts';
 
 /** An operation with the choices of its `random`. */
 export interface Action {

@@ -1,9 +1,9 @@
 /** The effects of calls to third parties. Their order matters only where one call replaces the effect of another. */
 
-import type { Json } from '../../databases/contents.ts';
-import type { Outcome } from '../../run/experiments/experiment.ts';
-import { groupBy } from '../../traffic/group-by.ts';
-import { withoutValues } from '../../traffic/values.ts';
+import type { Json } from '../../../databases/contents.ts';
+import type { Outcome } from '../../../run/experiments/experiment.ts';
+import { groupBy } from '../../../traffic/group-by.ts';
+import { withoutValues } from '../../../traffic/values.ts';
 import { type Fact, plainFact } from './facts.ts';
 import { expand, isObject, leavesOf } from './values.ts';
 

@@ -1,9 +1,9 @@
 /** The experiments that interrupt one operation after each of its writes. */
-import type { ProgramFault } from '../../faults/kinds.ts';
-import type { RetrySchedule, Step } from '../../run/experiments/experiment.ts';
-import { SQLITE } from '../../run/experiments/step-reader.ts';
-import { type CaseContext, isEarlyOccurrence, prepare, probesFor } from './pair-cases.ts';
-import type { Work } from './runner.ts';
+import type { ProgramFault } from '../../../faults/kinds.ts';
+import type { RetrySchedule, Step } from '../../../run/experiments/experiment.ts';
+import { SQLITE } from '../../../run/experiments/step-reader.ts';
+import type { Work } from '../runner.ts';
+import { type CaseContext, isEarlyOccurrence, needsOf, probesFor } from './context.ts';
 import type { Profile } from './survey.ts';
 
 type Interruption = RetrySchedule['fault'];
@@ -33,7 +33,7 @@ function fits(step: Step, interruption: Interruption): boolean {
 export function* retryCases(context: CaseContext, profile: Profile, interruptions: readonly Interruption[]): Work<void> {
   const { survey, outcomes } = context;
   const call = survey.callOf({ operation: profile.operation, variant: 0 }, 1);
-  const solo = survey.experimentOf(prepare(profile), [call], probesFor(context, [profile]));
+  const solo = survey.experimentOf(needsOf(profile), [call], probesFor(context, [profile]));
   const steps = survey.stepsOf(yield* outcomes.of(solo)).filter(isEarlyOccurrence);
   for (const fault of interruptions)
     for (const { signature, occurrence } of steps.filter((step) => fits(step, fault))) {

@@ -2,13 +2,13 @@
  * Learns which values are generated: those that differ between a serial run and its twin, which has other random numbers, counters,
  * times and latencies. Only the varying pieces of such a field count as generated. The rest of it, and all other fields, stay exact.
  */
-import { groupBy } from '../../traffic/group-by.ts';
+import { groupBy } from '../../../traffic/group-by.ts';
 import type { Fact } from './facts.ts';
 import { leavesOf } from './values.ts';
 
-/** Dates in ISO form, and seconds, milliseconds or microseconds since 1970 that lie in the years 2027 to 2099. */
+/** Dates in ISO form, and seconds, milliseconds or microseconds since 1970 that lie in the years 2027 to 2099. The ids of Redis streams are times too. */
 const DATE = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)?`;
-const EPOCH = String.raw`(?:1[89]|[23]\d|40)\d{8}(?:\d{3}){0,2}(?:\.\d+)?`;
+const EPOCH = String.raw`(?:1[89]|[23]\d|40)\d{8}(?:\d{3}){0,2}(?:\.\d+|-\d{1,3})?`;
 const TIME = `(?<![A-Za-z\\d])(${DATE}|${EPOCH})(?![A-Za-z\\d])`;
 const piecesUpTo = (delimiters: string): RegExp => new RegExp(`${TIME}|(?:(?!${TIME})[^${delimiters}])+`, 'g');
 const DELIMITERS = String.raw`\s:?&=,;"'<>()|#@\[\]{}`;
@@ -30,7 +30,8 @@ const patternOf = (text: string): RegExp => (/^\/|:\/\//.test(text) ? PIECES_OF_
 export const piecesOf = (text: string): readonly string[] => text.match(patternOf(text)) ?? [];
 
 function millisecondsOf(time: string): number {
-  if (!time.includes('-')) return Number(time) * 1000 ** ((13 - (time.split('.')[0] as string).length) / 3);
+  const digits = /^\d{10,}/.exec(time)?.[0];
+  if (digits !== undefined) return Number(digits) * 1000 ** ((13 - digits.length) / 3);
   const iso = time.replace(' ', 'T').replace(/(T.*[+-]\d\d)$/, '$1:00');
   return Date.parse(/T.*[Z+-]/.test(iso) ? iso : `${iso}Z`);
 }

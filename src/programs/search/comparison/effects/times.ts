@@ -1,5 +1,5 @@
 /** Compares the times of two runs. "Now" differs harmlessly, but "in 30 days" is not "in 60 days". */
-import { EPOCH_MS } from '../../runtime/process/life.ts';
+import { EPOCH_MS } from '../../../runtime/process/life.ts';
 
 export interface TimesOfRun {
   readonly startMs: number;

@@ -1,0 +1,31 @@
+/** The states from which a pair of operations is tried. */
+import { mergeActions, needsOf } from './context.ts';
+import type { Action, Profile, Survey } from './survey.ts';
+
+/** What comes before the pair, and the variants of its two calls. */
+export interface Situation {
+  readonly before: readonly Action[];
+  readonly variants: readonly [number, number];
+  /** It is tried even if both operations take the same steps as in an earlier situation. */
+  readonly isEssential: boolean;
+}
+
+const essential = (before: readonly Action[], variants: Situation['variants']): Situation => ({ before, variants, isEssential: true });
+const further = (before: readonly Action[]): Situation => ({ before, variants: [0, 0], isEssential: false });
+
+/** The first has only what the two operations need. */
+export function situationsOf(survey: Survey, first: Profile, second: Profile): readonly Situation[] {
+  const base = mergeActions(survey, needsOf(first), needsOf(second));
+  const ofBothVariants = mergeActions(survey, base, needsOf(second, 1), needsOf(first, 1));
+  const writers = [...survey.profiles.values()].filter(({ isReader, isCached }) => !isReader || isCached);
+  const predecessors = survey.isSmall ? writers : writers.filter((each) => each === first && each === second);
+  return [
+    essential(base, [0, 0]),
+    ...(first.hasChoices || second.hasChoices ? [essential(ofBothVariants, second.hasChoices ? [0, 1] : [1, 0])] : []),
+    ...[...new Set([first, second])].flatMap(({ nearLimit }) =>
+      nearLimit === null ? [] : essential([...base, ...nearLimit.repetitions], nearLimit.nextVariants),
+    ),
+    ...[first, second].map((each) => further(needsOf(each))),
+    ...predecessors.map((each) => further([...mergeActions(survey, base, needsOf(each)), { operation: each.operation, variant: 0 }])),
+  ];
+}

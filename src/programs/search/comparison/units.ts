@@ -1,0 +1,52 @@
+/** The parts of a comparison, in the order in which they are tried. */
+import type { CaseContext } from './cases/context.ts';
+import { conflicts } from './cases/data-use.ts';
+import { pairCases } from './cases/pair-cases.ts';
+import { interruptionsOf, retryCases } from './cases/retry-cases.ts';
+import type { Profile, Survey } from './cases/survey.ts';
+import { tripleCases, triplesOf } from './cases/triple-cases.ts';
+import { labelOf } from './examiner.ts';
+import type { ComparisonRequest } from './result.ts';
+import type { Work } from './runner.ts';
+
+/** The experiments of one pair or triple, or the retries of one operation. */
+export interface Unit {
+  readonly kind: 'pairs' | 'triples' | 'retries';
+  /** Its operations, as the names of its findings have them. */
+  readonly label: string;
+  /** It is left out if one of these units has a finding, which it would only show again. */
+  readonly parts: readonly string[];
+  cases(context: CaseContext): Work<void>;
+}
+
+const labelOfProfiles = (...profiles: readonly Profile[]): string => labelOf(profiles.map(({ operation }) => operation));
+
+export function listUnits(
+  survey: Survey,
+  { faults, only }: ComparisonRequest,
+): { readonly units: readonly Unit[]; readonly skippedPairs: number } {
+  const profiles = [...survey.profiles.values()];
+  // An operation with itself is the likeliest to race.
+  const pairs = [
+    ...profiles.map((each) => [each, each] as const),
+    ...profiles.flatMap((a, i) => profiles.slice(i + 1).map((b) => [a, b] as const)),
+  ];
+  const sharing = pairs.filter(([a, b]) => conflicts(a.data, b.data) || (a === b && survey.isSmall));
+  const interruptions = interruptionsOf(faults);
+  const interrupted = interruptions.length === 0 ? [] : profiles.filter(({ isReader }) => !isReader);
+  const units = [
+    ...sharing.map(
+      ([a, b]): Unit => ({ kind: 'pairs', label: labelOfProfiles(a, b), parts: [], cases: (context) => pairCases(context, a, b) }),
+    ),
+    ...interrupted.map(
+      (each): Unit => ({ kind: 'retries', label: each.operation, parts: [], cases: (context) => retryCases(context, each, interruptions) }),
+    ),
+    ...triplesOf(profiles).map((triple): Unit => {
+      const [a, b, c] = triple;
+      const parts = [labelOfProfiles(a, b), labelOfProfiles(a, c), labelOfProfiles(b, c), labelOfProfiles(...triple)];
+      return { kind: 'triples', label: labelOfProfiles(...triple), parts, cases: (context) => tripleCases(context, triple) };
+    }),
+  ];
+  const named = units.filter(({ label }) => only !== undefined && `${only.slice(only.indexOf(':') + 1)}:`.startsWith(`${label}:`));
+  return { units: named.length > 0 ? named : units, skippedPairs: pairs.length - sharing.length };
+}
