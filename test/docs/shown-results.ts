@@ -47,7 +47,12 @@ const breaks = (system: string) => ({ code: 1, prints: line(`FAIL: ${system} did
 /** By the words after `npx lightcone`. */
 export const shownResults: { readonly [command: string]: ShownResult } = {
   // Simulated programs. They take longest, and so they start first.
-  'simulate ./examples/checkout/double-charge.mjs': { code: 1, prints: /^ +=> check: the order was charged 2 times/m },
+  'simulate ./examples/checkout/no-check.mjs': {
+    code: 1,
+    prints: /^ +one after the other: 1 call of POST payments.example\/charges; overlapping: 2$/m,
+    ci: '--seeds 1',
+  },
+  'simulate ./examples/checkout/double-charge.mjs': { code: 1, prints: /^ +=> check: the order was charged 2 times/m, ci: false },
   'simulate ./examples/checkout/fixed.ts': { ...noViolation, ci: false },
   'simulate ./examples/races/write-skew/program.ts': { ...finds('check'), ci: false },
   'simulate ./examples/races/write-skew/fixed.ts': { ...noViolation, ci: false },

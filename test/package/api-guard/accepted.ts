@@ -97,6 +97,10 @@ export const accepted: readonly Accepted[] = [
       'RaftTimers.copyTimers(parameter 1): was RaftTimers, is Raft',
     ],
   },
+  {
+    reason: 'Only users write a definition, and theirs still have the `check` that they were written with.',
+    differences: ['OperationsDefinition.check: now optional'],
+  },
 ];
 
 export function matches(pattern: string, difference: string): boolean {

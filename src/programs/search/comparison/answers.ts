@@ -63,6 +63,20 @@ export function isHarmlessRepetition(effects: Effects, trial: Trial, order: Tria
   return !answers.some((answer) => handsOut(answer, answers, facts));
 }
 
+function differsInAmount({ actual: [own], expected: [serial] }: Difference): boolean {
+  const amountsOf = (text = ''): boolean => text.split(',').every(isNumber);
+  return [...(own?.leaves ?? [])].some(([path, text]) => {
+    const other = serial?.leaves.get(path);
+    return (
+      other !== text &&
+      amountsOf(text) &&
+      amountsOf(other) &&
+      text.split(',').length === other?.split(',').length &&
+      !IDENTIFYING_FIELD.test(fieldOf(path))
+    );
+  });
+}
+
 export interface WrongAnswer {
   readonly id: number;
   /** Between the actual answer and that of `order`. */
@@ -131,8 +145,9 @@ export class AnswerJudge {
     if (first === undefined || compared.some(({ difference }) => isEmpty(difference))) return null;
     const { calls, schedule } = trial.experiment;
     const isReader = this.#readers.includes(id);
-    // All that overlapped this reader was atomic for it, so it has combined data that never existed together.
-    if (isReader && schedule.kind === 'overlap' && calls[0]?.id === id && !trial.outcome.wasBlocked && this.#readers.length < calls.length)
+    // All that overlapped this reader was atomic for it, so it has combined amounts that never existed together.
+    const isHeld = schedule.kind === 'overlap' && calls[0]?.id === id && !trial.outcome.wasBlocked;
+    if (isReader && isHeld && this.#readers.length < calls.length && compared.every(({ difference }) => differsInAmount(difference)))
       return first;
     const actual = first.difference.actual[0]?.leaves ?? new Map<string, string>();
     const constants = [...(first.difference.expected[0]?.leaves ?? [])].filter(([path, text]) =>

@@ -32,9 +32,31 @@ function partsOf(
   );
 }
 
+/** Throws LC_USAGE unless the comparison can give a finding of that name. */
+function checkOnly(only: string | undefined, { operations }: CheckedOperations): void {
+  const [, kind, rest = ''] = /^([\w-]+):?(.*)/s.exec(only ?? '') ?? [];
+  const namesOperation = Object.keys(operations).some(
+    (name) => rest === name || rest.startsWith(`${name}+`) || rest.startsWith(`${name}:`),
+  );
+  if (
+    only === undefined ||
+    kind === 'crash' ||
+    kind === 'stays-down' ||
+    (['race', 'retry', 'answer', 'error'].includes(kind ?? '') && namesOperation)
+  )
+    return;
+  const [first] = Object.keys(operations);
+  throw new LightconeError(
+    'LC_USAGE',
+    `${JSON.stringify(only)} is no finding of the comparison: give its name as it was printed, such as race:${first}+${first}:orders`,
+    { only },
+  );
+}
+
 /** Call it outside a turn. Rejects with LC_USAGE if the program is beyond a limit. */
 export async function compareWithSerialRuns(simulated: SearchedProgram, request: ComparisonRequest): Promise<ComparisonResult> {
   const { program, plan, experiments } = partsOf(simulated);
+  checkOnly(request.only, program);
   const base = await inTurn(() => plan(1, request.nodes, []));
   const comparison = new Comparison(program, base, request);
   await runExperiments(comparison.run(), {
