@@ -14,6 +14,8 @@ export interface Call {
   readonly instance: number;
   /** The time that its background work needs. */
   readonly settleMs: number;
+  /** The tables of MySQL that it writes, whose counters are slow to move. Absent: not known. */
+  readonly tables?: readonly string[];
 }
 
 export const MOST_CALLS = 3;

@@ -15,6 +15,7 @@ import { Caller } from './caller.ts';
 import type { Answer, Call, Experiment, Outcome } from './experiment.ts';
 import { Instances } from './instances.ts';
 import { Group, type Stage } from './schedules.ts';
+import { throughViews } from './step-reader.ts';
 import { copyState, resetState } from './test-state.ts';
 
 /** Decides what a run does. Its methods are called outside the simulation. */
@@ -47,6 +48,7 @@ export class Session implements Stage {
   readonly #callers = new Map<NodeId, Caller>();
   #life: Life | null = null;
   #wakeUp = (): void => undefined;
+  #views: readonly string[] = [];
   #count = 0;
   #isTwin = false;
 
@@ -159,6 +161,7 @@ export class Session implements Stage {
     await this.sleep(WARM_UP_MS);
     const instances = run.instanceIds.map((id) => ({ id, name: run.servers[id - 1] as string }));
     const contents = await openContents(this.#program, instances);
+    this.#views = await contents.viewNames();
     for (let experiment: Experiment | null = this.#source.first; experiment !== null; ) {
       const outcome = await this.#carryOut(experiment, contents);
       experiment = outside(() => this.#source.next(outcome));
@@ -220,7 +223,8 @@ export class Session implements Stage {
     const prefixStartMs = life.dateMs;
     const prefixAnswers = await this.#runPrefix(prefix);
     const prefixChanges = prefix.length === 0 ? [] : await contents.takeChanges();
-    await contents.spreadCounters(isTwin ? FIRST_ID_OF_TWIN : FIRST_ID);
+    const tables = calls.every((call) => call.tables !== undefined) ? calls.flatMap((call) => call.tables ?? []) : undefined;
+    await contents.spreadCounters(isTwin ? FIRST_ID_OF_TWIN : FIRST_ID, tables);
     const stateOfProbes = copyState(this.#run.state);
     const hosts = Object.entries(this.#run.hostRequests).map(([origin, requests]) => ({ origin, requests, earlier: requests.length }));
     const startMs = life.dateMs;
@@ -230,7 +234,7 @@ export class Session implements Stage {
     await this.sleep(settleMs);
     await this.recover();
     instances.isSlow = false;
-    const [steps, stubState] = [[...instances.steps], instances.stubWrites.overwritten];
+    const [steps, stubState] = [instances.steps.map((step) => throughViews(step, this.#views)), instances.stubWrites.overwritten];
     const outsideCalls = hosts.flatMap(({ origin, requests, earlier }) =>
       requests.slice(earlier).map((request) => ({ ...request, origin })),
     );

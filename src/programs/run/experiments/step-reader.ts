@@ -97,3 +97,9 @@ export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
   const data = dataOf(SQLITE, request, [...own, ...inner]);
   return { ...request, ...data, peer: SQLITE, text: oneLine(sql, LONGEST_TEXT), isInTransaction, isEmpty: false, isDuplicate: false };
 }
+
+/** A step that reads one of these views may read any table. */
+export function throughViews(step: Step, views: readonly string[]): Step {
+  const readsView = step.reads.some((name) => views.includes(name.split(/[ .]/).at(-1) as string));
+  return readsView ? { ...step, reads: [...step.reads, `${step.peer} *`] } : step;
+}

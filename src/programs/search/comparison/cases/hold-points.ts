@@ -7,6 +7,8 @@ import { isEarlyOccurrence } from './context.ts';
 import { conflicts, type DataUse, hiddenWrites, intersects, joinUses, nameOfChange } from './data-use.ts';
 import type { Survey } from './survey.ts';
 
+/** An ORM may send a hundred statements for one request. */
+const MOST_POINTS = { small: 16, large: 4 };
 const PLAIN_VALUE = /^[\w@.-]+$/;
 const SHORTEST_GENERATED = 6;
 
@@ -73,13 +75,28 @@ function conflictingSteps(survey: Survey, held: Outcome, other: Outcome, otherUs
   return steps.some(({ kind }) => kind !== 'commit') ? steps : [];
 }
 
+/** First the reads that a write follows, since its decision may rest on them; then the first step, and the writes that others can see. */
+function mostPromising(points: readonly Step[], steps: readonly Step[], most: number): readonly Step[] {
+  const rankOf = (step: Step): number => {
+    const isWrite = step.writes.length > 0;
+    if (!isWrite && (steps[steps.indexOf(step) + 1]?.writes.length ?? 0) > 0) return 0;
+    return step === points[0] ? 1 : isWrite && !step.isInTransaction ? 2 : 3;
+  };
+  const ranked = points.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const chosen = new Set([ranked[0], points[0], ...ranked]);
+  return [...chosen].slice(0, most).flatMap((step) => step ?? []);
+}
+
 /**
- * `held` and `other` are the runs that the two calls have alone. Memory, locks and views can connect steps in ways that their texts
+ * `held` and `other` are the runs that the two calls have alone. Memory and locks can connect steps in ways that their texts
  * do not show, so a small program tries all steps. A large one tries those that conflict with the other call and have such a step after them.
  */
 export function holdPoints(survey: Survey, held: Outcome, other: Outcome, otherUse: DataUse, isSameInstance: boolean): readonly Step[] {
   const steps = survey.isSmall
     ? survey.stepsOf(held).filter(({ kind }) => kind !== 'begin')
     : conflictingSteps(survey, held, other, otherUse);
-  return (survey.isSmall && isSameInstance ? steps : steps.slice(0, -1)).filter((step) => step.peer !== SQLITE && isEarlyOccurrence(step));
+  const points = (survey.isSmall && isSameInstance ? steps : steps.slice(0, -1)).filter(
+    (step) => step.peer !== SQLITE && isEarlyOccurrence(step),
+  );
+  return mostPromising(points, steps, survey.isSmall ? MOST_POINTS.small : MOST_POINTS.large);
 }

@@ -3,6 +3,7 @@
 import { type Call, type Experiment, MOST_CALLS, type Outcome, type Step } from '../../../run/experiments/experiment.ts';
 import { groupBy } from '../../../traffic/group-by.ts';
 import type { Trial } from '../effects/effects.ts';
+import { leavesOf } from '../effects/values.ts';
 import { isReader, type Knowledge } from '../judge.ts';
 import type { Work } from '../runner.ts';
 import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from './data-use.ts';
@@ -77,7 +78,9 @@ export class Survey {
 
   callOf({ operation, variant }: Action, id: number, instance = 0): Call {
     const profile = this.profiles.get(operation);
-    return { operation, id, variant: profile?.hasChoices === false ? 0 : variant, instance, settleMs: profile?.settleMs ?? QUIET_MS };
+    if (profile === undefined) return { operation, id, variant, instance, settleMs: QUIET_MS };
+    const tables = profile.data.writes.flatMap((name) => /^mysql (.+)/.exec(name)?.[1] ?? []);
+    return { operation, id, variant: profile.hasChoices ? variant : 0, instance, settleMs: profile.settleMs, tables };
   }
 
   /** A serial run of `calls`. */
@@ -105,6 +108,8 @@ export class Survey {
       }
     for (const [operation, attempts] of tried)
       if (!this.profiles.has(operation)) this.failures.set(operation, attempts.get('')?.outcome.answers[0]?.error ?? 'no answer');
+    for (const profile of [...this.profiles.values()])
+      if (profile.isReader && profile.data.reads.includes(MEMORY)) yield* this.#findWritersOfMemory(profile);
     const { writes } = joinUses([...this.profiles.values()].map(({ data }) => data));
     for (const [operation, reads] of this.isSmall ? this.#cachedInMemory : [])
       if (intersects(reads, writes)) this.#knowledge.outcomes.statefulOperations.add(operation);
@@ -202,6 +207,37 @@ export class Survey {
     const profile = { operation, needs, data, settleMs, hasChoices, isReader: isOnlyReading, isCached: false, nearLimit: null };
     this.profiles.set(operation, profile);
     return { ...profile, ...(yield* this.#repeat(profile, found)) };
+  }
+
+  /** Only the answers of `reader` show which operations change the memory that it reads. If none does, it is a health check or the like. */
+  *#findWritersOfMemory(reader: Profile): Work<void> {
+    const { outcomes } = this.#knowledge;
+    const others = [...this.profiles.values()].filter((each) => each !== reader);
+    const names = [
+      ...reader.needs,
+      reader.operation,
+      reader.operation,
+      ...others.flatMap(({ needs, operation }) => [...needs, operation, reader.operation]),
+    ];
+    const { prefixAnswers } = (yield* outcomes.run(this.experimentOf(actionsOf(names), []), 'fresh')).outcome;
+    const [first, ...later] = prefixAnswers.flatMap(({ status, body }, i) =>
+      names[i] === reader.operation ? [leavesOf({ status, body }, '')] : [],
+    );
+    const changesOf = (a: typeof first, b: typeof first): readonly string[] =>
+      [...new Set([...(a?.keys() ?? []), ...(b?.keys() ?? [])])].filter((path) => String(a?.get(path)) !== String(b?.get(path)));
+    const alwaysChanging = changesOf(first, later[0]);
+    const writers = others.filter((_, i) => changesOf(later[i], later[i + 1]).some((path) => !alwaysChanging.includes(path)));
+    for (const writer of writers) {
+      outcomes.statefulOperations.add(writer.operation);
+      this.profiles.set(writer.operation, {
+        ...writer,
+        isReader: false,
+        data: joinUses([writer.data, { reads: [MEMORY], writes: [MEMORY] }]),
+      });
+    }
+    if (writers.length > 0 || alwaysChanging.length > 0 || reader.data.reads.length > 1) return;
+    outcomes.statefulOperations.delete(reader.operation);
+    this.profiles.set(reader.operation, { ...reader, isCached: false, data: { reads: [], writes: [] } });
   }
 
   /** Repeats the operation until it is refused or takes other steps. */
