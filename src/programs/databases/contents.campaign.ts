@@ -17,6 +17,7 @@ import {
   withClient,
 } from '../testing/contents.ts';
 import { checkPostgresSchema, checkRedisTypes, checkSqliteSchema, summarize } from '../testing/contents-cases.ts';
+import { collectMysqlAnswers } from '../testing/contents-mysql.ts';
 import { createFolder } from '../testing.ts';
 import { chunksOf } from './store.ts';
 
@@ -114,6 +115,45 @@ const MYSQL_SCHEMA = [
   "CREATE TRIGGER audit AFTER INSERT ON tree FOR EACH ROW INSERT INTO other.audit (what) VALUES ('it''s new')",
 ];
 
+const MYSQL_VALUES = [
+  ['tinyint', '-128'],
+  ['smallint unsigned', '65535'],
+  ['mediumint', '-2'],
+  ['int(5) zerofill', '7'],
+  ['bigint', '-9007199254740993'],
+  ['bigint unsigned', '18446744073709551615'],
+  ['char(3)', "'é '"],
+  ['char(100)', "'😀'"],
+  ['varchar(9)', "''"],
+  ['varchar(300)', "'Long '"],
+  ['varchar(9) CHARACTER SET latin1', "'é'"],
+  ['binary(4)', "X'00ff'"],
+  ['varbinary(4)', "X'ff00'"],
+  ['uuid', "'01234567-89ab-1def-8123-456789abcd00'"],
+  ['uuid', "'01234567-89ab-7def-8123-456789abcdef'"],
+  ['date', "'2030-12-31'"],
+  ['datetime', "'2030-12-31 23:59:58'"],
+  ['datetime(3)', "'0999-01-02 03:04:05.060'"],
+  ['timestamp', "'2030-01-02 03:04:05'"],
+  ['timestamp(6)', "'2030-01-02 03:04:05.000678'"],
+  ['time(1)', "'-03:04:05.6'"],
+  ['year', '2030'],
+  ['decimal(30, 7)', '-1.5'],
+  ['double', '0.1'],
+  ['bit(9)', '257'],
+  ["enum('a', 'b')", "'b'"],
+  ["set('a', 'b')", "'a,b'"],
+  ['inet6', "'::1'"],
+  ['float', '0.5'],
+  ['tinytext', "'a'"],
+  ['json', "'{}'"],
+  ['point', 'POINT(1, 2)'],
+  ['text COMPRESSED', "REPEAT('a', 500)"],
+  ['varchar(255) CHARACTER SET ascii COMPRESSED', "REPEAT('a', 200)"],
+] as const;
+/** So many types at the end of MYSQL_VALUES are not tried as keys. */
+const MYSQL_NON_KEYS = 6;
+
 describe.skipIf(mysql.lacks !== null)('the contents of MySQL', () => {
   it('follow cascades, and restore unusual tables and values exactly', () =>
     withClient(mysqlDriver.options, async ({ sql, open }) => {
@@ -157,6 +197,42 @@ describe.skipIf(mysql.lacks !== null)('the contents of MySQL', () => {
       }
       await sql('INSERT INTO `a``b` () VALUES ()');
       expect(await sql('SELECT LAST_INSERT_ID() AS id')).toEqual([{ id: 2 }]);
+    }));
+
+  it('change no answer that a client gets', async () => {
+    const plain = await withClient({ databases: ['mysql'] }, (client) => collectMysqlAnswers(client, async () => undefined));
+    expect(plain[0]).toMatchObject([expect.any(String), { insertId: 2 }, expect.anything()]);
+    expect(await withClient(mysqlDriver.options, (client) => collectMysqlAnswers(client, client.open))).toEqual(plain);
+  });
+
+  it('find rows by keys of each type, behind columns of each type', () =>
+    withClient(mysqlDriver.options, async ({ sql, open }) => {
+      const declarations = MYSQL_VALUES.map(([type], i) => `c${i} ${type}`).join();
+      const tables = MYSQL_VALUES.slice(0, -MYSQL_NON_KEYS).map(([type, value], i) => ({ name: `t${i}`, type, value }));
+      for (const { name, type } of tables) await sql(`CREATE TABLE ${name} (${declarations}, absent int, id ${type} PRIMARY KEY)`);
+      const contents = await open();
+      const values = MYSQL_VALUES.map(([, value]) => value).join();
+      for (const { name, type, value } of tables) {
+        for (const statement of [`INSERT INTO ${name} VALUES (${values}, NULL, ${value})`, `UPDATE ${name} SET absent = 1`]) {
+          await sql(statement);
+          expect([type, (await contents.takeChanges()).map(({ table }) => table)]).toEqual([type, [name]]);
+        }
+        expect([await contents.restore(), await sql(`SELECT 1 FROM ${name}`)]).toEqual([true, []]);
+      }
+    }));
+
+  it('follow the binary log into its next file, and notice tables that swap their names', () =>
+    withClient(mysqlDriver.options, async (client) => {
+      await mysqlDriver.create(client);
+      for (const table of ['other', 'item']) await client.sql(`CREATE TABLE ${table} LIKE items`);
+      const contents = await client.open();
+      await mysqlDriver.put(client, 1, 1);
+      await client.sql('FLUSH BINARY LOGS');
+      await mysqlDriver.put(client, 2, 2);
+      expect(await contents.takeChanges()).toEqual([mysqlDriver.change(1, null, 1), mysqlDriver.change(2, null, 2)]);
+      expect(await contents.restore()).toBe(true);
+      await client.sql('RENAME TABLE items TO old, other TO items, old TO other');
+      expect([(await contents.takeChanges()).map(({ table }) => table), await contents.restore()]).toEqual([['items', 'other'], false]);
     }));
 
   it('alter only the counters of the listed tables, and keep their ranges', () =>

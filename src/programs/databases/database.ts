@@ -49,6 +49,8 @@ export interface Database {
   createRequestReader(): RequestReader;
   /** Starts to record changes, within a simulated process. Tables outside `defaultDatabase` get qualified names. */
   contents(defaultDatabase: string | undefined): Promise<readonly Store[]>;
+  /** What `contents` needs the server to start with. Other runs go without, so that saved runs repeat. */
+  readonly settingsForContents?: { readonly [name: string]: string | boolean };
   /** The real server in simulated time. */
   readonly server: ServerKind;
   readonly settings: ServerSettings;

@@ -12,6 +12,9 @@ export type ServersDefinition = { readonly [name in DatabaseName]?: ServerOption
 
 const textOf = (value: string | number | boolean): string => (typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value));
 
-/** The user's settings as arguments of the server. */
-export const settingArguments = (database: DatabaseName, servers: ServersDefinition | undefined): readonly string[] =>
-  Object.entries(servers?.[database]?.settings ?? {}).flatMap(([name, value]) => databases[database].settings.args(name, textOf(value)));
+/** The user's settings as arguments of the server. `opensContents`: the run will call `openContents`. */
+export function settingArguments(database: DatabaseName, servers: ServersDefinition | undefined, opensContents = false): readonly string[] {
+  const { settings, settingsForContents = {} } = databases[database];
+  const entries = [...Object.entries(servers?.[database]?.settings ?? {}), ...(opensContents ? Object.entries(settingsForContents) : [])];
+  return entries.flatMap(([name, value]) => settings.args(name, textOf(value)));
+}

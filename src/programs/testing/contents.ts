@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import type { Change, Contents, JsonObject } from '../databases/contents.ts';
 import type { DatabaseName } from '../databases/databases.ts';
+import { BINLOG_SETTINGS } from '../databases/mysql/change-log.ts';
 import { openContents } from '../databases/open-contents.ts';
 import type { Queries } from '../databases/queries.ts';
 import { type SimulateProgramOptions, type Simulation, simulateProgram } from '../search/simulate-program.ts';
@@ -90,7 +91,7 @@ export const postgresDriver = (engine: 'real' | 'stand-in'): Driver => ({
 
 export const mysqlDriver: Driver = {
   title: 'MySQL',
-  options: { databases: ['mysql'] },
+  options: { databases: ['mysql'], servers: { mysql: { settings: BINLOG_SETTINGS } } },
   ...sqlDriver('mysql', 'ON DUPLICATE KEY UPDATE', (client, sql) => client.sql(sql)),
 };
 

@@ -1,54 +1,82 @@
 /**
- * The table `lightcone.log`, in which triggers note the key of each written row. It has no auto-increment column, whose lock a
- * service could have to wait for.
+ * Finds the written rows in the binary log. Triggers cannot serve for that, because services notice them: any trigger clears the id
+ * that LAST_INSERT_ID(x) sends to the client, changes what REPLACE counts, and makes LOCK TABLES lock the trigger's tables too.
  */
-import { createHash } from 'node:crypto';
-import { OWN_SESSION, type OwnSession, runWhenFree, SQL_MODE } from './own-session.ts';
+import { fetchEvents, type Position } from './binlog-dump.ts';
+import { eventTypes, type RowImage, type RowWrite, rowWritesIn } from './binlog-rows.ts';
+import { OWN_SESSION, type OwnSession, type Rows, runWhenFree, SQL_MODE } from './own-session.ts';
 import type { Trigger } from './schema.ts';
-import { columnsNamed, idOf, lineOf, quoteName, type Table } from './tables.ts';
+import { columnsNamed, idOf, quoteName, type Table } from './tables.ts';
 
-const TRIGGER_PREFIX = 'lightcone_';
+/** The server has to start with these settings. */
+export const BINLOG_SETTINGS = {
+  log_bin: 'binlog',
+  binlog_format: 'ROW',
+  binlog_row_image: 'FULL',
+  binlog_checksum: 'NONE',
+  log_bin_compress: false,
+  // Otherwise the log makes the server refuse functions that are not declared deterministic.
+  log_bin_trust_function_creators: true,
+};
 
-export const CREATE_LOG = [
-  'CREATE DATABASE IF NOT EXISTS lightcone',
-  `CREATE TABLE IF NOT EXISTS lightcone.log (id BIGINT UNSIGNED PRIMARY KEY, table_id BLOB, row_key BLOB, may_cascade BOOL)
-    ENGINE = InnoDB STATS_PERSISTENT = 0`,
-];
+/** Where the committed transactions end. Within a consistent snapshot: those that it sees. */
+export const READ_POSITION = "SHOW STATUS LIKE 'binlog_snapshot_%'";
 
-export const READ_LOG = 'SELECT id, table_id, row_key, may_cascade FROM lightcone.log';
-
-/** A scan, also of ranges, would wait for the entries of open transactions. */
-export const deleteEntries = (ids: readonly string[]): string =>
-  `DELETE lightcone.log FROM (SELECT CAST(0 AS UNSIGNED) AS id UNION ALL VALUES (${ids.join('),(')})) AS taken
-    STRAIGHT_JOIN lightcone.log FORCE INDEX (PRIMARY) ON log.id = taken.id`;
-
-/** With READ_LOG, it shows whether an open transaction has written. */
-export const COUNT_UNCOMMITTED = ['SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED', 'SELECT count(*) FROM lightcone.log'];
-
-export const isOwnTrigger = ({ name }: Trigger): boolean => name.startsWith(TRIGGER_PREFIX);
-
-export function createTriggers(table: Table): string[] {
-  const referenced = columnsNamed(table, [...new Set(table.cascades.flatMap(({ parentColumns }) => parentColumns))]);
-  const entry = (row: string, mayCascade: string): string =>
-    `(UUID_SHORT(), X'${Buffer.from(table.id).toString('hex')}', ${lineOf(table.lookupKey, row)}, ${mayCascade})`;
-  const movesReference = `${lineOf(referenced, 'OLD.')} <> ${lineOf(referenced, 'NEW.')}`;
-  const entries = {
-    INSERT: [entry('NEW.', 'FALSE')],
-    UPDATE: [entry('OLD.', movesReference), entry('NEW.', movesReference)],
-    DELETE: [entry('OLD.', 'TRUE')],
-  };
-  const hash = createHash('sha1').update(table.name).digest('hex');
-  return Object.entries(entries).map(
-    ([
-      event,
-      values,
-    ]) => `CREATE OR REPLACE TRIGGER ${idOf(table.database, `${TRIGGER_PREFIX}${event}_${hash}`)} AFTER ${event} ON ${table.id}
-      FOR EACH ROW IF ${OWN_SESSION} IS NULL THEN INSERT INTO lightcone.log VALUES ${values.join()}; END IF`,
-  );
+function positionOf(status: Rows): Position {
+  const { Binlog_snapshot_file: file, Binlog_snapshot_position: offset } = Object.fromEntries(status);
+  if (!file) throw new Error('MySQL was started without its binary log');
+  return { file, offset: Number(offset) };
 }
 
-/** A renamed table keeps its triggers, which log its old name. */
-export const dropTrigger = ({ database, name }: Trigger): string => `DROP TRIGGER IF EXISTS ${idOf(database, name)}`;
+export interface LoggedChanges {
+  readonly writes: Iterable<RowWrite>;
+  /** The statements that may have renamed a table. */
+  readonly renames: readonly string[];
+}
+
+export class ChangeLog {
+  #position: Position;
+
+  /** `status` is the result of READ_POSITION, also in `readUpTo`. */
+  constructor(status: Rows) {
+    this.#position = positionOf(status);
+  }
+
+  async readUpTo(status: Rows): Promise<LoggedChanges> {
+    const end = positionOf(status);
+    const events = await fetchEvents(this.#position, end);
+    this.#position = end;
+    const statements = events.filter(({ type }) => type === eventTypes.query).map(({ body }) => body.toString('utf8'));
+    return { writes: rowWritesIn(events), renames: statements.filter((sql) => /\brename\b/i.test(sql)) };
+  }
+}
+
+/** The line of the row's lookup key. */
+export function keyIn(image: RowImage, { columns, lookupKey }: Table): string {
+  const cells = lookupKey.map((column) => column.decodeKey?.(image[columns.indexOf(column)] as Buffer) ?? '');
+  return cells.map((cell) => Buffer.from(cell).toString('hex').toUpperCase()).join();
+}
+
+export function mayCascade({ before, after }: RowWrite, table: Table): boolean {
+  if (before === null || after === null) return after === null;
+  const referenced = table.cascades.flatMap(({ parentColumns }) => columnsNamed(table, parentColumns));
+  return referenced.map((column) => table.columns.indexOf(column)).some((i) => before[i]?.toString('hex') !== after[i]?.toString('hex'));
+}
+
+/** InnoDB refreshes its list of transactions only if nobody has read the list for 100 ms. */
+const TRANSACTION_CACHE_MS = 101;
+
+/** Returns a function that tells whether an open transaction has written. */
+export function watchTransactions(session: OwnSession): () => Promise<'busy' | 'idle'> {
+  let freshAtMs = 0;
+  return async () => {
+    const waitMs = freshAtMs - performance.now();
+    if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, Math.ceil(waitMs)));
+    const [writers = []] = await session(['SELECT 1 FROM information_schema.innodb_trx WHERE trx_rows_modified > 0 LIMIT 1']);
+    freshAtMs = performance.now() + TRANSACTION_CACHE_MS;
+    return writers.length > 0 ? 'busy' : 'idle';
+  };
+}
 
 /** MariaDB cannot disable triggers, so each one of the user gets a condition that is false in the own session. */
 export async function guardTriggers(session: OwnSession, triggers: readonly Trigger[]): Promise<void> {
@@ -69,5 +97,5 @@ const DDL_COUNTERS = ['truncate', 'rename_table', 'alter_table', 'drop_db'].conc
 const countDdl = (scope: string): string =>
   `(SELECT sum(variable_value) FROM information_schema.${scope}_status WHERE variable_name IN (${DDL_COUNTERS.map((name) => `'com_${name}'`).join()}))`;
 
-/** How many statements of other sessions may have changed a table without firing a trigger. */
+/** How many statements of other sessions may have changed a table without logging rows. */
 export const COUNT_DDL = `SELECT ${countDdl('global')} - ${countDdl('session')}`;

@@ -1,20 +1,19 @@
 /**
- * Reads and undoes the changes in MySQL. Triggers name the rows that were written, and a second session, which keeps a snapshot from
- * the opening, reads their originals. Cascades fire no triggers, so the foreign keys are followed here.
+ * Reads and undoes the changes in MySQL. The binary log names the rows that were written, and a second session, which keeps a snapshot from
+ * the opening, reads their originals. Cascades are not logged, so the foreign keys are followed here.
  */
 import { type Change, COUNTER_RANGE } from '../contents.ts';
-import { type Counters, changesOf, checkChangeCount, type RowDelta, retryWhileBusy, type Store, wholeTableChange } from '../store.ts';
 import {
-  COUNT_DDL,
-  COUNT_UNCOMMITTED,
-  CREATE_LOG,
-  createTriggers,
-  deleteEntries,
-  dropTrigger,
-  guardTriggers,
-  isOwnTrigger,
-  READ_LOG,
-} from './change-log.ts';
+  type Counters,
+  changesOf,
+  checkChangeCount,
+  heldOpen,
+  type RowDelta,
+  retryWhileBusy,
+  type Store,
+  wholeTableChange,
+} from '../store.ts';
+import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, READ_POSITION, watchTransactions } from './change-log.ts';
 import { connectOwnSession, isServerError, type OwnSession, type Rows, runWhenFree, tryWhenFree } from './own-session.ts';
 import { AUTO_INCREMENTS, type Counter, readSchema, type Schema, VIEW_NAMES } from './schema.ts';
 import { DEFAULT_DATABASE } from './server.ts';
@@ -28,9 +27,9 @@ const RELEASE_LOCKS = 'ROLLBACK TO SAVEPOINT opening';
 /** For each table, keys with whether their deletion or update may have cascaded. */
 type Keys = Map<WrittenRows, Map<string, boolean>>;
 
-function addKey(keys: Keys, rows: WrittenRows, key: string, mayCascade: boolean): void {
+function addKey(keys: Keys, rows: WrittenRows, key: string, isCascading: boolean): void {
   const known = keys.get(rows) ?? new Map<string, boolean>();
-  keys.set(rows, known.set(key, mayCascade || known.get(key) === true));
+  keys.set(rows, known.set(key, isCascading || known.get(key) === true));
 }
 
 /** Runs several groups of SELECTs in one round trip, and returns the lines of each group. */
@@ -46,6 +45,9 @@ async function selectLines(
 const setCounter = ({ id, isSequence }: Counter, value: string | number): string =>
   isSequence ? `ALTER SEQUENCE ${id} RESTART WITH ${value}` : `ALTER TABLE ${id} AUTO_INCREMENT = ${value}`;
 
+const wordsOf = (text: string): string => ` ${text.toLowerCase().replace(/[^\p{L}\p{N}_$]+/gu, ' ')} `;
+const mentions = (sql: string, name: string): boolean => wordsOf(sql).includes(wordsOf(name));
+
 class MysqlStore implements Store {
   readonly counters: Counters;
   readonly #session: OwnSession;
@@ -53,11 +55,15 @@ class MysqlStore implements Store {
   readonly #defaultDatabase: string;
   readonly #countersAtOpening: readonly Counter[];
   readonly #tables = new Map<string, WrittenRows>();
+  readonly #findOpenTransaction: () => Promise<'busy' | 'idle'>;
+  readonly #log: ChangeLog;
   #schema: Schema;
   #ddlCount: string | undefined;
   #isRestorable = true;
 
-  constructor(session: OwnSession, snapshot: OwnSession, schema: Schema, defaultDatabase: string) {
+  constructor(session: OwnSession, snapshot: OwnSession, schema: Schema, log: ChangeLog, defaultDatabase: string) {
+    this.#log = log;
+    this.#findOpenTransaction = watchTransactions(session);
     this.#session = session;
     this.#snapshot = snapshot;
     this.#schema = schema;
@@ -67,38 +73,25 @@ class MysqlStore implements Store {
   }
 
   async start(): Promise<void> {
-    const { tables, triggers, counters } = this.#schema;
-    await guardTriggers(this.#session, triggers);
-    // A sequence tells only where its cached values end, so it starts from there.
-    const restarts = counters.filter(({ isSequence }) => isSequence).map((counter) => setCounter(counter, counter.nextValue));
-    await runWhenFree(this.#session, [...CREATE_LOG, ...restarts, ...[...tables.values()].flatMap(createTriggers)]);
-    for (const table of tables.values()) this.#tables.set(table.id, new WrittenRows(table));
+    if ((await retryWhileBusy(this.#findOpenTransaction)) === 'busy') throw heldOpen('MySQL');
+    for (const table of this.#schema.tables.values()) this.#tables.set(table.id, new WrittenRows(table));
     const whole = [...this.#tables.values()].filter((rows) => rows.isReadWholly);
-    await this.#snapshot(['START TRANSACTION READ ONLY, WITH CONSISTENT SNAPSHOT', 'SAVEPOINT opening']);
     const originals = await this.#selectOriginals(whole.map((rows) => rows.select([''])));
     for (const [i, rows] of whole.entries()) rows.setOriginals([''], originals[i] ?? []);
     this.#ddlCount = (await this.#session([COUNT_DDL]))[0]?.[0]?.[0];
   }
 
   async takeChanges(): Promise<readonly Change[]> {
-    const [log = [], ddl = []] = await this.#session([READ_LOG, COUNT_DDL]);
-    return this.#changesFrom(log, ddl);
+    const [position = [], ddl = []] = await this.#session([READ_POSITION, COUNT_DDL]);
+    return this.#changesUpTo(position, ddl);
   }
 
   async restore(): Promise<boolean> {
-    const state = await retryWhileBusy(async () => {
-      const [uncommitted = [], log = [], ddl = [], counters = []] = await this.#session([
-        ...COUNT_UNCOMMITTED,
-        READ_LOG,
-        COUNT_DDL,
-        AUTO_INCREMENTS,
-      ]);
-      return Number(uncommitted[0]?.[0]) > log.length ? 'busy' : { log, ddl, counters };
-    });
-    if (state === 'busy') return false;
-    await this.#changesFrom(state.log, state.ddl);
+    if ((await retryWhileBusy(this.#findOpenTransaction)) === 'busy') return false;
+    const [position = [], ddl = [], counters = []] = await this.#session([READ_POSITION, COUNT_DDL, AUTO_INCREMENTS]);
+    await this.#changesUpTo(position, ddl);
     if (!this.#isRestorable) return false;
-    const nextValues = new Map(state.counters.map(([database = '', table = '', value]) => [idOf(database, table), value]));
+    const nextValues = new Map(counters.map(([database = '', table = '', value]) => [idOf(database, table), value]));
     const moved = this.#countersAtOpening.filter(({ id, nextValue }) => nextValues.get(id) !== nextValue);
     const writes = [...this.#tables.values()].flatMap((rows) => rows.statementsToRestore());
     const statements = [
@@ -141,18 +134,21 @@ class MysqlStore implements Store {
     return selectLines(this.#snapshot, groups, groups.flat().length > 0 ? [RELEASE_LOCKS] : []);
   }
 
-  async #changesFrom(log: Rows, ddl: Rows): Promise<Change[]> {
+  async #changesUpTo(position: Rows, ddl: Rows): Promise<Change[]> {
+    const { writes, renames } = await this.#log.readUpTo(position);
     let keys: Keys = new Map();
-    const events = ddl[0]?.[0] === this.#ddlCount ? [] : await this.#followDdl(keys);
+    const events = ddl[0]?.[0] === this.#ddlCount ? [] : await this.#followDdl(keys, renames);
     this.#ddlCount = ddl[0]?.[0];
-    for (const [, tableId = '', key = '', mayCascade] of log) {
-      const rows = this.#tables.get(tableId);
-      if (rows !== undefined) addKey(keys, rows, rows.isReadWholly ? '' : key, mayCascade === '1');
+    for (const write of writes) {
+      const rows = this.#tables.get(write.tableId);
+      if (rows === undefined) continue;
+      const isCascading = mayCascade(write, rows.table);
+      for (const image of [write.before, write.after]) if (image !== null) addKey(keys, rows, keyIn(image, rows.table), isCascading);
     }
     const deltas: RowDelta[][] = [];
     const followed: Keys = new Map();
-    for (let cleanup = log.length > 0 ? [deleteEntries(log.map(([id = '']) => id))] : []; keys.size + cleanup.length > 0; cleanup = []) {
-      const reread = await this.#reread(keys, cleanup);
+    while (keys.size > 0) {
+      const reread = await this.#reread(keys);
       deltas.push(reread.deltas);
       keys = await this.#findChildren(reread.cascading, followed);
     }
@@ -161,7 +157,7 @@ class MysqlStore implements Store {
   }
 
   /** Also returns each known version of the rows whose change may have cascaded. */
-  async #reread(keys: Keys, cleanup: readonly string[]): Promise<{ deltas: RowDelta[]; cascading: Map<WrittenRows, string[]> }> {
+  async #reread(keys: Keys): Promise<{ deltas: RowDelta[]; cascading: Map<WrittenRows, string[]> }> {
     const tables = [...keys].map(([rows, flags]) => {
       const written = [...flags.keys()];
       return { rows, written, unknown: written.filter((key) => !rows.has(key)), cascading: written.filter((key) => flags.get(key)) };
@@ -171,7 +167,6 @@ class MysqlStore implements Store {
       selectLines(
         this.#session,
         tables.map(({ rows, written }) => rows.select(written)),
-        cleanup,
       ),
     ]);
     const versions = new Map<WrittenRows, string[]>();
@@ -226,27 +221,24 @@ class MysqlStore implements Store {
   }
 
   /** From here on, a new or rewritten table is read wholly, and all its rows count as inserted. Adds what has to be read to `keys`. */
-  async #followDdl(keys: Keys): Promise<Change[]> {
+  async #followDdl(keys: Keys, renames: readonly string[]): Promise<Change[]> {
     const [old, schema] = [this.#schema, await readSchema(this.#session)];
     this.#schema = schema;
-    const ownTriggers = schema.triggers.filter(isOwnTrigger);
-    const isIntact = (id: string): boolean =>
-      old.definitions.get(id) === schema.definitions.get(id) && ownTriggers.filter(({ tableId }) => tableId === id).length === 3;
-    const intact = [...schema.tables.keys()].filter(isIntact);
+    // Two tables with the same definition may have swapped their names.
+    const isIntact = ({ id, name }: Table): boolean =>
+      old.definitions.get(id) === schema.definitions.get(id) && !renames.some((sql) => mentions(sql, name));
+    const intact = [...schema.tables.values()].filter(isIntact).map(({ id }) => id);
     const rebuilt = await this.#findRebuilt(intact.filter((id) => this.#tables.get(id)?.isReadWholly === false));
     const lost = [...this.#tables.values()].filter(({ table }) => !intact.includes(table.id) || rebuilt.includes(table.id));
     for (const { table } of lost) this.#tables.delete(table.id);
     const added = [...schema.tables.values()].filter(({ id }) => !this.#tables.has(id)).map((table) => ({ ...table, lookupKey: [] }));
-    const stale = ownTriggers.filter(({ tableId }) => !this.#tables.has(tableId));
-    await runWhenFree(this.#session, [...stale.map(dropTrigger), ...added.flatMap(createTriggers)]);
     for (const table of added) {
       const rows = new WrittenRows(table);
       rows.setOriginals([''], []);
       this.#tables.set(table.id, rows);
     }
     for (const rows of this.#tables.values()) if (rows.isReadWholly) addKey(keys, rows, '', false);
-    const outline = ({ definitions, triggers }: Schema): string =>
-      JSON.stringify([[...definitions], triggers.filter((t) => !isOwnTrigger(t))]);
+    const outline = ({ definitions, triggers }: Schema): string => JSON.stringify([[...definitions], triggers]);
     if (lost.length > 0 || outline(old) !== outline(schema)) this.#isRestorable = false;
     return lost.map(({ table }) => wholeTableChange(STORE, this.#nameOf(table), schema.tables.has(table.id) ? 'rewritten' : 'dropped'));
   }
@@ -255,7 +247,13 @@ class MysqlStore implements Store {
 export async function openMysqlStore(url: string, defaultDatabase = DEFAULT_DATABASE): Promise<Store> {
   const session = await connectOwnSession(url, 'READ COMMITTED');
   const snapshot = await connectOwnSession(url, 'REPEATABLE READ');
-  const store = new MysqlStore(session, snapshot, await readSchema(session), defaultDatabase);
+  const schema = await readSchema(session);
+  await guardTriggers(session, schema.triggers);
+  // A sequence tells only where its cached values end, so it starts from there.
+  const restarts = schema.counters.filter(({ isSequence }) => isSequence).map((counter) => setCounter(counter, counter.nextValue));
+  await runWhenFree(session, restarts);
+  const [position = []] = await snapshot(['START TRANSACTION READ ONLY, WITH CONSISTENT SNAPSHOT', 'SAVEPOINT opening', READ_POSITION]);
+  const store = new MysqlStore(session, snapshot, schema, new ChangeLog(position), defaultDatabase);
   await store.start();
   return store;
 }

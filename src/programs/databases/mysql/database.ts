@@ -1,5 +1,6 @@
 /** MariaDB as the database `mysql` of programs. */
 import type { Database } from '../database.ts';
+import { BINLOG_SETTINGS } from './change-log.ts';
 import { openMysqlStore } from './contents.ts';
 import { MYSQL_PORT, mysqlInWords } from './in-words.ts';
 import { connectMysql, MYSQL_LIBRARY } from './queries.ts';
@@ -20,6 +21,7 @@ export const mysql: Database = {
   describe: mysqlInWords,
   createRequestReader: () => new MysqlRequests(),
   contents: async (defaultDatabase) => [await openMysqlStore(mysql.url('mysql', MYSQL_PORT, 'mysql'), defaultDatabase)],
+  settingsForContents: BINLOG_SETTINGS,
   server: mysqlServer,
   settings: {
     args: (name, value) => [`--${name}=${value.replace(/^yes$/, 'ON').replace(/^no$/, 'OFF')}`],

@@ -16,6 +16,7 @@ const SETTINGS = [
   SQL_MODE,
   "time_zone = '+00:00'",
   'autocommit = 1',
+  'sql_log_bin = 0',
   // This also turns off cascades.
   'foreign_key_checks = 0',
   'check_constraint_checks = 0',

@@ -55,6 +55,10 @@ export class Fields {
     this.#at = at;
   }
 
+  get isAtEnd(): boolean {
+    return this.#at === this.#payload.length;
+  }
+
   bytes(length: number): Buffer {
     if (this.#at + length > this.#payload.length) throw new RangeError('a field is longer than its packet');
     this.#at += length;

@@ -1,4 +1,5 @@
 /** Reads the tables, triggers and counters of all databases of MySQL. */
+import { keyDecoderOf } from './binlog-keys.ts';
 import type { OwnSession, Rows } from './own-session.ts';
 import { type Cascade, type Column, columnsNamed, idOf, type Table } from './tables.ts';
 
@@ -26,14 +27,14 @@ export interface Schema {
   readonly definitions: ReadonlyMap<string, string>;
 }
 
-const ofUser = (column: string): string => `${column} NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys', 'lightcone')`;
+const ofUser = (column: string): string => `${column} NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')`;
 
 /** The first two columns of each are the database and the table. */
 const QUERIES = [
   `SELECT table_schema, table_name, table_type, engine, auto_increment FROM information_schema.tables
     WHERE ${ofUser('table_schema')} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') ORDER BY 1, BINARY table_name`,
-  `SELECT table_schema, table_name, column_name, data_type, is_generated, column_key, extra, column_type, is_nullable, column_default
-    FROM information_schema.columns WHERE ${ofUser('table_schema')} ORDER BY ordinal_position`,
+  `SELECT table_schema, table_name, column_name, data_type, is_generated, column_key, extra, column_type, character_set_name,
+    is_nullable, column_default FROM information_schema.columns WHERE ${ofUser('table_schema')} ORDER BY ordinal_position`,
   `SELECT table_schema, table_name, index_name, column_name, non_unique FROM information_schema.statistics
     WHERE ${ofUser('table_schema')} ORDER BY index_name, seq_in_index`,
   `SELECT constraint_schema, table_name, check_clause FROM information_schema.check_constraints WHERE ${ofUser('constraint_schema')} ORDER BY 3`,
@@ -98,9 +99,15 @@ export async function readSchema(session: OwnSession): Promise<Schema> {
     const rows = columnRows?.get(id) ?? [];
     // JSON is a text with this check.
     const isJson = (column: string): boolean => checks?.get(id)?.some(([clause]) => clause === `json_valid(\`${column}\`)`) === true;
-    const columns = rows.map(([column = '', dataType = '', generated]): Column => {
-      return { name: column, kind: isJson(column) ? 'json' : kindOf(dataType), isGenerated: generated === 'ALWAYS' };
+    const columns = rows.map(([column = '', dataType = '', generated, , , columnType = '', characterSet = '']): Column => {
+      return {
+        name: column,
+        kind: isJson(column) ? 'json' : kindOf(dataType),
+        isGenerated: generated === 'ALWAYS',
+        decodeKey: keyDecoderOf(columnType, characterSet),
+      };
     });
+    const uniqueKey = columns.filter((_, i) => rows[i]?.[3] === 'PRI');
     const primaryNames = (indexes?.get(id) ?? []).filter(([index]) => index === 'PRIMARY').map(([, column = '']) => column);
     tables.set(id, {
       id,
@@ -108,7 +115,7 @@ export async function readSchema(session: OwnSession): Promise<Schema> {
       name,
       columns,
       primaryKey: columnsNamed({ columns }, primaryNames).filter((column) => column !== undefined),
-      lookupKey: engine === 'InnoDB' ? columns.filter((_, i) => rows[i]?.[3] === 'PRI') : [],
+      lookupKey: engine === 'InnoDB' && uniqueKey.every(({ decodeKey }) => decodeKey !== null) ? uniqueKey : [],
       isVersioned: type === 'SYSTEM VERSIONED',
       cascades: cascades.get(id) ?? [],
     });

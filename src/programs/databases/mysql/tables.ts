@@ -1,11 +1,14 @@
 /** The tables of MySQL, and their rows as lines of text from which each value can be written again exactly. */
 import type { Json, JsonObject } from '../contents.ts';
 import { exactNumber, parseExactJson } from '../store.ts';
+import type { KeyDecoder } from './binlog-keys.ts';
 
 export interface Column {
   readonly name: string;
   readonly kind: 'number' | 'float' | 'bit' | 'timestamp' | 'binary' | 'json' | 'text';
   readonly isGenerated: boolean;
+  /** Null if its values are not read from the binary log. */
+  readonly decodeKey: KeyDecoder | null;
 }
 
 export interface Table {
@@ -15,7 +18,10 @@ export interface Table {
   readonly name: string;
   readonly columns: readonly Column[];
   readonly primaryKey: readonly Column[];
-  /** What finds a row: the primary key, or a unique index without nulls. Empty if there is none, or if the engine has no snapshots. */
+  /**
+   * What finds a row: the primary key, or a unique index without nulls. Empty if there is none, if one of its columns has no
+   * `decodeKey`, or if the engine has no snapshots.
+   */
   readonly lookupKey: readonly Column[];
   readonly isVersioned: boolean;
   /** The foreign keys that change other tables when a row of this one is deleted or updated. */
@@ -33,16 +39,15 @@ export const idOf = (database: string, name: string): string => `${quoteName(dat
 
 const NULL_CELL = 'N';
 
-/** It must not depend on the settings of a session, because triggers use it. */
-function cellOf({ name, kind }: Column, prefix: string): string {
-  const column = prefix + quoteName(name);
+function cellOf({ name, kind }: Column): string {
+  const column = quoteName(name);
   const converted = { float: `CAST(${column} AS DOUBLE)`, bit: `${column} + 0`, timestamp: `UNIX_TIMESTAMP(${column})` }[kind as string];
   return `IFNULL(HEX(${kind === 'binary' ? column : `CONVERT(${converted ?? column} USING utf8mb4)`}), '${NULL_CELL}')`;
 }
 
-/** The expression for a line: the cells in hex, separated by commas. `prefix` is `OLD.` or `NEW.` in a trigger. */
-export const lineOf = (columns: readonly Column[], prefix = ''): string =>
-  columns.length === 0 ? "''" : `CONCAT_WS(',', ${columns.map((column) => cellOf(column, prefix)).join()})`;
+/** The expression for a line: the cells in hex, separated by commas. */
+export const lineOf = (columns: readonly Column[]): string =>
+  columns.length === 0 ? "''" : `CONCAT_WS(',', ${columns.map(cellOf).join()})`;
 
 export const columnsNamed = ({ columns }: Pick<Table, 'columns'>, names: readonly string[]): Column[] =>
   names.map((name) => columns.find((column) => column.name.toLowerCase() === name.toLowerCase()) as Column);

@@ -2,7 +2,7 @@
 import { checkSize, chunksOf } from '../store.ts';
 import { type Column, lineOf, matching, project, quoteName, type Table, tupleOf } from './tables.ts';
 
-/** For a table that has to be read wholly: one without a key, or of another engine than InnoDB. */
+/** For a table that has to be read wholly: one without a key of a usual type, or of another engine than InnoDB. */
 export const MOST_ROWS = 50_000;
 
 /** The rows with one key. A table that is read wholly has only the key ''. */
@@ -95,7 +95,12 @@ export class WrittenRows {
 
   #byKey(lines: readonly string[]): ReadonlyMap<string, readonly string[]> {
     if (!this.isReadWholly) return new Map(lines.map((line) => [this.keyOf(line), [line]]));
-    checkSize(`the MySQL table ${this.table.id}, which lacks a primary key or InnoDB,`, lines.length, MOST_ROWS, 'or more rows');
+    checkSize(
+      `the MySQL table ${this.table.id}, which lacks InnoDB or a primary key of integers, UTF-8 text, bytes or dates,`,
+      lines.length,
+      MOST_ROWS,
+      'or more rows',
+    );
     return new Map([['', lines]]);
   }
 }
