@@ -18,7 +18,7 @@ export interface Backends {
   /** Part of each plan, so that a saved run gets the same engines. */
   readonly settings: Settings;
   /** What the process of a database does first. `again`: it ran before in this run. */
-  start(name: DatabaseName, life: Life, again: boolean): void;
+  start(name: DatabaseName, life: Life, again: boolean, isExperiment: boolean): void;
   serversOf(cluster: ClusterLayout): RealServers;
 }
 
@@ -89,10 +89,10 @@ export function backendsOf(program: CheckedService): Backends {
       ...(engines.size === 0 ? {} : { engines: labelsOf([...engines]) }),
     },
     settings: labelsOf([...engines].filter(([, { isReal }]) => isReal)),
-    start(name, life, again) {
+    start(name, life, again, isExperiment) {
       const result = setup?.result;
       if (result instanceof Error) stopRun(result);
-      else engines.get(name)?.start(life, again, result?.get(name), settingArguments(name, program.servers));
+      else engines.get(name)?.start(life, again, result?.get(name), settingArguments(name, program.servers, isExperiment));
     },
     serversOf: ({ database }) => ({
       settings: settingArguments(database, program.servers),

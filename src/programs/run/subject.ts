@@ -98,14 +98,15 @@ function createNode(
   { program, run, backends }: Deployment,
   id: NodeId,
   servers: number,
-  { tcpResets, rollingStart, afterSetup }: Settings,
+  { tcpResets, rollingStart, afterSetup, experiment }: Settings,
 ): NodeOfProgram {
   const services = run.resize(servers).length;
   const name = run.servers[id - 1] as string;
   const set = run.replicas.of(name);
   const start = (life: Life): void => {
     if (id <= services) run.startInstance(life, id, rollingStart === true);
-    else if (isDatabase(name) && program.databases.includes(name)) backends.start(name, life, run.startsAgain(id));
+    else if (isDatabase(name) && program.databases.includes(name))
+      backends.start(name, life, run.startsAgain(id), experiment !== undefined);
     else if (set !== undefined) set.start(name, life, run.startsAgain(id));
     else run.hostAt(id)?.start(life);
     if (run.production !== null && set === undefined) serverNodeOf(life)?.skipIdleWakeUps();

@@ -3,6 +3,7 @@ import { type NodeId, Random } from '../../../core/index.ts';
 import type { MiddleboxListener, Passage, Route } from '../../faults/middlebox.ts';
 import { watchSqlite } from '../../runtime/disk/sqlite/watch-sqlite.ts';
 import { currentFlow } from '../../runtime/network/flows.ts';
+import { callingPackages } from '../../runtime/process/calling-packages.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import type { InstanceWatcher, Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
@@ -22,6 +23,8 @@ interface Armed extends Aim {
   readonly onHit: (step: Step) => void;
 }
 
+/** The use of random numbers that most salts have. */
+export const SALT = '16 bytes';
 const DOWNTIME_MS = 200;
 /** In a twin each answer takes this much longer, so that measured durations show as noise. */
 const TWIN_DELAY_US = 3000;
@@ -122,7 +125,8 @@ export class Instances implements InstanceWatcher {
   #streamOf(use: string): Random | undefined {
     const client = currentFlow()?.client;
     const name = client === undefined ? null : (this.#clientAt(client)?.streamName?.(use) ?? null);
-    if (name === null) return undefined;
+    // The driver keeps its sessions beyond the experiment, and MongoDB refuses the writes of a second session with the same id.
+    if (name === null || (use === SALT && callingPackages().includes('mongodb'))) return undefined;
     const stream = this.#streams.get(`${name} ${use}`) ?? new Random(0, 'request', name, use);
     this.#streams.set(`${name} ${use}`, stream);
     return stream;

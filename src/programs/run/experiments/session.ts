@@ -13,19 +13,28 @@ import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
 import { Caller } from './caller.ts';
 import type { Answer, Call, Experiment, Outcome } from './experiment.ts';
-import { Instances } from './instances.ts';
+import { Instances, SALT } from './instances.ts';
 import { Group, type Stage } from './schedules.ts';
 import { throughViews } from './step-reader.ts';
 import { copyState, resetState } from './test-state.ts';
+
+export interface NextExperiment {
+  readonly experiment: Experiment;
+  /** The services first rest, so that their caches and rate limits expire. */
+  readonly needsRest: boolean;
+}
 
 /** Decides what a run does. Its methods are called outside the simulation. */
 export interface ExperimentSource {
   readonly first: Experiment;
   /** Returns the next experiment, or null to end the run. The run may also end without doing it. */
-  next(outcome: Outcome): Experiment | null;
+  next(outcome: Outcome): NextExperiment | null;
 }
 
-const SALT = '16 bytes';
+/** Caches in memory commonly last for up to five minutes. */
+const REST_MS = 310_000;
+/** The tokens that `setup` has made may last only an hour. */
+const LONGEST_RUN_MS = 3_000_000;
 const POLL_MS = 50;
 /** Services may still load data or fill tables for a moment after they listen. */
 const WARM_UP_MS = 1000;
@@ -162,10 +171,12 @@ export class Session implements Stage {
     const instances = run.instanceIds.map((id) => ({ id, name: run.servers[id - 1] as string }));
     const contents = await openContents(this.#program, instances);
     this.#views = await contents.viewNames();
-    for (let experiment: Experiment | null = this.#source.first; experiment !== null; ) {
+    for (let { first: experiment } = this.#source; ; ) {
       const outcome = await this.#carryOut(experiment, contents);
-      experiment = outside(() => this.#source.next(outcome));
-      if (experiment !== null && !(await this.#reset(outcome, contents))) return;
+      const next = outside(() => this.#source.next(outcome));
+      if (next?.needsRest === true) await this.sleep(REST_MS);
+      if (next === null || this.nowMs > LONGEST_RUN_MS || !(await this.#reset(outcome, contents))) return;
+      ({ experiment } = next);
     }
   }
 

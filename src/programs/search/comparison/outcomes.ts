@@ -29,9 +29,12 @@ function isDoubtful({ schedule }: Experiment, { answers, prefixAnswers, hit }: O
 export class Outcomes {
   /** Operations whose results depend on the memory of a process. Their experiments always get fresh processes. */
   readonly statefulOperations = new Set<string>();
+  /** Operations that leave something in memory which expires within minutes. The processes rest before and after their experiments. */
+  readonly cachingOperations = new Set<string>();
   /** The crashes that have not been reported yet, each with the experiment that had it. */
   readonly crashes: (Crash & { readonly experiment: Experiment })[] = [];
   count = 0;
+  #hasFilledCaches = false;
   readonly #known = new Map<string, { readonly outcome: Outcome; readonly isFresh: boolean }>();
 
   needsFreshProcesses({ prefix, calls, probes }: Experiment): boolean {
@@ -50,7 +53,11 @@ export class Outcomes {
   /** Throws a BrokenRun. */
   *run(experiment: Experiment, processes: Request['processes']): Work<Reply & { readonly outcome: Outcome }> {
     this.count++;
-    const reply = yield { experiment, processes };
+    const { prefix, calls, probes } = experiment;
+    const fillsCaches = [...prefix, ...calls, ...probes].some(({ operation }) => this.cachingOperations.has(operation));
+    const needsRest = processes === 'any' && (fillsCaches || this.#hasFilledCaches);
+    this.#hasFilledCaches = fillsCaches || processes === 'rested';
+    const reply = yield { experiment, processes: needsRest ? 'rested' : processes };
     const { outcome, isFresh, run } = reply;
     if (outcome === null) throw new BrokenRun(experiment, run as RunResult);
     this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));

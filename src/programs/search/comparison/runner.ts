@@ -2,14 +2,17 @@
 import { LightconeError } from '../../../core/index.ts';
 import { type Plan, type RunResult, type Subject, simulate } from '../../../simulation/index.ts';
 import type { Experiment, Outcome } from '../../run/experiments/experiment.ts';
-import type { ExperimentSource } from '../../run/experiments/session.ts';
+import type { ExperimentSource, NextExperiment } from '../../run/experiments/session.ts';
 import { planOfExperiment } from '../../run/experiments/subject.ts';
 import { inTurn } from '../../run/simulation.ts';
 
 export interface Request {
   readonly experiment: Experiment;
-  /** `any` processes may have served earlier experiments, and `fresh` ones have not. `own` processes serve no other experiment. */
-  readonly processes: 'any' | 'fresh' | 'own';
+  /**
+   * `any` processes may have served earlier experiments, and `rested` ones have been idle since then. `fresh` processes have served
+   * none, and `own` processes serve no later one either.
+   */
+  readonly processes: 'any' | 'rested' | 'fresh' | 'own';
 }
 
 export interface Reply {
@@ -63,10 +66,15 @@ class Driver {
   runOnce({ experiment, processes }: Request): void {
     let count = 0;
     let own: Outcome | null = null;
-    const next = (outcome: Outcome): Experiment | null => {
-      if (processes === 'own') own = outcome;
-      else this.#reply({ outcome, isFresh: count++ === 0 });
-      return this.request?.processes === 'any' && count < EXPERIMENTS_PER_RUN ? this.request.experiment : null;
+    const next = (outcome: Outcome): NextExperiment | null => {
+      if (processes === 'own') {
+        own = outcome;
+        return null;
+      }
+      this.#reply({ outcome, isFresh: count++ === 0 });
+      const { request } = this;
+      if (request === null || request.processes === 'fresh' || request.processes === 'own' || count >= EXPERIMENTS_PER_RUN) return null;
+      return { experiment: request.experiment, needsRest: request.processes === 'rested' };
     };
     const run = simulate(this.#runner.subjectOf({ first: experiment, next }), planOfExperiment(this.#runner.base, experiment));
     const { violation } = run;

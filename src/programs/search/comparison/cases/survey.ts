@@ -176,20 +176,25 @@ export class Survey {
     return successes.sort((a, b) => found(b) - found(a))[0] ?? trials.find(isWritingRefusal);
   }
 
-  /** Whether the operation ends otherwise when the databases are put back and the processes are not. */
-  *#dependsOnMemory(first: Trial): Work<boolean> {
-    const { effects } = this.#knowledge;
-    if (this.stepsOf(first.outcome).length === 0) return true;
-    const second = yield* this.#try(first.experiment);
-    if (!effects.differBeyondChance(first, second)) return false;
+  /** Finds out whether the operation ends otherwise when the databases are put back and the processes are not. */
+  *#examineMemory(operation: string, first: Trial): Work<void> {
+    const { effects, outcomes } = this.#knowledge;
+    const { experiment } = first;
+    if (this.stepsOf(first.outcome).length === 0) return void outcomes.statefulOperations.add(operation);
+    const second = yield* this.#try(experiment);
+    if (!effects.differBeyondChance(first, second)) return;
     // The first run may only have been slower, because it opened connections.
     const hasSameShape = succeeded(first) === succeeded(second) && effects.factsOf(first).length === effects.factsOf(second).length;
-    return !hasSameShape || effects.differBeyondChance(second, yield* this.#try(first.experiment));
+    if (hasSameShape && !effects.differBeyondChance(second, yield* this.#try(experiment))) return;
+    // A large program is slow to start, so it is worth waiting for its caches to expire instead.
+    const rested = this.isSmall ? null : { experiment, outcome: (yield* outcomes.run(experiment, 'rested')).outcome };
+    const expires = rested !== null && !effects.differBeyondChance(first, rested);
+    (expires ? outcomes.cachingOperations : outcomes.statefulOperations).add(operation);
   }
 
   *#profile(operation: string, found: Trial): Work<Profile> {
     const { effects, outcomes } = this.#knowledge;
-    if (yield* this.#dependsOnMemory(found)) outcomes.statefulOperations.add(operation);
+    yield* this.#examineMemory(operation, found);
     const long = yield* this.#try({ ...found.experiment, settleMs: LONG_WAIT_MS });
     const lastUs = Math.max(0, ...this.stepsOf(long.outcome).flatMap(({ isBackground, atUs }) => (isBackground ? atUs : [])));
     const backgroundMs = Math.max(this.#leastSettleMs, Math.ceil((2 * lastUs) / 1000) + this.#pollMs + 4 * QUIET_MS);

@@ -49,7 +49,11 @@ function withoutCounter(facts: readonly Fact[], counter: Counter, paths: readonl
   return facts.map((fact) =>
     mapFact(fact, (value, path) => {
       if (path === counter.path && fact.title === counter.fact.title) return undefined;
-      return paths.includes(path) && typeof value !== 'object' ? String(value).replace(LAST_NUMBER, '<number>') : value;
+      return paths.includes(path) && typeof value !== 'object'
+        ? fact.keyColumns.includes(fieldOf(path))
+          ? '<number>'
+          : String(value).replace(LAST_NUMBER, '<number>')
+        : value;
     }),
   );
 }
@@ -66,6 +70,13 @@ export function withoutCounters(given: readonly Fact[], serial: readonly Fact[])
       (path) => areIssuedBy(issued.get(path), counter) && areIssuedBy(actuallyIssued.get(path), same),
     );
     const isOnlyGap = same.to > counter.to && SEQUENCE_NAME.test(`${counter.fact.title} ${fieldOf(counter.path)}`);
+    // A primary key cannot have been handed out twice.
+    if (isOnlyGap)
+      paths.push(
+        ...serial.flatMap(({ kind, scope, keyColumns }) =>
+          kind === 'inserted' && keyColumns.length === 1 ? `${scope}.${keyColumns[0]}` : [],
+        ),
+      );
     if (paths.length > 0 || isOnlyGap) [actual, expected] = [withoutCounter(actual, same, paths), withoutCounter(expected, counter, paths)];
   }
   return [actual, expected];
