@@ -23,7 +23,7 @@ export interface Contents {
   takeChanges(): Promise<readonly Change[]>;
   /**
    * Moves the n-th sequence or auto-increment counter, counted from 0, so that its next value is `first + COUNTER_RANGE * n`. Its values
-   * can then be recognised wherever they are copied. A counter that is already further, or whose type is too small, stays as it is.
+   * can then be recognised wherever they are copied. A counter that is already further, or whose column is too small, stays as it is.
    *
    * In MySQL, each move takes milliseconds. With `tables`, which are lower-case names with or without their database, only the
    * auto-increment counters of these tables move, each to the same range as without the list. Other counters move regardless.
