@@ -1,7 +1,7 @@
 /** Reads and undoes the changes in Redis. It keeps a copy of all keys, and reads again only those that may have changed. */
 import type { Change } from '../contents.ts';
 import { compareText, type Store } from '../store.ts';
-import type { Command } from './connection.ts';
+import type { Command, Reply } from './connection.ts';
 import { rowOf, tableOf, writeCommandsOf } from './entries.ts';
 import { type Entry, KeyReader, type Reading } from './key-reader.ts';
 
@@ -11,11 +11,20 @@ const TTL_RENEWAL_SHARE = 0.1;
 /** A name can have an entry in each numbered database. */
 type Keys = Map<string, readonly Entry[]>;
 
+interface ConsumerGroup {
+  readonly name: string;
+  /** As XINFO GROUPS answers. */
+  readonly fields: Reply;
+}
+
 const keysOf = (entries: readonly Entry[]): Keys => {
   const keys: Keys = new Map();
   for (const entry of entries) keys.set(entry.name, [...(keys.get(entry.name) ?? []), entry]);
   return keys;
 };
+
+const hashesIn = (entries: readonly Entry[] = []): string =>
+  JSON.stringify(entries.flatMap((entry) => (entry.type === 'hash' ? [rowOf(entry, 0).value] : [])));
 
 /** Names with the time at which each is due. It is searched only when the earliest time has come. */
 class Deadlines {
@@ -54,7 +63,7 @@ class RedisStore implements Store {
   readonly #expiries = new Deadlines();
   readonly #renewals = new Deadlines();
   readonly #streamNames = new Set<string>();
-  #groupsAtOpening = new Map<string, string>();
+  #groupsAtOpening = new Map<string, readonly ConsumerGroup[]>();
 
   private constructor(reader: KeyReader, first: Reading) {
     this.#reader = reader;
@@ -70,7 +79,7 @@ class RedisStore implements Store {
   static async open(): Promise<RedisStore> {
     const reader = new KeyReader();
     const store = new RedisStore(reader, await reader.readChanged([]));
-    store.#groupsAtOpening = await store.#readConsumerGroups();
+    store.#groupsAtOpening = await store.#readConsumerGroups(store.#streamNames);
     return store;
   }
 
@@ -101,7 +110,12 @@ class RedisStore implements Store {
 
   async restore(): Promise<boolean> {
     await this.takeChanges();
-    for (const [name, groups] of await this.#readConsumerGroups()) if (groups !== this.#groupsAtOpening.get(name)) this.#written.add(name);
+    for (const [name, groups] of await this.#readConsumerGroups(new Set([...this.#streamNames, ...this.#written]))) {
+      const originals = this.#groupsAtOpening.get(name) ?? [];
+      // A consumer that reads from a new group would get an error when the group is removed.
+      if (groups.some((group) => !originals.some((original) => original.name === group.name))) return false;
+      if (JSON.stringify(groups) !== JSON.stringify(originals)) this.#written.add(name);
+    }
     const names = [...new Set([...this.#written, ...this.#renewals.dueAt(this.#readAtMs)])].sort();
     if (names.length === 0) return true;
     const reading = await this.#reader.writeAndRead(this.#commandsToRestore(names), names);
@@ -109,7 +123,8 @@ class RedisStore implements Store {
     this.#remember(names, keysOf(reading.entries), reading.nowMs);
     for (const name of names) this.#scheduleRenewal(name, reading.nowMs);
     this.#written.clear();
-    return true;
+    // RESTORE leaves out the fields of a hash whose own TTL has run out since the opening.
+    return names.every((name) => hashesIn(this.#current.get(name)) === hashesIn(this.#baseline.get(name)));
   }
 
   #commandsToRestore(names: readonly string[]): Command[] {
@@ -133,15 +148,19 @@ class RedisStore implements Store {
   }
 
   /** XREADGROUP, XACK and XGROUP send no invalidation message. */
-  async #readConsumerGroups(): Promise<Map<string, string>> {
-    const read = async (name: string): Promise<[string, string]> => {
-      const commands = (this.#baseline.get(name) ?? []).flatMap(({ database }): Command[] => [
+  async #readConsumerGroups(names: Iterable<string>): Promise<Map<string, readonly ConsumerGroup[]>> {
+    const readStream = async ({ database, name }: Entry): Promise<ConsumerGroup[]> => {
+      const [, groups] = await this.#reader.send([
         ['SELECT', database],
         ['XINFO', 'GROUPS', name],
       ]);
-      return [name, JSON.stringify(await this.#reader.send(commands))];
+      return Array.isArray(groups) ? groups.map((fields) => ({ name: fields[1], fields })) : [];
     };
-    return new Map(await Promise.all([...this.#streamNames].map(read)));
+    const read = async (name: string): Promise<[string, ConsumerGroup[]]> => {
+      const streams = (this.#current.get(name) ?? []).filter(({ type }) => type === 'stream');
+      return [name, (await Promise.all(streams.map(readStream))).flat()];
+    };
+    return new Map(await Promise.all([...names].map(read)));
   }
 
   #remember(names: Iterable<string>, found: Keys, nowMs: number): void {

@@ -11,6 +11,8 @@ import { READ_KEYS } from './stand-in/read-keys.ts';
 export const MOST_KEYS = 250_000;
 export const MOST_MEGABYTES = 128;
 
+const NOTIFICATIONS = 'notify-keyspace-events';
+
 export interface Entry {
   readonly database: number;
   readonly name: string;
@@ -91,13 +93,22 @@ export class KeyReader {
 
   /** Runs `writes` and then reads `names`, in one transaction. Null: a write was refused. */
   async writeAndRead(writes: readonly Command[], names: readonly string[]): Promise<Reading | null> {
-    const results = (await this.send([['MULTI'], ...writes, this.#readCommand('named', names), ['EXEC']])).at(-1);
+    const commands = await this.#withoutNotifications(writes);
+    const results = (await this.send([['MULTI'], ...commands, this.#readCommand('named', names), ['EXEC']])).at(-1);
     if (!Array.isArray(results) || results.some((result) => result instanceof RespError)) return null;
     return this.#readingOf(results.at(-1), names);
   }
 
   send(commands: readonly Command[]): Promise<Reply[]> {
     return (this.#connection as RedisConnection).send(commands);
+  }
+
+  /** Turns keyspace notifications off around `writes`, so that a subscribed service does not react to them. */
+  async #withoutNotifications(writes: readonly Command[]): Promise<readonly Command[]> {
+    if (this.#subscriber === null) return writes;
+    const [reply] = await this.send([['CONFIG', 'GET', NOTIFICATIONS]]);
+    const events = Array.isArray(reply) ? String(reply[1] ?? '') : '';
+    return events === '' ? writes : [['CONFIG', 'SET', NOTIFICATIONS, ''], ...writes, ['CONFIG', 'SET', NOTIFICATIONS, events]];
   }
 
   #readCommand(mode: 'all' | 'changed' | 'named', names: readonly string[]): Command {
