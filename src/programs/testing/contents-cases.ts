@@ -108,7 +108,7 @@ export async function checkRedisTypes({ redis, open, sim }: Client): Promise<voi
 
 const SQLITE_SCHEMA = `
 PRAGMA foreign_keys = ON;
-CREATE TABLE "a""b" (id INTEGER PRIMARY KEY AUTOINCREMENT, twice AS (id * 2), big, ratio, bytes, doc JSON, note);
+CREATE TABLE "a""b" (id INTEGER PRIMARY KEY AUTOINCREMENT, twice AS (id * 2) STORED, big, ratio, bytes, doc JSON, note);
 CREATE TABLE child (parent REFERENCES "a""b" ON DELETE CASCADE);
 CREATE TABLE pairs (a, b, c UNIQUE, PRIMARY KEY (b, a)) WITHOUT ROWID;
 CREATE TABLE audit (what);

@@ -14,7 +14,8 @@ export interface Instance {
 }
 
 /** It differs after each write, by this connection or by another. */
-const VERSION = "SELECT total_changes() || ' ' || data_version || ' ' || schema_version FROM pragma_data_version, pragma_schema_version";
+const VERSION = `SELECT json_array(total_changes(), data_version, schema_version, user_version)
+  FROM pragma_data_version, pragma_schema_version, pragma_user_version`;
 
 const VIEW_NAMES = "SELECT name FROM main.sqlite_schema WHERE type = 'view'";
 

@@ -31,7 +31,7 @@ export interface TableDump extends TableSchema {
 }
 
 export interface Dump {
-  /** The SQL of all tables, indexes, views and triggers. */
+  /** The SQL of all tables, indexes, views and triggers, and the `user_version`. */
   readonly schema: string;
   readonly encoding: string;
   readonly tables: readonly TableDump[];
@@ -43,10 +43,13 @@ export const COUNTERS_TABLE = 'sqlite_sequence';
 export const quoteName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 export const quoteText = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
-/** Of the virtual tables, only full-text and R-tree indexes hold data. */
+/**
+ * Of the virtual tables, only full-text and R-tree indexes hold data. Virtual generated columns (`hidden` is 2) hold none, and may call
+ * a function that only the service's connection has.
+ */
 const TABLES = `
 SELECT json_array(l.name, l.type, l.wr, s.sql, json((
-  SELECT json_group_array(json_array(name, type, pk, hidden)) FROM pragma_table_xinfo(l.name, 'main') WHERE hidden <> 1)))
+  SELECT json_group_array(json_array(name, type, pk, hidden)) FROM pragma_table_xinfo(l.name, 'main') WHERE hidden NOT IN (1, 2))))
 FROM pragma_table_list l JOIN main.sqlite_schema s ON s.name = l.name AND s.type = 'table'
 WHERE l.schema = 'main' AND (l.name NOT GLOB 'sqlite_*' OR l.name = '${COUNTERS_TABLE}')
   AND (l.type <> 'virtual' OR EXISTS (SELECT 1 FROM pragma_table_list h WHERE h.type = 'shadow' AND instr(h.name, l.name || '_') = 1))
@@ -76,10 +79,22 @@ function selectText({ name, columns, rowid }: TableSchema): string {
   return `SELECT group_concat(${joinCells([rowid ?? "''", ...cells])}, char(10)) FROM main.${quoteName(name)} NOT INDEXED`;
 }
 
+function readText(connection: SqlConnection, table: TableSchema): string {
+  try {
+    return connection.texts(selectText(table))[0] ?? '';
+  } catch (error) {
+    // A full-text index that does not store its content may refuse a scan. Its shadow tables still show that it has changed.
+    if (table.kind === 'virtual') return '';
+    throw error;
+  }
+}
+
 export function readDump(connection: SqlConnection, previous: Dump): Dump {
   const bytes = Number(connection.pragma('page_count')) * Number(connection.pragma('page_size'));
   checkSize('an SQLite database', Math.ceil(bytes / 2 ** 20), MOST_MEGABYTES, 'MB');
-  const schema = connection.texts('SELECT sql FROM main.sqlite_schema WHERE sql IS NOT NULL ORDER BY name').join(';\n');
+  const definitions = connection.texts('SELECT sql FROM main.sqlite_schema WHERE sql IS NOT NULL ORDER BY name');
+  const userVersion = Number(connection.pragma('user_version'));
+  const schema = [...definitions, ...(userVersion === 0 ? [] : [`PRAGMA user_version = ${userVersion}`])].join(';\n');
   const tables = schema === previous.schema ? previous.tables : readTables(connection);
   const countRows = ({ name }: TableSchema): number => Number(connection.texts(`SELECT count(*) || '' FROM main.${quoteName(name)}`)[0]);
   const rows = tables.reduce((sum, table) => sum + (table.kind === 'table' ? countRows(table) : 0), 0);
@@ -87,7 +102,7 @@ export function readDump(connection: SqlConnection, previous: Dump): Dump {
   return {
     schema,
     encoding: String(connection.pragma('encoding')),
-    tables: tables.map((table) => ({ ...table, text: connection.texts(selectText(table))[0] ?? '' })),
+    tables: tables.map((table) => ({ ...table, text: readText(connection, table) })),
   };
 }
 
