@@ -93,6 +93,8 @@ export interface Experiment {
   readonly settleMs: number;
   /** Reads at the end, which show what caches hold. */
   readonly probes: readonly Call[];
+  /** Sequences are moved only a little, for a service that cannot store long ids. */
+  readonly hasShortIds?: boolean | undefined;
   /** The same experiment with other random numbers, counters, times and latencies. What differs then is noise. */
   readonly isTwin?: boolean;
 }
@@ -108,6 +110,8 @@ export interface RowFilter {
 /** A statement, command or outside call of a service, with its answer. */
 export interface Step extends Aim {
   readonly kind: RequestKind;
+  /** The id of the instance that took it. */
+  readonly node: number;
   /** The database, host or service that it went to, or `sqlite`. */
   readonly peer: string;
   readonly text: string;

@@ -138,7 +138,14 @@ export class Instances implements InstanceWatcher {
     const signature = `${this.#run.serviceOf(id)} ${role}: ${statement}`;
     const occurrence = this.#occurrences.get(signature) ?? 0;
     this.#occurrences.set(signature, occurrence + 1);
-    const step = { ...content, signature, occurrence, isBackground, atUs: this.#production.effects.controls.nowUs - this.#startUs };
+    const step = {
+      ...content,
+      node: id,
+      signature,
+      occurrence,
+      isBackground,
+      atUs: this.#production.effects.controls.nowUs - this.#startUs,
+    };
     this.steps.push(step);
     return step;
   }

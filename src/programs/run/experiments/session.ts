@@ -42,7 +42,8 @@ const WARM_UP_MS = 1000;
 const TWIN_SHIFT_MS = 1700;
 /** Generated ids begin here. They are easy to tell from amounts and counts. */
 const FIRST_ID = 7_310_101;
-const FIRST_ID_OF_TWIN = 7_310_601;
+const FIRST_SHORT_ID = 101;
+const IDS_BEFORE_TWIN = 500;
 
 export class Session implements Stage {
   readonly instances: Instances;
@@ -226,7 +227,10 @@ export class Session implements Stage {
     return answers;
   }
 
-  async #carryOut({ prefix, calls, schedule, settleMs, probes, isTwin = false }: Experiment, contents: Contents): Promise<Outcome> {
+  async #carryOut(
+    { prefix, calls, schedule, settleMs, probes, isTwin = false, hasShortIds }: Experiment,
+    contents: Contents,
+  ): Promise<Outcome> {
     const { instances } = this;
     const life = this.#life as Life;
     this.#isTwin = isTwin;
@@ -235,7 +239,7 @@ export class Session implements Stage {
     const prefixAnswers = await this.#runPrefix(prefix);
     const prefixChanges = prefix.length === 0 ? [] : await contents.takeChanges();
     const tables = calls.every((call) => call.tables !== undefined) ? calls.flatMap((call) => call.tables ?? []) : undefined;
-    await contents.spreadCounters(isTwin ? FIRST_ID_OF_TWIN : FIRST_ID, tables);
+    await contents.spreadCounters((hasShortIds ? FIRST_SHORT_ID : FIRST_ID) + (isTwin ? IDS_BEFORE_TWIN : 0), tables);
     const stateOfProbes = copyState(this.#run.state);
     const hosts = Object.entries(this.#run.hostRequests).map(([origin, requests]) => ({ origin, requests, earlier: requests.length }));
     const startMs = life.dateMs;

@@ -8,7 +8,7 @@ import { accessesOf } from '../../traffic/sql-access.ts';
 import { tokensOf } from '../../traffic/sql-text.ts';
 import type { Step } from './experiment.ts';
 
-export type StepContent = Omit<Step, 'signature' | 'occurrence' | 'atUs' | 'isBackground'> & Pick<ServiceRequest, 'statement'>;
+export type StepContent = Omit<Step, 'signature' | 'occurrence' | 'node' | 'atUs' | 'isBackground'> & Pick<ServiceRequest, 'statement'>;
 
 export const SQLITE = 'sqlite';
 const LONGEST_TEXT = 100;
@@ -81,7 +81,10 @@ export class StepReader {
       peer: this.#peer,
       text: oneLine(last?.text || request.statement, LONGEST_TEXT),
       isInTransaction: this.#written !== null,
-      isEmpty: request.kind === 'commit' ? writes.length === 0 : NOTHING_FOUND.test(last?.result ?? ''),
+      isEmpty:
+        request.kind === 'commit'
+          ? writes.length === 0
+          : (own.length === 0 || request.kind === 'script') && NOTHING_FOUND.test(last?.result ?? ''),
       isDuplicate: exchanges.some(({ failed, result }) => failed && DUPLICATE.test(result ?? '')),
       reads,
       writes,

@@ -41,7 +41,9 @@ function remembering(hash: Call): Call {
   return (...args) => {
     const isPlain = (arg: unknown): boolean =>
       typeof arg !== 'object' || Buffer.isBuffer(arg) || Object.getPrototypeOf(arg ?? {}) === Object.prototype;
-    const key = args.every(isPlain) ? JSON.stringify(args) : '';
+    const key = args.every(isPlain)
+      ? args.map((arg) => (Buffer.isBuffer(arg) ? `<${arg.toString('hex')}>` : JSON.stringify(arg))).join()
+      : '';
     if (key === '' || key.length > LONGEST_REMEMBERED_INPUT) return hash(...args);
     if (known.size >= MOST_REMEMBERED_HASHES) known.clear();
     if (!known.has(key)) known.set(key, hash(...args) as Buffer);

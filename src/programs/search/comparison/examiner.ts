@@ -22,7 +22,9 @@ export function labelOf(operations: readonly string[]): string {
 
 export function nameOf(objection: Objection): string {
   const { kind, place } = describe(objection);
-  const { calls } = objection.trial.experiment;
+  const { calls: own, schedule } = objection.trial.experiment;
+  // A job that two workers take is found with the pair of its operation.
+  const calls = schedule.kind === 'retry' ? own : [...own, ...own];
   return [kind, labelOf(calls.map(({ operation }) => operation)), ...(place === '' ? [] : [place.replace(/[:._-]?#/g, '') || 'key'])].join(
     ':',
   );

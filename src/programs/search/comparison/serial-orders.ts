@@ -10,9 +10,9 @@ type Losses = ReadonlyMap<number, Turn['loses']>;
 const LONGEST_PAUSE_MS = 30_000;
 
 export function serialRun(like: Experiment, turns: readonly Turn[], more: Partial<SerialSchedule> = {}): Experiment {
-  const { prefix, settleMs, probes } = like;
+  const { prefix, settleMs, probes, hasShortIds } = like;
   const calls = like.calls.filter(({ id }) => turns.some((turn) => turn.id === id)).sort((a, b) => a.id - b.id);
-  return { prefix, calls, schedule: { kind: 'serial', turns, ...more }, settleMs, probes };
+  return { prefix, calls, schedule: { kind: 'serial', turns, ...more }, settleMs, probes, hasShortIds };
 }
 
 export const soloRun = (like: Experiment, { id }: Call): Experiment => serialRun(like, [{ id }]);
@@ -90,7 +90,8 @@ export function interleavings(trial: Trial): readonly Experiment[] {
 export function retimings({ experiment, outcome }: Trial, order: Experiment, hasBackgroundWork: boolean): readonly Experiment[] {
   const { calls, schedule } = experiment;
   const { turns } = order.schedule as SerialSchedule;
-  const hold = schedule.kind === 'overlap' ? { aim: schedule.hold.aim, forMs: outcome.heldMs, id: calls[0]?.id ?? 0 } : undefined;
+  const hold =
+    schedule.kind === 'overlap' && calls.length > 1 ? { aim: schedule.hold.aim, forMs: outcome.heldMs, id: calls[0]?.id ?? 0 } : undefined;
   const pauseMs = Math.min(LONGEST_PAUSE_MS, Math.max(hold?.forMs ?? 0, ...calls.map(({ settleMs }) => settleMs)));
   const isWhole = turns.every(({ requests }) => requests === undefined);
   const paused = turns.map((turn, i) => (i === 0 ? turn : { ...turn, pauseMs }));

@@ -28,6 +28,8 @@ const LONGEST_VALUE = 60;
 /** What a reader cares about most comes first. */
 const ORDER: readonly Fact['kind'][] = ['called', 'inserted', 'updated', 'deleted', 'remembered', 'read'];
 
+const LOG_TABLE = /history|audit|(^|_)logs?$/i;
+
 const show = (value: Json | undefined, most: number): string => oneLine(JSON.stringify(value ?? null), most);
 
 function rowInWords({ kind, store, title, value, keyColumns }: Fact): string {
@@ -67,7 +69,7 @@ function contrast({ extra, missing, actual, expected }: Difference): {
   readonly serial: string;
   readonly own: string;
 } {
-  const rankOf = ({ fact }: Line): number => ORDER.indexOf(fact.kind);
+  const rankOf = ({ fact }: Line): number => ORDER.indexOf(fact.kind) + (LOG_TABLE.test(fact.place) ? ORDER.length : 0);
   const [{ fact }] = [...extra, ...missing].sort((a, b) => rankOf(a) - rankOf(b) || (a.fact.place < b.fact.place ? -1 : 1)) as [Line];
   const isAlike = ({ fact: other }: Line): boolean =>
     other.place === fact.place && other.kind === fact.kind && (fact.kind !== 'called' || other.title === fact.title);
@@ -100,6 +102,7 @@ function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial): s
   if (schedule.kind === 'overlap') {
     const waits = schedule.leadMs > 0 ? `waits ${(outcome.heldMs / 1000).toFixed(1)} s` : 'waits';
     const who = outcome.hit?.step.isBackground === true ? `The background work of ${first}` : first;
+    if (others.length === 0) return `${who} ${waits} for the answer to ${step}, while other workers poll.`;
     return `${who} ${waits} for the answer to ${step}, while ${others.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
   }
   if (schedule.kind !== 'retry') return `${[first, ...others].join(' and ')} begin together.`;

@@ -63,7 +63,7 @@ export function overlapAt(
   others: readonly Trial[],
   { leadMs = 0, holdsAgain = false } = {},
 ): Experiment {
-  const eachMs = SLACK_MS + Math.ceil(2 * Math.max(...others.map(({ outcome }) => outcome.answers[0]?.durationMs ?? 0)));
+  const eachMs = SLACK_MS + Math.ceil(2 * Math.max(0, ...others.map(({ outcome }) => outcome.answers[0]?.durationMs ?? 0)));
   const hold = { aim: { signature, occurrence }, forMs: leadMs + (calls.length - 1) * eachMs };
   return { ...group, calls, schedule: { kind: 'overlap', hold, leadMs, holdsAgain } };
 }

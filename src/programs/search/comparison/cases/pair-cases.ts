@@ -1,11 +1,12 @@
 /** The experiments for one pair of operations: in several states, each is held at its steps while the other runs. */
 import { type Call, type Experiment, type Outcome, STALL_MS } from '../../../run/experiments/experiment.ts';
+import { SQLITE } from '../../../run/experiments/step-reader.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Work } from '../runner.ts';
 import { type CaseContext, overlapAt, probesFor, solosOf } from './context.ts';
 import { holdPoints } from './hold-points.ts';
 import { situationsOf } from './situations.ts';
-import type { Profile } from './survey.ts';
+import { type Profile, QUIET_MS } from './survey.ts';
 import { togetherCases } from './together-cases.ts';
 
 const isOk = ({ outcome }: Trial): boolean => outcome.answers[0]?.ok === true;
@@ -39,6 +40,15 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
   }
 }
 
+/** Two workers can take the same job if the first reads it before it claims it. No lease can expire in that time. */
+function* unclaimedJobCases(context: CaseContext, { experiment, outcome }: Trial): Work<void> {
+  const { survey } = context;
+  const steps = survey.stepsOf(outcome).filter(({ isBackground }) => isBackground);
+  const claimAt = steps.findIndex(({ kind, writes }) => kind !== 'read' || writes.length > 0);
+  for (const step of steps.slice(0, Math.max(0, claimAt)).filter(({ peer }) => peer !== SQLITE))
+    yield* context.attempt(overlapAt(experiment, step, experiment.calls, [], { leadMs: survey.pollMs + QUIET_MS }));
+}
+
 function* overlapCases(context: CaseContext, group: Experiment, solos: readonly Trial[]): Work<void> {
   const [a, b] = group.calls as readonly [Call, Call];
   const [ofA, ofB] = solos as readonly [Trial, Trial];
@@ -65,6 +75,7 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
     const doesNothing = solos.every((solo) => !isOk(solo) && solo.outcome.changes.length === 0);
     if (doesNothing || (shapes.has(shape) && !isEssential)) continue;
     shapes.add(shape);
+    if (shapes.size === 1 && first === second) yield* unclaimedJobCases(context, solos[0] as Trial);
     yield* overlapCases(context, apart, solos);
     if (instances === 1 || context.isOver()) continue;
     if (survey.isSmall && isEssential) yield* overlapCases(context, beside, yield* solosOf(context, beside));

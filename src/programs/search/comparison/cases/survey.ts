@@ -3,10 +3,10 @@
 import { type Call, type Experiment, MOST_CALLS, type Outcome, type Step } from '../../../run/experiments/experiment.ts';
 import { groupBy } from '../../../traffic/group-by.ts';
 import type { Trial } from '../effects/effects.ts';
-import { leavesOf } from '../effects/values.ts';
 import { isReader, type Knowledge } from '../judge.ts';
 import type { Work } from '../runner.ts';
 import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from './data-use.ts';
+import { examineMemory, findWritersOfMemory } from './memory.ts';
 
 /** An operation with the choices of its `random`. */
 export interface Action {
@@ -45,18 +45,20 @@ export class Survey {
   /** For each operation that never succeeded, its first error. */
   readonly failures = new Map<string, string>();
   readonly isSmall: boolean;
-  readonly #knowledge: Knowledge;
+  /** The longest pause between two polls of a worker. */
+  pollMs = 0;
+  readonly knowledge: Knowledge;
   readonly #operations: readonly string[];
   readonly #leastSettleMs: number;
   /** The signatures of the steps that the services take without any operation. */
   readonly #routine = new Set<string>();
   /** What each cached reader no longer reads when it is repeated, if no Redis holds that for it. */
   readonly #cachedInMemory = new Map<string, readonly string[]>();
-  #pollMs = 0;
+  #hasShortIds: true | undefined;
 
   /** `settleMs` is that of the definition. */
   constructor(knowledge: Knowledge, operations: readonly string[], settleMs = 0) {
-    this.#knowledge = knowledge;
+    this.knowledge = knowledge;
     this.#operations = operations;
     this.#leastSettleMs = settleMs;
     this.isSmall = operations.length <= SMALL_PROGRAM;
@@ -91,6 +93,7 @@ export class Survey {
       schedule: { kind: 'serial', turns: calls.map(({ id }) => ({ id })) },
       settleMs: Math.max(QUIET_MS, ...calls.map(({ settleMs }) => settleMs)),
       probes,
+      hasShortIds: this.#hasShortIds,
     };
   }
 
@@ -109,27 +112,27 @@ export class Survey {
     for (const [operation, attempts] of tried)
       if (!this.profiles.has(operation)) this.failures.set(operation, attempts.get('')?.outcome.answers[0]?.error ?? 'no answer');
     for (const profile of [...this.profiles.values()])
-      if (profile.isReader && profile.data.reads.includes(MEMORY)) yield* this.#findWritersOfMemory(profile);
+      if (profile.isReader && profile.data.reads.includes(MEMORY)) yield* findWritersOfMemory(this, profile);
     const { writes } = joinUses([...this.profiles.values()].map(({ data }) => data));
     for (const [operation, reads] of this.isSmall ? this.#cachedInMemory : [])
-      if (intersects(reads, writes)) this.#knowledge.outcomes.statefulOperations.add(operation);
+      if (intersects(reads, writes)) this.knowledge.outcomes.statefulOperations.add(operation);
   }
 
-  *#try(experiment: Experiment): Work<Trial> {
-    const { outcomes } = this.#knowledge;
+  *tryOut(experiment: Experiment): Work<Trial> {
+    const { outcomes } = this.knowledge;
     // What one operation has left in memory may decide the result of another.
     const isFresh = outcomes.needsFreshProcesses(experiment) || (this.isSmall && outcomes.statefulOperations.size > 0);
     return { experiment, outcome: (yield* outcomes.run(experiment, isFresh ? 'fresh' : 'any')).outcome };
   }
 
   *#learnRoutine(): Work<void> {
-    const { effects } = this.#knowledge;
-    const idle = yield* this.#try({ ...this.experimentOf([], []), settleMs: LONG_WAIT_MS });
+    const { effects } = this.knowledge;
+    const idle = yield* this.tryOut({ ...this.experimentOf([], []), settleMs: LONG_WAIT_MS });
     effects.exclusions.learnIdle(effects.factsOf(idle));
-    for (const [signature, steps] of groupBy(idle.outcome.steps, ({ signature }) => signature)) {
-      this.#routine.add(signature);
+    for (const { signature } of idle.outcome.steps) this.#routine.add(signature);
+    for (const steps of groupBy(idle.outcome.steps, ({ node, signature }) => `${node} ${signature}`).values()) {
       const periodMs = Math.max(...steps.map(({ atUs }, i) => (atUs - (steps[i - 1]?.atUs ?? 0)) / 1000));
-      if (steps.length > 1 && periodMs <= LONGEST_POLL_MS * 1.1) this.#pollMs = Math.max(this.#pollMs, Math.ceil(periodMs));
+      if (steps.length > 1 && periodMs <= LONGEST_POLL_MS * 1.1) this.pollMs = Math.max(this.pollMs, Math.ceil(periodMs));
     }
   }
 
@@ -147,7 +150,7 @@ export class Survey {
 
   /** Returns a run in which the operation succeeds. With `mustHaveEffect` it also has to change something, or find data if it only reads. */
   *#findNeeds(operation: string, attempts: Map<string, Trial>, mustHaveEffect: boolean): Work<Trial | undefined> {
-    const { effects } = this.#knowledge;
+    const { effects } = this.knowledge;
     const findsData = (trial: Trial): boolean => isReader(effects, trial) && this.stepsOf(trial.outcome).every((step) => !step.isEmpty);
     for (const needs of this.#preparations()) {
       const alone = attempts.get('');
@@ -161,7 +164,8 @@ export class Survey {
       )
         continue;
       const trial =
-        attempts.get(needs.join()) ?? (yield* this.#try(this.experimentOf(actionsOf(needs), [this.callOf({ operation, variant: 0 }, 1)])));
+        attempts.get(needs.join()) ??
+        (yield* this.#tryWithFittingIds(this.experimentOf(actionsOf(needs), [this.callOf({ operation, variant: 0 }, 1)])));
       attempts.set(needs.join(), trial);
       const hasEffect = effects.factsOf(trial).length > 0;
       if (succeeded(trial) && (hasEffect || findsData(trial))) return trial;
@@ -176,30 +180,25 @@ export class Survey {
     return successes.sort((a, b) => found(b) - found(a))[0] ?? trials.find(isWritingRefusal);
   }
 
-  /** Finds out whether the operation ends otherwise when the databases are put back and the processes are not. */
-  *#examineMemory(operation: string, first: Trial): Work<void> {
-    const { effects, outcomes } = this.#knowledge;
-    const { experiment } = first;
-    if (this.stepsOf(first.outcome).length === 0) return void outcomes.statefulOperations.add(operation);
-    const second = yield* this.#try(experiment);
-    if (!effects.differBeyondChance(first, second)) return;
-    // The first run may only have been slower, because it opened connections.
-    const hasSameShape = succeeded(first) === succeeded(second) && effects.factsOf(first).length === effects.factsOf(second).length;
-    if (hasSameShape && !effects.differBeyondChance(second, yield* this.#try(experiment))) return;
-    // A large program is slow to start, so it is worth waiting for its caches to expire instead.
-    const rested = this.isSmall ? null : { experiment, outcome: (yield* outcomes.run(experiment, 'rested')).outcome };
-    const expires = rested !== null && !effects.differBeyondChance(first, rested);
-    (expires ? outcomes.cachingOperations : outcomes.statefulOperations).add(operation);
+  /** Runs the experiment. If it gets a server error only because of the long ids of experiments, all get short ones from now on. */
+  *#tryWithFittingIds(experiment: Experiment): Work<Trial> {
+    const errorsOf = ({ outcome }: Trial): number => outcome.answers.filter(({ status }) => (status ?? 0) >= 500).length;
+    const trial = yield* this.tryOut(experiment);
+    if (errorsOf(trial) === 0 || this.#hasShortIds === true || trial.outcome.steps.every(({ writes }) => writes.length === 0)) return trial;
+    const short = yield* this.tryOut({ ...experiment, hasShortIds: true });
+    if (errorsOf(short) >= errorsOf(trial)) return trial;
+    this.#hasShortIds = true;
+    return short;
   }
 
   *#profile(operation: string, found: Trial): Work<Profile> {
-    const { effects, outcomes } = this.#knowledge;
-    yield* this.#examineMemory(operation, found);
-    const long = yield* this.#try({ ...found.experiment, settleMs: LONG_WAIT_MS });
+    const { effects, outcomes } = this.knowledge;
+    yield* examineMemory(this, operation, found);
+    const long = yield* this.tryOut({ ...found.experiment, settleMs: LONG_WAIT_MS });
     const lastUs = Math.max(0, ...this.stepsOf(long.outcome).flatMap(({ isBackground, atUs }) => (isBackground ? atUs : [])));
-    const backgroundMs = Math.max(this.#leastSettleMs, Math.ceil((2 * lastUs) / 1000) + this.#pollMs + 4 * QUIET_MS);
+    const backgroundMs = Math.max(this.#leastSettleMs, Math.ceil((2 * lastUs) / 1000) + this.pollMs + 4 * QUIET_MS);
     const settleMs = lastUs === 0 ? QUIET_MS : Math.min(backgroundMs, Math.max(LONG_WAIT_MS, this.#leastSettleMs));
-    effects.learnNoise(lastUs === 0 ? found : long, yield* this.#try({ ...found.experiment, settleMs, isTwin: true }));
+    effects.learnNoise(lastUs === 0 ? found : long, yield* this.tryOut({ ...found.experiment, settleMs, isTwin: true }));
     const needs = found.experiment.prefix.map((call) => call.operation);
     const hasChoices = found.outcome.answers.some((answer) => answer.hasChoices);
     const isOnlyReading = isReader(effects, long);
@@ -211,38 +210,11 @@ export class Survey {
     ]);
     const profile = { operation, needs, data, settleMs, hasChoices, isReader: isOnlyReading, isCached: false, nearLimit: null };
     this.profiles.set(operation, profile);
+    // A service that cuts ids off gives two rows the same one.
+    const twice = [1, 2].map((id) => this.callOf({ operation, variant: 0 }, id));
+    if (found.outcome.changes.some(({ before }) => before === null))
+      yield* this.#tryWithFittingIds(this.experimentOf(actionsOf(needs), twice));
     return { ...profile, ...(yield* this.#repeat(profile, found)) };
-  }
-
-  /** Only the answers of `reader` show which operations change the memory that it reads. If none does, it is a health check or the like. */
-  *#findWritersOfMemory(reader: Profile): Work<void> {
-    const { outcomes } = this.#knowledge;
-    const others = [...this.profiles.values()].filter((each) => each !== reader);
-    const names = [
-      ...reader.needs,
-      reader.operation,
-      reader.operation,
-      ...others.flatMap(({ needs, operation }) => [...needs, operation, reader.operation]),
-    ];
-    const { prefixAnswers } = (yield* outcomes.run(this.experimentOf(actionsOf(names), []), 'fresh')).outcome;
-    const [first, ...later] = prefixAnswers.flatMap(({ status, body }, i) =>
-      names[i] === reader.operation ? [leavesOf({ status, body }, '')] : [],
-    );
-    const changesOf = (a: typeof first, b: typeof first): readonly string[] =>
-      [...new Set([...(a?.keys() ?? []), ...(b?.keys() ?? [])])].filter((path) => String(a?.get(path)) !== String(b?.get(path)));
-    const alwaysChanging = changesOf(first, later[0]);
-    const writers = others.filter((_, i) => changesOf(later[i], later[i + 1]).some((path) => !alwaysChanging.includes(path)));
-    for (const writer of writers) {
-      outcomes.statefulOperations.add(writer.operation);
-      this.profiles.set(writer.operation, {
-        ...writer,
-        isReader: false,
-        data: joinUses([writer.data, { reads: [MEMORY], writes: [MEMORY] }]),
-      });
-    }
-    if (writers.length > 0 || alwaysChanging.length > 0 || reader.data.reads.length > 1) return;
-    outcomes.statefulOperations.delete(reader.operation);
-    this.profiles.set(reader.operation, { ...reader, isCached: false, data: { reads: [], writes: [] } });
   }
 
   /** Repeats the operation until it is refused or takes other steps. */
@@ -254,7 +226,7 @@ export class Survey {
     let isCached = false;
     for (const hasOwnVariants of hasChoices && !isOnlyReading ? [false, true] : [false]) {
       const actions = Array.from({ length: count }, (_, i) => ({ operation, variant: hasOwnVariants ? i : 0 }));
-      const { outcome } = yield* this.#try(this.experimentOf([...actionsOf(needs), ...actions], []));
+      const { outcome } = yield* this.tryOut(this.experimentOf([...actionsOf(needs), ...actions], []));
       const answers = outcome.prefixAnswers.slice(needs.length);
       const savesSteps = (answers[1]?.signatures.length ?? 0) < found.outcome.steps.filter(({ isBackground }) => !isBackground).length;
       const usesRedis = intersects(data.reads, ['redis *']);

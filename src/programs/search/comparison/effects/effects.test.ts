@@ -131,6 +131,17 @@ describe('outside calls', () => {
     expect([swapped('POST'), swapped('PUT'), swapped('PUT', (version) => ({ version }))]).toEqual([[], ['api.example'], []]);
   });
 
+  it.each([
+    call('POST', '/charges', { eventId: 7 }),
+    call('POST', '/charges', { idempotencyKey: null }),
+    call('PATCH', '/account', [{ op: 'add', path: '/credits/-', value: 5 }]),
+  ])('count twice with $method $body', (twice) => expect(differing(calls(twice, twice), calls(twice))).toEqual(['api.example']));
+
+  it('to addresses with other queries replace nothing', () => {
+    const [first, second] = [call('PUT', '/seats?n=1', ''), call('PUT', '/seats?n=2', '')];
+    expect(differing(calls(first, second), calls(second))).toEqual(['api.example']);
+  });
+
   it('may be taken back', () => expect(differing(calls(charge(), charge(), call('POST', '/refunds', {})), calls(charge()))).toEqual([]));
 });
 

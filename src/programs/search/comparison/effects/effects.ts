@@ -20,9 +20,9 @@ const SHORTEST_STALL_MS = 1000;
 
 export const operationOf = ({ calls }: Experiment, { id }: Answer): string => calls.find((call) => call.id === id)?.operation ?? '';
 
-function circumstancesOf({ experiment: { schedule }, outcome }: Trial): Circumstances {
+function circumstancesOf({ experiment: { calls, schedule }, outcome }: Trial): Circumstances {
   return {
-    isDisturbed: schedule.kind === 'retry' || outcome.heldMs > SHORTEST_STALL_MS || outcome.crashes.length > 0,
+    isDisturbed: schedule.kind === 'retry' || (calls.length > 1 && outcome.heldMs > SHORTEST_STALL_MS) || outcome.crashes.length > 0,
     hasRefusal: outcome.answers.some(({ ok }) => !ok),
   };
 }

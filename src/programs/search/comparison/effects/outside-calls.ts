@@ -12,7 +12,11 @@ type OutsideCall = Outcome['outsideCalls'][number];
 const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS'];
 const REPLACING_METHODS = ['PUT', 'PATCH', 'DELETE'];
 /** Headers and fields by which a receiver recognises a repetition. */
-const DEDUPLICATION_KEY = /idempoten|dedup|(event|message|msg|delivery|webhook)[-_]?id$/i;
+const DEDUPLICATION_KEY = /idempoten|dedup|(event|message|delivery|webhook)-id$/i;
+/** These may name the message, or only something that it is about. */
+const MESSAGE_ID = /^((event|message|msg|delivery)_?)?id$/i;
+/** A PATCH that adds to what is there. */
+const RELATIVE_CHANGE = /\b(add|append|push|inc|increment|delta)(\b|[A-Z_])/;
 /** Fields by which a receiver can discard an update that arrives late. */
 const ORDERING_FIELD = /version|revision|(^|[._])seq|updated_?at/i;
 
@@ -25,10 +29,10 @@ function fieldsOf({ headers, body, path }: OutsideCall): readonly (readonly [str
 function identityOf(call: OutsideCall, isDisturbed: boolean): string | null {
   const { method, origin, path, body } = call;
   const fields = fieldsOf(call);
-  const key = fields.find(([name]) => DEDUPLICATION_KEY.test(name));
+  const key = fields.find(([name, value]) => DEDUPLICATION_KEY.test(name) && ![null, '', 'null', 'undefined'].includes(value as string));
   if (key !== undefined) return JSON.stringify([method, origin, path.split('?')[0], key[1]]);
   // Delivery at least once is the usual contract of a message that carries its id.
-  return isDisturbed && fields.some(([name]) => name === 'id') ? JSON.stringify([method, origin, path, body]) : null;
+  return isDisturbed && fields.some(([name]) => MESSAGE_ID.test(name)) ? JSON.stringify([method, origin, path, body]) : null;
 }
 
 function factOf({ method, origin, path, body }: OutsideCall): Fact {
@@ -52,8 +56,9 @@ export function factsOfCalls({ outsideCalls }: Outcome, isDisturbed: boolean): r
   const effective = outsideCalls.filter(({ method, status }) => !SAFE_METHODS.includes(method) && status < 400);
   const distinct = new Map(effective.toReversed().map((call, i) => [identityOf(call, isDisturbed) ?? i, call]));
   const calls = [...distinct.values()].reverse();
-  const isReplacing = ({ method }: OutsideCall): boolean => REPLACING_METHODS.includes(method);
-  const resources = groupBy(calls.filter(isReplacing), ({ origin, path }) => origin + path.split('?')[0]);
+  const isReplacing = ({ method, body }: OutsideCall): boolean =>
+    REPLACING_METHODS.includes(method) && !(method === 'PATCH' && RELATIVE_CHANGE.test(JSON.stringify(body)));
+  const resources = groupBy(calls.filter(isReplacing), ({ origin, path }) => origin + path);
   return [...calls.filter((call) => !isReplacing(call)), ...[...resources.values()].flatMap(decidingCalls)].map(factOf);
 }
 
