@@ -39,7 +39,11 @@ describe('overlapping requests', () => {
   it('exceed a limit one call before it, and the saved run passes once the service is fixed', async () => {
     const { findings } = await compare(OVERSELLS);
     expect(findings.map(({ name, summary, details }) => [name, summary, details[0]])).toEqual([
-      ['race:buy+buy:sales', 'one after the other: 1 row added to sales; overlapping: 2', 'First: buy (2 times).'],
+      [
+        'race:buy+buy:sales',
+        'one after the other: 1 row added to sales; overlapping: 2, and 2 calls succeed instead of 1',
+        'First: buy (2 times).',
+      ],
     ]);
     const saved = JSON.parse(JSON.stringify(findings[0].failure.plan));
     const again = async (handler: string) => (await compareAgain(programOf(handler), saved)).map(({ name }) => name);

@@ -139,12 +139,16 @@ function headline(objection: Objection, [serially, actually]: readonly [string, 
   const kind = isRetry ? 'retry' : 'race';
   const last = trial.outcome.answers.at(-1);
   const stuck = isRetry && last?.ok === false ? `, and the retry still gets ${resultOf(last)}` : '';
+  const [successes, serialSuccesses] = [trial, order].map(({ outcome }) => outcome.answers.filter(({ ok }) => ok).length) as [
+    number,
+    number,
+  ];
   if (objection.kind === 'effects') {
+    const surplus = !isRetry && successes > serialSuccesses ? `, and ${successes} calls succeed instead of ${serialSuccesses}` : '';
     const { place, serial, own } = contrast(objection.difference);
-    return { kind, place, summary: `${serially}: ${serial}; ${actually}: ${own}${stuck}` };
+    return { kind, place, summary: `${serially}: ${serial}; ${actually}: ${own}${stuck}${surplus}` };
   }
   const [place = ''] = objection.difference.actual.map(({ fact }) => fact.place).sort();
-  const [successes, serialSuccesses] = [trial, order].map(({ outcome }) => outcome.answers.filter(({ ok }) => ok).length);
   if (stuck !== '') return { kind, place, summary: `${serially}: it succeeds; ${actually}: it fails${stuck}` };
   const same = place === '' ? '' : `, with the same effect on ${place}`;
   return {
