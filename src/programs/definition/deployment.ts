@@ -61,7 +61,11 @@ export function checkedStart(given: { readonly [field: string]: unknown }, path:
   const isPath = typeof entry === 'string' && !entry.startsWith('file:');
   const url = isPath ? pathToFileURL(resolve(fileURLToPath(new URL('.', base)), entry)) : new URL(entry);
   if (url.protocol === 'file:' && existsSync(url)) return url;
-  throw new LightconeError('LC_FILE', `${source}: \`${path}entry\` ${String(entry)} cannot be read: there is no such file`, { source });
+  throw new LightconeError(
+    'LC_FILE',
+    `${source}: \`${path}entry\` ${String(entry)} cannot be read: there is no such file${isPath ? ` in ${fileURLToPath(new URL('.', base))}` : ''}`,
+    { source },
+  );
 }
 
 const SERVICE_FIELDS: OptionFields<NamedService> = { entry: 'refuse', nodes: 'refuse', port: 'refuse', env: 'refuse', ...START_FIELDS };

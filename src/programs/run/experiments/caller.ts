@@ -1,10 +1,13 @@
 /** A client process that runs one call at a time. Its requests wait at a gate, so that a schedule can order them, whatever the HTTP client. */
 import { Random } from '../../../core/index.ts';
+import type { Json } from '../../databases/contents.ts';
 import { databaseAtPort } from '../../databases/databases.ts';
 import { createQueries, type Queries } from '../../databases/queries.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import { Middlebox, type Passage, type Route, type Wiring } from '../../faults/middlebox.ts';
+import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import type { Life, Scheduled } from '../../runtime/process/life.ts';
+import { httpInWords } from '../../traffic/http-decoder.ts';
 import { attemptOperation, type Ending } from '../operations/attempt.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { Choices } from './choices.ts';
@@ -30,6 +33,7 @@ export interface CallOptions {
 
 /** Of the requests of one call, only so much is kept. */
 const LONGEST_REQUEST = 4000;
+const LONGEST_RESPONSE = 1_000_000;
 
 export class Caller implements ClientView {
   readonly middlebox: Middlebox;
@@ -47,6 +51,7 @@ export class Caller implements ClientView {
   #waiting: Route[] = [];
   readonly #open = new Set<Route>();
   #requests: string[] = [];
+  #response = '';
   #restartTimeout = (): void => undefined;
 
   constructor(parts: CallerParts, wiring: Wiring) {
@@ -56,7 +61,9 @@ export class Caller implements ClientView {
     this.middlebox = new Middlebox(wiring, {
       passes: (passage) => this.#passes(passage),
       carries: (_, direction, data) => {
-        if (direction === 'sent' && this.#isRunning) this.#noteBytes(data.toString('latin1', 0, LONGEST_REQUEST));
+        if (!this.#isRunning) return;
+        if (direction === 'sent') this.#noteRequest(data.toString('latin1', 0, LONGEST_REQUEST));
+        else this.#noteResponse(data.toString('latin1', 0, LONGEST_RESPONSE));
       },
       failed: () => undefined,
     });
@@ -80,6 +87,7 @@ export class Caller implements ClientView {
     this.#allowed = 0;
     this.#loses = undefined;
     this.#requests = [];
+    this.#response = '';
     this.#within(() => void this.#perform(call, options));
   }
 
@@ -106,7 +114,19 @@ export class Caller implements ClientView {
     this.#parts.wake();
   }
 
-  #noteBytes(text: string): void {
+  #noteResponse(text: string): void {
+    this.#response = text.startsWith('HTTP/1') ? text : this.#response.length < LONGEST_RESPONSE ? this.#response + text : this.#response;
+  }
+
+  /** What the operation has returned. Where that says nothing, as with the response of another HTTP client, the body that arrived last. */
+  #bodyOf(value: unknown): Json {
+    const { headers, data, body } = Object(value) as { readonly headers?: unknown; readonly data?: unknown; readonly body?: unknown };
+    const own = plainValue(headers === undefined ? value : (data ?? (typeof body === 'string' ? parseBody(body) : null)));
+    const text = httpInWords(this.#response)?.replace(/^\d+ ?/, '');
+    return own !== null || text === undefined ? own : plainValue(parseBody(Buffer.from(text, 'latin1').toString()));
+  }
+
+  #noteRequest(text: string): void {
     if (/^[A-Z]+ \S+ HTTP\/1/.test(text) || this.#requests.length === 0) this.#requests.push(text.replace(/^host: .*\r\n/im, ''));
     else this.#requests.push(`${this.#requests.pop()}${text}`.slice(0, LONGEST_REQUEST));
   }
@@ -176,7 +196,7 @@ export class Caller implements ClientView {
       id,
       ok: error === null,
       status: error === null || error.startsWith('HTTP_') ? Number(error?.slice('HTTP_'.length) ?? seen.at(-1) ?? 200) : null,
-      body: plainValue(value),
+      body: this.#bodyOf(value),
       error,
       requests: this.#requests,
       hasChoices: random.draws > 0,

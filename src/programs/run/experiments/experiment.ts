@@ -123,8 +123,8 @@ export interface Step extends Aim {
   readonly isInTransaction: boolean;
   /** It found nothing and changed nothing. */
   readonly isEmpty: boolean;
-  /** It broke a unique index. */
-  readonly isDuplicate: boolean;
+  /** The error that it got, if it is one that overlapping requests cause. */
+  readonly collision: 'a duplicate key' | 'a deadlock' | null;
   /** Tables, patterns of keys, and hosts, each as `PEER NAME`. The name `*` stands for unknown data. */
   readonly reads: readonly string[];
   readonly writes: readonly string[];

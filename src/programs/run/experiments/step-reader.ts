@@ -13,6 +13,7 @@ export type StepContent = Omit<Step, 'signature' | 'occurrence' | 'node' | 'atUs
 export const SQLITE = 'sqlite';
 const LONGEST_TEXT = 100;
 const NOTHING_FOUND = /^(no (rows|documents?)|nil|\[\]|0)(?!\S)/;
+const DEADLOCK = /deadlock/i;
 const DUPLICATE = /^error:? (23505|1062|11000|ER_DUP_ENTRY)\b|E11000|duplicate (key|entry)/i;
 /** Statements that name no table, and certainly touch none. */
 const WITHOUT_DATA =
@@ -75,6 +76,7 @@ export class StepReader {
     const writes = request.kind === 'commit' ? (this.#written ?? own) : own;
     if (exchanges.some(({ control }) => control === 'commit' || control === 'rollback')) this.#written = null;
     const last = exchanges.at(-1);
+    const errors = exchanges.flatMap(({ failed, result }) => (failed ? result : [])).join();
     return {
       kind: request.kind,
       statement: request.statement,
@@ -85,7 +87,7 @@ export class StepReader {
         request.kind === 'commit'
           ? writes.length === 0
           : (own.length === 0 || request.kind === 'script') && NOTHING_FOUND.test(last?.result ?? ''),
-      isDuplicate: exchanges.some(({ failed, result }) => failed && DUPLICATE.test(result ?? '')),
+      collision: DEADLOCK.test(errors) ? 'a deadlock' : DUPLICATE.test(errors) ? 'a duplicate key' : null,
       reads,
       writes,
       filters,
@@ -98,7 +100,7 @@ export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
   const request = requestOfSql(sql);
   const { own, inner } = accessesOf(tokensOf(sql, []));
   const data = dataOf(SQLITE, request, [...own, ...inner]);
-  return { ...request, ...data, peer: SQLITE, text: oneLine(sql, LONGEST_TEXT), isInTransaction, isEmpty: false, isDuplicate: false };
+  return { ...request, ...data, peer: SQLITE, text: oneLine(sql, LONGEST_TEXT), isInTransaction, isEmpty: false, collision: null };
 }
 
 /** A step that reads one of these views may read any table. */

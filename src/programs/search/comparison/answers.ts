@@ -154,18 +154,20 @@ export class AnswerJudge {
       compared.every(({ difference }) => difference.expected[0]?.leaves.get(path) === text && actual.get(path) !== text),
     );
     const isWrong = ([path, text]: [string, string]): boolean =>
-      this.#isOfOtherCall(id, path, actual.get(path)) ||
+      this.#isOfOtherCall(id, path.slice(first.difference.expected[0]?.fact.scope.length), actual.get(path)) ||
       (isReader && compared.length > 1 && (!actual.has(path) || (isNumber(text) && Number(text) !== 0)));
     return constants.some(isWrong) ? first : null;
   }
 
   /** The value is the one that another call gets in every serial order. */
-  #isOfOtherCall(id: number, path: string, text: string | undefined): boolean {
+  #isOfOtherCall(id: number, field: string, text: string | undefined): boolean {
     if (text === undefined || /^(true|false)$/.test(text)) return false;
     return this.#trial.outcome.answers.some((other) => {
       const orders = other.id === id ? [] : this.#ordersWith(id, other.id);
-      const gets = (order: Trial): boolean =>
-        this.#effects.differenceOfAnswers(order, order, other.id).actual[0]?.leaves.get(path) === text;
+      const gets = (order: Trial): boolean => {
+        const [line] = this.#effects.differenceOfAnswers(order, order, other.id).actual;
+        return line?.leaves.get(line.fact.scope + field) === text;
+      };
       return orders.length > 1 && orders.every(gets);
     });
   }

@@ -64,6 +64,17 @@ describe('overlapping requests', () => {
   });
 });
 
+it('two readers that share only a variable get the same answer', async () => {
+  const as =
+    (user: string) =>
+    ({ url }: OperationContext) =>
+      fetch(`${url}/${user}`);
+  const { findings } = await compare(`globalThis.user = request.url; ${ASK} return globalThis.user;`, {
+    operations: { ann: as('ann'), bob: as('bob') },
+  });
+  expect(findings.map(({ summary }) => summary)).toEqual(['one after the other: ann gets /ann; overlapping: /bob']);
+});
+
 describe('a kill between two writes', () => {
   const once = (writes: string): string => `if (count("WHERE buyer = '" + request.url + "'") > 0) return refuse(response); ${writes}`;
 
@@ -77,7 +88,7 @@ describe('a kill between two writes', () => {
 
 it('a comparison that is stopped says what is left', async () => {
   const { left } = await compare(SELLS_SAFELY, {}, { onProgress: ({ pairs }) => pairs.total === 0 });
-  expect(left).toEqual(['1 of 1 pair to compare', '1 of 1 triple to compare']);
+  expect(left).toEqual(['1 of 1 pair', '1 of 1 triple']);
 });
 
 it('too many operations and an unknown name are refused before any run', async () => {

@@ -78,14 +78,12 @@ export class Comparison {
     const { failures, profiles } = this.#survey;
     const { idlePlaces, unusedPatterns } = this.#knowledge.effects.exclusions;
     const parts = [
-      [coverage.operations, 'operation', 'to survey'],
-      [coverage.pairs, 'pair', 'to compare'],
-      [coverage.triples, 'triple', 'to compare'],
-      [coverage.retries, 'operation', 'to interrupt'],
+      [coverage.operations, 'operation', ''],
+      [coverage.pairs, 'pair', ''],
+      [coverage.triples, 'triple', ''],
+      [coverage.retries, 'operation', 'the retries of '],
     ] as const;
-    const left = parts.flatMap(([{ done, total }, noun, what]) =>
-      done < total ? `${total - done} of ${plural(total, noun)} ${what}` : [],
-    );
+    const left = parts.flatMap(([{ done, total }, noun, what]) => (done < total ? `${what}${total - done} of ${plural(total, noun)}` : []));
     const never = [...failures].map(
       ([operation, error]) => `${operation}, which never succeeded alone or after other operations (${error})`,
     );

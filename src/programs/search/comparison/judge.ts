@@ -27,8 +27,8 @@ export type Objection = { readonly trial: Trial; readonly order: Trial } & (
   /** The effects are those of `order`, but other calls were acknowledged. */
   | { readonly kind: 'results'; readonly difference: Difference }
   | { readonly kind: 'answer'; readonly wrong: WrongAnswer }
-  /** A call that succeeds in every serial order has failed on a unique index. */
-  | { readonly kind: 'error' }
+  /** Calls that succeed in every serial order have failed, and the service did not mean to refuse them. */
+  | { readonly kind: 'error'; readonly failure: string }
 );
 
 export interface Knowledge {
@@ -51,6 +51,15 @@ export function isReader(effects: Effects, solo: Trial): boolean {
   return isSafe
     ? facts.every(({ store, kind }) => store === 'redis' && kind !== 'deleted')
     : facts.length === 0 && !hasWritten && solo.outcome.steps.length > 0;
+}
+
+/** A status other than 500, or the failure of a serializable transaction, is how a service refuses under contention. */
+function unintendedFailure({ experiment: { schedule }, outcome: { answers, steps } }: Trial): string | null {
+  const failed = answers.filter(({ status, error }) => status === 500 || error === 'LC_TIMEOUT');
+  const collision = steps.find((step) => step.collision !== null)?.collision;
+  if (failed.length === 0 || (schedule.kind === 'overlap' && schedule.leadMs > 0)) return null;
+  if (collision !== undefined) return `one fails after ${collision}`;
+  return failed.length === answers.length && answers.length > 1 ? 'all fail' : null;
 }
 
 /** Noise can change values, but not the number of rows. */
@@ -182,15 +191,15 @@ export class Judge {
   *#judgeAnswers(match: Trial, whole: readonly Experiment[], retimed: readonly Experiment[], readers: readonly number[]): Work<Verdict> {
     const trial = this.#trial;
     const { effects } = this.#knowledge;
-    const { answers, steps } = trial.outcome;
-    const hasFailedOnIndex = answers.some(hasServerError) && steps.some(({ isDuplicate }) => isDuplicate);
+    const { answers } = trial.outcome;
+    const failure = unintendedFailure(trial);
     const hasSameBodies = answers.every(({ id, ok }) => !ok || isEmpty(effects.differenceOfAnswers(trial, match, id)));
-    if (hasSameBodies && !hasFailedOnIndex) return EXPLAINED;
+    if (hasSameBodies && failure === null) return EXPLAINED;
     const orders: Trial[] = [];
     for (const experiment of whole) orders.push(yield* this.#run(experiment));
     const complete = orders.filter(({ experiment }) => experiment.calls.length === answers.length);
-    if (hasFailedOnIndex && complete.every(({ outcome }) => successesOf(outcome) === answers.length))
-      return { kind: 'error', trial, order: complete[0] as Trial };
+    if (failure !== null && complete.every(({ outcome }) => successesOf(outcome) === answers.length))
+      return { kind: 'error', failure, trial, order: complete[0] as Trial };
     const find = (): WrongAnswer | null => new AnswerJudge(effects, trial, orders, readers).find();
     if (find() === null) return EXPLAINED;
     for (const order of orders) yield* this.#learnNoise(order);

@@ -1,7 +1,7 @@
 /** The parts of a comparison, in the order in which they are tried. */
 import type { CaseContext } from './cases/context.ts';
 import { conflicts } from './cases/data-use.ts';
-import { pairCases } from './cases/pair-cases.ts';
+import { pairCases, sharedVariableCases } from './cases/pair-cases.ts';
 import { interruptionsOf, retryCases } from './cases/retry-cases.ts';
 import type { Profile, Survey } from './cases/survey.ts';
 import { tripleCases, triplesOf } from './cases/triple-cases.ts';
@@ -31,12 +31,20 @@ export function listUnits(
     ...profiles.map((each) => [each, each] as const),
     ...profiles.flatMap((a, i) => profiles.slice(i + 1).map((b) => [a, b] as const)),
   ];
-  const sharing = pairs.filter(([a, b]) => conflicts(a.data, b.data) || (a === b && survey.isSmall));
+  const sharesData = (a: Profile, b: Profile): boolean => conflicts(a.data, b.data) || (a === b && survey.isSmall);
+  // A request that waits for nothing is never interrupted.
+  const waits = ({ data }: Profile): boolean => survey.isSmall && data.reads.length + data.writes.length > 0;
+  const sharing = pairs.filter(([a, b]) => sharesData(a, b) || (waits(a) && waits(b)));
   const interruptions = interruptionsOf(faults);
   const interrupted = interruptions.length === 0 ? [] : profiles.filter(({ isReader }) => !isReader);
   const units = [
     ...sharing.map(
-      ([a, b]): Unit => ({ kind: 'pairs', label: labelOfProfiles(a, b), parts: [], cases: (context) => pairCases(context, a, b) }),
+      ([a, b]): Unit => ({
+        kind: 'pairs',
+        label: labelOfProfiles(a, b),
+        parts: [],
+        cases: (context) => (sharesData(a, b) ? pairCases : sharedVariableCases)(context, a, b),
+      }),
     ),
     ...interrupted.map(
       (each): Unit => ({ kind: 'retries', label: each.operation, parts: [], cases: (context) => retryCases(context, each, interruptions) }),

@@ -63,6 +63,16 @@ function fieldsInWords({ fact }: Line, paths: readonly string[]): string {
 const subjectOf = ({ kind, store, title }: Fact): string =>
   kind === 'called' ? `${title} gets` : store === 'answer' ? `${title} gets` : kind === 'read' ? `a later ${title} gets` : `${title} has`;
 
+/** What a further update has stored. A count alone does not say that. */
+function changeInWords(line: Line | undefined): string {
+  if (line?.fact.kind !== 'updated') return '';
+  const before = leavesOf(line.fact.before, line.fact.scope);
+  const paths = [...leavesOf(line.fact.value, line.fact.scope)].flatMap(([path, texts]) =>
+    String(before.get(path)) === String(texts) ? [] : path,
+  );
+  return paths.length === 0 ? '' : ` (${fieldsInWords(line, paths)})`;
+}
+
 /** The place that differs, and what it holds in the serial run and in the experiment. */
 function contrast({ extra, missing, actual, expected }: Difference): {
   readonly place: string;
@@ -78,7 +88,7 @@ function contrast({ extra, missing, actual, expected }: Difference): {
   const [nearest] =
     own === undefined ? [] : missing.filter(isAlike).sort((a, b) => differingPaths(own, a).length - differingPaths(own, b).length);
   if (count !== serialCount || own === undefined || nearest === undefined)
-    return { place: fact.place, serial: countInWords(fact, serialCount), own: String(count) };
+    return { place: fact.place, serial: countInWords(fact, serialCount), own: count + changeInWords(own) };
   const paths = differingPaths(own, nearest);
   if (paths.length === 0) return { place: fact.place, serial: `${subjectOf(fact)} the same values`, own: 'they are grouped otherwise' };
   return { place: fact.place, serial: `${subjectOf(nearest.fact)} ${fieldsInWords(nearest, paths)}`, own: fieldsInWords(own, paths) };
@@ -102,7 +112,7 @@ function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial): s
   if (schedule.kind === 'overlap') {
     const waits = schedule.leadMs > 0 ? `waits ${(outcome.heldMs / 1000).toFixed(1)} s` : 'waits';
     const who = outcome.hit?.step.isBackground === true ? `The background work of ${first}` : first;
-    if (others.length === 0) return `${who} ${waits} for the answer to ${step}, while other workers poll.`;
+    if (others.length === 0) return `${who} ${waits} for the answer to ${step}, while the workers go on.`;
     return `${who} ${waits} for the answer to ${step}, while ${others.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
   }
   if (schedule.kind !== 'retry') return `${[first, ...others].join(' and ')} begin together.`;
@@ -124,7 +134,7 @@ function headline(objection: Objection, [serially, actually]: readonly [string, 
     return {
       kind: 'error',
       place: '',
-      summary: `${serially}: all succeed; ${actually}: one fails with a server error, after a duplicate key`,
+      summary: `${serially}: all succeed; ${actually}: ${objection.failure}`,
     };
   if (objection.kind === 'answer') {
     const { id, difference, sharedPath } = objection.wrong;

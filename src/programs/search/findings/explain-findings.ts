@@ -32,7 +32,15 @@ async function explainFinding(simulated: SearchedProgram, finding: Finding, limi
     }
     const onProgress = (): void => limits.onProgress?.('explaining', finding);
     onProgress();
-    return { ...shrunk, finding, run: await inTurn(() => explainRun(simulated.subject, shrunk.small.replay, { onProgress })) };
+    const run = await inTurn(() => explainRun(simulated.subject, shrunk.small.replay, { onProgress }));
+    const { explanation } = run;
+    if (finding.origin === 'seed' || explanation?.kind !== 'sequence') return { ...shrunk, finding, run };
+    // The comparison has shown a race, even if it is in memory or SQLite, where no statements are seen.
+    return {
+      ...shrunk,
+      finding,
+      run: { ...run, explanation: { ...explanation, headline: 'The requests, in the order in which they ran.' } },
+    };
   } catch (error) {
     return { ...shrunk, finding, run: null, cutShort: `The run could not be explained: ${(error as Error).message}` };
   }

@@ -3,7 +3,7 @@ import { type Call, type Experiment, type Outcome, STALL_MS } from '../../../run
 import { SQLITE } from '../../../run/experiments/step-reader.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Work } from '../runner.ts';
-import { type CaseContext, overlapAt, probesFor, solosOf } from './context.ts';
+import { type CaseContext, isEarlyOccurrence, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
 import { holdPoints } from './hold-points.ts';
 import { situationsOf } from './situations.ts';
 import { type Profile, QUIET_MS } from './survey.ts';
@@ -40,12 +40,18 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
   }
 }
 
-/** Two workers can take the same job if the first reads it before it claims it. No lease can expire in that time. */
-function* unclaimedJobCases(context: CaseContext, { experiment, outcome }: Trial): Work<void> {
+/**
+ * The races of an operation with its own job. A worker may begin before the request has stored all that the job needs. And two workers
+ * can take the same job if the first reads it before it claims it. No lease of the job can expire in either case.
+ */
+function* ownJobCases(context: CaseContext, { experiment, outcome }: Trial): Work<void> {
   const { survey } = context;
-  const steps = survey.stepsOf(outcome).filter(({ isBackground }) => isBackground);
-  const claimAt = steps.findIndex(({ kind, writes }) => kind !== 'read' || writes.length > 0);
-  for (const step of steps.slice(0, Math.max(0, claimAt)).filter(({ peer }) => peer !== SQLITE))
+  const steps = survey.stepsOf(outcome).filter(({ peer }) => peer !== SQLITE);
+  const [ofJob, ofRequest] = [steps.filter(({ isBackground }) => isBackground), steps.filter(({ isBackground }) => !isBackground)];
+  const claimAt = ofJob.findIndex(({ kind, writes }) => kind !== 'read' || writes.length > 0);
+  const visibleWrites = ofRequest.filter(({ writes, isInTransaction }) => writes.length > 0 && !isInTransaction);
+  if (claimAt < 0) return;
+  for (const step of [...ofJob.slice(0, claimAt), ...visibleWrites.slice(0, -1).filter(isEarlyOccurrence)])
     yield* context.attempt(overlapAt(experiment, step, experiment.calls, [], { leadMs: survey.pollMs + QUIET_MS }));
 }
 
@@ -57,6 +63,14 @@ function* overlapCases(context: CaseContext, group: Experiment, solos: readonly 
   const isSymmetric = a.operation === b.operation && a.variant === b.variant && isOk(ofA) === isOk(ofB);
   if (!isSymmetric) yield* holdCases(context, group, ofB, ofA);
   yield* togetherCases(context, group, solos);
+}
+
+/** Operations that share no table, key or host can still share a variable, but only on one instance. */
+export function* sharedVariableCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
+  const { survey } = context;
+  const calls = [first, second].map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1));
+  const group = survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls);
+  yield* overlapCases(context, group, yield* solosOf(context, group));
 }
 
 export function* pairCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
@@ -75,7 +89,7 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
     const doesNothing = solos.every((solo) => !isOk(solo) && solo.outcome.changes.length === 0);
     if (doesNothing || (shapes.has(shape) && !isEssential)) continue;
     shapes.add(shape);
-    if (shapes.size === 1 && first === second) yield* unclaimedJobCases(context, solos[0] as Trial);
+    if (shapes.size === 1 && first === second) yield* ownJobCases(context, solos[0] as Trial);
     yield* overlapCases(context, apart, solos);
     if (instances === 1 || context.isOver()) continue;
     if (survey.isSmall && isEssential) yield* overlapCases(context, beside, yield* solosOf(context, beside));

@@ -33,6 +33,7 @@ export const QUIET_MS = 50;
 /** Outlasts the 30 seconds of a job's lock, and a timer of each minute. */
 export const LONG_WAIT_MS = 65_000;
 const LONGEST_POLL_MS = 10_000;
+const MOST_REPEATED_BYTES = 4_000_000;
 const REPETITIONS = { small: 26, large: 12 };
 /** A program with more operations gets fewer experiments for each pair. */
 const SMALL_PROGRAM = 8;
@@ -222,7 +223,9 @@ export class Survey {
     { operation, needs, hasChoices, isReader: isOnlyReading, data }: Profile,
     found: Trial,
   ): Work<Pick<Profile, 'isCached' | 'nearLimit'>> {
-    const count = this.isSmall ? REPETITIONS.small : isOnlyReading ? 2 : REPETITIONS.large;
+    // If each call appends to one row, the work grows with the square of the count.
+    const affordable = Math.max(2, Math.floor(Math.sqrt(MOST_REPEATED_BYTES / JSON.stringify(found.outcome.changes).length)));
+    const count = Math.min(affordable, this.isSmall ? REPETITIONS.small : isOnlyReading ? 2 : REPETITIONS.large);
     let isCached = false;
     for (const hasOwnVariants of hasChoices && !isOnlyReading ? [false, true] : [false]) {
       const actions = Array.from({ length: count }, (_, i) => ({ operation, variant: hasOwnVariants ? i : 0 }));

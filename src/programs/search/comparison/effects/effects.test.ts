@@ -83,6 +83,12 @@ describe('generated values', () => {
     expect(differing(mail('7310101', 10), mail('7310101', 20), mail('7310601', 20))).toEqual(['mails']);
   });
 
+  it('include a fraction that depends on the time, even where it is whole', () => {
+    const bucket = (tokens: string): Trial => trial([key('bucket', tokens)]);
+    for (const tokens of ['3', '2.3064999580383301'])
+      expect(differing(bucket(tokens), bucket('3.0015000104'), bucket('3.0045000104'))).toEqual([]);
+  });
+
   it('hide no lost update in a date', () => {
     const paidFor = (days: number, startMs: number): Trial =>
       trial([change('plans', { id: 1, until: null }, { id: 1, until: new Date(startMs + days * DAY_MS + 7).toISOString() })], { startMs });

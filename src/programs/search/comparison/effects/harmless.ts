@@ -52,10 +52,11 @@ export function withoutBookkeeping(
       );
     return isDisturbed && RECOVERY_FIELD.test(field);
   };
+  const permanent = new Set(actual.flatMap(({ expires, store, title }) => (store === 'redis' && !expires ? title : [])));
   // A request that fails still uses up its rate limit, and may leave a lock that expires.
   const clean = (facts: readonly Fact[]): readonly Fact[] =>
     facts
-      .filter(({ expires, kind }) => !expires || kind === 'deleted' || !(isDisturbed || hasRefusal))
+      .filter(({ expires, kind, title }) => !expires || kind === 'deleted' || permanent.has(title) || !(isDisturbed || hasRefusal))
       .map((fact) => mapFact(fact, (value, path) => (isBookkeeping(fact, path, value) ? undefined : value)));
   return [clean(actual), clean(expected)];
 }
@@ -81,7 +82,9 @@ export function harmlessLines({ extra, missing, expected }: Difference, { isDist
   const isRepeatedMessage = ({ fact, text }: Line): boolean =>
     isDisturbed && fact.kind === 'called' && NOTIFICATION.test(fact.title) && expected.some((line) => line.text === text);
   return new Set([
-    ...missing.filter((line) => isCached(line) && !extra.some((other) => isCached(other) && other.fact.title === line.fact.title)),
+    ...missing.filter(
+      (line) => isCached(line) && !extra.some((other) => other.fact.kind !== 'deleted' && other.fact.title === line.fact.title),
+    ),
     ...extra.filter((line) => isEvicted(line) || isRepeatedMessage(line) || ((isDisturbed || hasRefusal) && isGivenUp(line))),
     ...compensatedCalls(extra),
   ]);

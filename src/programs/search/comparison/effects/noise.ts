@@ -9,7 +9,7 @@ import { leavesOf } from './values.ts';
 /** Dates in ISO form, and seconds, milliseconds or microseconds since 1970 that lie in the years 2027 to 2099. The ids of Redis streams are times too. */
 const DATE = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)?`;
 const EPOCH = String.raw`(?:1[89]|[23]\d|40)\d{8}(?:\d{3}){0,2}(?:\.\d+|-\d{1,3})?`;
-const TIME = `(?<![A-Za-z\\d])(${DATE}|${EPOCH})(?![A-Za-z\\d])`;
+const TIME = `(?<![A-Za-z\\d]|\\d\\.)(${DATE}|${EPOCH})(?![A-Za-z\\d])`;
 const piecesUpTo = (delimiters: string): RegExp => new RegExp(`${TIME}|(?:(?!${TIME})[^${delimiters}])+`, 'g');
 const DELIMITERS = String.raw`\s:?&=,;"'<>()|#@\[\]{}`;
 const PIECES = piecesUpTo(DELIMITERS);
@@ -18,6 +18,7 @@ const PIECES_OF_URL = piecesUpTo(`${DELIMITERS}/`);
 
 /** Shorter values can be equal by chance, so their equality says nothing. */
 const SHORTEST_TOKEN = 6;
+const FRACTION = /^-?\d+\.\d+[a-z]*$/;
 
 export type Piece =
   | { readonly kind: 'time'; readonly text: string; readonly ms: number }
@@ -72,7 +73,8 @@ export class Noise {
       for (const piece of pieces.keys()) if (other.has(piece)) field.stable.add(piece);
       for (const [piece, isTime] of varying) {
         field.stable.delete(piece);
-        if (!isTime) field.shortest = Math.min(field.shortest, piece.length);
+        // A fraction that varies is a measurement, which may also be a whole number.
+        if (!isTime) field.shortest = Math.min(field.shortest, FRACTION.test(piece) ? 1 : piece.length);
       }
     }
   }
@@ -98,7 +100,7 @@ export class Noise {
       // A random number may have fewer digits than the examples.
       const isLongEnough = piece.length >= Math.min(shortest, SHORTEST_TOKEN + 2) - 2 && shortest !== Number.POSITIVE_INFINITY;
       if (!isMeasured && (stable.has(piece) || !isLongEnough)) return piece;
-      return label({ kind: piece.length < SHORTEST_TOKEN || /^-?\d+\.\d+[a-z]*$/.test(piece) ? 'measure' : 'token', text: piece });
+      return label({ kind: piece.length < SHORTEST_TOKEN || FRACTION.test(piece) ? 'measure' : 'token', text: piece });
     });
   }
 }

@@ -1,4 +1,5 @@
 /** The values that are compared: JSON whose embedded documents are parsed, and whose order of items does not count. */
+import { hash } from 'node:crypto';
 import type { Json, JsonObject } from '../../../databases/contents.ts';
 import { withoutValuesInNames } from '../../../traffic/values.ts';
 
@@ -6,6 +7,8 @@ export const isObject = (value: Json | undefined): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 export const isList = (value: Json | undefined): value is readonly Json[] => Array.isArray(value);
 
+/** A longer text is compared by its digest. */
+const LONGEST_TEXT = 20_000;
 const FORM = /^(?:[\w%.[\]-]+=[^&\s]*&)+[\w%.[\]-]+=[^&\s]*$/;
 /** The field that holds the entries of an object whose keys are values, such as ids. */
 const ENTRIES = '*';
@@ -13,7 +16,7 @@ const ENTRIES = '*';
 const isValueKey = (key: string): boolean => /^\d+$|\d{4}/.test(key) || (key.length >= 12 && withoutValuesInNames(key) !== key);
 
 function parseText(text: string): Json {
-  if (FORM.test(text)) return Object.fromEntries(new URLSearchParams(text));
+  if (text.length <= LONGEST_TEXT && FORM.test(text)) return Object.fromEntries(new URLSearchParams(text));
   try {
     return /^\s*[[{]/.test(text) ? (JSON.parse(text) as Json) : text;
   } catch {
@@ -25,6 +28,7 @@ function parseText(text: string): Json {
 export function expand(given: Json): Json {
   const value = typeof given === 'string' ? parseText(given) : given;
   if (isList(value)) return value.map(expand);
+  if (typeof value === 'string' && value.length > LONGEST_TEXT) return `${value.length}-characters-${hash('sha1', value)}`;
   if (!isObject(value)) return value;
   const entries = Object.entries(value).map(([key, each]) => ({ key, value: expand(each) }));
   const keyed = entries.filter(({ key }) => isValueKey(key));
