@@ -3,9 +3,9 @@ import { buildCommand } from './command/simulate.ts';
 import type { Figure } from './measure.ts';
 import { type Bug, bugs } from './real-bugs/catalog.ts';
 import { simulateWithCheck, simulateWithoutCheck, stress } from './real-bugs/children.ts';
-import { describeResult, figuresOf, stressBudget } from './real-bugs/figures.ts';
+import { describeResult, figuresOf, ONLY_CHECK, stressBudget } from './real-bugs/figures.ts';
 import { install } from './real-bugs/install.ts';
-import { type Part, parts } from './real-bugs/outcome.ts';
+import { type Outcome, type Part, parts } from './real-bugs/outcome.ts';
 import { type Checkout, currentCheckout, type Result, savedResult, saveResult } from './real-bugs/saved.ts';
 import { readSettings, SEEDS, type Settings } from './real-bugs/settings.ts';
 
@@ -21,10 +21,16 @@ function resultOf({ reuse, checkout }: Run, bug: Bug, part: Part): Result | unde
 /** The seeds or CPU seconds of a part, or why it cannot run. */
 function limitOf(run: Run, bug: Bug, part: Part): number | string {
   if (part === 'fixed' && bug.fixed === null) return 'no release';
+  if (part === 'without-check' && bug.withoutCheck === null) return ONLY_CHECK;
   if (part !== 'stress') return Math.min(run.seeds, SEEDS[part]);
   if (!bug.hasStressTest) return 'not compared';
   const affected = resultOf(run, bug, 'affected');
   return affected === undefined ? 'not run: its CPU time is that of the part `affected`, which has no result' : stressBudget(affected);
+}
+
+function runPart(bug: Bug, part: Part, program: string, limit: number): Promise<Outcome> {
+  if (part === 'stress') return stress(bug, program, limit);
+  return part === 'without-check' ? simulateWithoutCheck(bug, program, limit) : simulateWithCheck(program, limit);
 }
 
 async function measure(run: Run, bug: Bug, part: Part): Promise<string> {
@@ -35,8 +41,7 @@ async function measure(run: Run, bug: Bug, part: Part): Promise<string> {
   if (saved !== undefined && saved.verdict !== 'unknown' && (isFinal || saved.limit >= limit))
     return `${describeResult(bug, part, saved)}, saved at ${saved.commit}`;
   const program = await install(bug, part === 'fixed' ? 'fixed' : 'affected');
-  const simulate = part === 'without-check' ? simulateWithoutCheck : simulateWithCheck;
-  const outcome = await (part === 'stress' ? stress(bug, program, limit) : simulate(program, limit));
+  const outcome = await runPart(bug, part, program, limit);
   saveResult(bug, part, { ...outcome, ...run.checkout, limit });
   return describeResult(bug, part, savedResult(bug, part));
 }

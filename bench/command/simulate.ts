@@ -1,6 +1,6 @@
 /** Runs the built `lightcone simulate` on a program, with its default settings and in one thread, and measures its CPU time. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { root } from '../../tools/modules.ts';
@@ -28,6 +28,17 @@ export interface Simulation extends Pick<Report, 'verdict' | 'seeds'> {
   readonly findings: readonly Finding[];
   /** With the database servers. */
   readonly cpuSeconds: number;
+  /** By `stopsAt`. */
+  readonly wasInterrupted: boolean;
+}
+
+interface SimulateOptions {
+  readonly seeds: number;
+  readonly until?: string;
+  /** False: findings are not shrunk. */
+  readonly shrinks?: boolean;
+  /** Is given the name of each finding as soon as it is seen. True interrupts the search, which then reports what it has. */
+  readonly stopsAt?: (name: string) => boolean;
 }
 
 /** The name is the first line. */
@@ -49,21 +60,27 @@ function parseReport(stdout: string, stderr: string): Report {
   return { verdict: 'unknown', seeds: 0, reason: `${stdout}${stderr}`.trim() };
 }
 
-export async function simulate(program: string, { seeds, until }: { seeds: number; until?: string }): Promise<Simulation> {
+export async function simulate(program: string, { seeds, until, shrinks = true, stopsAt }: SimulateOptions): Promise<Simulation> {
   const temporary = mkdtempSync(join(tmpdir(), 'lightcone-bench-'));
   const cpuFile = join(temporary, 'cpu-seconds');
   try {
     const node = ['--import', import.meta.resolve('./report-cpu-time.ts'), join(root, 'bench', 'built-command.js')];
     const command = ['simulate', program, '--seeds', String(seeds), '--parallel', '1', '--json', ...(until ? ['--until', until] : [])];
-    const env = { BENCH_CPU_FILE: cpuFile, LIGHTCONE_ENGINE: 'real' };
-    const { stdout, stderr } = await runNode([...node, ...command], dirname(program), env);
+    const env = { BENCH_CPU_FILE: cpuFile, LIGHTCONE_ENGINE: 'real', ...(!shrinks && { LIGHTCONE_SHRINK_SECONDS: '0' }) };
+    const interruptsAt = (line: string): boolean => {
+      const name = /^found (\S+) /.exec(line)?.[1];
+      return name !== undefined && stopsAt?.(name) === true;
+    };
+    const { stdout, stderr, wasInterrupted } = await runNode([...node, ...command], dirname(program), { env, interruptsAt });
     const report = parseReport(stdout, stderr);
     return {
       verdict: report.verdict,
       seeds: report.seeds,
       message: report.violation?.message ?? report.reason ?? '',
       findings: (report.findings ?? []).map(({ name, kind, summary, details }) => ({ name, kind, summary, details })),
-      cpuSeconds: Number(readFileSync(cpuFile, 'utf8')),
+      // A command that does not respond to the interruption ends without its exit handlers.
+      cpuSeconds: wasInterrupted && !existsSync(cpuFile) ? 0 : Number(readFileSync(cpuFile, 'utf8')),
+      wasInterrupted,
     };
   } finally {
     rmSync(temporary, { recursive: true, force: true });

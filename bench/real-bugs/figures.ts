@@ -11,6 +11,8 @@ export type Row = { readonly bug: Bug } & { readonly [part in Part]?: Result | u
 const LEAST_STRESS_CPU_SECONDS = 10;
 const MESSAGE_CHARACTERS = 160;
 
+export const ONLY_CHECK = 'not found (only `check` can see it)';
+
 export const stressBudget = (affected: Result): number => Math.max(LEAST_STRESS_CPU_SECONDS, affected.cpuSeconds);
 
 /** On one line, without the folders of this machine, and as plain text in a Markdown table. */
@@ -22,6 +24,7 @@ function quote(message: string): string {
 export function describeResult(bug: Bug, part: Part, result: Result | undefined): string {
   if (part === 'fixed' && bug.fixed === null) return 'no release';
   if (part === 'stress' && !bug.hasStressTest) return 'not compared';
+  if (part === 'without-check' && bug.withoutCheck === null) return ONLY_CHECK;
   if (result === undefined) return 'not run';
   const { verdict, message, count, cpuSeconds, findings = [] } = result;
   const effort = `${count} ${part === 'stress' ? 'operation' : 'seed'}${count === 1 ? '' : 's'}, ${cpuSeconds.toFixed(1)} CPU s`;

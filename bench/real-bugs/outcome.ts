@@ -26,6 +26,12 @@ function isRightFinding({ reason, withoutCheck }: Bug, finding: Finding): boolea
   return withoutCheck?.test(textOf(finding)) ?? false;
 }
 
+/** Whether the name of a finding matches the bug's pattern up to its first `.*`. The name of a crash has hyphens for spaces. */
+export function mayBeRightFinding({ reason, withoutCheck }: Bug, name: string): boolean {
+  const beginning = new RegExp((withoutCheck ?? reason).source.replace(/\.\*.*/, ''));
+  return beginning.test(withoutCheck === undefined ? name.replaceAll('-', ' ') : name);
+}
+
 /** The finding of a search without `check` that shows the bug. */
-export const rightFinding = (bug: Bug, outcome: Outcome | undefined): Finding | undefined =>
+export const rightFinding = (bug: Bug, outcome: Pick<Outcome, 'findings'> | undefined): Finding | undefined =>
   outcome?.findings?.find((finding) => isRightFinding(bug, finding));
