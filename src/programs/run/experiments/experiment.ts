@@ -70,11 +70,14 @@ export interface TogetherSchedule {
   readonly leading: readonly number[];
 }
 
-/** A fault hits the only call after a step. If the call fails, its client tries again after `waitMs`. */
+/**
+ * A fault hits the only call after a step. If the call fails, its client tries again after `waitMs`.
+ * `lag` begins with the call, so that the step reaches no replica for `LAG_MS`.
+ */
 export interface RetrySchedule {
   readonly kind: 'retry';
   readonly aim: Aim;
-  readonly fault: 'kill' | 'reset' | 'stall';
+  readonly fault: 'kill' | 'reset' | 'stall' | 'lag';
   readonly waitMs: number;
 }
 
@@ -82,6 +85,8 @@ export type Schedule = SerialSchedule | OverlapSchedule | TogetherSchedule | Ret
 
 /** Longer than the usual timeouts and short leases. */
 export const STALL_MS = 8000;
+/** Usual under load, and shorter than the time for which services commonly read from the primary after a write. */
+export const LAG_MS = 500;
 
 export interface Experiment {
   /** These run first, one after the other. */
@@ -119,6 +124,8 @@ export interface Step extends Aim {
   readonly atUs: number;
   /** No client waited for it. */
   readonly isBackground: boolean;
+  /** Present if a replica answered it. */
+  readonly isOnReplica?: true;
   /** A transaction is open after it. */
   readonly isInTransaction: boolean;
   /** It found nothing and changed nothing. */

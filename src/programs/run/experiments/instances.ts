@@ -1,5 +1,6 @@
 /** The instances during experiments: records their steps, and holds or breaks the step that is aimed at. */
 import { type NodeId, Random } from '../../../core/index.ts';
+import { holdStream } from '../../databases/replicas/lag.ts';
 import type { MiddleboxListener, Passage, Route } from '../../faults/middlebox.ts';
 import { watchSqlite } from '../../runtime/disk/sqlite/watch-sqlite.ts';
 import { currentFlow } from '../../runtime/network/flows.ts';
@@ -26,6 +27,8 @@ interface Armed extends Aim {
 /** The use of random numbers that most salts have. */
 export const SALT = '16 bytes';
 const DOWNTIME_MS = 200;
+/** A request waits this long for a replica that may lack a write, so that reads are stale only where a schedule asks for lag. */
+const CATCH_UP_US = 20_000;
 /** In a twin each answer takes this much longer, so that measured durations show as noise. */
 const TWIN_DELAY_US = 3000;
 
@@ -76,6 +79,12 @@ export class Instances implements InstanceWatcher {
     for (const release of this.#held.splice(0)) release();
   }
 
+  /** All replicas get nothing from their primaries for that long. */
+  delayReplication(ms: number): void {
+    const clusters = new Set(this.#run.servers.flatMap((node) => this.#run.replicas.of(node)?.cluster ?? []));
+    for (const cluster of clusters) for (const replica of cluster.replicas) cluster.controls.after(ms * 1000, holdStream(cluster, replica));
+  }
+
   started(id: NodeId, life: Life): Omit<MiddleboxListener, 'failed'> {
     const connections = new WeakMap<Route, { readonly reader: StepReader; isBackground: boolean }>();
     const connectionOf = (route: Route): { readonly reader: StepReader; isBackground: boolean } => {
@@ -100,8 +109,12 @@ export class Instances implements InstanceWatcher {
         const connection = connectionOf(route);
         const isToStub = this.#run.hostAt(route.peer) !== undefined;
         if (isToStub) this.stubWrites[moment === 'before' ? 'beforeCall' : 'afterCall']();
-        if (moment === 'after') return this.#answered(id, passage, this.#add(id, connection.reader.take(request), connection.isBackground));
+        if (moment === 'after') {
+          const content = { ...connection.reader.take(request), ...(this.#leadsToReplica(route) && { isOnReplica: true as const }) };
+          return this.#answered(id, passage, this.#add(id, content, connection.isBackground));
+        }
         connection.isBackground = this.#isBackground();
+        if (this.#isBehind(route)) this.#production.effects.controls.after(CATCH_UP_US, this.#hold(id, route));
         if (connection.isBackground && this.postponesBackground) this.#held.push(this.#hold(id, route));
       },
     };
@@ -114,6 +127,16 @@ export class Instances implements InstanceWatcher {
 
   #peerName(id: NodeId, { peer }: Route): string {
     return this.#run.backendBetween(id, peer) ?? this.#run.serviceOf(peer);
+  }
+
+  #leadsToReplica({ peer }: Route): boolean {
+    const node = this.#run.servers[peer - 1] ?? '';
+    return this.#run.replicas.of(node)?.cluster.replicas.some(({ name }) => name === node) === true;
+  }
+
+  #isBehind(route: Route): boolean {
+    const node = this.#run.servers[route.peer - 1] ?? '';
+    return this.#run.replicas.of(node)?.cluster.ledger.lacksData(node) === true;
   }
 
   /** A request of another service counts as one for which a client waits. */

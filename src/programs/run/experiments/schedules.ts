@@ -4,6 +4,7 @@ import {
   type Answer,
   type Call,
   type Hold,
+  LAG_MS,
   type Outcome,
   type OverlapSchedule,
   type RetrySchedule,
@@ -157,10 +158,12 @@ export class Group {
   async #retry({ aim, fault, waitMs }: RetrySchedule): Promise<void> {
     const stage = this.#stage;
     const [call] = this.#calls as readonly [Call];
-    await this.#runUntilHit(call, aim, fault === 'stall' ? 'hold' : fault);
+    if (fault === 'lag') stage.instances.delayReplication(LAG_MS);
+    await this.#runUntilHit(call, aim, fault === 'stall' || fault === 'lag' ? 'hold' : fault);
     if (this.#hit !== null && fault === 'stall') await stage.sleep(STALL_MS);
     stage.instances.release();
     await this.#untilAtRest(call.id);
+    if (fault === 'lag') await stage.sleep(LAG_MS);
     if (this.#hit === null) return;
     await stage.sleep(waitMs);
     await stage.recover();

@@ -1,5 +1,5 @@
 /** Decides whether a serial run explains an experiment. Serial runs are made only as they are needed. */
-import type { Experiment, Outcome, RetrySchedule } from '../../run/experiments/experiment.ts';
+import type { Answer, Call, Experiment, Outcome, RetrySchedule } from '../../run/experiments/experiment.ts';
 import { AnswerJudge, answerOf, isHarmlessRepetition, type WrongAnswer } from './answers.ts';
 import { type Difference, isEmpty, type Line, type Owners } from './effects/difference.ts';
 import type { Effects, Trial } from './effects/effects.ts';
@@ -37,6 +37,7 @@ export interface Knowledge {
 }
 
 const EXPLAINED: Verdict = { kind: 'explained' };
+const TRY_AGAIN: readonly Answer['status'][] = [425, 429, 503];
 
 export const isObjection = (verdict: Verdict): verdict is Objection => 'order' in verdict;
 const fits = ({ difference, hasSameResults }: Candidate): boolean => hasSameResults && isEmpty(difference);
@@ -154,8 +155,26 @@ export class Judge {
     return { kind: isEmpty(difference) ? 'results' : 'effects', trial: this.#trial, order, difference };
   }
 
-  *#judgeRetry({ waitMs }: RetrySchedule): Work<Verdict> {
-    return (yield* this.#try(retryOrders(this.#trial, waitMs))) === undefined ? this.#objection() : EXPLAINED;
+  *#judgeRetry({ waitMs, fault }: RetrySchedule): Work<Verdict> {
+    const orders = retryOrders(this.#trial, waitMs);
+    const hasLostNoRequest = fault === 'lag' && this.#trial.outcome.answers.length === 1;
+    if ((yield* this.#try(hasLostNoRequest ? orders.slice(0, 1) : orders)) === undefined) return this.#objection();
+    return fault === 'lag' ? yield* this.#judgeAnswerUnderLag() : EXPLAINED;
+  }
+
+  /** A client has to see its own writes, unless it is asked to try again. */
+  *#judgeAnswerUnderLag(): Work<Verdict> {
+    const trial = this.#trial;
+    const { id, ok, status, error, requests } = trial.outcome.answers[0] as Answer;
+    const order = yield* this.#run(soloRun(trial.experiment, trial.experiment.calls[0] as Call));
+    if (answerOf(order, id)?.ok !== true || TRY_AGAIN.includes(status)) return EXPLAINED;
+    if (!ok) return { kind: 'error', trial, order, failure: `it gets ${status ?? error}` };
+    // The answer to a write may hold stale extras, and one that falls back to the primary may say so.
+    const hasReadBack = requests.length > 1 && trial.outcome.steps.findLast((step) => !step.isBackground)?.isOnReplica === true;
+    if (!hasReadBack) return EXPLAINED;
+    yield* this.#learnNoise(order);
+    const difference = this.#knowledge.effects.differenceOfAnswers(trial, order, id);
+    return isEmpty(difference) ? EXPLAINED : { kind: 'answer', trial, order, wrong: { id, order, difference } };
   }
 
   *#judgeOverlap(): Work<Verdict> {

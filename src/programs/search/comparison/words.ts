@@ -2,7 +2,7 @@
 
 import { plural } from '../../../report/index.ts';
 import type { Json } from '../../databases/contents.ts';
-import { type Answer, type Experiment, type SerialSchedule, STALL_MS } from '../../run/experiments/experiment.ts';
+import { type Answer, type Experiment, LAG_MS, type SerialSchedule, STALL_MS } from '../../run/experiments/experiment.ts';
 import { oneLine } from '../../traffic/exchange.ts';
 import { groupBy } from '../../traffic/group-by.ts';
 import type { FindingKind } from '../finding.ts';
@@ -94,6 +94,7 @@ function contrast({ extra, missing, actual, expected }: Difference): {
   return { place: fact.place, serial: `${subjectOf(nearest.fact)} ${fieldsInWords(nearest, paths)}`, own: fieldsInWords(own, paths) };
 }
 
+const hasLag = ({ experiment: { schedule } }: Trial): boolean => schedule.kind === 'retry' && schedule.fault === 'lag';
 const resultOf = ({ status, error }: Answer): string => String(status ?? error);
 const resultsOf = ({ experiment, outcome }: Trial): string =>
   outcome.answers.map((answer) => `${operationOf(experiment, answer)} ${resultOf(answer)}`).join(', ') || 'no request';
@@ -116,6 +117,7 @@ function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial): s
     return `${who} ${waits} for the answer to ${step}, while ${others.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
   }
   if (schedule.kind !== 'retry') return `${[first, ...others].join(' and ')} begin together.`;
+  if (schedule.fault === 'lag') return `The replicas lag by ${LAG_MS} ms, and are read before they have ${step}.`;
   const fault = { kill: 'the process is killed', reset: 'its answer is lost', stall: `its answer takes ${STALL_MS / 1000} s` }[
     schedule.fault
   ];
@@ -130,6 +132,11 @@ function linesInWords(title: string, lines: readonly Line[]): readonly string[] 
 function headline(objection: Objection, [serially, actually]: readonly [string, string]): Omit<Description, 'details'> {
   const { trial, order } = objection;
   const isRetry = trial.experiment.schedule.kind === 'retry';
+  if (objection.kind === 'error' && hasLag(trial)) {
+    const failed = trial.outcome.answers[0] as Answer;
+    const summary = `${serially}: it succeeds; ${actually}: ${objection.failure} ${show(failed.body, LONGEST_ROW)}`;
+    return { kind: 'error', place: '', summary };
+  }
   if (objection.kind === 'error')
     return {
       kind: 'error',
@@ -146,7 +153,7 @@ function headline(objection: Objection, [serially, actually]: readonly [string, 
         : { serial: `each ${operation} gets its own ${sharedPath.slice(1) || 'answer'}`, own: `two get ${shared}` };
     return { kind: 'answer', place: '', summary: `${serially}: ${serial}; ${actually}: ${own}` };
   }
-  const kind = isRetry ? 'retry' : 'race';
+  const kind = isRetry && !hasLag(trial) ? 'retry' : 'race';
   const last = trial.outcome.answers.at(-1);
   const stuck = isRetry && last?.ok === false ? `, and the retry still gets ${resultOf(last)}` : '';
   const [successes, serialSuccesses] = [trial, order].map(({ outcome }) => outcome.answers.filter(({ ok }) => ok).length) as [
@@ -173,7 +180,7 @@ export function describe(objection: Objection): Description {
   const isRetry = trial.experiment.schedule.kind === 'retry';
   const losesRequest = (order.experiment.schedule as SerialSchedule).turns.some(({ loses }) => loses !== undefined);
   const sides = isRetry
-    ? ([losesRequest ? 'sent twice' : 'undisturbed', 'interrupted'] as const)
+    ? ([losesRequest ? 'sent twice' : 'undisturbed', hasLag(trial) ? 'with replication lag' : 'interrupted'] as const)
     : (['one after the other', 'overlapping'] as const);
   const { extra = [], missing = [] } = 'difference' in objection ? objection.difference : {};
   const bodies =
