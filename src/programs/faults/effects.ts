@@ -20,6 +20,8 @@ export class Effects implements EffectContext {
   readonly stoppedDatabases = new Set<NodeId>();
   readonly interceptors = new Set<Interceptor>();
   isHealed = false;
+  /** The only incident that still takes effect after the heal. */
+  repeated: Incident | null = null;
   /** Each ends an effect that lasts. */
   readonly #lasting = new Map<() => void, Incident>();
   #failedConnections = 0;
@@ -34,7 +36,7 @@ export class Effects implements EffectContext {
 
   /** Between two steps. Returns what has happened in words, or null if there was nothing to hit. */
   carryOut(incident: Incident, target: Target): string | null {
-    const what = this.isHealed ? null : effectOf(incident).begin(this, incident, target);
+    const what = this.isHealed && incident !== this.repeated ? null : effectOf(incident).begin(this, incident, target);
     const { id, route } = target;
     if (route !== undefined) this.within(id, () => route.release());
     return what;

@@ -146,6 +146,18 @@ export class Production implements FaultReactions {
     else this.#armed.push({ incident: fault, service: this.#run.serviceOf(id), skip, times });
   }
 
+  /** Aims an incident at the next matching request, also after the heal. The result withdraws it, and returns whether it has hit. */
+  aimOnce(incident: Incident): () => boolean {
+    const armed = { incident, service: this.#run.serviceOf(this.#run.servers.indexOf(incident.node) + 1), skip: 0, times: 1 };
+    this.#armed.push(armed);
+    this.#effects.repeated = incident;
+    return () => {
+      this.#effects.repeated = null;
+      this.#armed = this.#armed.filter((other) => other !== armed);
+      return armed.times === 0;
+    };
+  }
+
   #noteGeneralFault(fault: Fault): void {
     const id = 'node' in fault ? this.#run.servers.indexOf(fault.node) + 1 : 0;
     this.supervisor.hasHadFault = true;

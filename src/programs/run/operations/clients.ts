@@ -1,5 +1,6 @@
 /** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
 import { InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
+import type { Fault } from '../../../scenario/index.ts';
 import { type Goal, Invariants, type PlannedOperation, type Settings } from '../../../simulation/index.ts';
 import { createQueries } from '../../databases/queries.ts';
 import type { CheckContext, CheckedOperations, OperationResult } from '../../definition/operations.ts';
@@ -11,6 +12,7 @@ import { survive } from '../survived-violations.ts';
 import { attemptOperation, type Ending } from './attempt.ts';
 import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
 import { excusedOf, isServerFailure, type ProbeCall, probe } from './probe.ts';
+import { repeatFaults } from './repeat-faults.ts';
 import { describeError, isAssertion, isRequestError } from './user-errors.ts';
 
 const POLL_MS = 20;
@@ -148,8 +150,8 @@ export class Clients extends Invariants {
     return { ...this.#queriesOf(life), url: frontUrls[0] as string, urls, state };
   }
 
-  /** Resolves when the run can end. */
-  async check(life: Life): Promise<void> {
+  /** Resolves when the run can end. `faults` are those of its plan. */
+  async check(life: Life, faults: readonly Fault[]): Promise<void> {
     const settings = this.#settings;
     const seed = Number(settings.seed);
     const { settleMs } = this.#program;
@@ -170,20 +172,22 @@ export class Clients extends Invariants {
     else if (outcome.kind === 'undecided') this.#unchecked = `\`check\` could not decide in seed ${seed}: ${outcome.message}`;
     else if (outcome.kind === 'passed') this.#unchecked = this.#whyPassIsEmpty(seed);
     const excused = excusedOf(settings);
-    if (excused !== undefined && this.#violation === null) await this.#probe(life, seed, excused);
+    if (excused !== undefined && this.#violation === null) await this.#probe(life, seed, excused, faults);
   }
 
   /** A run without a fault and without a server error needs no probe. */
-  async #probe(life: Life, seed: number, excused: readonly string[]): Promise<void> {
-    const { operations } = this.#program;
+  async #probe(life: Life, seed: number, excused: readonly string[], faults: readonly Fault[]): Promise<void> {
+    const { operations, check } = this.#program;
+    const { production, frontUrls: urls } = this.#run;
     const history = this.#history as readonly OperationResult[];
-    if (this.#run.production?.supervisor.hasHadFault !== true && !history.some(({ error }) => isServerFailure(error))) return;
-    const call = async ({ name, ...own }: ProbeCall): Promise<string | null> => {
+    if (production?.supervisor.hasHadFault !== true && !history.some(({ error }) => isServerFailure(error))) return;
+    const call = ({ name, ...own }: ProbeCall): Promise<Ending> => {
       const context = { ...this.#surroundings(life), ...own, random: new Random(seed, 'operation', own.id) };
-      return (await this.#attemptInTime(life, name, [], () => operations[name]?.(context))).error;
+      return this.#attemptInTime(life, name, [], () => operations[name]?.(context));
     };
-    const urls = this.#run.frontUrls;
-    const violation = await probe(life, { operations: Object.keys(operations), history, urls, excused, call, reach: this.#reach });
+    const request = { operations: Object.keys(operations), history, urls, excused, call, reach: this.#reach };
+    const repetitions = production !== null && check === undefined ? await repeatFaults(production, faults, request) : undefined;
+    const violation = await probe(life, { ...request, repetitions });
     this.#violation ??= violation;
   }
 

@@ -6,6 +6,9 @@ import { InvariantViolation } from '../../../core/index.ts';
 import type { Plan, Settings } from '../../../simulation/index.ts';
 import type { OperationResult } from '../../definition/operations.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
+import { oneLine } from '../../traffic/exchange.ts';
+import { plainValue } from '../experiments/plain-value.ts';
+import type { Ending } from './attempt.ts';
 
 /** Outlasts a lease of 15 minutes, and the 924 seconds after which Linux gives up a connection to a silent peer. */
 const LIMIT_MS = 1_000_000;
@@ -16,6 +19,7 @@ const FIRST_PAUSE_MS = 250;
 const LONGEST_PAUSE_MS = 60_000;
 /** The seeds use the rounds up to this one, so a definition may have prepared data for no others. */
 const USUAL_ROUNDS = 8;
+const LONGEST_ANSWER = 200;
 const EXCUSED_GOAL = 'probe gave up ';
 
 /** Whether the code of a failed operation stands for a status from 500 on, a timeout or a lost connection. */
@@ -47,14 +51,22 @@ export interface ProbeCall {
   readonly id: number;
 }
 
+export interface Repetitions {
+  /** The id of the latest call. */
+  readonly lastId: number;
+  /** The most connections that one fault has broken. */
+  readonly mostHits: number;
+}
+
 export interface ProbeRequest {
   /** The names of all operations, in the order of the definition. */
   readonly operations: readonly string[];
   readonly history: readonly OperationResult[];
   readonly urls: readonly string[];
   readonly excused: readonly string[];
-  /** Resolves with the code of the failure, or with null. */
-  call(call: ProbeCall): Promise<string | null>;
+  /** Present if faults were repeated before the probe. */
+  readonly repetitions?: Repetitions | undefined;
+  call(call: ProbeCall): Promise<Ending>;
   reach(goal: string): void;
 }
 
@@ -63,7 +75,7 @@ interface Target {
   /** Absent if the run has left no usual round unused. */
   readonly unusedRound: number | undefined;
   /** The operations that have not worked on this instance yet, each with its latest failure. */
-  readonly failing: Map<string, string>;
+  readonly failing: Map<string, Ending | null>;
 }
 
 class Probe {
@@ -84,9 +96,9 @@ class Probe {
     this.#targets = urls.map((url, i) => ({
       url,
       unusedRound: unused[i],
-      failing: new Map([...this.#worked.keys()].map((name) => [name, ''])),
+      failing: new Map([...this.#worked.keys()].map((name) => [name, null])),
     }));
-    this.#lastId = Math.max(0, ...history.map(({ id }) => id));
+    this.#lastId = request.repetitions?.lastId ?? Math.max(0, ...history.map(({ id }) => id));
     this.#lastRound = Math.max(USUAL_ROUNDS, ...history.map(({ round }) => round));
   }
 
@@ -98,7 +110,7 @@ class Probe {
       const target = this.#targets.find(({ failing }) => failing.size > 0);
       if (target === undefined) return null;
       const waitedMs = (life.nowUs - startUs) / 1000;
-      if (attempt >= LEAST_ATTEMPTS && waitedMs >= LIMIT_MS) return violationOf(target, attempt, waitedMs);
+      if (attempt >= LEAST_ATTEMPTS && waitedMs >= LIMIT_MS) return violationOf(target, attempt, waitedMs, this.#request.repetitions);
       await sleep(life, Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (attempt - 1)));
     }
   }
@@ -108,9 +120,9 @@ class Probe {
     const newRound = attempt % 2 === 0 ? ++this.#lastRound : undefined;
     for (const [name, workedRound] of this.#worked) {
       if (failing.size === 0) return;
-      const code = await this.#request.call({ name, url, round: newRound ?? unusedRound ?? workedRound, id: ++this.#lastId });
-      if (!isServerFailure(code)) failing.delete(name);
-      else if (failing.has(name)) failing.set(name, code as string);
+      const ending = await this.#request.call({ name, url, round: newRound ?? unusedRound ?? workedRound, id: ++this.#lastId });
+      if (!isServerFailure(ending.error)) failing.delete(name);
+      else if (failing.has(name)) failing.set(name, ending);
     }
   }
 
@@ -120,14 +132,18 @@ class Probe {
   }
 }
 
-function violationOf({ url, failing }: Target, attempts: number, waitedMs: number): InvariantViolation {
-  const [[name, code] = []] = failing;
+function violationOf({ url, failing }: Target, attempts: number, waitedMs: number, repetitions?: Repetitions): InvariantViolation {
+  const [[name, ending] = []] = failing;
   const where = url === '' ? '' : ` on ${new URL(url).hostname}`;
   const others = failing.size === 1 ? '' : `. These fail too: ${[...failing.keys()].slice(1).join(', ')}`;
   const tried = `${attempts} attempts in the ${Math.round(waitedMs / 60_000)} minutes after the heal`;
+  const body = plainValue(ending?.value) ?? '';
+  const answer = body === '' ? '' : `\nIts last answer: ${oneLine(JSON.stringify(body), LONGEST_ANSWER)}`;
+  const hits = repetitions?.mostHits ?? 0;
+  const leak = hits < 2 ? '' : `\nFirst the same fault broke ${hits} more connections, one at a time. Does a pool never get them back?`;
   return new InvariantViolation(
     'broken',
-    `the operation ${name} worked before, but keeps failing${where} with ${code} (${tried})${others}`,
+    `the operation ${name} worked before, but keeps failing${where} with ${ending?.error} (${tried})${others}${answer}${leak}`,
   );
 }
 

@@ -1,5 +1,6 @@
 /** A program with its own operations and `check` as a subject of the simulator. */
 import type { NodeId, Value } from '../../../core/index.ts';
+import type { Fault } from '../../../scenario/index.ts';
 import type { PlannedOperation, Subject } from '../../../simulation/index.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
@@ -26,6 +27,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
   let clients: Clients;
   /** The client that runs `check`, from the heal on. */
   let checker: NodeId | null = null;
+  let faults: readonly Fault[] = [];
   let stop = (): void => undefined;
   const subject: Subject = {
     ...services,
@@ -44,6 +46,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
       };
       const { nodes, clients: count } = world.plan;
       checker = nodes + 1;
+      faults = world.plan.faults;
       if (count > 0) world.invoke(checker, { id: 0, session: 0, op: null, mode: 'admin' });
       return count === 0 ? 0 : AFTER_HEAL_US;
     },
@@ -62,7 +65,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
         start: () => undefined,
         ask(life, { op }, answer) {
           const planned = op as unknown as PlannedOperation;
-          if (op === null) clients.check(life).then(stop, stopRun);
+          if (op === null) clients.check(life, faults).then(stop, stopRun);
           else clients.perform(life, Number(settings.seed), planned, planned.key === settings.lastRound).then(answer, stopRun);
         },
       }),
