@@ -3,6 +3,7 @@ import { buildCommand } from './command/simulate.ts';
 import type { Figure } from './measure.ts';
 import { type Bug, bugs } from './real-bugs/catalog.ts';
 import { simulateWithCheck, simulateWithoutCheck, stress } from './real-bugs/children.ts';
+import { earlierRecord, withSlowPartsOf } from './real-bugs/earlier-record.ts';
 import { describeResult, figuresOf, ONLY_CHECK, stressBudget } from './real-bugs/figures.ts';
 import { install } from './real-bugs/install.ts';
 import { type Outcome, type Part, parts } from './real-bugs/outcome.ts';
@@ -63,5 +64,7 @@ export async function run(): Promise<Figure[]> {
   if (asked.parts.some((part) => part !== 'stress')) buildCommand();
   for (const part of asked.parts) await measurePart(asked, part);
   const rows = bugs.map((bug) => ({ bug, ...Object.fromEntries(parts.map((part) => [part, resultOf(asked, bug, part)])) }));
-  return figuresOf(rows);
+  const hasSlowParts = bugs.some((bug) => (savedResult(bug, 'fixed') ?? savedResult(bug, 'stress')) !== undefined);
+  const record = asked.reuse === 'any' && !hasSlowParts ? earlierRecord(name) : undefined;
+  return record === undefined ? figuresOf(rows) : withSlowPartsOf(record, figuresOf(rows));
 }

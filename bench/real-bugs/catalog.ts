@@ -142,7 +142,7 @@ const blind: readonly Entry[] = [
     report: 'https://github.com/jaredwray/cacheable/pull/599',
     summary: 'Simultaneous calls of `wrap` with one key each load the value.',
     reason: /one process loaded a cached value several times/,
-    withoutCheck: /^(race|answer):quote\+quote/,
+    withoutCheck: /^(race|answer):quote\+quote(?!:state)/,
   },
   {
     name: 'connect-redis-logout',
