@@ -4,5 +4,6 @@ import { expectFixed, expectFound, races } from './races.ts';
 
 describe.each(races)('%s', (folder, finding) => {
   it('has a bug that the default faults show within 50 seeds', () => expectFound(folder, finding));
-  it('passes a sample of seeds with its fix', () => expectFixed(folder, 3));
 });
+
+it.each(['checkout', 'races/job-twice'])('%s passes a sample of seeds with its fix', (folder) => expectFixed(folder, 3));

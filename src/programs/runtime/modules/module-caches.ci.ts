@@ -68,7 +68,7 @@ const PROJECTS = {
   },
   'import.meta, and the position of an error on the first line': {
     'main.mjs': `import { meta, frame } from './a.mjs'; ${report("[import.meta, meta, meta.resolve('./b.mjs'), frame]")}`,
-    'a.mjs': "export const meta = import.meta, frame = new Error().stack.split('\\n')[1];",
+    'a.mjs': "export const meta = import.meta, frame = new Error().stack.split('\\n')[1].split('/').at(-1);",
   },
   'node:domain, which is loaded only once': {
     'main.mjs': `import domain from 'node:domain';

@@ -81,7 +81,11 @@ export async function compareAgain(simulated: SearchedProgram, saved: Plan): Pro
   );
   if (unknown !== undefined)
     throw new LightconeError('LC_USAGE', `the run has the operation ${unknown.operation}, which \`operations\` lacks`);
-  const comparison = new Comparison(program, base, { nodes: saved.names?.length ?? program.nodes, faults: [], keepGoing: true });
+  const comparison = new Comparison(program, base, {
+    nodes: saved.names?.length ?? program.nodes,
+    faults: program.faults,
+    keepGoing: true,
+  });
   await runExperiments(comparison.repeat(experiment), { base, subjectOf: experiments, goesOn: () => true });
   return comparison.result.findings;
 }

@@ -27,6 +27,7 @@ const programOf = (handler: string, more: object = {}) =>
       services: { api: { entry: writeService(SQLITE + serving(handler)) } },
       hosts: { 'https://rates.example': () => new Response('1') },
       operations: { buy },
+      faults: [],
       ...more,
     },
     'test',
@@ -47,7 +48,9 @@ describe('overlapping requests', () => {
     ]);
     const saved = JSON.parse(JSON.stringify(findings[0].failure.plan));
     const again = async (handler: string) => (await compareAgain(programOf(handler), saved)).map(({ name }) => name);
-    expect([await again(OVERSELLS), await again(SELLS_SAFELY)]).toEqual([['race:buy+buy:sales'], []]);
+    expect(await again(OVERSELLS)).toEqual(['race:buy+buy:sales']);
+    expect(await again(OVERSELLS.replace('example/', 'example/renamed'))).toEqual(['race:buy+buy:sales']);
+    expect(await again(SELLS_SAFELY)).toEqual([]);
   });
 
   it('pass if the service is correct, and an operation that never succeeds is listed', async () => {

@@ -11,7 +11,7 @@ import type { CaseContext } from './cases/context.ts';
 import { interruptionsOf } from './cases/retry-cases.ts';
 import { Survey } from './cases/survey.ts';
 import { Effects } from './effects/effects.ts';
-import { Examiner, nameOf } from './examiner.ts';
+import { Examiner, labelOfExperiment, nameOf } from './examiner.ts';
 import { isObjection, type Knowledge, type Objection } from './judge.ts';
 import { BrokenRun, Outcomes } from './outcomes.ts';
 import type { ComparisonCoverage, ComparisonRequest, ComparisonResult } from './result.ts';
@@ -118,7 +118,11 @@ export class Comparison {
   *run(): Work<void> {
     if (!(yield* this.#guarded(this.#survey.run())))
       return void this.#gaps.add('nothing was compared, because a service failed without any overlap or fault');
-    const { units, skippedPairs } = listUnits(this.#survey, this.#request);
+    yield* this.#tryUnits(this.#request);
+  }
+
+  *#tryUnits(request: ComparisonRequest): Work<void> {
+    const { units, skippedPairs } = listUnits(this.#survey, request);
     [this.#units, this.#skippedPairs] = [units, skippedPairs];
     for (const { kind, label, parts, cases } of units) {
       if (this.#hasToStop) return;
@@ -128,12 +132,13 @@ export class Comparison {
     }
   }
 
-  /** Judges a single experiment. */
+  /** Judges a single experiment. If the service no longer takes its step, its operations are compared anew. */
   *repeat(experiment: Experiment): Work<void> {
     if (!(yield* this.#guarded(this.#survey.run()))) return;
     const state = { label: '', isOver: false, lesser: null };
     const work = experiment.schedule.kind === 'serial' ? this.#knowledge.outcomes.of(experiment, true) : this.#attempt(state, experiment);
     yield* this.#guarded(this.#tryUnit(state, work));
+    if (this.#missedSteps > 0) yield* this.#tryUnits({ ...this.#request, only: `race:${labelOfExperiment(experiment)}` });
   }
 
   #contextOf(state: UnitState): CaseContext {

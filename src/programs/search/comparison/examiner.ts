@@ -20,14 +20,14 @@ export function labelOf(operations: readonly string[]): string {
   return (distinct.length > 1 ? distinct : operations.slice(0, 2)).sort().join('+');
 }
 
+/** The races of an operation with its own job are found with its pair. */
+export const labelOfExperiment = ({ calls, schedule }: Experiment): string =>
+  labelOf((schedule.kind === 'retry' ? calls : [...calls, ...calls]).map(({ operation }) => operation));
+
 export function nameOf(objection: Objection): string {
   const { kind, place } = describe(objection);
-  const { calls: own, schedule } = objection.trial.experiment;
-  // A job that two workers take is found with the pair of its operation.
-  const calls = schedule.kind === 'retry' ? own : [...own, ...own];
-  return [kind, labelOf(calls.map(({ operation }) => operation)), ...(place === '' ? [] : [place.replace(/[:._-]?#/g, '') || 'key'])].join(
-    ':',
-  );
+  const where = place === '' ? [] : [place.replace(/[:._-]?#/g, '') || 'key'];
+  return [kind, labelOfExperiment(objection.trial.experiment), ...where].join(':');
 }
 
 export class Examiner {
