@@ -34,7 +34,7 @@ export class Comparison {
   readonly #survey: Survey;
   readonly #examiner: Examiner;
   readonly #findings = new Map<string, Finding>();
-  /** The details of each race, by the step that was held and the place that was damaged. */
+  /** The details of each race, by the step that was held, and the place and the kind of its damage. */
   readonly #causes = new Map<string, string[]>();
   /** The labels of the units that have a finding, also an accepted one. */
   readonly #racing = new Set<string>();
@@ -192,8 +192,10 @@ export class Comparison {
     if (this.#findings.has(nameOf(objection))) return;
     const { experiment, outcome } = objection.trial;
     const { kind, place } = describe(objection);
+    const { extra = [], missing = [] } = 'difference' in objection ? objection.difference : {};
+    const damage = [extra, missing].map((lines) => [...new Set(lines.map(({ fact }) => fact.kind))].sort()).join('|');
     const cause =
-      kind === 'race' && outcome.hit !== null ? `${experiment.calls[0]?.operation} ${outcome.hit.step.signature} ${place}` : null;
+      kind === 'race' && outcome.hit !== null ? `${experiment.calls[0]?.operation} ${outcome.hit.step.signature} ${place} ${damage}` : null;
     const known = cause === null ? undefined : this.#causes.get(cause);
     if (known !== undefined) {
       this.#racing.add(state.label);

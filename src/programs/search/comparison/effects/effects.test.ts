@@ -148,12 +148,25 @@ describe('outside calls', () => {
     expect(differing(calls(first, second), calls(second))).toEqual(['api.example']);
   });
 
+  it("differ in a stub's state only where both runs have overwritten it", () => {
+    const ending = (stubState: Outcome['stubState']): Trial => trial([], { stubState });
+    const expected = ending({ 'state.plan': 'gold' });
+    expect([differing(ending({}), expected), differing(ending({ 'state.plan': 'free' }), expected)]).toEqual([[], ['state.plan']]);
+  });
+
   it('may be taken back', () => expect(differing(calls(charge(), charge(), call('POST', '/refunds', {})), calls(charge()))).toEqual([]));
 });
 
 it('a cached key may be missing, but not stale', () => {
   const fresh = trial([key('price:1', '20', 60_000)]);
   expect([differing(trial([]), fresh), differing(trial([key('price:1', '10', 60_000)]), fresh)]).toEqual([[], ['price:#']]);
+});
+
+it('a further token that expires is harmless only after a retry', () => {
+  const tokens = (count: number): readonly Change[] => Array(count).fill(insert('tokens', { expires_at: null }));
+  const answer = { id: 1, ok: true, status: 200, body: null, error: null, requests: [], hasChoices: false, durationMs: 1 };
+  expect(differing(trial(tokens(2), { answers: [answer, answer] }), trial(tokens(1)))).toEqual([]);
+  expect(differing(trial(tokens(2), { answers: [answer] }), trial(tokens(1)))).toEqual(['tokens']);
 });
 
 it('more attempts than in a serial run are harmless, and fewer are a lost update', () => {

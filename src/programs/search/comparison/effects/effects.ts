@@ -23,6 +23,7 @@ export const operationOf = ({ calls }: Experiment, { id }: Answer): string => ca
 function circumstancesOf({ experiment: { calls, schedule }, outcome }: Trial): Circumstances {
   return {
     isDisturbed: schedule.kind === 'retry' || (calls.length > 1 && outcome.heldMs > SHORTEST_STALL_MS) || outcome.crashes.length > 0,
+    isRetried: outcome.answers.length > calls.length,
     hasRefusal: outcome.answers.some(({ ok }) => !ok),
   };
 }
@@ -88,8 +89,11 @@ export class Effects {
   differenceOf(actual: Trial, expected: Trial, owners?: Owners): Difference {
     const circumstances = circumstancesOf(actual);
     const hasSameCalls = actual.outcome.outsideCalls.length === expected.outcome.outsideCalls.length;
+    // Calls that arrive together look like one write to `state`.
+    const isComparable = ({ title }: Fact): boolean =>
+      hasSameCalls && [actual, expected].every(({ outcome }) => title in outcome.stubState);
     const sideOf = (trial: Trial): Side => {
-      const later = [...factsOfProbes(trial.experiment, trial.outcome), ...(hasSameCalls ? factsOfStubs(trial.outcome) : [])];
+      const later = [...factsOfProbes(trial.experiment, trial.outcome), ...factsOfStubs(trial.outcome).filter(isComparable)];
       return this.#side(trial, withoutRowIds([...this.factsOf(trial, circumstances.isDisturbed), ...this.exclusions.apply(later)]));
     };
     const [own, other] = [sideOf(actual), sideOf(expected)];

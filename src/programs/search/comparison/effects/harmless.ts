@@ -8,6 +8,8 @@ import { fieldOf, leavesOf } from './values.ts';
 export interface Circumstances {
   /** A fault was injected. */
   readonly isDisturbed: boolean;
+  /** The client has repeated its operation. */
+  readonly isRetried: boolean;
   /** A call was not acknowledged. */
   readonly hasRefusal: boolean;
 }
@@ -21,6 +23,9 @@ const PROCESS_FIELD =
 const STATUS_FIELD = /status|state|outcome|result|action|event|type/i;
 const GIVEN_UP = /fail|cancel|abort|expired|void|reject|denied|refus|conflict|releas|refund|revers|compensat|abandon|supersed|duplicate/i;
 const COMPENSATING_CALL = /^DELETE |refund|cancel|void|release|revers/i;
+/** A POST that only asks. */
+const QUERY = /\/(search|query|quotes?|lookup|validate|verify|token)$/i;
+const CREDENTIAL_TABLE = /token|verification|session|otp|nonce/i;
 const NOTIFICATION = /mail|smtp|sendgrid|postmark|resend|twilio|notif|sms|slack|push|analytics|metrics|track|hook|\blogs?\b/i;
 
 const sumOf = (facts: readonly Fact[], path: string): number =>
@@ -64,6 +69,10 @@ export function withoutBookkeeping(
 const isGivenUp = ({ fact, leaves }: Line): boolean =>
   fact.kind === 'inserted' && [...leaves].some(([path, text]) => STATUS_FIELD.test(fieldOf(path)) && GIVEN_UP.test(text));
 
+/** Its client never got it, and it expires. */
+const isUnusedCredential = ({ fact }: Line): boolean =>
+  fact.kind === 'inserted' && CREDENTIAL_TABLE.test(fact.place) && Object.keys(fact.value).some((name) => /expir/i.test(name));
+
 /** Each compensating call cancels another extra call to its host. */
 function compensatedCalls(extra: readonly Line[]): readonly Line[] {
   const calls = extra.filter(({ fact }) => fact.kind === 'called');
@@ -74,18 +83,30 @@ function compensatedCalls(extra: readonly Line[]): readonly Line[] {
 }
 
 /** The lines of a difference that do no harm. */
-export function harmlessLines({ extra, missing, expected }: Difference, { isDisturbed, hasRefusal }: Circumstances): ReadonlySet<Line> {
+export function harmlessLines(
+  { extra, missing, expected }: Difference,
+  { isDisturbed, isRetried, hasRefusal }: Circumstances,
+): ReadonlySet<Line> {
   const isCached = ({ fact }: Line): boolean => fact.expires && fact.kind !== 'deleted';
   const isEvicted = ({ fact }: Line): boolean =>
     fact.expires && fact.kind === 'deleted' && missing.some((line) => isCached(line) && line.fact.place === fact.place);
   // Nobody can send a message exactly once.
   const isRepeatedMessage = ({ fact, text }: Line): boolean =>
-    isDisturbed && fact.kind === 'called' && NOTIFICATION.test(fact.title) && expected.some((line) => line.text === text);
+    isDisturbed &&
+    fact.kind === 'called' &&
+    (NOTIFICATION.test(fact.title) || QUERY.test(fact.title)) &&
+    expected.some((line) => line.text === text);
   return new Set([
     ...missing.filter(
-      (line) => isCached(line) && !extra.some((other) => other.fact.kind !== 'deleted' && other.fact.title === line.fact.title),
+      (line) => isCached(line) && !extra.some((other) => other.fact.kind !== 'deleted' && other.fact.place === line.fact.place),
     ),
-    ...extra.filter((line) => isEvicted(line) || isRepeatedMessage(line) || ((isDisturbed || hasRefusal) && isGivenUp(line))),
+    ...extra.filter(
+      (line) =>
+        isEvicted(line) ||
+        isRepeatedMessage(line) ||
+        (isRetried && isUnusedCredential(line)) ||
+        ((isDisturbed || hasRefusal) && isGivenUp(line)),
+    ),
     ...compensatedCalls(extra),
   ]);
 }
