@@ -169,20 +169,30 @@ class Search {
   }
 }
 
+/** Before hundreds of runs: what is wrong with the definition itself shows in one. `reason` says why its clients got nowhere. */
+function runWithoutFaults(simulated: SearchedProgram, asked: ProgramSearch) {
+  const { firstSeed: seed } = asked;
+  const { program, subject, complaints, plan: draw } = simulated;
+  return inTurn(() => {
+    // It has no probe, and a crash ends it. A crash that it survived would look like a mistake of the definition.
+    const plan = draw?.(seed, asked.nodes ?? program.nodes, []) ?? drawSeedPlan(simulated, { ...asked, faults: [] }, seed);
+    const { run, results } = runSeed({ subject, draw: () => plan }, seed);
+    return { plan, run, results, reason: whyNothing(subject, run, complaints?.() ?? new Complaints()) };
+  });
+}
+
+/** One operation can make the service refuse all others, as wrong passwords do. The comparison runs each operation alone, and so finds out. */
+function mayHaveRefusedEachOther(simulated: SearchedProgram, { skipComparison }: ProgramSearch, reason: string): boolean {
+  const { compare = false, operations = {} } = ownOperationsOf(simulated) ?? {};
+  return compare && skipComparison !== true && Object.keys(operations).length > 1 && reason.includes('HTTP_4');
+}
+
 /** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */
 export async function searchProgram(simulated: SimulatedProgram | SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
   checkFields('searchProgram', asked, SEARCH_FIELDS);
-  const { program, subject, complaints, plan: draw }: SearchedProgram = simulated;
-  const seed = asked.firstSeed;
-  // Before hundreds of runs: what is wrong with the definition itself shows in one.
-  const { plan, run, results } = await inTurn(() => {
-    // It has no probe, and a crash ends it. A crash that it survived would look like a mistake of the definition.
-    const drawn = draw?.(seed, asked.nodes ?? program.nodes, []) ?? drawSeedPlan(simulated, { ...asked, faults: [] }, seed);
-    return { plan: drawn, ...runSeed({ subject, draw: () => drawn }, seed) };
-  });
-  const reason = whyNothing(subject, run, complaints?.() ?? new Complaints());
+  const { plan, run, results, reason } = await runWithoutFaults(simulated, asked);
   const early = results.failures.map((failure) => findingOfSeed(simulated, failure));
-  if (reason === null) return new Search(simulated, asked).run({ plan, run }, early);
+  if (reason === null || mayHaveRefusedEachOther(simulated, asked, reason)) return new Search(simulated, asked).run({ plan, run }, early);
   const outcome = { findings: [], unconfirmed: early.map((finding) => ({ finding, reason })), accepted: [], acceptedNotSeen: [], left: [] };
-  return verdictOf(withoutEmptyRuns(results), outcome, { seed, gaps: [reason], needsFaults: false, needsSeeds: true });
+  return verdictOf(withoutEmptyRuns(results), outcome, { seed: asked.firstSeed, gaps: [reason], needsFaults: false, needsSeeds: true });
 }

@@ -127,6 +127,7 @@ export class Caller implements ClientView {
   }
 
   #noteRequest(text: string): void {
+    this.#response = '';
     if (/^[A-Z]+ \S+ HTTP\/1/.test(text) || this.#requests.length === 0) this.#requests.push(text.replace(/^host: .*\r\n/im, ''));
     else this.#requests.push(`${this.#requests.pop()}${text}`.slice(0, LONGEST_REQUEST));
   }
@@ -175,7 +176,7 @@ export class Caller implements ClientView {
     const [seen, abort] = [[] as number[], new AbortController()];
     let startUs = life.nowUs;
     let timeout: Scheduled | null = null;
-    const { value, error } = await new Promise<Ending>((resolve) => {
+    const { value, error: code } = await new Promise<Ending>((resolve) => {
       this.#restartTimeout = () => {
         if (this.sent === 0) startUs = life.nowUs;
         if (timeout !== null) timeout.run = null;
@@ -192,6 +193,9 @@ export class Caller implements ClientView {
     this.#isRunning = false;
     this.#open.clear();
     for (const route of this.#waiting.splice(0)) this.#break(route);
+    // Other clients than `fetch` throw an error of their own for a status.
+    const [, refusal] = /^HTTP\/1\.\d ([45]\d\d)/.exec(this.#response) ?? [];
+    const error = code !== null && code !== 'LC_TIMEOUT' && refusal !== undefined ? `HTTP_${refusal}` : code;
     this.answer = {
       id,
       ok: error === null,

@@ -25,6 +25,8 @@ export interface Aim {
   readonly signature: string;
   /** How many steps with that signature come first. */
   readonly occurrence: number;
+  /** The statement of a request is held, and not its answer. That leaves the connections of its earlier steps free. */
+  readonly isBefore?: boolean;
 }
 
 /** The answer to a step is delayed. */

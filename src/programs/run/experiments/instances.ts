@@ -9,7 +9,7 @@ import type { Life } from '../../runtime/process/life.ts';
 import type { InstanceWatcher, Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import type { Aim, Crash, Step } from './experiment.ts';
-import { type StepContent, StepReader, sqliteStep } from './step-reader.ts';
+import { type StepContent, StepReader, sqliteStep, unansweredStep } from './step-reader.ts';
 import { StubWrites } from './test-state.ts';
 
 /** What the instances know of the client at a node. */
@@ -115,7 +115,8 @@ export class Instances implements InstanceWatcher {
         }
         connection.isBackground = this.#isBackground();
         if (this.#isBehind(route)) this.#production.effects.controls.after(CATCH_UP_US, this.#hold(id, route));
-        if (connection.isBackground && this.postponesBackground) this.#held.push(this.#hold(id, route));
+        const isHeld = connection.isBackground ? this.postponesBackground : this.#hitsBefore(id, passage);
+        if (isHeld) this.#held.push(this.#hold(id, route));
       },
     };
   }
@@ -171,6 +172,13 @@ export class Instances implements InstanceWatcher {
     };
     this.steps.push(step);
     return step;
+  }
+
+  #hitsBefore(id: NodeId, { route, request }: Passage): boolean {
+    if (this.#armed?.isBefore !== true) return false;
+    const signature = `${this.#run.serviceOf(id)} request: ${request.statement}`;
+    const place = { node: id, signature, occurrence: this.#occurrences.get(signature) ?? 0, isBackground: false, atUs: 0 };
+    return this.#hits({ ...unansweredStep(this.#peerName(id, route), request), ...place }) !== null;
   }
 
   #hits(step: Step): Armed | null {

@@ -95,6 +95,18 @@ export class StepReader {
   }
 }
 
+export function unansweredStep(peer: string, request: ServiceRequest): StepContent {
+  return {
+    ...request,
+    ...dataOf(peer, request, []),
+    peer,
+    text: request.statement,
+    isInTransaction: false,
+    isEmpty: false,
+    collision: null,
+  };
+}
+
 /** SQLite runs within the service, and its results are not seen. */
 export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
   const request = requestOfSql(sql);

@@ -6,6 +6,7 @@ import type { Answer } from '../../run/experiments/experiment.ts';
 import { type Difference, isEmpty } from './effects/difference.ts';
 import { type Effects, operationOf, type Trial } from './effects/effects.ts';
 import { changedFields, type Fact } from './effects/facts.ts';
+import type { Piece } from './effects/noise.ts';
 import { expand, fieldOf, isNumber, leavesOf } from './effects/values.ts';
 
 const REMOVAL = /delete|remove|cancel|revoke|leave|log_?-?out|sign_?-?out|^un[a-z]|\/un[a-z]|close|reject|archive|disable|clear/i;
@@ -48,6 +49,16 @@ function handsOut(answer: Answer, others: readonly Answer[], facts: readonly Fac
   return textsOf(answer).some(isGiven) || [...leavesOf(expand(answer.body), '')].some(isOwnToken);
 }
 
+/** The answer contains a value that was generated for it and is stored nowhere, such as a signed token. */
+function hasNewToken({ noise }: Effects, { experiment, outcome }: Trial, answer: Answer): boolean {
+  const known = JSON.stringify([outcome.prefixChanges, outcome.changes, answer.requests]);
+  const isNew = ({ kind, text }: Piece): string => (kind === 'token' && !known.includes(text) ? '' : text);
+  return [...leavesOf(expand(answer.body), `answer ${operationOf(experiment, answer)}.body`)].some(
+    ([path, texts]) =>
+      !/request|trace|correlation|etag/i.test(fieldOf(path)) && texts.some((text) => noise.mask(text, path, isNew) !== text),
+  );
+}
+
 /** `order` has the same effects. If it has refused a call that was acknowledged, that is harmless where several calls asked for the same end state. */
 export function isHarmlessRepetition(effects: Effects, trial: Trial, order: Trial): boolean {
   const acknowledged = trial.outcome.answers.filter(({ ok }) => ok);
@@ -60,7 +71,7 @@ export function isHarmlessRepetition(effects: Effects, trial: Trial, order: Tria
   const facts = effects.factsOf(trial);
   const hasRecord = facts.some(({ kind }) => kind === 'inserted');
   if (!hasRecord && facts.some((fact) => changesAmount(effects, fact))) return false;
-  return !answers.some((answer) => handsOut(answer, answers, facts));
+  return !answers.some((answer) => handsOut(answer, answers, facts) || hasNewToken(effects, trial, answer));
 }
 
 function differsInAmount({ actual: [own], expected: [serial] }: Difference): boolean {

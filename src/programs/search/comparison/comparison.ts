@@ -11,7 +11,7 @@ import type { CaseContext } from './cases/context.ts';
 import { interruptionsOf } from './cases/retry-cases.ts';
 import { Survey } from './cases/survey.ts';
 import { Effects } from './effects/effects.ts';
-import { Examiner, labelOfExperiment, nameOf } from './examiner.ts';
+import { Examiner, labelOf, labelOfExperiment, nameOf } from './examiner.ts';
 import { isObjection, type Knowledge, type Objection } from './judge.ts';
 import { BrokenRun, Outcomes } from './outcomes.ts';
 import type { ComparisonCoverage, ComparisonRequest, ComparisonResult } from './result.ts';
@@ -150,6 +150,7 @@ export class Comparison {
       outcomes: this.#knowledge.outcomes,
       instances: instances.filter(({ service }) => service === front?.service).length,
       mayStall: interruptionsOf(faults).includes('stall'),
+      hasFinding: (...operations) => this.#racing.has(labelOf(operations)),
       isOver: () => state.isOver || this.#hasToStop,
       attempt: (experiment) => this.#attempt(state, experiment),
     };

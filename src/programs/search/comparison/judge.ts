@@ -184,7 +184,11 @@ export class Judge {
     const solos: Trial[] = [];
     for (const call of experiment.calls) solos.push(yield* this.#run(soloRun(experiment, call)));
     this.#owners = effects.ownersOf(solos);
-    const whole = wholeOrders(trial);
+    // A call that gets the same refusal when it runs alone, such as a wrong password, has to have its usual effect.
+    const usual = solos
+      .flatMap(({ outcome }) => outcome.answers)
+      .filter((own) => !own.ok && !hasServerError(own) && answerOf(trial, own.id)?.error === own.error && own.requests.length === 1);
+    const whole = wholeOrders(trial).filter(({ calls }) => usual.every(({ id }) => calls.some((call) => call.id === id)));
     const hasBackgroundWork = solos.some(({ outcome }) =>
       outcome.steps.some(({ isBackground, isEmpty: isIdle }) => isBackground && !isIdle),
     );

@@ -55,6 +55,16 @@ function runsOf({ experiment, outcome }: Trial, sequences: readonly Sequence[]):
 
 /** Each operation runs to its end before the next begins. The likeliest order comes first. */
 export function wholeOrders(trial: Trial): readonly Experiment[] {
+  const { experiment } = trial;
+  // Even alone, a request can be overtaken by its job.
+  if (experiment.schedule.kind === 'overlap' && experiment.schedule.hold.aim.isBefore === true)
+    return [
+      serialRun(
+        experiment,
+        experiment.calls.map(({ id }) => ({ id })),
+        { postponesBackground: true },
+      ),
+    ];
   const orders = permutations(trial.outcome.answers.map(({ id }) => id));
   return runsOf(
     trial,

@@ -113,7 +113,8 @@ function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial): s
   if (schedule.kind === 'overlap') {
     const waits = schedule.leadMs > 0 ? `waits ${(outcome.heldMs / 1000).toFixed(1)} s` : 'waits';
     const who = outcome.hit?.step.isBackground === true ? `The background work of ${first}` : first;
-    if (others.length === 0) return `${who} ${waits} for the answer to ${step}, while the workers go on.`;
+    if (others.length === 0)
+      return `${who} ${waits} ${schedule.hold.aim.isBefore === true ? 'before' : 'for the answer to'} ${step}, while the workers go on.`;
     return `${who} ${waits} for the answer to ${step}, while ${others.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
   }
   if (schedule.kind !== 'retry') return `${[first, ...others].join(' and ')} begin together.`;

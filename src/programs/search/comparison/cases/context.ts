@@ -1,5 +1,5 @@
 /** What the lists of experiments share. */
-import type { Call, Experiment, Outcome, Step } from '../../../run/experiments/experiment.ts';
+import type { Aim, Call, Experiment, Outcome, Step } from '../../../run/experiments/experiment.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Outcomes } from '../outcomes.ts';
 import type { Work } from '../runner.ts';
@@ -14,6 +14,8 @@ export interface CaseContext {
   readonly instances: number;
   /** The program's faults include long delays. */
   readonly mayStall: boolean;
+  /** Whether the pair of these operations has a finding. */
+  hasFinding(first: string, second: string): boolean;
   /** No more experiments are needed, because there is a finding. */
   isOver(): boolean;
   /** Runs and judges an experiment. Null if `isOver`. */
@@ -58,12 +60,12 @@ const SLACK_MS = 300;
 /** Holds the first of `calls` at `step`. `others` are the runs that the rest have alone. */
 export function overlapAt(
   group: Experiment,
-  { signature, occurrence }: Step,
+  { signature, occurrence, isBefore }: Aim,
   calls: readonly Call[],
   others: readonly Trial[],
   { leadMs = 0, holdsAgain = false } = {},
 ): Experiment {
   const eachMs = SLACK_MS + Math.ceil(2 * Math.max(0, ...others.map(({ outcome }) => outcome.answers[0]?.durationMs ?? 0)));
-  const hold = { aim: { signature, occurrence }, forMs: leadMs + (calls.length - 1) * eachMs };
+  const hold = { aim: { signature, occurrence, ...(isBefore === true && { isBefore }) }, forMs: leadMs + (calls.length - 1) * eachMs };
   return { ...group, calls, schedule: { kind: 'overlap', hold, leadMs, holdsAgain } };
 }

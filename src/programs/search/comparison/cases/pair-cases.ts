@@ -9,6 +9,9 @@ import { situationsOf } from './situations.ts';
 import { type Profile, QUIET_MS } from './survey.ts';
 import { togetherCases } from './together-cases.ts';
 
+/** Without a fault, no step is delayed for as long as the usual timeouts. */
+const LONGEST_DELAY_MS = 3000;
+
 const isOk = ({ outcome }: Trial): boolean => outcome.answers[0]?.ok === true;
 
 /** A stall has to outlast a lock, but not the timeout of the held step. The commands of Redis say how long their locks last. */
@@ -33,7 +36,7 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
     const three = [a, b, { ...b, id: 3 }];
     if (meetsLock && mayStall && !step.isInTransaction)
       for (const leadMs of stallsOf(held.outcome)) yield* context.attempt(overlapAt(group, step, [a, b], [other], { leadMs }));
-    if (!survey.isSmall && a.operation !== b.operation) continue;
+    if (a.operation !== b.operation && (!survey.isSmall || context.hasFinding(b.operation, b.operation))) continue;
     if (meetsLock && !step.isInTransaction) yield* context.attempt(overlapAt(group, step, three, [other]));
     if (isRepeated || (outcome.wasBlocked && !step.isInTransaction))
       yield* context.attempt(overlapAt(group, step, three, [other], { holdsAgain: true }));
@@ -47,12 +50,18 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
 function* ownJobCases(context: CaseContext, { experiment, outcome }: Trial): Work<void> {
   const { survey } = context;
   const steps = survey.stepsOf(outcome).filter(({ peer }) => peer !== SQLITE);
-  const [ofJob, ofRequest] = [steps.filter(({ isBackground }) => isBackground), steps.filter(({ isBackground }) => !isBackground)];
-  const claimAt = ofJob.findIndex(({ kind, writes }) => kind !== 'read' || writes.length > 0);
-  const visibleWrites = ofRequest.filter(({ writes, isInTransaction }) => writes.length > 0 && !isInTransaction);
-  if (claimAt < 0) return;
-  for (const step of [...ofJob.slice(0, claimAt), ...visibleWrites.slice(0, -1).filter(isEarlyOccurrence)])
-    yield* context.attempt(overlapAt(experiment, step, experiment.calls, [], { leadMs: survey.pollMs + QUIET_MS }));
+  const ofJob = steps.find(({ isBackground }) => isBackground);
+  if (ofJob === undefined) return;
+  const isUnclaimed = ofJob.kind === 'read' && survey.isPoll(ofJob);
+  const [, ...laterWrites] = steps.filter(
+    ({ isBackground, writes, isInTransaction }) => !isBackground && writes.length > 0 && !isInTransaction,
+  );
+  const leadMs = Math.min(survey.pollMs, LONGEST_DELAY_MS) + QUIET_MS;
+  for (const aim of [
+    ...(isUnclaimed ? [ofJob] : []),
+    ...laterWrites.filter(isEarlyOccurrence).map((step) => ({ ...step, isBefore: true })),
+  ])
+    yield* context.attempt(overlapAt(experiment, aim, experiment.calls, [], { leadMs }));
 }
 
 function* overlapCases(context: CaseContext, group: Experiment, solos: readonly Trial[]): Work<void> {

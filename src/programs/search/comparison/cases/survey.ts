@@ -69,6 +69,11 @@ export class Survey {
     return this.#routine.size > 0;
   }
 
+  /** Whether a worker also takes this step when there is no job, and then finds nothing. */
+  isPoll({ signature }: Step): boolean {
+    return this.#routine.has(signature.replace(' background: ', ' idle: '));
+  }
+
   /** Without the polls and heartbeats. */
   stepsOf({ steps }: Outcome): readonly Step[] {
     return steps.filter(({ signature }) => !this.#routine.has(signature));

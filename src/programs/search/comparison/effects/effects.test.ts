@@ -154,6 +154,18 @@ describe('outside calls', () => {
     expect([differing(ending({}), expected), differing(ending({ 'state.plan': 'free' }), expected)]).toEqual([[], ['state.plan']]);
   });
 
+  it('that ask once more may give other values, but no further rows', () => {
+    const quoted = (rates: number[], stored: number[]): Trial =>
+      trial(
+        stored.map((rate) => insert('quotes', { rate })),
+        { outsideCalls: rates.map((answer) => ({ ...call('GET', '/rate', ''), answer })) },
+      );
+    const results = [quoted([5, 6], [5, 6]), quoted([5, 5], [5, 6]), quoted([5, 6], [5, 6, 6])].map((actual) =>
+      differing(actual, quoted([5], [5, 5])),
+    );
+    expect(results).toEqual([[], ['quotes'], ['quotes']]);
+  });
+
   it('may be taken back', () => expect(differing(calls(charge(), charge(), call('POST', '/refunds', {})), calls(charge()))).toEqual([]));
 });
 

@@ -6,7 +6,7 @@ import { Exclusions } from './exclusions.ts';
 import { type Fact, factsOfChanges, factsOfProbes, plainFact } from './facts.ts';
 import { type Circumstances, harmlessLines, withoutBookkeeping, withoutNames } from './harmless.ts';
 import { Noise } from './noise.ts';
-import { factsOfCalls, factsOfStubs, idsOfStubs } from './outside-calls.ts';
+import { factsOfCalls, factsOfStubs, hasOtherInputs, idsOfStubs } from './outside-calls.ts';
 import { expand, printValue } from './values.ts';
 
 /** An experiment with its outcome. */
@@ -101,6 +101,14 @@ export class Effects {
     const comparer = new Comparer(this.noise, { ...own, facts }, { ...other, facts: otherFacts }, owners);
     const difference = comparer.ofValues();
     if (isEmpty(difference)) return comparer.ofLinks();
+    // Any value may follow from such an answer, so only the numbers of rows and calls can be compared.
+    const shapeOf = (lines: readonly Line[]): string =>
+      lines
+        .map(({ fact }) => `${fact.kind} ${fact.scope}`)
+        .sort()
+        .join();
+    const isOfInputs = hasOtherInputs(actual.outcome, expected.outcome) && shapeOf(difference.extra) === shapeOf(difference.missing);
+    if (isOfInputs) return { ...difference, extra: [], missing: [] };
     const harmless = harmlessLines(difference, circumstances);
     const isHarmful = (line: Line): boolean => !harmless.has(line);
     return { ...difference, extra: difference.extra.filter(isHarmful), missing: difference.missing.filter(isHarmful) };

@@ -79,3 +79,11 @@ export function idsOfStubs({ outsideCalls }: Outcome): ReadonlySet<string> {
   });
   return new Set(ids);
 }
+
+/** `actual` has asked a third party more often, as after two misses of a cache, and got an answer that `expected` never got. */
+export function hasOtherInputs(actual: Outcome, expected: Outcome): boolean {
+  const inputsOf = ({ outsideCalls }: Outcome): readonly string[] =>
+    outsideCalls.flatMap(({ method, answer }) => (SAFE_METHODS.includes(method) ? JSON.stringify(answer) : []));
+  const [own, serial] = [inputsOf(actual), inputsOf(expected)];
+  return own.length > serial.length && new Set(own).size > new Set(serial).size && serial.length > 0;
+}
