@@ -30,7 +30,8 @@ export function describeResult(bug: Bug, part: Part, result: Result | undefined)
   const effort = `${count} ${part === 'stress' ? 'operation' : 'seed'}${count === 1 ? '' : 's'}, ${cpuSeconds.toFixed(1)} CPU s`;
   const right = rightFinding(bug, result);
   if (right !== undefined) return `found (${effort}): ${quote(right.name)}`;
-  if (findings.length > 0) return `other findings (${effort}): ${quote(findings.map(({ name }) => name).join(', '))}`;
+  // They may be flaws that nobody has reported to the package, so they are only counted.
+  if (findings.length > 0) return `other findings (${effort}): ${findings.length}`;
   if (verdict === 'unknown') return `unknown (${effort}): ${quote(message)}`;
   if (part === 'fixed') return verdict === 'pass' ? `passes (${effort})` : `FAILS (${effort}): ${quote(message)}`;
   if (verdict === 'pass') return `not found (${effort})`;

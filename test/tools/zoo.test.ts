@@ -7,7 +7,7 @@ import { figuresOf } from '../../bench/zoo/figures.ts';
 import { root } from '../../tools/modules.ts';
 
 describe('the benchmark zoo', () => {
-  const passed: Simulation = { verdict: 'pass', seeds: 1, message: '', findings: [], cpuSeconds: 1 };
+  const passed: Simulation = { verdict: 'pass', seeds: 1, message: '', findings: [], wasInterrupted: false, cpuSeconds: 1 };
   const race = { name: 'race:topUp+topUp:wallets', kind: 'race', summary: '', details: [] };
   const failed = (changes = {}): Simulation => ({ ...passed, verdict: 'violation', findings: [{ ...race, ...changes }] });
 

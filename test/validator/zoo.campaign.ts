@@ -1,9 +1,9 @@
 /** The first seed of every target of the zoo. `npm run bench -- validator` runs twenty. */
 import { expect, test } from 'vitest';
-import { awkward } from '../../bench/zoo/awkward.ts';
-import { brokenLeaders } from '../../bench/zoo/broken-leaders.ts';
-import { brokenMerging } from '../../bench/zoo/broken-merging.ts';
-import { runTest, testNames } from '../../bench/zoo/specimen.ts';
+import { awkward } from '../../bench/validator/awkward.ts';
+import { brokenLeaders } from '../../bench/validator/broken-leaders.ts';
+import { brokenMerging } from '../../bench/validator/broken-merging.ts';
+import { runTest, testNames } from '../../bench/validator/specimen.ts';
 
 test.each([...brokenLeaders, ...brokenMerging])('the test $test finds that $name', async (specimen) => {
   const { verdict, reason } = await runTest(specimen, specimen.test, 1);

@@ -63,7 +63,7 @@ describe('generated values', () => {
   it('may be renamed, and rows may come in any order', () => {
     const ids = fc.uniqueArray(fc.uuid(), { minLength: 6, maxLength: 6 });
     fc.assert(
-      fc.property(ids, ([a, b, c, d, e, f]) => {
+      fc.property(ids, ([a = '', b = '', c = '', d = '', e = '', f = '']) => {
         const [actual, expected, twin] = [[...order(a), ...order(b)].reverse(), [...order(c), ...order(d)], [...order(e), ...order(f)]];
         expect(differing(trial(actual), trial(expected), trial(twin))).toEqual([]);
       }),
@@ -131,7 +131,8 @@ describe('outside calls', () => {
 
   it('have an order only where one replaces another', () => {
     const swapped = (method: string, more = (_: number) => ({})): readonly string[] => {
-      const [first, second] = [1, 2].map((n) => call(method, '/articles/1', { title: `Part ${n}`, ...more(n) }));
+      const part = (n: number) => call(method, '/articles/1', { title: `Part ${n}`, ...more(n) });
+      const [first, second] = [part(1), part(2)];
       return differing(calls(second, first), calls(first, second));
     };
     expect([swapped('POST'), swapped('PUT'), swapped('PUT', (version) => ({ version }))]).toEqual([[], ['api.example'], []]);
