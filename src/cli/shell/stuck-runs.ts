@@ -16,10 +16,7 @@ function stuckSeconds(): number {
 
 function told({ what, seed }: StuckRun, violation: number | null, seconds: number | null): readonly [text: string, exit: number] {
   if (violation !== null)
-    return [
-      `LC_STUCK: seed ${violation} found a violation, but a later run does not end: look for an endless loop`,
-      exitCodes.violation,
-    ];
+    return [`LC_STUCK: seed ${violation} found a violation, but a later run does not end: look for an endless loop`, exitCodes.violation];
   if (seconds === null) return [`interrupted: ${what} was making no progress, and there is no result`, exitCodes.interrupted];
   const again = seed === undefined ? '' : `--seed ${seed} repeats it; `;
   const advice = `look for an endless loop in the protocol or service (${again}if it is only slow, raise ${SETTING})`;
