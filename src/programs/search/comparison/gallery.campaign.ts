@@ -1,10 +1,10 @@
 /** The serial comparison finds the bugs of the gallery without their checks, and passes their fixes. */
 import { describe, expect, it } from 'vitest';
-import { searchedProgram } from '../../src/programs/index.ts';
-import { compareWithSerialRuns } from '../../src/programs/search/comparison/compare.ts';
+import { searchedProgram } from '../searched-program.ts';
+import { compareWithSerialRuns } from './compare.ts';
 
 async function findingsOf(file: string): Promise<readonly string[]> {
-  const url = new URL(`../../examples/${file}`, import.meta.url);
+  const url = new URL(`../../../../examples/${file}`, import.meta.url);
   const { check: _, ...definition } = (await import(url.href)).default;
   const simulated = searchedProgram({ ...definition, engine: 'real' }, file, url);
   const { nodes, faults } = simulated.program;
