@@ -169,7 +169,7 @@ class Search {
   }
 }
 
-/** Before hundreds of runs: what is wrong with the definition itself shows in one. `reason` says why its clients got nowhere. */
+/** Runs the first seed without faults, which shows mistakes in the definition early. `reason` is set if no operation succeeded. */
 function runWithoutFaults(simulated: SearchedProgram, asked: ProgramSearch) {
   const { firstSeed: seed } = asked;
   const { program, subject, complaints, plan: draw } = simulated;

@@ -1,7 +1,7 @@
 /** The `random` of an operation in an experiment. Races need requests that meet on the same data, so its choices are not left to chance. */
 import { Random } from '../../../core/index.ts';
 
-/** A larger range is taken for the source of a unique value, such as an e-mail address. */
+/** Up to this many choices count as a pick from a list. A larger range is drawn at random, because it usually makes a unique value. */
 const LONGEST_LIST = 16;
 
 export class Choices extends Random {

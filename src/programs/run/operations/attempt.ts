@@ -10,7 +10,7 @@ export type Ending = Pick<OperationResult, 'value' | 'error'>;
 /** A response of `fetch`, or of another HTTP client. */
 type AnyResponse = Partial<Response> & { readonly statusCode?: number };
 
-/** A redirect that the operation asked to see is a success. */
+/** Statuses below 400 are successes, including a redirect that the operation did not follow. */
 const errorOfStatus = (status = 0): string | null => (status >= 400 ? `HTTP_${status}` : null);
 
 /** `onError` gets what the operation threw, or an Error that it returned. */

@@ -62,7 +62,7 @@ describe('a search that keeps going', () => {
     expect([verdict, unconfirmed.map(({ finding }) => finding.name)]).toEqual(['unknown', ['check:seen-once']]);
   });
 
-  it('repeats a saved run up to another violation once its own is fixed', async () => {
+  it('reports the crash in a saved run once its failed check is fixed', async () => {
     const { findings } = await search(serving(CRASH_ONCE), { check }, { keepGoing: true });
     const fixed = programOf(serving(CRASH_ONCE), { check: () => true });
     const { plan } = await planOfSavedSeed(fixed, findings[0]?.failure.plan ?? assert.fail());
