@@ -57,6 +57,7 @@ export const layers: { readonly [module: string]: number } = {
   catalog: 8,
   cases: 8,
   exercises: 8,
+  project: 8,
   validator: 9,
   cli: 10,
   api: 10,

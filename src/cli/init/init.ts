@@ -7,6 +7,8 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
+import type { FoundService } from '../../project/index.ts';
+import { type Project, readProject, usesSql } from '../../project/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';
@@ -14,8 +16,6 @@ import { writeOutput } from '../shell/output-file.ts';
 import type { Io, Verb } from '../shell/verb.ts';
 import { migrationScript } from './migration-template.ts';
 import { operationsDefinition, startFields, variablesOf } from './operations-template.ts';
-import { type Project, readProject, usesSql } from './project.ts';
-import type { FoundService } from './services.ts';
 import { exerciseFiles, exerciseNames, type Files, programFiles, protocolFiles, systemFiles } from './templates.ts';
 
 export const initVerb: Verb = {

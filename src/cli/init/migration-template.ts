@@ -1,5 +1,5 @@
 /** The script that `init program` writes where a tool runs the migrations. A setup cannot start that tool, so it calls its library. */
-import type { Migrator } from './project.ts';
+import type { Migrator } from '../../project/index.ts';
 
 const SCRIPTS: { readonly [tool in Migrator['tool']]: (config: string) => string } = {
   typeorm: (config) => `import * as exported from '${config}';

@@ -1,6 +1,5 @@
 /** The definition that `init program` writes for a service with databases. Its operation and its check are examples to replace. */
-import type { Project } from './project.ts';
-import type { Start } from './start-script.ts';
+import type { Project, Start } from '../../project/index.ts';
 
 /** The beginning of `check`, for the first of these that the project has. */
 const CHECKS = {

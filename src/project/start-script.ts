@@ -1,8 +1,7 @@
 /** Follows a script of `package.json` through package managers and wrappers, to the command that starts a service. */
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import { isTypeScriptLoader, namesFile, parseNodeOptions, splitNodeOptions } from '../../programs/index.ts';
-import { isCode } from '../shell/user-module.ts';
+import { isTypeScriptLoader, namesFile, parseNodeOptions, splitNodeOptions } from '../programs/index.ts';
 import { splitScript } from './shell-words.ts';
 import { findMember, type Names, type Package, readPackage, type Workspace } from './workspaces.ts';
 
@@ -33,6 +32,8 @@ const PREFIX = /^(cross-env|env|exec|npx|--)$/;
 const MEMBER_OPTION = /^(-w|--workspace|-F|--filter|workspace)$/;
 const FOLDER_OPTION = /^(--prefix|-C|--dir|--cwd)$/;
 const DEEPEST = 8;
+
+const isCode = (name: string): boolean => /\.[cm]?[jt]s$/.test(name);
 
 /** Only a shell knows its value. */
 const needsShell = (word: string): boolean => /[$`<>]/.test(word);
