@@ -9,6 +9,7 @@ export {
   type ProgramDefinition,
   type ServiceDefinition,
 } from './definition/definition.ts';
+export { expandVariables, readEnvFile, type Variables } from './definition/env-file.ts';
 export { namesFile, parseNodeOptions, splitNodeOptions } from './definition/node-options.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition } from './definition/operations.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';

@@ -12,10 +12,12 @@ export interface StartFields {
   /** The arguments after the entry. */
   readonly args?: readonly string[];
   /**
-   * The working directory. A text is a path, like `entry`. If `execArgv` names a file, the default is the folder of the entry's
-   * `package.json`.
+   * The working directory. A text is a path, like `entry`. With `envFile`, or if `execArgv` names a file, the default is the
+   * folder of the entry's `package.json`.
    */
   readonly cwd?: string | URL;
+  /** A file of variables, such as `.env.example`. The service gets those that are not set otherwise, and finds the file as its `.env`. */
+  readonly envFile?: string | URL;
 }
 
 export interface StartCommand {
@@ -23,9 +25,11 @@ export interface StartCommand {
   readonly args: readonly string[];
   /** An absolute path. Null: the definition names none. */
   readonly cwd: string | null;
+  /** An absolute path. */
+  readonly envFile?: string;
 }
 
-export const START_FIELDS: OptionFields<StartFields> = { execArgv: 'refuse', args: 'refuse', cwd: 'refuse' };
+export const START_FIELDS: OptionFields<StartFields> = { execArgv: 'refuse', args: 'refuse', cwd: 'refuse', envFile: 'refuse' };
 export const PLAIN_START: StartCommand = { execArgv: [], args: [], cwd: null };
 
 /** Throws LC_USAGE or LC_FILE. `path` is what stands before the names of the fields in a message. */
@@ -43,13 +47,17 @@ export function checkedCommand(given: { readonly [field: string]: unknown }, pat
     throw invalid('execArgv', `must be options of node with their values, such as ['--import', './a.js'], not ${JSON.stringify(wrong)}`);
   const unknown = describeUnknownOption(options);
   if (unknown !== null) throw invalid('execArgv', unknown);
-  const { cwd } = given;
-  if (cwd === undefined) return { execArgv, args, cwd: null };
-  if (typeof cwd !== 'string' && !(cwd instanceof URL && cwd.protocol === 'file:'))
-    throw invalid('cwd', `must be the path of a folder, not ${JSON.stringify(cwd)}`);
-  const folder = String(cwd).startsWith('file:') ? fileURLToPath(cwd) : resolve(fileURLToPath(new URL('.', base)), String(cwd));
-  if (!existsSync(folder) || !statSync(folder).isDirectory()) throw invalid('cwd', `${String(cwd)} is not a folder`, 'LC_FILE');
-  return { execArgv, args, cwd: realpathSync(folder) };
+  const [cwd = null, envFile] = (['cwd', 'envFile'] as const).map((field) => {
+    const [value, kind] = [given[field], field === 'cwd' ? 'folder' : 'file'];
+    if (value === undefined) return undefined;
+    if (typeof value !== 'string' && !(value instanceof URL && value.protocol === 'file:'))
+      throw invalid(field, `must be the path of a ${kind}, not ${JSON.stringify(value)}`);
+    const place = String(value).startsWith('file:') ? fileURLToPath(value) : resolve(fileURLToPath(new URL('.', base)), String(value));
+    if (!existsSync(place) || statSync(place).isDirectory() !== (kind === 'folder'))
+      throw invalid(field, `${String(value)} is not a ${kind}`, 'LC_FILE');
+    return realpathSync(place);
+  });
+  return { execArgv, args, cwd, ...(envFile !== undefined && { envFile }) };
 }
 
 /** Those of NODE_OPTIONS come first, as in Node.js. */
@@ -58,7 +66,8 @@ export const nodeOptionsOf = ({ execArgv }: StartCommand, fromEnvironment = ''):
 
 /** The folder in which the service starts. Null: it needs none in particular. */
 export function startFolderOf(entry: URL, command: StartCommand): string | null {
-  if (command.cwd !== null || !nodeOptionsOf(command).some(namesFile)) return command.cwd;
+  const needsFolder = command.envFile !== undefined || nodeOptionsOf(command).some(namesFile);
+  if (command.cwd !== null || !needsFolder) return command.cwd;
   const own = dirname(realpathSync(entry));
   for (let folder = own; folder !== dirname(folder); folder = dirname(folder)) if (existsSync(join(folder, 'package.json'))) return folder;
   return own;

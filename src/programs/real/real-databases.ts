@@ -9,6 +9,7 @@ import type { RealDatabase } from '../databases/database.ts';
 import { type DatabaseName, databases, sqlTargetOf } from '../databases/databases.ts';
 import { HOST } from '../databases/listening.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
+import { withEnvFile } from '../definition/env-file.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 
 const SETUP_MS = 600_000;
@@ -48,7 +49,13 @@ export async function setUpDatabases(
     } else if (setup?.kind === 'module') {
       const envFiles = nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') ? [`${name}=${value}`] : []));
       const cwd = startFolderOf(entry, command) ?? directory;
-      const options = { cwd, env: { ...process.env, ...env }, signal, timeout: SETUP_MS, maxBuffer: Number.POSITIVE_INFINITY };
+      const options = {
+        cwd,
+        env: { ...process.env, ...withEnvFile(command.envFile, env) },
+        signal,
+        timeout: SETUP_MS,
+        maxBuffer: Number.POSITIVE_INFINITY,
+      };
       await promisify(execFile)(process.execPath, [...envFiles, fileURLToPath(setup.url)], options);
     }
   } catch (error) {

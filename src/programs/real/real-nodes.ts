@@ -20,6 +20,7 @@ import type {
 import { databaseVariables } from '../databases/addresses.ts';
 import { accepts, HOST, listens } from '../databases/listening.ts';
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from '../definition/definition.ts';
+import { withEnvFile } from '../definition/env-file.ts';
 import { PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { carriedOut, noteRequests } from '../run/operation.ts';
 import { realTimeOf, setUpDatabases, startDatabases } from './real-databases.ts';
@@ -190,7 +191,7 @@ class RealNodes implements RunningSystem {
       command: process.execPath,
       args: [...command.execArgv, fileURLToPath(entry), ...command.args],
       cwd: startFolderOf(entry, command) ?? address.folder,
-      env: this.#environmentOf(node),
+      env: withEnvFile(command.envFile, this.#environmentOf(node)),
       logFile,
     });
   }

@@ -12,6 +12,7 @@ const files = {
   'node_modules/tracer/init.mjs': "order.push('tracer');",
   '.env': 'A=env\nB=env\nPORT=1',
   '.env.local': 'B=local',
+  '.env.example': ['\uFEFFA=example', 'PORT=1', 'URL=http://$'.concat('{A}:$', '{PORT}/$', '{ABSENT:-home}')].join('\r\n'),
   'sub folder/first.cjs': "globalThis.order = ['in the folder'];",
 };
 for (const [name, text] of Object.entries(files)) {
@@ -27,6 +28,11 @@ it('env files, preloads and arguments apply in the order of node, in the folder 
   expect(await answersOf("order.push('entry');", body, start)).toEqual([
     [['first env', 'second', 'tracer', 'entry'], 'local', start.args, execArgv, realpathSync(folder)],
   ]);
+});
+
+it('a service gets the variables of `envFile`, and finds that file as its .env', async () => {
+  const body = "return [process.env.URL, process.getBuiltinModule('fs').readFileSync('.env', 'utf8').includes('A=example')];";
+  expect(await answersOf('', body, { envFile: new URL('.env.example', folder) })).toEqual([['http://example:8080/home', true]]);
 });
 
 it('preloads are found from `cwd`', async () => {
@@ -45,6 +51,7 @@ it('options of node and V8 are accepted in all their spellings', async () => {
 const NO_OPTION = `which is not an option of node ${process.version}`;
 
 it.each([
+  [{ envFile: '.absent' }, 'LC_FILE', '`envFile` .absent is not a file'],
   [{ execArgv: ['--conditions', 'worker'] }, 'LC_NOT_SIMULATED', 'n1 uses the option --conditions of node'],
   [{ env: { NODE_OPTIONS: '--unhandled-rejections=warn' } }, 'LC_NOT_SIMULATED', 'the option --unhandled-rejections of node'],
   [{ execArgv: ['--import', './absent.mjs'] }, 'LC_FILE', 'cannot be started: Error: Cannot find module'],

@@ -7,11 +7,13 @@ import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
+import { readEnvFile } from '../definition/env-file.ts';
 import { canBeSimulated, type NodeOption } from '../definition/node-options.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { describeUnknownOption } from '../definition/unknown-options.ts';
 import { refuseFatalDenial } from '../runtime/container/denials.ts';
 import { setWorkingDirectory, workingDirectoryOf } from '../runtime/container/working-directory.ts';
+import { fileSystemOf } from '../runtime/disk/file-system.ts';
 import { load } from '../runtime/modules/load.ts';
 import { isTypeScriptLoader, registerAsyncHooks } from '../runtime/modules/module-hooks.ts';
 import { type Life, outside, refuse, stopRun } from '../runtime/process/life.ts';
@@ -26,9 +28,13 @@ export const instancesOf = ({ instances, entry, command, port = PORT }: CheckedS
 export function prepareEnvironment(life: Life, { entry, command = PLAIN_START }: Instance): void {
   const folder = outside(() => startFolderOf(entry, command));
   if (folder !== null) setWorkingDirectory(life, folder);
+  const { envFile } = command;
+  if (envFile !== undefined) fileSystemOf(life).files.alias(join(workingDirectoryOf(life), '.env'), envFile);
   // A variable that is set stays, and a later file overrides an earlier one.
   for (const { name, value } of nodeOptionsOf(command).toReversed())
     if (value !== null && (name === '--env-file' || (name === '--env-file-if-exists' && existsSync(value)))) process.loadEnvFile(value);
+  const variables = envFile === undefined ? {} : outside(() => readEnvFile(envFile, life.env));
+  for (const [name, value] of Object.entries(variables)) process.env[name] ??= value;
 }
 
 const valuesOf = (options: readonly NodeOption[], wanted: string): readonly string[] =>

@@ -65,6 +65,7 @@ export class Files {
   readonly #disk: Disk;
   /** By the numbers that the process knows. */
   readonly #open: (OpenFile | undefined)[] = [];
+  readonly #aliases = new Map<string, string>();
 
   constructor(life: Life, disk: Disk) {
     this.#life = life;
@@ -74,11 +75,16 @@ export class Files {
     });
   }
 
+  /** From now on, the process finds the file `target` at `path`. */
+  alias(path: string, target: string): void {
+    this.#aliases.set(path, target);
+  }
+
   /** The whole path. What describes the machine there is written first. */
   #path(given: Path): string {
     const named = text(given);
     const path = isAbsolute(named) ? resolve(named) : resolve(workingDirectoryOf(this.#life), named);
-    return describesMachine(path) ? describe(this.#life, path, (place) => this.#disk.own(place)) : path;
+    return describesMachine(path) ? describe(this.#life, path, (place) => this.#disk.own(place)) : (this.#aliases.get(path) ?? path);
   }
 
   #file(fd: number, call: string): OpenFile {
