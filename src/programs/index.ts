@@ -11,11 +11,12 @@ export {
 } from './definition/definition.ts';
 export { expandVariables, readEnvFile, type Variables } from './definition/env-file.ts';
 export { namesFile, parseNodeOptions, splitNodeOptions } from './definition/node-options.ts';
-export type { CheckContext, OperationContext, OperationResult, OperationsDefinition } from './definition/operations.ts';
+export type { CheckContext, OperationContext, OperationResult, OperationsDefinition, PrepareContext } from './definition/operations.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
 export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } from './faults/kinds.ts';
 export { programSystem } from './real/real-nodes.ts';
+export { type Client, type ClientOptions, createClient } from './run/client/client.ts';
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';
 export { drawProgramPlan } from './run/subject.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';

@@ -21,7 +21,7 @@ import {
   refuseDefinition as refuse,
 } from './deployment.ts';
 import { checkedFaults } from './faults.ts';
-import type { OperationsDefinition } from './operations.ts';
+import type { OperationsDefinition, UntypedState, WithDefaultState } from './operations.ts';
 import { checkedClusters } from './replicas.ts';
 import { checkServers } from './servers.ts';
 import { checkedSetup, type Setup } from './setup.ts';
@@ -119,6 +119,8 @@ export interface ProgramDefinition extends ServiceDefinition {
  * });
  * ```
  */
+export function defineProgram(definition: OperationsDefinition<UntypedState> & WithDefaultState): OperationsDefinition<UntypedState>;
+/** Describes a service with your own `operations`, whose state is what `state` returns. */
 export function defineProgram<State = undefined>(definition: OperationsDefinition<State>): OperationsDefinition<State>;
 /** Describes a key-value service, whose keys must be linearizable. */
 export function defineProgram(definition: ProgramDefinition): ProgramDefinition;
@@ -159,7 +161,7 @@ export const isProgram = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && ('entry' in value || 'services' in value);
 
 export const hasOwnOperations = (value: unknown): boolean =>
-  isProgram(value) && ['operations', 'check', 'services'].some((field) => field in (value as object));
+  isProgram(value) && ['operations', 'check', 'services', 'prepare'].some((field) => field in (value as object));
 
 type Given = { readonly [field: string]: unknown };
 

@@ -18,6 +18,9 @@ interface Surroundings<State> extends Queries {
   readonly state: State;
 }
 
+/** What `prepare` gets. */
+export interface PrepareContext<State = undefined> extends Surroundings<State> {}
+
 /** What an operation gets. */
 export interface OperationContext<State = undefined> extends Surroundings<State> {
   /** Operations come in rounds, counted from 1. Those of one round run at the same time: as a key, it makes them collide. */
@@ -65,6 +68,11 @@ export interface CheckContext<State = undefined> extends Surroundings<State> {
 export interface OperationsDefinition<State = undefined> extends DeploymentDefinition<State> {
   /** The kinds of fault. The default is `defaultFaults`. */
   readonly faults?: readonly ProgramFault[];
+  /**
+   * Runs after the services have started, and before any operation or fault: to register, log in and fill `state`, which is `{}` by
+   * default. Its requests are no operations. It fails if it throws, or returns an Error or a response with an error status.
+   */
+  prepare?(context: PrepareContext<State>): unknown;
   /** What clients do, by name. An operation is acknowledged if it resolves, not with an Error, and the service answered with a success status. */
   readonly operations: { readonly [name: string]: (context: OperationContext<State>) => unknown };
   /** The invariant: throws, or returns false or an Error, if it is broken. It runs after the faults have healed and all operations have ended. */
@@ -81,7 +89,18 @@ export interface OperationsDefinition<State = undefined> extends DeploymentDefin
   readonly timeoutMs?: number;
 }
 
-export interface CheckedOperations extends CheckedService, Pick<OperationsDefinition<unknown>, 'operations' | 'check' | 'settleMs'> {
+/** The state of a definition with `prepare` and without `state`. It begins as `{}`, and may get any fields. */
+export type UntypedState = { [name: string]: unknown };
+
+/** Selects the definitions that have that state. */
+export interface WithDefaultState {
+  readonly state?: undefined;
+  prepare(context: PrepareContext<UntypedState>): unknown;
+}
+
+export interface CheckedOperations
+  extends CheckedService,
+    Pick<OperationsDefinition<unknown>, 'prepare' | 'operations' | 'check' | 'settleMs'> {
   readonly faults: readonly ProgramFault[];
   readonly hasDefaultFaults: boolean;
   readonly timeoutMs: number;
@@ -93,6 +112,7 @@ export interface CheckedOperations extends CheckedService, Pick<OperationsDefini
 export const OPERATIONS_FIELDS: OptionFields<OperationsDefinition> = {
   ...DEPLOYMENT_FIELDS,
   faults: 'refuse',
+  prepare: 'refuse',
   operations: 'refuse',
   check: 'refuse',
   compare: 'refuse',
@@ -128,6 +148,8 @@ export function checkedOperations(given: { readonly [field: string]: unknown }, 
     if (typeof operation !== 'function') refuseDefinition(source, `\`operations.${name}\` must be a function`);
   if (check !== undefined && typeof check !== 'function')
     refuseDefinition(source, '`check` must be a function that throws if your invariant is broken');
+  if (given.prepare !== undefined && typeof given.prepare !== 'function')
+    refuseDefinition(source, '`prepare` must be a function, which registers, logs in and fills `state`');
   for (const [field, ms, least] of [['settleMs', settleMs, 0] as const, ['timeoutMs', timeoutMs, 1] as const])
     if (typeof ms !== 'number' || !(ms >= least && ms <= LONGEST_MS))
       refuseDefinition(source, `\`${field}\` must be ${least} to ${LONGEST_MS}, not ${JSON.stringify(ms)}`);
@@ -135,6 +157,7 @@ export function checkedOperations(given: { readonly [field: string]: unknown }, 
     ...(given as unknown as CheckedOperations),
     ...service,
     ...checkedComparison(given, source),
+    ...(given.prepare !== undefined && given.state === undefined && { state: () => ({}) }),
     faults: checkedFaults(faults, source),
     hasDefaultFaults: given.faults === undefined,
     timeoutMs: timeoutMs as number,

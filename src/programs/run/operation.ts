@@ -24,6 +24,8 @@ export interface Requests {
   readonly started?: Promise<unknown>[];
   /** Ends requests that nobody waits for any more. */
   readonly signal: AbortSignal | null;
+  /** Is told of each request as it begins, with its method and its URL without the query. */
+  readonly onRequest?: (line: string, response: Promise<Response>) => void;
 }
 
 /** What `fetch` does for the operation whose code runs. */
@@ -41,6 +43,11 @@ export function codeOf(error: unknown): string {
   return (named as string | undefined) ?? String(error);
 }
 
+function requestLine(input: string | URL | Request, init: RequestInit | undefined): string {
+  const { method = 'GET', url = String(input) } = input as Partial<Request>;
+  return `${(init?.method ?? method).toUpperCase()} ${url.split('?', 1)[0]}`;
+}
+
 let noted = false;
 
 /** Once in a process, before the first operation. */
@@ -56,6 +63,7 @@ export function noteRequests(): void {
       return response;
     });
     own.started?.push(request);
+    own.onRequest?.(requestLine(input, init), request);
     return request;
   };
 }

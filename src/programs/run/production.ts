@@ -195,6 +195,7 @@ export class Production implements FaultReactions {
 
   #passes(id: NodeId, passage: Passage): void {
     if (passage.moment === 'after' && passage.request.kind === 'connect') this.#effects.connected(id, passage.route);
+    if (this.#run.isPreparing) return;
     const armed = this.#armed.find((one) => this.#matches(one, id, passage) && one.skip-- <= 0);
     if (armed === undefined) return;
     if (--armed.times === 0) this.#armed = this.#armed.filter((other) => other !== armed);

@@ -48,6 +48,8 @@ export class RunOfProgram implements Deployment {
   serviceOrder: readonly string[] | undefined;
   /** A first start lasts until the instance listens, or has no more statements to send. False in runs that earlier releases saved. */
   awaitsStartUp = false;
+  /** `prepare` is running. No fault is aimed at its requests. */
+  isPreparing = false;
   readonly #program: CheckedService;
   readonly #databaseNodes: readonly string[];
   #instances: readonly Instance[] = [];

@@ -241,6 +241,11 @@ export class Supervisor implements Supervision {
 
   // Questions.
 
+  /** Something that processes may need is away. */
+  get hasTrouble(): boolean {
+    return this.#troubles > 0;
+  }
+
   get haveAllBeenUp(): boolean {
     return [...this.#instances.values()].every(({ wasUp }) => wasUp);
   }

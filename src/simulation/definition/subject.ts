@@ -226,6 +226,8 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
   createQueues?(settings: Settings): ((link: number, message: unknown) => Queue) | undefined;
   /** The names of the faults `action` that `faulted` carries out. */
   readonly operatorActions?: readonly string[];
+  /** Is asked from the plan's `readyMs` on, until it is true. Only then does the rest of the plan begin. */
+  isReady?(world: World): boolean;
   /**
    * The faults of a plan without a liveness phase have healed, and no further operation begins. Returns the microseconds for which
    * the run goes on, unless the world is stopped before.

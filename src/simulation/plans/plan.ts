@@ -104,6 +104,11 @@ export interface Plan {
   readonly names?: readonly string[];
   /** The duration of the safety phase, in which faults occur. */
   readonly durationMs: number;
+  /**
+   * When the subject is expected to be ready. If its `isReady` is true only later, the operations, the heal and all faults but those
+   * at time 0 are postponed by the difference.
+   */
+  readonly readyMs?: number;
   readonly settings: Settings;
   /** The protocol version with which servers start. The default is the newest. */
   readonly version?: number;

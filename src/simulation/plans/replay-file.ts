@@ -119,6 +119,7 @@ export function parseReplay(value: unknown, source = 'replay file'): ReplayFile 
   const validator = new Validator(source);
   validator.check(messageFaultsSchema, file.plan.messageFaults ?? [], 'plan.messageFaults');
   validator.check({ type: 'array', items: { type: 'string' } }, names, 'plan.names');
+  validator.check({ type: 'integer', minimum: 0 }, file.plan.readyMs ?? 0, 'plan.readyMs');
   validator.check({ enum: ['stop', 'continue'] }, file.plan.afterViolation ?? 'stop', 'plan.afterViolation');
   const nodes = namesOf({ nodes: count, clients: 0, names, backends });
   // Faults are a scenario's faults: checked by the same rules, in the same words.

@@ -49,6 +49,8 @@ const SAFETY_ENDS = 3;
 const LIVENESS_ENDS = 4;
 const CONVERGED = 5;
 const QUESTIONS_END = 7;
+const READY_DUE = 10;
+const READY_POLL_US = 20_000;
 const CONVERGENCE_POLL_US = 20_000;
 /** The time for the final questions. A queue is emptied one item after another. */
 const QUESTIONS_US = 60_000_000;
@@ -156,6 +158,8 @@ class Run implements Director, FaultListener, WatchedWorld {
   #phase: Phase = 'safety';
   #core: readonly NodeId[] = [];
   #deadlineUs = 0;
+  /** How much later than planned the subject was ready. */
+  #delayUs = 0;
   #stalled: string | null = null;
   #thawed = false;
   #undecided: readonly string[] = [];
@@ -274,11 +278,21 @@ class Run implements Director, FaultListener, WatchedWorld {
       },
     });
     for (let id = 1; id <= world.size; id++) world.start(id);
-    this.#plan.faults.forEach((fault, i) => {
-      world.schedule(faultUs(fault.atMs), FAULT_BEGINS, i);
-    });
-    this.#workload.begin(NEXT_OPERATION);
-    world.schedule(faultUs(this.#plan.durationMs), SAFETY_ENDS, 0);
+    const { readyMs, faults } = this.#plan;
+    if (readyMs === undefined) return this.#schedulePlan();
+    for (const [i, { atMs }] of faults.entries()) if (atMs === 0) world.schedule(0, FAULT_BEGINS, i);
+    world.schedule(faultUs(readyMs), READY_DUE, 0);
+  }
+
+  /** Schedules the faults, the operations and the heal. */
+  #schedulePlan(): void {
+    const world = this.#world;
+    const { readyMs, faults, durationMs } = this.#plan;
+    this.#delayUs = world.now - faultUs(readyMs ?? 0);
+    const dueUs = (atMs: number): number => Math.max(world.now, faultUs(atMs) + this.#delayUs);
+    for (const [i, { atMs }] of faults.entries()) if (atMs > 0 || readyMs === undefined) world.schedule(dueUs(atMs), FAULT_BEGINS, i);
+    this.#workload.begin(NEXT_OPERATION, this.#delayUs);
+    world.schedule(dueUs(durationMs), SAFETY_ENDS, 0);
   }
 
   /** A bug of a protocol shows as a broken invariant, or as whatever its code threw. */
@@ -312,7 +326,8 @@ class Run implements Director, FaultListener, WatchedWorld {
       case FAULT_BEGINS:
         if (this.#phase === 'safety' && this.#faults.begin(index)) {
           const end = endUs(this.#faults.schedule[index] as Fault);
-          if (end !== null) world.schedule(end, FAULT_ENDS, index);
+          if (end !== null)
+            world.schedule(this.#plan.readyMs === undefined ? end : Math.max(world.now, end + this.#delayUs), FAULT_ENDS, index);
         }
         return;
       case FAULT_ENDS:
@@ -321,6 +336,10 @@ class Run implements Director, FaultListener, WatchedWorld {
       case NEXT_OPERATION:
         this.#workload.next(index, NEXT_OPERATION);
         if (this.#phase === 'questions' && this.#workload.isOver) this.#world.stopped = true;
+        return;
+      case READY_DUE:
+        if (this.#subject.isReady?.(world) === false) world.schedule(world.now + READY_POLL_US, READY_DUE, 0);
+        else this.#schedulePlan();
         return;
       case SAFETY_ENDS:
         this.#heal();

@@ -107,20 +107,21 @@ export class Workload {
     }
   }
 
-  /** Schedules the first operations. `what` is the director's code for `next`. */
-  begin(what: number): void {
+  /** Schedules the first operations. `what` is the director's code for `next`. Planned ones come `delayUs` later than planned. */
+  begin(what: number, delayUs = 0): void {
     const { planned } = this.#plan;
     if (planned === undefined) {
       for (const [i, client] of this.#clients.entries()) this.#world.schedule(this.#pause(client), what, i);
       return;
     }
-    for (const operation of planned) {
+    for (const given of planned) {
+      const operation = delayUs === 0 ? given : { ...given, atUs: given.atUs + delayUs };
       const client = this.#clients[operation.client];
       if (client === undefined) continue;
       client.waiting.push(operation);
       // What it may write later is another value.
       client.written = Math.max(client.written, operation.value - (operation.client + 1) * OWN);
-      this.#world.schedule(operation.atUs, what, operation.client);
+      this.#world.schedule(Math.max(operation.atUs, this.#world.now), what, operation.client);
     }
     if (this.#generated?.prepares === true) this.#world.schedule(0, what, 0);
   }

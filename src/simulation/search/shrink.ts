@@ -360,8 +360,9 @@ function gap<T>(items: readonly T[], from: number, to: number, at: (item: T) => 
 }
 
 /** `faults` in place of the plan's, those from `index` on `byMs` earlier, and so the operations and the end. */
-function shifted(plan: Plan, faults: readonly Fault[], index: number, byMs: number): Plan {
+function shifted(plan: Plan, faults: readonly Fault[], index: number, wantedMs: number): Plan {
   const start = faults[index]?.atMs ?? plan.durationMs;
+  const byMs = plan.readyMs === undefined ? wantedMs : Math.max(0, Math.min(wantedMs, start - plan.readyMs));
   const moved = faults.map((fault, i) => (i < index ? fault : { ...fault, atMs: Math.max(0, fault.atMs - byMs) }));
   const { planned } = plan.workload;
   const workload =

@@ -182,6 +182,15 @@ export interface Outcome {
   /** Another call could not end while the first was held. */
   readonly wasBlocked: boolean;
   readonly crashes: readonly Crash[];
+  /** Present in a program with `prepare`. */
+  readonly prepared?: {
+    /** What `prepare` has left in `state`. */
+    readonly texts: readonly string[];
+    /** A token or cookie had expired at the end of the last call. */
+    readonly hasExpired: boolean;
+    /** A refusal may be due to the age of a login, or to a fault. */
+    readonly mayBeGone: boolean;
+  };
   /** The date at the start of the group. */
   readonly startMs: number;
   /** From the start of the prefix to the reading of the databases. */

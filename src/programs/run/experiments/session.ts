@@ -6,8 +6,10 @@ import { openContents } from '../../databases/open-contents.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import type { Wiring } from '../../faults/middlebox.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
-import { type Life, outside, sleep } from '../../runtime/process/life.ts';
+import { type Life, outside, sleep, stopRun } from '../../runtime/process/life.ts';
 import { NodeOfProgram } from '../node-of-program.ts';
+import { Preparation, prepareFailed } from '../preparation/run-prepare.ts';
+import { snapshotState } from '../preparation/state-snapshot.ts';
 import type { Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
@@ -56,6 +58,9 @@ export class Session implements Stage {
   readonly #source: ExperimentSource;
   /** By node. The first client directs, and runs the prefix and the probes. */
   readonly #callers = new Map<NodeId, Caller>();
+  readonly #preparation: Preparation;
+  /** Null without `prepare`. */
+  #restoreState: (() => boolean) | null = null;
   #life: Life | null = null;
   #wakeUp = (): void => undefined;
   #views: readonly string[] = [];
@@ -68,6 +73,7 @@ export class Session implements Stage {
     this.#production = run.production as Production;
     this.#controls = this.#production.effects.controls;
     this.#source = source;
+    this.#preparation = new Preparation(program, run);
     this.instances = new Instances(run, this.#production, (id) => this.#callers.get(id));
     this.#production.watchInstances(this.instances);
   }
@@ -93,7 +99,7 @@ export class Session implements Stage {
       );
     };
     // The seeds report the failed assertions of operations.
-    const listener = { printed: () => undefined, failed: () => undefined };
+    const listener = { printed: () => undefined, failed: (error: unknown) => void this.#preparation.uncaught(error) };
     const { network, listeners } = run;
     return new NodeOfProgram({
       id,
@@ -169,27 +175,52 @@ export class Session implements Stage {
     await this.sleep(POLL_MS);
     await this.recover();
     await this.sleep(WARM_UP_MS);
+    if (this.#program.prepare !== undefined) await this.#prepare();
     const instances = run.instanceIds.map((id) => ({ id, name: run.servers[id - 1] as string }));
     const contents = await openContents(this.#program, instances);
     this.#views = await contents.viewNames();
     for (let { first: experiment } = this.#source; ; ) {
       const outcome = await this.#carryOut(experiment, contents);
       const next = outside(() => this.#source.next(outcome));
+      if (next !== null && !this.#canKeepLogins(next)) return;
       if (next?.needsRest === true) await this.sleep(REST_MS);
       if (next === null || this.nowMs > LONGEST_RUN_MS || !(await this.#reset(outcome, contents))) return;
       ({ experiment } = next);
     }
   }
 
+  async #prepare(): Promise<void> {
+    const failure = await this.#preparation.run(this.#life as Life);
+    if (failure !== null) throw stopRun(prepareFailed(failure));
+    await this.recover();
+    this.#restoreState = snapshotState(this.#run.state);
+    this.callerOf(0).hangUp();
+  }
+
+  /** A run that began with a twin has another seed, so its `prepare` has made other ids than those of all other runs. */
+  #canKeepLogins({ needsRest }: NextExperiment): boolean {
+    const { logins } = this.#preparation;
+    const startMs = (this.#life as Life).dateMs + (needsRest ? REST_MS : 0);
+    return logins === null || (this.#source.first.isTwin !== true && !logins.hasExpired(startMs));
+  }
+
+  /** `lastCallMs` is the date at which the last call ended. */
+  #describeLogins(lastCallMs: number): Pick<Outcome, 'prepared'> {
+    const { logins } = this.#preparation;
+    if (logins === null) return {};
+    const mayBeGone = logins.mayBeGone([401], lastCallMs, this.#production.supervisor.hasHadFault);
+    return { prepared: { texts: logins.texts, hasExpired: logins.hasExpired(lastCallMs), mayBeGone } };
+  }
+
   /** Returns false if the next experiment needs new processes. */
   async #reset({ answers }: Outcome, contents: Contents): Promise<boolean> {
     // The service may still be working on such a request.
     if (answers.some(({ error }) => error === 'LC_TIMEOUT')) return false;
-    const fresh = outside(() => this.#program.state?.());
     for (const caller of this.#callers.values()) caller.hangUp();
     this.violation = null;
     this.#count++;
-    return resetState(this.#run.state, fresh) && contents.restore();
+    const fresh = (): unknown => outside(() => this.#program.state?.());
+    return (this.#restoreState?.() ?? resetState(this.#run.state, fresh())) && contents.restore();
   }
 
   /** Runs a call of the prefix, or a probe. */
@@ -246,6 +277,7 @@ export class Session implements Stage {
     instances.beginPhase();
     instances.isSlow = isTwin;
     const group = await new Group(this, calls).run(schedule);
+    const groupEndMs = life.dateMs;
     await this.sleep(settleMs);
     await this.recover();
     instances.isSlow = false;
@@ -254,11 +286,25 @@ export class Session implements Stage {
       requests.slice(earlier).map((request) => ({ ...request, origin })),
     );
     const probeAnswers = await this.#runProbes(probes, stateOfProbes);
+    const logins = this.#describeLogins(probes.length === 0 ? groupEndMs : life.dateMs);
     const changes = await contents.takeChanges();
     const crashes = instances.crashes.splice(0);
     if (crashes[0] !== undefined)
       this.violation = new InvariantViolation('program-ended', `a process ended by itself: ${crashes[0].error}`);
     const durationMs = life.dateMs - prefixStartMs;
-    return { ...group, prefixAnswers, probeAnswers, prefixChanges, changes, outsideCalls, stubState, steps, crashes, startMs, durationMs };
+    return {
+      ...group,
+      ...logins,
+      prefixAnswers,
+      probeAnswers,
+      prefixChanges,
+      changes,
+      outsideCalls,
+      stubState,
+      steps,
+      crashes,
+      startMs,
+      durationMs,
+    };
   }
 }

@@ -25,8 +25,10 @@ export const digestOf = ({ answers, changes, outsideCalls, probeAnswers }: Outco
 /** `base` is a plan of the program without faults. */
 export function planOfExperiment(base: Plan, experiment: Experiment, wrongOutcome?: WrongOutcome): Plan {
   const links = { ...base.links, minUs: LATENCY_US, maxUs: LATENCY_US, tailPpm: 0 };
+  // The session waits for `prepare` itself.
+  const { readyMs: _, ...plan } = base;
   return {
-    ...base,
+    ...plan,
     seed: experiment.isTwin === true ? 2 : 1,
     clients: 1 + MOST_CALLS,
     durationMs: A_YEAR_MS,

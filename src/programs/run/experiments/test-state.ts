@@ -1,5 +1,6 @@
 /** The definition's `state` between and within experiments. */
 import type { Json } from '../../databases/contents.ts';
+import { clientWithCookies, jarOf } from '../client/client.ts';
 import { plainValue } from './plain-value.ts';
 
 /** Gives `state` the fields of `fresh`. The stubs keep a reference to it, so it cannot be replaced. False: it is not a plain object. */
@@ -11,16 +12,24 @@ export function resetState(state: unknown, fresh: unknown): boolean {
   return true;
 }
 
-/** Copies plain objects, arrays, maps and sets. Anything else is shared with the original. */
+/** Copies plain objects, arrays, maps, sets and clients. Anything else is shared with the original. */
 export function copyState(value: unknown, copies = new Map<unknown, unknown>()): unknown {
   if (copies.has(value)) return copies.get(value);
   if (value instanceof Set) return new Set(value);
-  if (value instanceof Map) return new Map(value);
+  if (value instanceof Map) {
+    const map = new Map();
+    copies.set(value, map);
+    for (const [key, each] of value) map.set(key, copyState(each, copies));
+    return map;
+  }
   if (typeof value !== 'object' || value === null) return value;
   if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return value;
-  const copy = Array.isArray(value) ? [] : {};
+  const jar = jarOf(value);
+  const copy = jar === undefined ? (Array.isArray(value) ? [] : {}) : clientWithCookies(jar);
   copies.set(value, copy);
-  for (const [key, each] of Object.entries(value)) Reflect.set(copy, key, copyState(each, copies));
+  // The copy of a client has its own methods.
+  for (const [key, each] of Object.entries(value))
+    if (key === 'headers' || !Object.hasOwn(copy, key)) Reflect.set(copy, key, copyState(each, copies));
   return copy;
 }
 

@@ -6,6 +6,9 @@ import { createQueries } from '../../databases/queries.ts';
 import type { CheckContext, CheckedOperations, OperationResult } from '../../definition/operations.ts';
 import { type Life, perLife, sleep } from '../../runtime/process/life.ts';
 import { withRequests } from '../operation.ts';
+import { LOGIN_ADVICE } from '../preparation/logins.ts';
+import { Preparation, prepareFailed } from '../preparation/run-prepare.ts';
+import type { Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
 import { survive } from '../survived-violations.ts';
@@ -13,22 +16,26 @@ import { attemptOperation, type Ending } from './attempt.ts';
 import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
 import { excusedOf, isServerFailure, type ProbeCall, probe } from './probe.ts';
 import { repeatFaults } from './repeat-faults.ts';
-import { describeError, isAssertion, isRequestError } from './user-errors.ts';
+import { describeError, isAssertion, isRequestError, statusesInError } from './user-errors.ts';
 
 const POLL_MS = 20;
 /** `check` runs again while it meets the aftereffects of faults, but not for ever. */
 const CHECK_ATTEMPTS = 4;
 /** After the heal, pools need a moment to find and replace their broken connections. */
 const RECONNECT_MS = 5000;
+/** Services may still load data or fill tables for a moment after they listen. */
+const WARM_UP_MS = 1000;
 
 export const acknowledgedGoal = (name: string): Goal => ({ name: `${name} acknowledged`, about: `the operation ${name} was acknowledged` });
 /** Of a database or a host. */
 export const usedGoal = (name: string): Goal => ({ name: `${name} used`, about: `a service used ${name}` });
 
 /** The seed in a run's reason for not having been checked. Undefined: it is another reason. */
-export const uncheckedSeed = (reason: string): string | undefined => /(?:`check`|the final probe) .*? in seed (\d+)/.exec(reason)?.[1];
+export const uncheckedSeed = (reason: string): string | undefined =>
+  /(?:`check`|`prepare`|the final probe) .*? in seed (\d+)/.exec(reason)?.[1];
 
 export class Clients extends Invariants {
+  readonly preparation: Preparation;
   readonly #program: CheckedOperations;
   readonly #run: RunOfProgram;
   readonly #reach: (name: string) => void;
@@ -56,8 +63,38 @@ export class Clients extends Invariants {
     this.#run = run;
     this.#reach = reach;
     this.#settings = settings;
+    this.preparation = new Preparation(program, run);
     this.#lastStep = program.check === undefined ? 'the final probe' : '`check`';
     this.#unchecked = `${this.#lastStep} never ran`;
+  }
+
+  get isPrepared(): boolean {
+    return this.#program.prepare === undefined || this.preparation.logins !== null;
+  }
+
+  /** Runs `prepare` once the services have got over their start, and over its faults. Ends the run if that fails. */
+  async prepare(life: Life): Promise<void> {
+    const run = this.#run;
+    const production = run.production as Production;
+    const { supervisor } = production;
+    const seed = Number(this.#settings.seed);
+    const missing = (): string | null => run.starting() ?? run.notRecovered() ?? (supervisor.hasTrouble ? 'a fault still lasts' : null);
+    await this.#waitUntilNull(life, missing, RECOVERY_MS);
+    await sleep(life, production.aftereffects > 0 ? RECONNECT_MS : WARM_UP_MS);
+    const why = await this.#waitUntilNull(life, missing, RECOVERY_MS);
+    const failure = why === null ? await this.preparation.run(life) : null;
+    if (this.isPrepared) return;
+    if (failure !== null && !supervisor.hasHadFault) throw prepareFailed(failure);
+    const down = why === null || supervisor.hasTrouble ? null : run.notRecovered();
+    if (down !== null) [this.#violation, this.#unchecked] = [staysDown(down), null];
+    else if (failure === null) this.#unchecked = `\`prepare\` never ran in seed ${seed}, because ${why}`;
+    else this.#unchecked = `\`prepare\` failed after a fault of the start in seed ${seed}: ${failure}`;
+    production.effects.controls.stop();
+  }
+
+  /** Whether requests that got these statuses may have failed only because a login of `prepare` has expired or was lost. */
+  #mayLackLogin(life: Life, statuses: readonly number[]): boolean {
+    return this.preparation.logins?.mayBeGone(statuses, life.dateMs, this.#run.production?.supervisor.hasHadFault === true) === true;
   }
 
   uncaughtInCheck(error: unknown): void {
@@ -91,7 +128,7 @@ export class Clients extends Invariants {
       name,
       seen,
       () => operation(context),
-      (thrown) => this.uncaughtInOperation(thrown),
+      (thrown) => this.#mayLackLogin(life, seen) || this.uncaughtInOperation(thrown),
     );
     this.#history[row] = {
       name,
@@ -187,8 +224,16 @@ export class Clients extends Invariants {
     };
     const request = { operations: Object.keys(operations), history, urls, excused, call, reach: this.#reach };
     const repetitions = production !== null && check === undefined ? await repeatFaults(production, faults, request) : undefined;
-    const violation = await probe(life, { ...request, repetitions });
-    this.#violation ??= violation;
+    const { logins } = this.preparation;
+    if (logins?.hasExpired(life.dateMs) === true) {
+      this.#unchecked ??= check === undefined ? `a login of \`prepare\` had expired before the final probe: ${LOGIN_ADVICE}` : null;
+      return;
+    }
+    const lacksLogin = ({ error }: Ending): boolean =>
+      error !== null && logins?.mayBeGone([Number(/\d+$/.exec(error))], life.dateMs, false) === true;
+    const ending = await probe(life, { ...request, repetitions, lacksLogin });
+    if (typeof ending === 'string') this.#unchecked = `the final probe could not decide in seed ${seed}: ${ending}; ${LOGIN_ADVICE}`;
+    else this.#violation ??= ending;
   }
 
   /** Waits until all instances are up. If one stays down, that is the violation. */
@@ -212,11 +257,16 @@ export class Clients extends Invariants {
       const before = production?.aftereffects;
       const requests = { seen: [] as number[], signal: null };
       const hasFailedRequest = (error: unknown): boolean => requests.seen.some((status) => status >= 500) || isRequestError(error);
-      const isDisturbed = (error: unknown): boolean =>
-        attempt < CHECK_ATTEMPTS && production?.aftereffects !== before && hasFailedRequest(error);
+      let lackedLogin = false;
+      const isDisturbed = (error: unknown): boolean => {
+        lackedLogin = this.#mayLackLogin(life, [...requests.seen, ...statusesInError(error)]);
+        return attempt < CHECK_ATTEMPTS && production?.aftereffects !== before && hasFailedRequest(error);
+      };
       const once = (eventually: CheckContext['eventually']): unknown =>
         withRequests(requests, () => check({ ...context, history: [...history], eventually }));
       const outcome = await this.#finalCheck.run(life, once, settleMs === undefined, isDisturbed);
+      if (outcome.kind === 'failed' && lackedLogin)
+        return { kind: 'undecided', message: `${outcome.message}. A login of \`prepare\` may have expired or been lost: ${LOGIN_ADVICE}` };
       if (outcome.kind !== 'disturbed') return outcome;
     }
   }
@@ -234,6 +284,7 @@ export class Clients extends Invariants {
   }
 
   override sent(from: NodeId, to: NodeId): void {
+    if (this.#run.isPreparing) return;
     // The first client runs `check`.
     if (from > this.#run.serverCount + 1) this.#asked.add(to);
     const backend = this.#used.has(to) ? undefined : this.#run.backendBetween(from, to);

@@ -66,6 +66,8 @@ export interface ProbeRequest {
   readonly excused: readonly string[];
   /** Present if faults were repeated before the probe. */
   readonly repetitions?: Repetitions | undefined;
+  /** Whether a call that has just ended so may have failed because a login of `prepare` has expired. */
+  lacksLogin?(ending: Ending): boolean;
   call(call: ProbeCall): Promise<Ending>;
   reach(goal: string): void;
 }
@@ -85,6 +87,8 @@ class Probe {
   readonly #targets: readonly Target[];
   #lastId: number;
   #lastRound: number;
+  /** An operation that was still failing when its login expired, and how it failed. */
+  #undecided: string | null = null;
 
   constructor(request: ProbeRequest) {
     const { operations, history, urls } = request;
@@ -102,10 +106,11 @@ class Probe {
     this.#lastRound = Math.max(USUAL_ROUNDS, ...history.map(({ round }) => round));
   }
 
-  async run(life: Life): Promise<InvariantViolation | null> {
+  async run(life: Life): Promise<InvariantViolation | string | null> {
     const startUs = life.nowUs;
     for (let attempt = 1; ; attempt++) {
       for (const target of this.#targets) if (target.failing.size > 0) await this.#attempt(target, attempt);
+      if (this.#undecided !== null) return this.#undecided;
       if (attempt === ATTEMPTS_IF_EXCUSED) this.#giveUpExcused();
       const target = this.#targets.find(({ failing }) => failing.size > 0);
       if (target === undefined) return null;
@@ -121,6 +126,9 @@ class Probe {
     for (const [name, workedRound] of this.#worked) {
       if (failing.size === 0) return;
       const ending = await this.#request.call({ name, url, round: newRound ?? unusedRound ?? workedRound, id: ++this.#lastId });
+      const earlier = attempt > ATTEMPTS_IF_EXCUSED ? failing.get(name)?.error : undefined;
+      if (earlier !== undefined && this.#request.lacksLogin?.(ending) === true)
+        this.#undecided ??= `the operation ${name} kept failing with ${earlier} until a login of \`prepare\` expired`;
       if (!isServerFailure(ending.error)) failing.delete(name);
       else if (failing.has(name)) failing.set(name, ending);
     }
@@ -147,5 +155,5 @@ function violationOf({ url, failing }: Target, attempts: number, waitedMs: numbe
   );
 }
 
-/** Resolves with null if all is well, which costs one call of each operation on each instance. */
-export const probe = (life: Life, request: ProbeRequest): Promise<InvariantViolation | null> => new Probe(request).run(life);
+/** Resolves with null if all is well, which costs one call of each operation on each instance. A text says why it cannot decide. */
+export const probe = (life: Life, request: ProbeRequest): Promise<InvariantViolation | string | null> => new Probe(request).run(life);

@@ -40,6 +40,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
       clients = new Clients(program, currentRun(), reach, settings);
       return clients;
     },
+    isReady: (world) => world.plan.clients === 0 || clients.isPrepared,
     healed(world) {
       stop = () => {
         world.stopped = true;
@@ -60,9 +61,15 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
         kernel: new Kernel(),
         listener: {
           printed: () => undefined,
-          failed: (error) => (id === checker ? clients.uncaughtInCheck(error) : clients.uncaughtInOperation(error)),
+          failed(error) {
+            if (clients.preparation.uncaught(error)) return;
+            if (id === checker) clients.uncaughtInCheck(error);
+            else clients.uncaughtInOperation(error);
+          },
         },
-        start: () => undefined,
+        start(life) {
+          if (program.prepare !== undefined && id === currentRun().serverCount + 1) clients.prepare(life).catch(stopRun);
+        },
         ask(life, { op }, answer) {
           const planned = op as unknown as PlannedOperation;
           if (op === null) clients.check(life, faults).then(stop, stopRun);

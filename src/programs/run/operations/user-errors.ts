@@ -21,8 +21,14 @@ export function isRequestError(error: unknown): boolean {
   return /^(ECONN|EPIPE|ETIMEDOUT|UND_ERR)/.test(String(cause?.code ?? code)) || (response?.status ?? response?.statusCode ?? 0) >= 500;
 }
 
+/** The status in an error of an HTTP client other than `fetch`, if it has one. */
+export function statusesInError(error: unknown): readonly number[] {
+  const { response } = Object(error) as { response?: { status?: number; statusCode?: number } };
+  return [response?.status ?? response?.statusCode ?? []].flat();
+}
+
 const OWN_FRAME =
-  /^ +at .*programs[\\/](?:run[\\/]operations[\\/](?:attempt|clients|final-check)|runtime[\\/]process[\\/](?:node-internals|life))\.[jt]s/m;
+  /^ +at .*programs[\\/](?:run[\\/](?:operations[\\/](?:attempt|clients|final-check)|preparation[\\/]run-prepare)|runtime[\\/]process[\\/](?:node-internals|life))\.[jt]s/m;
 
 /** The error's text, and the place in the user's code that threw it. */
 export function describeError(error: unknown): string {
@@ -30,7 +36,11 @@ export function describeError(error: unknown): string {
   const [above = ''] = (error.stack ?? '').split(OWN_FRAME, 1);
   const frames = above
     .split('\n')
-    .filter((line) => /^ +at /.test(line) && !/node_modules|node:|programs[\\/]databases[\\/](?:\w+[\\/])?queries\./.test(line));
+    .filter(
+      (line) =>
+        /^ +at /.test(line) &&
+        !/node_modules|node:|programs[\\/]run[\\/](?:client[\\/]|operation\.)|programs[\\/]databases[\\/](?:\w+[\\/])?queries\./.test(line),
+    );
   const [, file, line] = /([^/\\(]+\.[cm]?[jt]sx?)(?:\?[^:]*)?:(\d+):\d+\)?$/m.exec(frames.join('\n')) ?? [];
   const text = isAssertion(error) || error.name === 'Error' ? error.message : String(error);
   return `${text.trim()}${file === undefined ? '' : ` (${file}:${line})`}`;

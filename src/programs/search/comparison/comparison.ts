@@ -46,6 +46,8 @@ export class Comparison {
   #units: readonly Unit[] | null = null;
   #skippedPairs = 0;
   #missedSteps = 0;
+  /** The labels of the units with an experiment that lost its login. */
+  readonly #withoutLogin = new Set<string>();
 
   /** `base` is a plan of the program without faults. */
   constructor(program: CheckedOperations, base: Plan, request: ComparisonRequest) {
@@ -96,6 +98,9 @@ export class Comparison {
       notTested: [
         ...never.map((operation) => `the races of ${operation}`),
         ...(idlePlaces.length > 0 ? [`races in ${idlePlaces.join(', ')}, which the services also write without any operation`] : []),
+        ...(this.#withoutLogin.size > 0
+          ? [`some cases of ${[...this.#withoutLogin].join(', ')}, in which a login of \`prepare\` expired or was lost with a process`]
+          : []),
         ...(this.#missedSteps > 0 ? [`${plural(this.#missedSteps, 'step')} that did not come again when an operation was repeated`] : []),
       ],
       notes: [
@@ -180,6 +185,7 @@ export class Comparison {
     if (state.isOver || this.#hasToStop) return null;
     const { outcome, verdict } = yield* this.#examiner.judge(experiment);
     if (outcome.hit === null && experiment.schedule.kind !== 'together') this.#missedSteps++;
+    if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);
     if (verdict.kind === 'repetition') this.#notes.add(`${state.label}: both calls can be acknowledged, with the effect of one`);
     else if (verdict.kind === 'answer' || verdict.kind === 'error') state.lesser ??= verdict;
     else if (isObjection(verdict)) yield* this.#examine(state, verdict);

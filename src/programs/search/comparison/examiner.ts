@@ -14,6 +14,8 @@ import type { BrokenRun } from './outcomes.ts';
 import type { Work } from './runner.ts';
 import { describe } from './words.ts';
 
+const NOT_WAITED = 'It is not known whether the service mends this minutes later: the login of `prepare` had expired by then.';
+
 /** The operations of an experiment as part of a name. A third call counts only if it is of a third operation. */
 export function labelOf(operations: readonly string[]): string {
   const distinct = [...new Set(operations)];
@@ -45,12 +47,13 @@ export class Examiner {
   *judge(experiment: Experiment): Work<{ readonly outcome: Outcome; readonly verdict: Verdict }> {
     const outcome = yield* this.#knowledge.outcomes.of(experiment);
     const hasMissedAim = outcome.hit === null && experiment.schedule.kind !== 'together';
-    const verdict: Verdict = hasMissedAim ? { kind: 'explained' } : yield* new Judge(this.#knowledge, { experiment, outcome }).judge();
+    const showsNothing = hasMissedAim || this.#knowledge.outcomes.hasLostLogin(outcome);
+    const verdict: Verdict = showsNothing ? { kind: 'explained' } : yield* new Judge(this.#knowledge, { experiment, outcome }).judge();
     return { outcome, verdict };
   }
 
-  /** Whether leases, sweepers or retries of jobs mend the damage in time. */
-  *#mendsItself(experiment: Experiment, hasPeriodicWork: boolean): Work<boolean> {
+  /** Whether leases, sweepers or retries of jobs mend the damage in time. `unknown`: the login did not last for the longest wait. */
+  *#mendsItself(experiment: Experiment, hasPeriodicWork: boolean): Work<'yes' | 'no' | 'unknown'> {
     const { schedule, settleMs, calls } = experiment;
     const hasBackgroundWork = hasPeriodicWork || calls.some((call) => call.settleMs > QUIET_MS);
     const later: Experiment[] =
@@ -61,9 +64,10 @@ export class Examiner {
           : [];
     for (const each of later) {
       const { outcome, verdict } = yield* this.judge(each);
-      if (!isObjection(verdict) && (outcome.hit !== null || schedule.kind === 'together')) return true;
+      if (this.#knowledge.outcomes.hasLostLogin(outcome)) return 'unknown';
+      if (!isObjection(verdict) && (outcome.hit !== null || schedule.kind === 'together')) return 'yes';
     }
-    return false;
+    return 'no';
   }
 
   /** Null if the objection does not hold. */
@@ -71,7 +75,8 @@ export class Examiner {
     const { outcomes, effects } = this.#knowledge;
     const { experiment } = suspicion.trial;
     const isOfEffects = suspicion.kind === 'effects' || suspicion.kind === 'results';
-    if (isOfEffects && (yield* this.#mendsItself(experiment, hasPeriodicWork))) return null;
+    const mends = isOfEffects ? yield* this.#mendsItself(experiment, hasPeriodicWork) : 'no';
+    if (mends === 'yes') return null;
     const { outcome, run } = yield* outcomes.run(experiment, 'own');
     if (outcome.hit === null && experiment.schedule.kind !== 'together') return null;
     // If the nearest serial run is the same on fresh processes, the others need not be made again.
@@ -80,7 +85,8 @@ export class Examiner {
     const isReliable = isEmpty(effects.differenceOf(order, suspicion.order)) && resultsOf(order) === resultsOf(suspicion.order);
     const verdict = yield* new Judge(this.#knowledge, { experiment, outcome }, !isReliable).judge();
     if (!isObjection(verdict)) return null;
-    const { kind, summary, details } = describe(verdict);
+    const { kind, summary, details: described } = describe(verdict);
+    const details = mends === 'unknown' ? [...described, NOT_WAITED] : described;
     const failure = this.#failureOf(experiment, run as RunResult, { digest: digestOf(outcome), invariant: kind, message: summary });
     return { name: nameOf(verdict), kind, summary, details, failure, origin: 'comparison' };
   }

@@ -1,6 +1,7 @@
 /** Gets the outcomes of experiments, and remembers those of serial runs. */
 import type { RunResult } from '../../../simulation/index.ts';
 import type { Crash, Experiment, Outcome } from '../../run/experiments/experiment.ts';
+import { PreparedRuns } from './prepared-runs.ts';
 import type { Reply, Request, Work } from './runner.ts';
 
 /** A service has ended the run of an experiment, as by staying down. */
@@ -35,10 +36,17 @@ export class Outcomes {
   readonly crashes: (Crash & { readonly experiment: Experiment })[] = [];
   count = 0;
   #hasFilledCaches = false;
+  readonly #preparedRuns = new PreparedRuns();
+  readonly #withoutLogin = new WeakSet<Outcome>();
   readonly #known = new Map<string, { readonly outcome: Outcome; readonly isFresh: boolean }>();
 
   needsFreshProcesses({ prefix, calls, probes }: Experiment): boolean {
     return [...prefix, ...calls, ...probes].some(({ operation }) => this.statefulOperations.has(operation));
+  }
+
+  /** Whether a login of `prepare` expired or was lost within the experiment itself. Its outcome then shows nothing about the service. */
+  hasLostLogin(outcome: Outcome): boolean {
+    return this.#withoutLogin.has(outcome);
   }
 
   /** A remembered outcome if there is one. With `mustBeFresh`, it comes from processes that had served no other experiment. */
@@ -58,8 +66,13 @@ export class Outcomes {
     const needsRest = processes === 'any' && (fillsCaches || this.#hasFilledCaches);
     this.#hasFilledCaches = fillsCaches || processes === 'rested';
     const reply = yield { experiment, processes: needsRest ? 'rested' : processes };
-    const { outcome, isFresh, run } = reply;
-    if (outcome === null) throw new BrokenRun(experiment, run as RunResult);
+    const { isFresh, run } = reply;
+    if (reply.outcome === null) throw new BrokenRun(experiment, run as RunResult);
+    const outcome = this.#preparedRuns.align(reply.outcome);
+    if (this.#preparedRuns.hasLostLogin(experiment, outcome, isFresh)) {
+      if (!isFresh) return yield* this.run(experiment, 'fresh');
+      this.#withoutLogin.add(outcome);
+    }
     this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
     if (this.#known.size >= MOST_REMEMBERED) this.#known.delete(this.#known.keys().next().value as string);
     if (experiment.schedule.kind === 'serial' || isFresh) this.#known.set(JSON.stringify(experiment), { outcome, isFresh });

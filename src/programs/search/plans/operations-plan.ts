@@ -43,6 +43,8 @@ export interface PlanRequest {
   readonly workers: readonly string[];
   /** When the services are expected to be up. */
   readonly startMs: number;
+  /** When `prepare` is expected to have ended. Absent if the program has none. */
+  readonly preparedMs?: number | undefined;
 }
 
 export const linksUpTo = (maxUs: number): Plan['links'] => ({
@@ -88,10 +90,10 @@ interface Rounds {
  * When the rounds begin, and the faults. Faults can keep every operation from succeeding, so one round is left alone. It is the
  * first in some seeds and the last in others, because a bug may need a fault in the very first request, or in the very last.
  */
-function drawRounds(random: Random, request: PlanRequest, startMs: number): Rounds {
+function drawRounds(random: Random, request: PlanRequest, startMs: number, firstMs: number): Rounds {
   const { operations, base, faults: kinds, targets, places } = request;
   const isCalmFirst = random.below(2) === 0;
-  const drawn = [startMs + (isCalmFirst ? CALM_MS : 0)];
+  const drawn = [firstMs + (isCalmFirst ? CALM_MS : 0)];
   for (const rounds = Math.max(random.pick(ROUNDS), operations.length); drawn.length < rounds - 1; )
     drawn.push((drawn.at(-1) as number) + random.between(1, random.pick(GAPS_MS)));
   const schedule = drawSchedule({ seed: base.seed, random, kinds, targets, places, roundsMs: drawn });
@@ -103,7 +105,7 @@ function drawRounds(random: Random, request: PlanRequest, startMs: number): Roun
   // Whether a service has recovered shows only in a round after the faults. Some rounds meet it while it reconnects.
   const hasRoom = disturbed.length + 1 < MOST_ROUNDS && faults.length > 0;
   const later = hasRoom ? [isCalmFirst && random.below(2) === 0 ? recoveredMs : endMs + random.between(1, 300)] : [];
-  return { starts: isCalmFirst ? [startMs, ...disturbed, ...later] : [...disturbed, ...later, recoveredMs], faults, endMs, hasBurst };
+  return { starts: isCalmFirst ? [firstMs, ...disturbed, ...later] : [...disturbed, ...later, recoveredMs], faults, endMs, hasBurst };
 }
 
 function withOperations({ base, targets }: PlanRequest, planned: readonly PlannedOperation[], links: Plan['links']): Plan {
@@ -127,7 +129,9 @@ export function drawOperationsPlan(request: PlanRequest): Plan {
   const links = { ...linksUpTo(random.pick([500, 2000, SLOWEST_LINK_US])), ...(hasJitter && JITTER) };
   const drawnSettleMs = random.pick(SETTLE_MS);
   const startMs = request.faults.some(slowsStart) || hasJitter ? 2 * request.startMs : request.startMs;
-  const { starts, faults, endMs, hasBurst } = drawRounds(random, request, startMs);
+  const { preparedMs } = request;
+  const readyMs = preparedMs === undefined ? undefined : preparedMs + startMs - request.startMs;
+  const { starts, faults, endMs, hasBurst } = drawRounds(random, request, startMs, readyMs ?? startMs);
   const planned = drawOperations(random, request.operations, starts, hasBurst ? random.between(1, starts.length) : 0);
   // The job of a worker that was hit runs again only after its lock has expired.
   const hitsWorker = faults.some(
@@ -138,15 +142,20 @@ export function drawOperationsPlan(request: PlanRequest): Plan {
   const settleMs = hitsWorker ? LONG_SETTLE_MS : drawnSettleMs;
   // Plans that earlier releases saved lack `lastRound`, so their last round never waits.
   const settings = { ...plan.settings, settleMs, startMs, lastRound: starts.length, ...(hasBurst && { burst: true }) };
-  return { ...plan, settings, durationMs: Math.max(endMs, (starts.at(-1) as number) + 100) + 1, faults };
+  const durationMs = Math.max(endMs, (starts.at(-1) as number) + 100) + 1;
+  return { ...plan, settings, durationMs, faults, ...(readyMs !== undefined && { readyMs }) };
 }
 
 /** An undisturbed run in which each operation runs several times, to see which requests the services send. */
 export function surveyPlan(request: PlanRequest): { readonly plan: Plan; readonly roundsMs: readonly number[] } {
-  const { operations, startMs } = request;
+  const { operations, preparedMs } = request;
+  const startMs = preparedMs ?? request.startMs;
   const roundsMs = Array.from({ length: Math.max(MOST_ROUNDS, operations.length) }, (_, i) => startMs + i * SURVEY_GAP_MS);
   const planned = drawOperations(new Random(0, 'survey'), operations, roundsMs);
   // A crash must not hide the requests behind it.
   const plan = surviving(withOperations(request, planned, linksUpTo(SLOWEST_LINK_US)));
-  return { plan: { ...plan, durationMs: (roundsMs.at(-1) as number) + SURVEY_GAP_MS }, roundsMs };
+  return {
+    plan: { ...plan, durationMs: (roundsMs.at(-1) as number) + SURVEY_GAP_MS, ...(preparedMs !== undefined && { readyMs: preparedMs }) },
+    roundsMs,
+  };
 }

@@ -6,6 +6,7 @@ import type { ProgramFault } from '../../faults/kinds.ts';
 import { type Place, Survey } from '../../faults/survey.ts';
 import { NodeOfProgram } from '../../run/node-of-program.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
+import { prepareFailed } from '../../run/preparation/run-prepare.ts';
 import type { RunOfProgram } from '../../run/run-of-program.ts';
 import { drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
 import { type Life, refusal, stopRun, takeRefusal } from '../../runtime/process/life.ts';
@@ -26,13 +27,13 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
   const { instances = [] } = program;
   const operations = Object.keys(program.operations);
   const workers = instances.filter(({ service }) => service !== instances[0]?.service).map(({ name }) => name);
-  const calm = (seed: number, nodes: number, { startMs, serviceOrder }: Start): PlanRequest => {
+  const calm = (seed: number, nodes: number, { startMs, serviceOrder, preparedMs }: Start): PlanRequest => {
     const drawn = drawProgramPlan(subject, seed, nodes, []);
     const base = {
       ...drawn,
       settings: { ...drawn.settings, seed, awaitsStartUp: true, ...(serviceOrder !== undefined && { serviceOrder }) },
     };
-    return { base, operations, faults: [], places: [], workers, targets: faultTargetsOf(program, nodes), startMs };
+    return { base, operations, faults: [], places: [], workers, targets: faultTargetsOf(program, nodes), startMs, preparedMs };
   };
   const starts = new Map<number, Start>();
   const surveyed = new Map<number, readonly Place[]>();
@@ -42,7 +43,9 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
         throw new LightconeError('LC_USAGE', `${program.name} has \`services\`: set the \`nodes\` of each there`, { nodes });
       const measure = (serviceOrder?: readonly string[]): number =>
         measureStart(services, drawOperationsPlan(calm(0, nodes, { startMs: 0, serviceOrder })), currentRun);
-      const start = starts.get(nodes) ?? findStart([...new Set(instances.map(({ service }) => service as string))], measure, currentRun);
+      let start = starts.get(nodes) ?? findStart([...new Set(instances.map(({ service }) => service as string))], measure, currentRun);
+      if (program.prepare !== undefined && start.preparedMs === undefined)
+        start = { ...start, preparedMs: measurePrepare(subject, drawOperationsPlan(calm(0, nodes, start))) };
       starts.set(nodes, start);
       if (faults.length > 0 && !surveyed.has(nodes)) surveyed.set(nodes, surveyPlaces(subject, currentRun, calm(0, nodes, start)));
       return drawOperationsPlan({ ...calm(seed, nodes, start), faults, places: surveyed.get(nodes) ?? [] });
@@ -55,6 +58,8 @@ interface Start {
   readonly startMs: number;
   /** Absent: that of the definition. */
   readonly serviceOrder?: readonly string[] | undefined;
+  /** When `prepare` has ended, counted from the same moment. */
+  readonly preparedMs?: number;
 }
 
 /** A service that does not come up may need a later one, so it is tried again behind the others. Throws if it fails there too. */
@@ -86,13 +91,24 @@ function surveyPlaces(subject: Subject, currentRun: () => RunOfProgram, request:
       const run = currentRun();
       run.production?.watchRequests((id, passage) => {
         const [node = '', peer = ''] = [run.servers[id - 1], run.servers[passage.route.peer - 1]];
-        survey.add({ service: run.serviceOf(id), node }, peer, passage, parts.world.now / 1000);
+        if (!run.isPreparing) survey.add({ service: run.serviceOf(id), node }, peer, passage, parts.world.now / 1000);
       });
       return reactions;
     },
   };
   simulate(surveying, plan);
   return survey.places(roundsMs);
+}
+
+/** Runs `prepare` once on the slowest links, and returns a time by which it has ended in most seeds. Throws LC_USAGE if it fails. */
+function measurePrepare(subject: Subject, plan: Plan): number {
+  const links = linksUpTo(SLOWEST_LINK_US);
+  const alone = { ...plan, links, clientLinks: links, clients: 1, readyMs: 1, durationMs: 1, workload: { ...plan.workload, planned: [] } };
+  const { timeUs, violation } = simulate({ ...subject, healed: () => 0 }, alone);
+  const refused = refusal();
+  if (refused !== null) throw refused;
+  if (violation !== null) throw stopRun(prepareFailed(violation.message.replace(/^[\w-]+: /, '')));
+  return Math.ceil((1.1 * timeUs) / 100_000) * 100;
 }
 
 /** Starts the services once on the slowest links, and returns a time by which they are up in any seed. */

@@ -24,7 +24,7 @@ function controlRounds(operations: readonly string[], name: string): readonly (r
 }
 
 function controlPlan(calm: Plan, rounds: readonly (readonly string[])[]): Plan {
-  const startMs = Number(calm.settings.startMs);
+  const startMs = calm.readyMs ?? Number(calm.settings.startMs);
   const planned = rounds
     .flatMap((names, index) => names.map((f) => ({ f, round: index + 1 })))
     .map(({ f, round }, index): PlannedOperation => {

@@ -1,0 +1,55 @@
+/**
+ * What the comparison has to mind in a program with `prepare`. It runs once for each set of processes, and makes the same ids and
+ * tokens each time, because those runs have the same seed. Only a twin that starts its own processes has another one.
+ */
+import type { Answer, Experiment, Outcome } from '../../run/experiments/experiment.ts';
+import { refusesLogin } from '../../run/preparation/logins.ts';
+
+/** Shorter texts may be part of others by chance. */
+const SHORTEST_VALUE = 8;
+
+function refusalsIn({ prefix, calls, probes }: Experiment, outcome: Outcome): readonly string[] {
+  const keyOf = (call: Experiment['calls'][number] | undefined, { status }: Answer): string | [] =>
+    refusesLogin(status) ? `${call?.operation} ${call?.instance} ${status}` : [];
+  return [
+    ...outcome.prefixAnswers.flatMap((answer, i) => keyOf(prefix[i], answer)),
+    ...outcome.answers.flatMap((answer) =>
+      keyOf(
+        calls.find(({ id }) => id === answer.id),
+        answer,
+      ),
+    ),
+    ...outcome.probeAnswers.flatMap((answer, i) => keyOf(probes[i], answer)),
+  ];
+}
+
+export class PreparedRuns {
+  /** What `prepare` made in the first run. */
+  #texts: readonly string[] | null = null;
+  /** The refusals that operations also get with a new login, as for a wrong password. */
+  readonly #usualRefusals = new Set<string>();
+
+  /** Whether a login may have expired or been lost before the end of the experiment. `isFresh`: `prepare` ran just before it. */
+  hasLostLogin(experiment: Experiment, outcome: Outcome, isFresh: boolean): boolean {
+    if (outcome.prepared === undefined) return false;
+    const { hasExpired, mayBeGone } = outcome.prepared;
+    const refusals = refusalsIn(experiment, outcome);
+    if (isFresh && !mayBeGone) for (const refusal of refusals) this.#usualRefusals.add(refusal);
+    return hasExpired || refusals.some((refusal) => !this.#usualRefusals.has(refusal));
+  }
+
+  /** Gives the outcome of a twin the values of the first run. They would otherwise count as noise, and one user would equal another. */
+  align(outcome: Outcome): Outcome {
+    const own = outcome.prepared?.texts;
+    if (own === undefined) return outcome;
+    const first = this.#texts ?? own;
+    this.#texts = first;
+    const differing = own
+      .map((text, i) => [text, first[i] ?? text] as const)
+      .filter(([text, other]) => text !== other && text.length >= SHORTEST_VALUE)
+      .sort(([a], [b]) => b.length - a.length);
+    if (own.length !== first.length || differing.length === 0) return outcome;
+    const rename = (text: string): string => differing.reduce((renamed, [from, to]) => renamed.replaceAll(from, () => to), text);
+    return JSON.parse(JSON.stringify(outcome, (_, value: unknown) => (typeof value === 'string' ? rename(value) : value))) as Outcome;
+  }
+}
