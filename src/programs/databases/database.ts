@@ -25,6 +25,8 @@ export interface SqlClient {
   readonly library: string;
   /** The file that creates a database of that name. */
   createDatabase(name: string): SqlFile | null;
+  /** The file that creates a user with all privileges. */
+  createUser(name: string): SqlFile | null;
   run(files: readonly SqlFile[], url: string, library: unknown): Promise<void>;
   /** For `sql`, within a simulated process. */
   connect(url: string, onEnd: () => void): Promise<SqlSession>;

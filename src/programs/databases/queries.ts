@@ -7,7 +7,8 @@ import { checkFieldsInRun } from '../runtime/process/check-fields.ts';
 import { current, type Life, stopRun } from '../runtime/process/life.ts';
 import type { ProgramDatabases } from './addresses.ts';
 import type { SqlSession } from './database.ts';
-import { databases, sqlDatabases } from './databases.ts';
+import { type DatabaseName, databases, sqlDatabases } from './databases.ts';
+import { databaseOfServices } from './logins/database-routes.ts';
 import { isDocument } from './mongodb/messages.ts';
 import { askMongodb } from './mongodb/queries.ts';
 import { DEFAULT_DATABASE } from './mongodb/server.ts';
@@ -41,6 +42,8 @@ const SQL_FIELDS: OptionFields<Parameters<Queries['sql']>[2]> = { database: { ot
 export function createQueries({ databases: available, servers }: ProgramDatabases): Queries {
   const sessions = new Map<string, Promise<SqlSession>>();
   const misuse = (what: string): Error => stopRun(new LightconeError('LC_USAGE', what));
+  const defaultDatabase = (name: DatabaseName): string | undefined =>
+    databaseOfServices(current() as Life, name) ?? servers?.[name]?.databases?.[0];
   return {
     async sql<Row>(text: string, values: readonly unknown[] = [], options: Parameters<Queries['sql']>[2] = {}): Promise<Row[]> {
       checkFieldsInRun('sql', options, SQL_FIELDS);
@@ -48,7 +51,7 @@ export function createQueries({ databases: available, servers }: ProgramDatabase
       const client = available.includes(name) ? databases[name].sql : undefined;
       if (client === undefined) throw misuse(`\`sql\` needs \`databases: ['${name}']\``);
       if (typeof text !== 'string') throw misuse("`sql` is a function and no template tag: write sql('select $1', [value])");
-      const url = databases[name].url(name, databases[name].port, options.database ?? servers?.[name]?.databases?.[0]);
+      const url = databases[name].url(name, databases[name].port, options.database ?? defaultDatabase(name));
       const key = `${hostOf(current() as Life).lookUp(name)} ${url}`;
       const session = sessions.get(key) ?? client.connect(url, () => sessions.delete(key));
       sessions.set(key, session);
@@ -61,7 +64,7 @@ export function createQueries({ databases: available, servers }: ProgramDatabase
     async mongodb<Document>(command: Fields): Promise<Document[]> {
       if (!available.includes('mongodb')) throw misuse("`mongodb` needs `databases: ['mongodb']`");
       if (!isDocument(command)) throw misuse(`\`mongodb\` takes a command, such as { find: 'orders' }, not ${inspect(command)}`);
-      return (await askMongodb(command, servers?.mongodb?.databases?.[0] ?? DEFAULT_DATABASE)) as Document[];
+      return (await askMongodb(command, defaultDatabase('mongodb') ?? DEFAULT_DATABASE)) as Document[];
     },
     async redis<Reply>(...command: readonly (Word | readonly Word[])[]): Promise<Reply> {
       if (!available.includes('redis')) throw misuse("`redis` needs `databases: ['redis']`");

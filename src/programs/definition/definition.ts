@@ -217,8 +217,8 @@ function checkedDatabases(given: Given, databases: readonly DatabaseName[], take
       source,
       `${clash} is a host name of ${databases.some((name) => name === clash) ? 'a database' : 'the `replicas`'}: give the service another name`,
     );
-  // The databases that `servers` names are created by the setup.
-  const namesDatabases = Object.values((given.servers ?? {}) as ServersDefinition).some((options) => options.databases !== undefined);
+  // The databases and users that `servers` names are created by the setup.
+  const namesDatabases = Object.values((given.servers ?? {}) as ServersDefinition).some(({ databases, users }) => databases ?? users);
   const emptySetup = namesDatabases ? ({ kind: 'sql', files: [] } as const) : undefined;
   const setup = given.setup === undefined ? emptySetup : checkedSetup<DatabaseAddresses>(given.setup, databases, source, base);
   return { hostNames, checked: { ...(clusters !== undefined && { clusters }), ...(setup !== undefined && { checkedSetup: setup }) } };

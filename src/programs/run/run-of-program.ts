@@ -7,6 +7,7 @@ import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
 import type { Deployment } from '../faults/effect-context.ts';
 import { Kernel } from '../runtime/network/kernel.ts';
+import type { Route } from '../runtime/network/routes.ts';
 import { type HostRequest, StubbedHost } from '../runtime/network/stubbed-host.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { type Life, stopRun } from '../runtime/process/life.ts';
@@ -50,6 +51,8 @@ export class RunOfProgram implements Deployment {
   awaitsStartUp = false;
   /** `prepare` is running. No fault is aimed at its requests. */
   isPreparing = false;
+  /** The servers that are reached at the addresses of the project's own settings. Empty in runs that earlier releases saved. */
+  readonly routes: Route[] = [];
   readonly #program: CheckedService;
   readonly #databaseNodes: readonly string[];
   #instances: readonly Instance[] = [];
@@ -99,13 +102,13 @@ export class RunOfProgram implements Deployment {
   }
 
   /** How a process finds the others. The name of a service leads to its first instance. */
-  get network(): Pick<Program, 'names' | 'stubs' | 'endpoints'> {
+  get network(): Pick<Program, 'names' | 'stubs' | 'endpoints' | 'routes'> {
     const names = new Map(this.servers.map((name, i) => [name, i + 1]));
     for (const [i, { service }] of this.#instances.entries()) if (service !== null && !names.has(service)) names.set(service, i + 1);
     const stubs = new Map(
       this.#program.checkedHosts?.map(({ name, hostname, port }) => [`${hostname}:${port}`, names.get(name) as NodeId]),
     );
-    return { names, stubs, endpoints: this.replicas.endpoints };
+    return { names, stubs, endpoints: this.replicas.endpoints, routes: this.routes };
   }
 
   /** Who hears what a process does. */

@@ -12,9 +12,10 @@ import { type DatabaseName, databases, sqlTargetOf } from '../databases/database
 import type { Snapshot } from '../databases/engine.ts';
 import { libraryPath } from '../databases/libraries.ts';
 import type { RealEngine } from '../databases/lockstep/engine.ts';
+import { createDatabaseRoutes } from '../databases/logins/database-routes.ts';
 import type { SqlFile } from '../databases/migrations.ts';
 import { hostNamesOf } from '../databases/replicas/layout.ts';
-import type { ServersDefinition } from '../databases/server-options.ts';
+import { creationsOf, type ServersDefinition } from '../databases/server-options.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import type { Instance } from '../definition/deployment.ts';
 import { load } from '../runtime/modules/load.ts';
@@ -63,7 +64,7 @@ function hostsOfSetup(program: CheckedService): ReadonlyMap<string, NodeId> {
 /** A server that demands replicas would refuse every write. */
 function serversOfSetup({ servers = {} }: CheckedService): ServersDefinition {
   const settings = Object.entries(servers.redis?.settings ?? {}).filter(([name]) => !/^min.(replicas|slaves).to.write$/i.test(name));
-  return servers.redis === undefined ? servers : { ...servers, redis: { settings: Object.fromEntries(settings) } };
+  return servers.redis === undefined ? servers : { ...servers, redis: { ...servers.redis, settings: Object.fromEntries(settings) } };
 }
 
 /**
@@ -91,8 +92,8 @@ function sqlWorkOf({ program, setup }: PendingSetup): readonly SqlWork[] {
       : [{ client, library: pathToFileURL(libraryPath(client.library)).href, url, files }];
   };
   const creations = program.databases.flatMap((name) => {
-    const files = program.servers?.[name]?.databases?.flatMap((database) => databases[name].sql?.createDatabase(database) ?? []);
-    return work(name, addressIn(databaseAddressesOf({ databases: [name] }), name), files ?? []);
+    const files = creationsOf(name, program.servers);
+    return work(name, addressIn(databaseAddressesOf({ databases: [name] }), name), files);
   });
   if (setup.kind !== 'sql' || setup.files.length === 0) return creations;
   const { name } = sqlTargetOf(program.databases);
@@ -138,6 +139,7 @@ function simulateSetup(pending: PendingSetup): Traffic {
     name: 'the setup',
     env: environmentOf(program, 1, program.nodes),
     names: hostsOfSetup(program),
+    routes: createDatabaseRoutes({ ...program, clusters: undefined }, true),
     listener: {
       failed,
       printed(method, text) {

@@ -6,6 +6,7 @@ import type { Subject } from '../../simulation/index.ts';
 import { databasesReady, stopDatabases } from '../databases/databases.ts';
 import { type CheckedProgram, checkedProgram } from '../definition/definition.ts';
 import { simulateContainer } from '../runtime/container/container.ts';
+import { simulateLoginSalt } from '../runtime/crypto/login-salt.ts';
 import { simulateNodeCrypto } from '../runtime/crypto/node-crypto.ts';
 import { simulateWebCrypto } from '../runtime/crypto/web-crypto.ts';
 import { removeDisks } from '../runtime/disk/disks.ts';
@@ -78,6 +79,7 @@ function install(): void {
   simulateThreadPool();
   simulateNodeCrypto();
   simulateWebCrypto();
+  simulateLoginSalt();
   simulateContainer();
   onSwitch((life) => {
     if (life !== null) placeTimeZone(life);

@@ -6,6 +6,7 @@ import { CausedFaults, drawPlan, goalsOf, Invariants, type Plan, type Settings, 
 import { databaseAddressesOf, databaseVariables } from '../databases/addresses.ts';
 import { chooseEngine, type DatabaseName, databases } from '../databases/databases.ts';
 import { serverNodeOf } from '../databases/lockstep/server-node.ts';
+import { createDatabaseRoutes } from '../databases/logins/database-routes.ts';
 import { databaseNodesOf } from '../databases/replicas/layout.ts';
 import type { CheckedProgram, CheckedService, NodeAddress } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
@@ -143,6 +144,7 @@ export function deployed(program: CheckedService): DeployedSubject {
       timeoutMs: TIMEOUT_MS,
       tcpResets: true,
       relativeStacks: true,
+      ...(program.databases.length > 0 && { databaseRoutes: true }),
       ...(hasCodeInSetup && { afterSetup: true }),
       ...backends.settings,
     }),
@@ -161,6 +163,7 @@ export function deployed(program: CheckedService): DeployedSubject {
       run.serviceOrder = settings.serviceOrder as readonly string[] | undefined;
       run.awaitsStartUp = settings.awaitsStartUp === true;
       if (settings.relativeStacks === true) shortenStackPaths((instancesOf(program, 1)[0] as Instance).entry);
+      if (settings.databaseRoutes === true) run.routes.push(...createDatabaseRoutes(program));
       run.tap = tapOf(parts.observer);
       const controls = new CausedFaults(parts);
       run.resize(parts.world.plan.nodes);

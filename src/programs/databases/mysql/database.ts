@@ -16,7 +16,7 @@ const RESERVED_SETTINGS = [
 
 export const mysql: Database = {
   port: MYSQL_PORT,
-  url: (host, port, database = DEFAULT_DATABASE) => `mysql://root@${host}:${port}/${database}`,
+  url: (host, port, database = DEFAULT_DATABASE) => `mysql://root@${host}:${port}/${encodeURI(database)}`,
   urlVariable: 'MYSQL_URL',
   describe: mysqlInWords,
   createRequestReader: () => new MysqlRequests(),
@@ -31,6 +31,13 @@ export const mysql: Database = {
     library: MYSQL_LIBRARY,
     createDatabase: (name) =>
       name === DEFAULT_DATABASE ? null : { path: '`servers.mysql.databases`', sql: `CREATE DATABASE \`${name}\``, copies: [] },
+    createUser(name) {
+      const statements = ['%', 'localhost'].map((host) => {
+        const account = `'${name}'@'${host}'`;
+        return `CREATE USER IF NOT EXISTS ${account}; GRANT ALL ON *.* TO ${account} WITH GRANT OPTION;`;
+      });
+      return { path: '`servers.mysql.users`', sql: statements.join('\n'), copies: [] };
+    },
     run: (files, url, library) => runSqlFiles(files, url, library as typeof import('mysql2/promise')),
     connect: connectMysql,
   },

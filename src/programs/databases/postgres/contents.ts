@@ -92,7 +92,7 @@ export async function openPostgresStores(urlOf: (database: string) => string, de
   const list = 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY datname';
   const stores: Store[] = [];
   for (const { datname } of await queryWhenFree<{ readonly datname: string }>(first, list)) {
-    const query = datname === FIRST_DATABASE ? first : createQuery(urlOf(encodeURI(datname)));
+    const query = datname === FIRST_DATABASE ? first : createQuery(urlOf(datname));
     stores.push(await openDatabase(query, datname === defaultDatabase ? null : datname));
   }
   return stores;

@@ -21,7 +21,7 @@ const RESERVED_SETTINGS = [
 
 export const postgres: Database = {
   port: POSTGRES_PORT,
-  url: (host, port, database = 'postgres') => `postgres://postgres@${host}:${port}/${database}`,
+  url: (host, port, database = 'postgres') => `postgres://postgres@${host}:${port}/${encodeURI(database)}`,
   urlVariable: 'DATABASE_URL',
   describe: postgresInWords,
   createRequestReader: () => new PostgresRequests(),
@@ -41,6 +41,8 @@ export const postgres: Database = {
     library: 'pg',
     createDatabase: (name) =>
       name === 'postgres' ? null : { path: '`servers.postgres.databases`', sql: `CREATE DATABASE "${name}"`, copies: [] },
+    createUser: (name) =>
+      name === 'postgres' ? null : { path: '`servers.postgres.users`', sql: `CREATE ROLE "${name}" SUPERUSER LOGIN`, copies: [] },
     run: (files, url, library) => runSqlFiles(files, url, library as typeof import('pg')),
     connect: connectPostgres,
   },

@@ -233,11 +233,11 @@ describe('a program with its own operations', () => {
   it.each([
     [
       "await fetch('http://localhost:5432').catch(({ cause }) => { throw cause; });",
-      /^api cannot be started: Error: connect ECONNREFUSED \S+5432\. .*DATABASE_URL/,
+      /^api cannot be started: Error: connect ECONNREFUSED \S+5432\. PostgreSQL is missing/,
     ],
     [
-      "console.log('err', 'The server does not support SSL connections');",
-      /It printed: err The server does not support SSL connections\. .*no TLS/,
+      "console.log('err', 'connect ECONNREFUSED 127.0.0.1:6379');",
+      /It printed: err connect ECONNREFUSED \S+\. Redis is missing: add it to `databases` as 'redis'/,
     ],
   ])('explains why a service does not reach its database: %s', async (code, message) => {
     const entry = service(`database-${code.length}.mjs`, code.startsWith('await') ? '' : `${code} throw 1;`);

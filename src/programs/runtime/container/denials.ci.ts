@@ -73,8 +73,8 @@ it('a pass lists what was denied', async () => {
 });
 
 it.each([
-  [27_017, 'MongoDB', 'not on localhost here: name it in `databases`'],
-  [3306, 'MySQL', 'not on localhost here: name it in `databases`'],
+  [27_017, 'MongoDB', 'missing: add it to `databases`'],
+  [3306, 'MySQL', 'missing: add it to `databases`'],
   [9092, 'Kafka', 'not simulated'],
   [5672, 'RabbitMQ', 'not simulated'],
   [4222, 'NATS', 'not simulated'],

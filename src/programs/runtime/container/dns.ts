@@ -1,4 +1,4 @@
-/** The name server of the simulation. Each node has one IPv4 address and no other record. Any other name is denied. */
+/** The name server of the simulation. Each node has one IPv4 address and no other record. A name that no route can lie behind is denied. */
 import dns from 'node:dns';
 import net from 'node:net';
 import { addressOf } from '../network/host.ts';
@@ -29,16 +29,35 @@ export function addressOfName(life: Life, name: string, instead?: string): strin
   const { names } = hostOf(life);
   const id = hostOf(life).lookUp(name);
   if (id !== undefined) return addressOf(id);
+  const { router } = hostOf(life);
+  const advice = instead ?? life.diagnostics?.adviceForPort(router.connectingPort ?? 0);
   deny(life, {
     what: `the host ${name}`,
-    instead: instead ?? `only its nodes have names (${[...names.keys()].join(', ')}); stub a third party in \`hosts\``,
+    instead: advice ?? `only its nodes have names (${[...names.keys()].join(', ')}); stub a third party in \`hosts\``,
     errorText: `ENOTFOUND ${name}`,
   });
   return null;
 }
 
+/** As `addressOfName`, but an unknown name that may belong to a server with a route gets an address too. */
+function resolveName(life: Life, name: string): string | null {
+  return (hostOf(life).isKnown(name) ? null : hostOf(life).router.resolve(life, name)) ?? addressOfName(life, name);
+}
+
+/** The records with which a driver finds a server, as for `mongodb+srv://`. Returns null for any other query. */
+function serviceRecords(life: Life, type: string, name: string): Answer | null {
+  for (const { node, port, srvPrefix } of hostOf(life).router.routes) {
+    if (srvPrefix === undefined) continue;
+    if (type === 'Txt') return dnsError('queryTxt', 'ENODATA', name);
+    // Drivers demand a target within the domain that they asked for.
+    if (type === 'Srv' && name.startsWith(srvPrefix))
+      return [[{ name: `${node}.${name.slice(srvPrefix.length)}`, port, priority: 0, weight: 0 }]];
+  }
+  return null;
+}
+
 function lookUp(life: Life, [name, options]: readonly unknown[]): Answer {
-  const address = addressOfName(life, String(name));
+  const address = resolveName(life, String(name));
   if (address === null) return dnsError('getaddrinfo', 'ENOTFOUND', String(name));
   return (options as dns.LookupOptions | undefined)?.all === true ? [[{ address, family: 4 }]] : [address, 4];
 }
@@ -49,7 +68,9 @@ function query(life: Life, method: string, [given, options]: readonly unknown[])
   if (!method.startsWith('resolve')) return dnsError(method === 'reverse' ? 'getHostByAddr' : 'getnameinfo', 'ENOTFOUND', name);
   const named = method.slice('resolve'.length) || (typeof options === 'string' ? options : 'A');
   const type = { 4: 'A', 6: 'Aaaa' }[named] ?? named.charAt(0) + named.slice(1).toLowerCase();
-  const address = addressOfName(life, name);
+  const records = serviceRecords(life, type, name);
+  if (records !== null) return records;
+  const address = type === 'A' || type === 'Aaaa' ? resolveName(life, name) : addressOfName(life, name);
   if (address === null || type !== 'A') return dnsError(`query${type}`, address === null ? 'ENOTFOUND' : 'ENODATA', name);
   return [[(options as dns.ResolveOptions | undefined)?.ttl === true ? { address, ttl: 30 } : address]];
 }

@@ -2,10 +2,12 @@
  * The host that a simulated process runs on: its address, its ports, its connections. Hosts have loopback addresses, so
  * that nothing which ever slipped through to the real network could leave the machine.
  */
+import { isIP } from 'node:net';
 import type { NodeId } from '../../../core/index.ts';
 import type { Life } from '../process/life.ts';
 import { Connection, type End, type Name } from './connection.ts';
 import { type Addressed, answerTo, answerToStranger, type Kernel, ORPHANED } from './kernel.ts';
+import { type Route, Router } from './routes.ts';
 import { AFTER_EXIT, NOTHING, type Segment } from './segment.ts';
 
 /** Takes a connection, and sets its `end`. */
@@ -25,6 +27,15 @@ export interface HostOptions {
   readonly stubs?: ReadonlyMap<string, NodeId>;
   /** The host names that lead to different nodes over time. */
   readonly endpoints?: ReadonlyMap<string, (life: Life) => NodeId>;
+  /** Absent in runs that earlier releases saved. */
+  readonly routes?: readonly Route[] | undefined;
+}
+
+/** The server behind an address. */
+export interface Destination {
+  readonly route: Route;
+  /** Absent: the address is not the server's own, and leads to the `node` of the route. */
+  readonly node?: NodeId;
 }
 
 const FIRST_FREE_PORT = 32_768;
@@ -40,6 +51,7 @@ export class Host {
   readonly address: string;
   /** Numbers of the nodes by their names. */
   readonly names: ReadonlyMap<string, NodeId>;
+  readonly router: Router;
   readonly #life: Life;
   /** Tells this life from those before. */
   readonly #number: number;
@@ -64,6 +76,7 @@ export class Host {
     this.id = id;
     this.address = addressOf(id);
     this.names = names;
+    this.router = new Router(options.routes);
     this.#life = life;
     this.#number = life.random.u32();
     this.#send = (to, segment) => {
@@ -105,6 +118,11 @@ export class Host {
     return this.#options.endpoints?.get(name)?.(this.#life) ?? this.names.get(name);
   }
 
+  /** Whether this is an IP address, `localhost` or a name of the simulation. */
+  isKnown(host: string): boolean {
+    return host === 'localhost' || host === '' || isIP(host) !== 0 || this.names.has(host) || this.#options.endpoints?.has(host) === true;
+  }
+
   /** The node of that address, or null. */
   nodeAt(address: string): NodeId | null {
     if (isLocal(address)) return this.id;
@@ -115,6 +133,25 @@ export class Host {
   /** The stubbed host of that name or address and port, or null. */
   stubAt(host: string, port: number): NodeId | null {
     return this.#options.stubs?.get(`${host === 'localhost' ? '127.0.0.1' : host}:${port}`) ?? null;
+  }
+
+  /** The server with a route that a connection to this name or IP address reaches, or null. `name` is what resolved to `host`. */
+  destinationOf(host: string, port: number, name = this.router.nameOf(host) ?? host): Destination | null {
+    const { router, names } = this;
+    if (router.routes.length === 0 || this.stubAt(host, port) !== null) return null;
+    const own = router.routes.filter((route) => route.port === port);
+    const membersOf = (route: Route): readonly string[] => route.members ?? [route.node];
+    // A lookup of such a name draws random numbers.
+    const endpoint = this.#options.endpoints?.has(host) === true ? own[0] : undefined;
+    if (endpoint !== undefined) return { route: endpoint };
+    const node = host === 'localhost' ? this.id : (names.get(host) ?? this.nodeAt(host));
+    if (node === this.id && this.listensOn(port)) return null;
+    const server = own.find((route) => membersOf(route).some((member) => names.get(member) === node));
+    if (server !== undefined && node !== null) return { route: server, node };
+    // A stubbed host has only the port of its origin.
+    const isOtherNode = node !== null && node !== this.id && ![...(this.#options.stubs?.values() ?? [])].includes(node);
+    const route = router.named(name, port) ?? router.named(host, port) ?? (isOtherNode ? undefined : router.atUsualPort(port));
+    return route === undefined ? null : { route };
   }
 
   listensOn(port: number | null): boolean {

@@ -3,13 +3,15 @@
  * the real code and does not notice. Nothing here is ever full: there is no back-pressure.
  */
 import net from 'node:net';
+import type { NodeId } from '../../../core/index.ts';
 import { deny, noteInput, noteOperation } from '../container/denials.ts';
 import { bindUnixSocket, portOfUnixSocket } from '../container/unix-sockets.ts';
 import { current, type Life, perLife, refuse } from '../process/life.ts';
 import { binding, hiddenSymbol, type StreamWrap, type Uv } from '../process/node-internals.ts';
 import type { Connection, End } from './connection.ts';
 import { currentFlow, type Flow, inFlow, leftBehind, writtenTo } from './flows.ts';
-import { addressOf, type Host, isLocal } from './host.ts';
+import { addressOf, type Destination, type Host, isLocal } from './host.ts';
+import type { ClientAdapter } from './routes.ts';
 
 /** Node's own objects for one request to a handle. */
 interface HandleRequest {
@@ -27,6 +29,8 @@ export const hostOf = (life: Life): Host => hosts.get(life) as Host;
 
 const stream = perLife(() => binding<StreamWrap>('stream_wrap'));
 const uv = perLife(() => binding<Uv>('uv'));
+
+const asBuffer = (data: Uint8Array): Buffer => Buffer.from(data.buffer, data.byteOffset, data.length);
 
 export class TcpHandle implements End {
   readonly #life: Life;
@@ -53,6 +57,14 @@ export class TcpHandle implements End {
   #flushing = false;
   /** The buffer of `net.connect({ onread })`, into which data is read. */
   #userBuffer: Uint8Array | null = null;
+  /** The host that the program asked for, before it was resolved. */
+  hostName: string | undefined;
+  /** Its server has a route. */
+  acceptsTls = false;
+  #adapter: ClientAdapter | undefined;
+  /** What waits for the new connection that its adapter has asked for. */
+  #unsent: Uint8Array[] | null = null;
+  #keepAliveUs: number | null = null;
   // Names that node:net knows.
   reading = false;
   bytesRead = 0;
@@ -113,23 +125,54 @@ export class TcpHandle implements End {
   connect(request: HandleRequest, address: string, port?: number): number {
     if (port === undefined) {
       const found = portOfUnixSocket(this.#life, address);
+      const route = found === uv(this.#life).UV_ENOENT ? this.#host.router.atSocket(address) : undefined;
+      if (route !== undefined) return this.#connectToServer(request, { route }, { address: '127.0.0.1', port: route.port });
       if (found < 0) this.#life.diagnostics?.noteFailedConnection(this.#life, address);
       return found < 0 ? this.#failLater(request, found) : this.connect(request, '127.0.0.1', found);
     }
+    const peer = { address: isLocal(address) ? '127.0.0.1' : address, port };
+    const name = this.#host.router.nameOf(address);
+    const destination = this.#host.destinationOf(address, port, name ?? this.hostName);
+    if (destination !== null) return this.#connectToServer(request, destination, peer);
     const to = this.#host.stubAt(address, port) ?? this.#host.nodeAt(address);
     if (to === null) {
       const instead = this.#life.diagnostics?.adviceForPort(port) ?? `only its nodes can be reached (${this.#nodes()})`;
-      deny(this.#life, { what: `the address ${address}:${port}`, instead, errorText: `ENETUNREACH ${address}:${port}` });
+      const what = name === undefined ? `the address ${address}:${port}` : `the host ${name}`;
+      deny(this.#life, { what, instead, errorText: `ENETUNREACH ${address}:${port}` });
       return this.#failLater(request, uv(this.#life).UV_ENETUNREACH);
     }
+    [this.#peer, this.#flow, this.#connecting] = [peer, currentFlow(), request];
+    this.#open(to, port);
+    return 0;
+  }
+
+  #connectToServer(request: HandleRequest, { route, node }: Destination, peer: { address: string; port: number }): number {
+    const to = node ?? (this.#host.lookUp(route.node) as NodeId);
+    [this.#peer, this.#flow, this.#connecting] = [peer, currentFlow(), request];
+    this.acceptsTls = true;
+    this.#adapter = route.createAdapter?.({
+      life: this.#life,
+      isRouted: node === undefined,
+      toServer: (data) => this.#send(data),
+      toClient: (data) => this.#deliver(data),
+      reconnect: () => this.#reconnect(to, route.port),
+    });
+    this.#open(to, route.port);
+    return 0;
+  }
+
+  #open(to: NodeId, port: number): void {
     this.#port = this.#host.freePort();
-    this.#peer = { address: isLocal(address) ? '127.0.0.1' : address, port };
-    this.#flow = currentFlow();
     this.#name = `${addressOf(this.#host.id)}:${this.#port}`;
-    this.#connecting = request;
     this.#life.wiretap?.connects(this, this.#port, to, port);
     this.#connection = this.#host.connect(to, this.#port, port, this);
-    return 0;
+  }
+
+  #reconnect(to: NodeId, port: number): void {
+    if (this.#ended) return;
+    this.#connection?.close(false, false);
+    this.#unsent = [];
+    inFlow(() => this.#open(to, port), this.#flow);
   }
 
   connect6(request: HandleRequest, address: string, port: number): number {
@@ -148,6 +191,13 @@ export class TcpHandle implements End {
   }
 
   opened(): void {
+    const unsent = this.#unsent;
+    if (unsent !== null) {
+      this.#unsent = null;
+      if (this.#keepAliveUs !== null) this.#host.keepAlive(this.#connection as Connection, this.#keepAliveUs);
+      for (const data of unsent) inFlow(() => this.#send(data), this.#flow);
+      return;
+    }
     // The clients of the test have no names.
     if (![...this.#host.names.values()].includes(this.#host.id)) noteOperation();
     this.#connected(0);
@@ -163,7 +213,7 @@ export class TcpHandle implements End {
     const { UV_ECONNREFUSED: refused, UV_ECONNRESET: reset, UV_ETIMEDOUT: timeout } = uv(this.#life);
     const status = { refused, reset, timeout }[why];
     this.#connection = null;
-    if (this.#connecting !== null && this.#peer?.address === '127.0.0.1')
+    if (this.#connecting !== null && this.#peer?.address === '127.0.0.1' && !this.acceptsTls)
       this.#life.diagnostics?.noteFailedConnection(this.#life, this.#peer.port);
     if (this.#connecting !== null) this.#connected(status);
     else this.#take(status);
@@ -178,6 +228,11 @@ export class TcpHandle implements End {
 
   #take(what: Uint8Array | number): void {
     this.#life.wiretap?.arrived(this, what);
+    if (this.#adapter === undefined || typeof what === 'number') this.#deliver(what);
+    else this.#adapter.fromServer(asBuffer(what));
+  }
+
+  #deliver(what: Uint8Array | number): void {
     this.#inbox.push(what);
     this.#flush();
   }
@@ -278,9 +333,18 @@ export class TcpHandle implements End {
       writtenTo(this.#name);
       this.#flow = currentFlow();
     }
-    this.#life.wiretap?.wrote(this, data);
-    this.#connection.say('data', data);
+    if (this.#adapter === undefined) this.#send(data);
+    else this.#adapter.fromClient(asBuffer(data));
     return 0;
+  }
+
+  #send(data: Uint8Array): void {
+    if (this.#unsent !== null) {
+      this.#unsent.push(data);
+      return;
+    }
+    this.#life.wiretap?.wrote(this, data);
+    this.#connection?.say('data', data);
   }
 
   shutdown(request: HandleRequest): number {
@@ -329,7 +393,8 @@ export class TcpHandle implements End {
 
   setKeepAlive(enable: boolean, seconds = 0): number {
     const idleUs = (seconds > 0 ? seconds : KEEP_ALIVE_SECONDS) * 1_000_000;
-    if (this.#connection !== null) this.#host.keepAlive(this.#connection, enable ? idleUs : null);
+    this.#keepAliveUs = enable ? idleUs : null;
+    if (this.#connection !== null) this.#host.keepAlive(this.#connection, this.#keepAliveUs);
     return 0;
   }
 
@@ -382,6 +447,12 @@ export class TcpHandle implements End {
 type SocketLike = { _handle: unknown; destroyed: boolean } & { [symbol: symbol]: (handle: TcpHandle) => void };
 type ServerLike = { _handle: unknown };
 
+/** The arguments of `connect` are `(port, host)`, `(options)`, or from `net.connect` a list that begins with the options. */
+function targetIn([first, second]: readonly unknown[]): { readonly host?: unknown; readonly port?: unknown } {
+  const options: unknown = Array.isArray(first) ? first[0] : first;
+  return typeof options === 'object' && options !== null ? options : { port: first, host: second };
+}
+
 /** `node:net` gets a simulated handle where a simulated process opens a socket. */
 export function simulateTcp(): void {
   const { prototype } = binding<{ readonly TCP: { readonly prototype: object } }>('tcp_wrap').TCP;
@@ -394,7 +465,16 @@ export function simulateTcp(): void {
       if (this.destroyed) this._handle = null;
       (this[reinitialize] as (handle: TcpHandle) => void)(new TcpHandle(life));
     }
-    return Reflect.apply(connect, this, args);
+    if (life === null || !(this._handle instanceof TcpHandle)) return Reflect.apply(connect, this, args);
+    const { host, port } = targetIn(args);
+    const router = hosts.get(life)?.router;
+    this._handle.hostName = typeof host === 'string' ? host : undefined;
+    if (router !== undefined) router.connectingPort = Number(port);
+    try {
+      return Reflect.apply(connect, this, args);
+    } finally {
+      if (router !== undefined) router.connectingPort = null;
+    }
   };
   Reflect.set(net.Socket.prototype, 'connect', connectAnywhere);
   const listen = Reflect.get(net.Server.prototype, '_listen2') as (...args: readonly unknown[]) => void;

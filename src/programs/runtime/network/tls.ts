@@ -1,10 +1,13 @@
-/** TLS to a stubbed host is a plain connection that looks like a `TLSSocket` to its client. TLS to any other node is refused. */
+/**
+ * TLS to a stubbed host or to a server with a route is a plain connection that looks like a `TLSSocket` to its client. TLS to any other
+ * node is refused.
+ */
 import net from 'node:net';
 import tls from 'node:tls';
 import { addressOfName } from '../container/dns.ts';
 import { type Life, refuse } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
-import { hostOf } from './tcp-handle.ts';
+import { hostOf, TcpHandle } from './tcp-handle.ts';
 
 /** The arguments are `(options, listener)` or `(port, host, options, listener)`, each of the later ones optional. */
 function optionsIn(args: readonly unknown[]): tls.ConnectionOptions {
@@ -13,20 +16,13 @@ function optionsIn(args: readonly unknown[]): tls.ConnectionOptions {
   return typeof port === 'object' ? { ...options } : { port: Number(port), ...(typeof host === 'string' ? { host } : {}), ...options };
 }
 
-function connect(life: Life, args: readonly unknown[]): net.Socket {
-  const { host = 'localhost', port, socket: upgraded, servername, timeout } = optionsIn(args);
-  if (upgraded !== undefined && upgraded !== null)
-    throw refuse(life.name, 'TLS', 'turn it off for this connection (`ssl: false`, no proxy)');
-  if (hostOf(life).stubAt(host, Number(port)) === null) {
-    const origin = `https://${host}${Number(port) === 443 ? '' : `:${port}`}`;
-    const instead = `use http:// between the nodes, and stub a third party: \`hosts: { '${origin}': (request) => response }\``;
-    // A host outside the simulation may be denied. The connection then fails before any handshake.
-    const address = addressOfName(life, host, instead);
-    if (address !== null && hostOf(life).nodeAt(address) !== null) throw refuse(life.name, 'TLS', instead);
-  }
-  const socket = net.connect({ host, port: Number(port), ...(timeout ? { timeout } : {}) }, () => socket.emit('secureConnect'));
-  const listener = args.at(-1);
-  if (typeof listener === 'function') socket.once('secureConnect', listener as () => void);
+/** Passes `tls.checkServerIdentity`, which some drivers call themselves. */
+const certificateOf = (host: string): object => ({
+  subject: { CN: host },
+  subjectaltname: net.isIP(host) === 0 ? `DNS:${host}` : `IP Address:${host}`,
+});
+
+function disguiseAsTls(socket: net.Socket, servername: string | undefined, certificate: object): net.Socket {
   return Object.assign(socket, {
     encrypted: true,
     authorized: true,
@@ -34,12 +30,76 @@ function connect(life: Life, args: readonly unknown[]): net.Socket {
     servername,
     getProtocol: () => 'TLSv1.3',
     getCipher: () => ({ name: 'TLS_AES_256_GCM_SHA384', standardName: 'TLS_AES_256_GCM_SHA384', version: 'TLSv1.3' }),
-    getPeerCertificate: () => ({}),
+    getPeerCertificate: () => certificate,
     getSession: () => undefined,
     isSessionReused: () => false,
   });
 }
 
+/** The handle of a socket that is connected to a server with a route, or null. */
+function upgradableHandle(socket: unknown): TcpHandle | null {
+  const handle = (socket as { readonly _handle?: unknown } | null | undefined)?._handle;
+  return handle instanceof TcpHandle && handle.acceptsTls ? handle : null;
+}
+
+/** As in Node.js, a new socket takes over the handle, and each of the two closes the other. */
+function upgrade(plain: net.Socket, handle: TcpHandle, servername: string | undefined): net.Socket {
+  const options = { handle, allowHalfOpen: plain.allowHalfOpen };
+  // Activity refreshes the timeout of a `_parent`.
+  const secure = Object.assign(new net.Socket(options), { _parent: plain });
+  plain.once('close', () => secure.destroy());
+  secure.once('close', () => plain.destroy());
+  const finishHandshake = (): void => {
+    if (secure.destroyed) return;
+    secure.emit('secure');
+    secure.emit('secureConnect');
+  };
+  if (plain.connecting) plain.once('connect', finishHandshake);
+  else process.nextTick(finishHandshake);
+  return disguiseAsTls(secure, servername, certificateOf(servername ?? handle.hostName ?? 'localhost'));
+}
+
+function open(life: Life, { host = 'localhost', port: given, servername, timeout }: tls.ConnectionOptions): net.Socket {
+  const port = Number(given);
+  const hasRoute = hostOf(life).destinationOf(host, port) !== null;
+  if (!hasRoute && hostOf(life).stubAt(host, port) === null) {
+    const origin = `https://${host}${port === 443 ? '' : `:${port}`}`;
+    const stub = `use http:// between the nodes, and stub a third party: \`hosts: { '${origin}': (request) => response }\``;
+    const instead = life.diagnostics?.adviceForPort(port) ?? stub;
+    // A host outside the simulation may be denied. The connection then fails before any handshake.
+    const address = addressOfName(life, host, instead);
+    if (address !== null && hostOf(life).nodeAt(address) !== null) throw refuse(life.name, 'TLS', instead);
+  }
+  const socket = net.connect({ host, port, ...(timeout ? { timeout } : {}) }, () => socket.emit('secureConnect'));
+  return disguiseAsTls(socket, servername, hasRoute ? certificateOf(servername ?? host) : {});
+}
+
+function connect(life: Life, args: readonly unknown[]): net.Socket {
+  const options = optionsIn(args);
+  const plain = (options.socket ?? null) as net.Socket | null;
+  const handle = upgradableHandle(plain);
+  // The connection has been lost since the server agreed to TLS.
+  const isLost = plain?.destroyed === true && hostOf(life).router.routes.length > 0;
+  if (plain !== null && handle === null && !isLost)
+    throw refuse(life.name, 'TLS', 'turn it off for this connection (`ssl: false`, no proxy)');
+  if (isLost) return new net.Socket().destroy(Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' }));
+  const socket = plain !== null && handle !== null ? upgrade(plain, handle, options.servername) : open(life, options);
+  const listener = args.at(-1);
+  if (typeof listener === 'function') socket.once('secureConnect', listener as () => void);
+  return socket;
+}
+
+/** The package `mysql` constructs the socket itself, and uses these internals of Node.js. */
+function construct(plain: net.Socket, handle: TcpHandle): net.Socket {
+  const secure = upgrade(plain, handle, undefined);
+  secure.on('error', (error) => secure.emit('_tlsError', error));
+  return Object.assign(secure, { _start: () => undefined, ssl: { verifyError: () => null } });
+}
+
 export function simulateTls(): void {
   whileSimulated(tls, 'connect', connect);
+  whileSimulated(tls, 'TLSSocket', (_life, args, _self, original) => {
+    const handle = upgradableHandle(args[0]);
+    return handle === null ? original(...args) : construct(args[0] as net.Socket, handle);
+  });
 }

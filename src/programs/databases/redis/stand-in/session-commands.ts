@@ -91,6 +91,7 @@ const ping: Run = (session, text) => {
 
 export const sessionCommands: { readonly [name: string]: readonly [words: number, run: Run] } = {
   PING: [-1, ping],
+  AUTH: [3, () => OK],
   HELLO: [-1, hello],
   CLIENT: [-2, client],
   SELECT: [2, select],

@@ -1,0 +1,119 @@
+/** What one run has learned about the users and the database names with which its services log in to one server. */
+import { LightconeError } from '../../../core/index.ts';
+import { type Life, stopRun } from '../../runtime/process/life.ts';
+
+export interface LoginsOptions {
+  /** As in the program's `databases`. */
+  readonly server: string;
+  /** The database that a server has from the start. */
+  readonly usualDatabase: string;
+  /** The `databases` of its `servers`. */
+  readonly listed: readonly string[];
+  /** The run is that of the `setup`, whose only process counts as a service. */
+  readonly isSetup: boolean;
+}
+
+const quote = (name: string): string => `'${name.replace(/['\\]/g, '\\$&')}'`;
+
+/** The setting as a user writes it. `init` reads it from messages. */
+export const serverSetting = (server: string, field: 'databases' | 'users', names: readonly string[]): string =>
+  `servers: { ${server}: { ${field}: [${names.map(quote).join(', ')}] } }`;
+
+export class Logins {
+  /** The users that the server has rejected. They log in as its administrator. */
+  readonly rejectedUsers = new Set<string>();
+  readonly #options: LoginsOptions;
+  readonly #defaultDatabase: string;
+  /** The one name that the server lacks, and that leads to the default database. */
+  #alias: string | null = null;
+  /** The databases that services have used under their real names. */
+  readonly #used = new Set<string>();
+  /** The database to which the test's own queries went first, if they named none. */
+  #queried: string | null = null;
+
+  constructor(options: LoginsOptions) {
+    this.#options = options;
+    this.#defaultDatabase = options.listed[0] ?? options.usualDatabase;
+  }
+
+  isAlias(name: string): boolean {
+    return name === this.#alias;
+  }
+
+  /** The database that a login with this name gets. */
+  resolve(name: string): string {
+    return this.isAlias(name) ? this.#defaultDatabase : name;
+  }
+
+  /** The server lacks this database. Returns true if the name now leads to the default database. Ends the run if that is unsafe. */
+  addAlias(life: Life, name: string): boolean {
+    if (name === this.#defaultDatabase) return false;
+    if (this.isAlias(name)) return true;
+    if (!this.#isService(life)) return false;
+    if (this.#alias !== null) this.demandDatabases(life, [this.#alias, name], 'only one such name can lead to the default database');
+    else this.#alias = name;
+    this.#refuseMerging(life);
+    return this.isAlias(name);
+  }
+
+  /** A process has logged in to this database, or sent it a command. */
+  noteUse(life: Life, name: string): void {
+    if (this.isAlias(name) || this.#used.has(name) || !this.#isService(life)) return;
+    this.#used.add(name);
+    this.#refuseMerging(life);
+    if (this.#queried !== null && this.#databaseOfServices() !== this.#queried) this.#refuseQueries();
+  }
+
+  /** The database for a query of the test that names none. It is the one that the services use. Throws LC_USAGE if that is unclear. */
+  databaseOfQueries(): string {
+    const name = this.#databaseOfServices();
+    if (name === null) throw this.#refuseQueries();
+    this.#queried ??= name;
+    return name;
+  }
+
+  /** Ends the run with the setting that creates these databases. */
+  demandDatabases(life: Life, names: readonly string[], reason: string): void {
+    const { server, listed } = this.#options;
+    const what = `${life.name} uses the database ${names.map(quote).join(' and ')}, which ${server} does not have, and ${reason}`;
+    this.#stop(`${what}: add ${serverSetting(server, 'databases', [...listed, ...names])} to the definition`);
+  }
+
+  /** Ends the run with the setting that creates this user. */
+  demandUser(life: Life, name: string): void {
+    const { server } = this.#options;
+    const what = `a statement of ${life.name} names the user ${quote(name)}, which ${server} does not have`;
+    this.#stop(`${what}: add ${serverSetting(server, 'users', [name])} to the definition`);
+  }
+
+  #isService(life: Life): boolean {
+    return life.main !== null || this.#options.isSetup;
+  }
+
+  /** The usual database is exempt, because services log in to it for administration. */
+  #refuseMerging(life: Life): void {
+    if (this.#alias === null || this.#defaultDatabase === this.#options.usualDatabase || !this.#used.has(this.#defaultDatabase)) return;
+    this.demandDatabases(life, [this.#alias], `the default database ${quote(this.#defaultDatabase)} is in use under its own name`);
+  }
+
+  /** Null: the services use only databases that the definition does not list, and the choice is unclear. */
+  #databaseOfServices(): string | null {
+    const { listed, usualDatabase } = this.#options;
+    const unlisted = [...this.#used].filter((name) => !listed.includes(name) && name !== usualDatabase);
+    const usesDefault = this.#alias !== null || this.#used.has(this.#defaultDatabase) || listed.some((name) => this.#used.has(name));
+    if (usesDefault || unlisted.length === 0) return this.#defaultDatabase;
+    return listed.length === 0 && unlisted.length === 1 ? (unlisted[0] as string) : null;
+  }
+
+  #refuseQueries(): LightconeError {
+    const { server, listed } = this.#options;
+    const used = [...this.#used];
+    const looksAt = quote(this.#queried ?? this.#defaultDatabase);
+    const what = `the test's queries go to the database ${looksAt} of ${server}, but the services use ${used.map(quote).join(' and ')}`;
+    return this.#stop(`${what}: add ${serverSetting(server, 'databases', [...new Set([...used, ...listed])])} to the definition`);
+  }
+
+  #stop(message: string): LightconeError {
+    return stopRun(new LightconeError('LC_USAGE', message, { database: this.#options.server }));
+  }
+}

@@ -1,0 +1,182 @@
+/** Offers TLS to a client of MySQL, and repeats a login that failed for its user, its password or its database as `root`. */
+import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
+import { commands, errorIn, Fields, marks, Packets, sqlIn } from '../mysql/packets.ts';
+import type { Logins } from './logins.ts';
+
+const ADMINISTRATOR = 'root';
+const capabilities = { withDatabase: 1 << 3, ssl: 1 << 11, pluginAuth: 1 << 19 } as const;
+/** The capabilities, the largest packet, the character set and a filler. A request for TLS has nothing else. */
+const FIXED_BYTES = 32;
+const PROTOCOL_VERSION = 10;
+/** ER_DBACCESS_DENIED_ERROR, ER_ACCESS_DENIED_ERROR and ER_ACCESS_DENIED_NO_PASSWORD_ERROR. */
+const ACCESS_DENIED = [1044, 1045, 1698];
+const UNKNOWN_DATABASE = 1049;
+/** ER_PASSWORD_NO_MATCH, for a GRANT to a user that does not exist. */
+const NO_SUCH_USER = 1133;
+
+/** The packet with which a client logs in. */
+interface HandshakeResponse {
+  readonly fixed: Buffer;
+  readonly user: string;
+  /** With its length. */
+  readonly proof: Buffer;
+  /** Null: the packet has no such field. */
+  readonly database: string | null;
+  readonly plugin: string | null;
+  readonly attributes: Buffer;
+}
+
+function parseResponse(payload: Buffer): HandshakeResponse {
+  const flags = payload.readUInt32LE();
+  let at = FIXED_BYTES;
+  const readText = (): string => {
+    const [start, zero] = [at, payload.indexOf(0, at)];
+    const end = zero < 0 ? payload.length : zero;
+    at = end + 1;
+    return payload.toString('utf8', start, end);
+  };
+  const user = readText();
+  // A proof of 251 bytes or more has a length of three bytes.
+  const proof = payload.subarray(at, at + (payload[at] === 0xfc ? 3 : 1) + new Fields(payload, at).count());
+  at += proof.length;
+  const database = flags & capabilities.withDatabase ? readText() : null;
+  const plugin = flags & capabilities.pluginAuth ? readText() : null;
+  const fixed = Buffer.from(payload.subarray(0, FIXED_BYTES));
+  fixed.writeUInt32LE((flags & ~capabilities.ssl) >>> 0);
+  return { fixed, user, proof, database, plugin, attributes: payload.subarray(at) };
+}
+
+function encodeResponse({ fixed, user, proof, database, plugin, attributes }: HandshakeResponse): Buffer {
+  const text = (value: string | null): Buffer => Buffer.from(value === null ? '' : `${value}\0`);
+  return Buffer.concat([fixed, text(user), proof, text(database), text(plugin), attributes]);
+}
+
+function packet(sequence: number, payload: Buffer): Buffer {
+  const head = Buffer.alloc(4, sequence);
+  head.writeUIntLE(payload.length, 0, 3);
+  return Buffer.concat([head, payload]);
+}
+
+function offerTls(greeting: Buffer): Buffer {
+  const changed = Buffer.from(greeting);
+  // The server's version, the id of the connection, 8 bytes of the challenge and a filler come first.
+  const at = greeting.indexOf(0, 1) + 14;
+  changed.writeUInt16LE(greeting.readUInt16LE(at) | capabilities.ssl, at);
+  return changed;
+}
+
+/** Matches a statement that qualifies a table with this database, or asks the catalog about it. */
+function mentionOf(database: string): RegExp {
+  const name = database.replace(/[^\w]/g, '\\$&');
+  const qualifier = `\\b(from|join|into|update|table|exists|references|view|call|truncate)\\s+\`?${name}\`?\\.`;
+  const inCatalog = `(schema(_name)?\`?\\s*(=|like|in\\s*\\()\\s*['"]${name}['"])`;
+  const asObject = `(^\\s*(use|show\\b.*\\b(from|in))|\\b(database|schema)(\\s+if(\\s+not)?\\s+exists)?)\\s+\`?${name}(?![\\w$-])`;
+  return new RegExp(`${qualifier}|${inCatalog}|${asObject}|\\bon\\s+\`?${name}\`?\\.\\*`, 'i');
+}
+
+export class MysqlLogin implements ClientAdapter {
+  readonly #link: AdapterLink;
+  readonly #logins: Logins;
+  readonly #fromClient = new Packets();
+  #fromServer = new Packets();
+  #isDone = false;
+  #isRepeated = false;
+  #response: HandshakeResponse | null = null;
+  /** The latest attempt. Null: the server has yet to greet. */
+  #sent: HandshakeResponse | null = null;
+  /** The next sequence number on each side. TLS and repeated logins make them differ. */
+  #clientSequence = 0;
+  #serverSequence = 0;
+  /** Set if the client believes that the default database has another name. */
+  #mentionOfAlias: RegExp | null = null;
+
+  constructor(link: AdapterLink, logins: Logins) {
+    this.#link = link;
+    this.#logins = logins;
+  }
+
+  fromClient(data: Buffer): void {
+    if (this.#isDone) {
+      if (this.#mentionOfAlias !== null) this.#refuseAliasInStatement(data, this.#mentionOfAlias);
+      this.#link.toServer(data);
+      return;
+    }
+    for (const { sequence, payload } of this.#fromClient.add(data)) {
+      this.#clientSequence = sequence + 1;
+      if (this.#response !== null || payload.length < FIXED_BYTES) this.#toServer(payload);
+      else if (payload.length > FIXED_BYTES) this.#logIn(parseResponse(payload));
+    }
+  }
+
+  fromServer(data: Buffer): void {
+    if (this.#isDone) {
+      const user = this.#response?.user ?? ADMINISTRATOR;
+      const isAboutUser = data.length > 6 && data[3] === 1 && data[4] === marks.error && data.readUInt16LE(5) === NO_SUCH_USER;
+      if (isAboutUser && user !== ADMINISTRATOR && this.#sent?.user === ADMINISTRATOR) this.#logins.demandUser(this.#link.life, user);
+      this.#link.toClient(data);
+      return;
+    }
+    for (const { sequence, payload } of this.#fromServer.add(data)) {
+      this.#serverSequence = sequence + 1;
+      if (this.#sent !== null) this.#readAnswer(payload, this.#response as HandshakeResponse, this.#sent);
+      else if (payload[0] !== PROTOCOL_VERSION) this.#toClient(payload);
+      else if (this.#response === null) this.#toClient(offerTls(payload));
+      else this.#logIn(this.#response);
+    }
+  }
+
+  #toServer(payload: Buffer): void {
+    this.#link.toServer(packet(this.#serverSequence++, payload));
+  }
+
+  #toClient(payload: Buffer): void {
+    this.#link.toClient(packet(this.#clientSequence++, payload));
+  }
+
+  #logIn(response: HandshakeResponse): void {
+    const { user, database, plugin } = response;
+    const asAdministrator = { user: ADMINISTRATOR, proof: Buffer.alloc(1), plugin: plugin && 'mysql_native_password' };
+    this.#response = response;
+    this.#sent = {
+      ...response,
+      ...(this.#needsAdministrator(user) && asAdministrator),
+      database: database && this.#logins.resolve(database),
+    };
+    this.#toServer(encodeResponse(this.#sent));
+  }
+
+  /** A repeated login does too, because the client's proof fits only the challenge of the first connection. */
+  #needsAdministrator(user: string): boolean {
+    return this.#logins.rejectedUsers.has(user) || this.#isRepeated;
+  }
+
+  #readAnswer(payload: Buffer, response: HandshakeResponse, sent: HandshakeResponse): void {
+    if (payload[0] === marks.error && this.#learnFrom(errorIn(payload).code, response, sent)) {
+      [this.#sent, this.#fromServer, this.#isRepeated] = [null, new Packets(), true];
+      this.#link.reconnect();
+      return;
+    }
+    this.#isDone = payload[0] === marks.ok || payload[0] === marks.error;
+    if (payload[0] === marks.ok && response.database) {
+      this.#logins.noteUse(this.#link.life, response.database);
+      if (sent.database !== response.database) this.#mentionOfAlias = mentionOf(response.database);
+    }
+    this.#toClient(payload);
+  }
+
+  /** Returns true if another attempt can succeed. */
+  #learnFrom(code: number, { user, database }: HandshakeResponse, sent: HandshakeResponse): boolean {
+    if (code === UNKNOWN_DATABASE)
+      return database !== null && sent.database === database && this.#logins.addAlias(this.#link.life, database);
+    if (!ACCESS_DENIED.includes(code) || (sent.user === ADMINISTRATOR && sent.proof.length === 1)) return false;
+    this.#logins.rejectedUsers.add(user);
+    return true;
+  }
+
+  #refuseAliasInStatement(data: Buffer, mention: RegExp): void {
+    const payload = data.subarray(4);
+    const isStatement = data[3] === 0 && (payload[0] === commands.query || payload[0] === commands.prepare);
+    if (isStatement && mention.test(sqlIn(payload)))
+      this.#logins.demandDatabases(this.#link.life, [this.#response?.database ?? ''], 'a statement names it');
+  }
+}
