@@ -16,6 +16,7 @@ export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
 export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } from './faults/kinds.ts';
 export { programSystem } from './real/real-nodes.ts';
+export { setupLinesOf } from './run/backends.ts';
 export { type Client, type ClientOptions, createClient } from './run/client/client.ts';
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';
 export { drawProgramPlan } from './run/subject.ts';

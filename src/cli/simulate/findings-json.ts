@@ -1,5 +1,5 @@
 /** The fields of `--json` for the findings of a program with `operations`. */
-import { acceptLine, type ExplainedFinding, type SearchOutcome } from '../../programs/index.ts';
+import { acceptLine, type ExplainedFinding, type SearchedProgram, type SearchOutcome, setupLinesOf } from '../../programs/index.ts';
 
 export interface ReportedFinding extends ExplainedFinding {
   /** The command that repeats it. */
@@ -47,4 +47,10 @@ export function outcomeJson(outcome: SearchOutcome, findings: readonly ReportedF
     left: outcome.left,
     search_error: outcome.error,
   };
+}
+
+/** What each step of the program's `setup` ran and skipped. */
+export function setupJson({ program }: SearchedProgram): object {
+  const lines = setupLinesOf(program);
+  return lines.length === 0 ? {} : { setup: lines };
 }

@@ -15,7 +15,7 @@ import { noteViolation } from '../shell/pulses.ts';
 import { annotate, counted } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
 import { findingsHtml, findingsJunit } from './findings-files.ts';
-import { outcomeJson, type ReportedFinding } from './findings-json.ts';
+import { outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
 import { showAcceptLine, showHeading, showOutcome, showRerun, showRun, showSummary } from './findings-text.ts';
 import { failureJson, saveFailure, showViolation } from './simulate-report.ts';
 
@@ -74,6 +74,7 @@ function violationJson({ simulated, searched }: FinishedSearch, first: ReportedF
   return {
     ...failureJson(first.finding.failure, first.small, first.rerun, searched.result.runs),
     ...(engines !== undefined && { engines, not_tested: notTested }),
+    ...setupJson(simulated),
     shrinking_cut_short: first.cutShort !== null,
     explanation: first.run?.explanation ?? null,
     ...(ownOperationsOf(simulated) !== null && { name: first.finding.name, ...outcomeJson(searched, all) }),

@@ -11,15 +11,17 @@ import {
   type ProgramFault,
   searchedProgram,
   searchProgram,
+  setupLinesOf,
   shrinkLimitMs,
 } from '../../programs/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
 import { noteViolation } from '../shell/pulses.ts';
+import { wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 import { findingsJunit } from './findings-files.ts';
-import { outcomeJson } from './findings-json.ts';
+import { outcomeJson, setupJson } from './findings-json.ts';
 import { showNotice } from './findings-text.ts';
 import { type SearchAsked, searchAsked } from './program-options.ts';
 import { seedsInThreads } from './program-threads.ts';
@@ -60,6 +62,7 @@ export async function simulateProgram(file: string, exported: unknown, given: Pr
   else if (!args.has('json')) io.out(`Simulating ${simulated.program.name}: the comparison with serial runs for ${only}.`);
   // A database takes seconds to start, which are not taken from the search.
   await inTurn(() => undefined);
+  if (!args.has('json')) for (const line of setupLinesOf(simulated.program)) io.out(wrapped(`setup: ${line}`, '  ', io.width));
   const startMs = io.nowMs();
   const options = { faults: given.faults, nodes: args.integer('nodes'), jitter: args.has('jitter'), keepGoing };
   const searched = await searchProgram(simulated, {
@@ -101,7 +104,7 @@ function reportNoFinding({ file, simulated, searched, seconds, args, io }: Finis
     faults: searched.faultCoverage,
     program: {
       lines: outcomeLines(searched),
-      fields: hasOperations || unconfirmed.length > 0 ? outcomeJson(searched, []) : {},
+      fields: { ...setupJson(simulated), ...((hasOperations || unconfirmed.length > 0) && outcomeJson(searched, [])) },
       hasSeenViolation: unconfirmed.length > 0,
       hasCompared: searched.comparison !== undefined,
       isCovered: hasOperations ? left.length === 0 : undefined,

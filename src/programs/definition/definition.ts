@@ -24,7 +24,7 @@ import { checkedFaults } from './faults.ts';
 import type { OperationsDefinition, UntypedState, WithDefaultState } from './operations.ts';
 import { checkedClusters } from './replicas.ts';
 import { checkServers } from './servers.ts';
-import { checkedSetup, type Setup } from './setup.ts';
+import { checkedSetup, emptySetup, type Setup, type SetupStep } from './setup.ts';
 import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
 /** Where a node of the program is reached by the others and by clients. */
@@ -66,10 +66,10 @@ export interface ServiceDefinition extends StartFields {
    */
   readonly engine?: EngineChoice;
   /**
-   * Prepares the databases once; every run starts from the result. A `.sql` file, a folder of them, a script that gets the
-   * environment of the first node, or a function. A text is a path, like `entry`.
+   * Prepares the databases once; every run starts from the result. A step, or a list of steps: a `.sql` file, a folder of them, a
+   * script that gets the environment of the first node, a function, or `{ command: 'npm run migrate' }`. A text is a path, like `entry`.
    */
-  readonly setup?: string | URL | ((databases: DatabaseAddresses) => unknown);
+  readonly setup?: SetupStep<DatabaseAddresses> | readonly SetupStep<DatabaseAddresses>[];
   /**
    * Environment variables in addition to `PORT` (the port to listen on), `HOSTNAME`, `DATA_DIR` (the node's `folder`),
    * and `DATABASE_URL` and `REDIS_URL` for its databases. A function receives the addresses of this node, of all nodes, and of the databases.
@@ -219,8 +219,8 @@ function checkedDatabases(given: Given, databases: readonly DatabaseName[], take
     );
   // The databases and users that `servers` names are created by the setup.
   const namesDatabases = Object.values((given.servers ?? {}) as ServersDefinition).some(({ databases, users }) => databases ?? users);
-  const emptySetup = namesDatabases ? ({ kind: 'sql', files: [] } as const) : undefined;
-  const setup = given.setup === undefined ? emptySetup : checkedSetup<DatabaseAddresses>(given.setup, databases, source, base);
+  const withoutSteps = namesDatabases ? emptySetup<DatabaseAddresses>() : undefined;
+  const setup = given.setup === undefined ? withoutSteps : checkedSetup<DatabaseAddresses>(given.setup, databases, source, base);
   return { hostNames, checked: { ...(clusters !== undefined && { clusters }), ...(setup !== undefined && { checkedSetup: setup }) } };
 }
 

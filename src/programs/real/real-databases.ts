@@ -11,6 +11,8 @@ import { HOST } from '../databases/listening.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
 import { withEnvFile } from '../definition/env-file.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
+import { describeError, failureError } from '../run/failure-report.ts';
+import { lastLines } from '../run/process-log.ts';
 
 const SETUP_MS = 600_000;
 
@@ -34,34 +36,47 @@ export async function startDatabases(names: readonly DatabaseName[], context: St
   return started as DatabaseAddresses;
 }
 
-/** Runs the `setup` of a program, if it has one. A script gets `env`. Throws LC_FILE. */
+const COMMAND_ADVICE = 'use `simulate`, or name the SQL files of that step';
+
+/** Runs the `setup` of a program, if it has one. A script gets `env`. Throws LC_FILE, or LC_USAGE for a command. */
 export async function setUpDatabases(
   { name, databases: names, checkedSetup: setup, entry, command = PLAIN_START }: CheckedService,
   addresses: DatabaseAddresses,
   env: { readonly [name: string]: string },
   { directory, signal }: StartContext,
 ): Promise<void> {
-  try {
-    if (setup?.kind === 'function') await setup.run(addresses);
-    else if (setup?.kind === 'sql') {
-      const target = sqlTargetOf(names);
-      await target.run(setup.files, addressIn(addresses, target.name).url, (await import(target.library)).default);
-    } else if (setup?.kind === 'module') {
-      const envFiles = nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') ? [`${name}=${value}`] : []));
-      const cwd = startFolderOf(entry, command) ?? directory;
-      const options = {
-        cwd,
-        env: { ...process.env, ...withEnvFile(command.envFile, env) },
-        signal,
-        timeout: SETUP_MS,
-        maxBuffer: Number.POSITIVE_INFINITY,
-      };
-      await promisify(execFile)(process.execPath, [...envFiles, fileURLToPath(setup.url)], options);
+  for (const [index, step] of (setup?.steps ?? []).entries()) {
+    if (step.kind === 'command' || names.length === 0) {
+      const what = `\`check\` does not run the \`setup\` step ${step.label}, since a real process could reach a real database`;
+      throw new LightconeError('LC_USAGE', `${what}: ${COMMAND_ADVICE}`, { step: index });
     }
-  } catch (error) {
-    signal.throwIfAborted();
-    const lines = (error instanceof Error ? error.message : String(error)).split('\n');
-    const reason = lines.find((line) => /^\w*error\b/i.test(line)) ?? lines[0];
-    throw new LightconeError('LC_FILE', `the \`setup\` of ${name} failed: ${reason}`, {}, error);
+    try {
+      if (step.kind === 'function') await step.run(addresses);
+      else if (step.kind === 'sql') {
+        const target = sqlTargetOf(names);
+        await target.run(step.files, addressIn(addresses, target.name).url, (await import(target.library)).default);
+      } else {
+        const envFiles = nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') ? [`${name}=${value}`] : []));
+        const cwd = startFolderOf(entry, command) ?? directory;
+        const options = {
+          cwd,
+          env: { ...process.env, ...withEnvFile(command.envFile, env) },
+          signal,
+          timeout: SETUP_MS,
+          maxBuffer: Number.POSITIVE_INFINITY,
+        };
+        await promisify(execFile)(process.execPath, [...envFiles, fileURLToPath(step.url)], options);
+      }
+    } catch (error) {
+      signal.throwIfAborted();
+      const { stdout = '', stderr = '' } = error as { readonly stdout?: string; readonly stderr?: string };
+      const log = lastLines([stdout, stderr]);
+      const reason =
+        step.kind === 'module'
+          ? [log.find((line) => /^\w*error\b/i.test(line)) ?? `${step.label} exited with an error`]
+          : describeError(error, false);
+      const fallback = 'correct that step, or add what it lacks to `env` or to an earlier step';
+      throw failureError({ subject: `the \`setup\` of ${name} failed`, reason, log, fallback, data: { step: index } });
+    }
   }
 }

@@ -19,10 +19,15 @@ const SERVERS: ReadonlyMap<number, string> = new Map([
 
 export const adviceForPort = (port: number): string | undefined => SERVERS.get(port);
 
+/** The way out if the text of an error shows a common mistake in a program's set-up. */
+export function adviceFor(text: string): string | undefined {
+  const refusedPort = Number(/ECONNREFUSED (?:127\.0\.0\.1|::1):(\d+)/.exec(text)?.[1]);
+  return adviceForPort(refusedPort);
+}
+
 /** The first line of an error's text, and the way out if it is a common mistake in a program's set-up. */
 export function withAdvice(text: string): string {
   const [line = ''] = text.split('\n', 1);
-  const refusedPort = Number(/ECONNREFUSED (?:127\.0\.0\.1|::1):(\d+)/.exec(text)?.[1]);
-  const advice = adviceForPort(refusedPort);
+  const advice = adviceFor(text);
   return line + (advice === undefined ? '' : `. ${advice}`);
 }

@@ -11,6 +11,8 @@ import { type ClusterLayout, databaseNodesOf } from '../databases/replicas/layou
 import { settingArguments } from '../databases/server-options.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
 import type { Setup } from '../definition/setup.ts';
+import type { Disk } from '../runtime/disk/disk.ts';
+import { type KeptFiles, placeKeptFiles } from '../runtime/disk/kept-files.ts';
 import { type Life, stopRun } from '../runtime/process/life.ts';
 
 export interface Backends {
@@ -19,14 +21,24 @@ export interface Backends {
   readonly settings: Settings;
   /** What the process of a database does first. `again`: it ran before in this run. */
   start(name: DatabaseName, life: Life, again: boolean, isExperiment: boolean): void;
+  /** Before the first process of an instance: gives its disk the files of the setup. */
+  prepareDisk(disk: Disk): void;
   serversOf(cluster: ClusterLayout): RealServers;
+}
+
+export interface SetupResult {
+  readonly snapshots: ReadonlyMap<DatabaseName, Snapshot>;
+  /** What the disk of each instance begins with. */
+  readonly files: KeptFiles;
+  /** What each step ran and skipped. */
+  readonly lines: readonly string[];
 }
 
 export interface PendingSetup {
   readonly program: CheckedService;
   readonly setup: Setup<DatabaseAddresses>;
   readonly engines: ReadonlyMap<DatabaseName, Engine>;
-  result: ReadonlyMap<DatabaseName, Snapshot> | LightconeError | null;
+  result: SetupResult | LightconeError | null;
 }
 
 /** By the setup itself, because a program may get a new subject for each seed. */
@@ -35,6 +47,12 @@ const pendingSetups: PendingSetup[] = [];
 
 /** Those that have to run before the next simulation. */
 export const takePendingSetups = (): readonly PendingSetup[] => pendingSetups.splice(0);
+
+/** What each step of a program's `setup` ran and skipped, also if a later step failed. Empty before the program's first turn. */
+export function setupLinesOf({ checkedSetup }: Pick<CheckedService, 'checkedSetup'>): readonly string[] {
+  const result = checkedSetup && setups.get(checkedSetup)?.result;
+  return (result instanceof Error ? (result.data.setup as readonly string[] | undefined) : result?.lines) ?? [];
+}
 
 function scheduleSetup(program: CheckedService, engines: ReadonlyMap<DatabaseName, Engine>): PendingSetup | undefined {
   const { checkedSetup: setup } = program;
@@ -94,14 +112,19 @@ export function backendsOf(program: CheckedService): Backends {
     start(name, life, again, isExperiment) {
       const result = setup?.result;
       if (result instanceof Error) stopRun(result);
-      else engines.get(name)?.start(life, again, result?.get(name), settingArguments(name, program.servers, isExperiment));
+      else engines.get(name)?.start(life, again, result?.snapshots.get(name), settingArguments(name, program.servers, isExperiment));
+    },
+    prepareDisk(disk) {
+      const result = setup?.result;
+      if (result instanceof Error) stopRun(result);
+      else if (result) placeKeptFiles(disk, result.files);
     },
     serversOf: ({ database }) => ({
       settings: settingArguments(database, program.servers),
       of: (node) => (members.get(node) as RealEngine).server,
       initialFiles() {
         if (setup?.result instanceof Error) throw setup.result;
-        return setup?.result?.get(database)?.files;
+        return setup?.result?.snapshots.get(database)?.files;
       },
     }),
   };

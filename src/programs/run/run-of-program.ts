@@ -1,6 +1,6 @@
 /** What the nodes of a program share during one run, and what outlives their processes: names, kernels, stubbed hosts, start-up. */
 
-import { LightconeError, type NodeId, synchronous } from '../../core/index.ts';
+import { type NodeId, synchronous } from '../../core/index.ts';
 import { databaseNodesOf, nodesOf } from '../databases/replicas/layout.ts';
 import { ReplicaSets } from '../databases/replicas/replica-sets.ts';
 import type { CheckedService } from '../definition/definition.ts';
@@ -12,12 +12,12 @@ import { type HostRequest, StubbedHost } from '../runtime/network/stubbed-host.t
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { type Life, stopRun } from '../runtime/process/life.ts';
 import { raiseAsUncaught } from '../runtime/process/process.ts';
-import { withAdvice } from './advice.ts';
 import { Complaints } from './complaints.ts';
 import { doubtfulExit, type Ending, failedExit } from './endings.ts';
 import type { Program } from './node-of-program.ts';
 import type { Production } from './production.ts';
 import { instancesOf, runStartCommand } from './start-command.ts';
+import { errorOfEntry, type StartedProcess } from './start-failure.ts';
 import type { Tap } from './tap.ts';
 
 const POLL_US = 5000;
@@ -31,8 +31,6 @@ const WORKER_START_US = 500_000;
 const LONGEST_START_US = 10_000_000;
 
 export const urlOfInstance = ({ name, port }: Instance): string => `http://${name}:${port ?? PORT}`;
-
-const inWords = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 
 export class RunOfProgram implements Deployment {
   /** What the definition's `state` made. */
@@ -179,6 +177,17 @@ export class RunOfProgram implements Deployment {
     return this.replicas.starting() ?? (late === undefined ? null : this.complaints.whyNotListening(late));
   }
 
+  /** After a start that failed: the process that has ended, or else the first that is not up or seems to be dead. */
+  get failedProcess(): StartedProcess | undefined {
+    const all = [...this.#processes].map(([instance, life]) => ({ instance, life }));
+    const isLate = ({ instance }: StartedProcess): boolean => !this.#up.has(this.#instances.indexOf(instance) + 1);
+    return (
+      all.find((one) => one.life.ended !== null && (one.life.exitCode !== 0 || isLate(one))) ??
+      all.find(isLate) ??
+      all.find(({ instance, life }) => this.#doubts.has(instance) || life.ended !== null)
+    );
+  }
+
   /** After the faults: what is missing until clients can ask all instances again, or null. */
   restarting(): string | null {
     const [late] =
@@ -249,9 +258,7 @@ export class RunOfProgram implements Deployment {
         }
         // After a fault it is no mistake of the definition if a program does not come up.
         if (!isFirst || supervisor?.hasHadFault === true) return life.fails(error);
-        stopRun(
-          new LightconeError('LC_FILE', `${instance.service ?? this.#program.name} cannot be started: ${withAdvice(inWords(error))}`),
-        );
+        stopRun(errorOfEntry(instance.service ?? this.#program.name, { instance, life }, error));
       },
     );
     if (supervisor !== undefined || (rolling && !this.#up.has(id))) this.#watchStart(life, id, rolling, () => isLoaded);

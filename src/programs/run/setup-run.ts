@@ -1,59 +1,32 @@
 /**
- * Runs the `setup` of a program once, as the only process of a simulation with a fixed seed and no faults, and takes a snapshot of
- * each database. So every run, in any process, begins with the same bytes.
+ * Runs the `setup` of a program once, as the only node beside the databases of a simulation with a fixed seed and no faults, and takes
+ * a snapshot of each database. So every run, in any process, begins with the same bytes.
  */
-import { realpathSync } from 'node:fs';
-import { pathToFileURL } from 'node:url';
 import { LightconeError, type NodeId } from '../../core/index.ts';
-import { Invariants, type RunControls, type Subject, simulate } from '../../simulation/index.ts';
-import { addressIn, databaseAddressesOf, type ServerAddress } from '../databases/addresses.ts';
-import type { SqlClient } from '../databases/database.ts';
-import { type DatabaseName, databases, sqlTargetOf } from '../databases/databases.ts';
+import { type RunControls, type Subject, simulate } from '../../simulation/index.ts';
+import { type DatabaseName, databases } from '../databases/databases.ts';
 import type { Snapshot } from '../databases/engine.ts';
-import { libraryPath } from '../databases/libraries.ts';
 import type { RealEngine } from '../databases/lockstep/engine.ts';
 import { createDatabaseRoutes } from '../databases/logins/database-routes.ts';
-import type { SqlFile } from '../databases/migrations.ts';
 import { hostNamesOf } from '../databases/replicas/layout.ts';
-import { creationsOf, type ServersDefinition } from '../databases/server-options.ts';
+import type { ServersDefinition } from '../databases/server-options.ts';
 import type { CheckedService } from '../definition/definition.ts';
-import type { Instance } from '../definition/deployment.ts';
-import { load } from '../runtime/modules/load.ts';
-import type { Segment } from '../runtime/network/segment.ts';
-import { type Life, takeRefusal } from '../runtime/process/life.ts';
-import { withAdvice } from './advice.ts';
-import { type PendingSetup, takePendingSetups } from './backends.ts';
-import { NodeOfProgram } from './node-of-program.ts';
-import { instancesOf, prepareEnvironment } from './start-command.ts';
-import { drawProgramPlan, environmentOf, namesOf, serviceSubject } from './subject.ts';
+import { shortPath } from '../definition/setup.ts';
+import { diskOf } from '../runtime/disk/disks.ts';
+import { type KeptFiles, sqliteFilesIn, takeKeptFiles } from '../runtime/disk/kept-files.ts';
+import { Kernel } from '../runtime/network/kernel.ts';
+import { takeRefusal } from '../runtime/process/life.ts';
+import { type PendingSetup, type SetupResult, takePendingSetups } from './backends.ts';
+import { ProcessChain } from './setup/process-chain.ts';
+import { setupError } from './setup/setup-error.ts';
+import { Steps } from './setup/steps.ts';
+import { Traffic } from './setup/traffic.ts';
+import type { Failure } from './setup/work.ts';
+import { drawProgramPlan, namesOf, serviceSubject } from './subject.ts';
 
 const LIMIT_MS = 600_000;
-/** A script that does not await its work has ended when it has sent nothing for this long, and waits for no answer. */
-const QUIET_US = 5_000_000;
 const RARE_SEED = 0x9e37_79b9;
-const CLEAN_EXIT = 'it ended itself with code 0';
-
-class Traffic extends Invariants {
-  readonly ports = new Set<number>();
-  readonly #unanswered = new Set<number>();
-  #messages = 0;
-
-  override sent(_from: NodeId, _to: NodeId, message: unknown): void {
-    const { kind, fromOpener, port, target } = message as Segment;
-    if (kind === 'ack') return;
-    this.#messages++;
-    this.ports.add(target);
-    if (kind === 'data' && fromOpener) this.#unanswered.add(port);
-    else this.#unanswered.delete(port);
-  }
-
-  async quiet(life: Life): Promise<void> {
-    for (let before = -1; before !== this.#messages || this.#unanswered.size > 0; ) {
-      before = this.#messages;
-      await new Promise<void>((resolve) => life.schedule(QUIET_US, resolve));
-    }
-  }
-}
+const SETUP_NODE = 1;
 
 /** The setup has no replicas: each of their host names leads to the one server of their database. */
 function hostsOfSetup(program: CheckedService): ReadonlyMap<string, NodeId> {
@@ -75,47 +48,8 @@ function seedOfSetup(program: CheckedService): number {
   return program.databases.every((name) => name === 'postgres' || name === 'redis') ? 1 : RARE_SEED;
 }
 
-interface SqlWork {
-  readonly client: SqlClient;
-  /** The address of the client's package. */
-  readonly library: string;
-  readonly url: string;
-  readonly files: readonly SqlFile[];
-}
-
-/** The databases that `servers` names are created first. Throws LC_ENVIRONMENT. */
-function sqlWorkOf({ program, setup }: PendingSetup): readonly SqlWork[] {
-  const work = (name: DatabaseName, { url }: ServerAddress, files: readonly SqlFile[]): readonly SqlWork[] => {
-    const client = databases[name].sql;
-    return client === undefined || files.length === 0
-      ? []
-      : [{ client, library: pathToFileURL(libraryPath(client.library)).href, url, files }];
-  };
-  const creations = program.databases.flatMap((name) => {
-    const files = creationsOf(name, program.servers);
-    return work(name, addressIn(databaseAddressesOf({ databases: [name] }), name), files);
-  });
-  if (setup.kind !== 'sql' || setup.files.length === 0) return creations;
-  const { name } = sqlTargetOf(program.databases);
-  return [...creations, ...work(name, addressIn(databaseAddressesOf(program), name), setup.files)];
-}
-
-async function perform({ program, setup }: PendingSetup, life: Life, traffic: Traffic, sqlWork: readonly SqlWork[]): Promise<void> {
-  prepareEnvironment(life, instancesOf(program, 1)[0] as Instance);
-  const addresses = databaseAddressesOf(program);
-  for (const { client, library, url, files } of sqlWork)
-    await client.run(files, url, ((await load(library)) as { readonly default: unknown }).default);
-  if (setup.kind === 'function') await setup.run(addresses);
-  else if (setup.kind === 'module') {
-    await load(setup.url.href);
-    await traffic.quiet(life);
-    if (process.exitCode) throw new Error(`it set the exit code ${process.exitCode}`);
-  }
-}
-
-/** Returns the traffic of a setup that succeeded. Throws LC_FILE otherwise. */
-function simulateSetup(pending: PendingSetup): Traffic {
-  const { program, setup } = pending;
+/** Returns null if every step has succeeded. */
+function simulateSteps({ program, setup }: PendingSetup, steps: Steps, traffic: Traffic): Failure | null {
   const services = serviceSubject({
     ...program,
     checkedSetup: undefined,
@@ -123,57 +57,45 @@ function simulateSetup(pending: PendingSetup): Traffic {
     clusters: undefined,
     servers: serversOfSetup(program),
   });
-  const traffic = new Traffic();
-  const main = setup.kind === 'module' ? realpathSync(setup.url) : null;
-  const sqlWork = sqlWorkOf(pending);
   let controls: RunControls | undefined;
-  let failure: string | null | undefined;
-  let printed = '';
-  const end = (reason: string | null): void => {
-    if (failure === undefined) failure = reason === null || reason === CLEAN_EXIT ? null : reason + printed;
-    controls?.stop();
-  };
-  const failed = (error: unknown): void => end(withAdvice((error instanceof Error && error.message) || String(error)));
-  const setupProcess = new NodeOfProgram({
-    id: 1,
-    name: 'the setup',
-    env: environmentOf(program, 1, program.nodes),
-    names: hostsOfSetup(program),
-    routes: createDatabaseRoutes({ ...program, clusters: undefined }, true),
-    listener: {
-      failed,
-      printed(method, text) {
-        if (/err/.test(method)) printed = `; it printed: ${text.split('\n')[0]}`;
-      },
+  let outcome: Failure | null | undefined;
+  const chain = new ProcessChain({
+    node: {
+      id: SETUP_NODE,
+      name: 'the setup',
+      names: hostsOfSetup(program),
+      routes: createDatabaseRoutes({ ...program, clusters: undefined }, true),
+      kernel: setup.isSingle ? undefined : new Kernel(),
     },
-    start(life) {
-      life.main = main;
-      perform(pending, life, traffic, sqlWork).then(() => end(null), failed);
+    work: steps.run(),
+    traffic,
+    finished(failure) {
+      outcome = failure;
+      controls?.stop();
     },
   });
   const subject: Subject = {
     ...services,
-    create: (id, ...rest) => (id === 1 ? setupProcess : services.create(id, ...rest)),
+    create: (id, ...rest) => (id === SETUP_NODE ? chain : services.create(id, ...rest)),
     invariants(...args) {
       services.invariants?.(...args);
+      diskOf(SETUP_NODE).replacesHostFiles = !setup.isSingle;
       return traffic;
     },
   };
   const plan = drawProgramPlan(subject, seedOfSetup(program), 1, []);
-  const alone = { ...plan, clients: 0, durationMs: LIMIT_MS, clockOffsetUs: 0, workload: { ...plan.workload, planned: [] } };
+  const durationMs = LIMIT_MS * Math.max(1, setup.steps.length);
+  const alone = { ...plan, clients: 0, durationMs, clockOffsetUs: 0, workload: { ...plan.workload, planned: [] } };
   const control = (given: RunControls): void => {
     controls = given;
   };
   const { violation } = simulate(subject, alone, { control });
-  const hasConnected = program.databases.some((name) => traffic.ports.has(databases[name].port));
-  if (failure === null && (hasConnected || program.setup === undefined)) return traffic;
-  if (failure === null) failure = 'it connected to no database; it has to run the migrations itself, which a file of settings does not do';
-  const reason = failure ?? violation?.message ?? `it did not end within ${LIMIT_MS / 1000} s of simulated time`;
-  throw new LightconeError('LC_FILE', `the \`setup\` of ${program.name} failed: ${reason}`);
+  const refused = takeRefusal();
+  if (outcome !== undefined && refused === null) return outcome;
+  return { reason: refused ?? violation?.message ?? `it did not end within ${durationMs / 1000} s of simulated time`, log: chain.log };
 }
 
-function takeSnapshots(pending: PendingSetup): ReadonlyMap<DatabaseName, Snapshot> {
-  const { ports } = simulateSetup(pending);
+function takeSnapshots(pending: PendingSetup, ports: ReadonlySet<number>): ReadonlyMap<DatabaseName, Snapshot> {
   const snapshots = new Map<DatabaseName, Snapshot>();
   for (const [name, engine] of pending.engines) {
     if (!ports.has(databases[name].port)) continue;
@@ -187,11 +109,25 @@ function takeSnapshots(pending: PendingSetup): ReadonlyMap<DatabaseName, Snapsho
   return snapshots;
 }
 
+/** Throws LC_FILE if a step fails. */
+function runSetup(pending: PendingSetup): SetupResult {
+  const { program, setup } = pending;
+  const traffic = new Traffic();
+  const steps = new Steps(program, setup, traffic);
+  const failure = simulateSteps(pending, steps, traffic);
+  if (failure !== null) throw setupError(program.name, setup, steps, failure);
+  const files: KeptFiles = setup.isSingle ? new Map() : takeKeptFiles(diskOf(SETUP_NODE));
+  const hasConnected = program.databases.some((name) => traffic.ports.has(databases[name].port));
+  if (!hasConnected && files.size === 0 && setup.steps.length > 0) throw setupError(program.name, setup, steps, steps.withoutEffect());
+  const kept = sqliteFilesIn(files).map((path) => `each instance begins with a copy of ${shortPath(path)}`);
+  return { snapshots: takeSnapshots(pending, traffic.ports), files, lines: [...steps.lines, ...kept] };
+}
+
 /** Within a turn, before its runs. The error of a setup is thrown by the runs of its own program. */
 export function runPendingSetups(): void {
   for (const pending of takePendingSetups()) {
     try {
-      pending.result = takeSnapshots(pending);
+      pending.result = runSetup(pending);
     } catch (error) {
       pending.result = error instanceof LightconeError ? error : new LightconeError('LC_FILE', `the \`setup\` failed: ${error}`, {}, error);
     }

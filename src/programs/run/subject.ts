@@ -129,7 +129,7 @@ export interface DeployedSubject {
 export function deployed(program: CheckedService): DeployedSubject {
   let run: RunOfProgram;
   const backends = backendsOf(program);
-  const hasCodeInSetup = program.checkedSetup !== undefined && program.checkedSetup.kind !== 'sql';
+  const hasCodeInSetup = program.checkedSetup?.steps.some(({ kind }) => kind !== 'sql') === true;
   const subject: Subject = {
     name: program.name,
     version: 1,
@@ -167,6 +167,7 @@ export function deployed(program: CheckedService): DeployedSubject {
       run.tap = tapOf(parts.observer);
       const controls = new CausedFaults(parts);
       run.resize(parts.world.plan.nodes);
+      if (program.checkedSetup?.isSingle === false) for (const id of run.instanceIds) backends.prepareDisk(diskOf(id));
       const idOf = (name: string): NodeId => run.servers.indexOf(name) + 1;
       for (const layout of program.clusters ?? [])
         run.replicas.add({ layout, servers: backends.serversOf(layout), controls, listener: run.tap, idOf, reach });

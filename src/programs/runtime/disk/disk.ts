@@ -86,6 +86,8 @@ export class Disk {
   readonly folder: string;
   /** How many faults have filled it. */
   full = 0;
+  /** Of a setup, which has no crashes to survive: it may change its own copy of a file that it has read from the host. */
+  replacesHostFiles = false;
   /** Each closes what one process has open. */
   readonly processes = new Set<() => void>();
   /** Those that the process has open. */
@@ -146,7 +148,7 @@ export class Disk {
 
   /** What a run leaves on the host's disk is not there for the next one, so nothing may be kept in a file of the host. */
   #refuseOld(path: string): void {
-    if (this.#read.has(path))
+    if (this.#read.has(path) && !this.replacesHostFiles)
       throw refuse(
         'a program',
         `${path} from before the run, and changes it`,

@@ -158,6 +158,10 @@ export class Host {
     return port !== null && this.#listeners.has(port);
   }
 
+  get listeningPorts(): readonly number[] {
+    return [...this.#listeners.keys()];
+  }
+
   hasListenedOn(port: number): boolean {
     return this.#openedPorts.has(port);
   }

@@ -18,6 +18,7 @@ export type { Scheduled };
 export const EPOCH_MS = Date.UTC(2030, 0, 1);
 
 const LONGEST_PRINT = 2000;
+const MOST_RECENT_PRINTS = 100;
 
 let running: Life | null = null;
 let refused: LightconeError | null = null;
@@ -112,6 +113,7 @@ function runToEnd(work: () => void): void {
 }
 
 export interface UncaughtError {
+  readonly error: unknown;
   readonly text: string;
   readonly atUs: number;
   /** No listener took it. */
@@ -147,6 +149,8 @@ export class Life {
   nowUs: number;
   /** Why it ended by itself; null while it runs. */
   ended: string | null = null;
+  /** The error or the sentence that `ended` describes. */
+  endedBy: unknown;
   /** The latest error that its code did not catch, also if a listener of `process` got it. */
   uncaught: UncaughtError | null = null;
   /** Its end does not end the run. So it runs its listeners of `exit`, and nothing that its code does afterwards has an effect. */
@@ -168,6 +172,8 @@ export class Life {
   /** False for a real server, which needs no globals and modules of its own. Switching them is most of the cost of a short step. */
   hasUserCode = true;
   lastPrinted = '';
+  /** The latest texts that it has printed, as they were. */
+  readonly recentPrints: string[] = [];
   wiretap: Wiretap | null = null;
   diagnostics: Diagnostics | null = null;
   /** Gives the running code random numbers of its request, for one kind of use. Undefined: it gets those of the process. */
@@ -240,6 +246,7 @@ export class Life {
 
   /** Adds text to the log of the process, without colours and control characters. */
   print(text: string): void {
+    if (!this.hasExited && this.recentPrints.push(text) > MOST_RECENT_PRINTS) this.recentPrints.shift();
     this.lastPrinted = stripVTControlCharacters(text.slice(0, LONGEST_PRINT));
     for (const line of this.lastPrinted.split('\n')) if (line.trim() !== '') this.onLine(line.replace(/\p{Cc}/gu, ' ').trimEnd());
   }
@@ -253,7 +260,8 @@ export class Life {
   }
 
   noteUncaught(error: unknown, wasFatal: boolean): void {
-    if (this.ended === null && this.uncaught?.wasFatal !== true) this.uncaught = { text: describe(error), atUs: this.nowUs, wasFatal };
+    if (this.ended === null && this.uncaught?.wasFatal !== true)
+      this.uncaught = { error, text: describe(error), atUs: this.nowUs, wasFatal };
   }
 
   /** The process ends without an uncaught error. `code` is null if a signal ends it. */
@@ -291,6 +299,7 @@ export class Life {
     }
     if (this.ended !== null) return;
     this.ended = describe(reason);
+    this.endedBy = reason;
     this.exitCode = code;
     if (this.isSupervised) this.onEnded();
   }

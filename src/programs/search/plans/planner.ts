@@ -8,6 +8,7 @@ import { NodeOfProgram } from '../../run/node-of-program.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
 import { prepareFailed } from '../../run/preparation/run-prepare.ts';
 import type { RunOfProgram } from '../../run/run-of-program.ts';
+import { errorOfStart } from '../../run/start-failure.ts';
 import { drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
 import { type Life, refusal, stopRun, takeRefusal } from '../../runtime/process/life.ts';
 import { drawOperationsPlan, linksUpTo, type PlanRequest, SLOWEST_LINK_US, surveyPlan } from './operations-plan.ts';
@@ -135,12 +136,5 @@ function measureStart(services: Subject, plan: Plan, currentRun: () => RunOfProg
   if (refused !== null) throw refused;
   const problem = violation?.message.replace(/^program-ended: /, '') ?? starting();
   if (problem === null) return Math.ceil((1.25 * timeUs) / 100_000) * 100 + 100;
-  const printed = currentRun().complaints.last;
-  const complaint = printed !== null && problem.includes(printed) ? null : printed;
-  throw stopRun(
-    new LightconeError(
-      'LC_FILE',
-      `${services.name} cannot be started: ${problem}${complaint === null ? '' : `. It printed: ${complaint}`}`,
-    ),
-  );
+  throw stopRun(errorOfStart(services.name, problem, currentRun().failedProcess));
 }

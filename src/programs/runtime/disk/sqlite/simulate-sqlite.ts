@@ -30,6 +30,9 @@ interface Asked {
 function placeOf(life: Life, { path, readOnly, mustExist }: Asked): string {
   const { disk, files } = fileSystemOf(life);
   return onHost(disk, () => {
+    // A setup builds its database from nothing, whatever the developer's own copy holds.
+    if (disk.replacesHostFiles && !readOnly && !mustExist && disk.find(path) === path)
+      for (const end of ['', ...BESIDES]) disk.remove(path + end);
     // One from before the run must not be changed. If it is only read, it is copied with its log.
     if (!readOnly) disk.read(path);
     else if (!existsSync(disk.own(path))) disk.change(`${path}-wal`);

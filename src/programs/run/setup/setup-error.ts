@@ -1,0 +1,35 @@
+/** The error of a setup that failed. Its data has the index of the `step`, and the `log` of the process. */
+import { LightconeError } from '../../../core/index.ts';
+import type { Setup } from '../../definition/setup.ts';
+import { describeError, failureError } from '../failure-report.ts';
+import type { Steps } from './steps.ts';
+import { CommandError, type Failure } from './work.ts';
+
+const FOR_SQL = 'correct that statement, or add the step that it depends on before this one';
+const FOR_CODE = 'if it lacks a setting, a table or a server, add that to `env`, to an earlier step or to `databases` in the definition';
+const FOR_CHILD_PROCESS = "make that program a step of its own, as { command: '...' }, or name its SQL files";
+
+export function setupError<Addresses>(
+  name: string,
+  { steps }: Setup<Addresses>,
+  { current, lines }: Steps,
+  failure: Failure,
+): LightconeError {
+  const { reason, log } = failure;
+  const step = steps[current];
+  const data = { ...(step !== undefined && { step: current }), setup: lines };
+  const isRefusal = reason instanceof LightconeError && reason.code === 'LC_NOT_SIMULATED';
+  if (reason instanceof LightconeError && !isRefusal)
+    return new LightconeError(reason.code, reason.message, { ...reason.data, ...data, log }, reason);
+  const isNamed = step !== undefined && (steps.length > 1 || step.kind === 'command') && lines.length < steps.length;
+  const startsProcess = isRefusal && String(reason.data.what).startsWith('a child process');
+  const described = describeError(reason, false);
+  return failureError({
+    subject: `the \`setup\` of ${name} failed${isNamed ? ` in step ${current + 1} (${step.label})` : ''}`,
+    reason: startsProcess ? described.map((line) => line.replace(/(which is not simulated): .*/, '$1')) : described,
+    log,
+    nextStep: reason instanceof CommandError ? reason.nextStep : startsProcess ? FOR_CHILD_PROCESS : failure.nextStep,
+    fallback: step?.kind === 'sql' ? FOR_SQL : FOR_CODE,
+    data,
+  });
+}
