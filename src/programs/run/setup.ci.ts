@@ -115,14 +115,18 @@ describe('the setup of a program', () => {
   });
 
   it.each([
-    ['schema.sql', 'select 1;\ncreate tabel t ();', /failed: .*schema\.sql:2: syntax error at or near "tabel"$/],
+    ['schema.sql', 'select 1;\ncreate tabel t ();', /failed: .*schema\.sql:2: syntax error at or near "tabel"$/m],
     ['data.sql', 'create table t (n int);\nCOPY t (n) FROM stdin;\n1\n\\.\nnonsense', /data\.sql:5: syntax error/],
     ['psql.sql', '\\connect shop', /psql\.sql:1: syntax error at or near "\\"; commands of psql are not available/],
-    ['commit.sql', 'create table t ();\nCOMMIT;\ngrant all on t to app', /role "app" does not exist; create it in an earlier file$/],
+    ['commit.sql', 'create table t ();\nCOMMIT;\ngrant all on t to app', /role "app" does not exist; create it in an earlier file$/m],
     ['open.sql', 'BEGIN;\ncreate table t (n int);', /open\.sql: it ends within a transaction.*COMMIT/],
     ['config.mjs', 'export default { client: "pg" };', /failed: it connected to no database; it has to run the migrations/],
-    ['exits.mjs', script("console.error('no table'); process.exit(1)"), /failed: it ended itself with code 1; it printed: no table$/],
-    ['code.mjs', script('process.exitCode = 2'), /failed: it set the exit code 2$/],
+    [
+      'exits.mjs',
+      script("console.error('no table'); process.exit(1)"),
+      /failed: it ended itself with code 1\nThe end of its log:\n {2}no table$/m,
+    ],
+    ['code.mjs', script('process.exitCode = 2'), /failed: it set the exit code 2$/m],
   ])('reports why it failed: %s', async (name, text, message) => {
     await expect(rowsAfter({ setup: file(name, text) })).rejects.toMatchObject({
       code: 'LC_FILE',
@@ -132,8 +136,8 @@ describe('the setup of a program', () => {
 
   it.each([
     [{ setup: 'absent.sql' }, '`setup` absent.sql cannot be read: there is no such file'],
-    [{ setup: 5 }, '`setup` must be a function, or the path of a module, a .sql file or a folder, not 5'],
-    [{ setup: () => 0, databases: [] }, 'the program has no `databases`'],
+    [{ setup: 5 }, '`setup` must be a function, a { command }, or the path of a module, a .sql file or a folder, not 5'],
+    [{ setup: () => 0, databases: [] }, 'it wrote no SQLite database and nothing into DATA_DIR'],
     [{ engine: 'pglite' }, '`engine` must be real or stand-in, for all databases or by name, not "pglite"'],
   ])('is validated, like the engine: %j', async (options, message) => {
     await expect(rowsAfter(options as Partial<SimulateProgramOptions>)).rejects.toThrow(message);

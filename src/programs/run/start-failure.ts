@@ -32,6 +32,8 @@ export function errorOfStart(name: string, problem: string, process: StartedProc
   if (process === undefined) return failureError({ subject, reason: [problem], log: [], fallback: 'run `npx lightcone doctor`' });
   const { instance, life } = process;
   const [log, data] = [logOf(life), { node: instance.name }];
+  if (life.ended !== null && life.exitCode === 0 && life.exitCause === null)
+    return failureError({ subject, reason: problem.split('\n'), log, fallback: WHEN_IT_ENDS, data });
   if (life.ended !== null) {
     const [first = '', ...rest] = describeError(life.endedBy);
     const handled = life.exitCause === null ? [] : describeError(life.exitCause.error);
@@ -46,7 +48,7 @@ export function errorOfStart(name: string, problem: string, process: StartedProc
   const [port] = ports;
   if (port === undefined || instance.port === null || ports.includes(instance.port))
     return failureError({ subject, reason: problem.split('\n'), log, fallback: WHEN_IT_WAITS, data });
-  const reason = [`${life.name} listens on port ${ports.join(' and ')}, and does not listen on port ${instance.port} (process.env.PORT)`];
+  const reason = [`${life.name} does not listen on port ${instance.port} (process.env.PORT), but on port ${ports.join(' and ')}`];
   const nextStep = `set \`${fieldOf(instance, 'port')}: ${port}\` in the definition`;
   return failureError({ subject, reason, log, fallback: nextStep, nextStep, data: { ...data, port } });
 }

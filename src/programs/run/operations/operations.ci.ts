@@ -233,7 +233,7 @@ describe('a program with its own operations', () => {
   it.each([
     [
       "await fetch('http://localhost:5432').catch(({ cause }) => { throw cause; });",
-      /^api cannot be started: Error: connect ECONNREFUSED \S+5432\. PostgreSQL is missing/,
+      /^api cannot be started: Error: connect ECONNREFUSED \S+5432\n.*Next step: PostgreSQL is missing/s,
     ],
     [
       "console.log('err', 'connect ECONNREFUSED 127.0.0.1:6379');",
