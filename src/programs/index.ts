@@ -12,6 +12,9 @@ export {
 export { expandVariables, readEnvFile, type Variables } from './definition/env-file.ts';
 export { namesFile, parseNodeOptions, splitNodeOptions } from './definition/node-options.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition, PrepareContext } from './definition/operations.ts';
+export { createRedactor, envFilesAround, redactorOf } from './definition/secrets/env-secrets.ts';
+export { type Redactor, redactError, redactValue } from './definition/secrets/redactor.ts';
+export { isSecretVariable } from './definition/secrets/secret-values.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
 export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } from './faults/kinds.ts';

@@ -1,6 +1,4 @@
 /** `lightcone simulate FILE --scenario SAVED` repeats a run of a program that `--save` wrote. */
-import { resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { exitCodes } from '../../core/index.ts';
 import {
   acceptedReason,
@@ -13,8 +11,9 @@ import {
   isComparisonPlan,
   ownOperationsOf,
   planOfSavedSeed,
+  redactorOf,
+  redactValue,
   type SearchedProgram,
-  searchedProgram,
 } from '../../programs/index.ts';
 import { readReplayFile } from '../../runner/index.ts';
 import type { ReplayFile } from '../../simulation/index.ts';
@@ -67,13 +66,19 @@ async function repeatComparison(file: string, simulated: SearchedProgram, saved:
   return exitCodes[verdict];
 }
 
-export async function repeatSaved(file: string, definition: object, args: Arguments, io: Io): Promise<number> {
+/** `load` checks the definition, with the engines of the saved run. */
+export async function repeatSaved(
+  file: string,
+  load: (engine: ReturnType<typeof enginesOfPlan>) => SearchedProgram,
+  args: Arguments,
+  io: Io,
+): Promise<number> {
   const path = args.text('scenario') as string;
   const saved = await readReplayFile(path);
   if (saved === null) throw usageError(`${path} was not written by --save: a program takes no other scenario`, { path });
   for (const option of ['seed', 'html', 'junit', 'only'])
     if (args.has(option)) throw usageError(`${path} is a run that was saved: --${option} does not go with it`, { option });
-  const simulated = searchedProgram({ ...definition, engine: enginesOfPlan(saved.plan) }, file, pathToFileURL(resolve(file)));
+  const simulated = load(enginesOfPlan(saved.plan));
   const { subject } = simulated;
   if (saved.subject !== subject.name) throw usageError(`${path} is a run of ${saved.subject}, not of ${subject.name}`, { path });
   checkSavedServers(path, saved.plan, subject);
@@ -84,7 +89,7 @@ export async function repeatSaved(file: string, definition: object, args: Argume
     name: file,
     called: file,
     subject: () => subject,
-    explain: () => explainRun(subject, replay),
+    explain: () => redactValue(explainRun(subject, replay), redactorOf(simulated.program)),
     accepted,
     endsAtAccepted,
   };

@@ -6,6 +6,7 @@ import {
   type Finding,
   type JudgedProgram,
   ownOperationsOf,
+  redactorOf,
   type SearchedProgram,
   shrinkLimitMs,
 } from '../../programs/index.ts';
@@ -118,8 +119,9 @@ export async function reportFindings(search: FinishedSearch): Promise<number> {
     });
   }
   saveFailure(io, args, file, first.small);
+  const redact = redactorOf(simulated.program);
   const [html, junit] = [args.text('html'), args.text('junit')];
-  if (junit !== undefined) writeOutput(junit, findingsJunit(file, searched, reported, search.seconds));
-  if (html !== undefined) writeOutput(html, findingsHtml(subject, searched, reported));
+  if (junit !== undefined) writeOutput(junit, findingsJunit(file, searched, reported, search.seconds, redact));
+  if (html !== undefined) writeOutput(html, findingsHtml(subject, searched, reported, redact));
   return exitCodes.violation;
 }

@@ -1,14 +1,19 @@
 /** `lightcone simulate FILE` runs a Node.js program of the user on the nodes of a simulated cluster. */
 
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import {
   allProgramFaults,
+  createRedactor,
+  envFilesAround,
   type Finding,
   inTurn,
   outcomeLines,
   ownOperationsOf,
   type ProgramFault,
+  redactError,
+  redactorOf,
+  type SearchedProgram,
   searchedProgram,
   searchProgram,
   setupLinesOf,
@@ -25,6 +30,7 @@ import { outcomeJson, setupJson } from './findings-json.ts';
 import { showNotice } from './findings-text.ts';
 import { type SearchAsked, searchAsked } from './program-options.ts';
 import { seedsInThreads } from './program-threads.ts';
+import { redactedIo } from './redacted-io.ts';
 import { repeatSaved } from './repeat-saved.ts';
 import { type FinishedSearch, reportFindings, textIo } from './report-findings.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
@@ -46,7 +52,26 @@ function commandWith(file: string, args: Arguments, options: Parameters<typeof r
   return rerunCommand(['simulate', file], { ...options, ...same });
 }
 
+/** Nothing that it prints, writes or throws holds a secret of the project's env files. */
 export async function simulateProgram(file: string, exported: unknown, given: ProgramSeeds, args: Arguments, io: Io): Promise<number> {
+  checkOptions(file, given, args);
+  // Until the definition has told where its services are.
+  let redact = createRedactor([dirname(file), '.'].flatMap(envFilesAround));
+  const load = (definition: unknown): SearchedProgram => {
+    const simulated = searchedProgram(definition, file, pathToFileURL(resolve(file)));
+    redact = redactorOf(simulated.program);
+    return simulated;
+  };
+  const safeIo = redactedIo(io, (text) => redact(text), args.has('json'));
+  try {
+    if (args.has('scenario')) return await repeatSaved(file, (engine) => load({ ...(exported as object), engine }), args, safeIo);
+    return await search(file, load(exported), given, args, safeIo);
+  } catch (error) {
+    throw redactError(error, redact);
+  }
+}
+
+function checkOptions(file: string, given: ProgramSeeds, args: Arguments): void {
   for (const option of ['mutant', 'liars', 'black-box', 'explore'])
     if (args.has(option)) throw usageError(`--${option} is for protocols, not for ${file}: leave it out`, { option });
   for (const output of ['save', 'html', 'junit']) refuseUnwritable(args.text(output));
@@ -54,8 +79,9 @@ export async function simulateProgram(file: string, exported: unknown, given: Pr
   if (strange !== undefined)
     throw usageError(`--faults ${strange} cannot be done to a program; there are: ${allProgramFaults.join(', ')}`, { kind: strange });
   shrinkLimitMs();
-  if (args.has('scenario')) return repeatSaved(file, exported as object, args, io);
-  const simulated = searchedProgram(exported, file, pathToFileURL(resolve(file)));
+}
+
+async function search(file: string, simulated: SearchedProgram, given: ProgramSeeds, args: Arguments, io: Io): Promise<number> {
   const asked = searchAsked(file, simulated, given, args);
   const { firstSeed, seeds, keepGoing, skipComparison, only, untilCovered } = asked;
   if (!args.has('json') && only === undefined) announceSearch(io, simulated.program.name, asked.which);
@@ -111,7 +137,8 @@ function reportNoFinding({ file, simulated, searched, seconds, args, io }: Finis
     },
   });
   const junit = args.text('junit');
-  if (junit !== undefined) writeOutput(junit, findingsJunit(file, io.signal.aborted ? asInterrupted(searched) : searched, [], seconds));
+  const judged = io.signal.aborted ? asInterrupted(searched) : searched;
+  if (junit !== undefined) writeOutput(junit, findingsJunit(file, judged, [], seconds, redactorOf(simulated.program)));
   return exitCode;
 }
 

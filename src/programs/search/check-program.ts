@@ -10,6 +10,8 @@ import type { JudgedCampaign } from '../../simulation/index.ts';
 import { PROGRAM_FIELDS, type ProgramDefinition } from '../definition/definition.ts';
 import { checkDefinitionFields } from '../definition/deployment.ts';
 import { OPERATIONS_FIELDS, type OperationsDefinition, type UntypedState, type WithDefaultState } from '../definition/operations.ts';
+import { redactorOf } from '../definition/secrets/env-secrets.ts';
+import { redactError } from '../definition/secrets/redactor.ts';
 import { deniedCalls } from '../runtime/container/denials.ts';
 import type { Finding } from './finding.ts';
 import { findingsInWords } from './findings/failure-message.ts';
@@ -68,8 +70,16 @@ export async function checkProgram(options: SearchOfTest): Promise<JudgedCampaig
   const { seed, seeds, keepGoing, until, ...definition } = options;
   const frames = callersOf(checkProgram);
   const simulated = searchedProgram(definition, 'checkProgram', pathToFileURL(`${process.cwd()}/`));
+  return search(simulated, { seed, seeds, keepGoing, until }, frames).catch((error: unknown) => {
+    throw redactError(error, redactorOf(simulated.program));
+  });
+}
+
+async function search(simulated: SearchedProgram, options: SearchOfTest, frames: string): Promise<JudgedCampaign> {
   const { subject } = simulated;
-  const { limitMs, ...asked } = searchOfTest(simulated, { seed, seeds, keepGoing, until });
+  const { seeds } = options;
+  const redact = redactorOf(simulated.program);
+  const { limitMs, ...asked } = searchOfTest(simulated, options);
   const endMs = performance.now() + limitMs;
   const again = ({ origin, name, failure }: Finding): string =>
     origin === 'seed' ? againInWords(failure.seed, frames, subject) : compareAgainInWords(name, frames);
@@ -77,7 +87,7 @@ export async function checkProgram(options: SearchOfTest): Promise<JudgedCampaig
   const announce = (finding: Finding, next: string): void => {
     const { name, summary, origin, failure } = finding;
     const what = origin === 'seed' ? failure.result.violation?.message : `${name}: ${summary}`;
-    console.error(`Lightcone found a violation, and ${next}: ${what}\n${again(finding)}`);
+    console.error(redact(`Lightcone found a violation, and ${next}: ${what}\n${again(finding)}`));
   };
   const goesOn = keepsGoing(simulated, asked);
   const searched = await searchProgram(simulated, {
@@ -85,8 +95,8 @@ export async function checkProgram(options: SearchOfTest): Promise<JudgedCampaig
     onProgress: () => performance.now() < endMs,
     onFinding: (finding) => void (goesOn && announce(finding, 'looks for more')),
   });
-  warnNotTested(subject.model === null && searched.verdict === 'pass' ? searched.result : subject);
-  warnNotTested({ notTested: deniedCalls() });
+  warnNotTested(subject.model === null && searched.verdict === 'pass' ? searched.result : subject, redact);
+  warnNotTested({ notTested: deniedCalls() }, redact);
   if (searched.verdict === 'unknown') throw errorAt(frames, describeUnknown(simulated, searched, limitMs, frames));
   if (searched.verdict === 'violation') {
     if (!goesOn)
@@ -97,8 +107,8 @@ export async function checkProgram(options: SearchOfTest): Promise<JudgedCampaig
   const { engines } = subject;
   if (seeds === undefined) printCovered(runs, subject.model === null ? runs : asked.seeds, limitMs, subject);
   else printPass(runs, subject);
-  for (const line of outcomeLines(searched)) console.info(`Lightcone: ${line}`);
-  if (seeds === undefined || engines !== undefined) printFaults(searched.faultCoverage);
+  for (const line of outcomeLines(searched)) console.info(`Lightcone: ${redact(line)}`);
+  if (seeds === undefined || engines !== undefined) printFaults(searched.faultCoverage, redact);
   printReplicas(searched.faultCoverage);
   return engines === undefined ? searched.result : { ...searched.result, engines };
 }

@@ -5,6 +5,7 @@ import { plural, shellWord } from '../../report/index.ts';
 import { commandOfTest } from '../../runner/index.ts';
 import type { Subject } from '../../simulation/index.ts';
 import { replicaLines } from '../databases/replicas/coverage.ts';
+import type { Redactor } from '../definition/secrets/redactor.ts';
 import { effectLines, type FaultCoverage } from '../faults/fault-coverage.ts';
 import { parseShard, seedsOfShard } from './shards.ts';
 import { vitestTimeoutMs } from './time-in-vitest.ts';
@@ -88,8 +89,8 @@ export function errorAt(frames: string, message: string): Error {
 const warned = new Set<string>();
 
 /** A test shows no result, so what it could not test is a warning, once in a process. */
-export function warnNotTested({ notTested = [] }: Pick<Subject, 'notTested'>): void {
-  for (const what of notTested) {
+export function warnNotTested({ notTested = [] }: Pick<Subject, 'notTested'>, redact: Redactor): void {
+  for (const what of notTested.map(redact)) {
     if (!warned.has(what)) process.emitWarning(`Not tested: ${what}.`, 'LightconeWarning');
     warned.add(what);
   }
@@ -111,8 +112,8 @@ export function printCovered(covered: number, most: number, limitMs: number, sub
 }
 
 /** Where faults took effect, and in how many runs. */
-export function printFaults(coverage: FaultCoverage | undefined): void {
-  const lines = coverage === undefined ? [] : effectLines(coverage);
+export function printFaults(coverage: FaultCoverage | undefined, redact: Redactor): void {
+  const lines = coverage === undefined ? [] : effectLines(coverage).map(redact);
   if (lines.length > 0) console.info(['Lightcone: faults that took effect, in how many runs:', ...lines].join('\n  '));
 }
 

@@ -20,6 +20,8 @@ import {
   type ServiceDefinition,
 } from '../definition/definition.ts';
 import { checkDefinitionFields } from '../definition/deployment.ts';
+import { redactorOf } from '../definition/secrets/env-secrets.ts';
+import { redactError } from '../definition/secrets/redactor.ts';
 import type { FaultTargets } from '../faults/fault-kind.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
 import { drawFault } from '../faults/kinds.ts';
@@ -130,9 +132,10 @@ export async function simulateProgram<T, State = undefined>(
   const service = prepared(() => checkedService(definition, 'simulateProgram', base));
   const settings = { limitMs, faults: checkedScenarioFaults(faults, faultTargetsOf(service, service.nodes)) };
   const subject = serviceSubject(service);
-  warnNotTested(subject);
+  const redact = redactorOf(service);
+  warnNotTested(subject, redact);
   const nothingTested = (why: string, at: number): Error =>
-    errorAt(frames, `Nothing was tested: ${why}\n\n${againInWords(at, frames, subject)}`);
+    errorAt(frames, `Nothing was tested: ${redact(why)}\n\n${againInWords(at, frames, subject)}`);
   const checkRepeat = async (run: Scenario<T>, found = ''): Promise<void> => {
     const difference = repeat ? await run.difference() : null;
     if (difference !== null) throw nothingTested(`${notRepeated(run.seed)}${difference}${found}`, run.seed);
@@ -142,9 +145,9 @@ export async function simulateProgram<T, State = undefined>(
   let hadFaults = faults.length === 0;
   for (let next = range.firstSeed; next < range.firstSeed + range.seeds; next++) {
     const run = new Scenario(service, next, settings, scenario as Script<T>);
-    const ended = await run.run();
+    const ended = await run.run().catch((error: unknown) => Promise.reject(redactError(error, redact)));
     first ??= run;
-    warnNotTested({ notTested: deniedCalls() });
+    warnNotTested({ notTested: deniedCalls() }, redact);
     hadFaults ||= run.drawn.length > 0;
     if (typeof ended !== 'string' && 'value' in ended) {
       if (run.deadService !== null) throw nothingTested(run.deadService, next);
@@ -153,7 +156,7 @@ export async function simulateProgram<T, State = undefined>(
     }
     await checkRepeat(run, `. Its first run failed: ${typeof ended === 'string' ? ended : String(ended.error)}`);
     const again = [...(run.drawn.length === 0 ? [] : ['Drawn faults:', ...run.drawn]), againInWords(next, frames, subject)].join('\n');
-    throw typeof ended === 'string' ? errorAt(frames, `${ended}\n\n${again}`) : withLine(ended.error, again);
+    throw redactError(typeof ended === 'string' ? errorAt(frames, `${ended}\n\n${again}`) : withLine(ended.error, again), redact);
   }
   if (!hadFaults) throw nothingTested('the scenario ended or healed before any of its `faults` began', range.firstSeed);
   await checkRepeat(first as Scenario<T>);
@@ -247,7 +250,8 @@ class Scenario<T> implements Simulation {
       if (this.#ended !== null) return this.#ended;
       return violation?.message ?? `the scenario did not end within ${this.#plan.durationMs / 1000} s of simulated time (\`limitMs\`)`;
     } finally {
-      for (const { method, text } of this.#printed) (Reflect.get(console, method) as (text: string) => void)(text);
+      for (const { method, text } of this.#printed)
+        (Reflect.get(console, method) as (text: string) => void)(redactorOf(this.#service)(text));
     }
   }
 

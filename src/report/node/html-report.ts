@@ -13,9 +13,12 @@ export const MOST_BYTES = 3_000_000;
 const MOST_OPERATIONS = 150_000;
 const MOST_LOG_CHARACTERS = 4_000_000;
 
-function payload(document: ReportDocument, limits: PageLimits): Uint8Array {
+/** Changes the texts of a page, for example to hide secrets. */
+type TextFilter = <T>(data: T) => T;
+
+function payload(document: ReportDocument, limits: PageLimits, filter: TextFilter): Uint8Array {
   const { meta, columns } = pageData(document, limits);
-  const text = new TextEncoder().encode(JSON.stringify(meta));
+  const text = new TextEncoder().encode(JSON.stringify(filter(meta)));
   const length = new Uint8Array(4);
   new DataView(length.buffer).setUint32(0, text.length, true);
   return gzipSync(Buffer.concat([length, text, ...columns]), { level: 9 });
@@ -35,17 +38,22 @@ function poured(template: string, parts: { readonly [placeholder: string]: strin
 
 /** Returns the whole file. Throws LC_ENVIRONMENT if the page is missing and cannot be built. */
 export function htmlReport(document: ReportDocument, template: string = pageTemplate('template')): string {
+  return filteredHtmlReport(document, (data) => data, template);
+}
+
+/** The same, with the data of the page passed through `filter`. */
+export function filteredHtmlReport(document: ReportDocument, filter: TextFilter, template: string = pageTemplate('template')): string {
   const summary = `${words[document.verdict]} Again: ${document.rerun}`;
   const around = template.length + document.title.length + summary.length + 1000;
   let limits: PageLimits = { operations: MOST_OPERATIONS, logCharacters: MOST_LOG_CHARACTERS };
-  let data = payload(document, limits);
+  let data = payload(document, limits, filter);
   for (let tries = 0; around + data.length * (4 / 3) >= MOST_BYTES && tries < 12; tries++) {
     limits = { operations: Math.floor(limits.operations / 2), logCharacters: Math.floor(limits.logCharacters / 4) };
-    data = payload(document, limits);
+    data = payload(document, limits, filter);
   }
   return poured(template, {
     DATA: Buffer.from(data).toString('base64'),
-    TITLE: escapeXml(document.title),
-    SUMMARY: escapeXml(summary),
+    TITLE: escapeXml(filter(document.title)),
+    SUMMARY: escapeXml(filter(summary)),
   });
 }

@@ -1,6 +1,8 @@
 /** Shrinks and explains the findings of a search. They share the time for shrinking. */
 import type { SmallFailure } from '../../../runner/index.ts';
 import type { Failure } from '../../../simulation/index.ts';
+import { redactorOf } from '../../definition/secrets/env-secrets.ts';
+import { redactValue } from '../../definition/secrets/redactor.ts';
 import { type ExplainedRun, explainRun } from '../../explanation/explain-run.ts';
 import { inTurn } from '../../run/simulation.ts';
 import type { Finding } from '../finding.ts';
@@ -57,6 +59,8 @@ export async function* explainFindings(
     const sharers = findings.slice(index).filter(({ origin }) => origin === 'seed').length;
     const explained = await explainFinding(simulated, finding, { ...limits, shareMs: leftMs / Math.max(1, sharers) });
     leftMs -= explained.seconds * 1000;
-    yield explained;
+    // Before any text is cut or folded. The finding stays the same object, and is redacted where it is printed.
+    const { finding: _, ...told } = explained;
+    yield { ...redactValue(told, redactorOf(simulated.program)), finding };
   }
 }

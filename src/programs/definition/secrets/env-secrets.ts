@@ -1,0 +1,94 @@
+/** Finds the env files that the services of a program may read, and makes the redactor for their secrets. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { basename, dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseEnv } from 'node:util';
+import { outside } from '../../runtime/process/life.ts';
+import type { CheckedService } from '../definition.ts';
+import { readEnvFile, type Variables } from '../env-file.ts';
+import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../start-fields.ts';
+import { type Redactor, redactorOfSecrets } from './redactor.ts';
+import { secretsOfVariable } from './secret-values.ts';
+
+/** `.env`, `.env.local`, `.envrc`, `app.env`. */
+const ENV_FILE = /^\.env(rc|[._-].*)?$|\.env$/;
+const EXAMPLE = /(^|[._-])(example|sample|template|tpl|dist|defaults|schema)([._-]|$)/i;
+const SUBFOLDERS = ['.', 'env', 'config'];
+
+/** A named pipe would block, and a folder `.env` is Python's. */
+function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+function envFilesIn(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder).flatMap((name) => (ENV_FILE.test(name) ? [join(folder, name)] : []));
+  } catch {
+    return [];
+  }
+}
+
+/** Each variable as it is written and as it is expanded. A file that cannot be read cannot be read by a service either. */
+function variablesIn(path: string): readonly (readonly [string, string])[] {
+  const attempt = (read: () => Partial<Variables>): readonly (readonly [string, string])[] => {
+    try {
+      return Object.entries(read()).map(([name, value = '']) => [name, value]);
+    } catch {
+      return [];
+    }
+  };
+  if (!isFile(path)) return [];
+  const written = attempt(() => parseEnv(readFileSync(path, 'utf8'))).filter(([, value]) => !/\$\{\w+\}/.test(value));
+  return [...written, ...attempt(() => readEnvFile(path))];
+}
+
+const isExample = (path: string): boolean => EXAMPLE.test(basename(path));
+
+function secretsIn(path: string): readonly string[] {
+  // What was copied from an example file beside it is public.
+  const examples = new Set(envFilesIn(dirname(path)).filter(isExample).flatMap(variablesIn).map(String));
+  return variablesIn(path).flatMap(([name, value]) => (examples.has(String([name, value])) ? [] : secretsOfVariable(name, value)));
+}
+
+/** Returns a function that hides the secrets of these files in a text. Missing files and examples such as `.env.example` are ignored. */
+export const createRedactor = (envFiles: readonly string[]): ((text: string) => string) =>
+  redactorOfSecrets([...new Set(envFiles)].filter((path) => !isExample(path)).flatMap(secretsIn));
+
+/** The folder and those above it, up to the root of its repository, or else up to the outermost package. */
+function foldersUpFrom(start: string): readonly string[] {
+  const folders = [start];
+  for (let folder = dirname(start); ![homedir(), dirname(folder)].includes(folder); folder = dirname(folder)) folders.push(folder);
+  const root = folders.findIndex((folder) => existsSync(join(folder, '.git')));
+  const last = root >= 0 ? root : folders.findLastIndex((folder) => existsSync(join(folder, 'package.json')));
+  return folders.slice(0, Math.max(0, last) + 1);
+}
+
+/** The env files of the project that holds this folder. */
+export const envFilesAround = (folder: string): readonly string[] =>
+  foldersUpFrom(resolve(folder)).flatMap((each) => SUBFOLDERS.flatMap((name) => envFilesIn(join(each, name))));
+
+function envFilesOf(program: CheckedService): readonly string[] {
+  return (program.instances ?? [program]).flatMap(({ entry, command = PLAIN_START }) => {
+    const folder = startFolderOf(entry, command) ?? process.cwd();
+    const named = [
+      ...nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') && value !== null ? [value] : [])),
+      ...command.args.flatMap((word) => /^dotenv_config_path=(.+)/.exec(word)?.[1] ?? []),
+      ...(command.envFile === undefined ? [] : [command.envFile]),
+    ];
+    return [...named.map((path) => resolve(folder, path)), ...[folder, dirname(fileURLToPath(entry))].flatMap(envFilesAround)];
+  });
+}
+
+const redactors = new WeakMap<CheckedService, Redactor>();
+
+/** Hides the secrets of the env files in the folders of the services, and of those that their commands name. */
+export function redactorOf(program: CheckedService): Redactor {
+  const redactor = redactors.get(program) ?? outside(() => createRedactor([...envFilesOf(program), ...envFilesAround(process.cwd())]));
+  redactors.set(program, redactor);
+  return redactor;
+}

@@ -1,0 +1,89 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { createRedactor, envFilesAround } from './env-secrets.ts';
+import { redactError, redactorOfSecrets, redactValue } from './redactor.ts';
+import { isSecretVariable, secretsOfVariable } from './secret-values.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'lightcone-secrets-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+describe('a variable', () => {
+  it.each([
+    'DB_PASSWORD=hunter',
+    'PGPASSWORD=123456',
+    'jwtSecret=shhh',
+    'API_KEY_2=abcd',
+    'ACME=q8Zr-71xk',
+    'UNHEARD_OF=correcthorsebattery',
+    'QUEUE_NAME=9f86d081884c7d659a2feaa0c55ad015',
+    'DATABASE_URL=postgres://app:hunter@db/shop',
+  ])('%s is secret', (line) => expect(isSecretVariable(...(line.split('=') as [string, string]))).toBe(true));
+
+  it.each([
+    'PORT=3000',
+    'FEATURE=true',
+    'NODE_ENV=development',
+    'DB_HOST=shop.c9akciq32x7hbq1z.rds.amazonaws.com',
+    'DB_PASSWORD=postgres',
+    'DB_PASSWORD=',
+    'DB_NAME=shop_development',
+    'JWT_EXPIRES_IN=7d',
+    'PRIVATE_KEY_PATH=./keys/private.pem',
+    'AUTH_URL=http://localhost:4000/auth',
+    'DATABASE_URL=postgres://postgres:postgres@localhost:5432/shop',
+  ])('%s is not secret', (line) => expect(isSecretVariable(...(line.split('=') as [string, string]))).toBe(false));
+
+  it.each([
+    ['mongodb://app:p%40ss-1@a:1,b:2/shop?authSource=admin', ['p%40ss-1', 'p@ss-1']],
+    ['redis://:p@ss/1#@cache:6379', ['p@ss/1#']],
+    ['https://0a1b2c3d4e5f60718293@o1.ingest.example/42', ['0a1b2c3d4e5f60718293']],
+    ['https://hooks.example/services/T0/x7Kq9ZpL2mN4vB8cR1tY?token=abcd&page=2', ['x7Kq9ZpL2mN4vB8cR1tY', 'abcd']],
+  ])('only the credentials of %s are secret', (url, secrets) => expect(secretsOfVariable('SERVICE_URL', url)).toEqual(secrets));
+});
+
+describe('a redactor', () => {
+  const secret = 'Zq"7/k& pä+W9x\'Lm2#Rt';
+  const redact = redactorOfSecrets([secret, 'hunter', 'my-secret-password']);
+
+  it.each([
+    secret,
+    encodeURIComponent(secret),
+    new URLSearchParams({ '': secret }).toString().slice(1),
+    JSON.stringify(secret).slice(1, -1),
+    secret.replaceAll("'", "''"),
+    secret.replace(' ', '\n    '),
+    Buffer.from(secret).toString('hex'),
+    'HUNTER',
+  ])('hides %j', (form) => expect(redact(`a ${form} b`)).toBe('a [redacted] b'));
+
+  it.each(['a', 'ab', 'abc'])('hides a password in the Basic authentication of the user %s', (user) => {
+    expect(redact(`Basic ${btoa(`${user}:hunter`)}`)).toMatch(/^Basic \w{2,6}\[redacted\]$/);
+  });
+
+  it('hides what is left of a secret where a text was cut', () => {
+    expect(redact(`x ${secret.slice(0, 5)}... y …${secret.slice(-6)} z`)).toBe('x [redacted]... y …[redacted] z');
+    expect(redact('.'.repeat(300) + secret.slice(0, 9))).toBe(`${'.'.repeat(300)}[redacted]`);
+  });
+
+  it('leaves words alone that only resemble a secret', () => {
+    const text = 'the hunters forgot my secret password';
+    expect(redact(text)).toBe(text);
+  });
+
+  it('hides secrets in data and in the causes of an error', () => {
+    expect(redactValue({ rows: [{ hunter: 'hunter', n: 1 }] }, redact)).toEqual({ rows: [{ '[redacted]': '[redacted]', n: 1 }] });
+    const error = redactError(new Error('a hunter', { cause: new Error('b hunter') }), redact) as Error;
+    expect(`${error.stack} ${(error.cause as Error).stack}`).not.toContain('hunter');
+  });
+});
+
+it('the env files of a project count up to its root, except examples and what was copied from them', () => {
+  for (const folder of ['.git', 'api/.env']) mkdirSync(join(root, folder), { recursive: true });
+  writeFileSync(join(root, '.env'), 'A_KEY=copied-1\nB_KEY=real-1\n');
+  writeFileSync(join(root, '.env.example'), 'A_KEY=copied-1\nB_KEY=sample-1\n');
+  writeFileSync(join(root, 'api/.env.local'), 'C_KEY="real-2"\n');
+  const redact = createRedactor([...envFilesAround(join(root, 'api')), join(root, 'missing.env')]);
+  expect(redact('copied-1 sample-1 real-1 real-2')).toBe('copied-1 sample-1 [redacted] [redacted]');
+});
