@@ -15,6 +15,8 @@ export {
   hasStayedInUtc,
   inTurn,
   isProgram,
+  type Mail,
+  type Mailbox,
   type NodeAddress,
   type OperationContext,
   type OperationResult,

@@ -21,6 +21,7 @@ import {
   refuseDefinition as refuse,
 } from './deployment.ts';
 import { checkedFaults } from './faults.ts';
+import { checkedMailHosts, type MailHost } from './mail.ts';
 import type { OperationsDefinition, UntypedState, WithDefaultState } from './operations.ts';
 import { checkedClusters } from './replicas.ts';
 import { checkServers } from './servers.ts';
@@ -86,8 +87,11 @@ export interface DeploymentDefinition<State = undefined> extends Omit<ServiceDef
   readonly services?: { readonly [name: string]: NamedService };
   /** Makes what the stubs and the test's own code remember. It is called for each run, so that no run sees another's data. */
   readonly state?: () => State;
-  /** Stubs of third-party APIs, by origin: `'https://payments.example': (request) => Response.json({})`. */
-  readonly hosts?: { readonly [origin: string]: HostStub<State> };
+  /**
+   * Stubs of third-party APIs, by origin: `'https://payments.example': (request) => Response.json({})`. Mail servers on the usual ports
+   * are built in, and `'smtp://localhost:1026': true` names another.
+   */
+  readonly hosts?: { readonly [origin: string]: HostStub<State> | true };
 }
 
 export interface ProgramDefinition extends ServiceDefinition {
@@ -140,6 +144,8 @@ export interface CheckedService extends ServiceDefinition {
   /** The databases that have replicas. */
   readonly clusters?: readonly ClusterLayout[] | undefined;
   readonly checkedHosts?: readonly CheckedHost[];
+  /** The mail servers in `hosts`. They are no nodes. */
+  readonly mailHosts?: readonly MailHost[];
   readonly state?: () => unknown;
   readonly checkedSetup?: Setup<DatabaseAddresses> | undefined;
 }
@@ -248,7 +254,9 @@ export function checkedService(given: Given, source: string, base: URL, fields: 
     ...(given as unknown as ServiceDefinition),
     ...processes,
     ...checked,
-    ...(given.hosts === undefined ? {} : { checkedHosts: checkedHosts(given.hosts, taken, source) }),
+    ...(given.hosts === undefined
+      ? {}
+      : { checkedHosts: checkedHosts(given.hosts, taken, source), mailHosts: checkedMailHosts(given.hosts as object, source) }),
     name: name ?? processes.instances?.[0]?.service ?? basename(fileURLToPath(processes.entry)),
     databases,
   };

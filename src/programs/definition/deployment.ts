@@ -97,10 +97,13 @@ export function checkedInstances(services: unknown, source: string, base: URL): 
   return instances;
 }
 
-/** `taken`: the names of the program's other nodes. Throws LC_USAGE. */
+export const isMailOrigin = (key: string): boolean => /^smtps?:/.test(key);
+
+/** Without the mail servers. `taken`: the names of the program's other nodes. Throws LC_USAGE. */
 export function checkedHosts(hosts: unknown, taken: readonly string[], source: string): readonly CheckedHost[] {
   const names = new Set(taken);
-  return namedIn(hosts, 'hosts', source).map(([key, stub]) => {
+  return namedIn(hosts, 'hosts', source).flatMap(([key, stub]) => {
+    if (isMailOrigin(key)) return [];
     const url = URL.parse(key);
     if (url === null || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/` || url.hostname.startsWith('['))
       return refuseDefinition(source, 'each key of `hosts` must be an origin without path or password, such as https://payments.example');

@@ -8,6 +8,7 @@ import type { HostRequest } from '../runtime/network/stubbed-host.ts';
 import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition } from './definition.ts';
 import { namedIn, refuseDefinition } from './deployment.ts';
 import { checkedFaults } from './faults.ts';
+import type { Mailbox } from './mail.ts';
 
 interface Surroundings<State> extends Queries {
   /** The address of one instance of the first service. */
@@ -16,6 +17,8 @@ interface Surroundings<State> extends Queries {
   readonly urls: { readonly [service: string]: readonly string[] };
   /** What the definition's `state` made for this run. */
   readonly state: State;
+  /** The mail that the services have sent by SMTP. */
+  readonly mail: Mailbox;
 }
 
 /** What `prepare` gets. */
@@ -81,7 +84,7 @@ export interface OperationsDefinition<State = undefined> extends DeploymentDefin
   readonly compare?: boolean;
   /** Findings that are no violation, by name, each with your reason: `{ 'race:view+view:pages': 'the count is an estimate' }`. */
   readonly accept?: { readonly [finding: string]: string };
-  /** What the comparison leaves out: tables, columns (`users.last_seen`), Redis keys and hosts. `*` stands for any text. */
+  /** What the comparison leaves out: tables, columns (`users.last_seen`), Redis keys, hosts and `mail`. `*` stands for any text. */
   readonly ignore?: readonly string[];
   /** The simulated time between the heal and `check`. By default the seed draws it. */
   readonly settleMs?: number;

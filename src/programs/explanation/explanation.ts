@@ -43,7 +43,9 @@ const labelOf = (index: number): string => String.fromCharCode(65 + (index % 26)
 /** A call gets its host: `POST payments.example/charges`. */
 function textOf(statement: Statement): string {
   const { exchange, connection } = statement;
-  return connection.isDatabase ? (queueTextOf(statement) ?? exchange.text) : exchange.text.replace(' /', () => ` ${connection.peer}/`);
+  return connection.isDatabase
+    ? (queueTextOf(statement) ?? exchange.text)
+    : exchange.text.replace(/(?<=^\S+) \//, () => ` ${connection.peer}/`);
 }
 
 const listed = (items: readonly string[], most: number): string =>

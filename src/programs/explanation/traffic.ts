@@ -6,12 +6,14 @@ import type { Failover } from '../databases/replicas/cluster.ts';
 import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
 import type { Tap } from '../run/tap.ts';
 import { addressOf } from '../runtime/network/host.ts';
+import { MAIL_PORT } from '../runtime/network/routes.ts';
 import type { Segment } from '../runtime/network/segment.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { current, type Life } from '../runtime/process/life.ts';
 import { withRealPaths } from '../runtime/process/stack-traces.ts';
 import type { Decoder, Exchange } from '../traffic/exchange.ts';
 import { HttpDecoder } from '../traffic/http-decoder.ts';
+import { MAIL } from '../traffic/requests.ts';
 import { type Origin, Origins } from './origins.ts';
 
 /** A request that a service got, a job of a worker, or the rest of what one process does. */
@@ -157,7 +159,7 @@ export class Traffic implements Tap {
     const process = this.#process();
     if (process === null) return;
     const { node } = process;
-    const peer = this.#around.names[to - 1] as string;
+    const peer = target === MAIL_PORT ? MAIL : (this.#around.names[to - 1] as string);
     const number = (this.#counts.get(`${node} ${peer}`) ?? 0) + 1;
     this.#counts.set(`${node} ${peer}`, number);
     const decoder = createDecoder(target);

@@ -6,9 +6,10 @@ import type { NodeId } from '../../core/index.ts';
 import { databaseAtPort } from '../databases/databases.ts';
 import type { Host } from '../runtime/network/host.ts';
 import { answerTo, answerToStranger } from '../runtime/network/kernel.ts';
+import { MAIL_PORT } from '../runtime/network/routes.ts';
 import type { Segment } from '../runtime/network/segment.ts';
 import type { Life } from '../runtime/process/life.ts';
-import { httpRequests, type RequestReader, type ServiceRequest } from '../traffic/requests.ts';
+import { httpRequests, MAIL, type RequestReader, type ServiceRequest } from '../traffic/requests.ts';
 import type { Moment } from './incident.ts';
 
 export interface Passage {
@@ -73,6 +74,11 @@ export class Route {
     this.#wiring = wiring;
     this.#listener = listener;
     this.#reader = databaseAtPort(open.target)?.createRequestReader() ?? httpRequests;
+  }
+
+  /** The name of the server at its other end, if that is not the node `peer` itself. */
+  get serverName(): string | undefined {
+    return this.target === MAIL_PORT ? MAIL : undefined;
   }
 
   /** The process still has it. */

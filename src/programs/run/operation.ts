@@ -33,6 +33,9 @@ const requests = new AsyncLocalStorage<Requests>();
 /** Runs `work`, whose calls of `fetch` note their statuses and get the signal. */
 export const withRequests = <T>(own: Requests, work: () => T): T => requests.run(own, work);
 
+/** Only an operation has a timeout of its own, and so a signal. */
+export const isInOperation = (): boolean => (requests.getStore()?.signal ?? null) !== null;
+
 const NOT_FOUND = 404;
 const isOk = (status: number): boolean => status >= 200 && status < 300;
 

@@ -210,7 +210,7 @@ export class Production implements FaultReactions {
       service === this.#run.serviceOf(id) &&
       (aim.request ?? request.kind) === request.kind &&
       (aim.statement ?? request.statement) === request.statement &&
-      (aim.peer === undefined || aim.peer === this.#run.servers[route.peer - 1]) &&
+      (aim.peer === undefined || aim.peer === this.#run.peerOf(route)) &&
       answerBytes >= (aim.answerBytes ?? 0)
     );
   }
@@ -225,7 +225,7 @@ export class Production implements FaultReactions {
     if (isPartOfStart !== true && this.#isFirstStart) this.#reach(effectGoal('first-start', when));
     if (passage === null) return this.#controls.report(target.id, what);
     const { route, moment, request } = passage;
-    this.#reach(placeGoal(placeKey(this.#run.serviceOf(target.id), this.#run.servers[route.peer - 1] as string, request)));
+    this.#reach(placeGoal(placeKey(this.#run.serviceOf(target.id), this.#run.peerOf(route), request)));
     const subject = request.statement || (request.kind === 'login' ? 'a login' : 'a request to connect');
     const place = {
       before: `before ${subject} arrives`,

@@ -14,6 +14,7 @@ import { type Life, stopRun } from '../runtime/process/life.ts';
 import { raiseAsUncaught } from '../runtime/process/process.ts';
 import { Complaints } from './complaints.ts';
 import { doubtfulExit, type Ending, failedExit } from './endings.ts';
+import { MailStore } from './mail/mail-store.ts';
 import type { Program } from './node-of-program.ts';
 import type { Production } from './production.ts';
 import { instancesOf, runStartCommand } from './start-command.ts';
@@ -38,6 +39,7 @@ export class RunOfProgram implements Deployment {
   /** Null in runs that earlier releases saved. */
   production: Production | null = null;
   readonly replicas = new ReplicaSets();
+  readonly mail = new MailStore();
   readonly complaints = new Complaints();
   /** Null unless the run explains a failure. */
   tap: Tap | null = null;
@@ -152,6 +154,11 @@ export class RunOfProgram implements Deployment {
     const { length } = this.#instances;
     const node = from <= length && to > length ? this.servers[to - 1] : undefined;
     return node && (this.#program.databases.find((name) => nodesOf(name, this.#program).includes(node)) ?? node);
+  }
+
+  /** The name of the server to which a process has connected. */
+  peerOf({ peer, serverName }: { readonly peer: NodeId; readonly serverName: string | undefined }): string {
+    return serverName ?? (this.servers[peer - 1] as string);
   }
 
   hostAt(id: NodeId): StubbedHost | undefined {

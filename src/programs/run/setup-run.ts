@@ -17,6 +17,8 @@ import { type KeptFiles, sqliteFilesIn, takeKeptFiles } from '../runtime/disk/ke
 import { Kernel } from '../runtime/network/kernel.ts';
 import { takeRefusal } from '../runtime/process/life.ts';
 import { type PendingSetup, type SetupResult, takePendingSetups } from './backends.ts';
+import { createMailRoutes } from './mail/mail-routes.ts';
+import { MailStore } from './mail/mail-store.ts';
 import { ProcessChain } from './setup/process-chain.ts';
 import { setupError } from './setup/setup-error.ts';
 import { Steps } from './setup/steps.ts';
@@ -64,7 +66,14 @@ function simulateSteps({ program, setup }: PendingSetup, steps: Steps, traffic: 
       id: SETUP_NODE,
       name: 'the setup',
       names: hostsOfSetup(program),
-      routes: createDatabaseRoutes({ ...program, clusters: undefined }, true),
+      routes: [
+        ...createDatabaseRoutes({ ...program, clusters: undefined }, true),
+        // Mail that a seed script sends belongs to no run.
+        ...createMailRoutes(program.mailHosts?.map((host) => ({ ...host, stub: null })) ?? [], {
+          store: new MailStore(),
+          state: undefined,
+        }),
+      ],
       kernel: setup.isSingle ? undefined : new Kernel(),
     },
     work: steps.run(),

@@ -23,6 +23,7 @@ import { type Life, stopRun } from '../runtime/process/life.ts';
 import { undoPatchesOfEarlierRun } from '../runtime/process/patches.ts';
 import { shortenStackPaths } from '../runtime/process/stack-traces.ts';
 import { type Backends, backendsOf } from './backends.ts';
+import { createMailRoutes } from './mail/mail-routes.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { carriedOut, type Operation } from './operation.ts';
 import { isProduction, Production } from './production.ts';
@@ -144,6 +145,7 @@ export function deployed(program: CheckedService): DeployedSubject {
       timeoutMs: TIMEOUT_MS,
       tcpResets: true,
       relativeStacks: true,
+      acceptsMail: true,
       ...(program.databases.length > 0 && { databaseRoutes: true }),
       ...(hasCodeInSetup && { afterSetup: true }),
       ...backends.settings,
@@ -164,6 +166,8 @@ export function deployed(program: CheckedService): DeployedSubject {
       run.awaitsStartUp = settings.awaitsStartUp === true;
       if (settings.relativeStacks === true) shortenStackPaths((instancesOf(program, 1)[0] as Instance).entry);
       if (settings.databaseRoutes === true) run.routes.push(...createDatabaseRoutes(program));
+      if (settings.acceptsMail === true)
+        run.routes.push(...createMailRoutes(program.mailHosts ?? [], { store: run.mail, state: run.state }));
       run.tap = tapOf(parts.observer);
       const controls = new CausedFaults(parts);
       run.resize(parts.world.plan.nodes);

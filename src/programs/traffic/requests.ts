@@ -28,6 +28,11 @@ export interface ServiceRequest {
   readonly formerStatement?: string;
 }
 
+/** The statement of each request to the mail server. */
+export const SEND_MAIL = 'SEND mail';
+/** The name of the mail server, which is no node. */
+export const MAIL = 'mail';
+
 /** Reads what one connection carries. */
 export interface RequestReader {
   /** The request that begins with these bytes. Null: they continue an earlier one, or are not understood. */

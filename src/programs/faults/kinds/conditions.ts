@@ -1,5 +1,5 @@
 /** What the kinds of fault commonly ask of a program, and of the place at which they are aimed. */
-import type { ServiceRequest } from '../../traffic/requests.ts';
+import { SEND_MAIL, type ServiceRequest } from '../../traffic/requests.ts';
 import type { FaultTargets } from '../fault-kind.ts';
 import type { Place } from '../survey.ts';
 
@@ -12,5 +12,7 @@ export const allNodes = ({ services, databases, hosts }: FaultTargets): readonly
 
 export const isOpening = ({ kind }: ServiceRequest): boolean => kind === 'connect' || kind === 'login';
 export const isAfterOpening = ({ request }: Place): boolean => !isOpening(request);
+/** The mail server is no node, so it cannot be cut off. */
+export const isAtNode = (place: Place): boolean => isAfterOpening(place) && place.request.statement !== SEND_MAIL;
 export const isAtRealDatabase = ({ peer, request }: Place, { realDatabases }: FaultTargets): boolean =>
   realDatabases.includes(peer) && request.kind !== 'connect';

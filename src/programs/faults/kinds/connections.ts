@@ -23,6 +23,8 @@ export interface Connections {
   onEach(work: (route: Route) => void): void;
 }
 
+const peerOf = (context: EffectContext, { serverName, peer }: Route): string => serverName ?? context.nameOf(peer);
+
 /** The connection of an aimed incident, or else all that the instance has to the incident's peer. Null: none can be hit. */
 export function selectConnections(
   context: EffectContext,
@@ -32,9 +34,9 @@ export function selectConnections(
 ): Connections | null {
   const { controls, running } = context;
   const all = route === undefined ? (controls.isUp(id) ? (running.get(id)?.middlebox?.routes ?? []) : []) : [route];
-  const routes = all.filter((each) => each.isIntact && [undefined, context.nameOf(each.peer)].includes(options?.peer) && canHit(each));
+  const routes = all.filter((each) => each.isIntact && [undefined, peerOf(context, each)].includes(options?.peer) && canHit(each));
   if (routes.length === 0) return null;
-  const ends = `from ${context.nameOf(id)} to ${[...new Set(routes.map(({ peer }) => context.nameOf(peer)))].join(' and ')}`;
+  const ends = `from ${context.nameOf(id)} to ${[...new Set(routes.map((each) => peerOf(context, each)))].join(' and ')}`;
   const life = running.get(id)?.life;
   return {
     routes,
@@ -68,9 +70,9 @@ const breaking =
 function flap(context: EffectContext, incident: Incident, target: Target): string | null {
   const connections = selectForBreaking(context, incident, target);
   if (connections === null) return null;
-  const peer = target.route === undefined ? incident.options?.peer : context.nameOf(target.route.peer);
+  const peer = target.route === undefined ? incident.options?.peer : peerOf(context, target.route);
   const closeNew: Interceptor = (id, route) => {
-    if (id !== target.id || (peer !== undefined && peer !== context.nameOf(route.peer))) return false;
+    if (id !== target.id || (peer !== undefined && peer !== peerOf(context, route))) return false;
     route.isDeadEnd = true;
     context.controls.after(PROXY_US, () => context.within(id, () => route.close()));
     context.supervisor.lostConnection(id);

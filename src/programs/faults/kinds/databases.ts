@@ -4,7 +4,7 @@ import { serverNodeOf } from '../../databases/lockstep/server-node.ts';
 import type { EffectContext, Running } from '../effect-context.ts';
 import { anyOf, type EffectDefinition, type FaultKindDefinition, type Theme } from '../fault-kind.ts';
 import { durationOf, type Incident } from '../incident.ts';
-import { allNodes, hasPeers, hasRealDatabase, isAfterOpening, isAtRealDatabase } from './conditions.ts';
+import { allNodes, hasPeers, hasRealDatabase, isAtNode, isAtRealDatabase } from './conditions.ts';
 import { cutOff } from './links.ts';
 
 const restarts: Theme = { share: 2, aimed: 1 };
@@ -95,7 +95,7 @@ export const outage: FaultKindDefinition = {
       words: '{node} cannot be reached',
       hitsPeer: true,
       nodes: allNodes,
-      aim: { theme: outages, moments: ['after'], fits: isAfterOpening },
+      aim: { theme: outages, moments: ['after'], fits: isAtNode },
       durationsMs: OUTAGES_MS,
       durationsTakeTurns: true,
       begin(context, incident, { id, route }) {

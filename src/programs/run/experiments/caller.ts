@@ -172,7 +172,16 @@ export class Caller implements ClientView {
     // A retry draws the same idempotency key.
     const stream = new Random(0, 'client', streamName('client'));
     life.requestRandom = () => stream;
-    const context = { ...this.#queries, url: frontUrls[instance % frontUrls.length] as string, urls, state, round: 1, id, random };
+    const context = {
+      ...this.#queries,
+      url: frontUrls[instance % frontUrls.length] as string,
+      urls,
+      state,
+      mail: run.mail.mailbox,
+      round: 1,
+      id,
+      random,
+    };
     const [seen, abort] = [[] as number[], new AbortController()];
     let startUs = life.nowUs;
     let timeout: Scheduled | null = null;

@@ -1,7 +1,8 @@
 /** An experiment is plain data: some calls of operations, and how they are ordered or disturbed. Running it gives an outcome. */
 import type { Change, Json } from '../../databases/contents.ts';
+import type { Mail } from '../../definition/mail.ts';
 import type { HostRequest } from '../../runtime/network/stubbed-host.ts';
-import type { RequestKind } from '../../traffic/requests.ts';
+import { MAIL, type RequestKind } from '../../traffic/requests.ts';
 
 /** One execution of an operation. */
 export interface Call {
@@ -195,4 +196,10 @@ export interface Outcome {
   readonly startMs: number;
   /** From the start of the prefix to the reading of the databases. */
   readonly durationMs: number;
+}
+
+/** A mail as an outside call. Its HTML is left out, because its text and its links say the same. */
+export function callOfMail({ from, to, subject, text, links }: Mail): Outcome['outsideCalls'][number] {
+  const body = { to, subject, text, links, from };
+  return { origin: `smtp://${MAIL}`, method: 'SEND', path: '', headers: {}, body, status: 250, answer: '', lost: false };
 }

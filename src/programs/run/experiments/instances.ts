@@ -126,8 +126,8 @@ export class Instances implements InstanceWatcher {
     this.crashes.push({ service: this.#run.serviceOf(id), error });
   }
 
-  #peerName(id: NodeId, { peer }: Route): string {
-    return this.#run.backendBetween(id, peer) ?? this.#run.serviceOf(peer);
+  #peerName(id: NodeId, { peer, serverName }: Route): string {
+    return serverName ?? this.#run.backendBetween(id, peer) ?? this.#run.serviceOf(peer);
   }
 
   #leadsToReplica({ peer }: Route): boolean {

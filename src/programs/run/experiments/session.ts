@@ -14,7 +14,7 @@ import type { Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
 import { Caller } from './caller.ts';
-import type { Answer, Call, Experiment, Outcome } from './experiment.ts';
+import { type Answer, type Call, callOfMail, type Experiment, type Outcome } from './experiment.ts';
 import { Instances, SALT } from './instances.ts';
 import { Group, type Stage } from './schedules.ts';
 import { throughViews } from './step-reader.ts';
@@ -61,6 +61,7 @@ export class Session implements Stage {
   readonly #preparation: Preparation;
   /** Null without `prepare`. */
   #restoreState: (() => boolean) | null = null;
+  #restoreMail = (): void => undefined;
   #life: Life | null = null;
   #wakeUp = (): void => undefined;
   #views: readonly string[] = [];
@@ -176,6 +177,7 @@ export class Session implements Stage {
     await this.recover();
     await this.sleep(WARM_UP_MS);
     if (this.#program.prepare !== undefined) await this.#prepare();
+    this.#restoreMail = run.mail.snapshot();
     const instances = run.instanceIds.map((id) => ({ id, name: run.servers[id - 1] as string }));
     const contents = await openContents(this.#program, instances);
     this.#views = await contents.viewNames();
@@ -219,6 +221,7 @@ export class Session implements Stage {
     for (const caller of this.#callers.values()) caller.hangUp();
     this.violation = null;
     this.#count++;
+    this.#restoreMail();
     const fresh = (): unknown => outside(() => this.#program.state?.());
     return (this.#restoreState?.() ?? resetState(this.#run.state, fresh())) && contents.restore();
   }
@@ -273,6 +276,7 @@ export class Session implements Stage {
     await contents.spreadCounters((hasShortIds ? FIRST_SHORT_ID : FIRST_ID) + (isTwin ? IDS_BEFORE_TWIN : 0), tables);
     const stateOfProbes = copyState(this.#run.state);
     const hosts = Object.entries(this.#run.hostRequests).map(([origin, requests]) => ({ origin, requests, earlier: requests.length }));
+    const earlierMail = this.#run.mail.mailbox.length;
     const startMs = life.dateMs;
     instances.beginPhase();
     instances.isSlow = isTwin;
@@ -285,6 +289,7 @@ export class Session implements Stage {
     const outsideCalls = hosts.flatMap(({ origin, requests, earlier }) =>
       requests.slice(earlier).map((request) => ({ ...request, origin })),
     );
+    outsideCalls.push(...this.#run.mail.mailbox.slice(earlierMail).map(callOfMail));
     const probeAnswers = await this.#runProbes(probes, stateOfProbes);
     const logins = this.#describeLogins(probes.length === 0 ? groupEndMs : life.dateMs);
     const changes = await contents.takeChanges();

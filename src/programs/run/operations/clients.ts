@@ -184,7 +184,7 @@ export class Clients extends Invariants {
 
   #surroundings(life: Life) {
     const { frontUrls, urls, state } = this.#run;
-    return { ...this.#queriesOf(life), url: frontUrls[0] as string, urls, state };
+    return { ...this.#queriesOf(life), url: frontUrls[0] as string, urls, state, mail: this.#run.mail.mailbox };
   }
 
   /** Resolves when the run can end. `faults` are those of its plan. */

@@ -74,7 +74,7 @@ export class Preparation {
 
   async #call(): Promise<void> {
     const { frontUrls, urls, state } = this.#run;
-    const context = { ...createQueries(this.#program), url: frontUrls[0] as string, urls, state };
+    const context = { ...createQueries(this.#program), url: frontUrls[0] as string, urls, state, mail: this.#run.mail.mailbox };
     const requests = { seen: [], signal: null, onRequest: this.#note.bind(this) };
     const result = await withRequests(requests, () => this.#program.prepare?.(context));
     if (isError(result)) throw result;

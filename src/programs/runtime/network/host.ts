@@ -7,7 +7,7 @@ import type { NodeId } from '../../../core/index.ts';
 import type { Life } from '../process/life.ts';
 import { Connection, type End, type Name } from './connection.ts';
 import { type Addressed, answerTo, answerToStranger, type Kernel, ORPHANED } from './kernel.ts';
-import { type Route, Router } from './routes.ts';
+import { MAIL_PORT, type Route, Router } from './routes.ts';
 import { AFTER_EXIT, NOTHING, type Segment } from './segment.ts';
 
 /** Takes a connection, and sets its `end`. */
@@ -80,7 +80,7 @@ export class Host {
     this.#life = life;
     this.#number = life.random.u32();
     this.#send = (to, segment) => {
-      if (to === id) life.schedule(LOOPBACK_US, () => this.receive(id, segment));
+      if (to === id && segment.target !== MAIL_PORT) life.schedule(LOOPBACK_US, () => this.receive(id, segment));
       else send(to, segment);
     };
     options.kernel?.repeatResets(life, send);

@@ -3,6 +3,7 @@
  * The port decides. A route only ever names a simulated node, so no real server is contacted.
  */
 import { isIP } from 'node:net';
+import { callingPackages } from '../process/calling-packages.ts';
 import type { Life } from '../process/life.ts';
 
 /** What a client adapter can do with its connection. */
@@ -24,7 +25,7 @@ export interface ClientAdapter {
 
 /** A server that clients reach at other addresses than its own, with or without TLS. */
 export interface Route {
-  /** The host name of its node. */
+  /** The host name of its node. `localhost`: each process has its own server. */
   readonly node: string;
   /** The port on which that node listens. */
   readonly port: number;
@@ -38,8 +39,13 @@ export interface Route {
   readonly socketPath?: RegExp;
   /** The start of its SRV names, such as `_mongodb._tcp.`. */
   readonly srvPrefix?: string | undefined;
+  /** These packages look up no other hosts than that of their server. */
+  readonly packages?: readonly string[];
   createAdapter?(link: AdapterLink): ClientAdapter;
 }
+
+/** Where a process reaches its own mail server. Unlike others to itself, these connections cross the network, so faults can hit them. */
+export const MAIL_PORT = 65_025;
 
 const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1', '0.0.0.0', '::', ''];
 const SERVER_NAME = /(^|[.-])(db|database|rds|pg|postgres(ql)?|mysql|mariadb|mongo(db)?|redis|cache|smtp|mail)\d*[.-]/;
@@ -112,6 +118,8 @@ export class Router {
     // A client that resolves the name by itself has not told the port yet.
     const lowerCase = name.toLowerCase();
     if (this.#namedHosts.has(lowerCase) || !name.includes('.') || SERVER_NAME.test(lowerCase)) return true;
+    const callers = callingPackages();
+    if (this.routes.some(({ packages }) => packages?.some((each) => callers.includes(each)))) return true;
     return Object.values(life.env).some((value) => value?.split(/[^\w.-]+/).includes(name));
   }
 }

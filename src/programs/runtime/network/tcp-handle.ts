@@ -147,7 +147,7 @@ export class TcpHandle implements End {
   }
 
   #connectToServer(request: HandleRequest, { route, node }: Destination, peer: { address: string; port: number }): number {
-    const to = node ?? (this.#host.lookUp(route.node) as NodeId);
+    const to = node ?? (route.node === 'localhost' ? this.#host.id : (this.#host.lookUp(route.node) as NodeId));
     [this.#peer, this.#flow, this.#connecting] = [peer, currentFlow(), request];
     this.acceptsTls = true;
     this.#adapter = route.createAdapter?.({

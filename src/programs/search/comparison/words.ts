@@ -5,6 +5,7 @@ import type { Json } from '../../databases/contents.ts';
 import { type Answer, type Experiment, LAG_MS, type SerialSchedule, STALL_MS } from '../../run/experiments/experiment.ts';
 import { oneLine } from '../../traffic/exchange.ts';
 import { groupBy } from '../../traffic/group-by.ts';
+import { SEND_MAIL } from '../../traffic/requests.ts';
 import type { FindingKind } from '../finding.ts';
 import { answerOf } from './answers.ts';
 import type { Difference, Line } from './effects/difference.ts';
@@ -43,6 +44,7 @@ function rowInWords({ kind, store, title, value, keyColumns }: Fact): string {
 }
 
 function countInWords({ kind, store, place, title }: Fact, count: number): string {
+  if (title === SEND_MAIL) return `${plural(count, 'mail')} sent`;
   if (kind === 'called') return `${plural(count, 'call')} of ${title}`;
   const noun = store === 'redis' ? 'key' : store === 'mongodb' ? 'document' : 'row';
   return `${plural(count, noun)} ${kind === 'inserted' ? 'added to' : kind === 'deleted' ? 'deleted from' : 'changed in'} ${place}`;
@@ -60,8 +62,11 @@ function fieldsInWords({ fact }: Line, paths: readonly string[]): string {
   return (present.length > 0 ? present : paths).slice(0, MOST_FIELDS).map(field).join(', ');
 }
 
-const subjectOf = ({ kind, store, title }: Fact): string =>
-  kind === 'called' ? `${title} gets` : store === 'answer' ? `${title} gets` : kind === 'read' ? `a later ${title} gets` : `${title} has`;
+function subjectOf({ kind, store, title }: Fact): string {
+  if (title === SEND_MAIL) return 'a mail has';
+  if (kind === 'called' || store === 'answer') return `${title} gets`;
+  return kind === 'read' ? `a later ${title} gets` : `${title} has`;
+}
 
 /** What a further update has stored. A count alone does not say that. */
 function changeInWords(line: Line | undefined): string {

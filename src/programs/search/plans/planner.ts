@@ -91,7 +91,7 @@ function surveyPlaces(subject: Subject, currentRun: () => RunOfProgram, request:
       const reactions = subject.reactToFaults?.(parts, reach) ?? null;
       const run = currentRun();
       run.production?.watchRequests((id, passage) => {
-        const [node = '', peer = ''] = [run.servers[id - 1], run.servers[passage.route.peer - 1]];
+        const [node = '', peer = ''] = [run.servers[id - 1], run.peerOf(passage.route)];
         if (!run.isPreparing) survey.add({ service: run.serviceOf(id), node }, peer, passage, parts.world.now / 1000);
       });
       return reactions;
