@@ -1,3 +1,11 @@
+export { learnWorkflow } from './api/learn/learn-workflow.ts';
+export { findDescriptionFile, readDescription } from './api/openapi/description-file.ts';
+export { type DescriptionHints, findDescriptionHints, findServedDescription } from './api/openapi/served-description.ts';
+export { findSeededAccounts } from './api/source/seeded-accounts.ts';
+export type { ApiSource, SeededAccount } from './api/source/source.ts';
+export type { LiveService } from './api/workflow/interpreter.ts';
+export { type RenderedWorkflow, renderWorkflow } from './api/workflow/render-workflow.ts';
+export type { OperationReport, Workflow } from './api/workflow/workflow.ts';
 export { type Migrator, type Project, readProject, usesSql } from './project.ts';
 export type { FoundService } from './services.ts';
 export type { Start } from './start-script.ts';

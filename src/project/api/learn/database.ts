@@ -1,0 +1,157 @@
+/** What the API does not offer, done in the test's database: confirming an account, making it an administrator, finding a seeded row. */
+import { asArray, asObject, type Fields } from '../source/json.ts';
+import { flatten, singular } from '../source/words.ts';
+import { type Expression, literal, object, type Reference } from '../workflow/expressions.ts';
+import type { LiveService } from '../workflow/interpreter.ts';
+import type { Step } from '../workflow/workflow.ts';
+
+interface Table {
+  readonly name: string;
+  readonly columns: readonly string[];
+}
+
+/** Where an account is stored. */
+interface AccountRecord {
+  readonly table: Table;
+  /** The column that has its address or name. */
+  readonly column: string;
+  readonly row: Fields;
+}
+
+const COLUMNS = `SELECT table_name AS t, column_name AS c FROM information_schema.columns
+  WHERE table_schema NOT IN ('information_schema', 'pg_catalog', 'mysql', 'performance_schema', 'sys', 'lightcone') ORDER BY 1, ordinal_position`;
+const CONFIRMED = /^(is)?(email|account)?(verified|confirmed|activated|active|enabled|approved)(at|email)?$/;
+const ADMIN_NAMES = ['admin', 'ADMIN', 'Admin', 'superadmin', 'SUPER_ADMIN'];
+
+export class Database {
+  readonly #service: LiveService;
+  #tables: readonly Table[] | undefined;
+  #isMysql = false;
+
+  constructor(service: LiveService) {
+    this.#service = service;
+  }
+
+  /** A query that fails gives no rows: these are guesses at an unknown schema. */
+  async #select(statement: string, values: readonly unknown[] = []): Promise<readonly Fields[]> {
+    return (await this.#service.sql?.(statement, values).catch(() => [])) ?? [];
+  }
+
+  async #find(command: Fields): Promise<readonly Fields[]> {
+    return (await this.#service.mongodb?.(command).catch(() => [])) ?? [];
+  }
+
+  async #listTables(): Promise<readonly Table[]> {
+    if (this.#tables !== undefined) return this.#tables;
+    this.#isMysql = !/postgres/i.test(String((await this.#select('SELECT version() AS version'))[0]?.version));
+    const rows = await this.#select(COLUMNS);
+    const names = [...new Set(rows.map(({ t }) => String(t)))];
+    this.#tables = names.map((name) => ({ name, columns: rows.filter(({ t }) => t === name).map(({ c }) => String(c)) }));
+    return this.#tables;
+  }
+
+  #quote(name: string): string {
+    return this.#isMysql ? `\`${name.replaceAll('`', '``')}\`` : `"${name.replaceAll('"', '""')}"`;
+  }
+
+  #placeholder(number: number): string {
+    return this.#isMysql ? '?' : `$${number}`;
+  }
+
+  async #findAccount(login: unknown): Promise<AccountRecord | null> {
+    const isLoginColumn = (column: string): boolean => /^(email|emailaddress|username|login)$/.test(flatten(column));
+    const byLikelihood = (a: Table, b: Table): number => Number(/^users?$/i.test(b.name)) - Number(/^users?$/i.test(a.name));
+    for (const table of (await this.#listTables()).toSorted(byLikelihood))
+      for (const column of table.columns.filter(isLoginColumn)) {
+        const [row] = await this.#select(
+          `SELECT * FROM ${this.#quote(table.name)} WHERE ${this.#quote(column)} = ${this.#placeholder(1)}`,
+          [login],
+        );
+        if (row !== undefined) return { table, column, row };
+      }
+    const collections = (await this.#find({ listCollections: 1, nameOnly: true })).map(({ name }) => ({ name: String(name), columns: [] }));
+    for (const table of collections.sort((a, b) => byLikelihood(a, b) || (a.name < b.name ? -1 : 1)))
+      for (const column of ['email', 'username']) {
+        const [row] = await this.#find({ find: table.name, filter: { [column]: login }, limit: 1 });
+        if (row !== undefined) return { table, column, row };
+      }
+    return null;
+  }
+
+  #update({ table, column }: AccountRecord, login: Expression, changes: { readonly [column: string]: Expression }): Step {
+    if (table.columns.length === 0) {
+      const update = object({ q: object({ [column]: login }), u: object({ $set: object(changes) }) });
+      return { kind: 'mongodb', command: object({ update: literal(table.name), updates: { kind: 'list', items: [update] } }) };
+    }
+    const assignments = Object.keys(changes).map((name, index) => `${this.#quote(name)} = ${this.#placeholder(index + 1)}`);
+    const where = `${this.#quote(column)} = ${this.#placeholder(assignments.length + 1)}`;
+    return {
+      kind: 'sql',
+      text: `UPDATE ${this.#quote(table.name)} SET ${assignments.join(', ')} WHERE ${where}`,
+      values: [...Object.values(changes), login],
+    };
+  }
+
+  /** `login` is the expression for the account's address or name, and `value` its present value. */
+  async proposeConfirmation(login: Expression, value: unknown): Promise<Step | null> {
+    const record = await this.#findAccount(value);
+    if (record === null) return null;
+    const changes = Object.entries(record.row).flatMap(([column, stored]) => {
+      if (column === 'status' && /^(pending|inactive|unverified)/i.test(String(stored)))
+        return [[column, literal(/^[A-Z]+$/.test(String(stored)) ? 'ACTIVE' : 'active')] as const];
+      if (!CONFIRMED.test(flatten(column)) || stored) return [];
+      return [[column, literal(/at$/i.test(column) ? '2020-01-15 12:00:00' : true)] as const];
+    });
+    return changes.length === 0 ? null : this.#update(record, login, Object.fromEntries(changes));
+  }
+
+  async #findAdminRole(): Promise<{ readonly table: Table; readonly id: string | number } | null> {
+    const table = (await this.#listTables()).find(({ name }) => /^roles?$/i.test(name));
+    const rows = table === undefined ? [] : await this.#select(`SELECT * FROM ${this.#quote(table.name)} ORDER BY 1`);
+    const id = rows.find((row) => Object.values(row).some((value) => /^(super.?)?admin(istrator)?$/i.test(String(value))))?.id;
+    return table !== undefined && (typeof id === 'string' || typeof id === 'number') ? { table, id } : null;
+  }
+
+  /** Steps of which one may make the account an administrator, the likeliest first. */
+  async proposePromotions(login: Expression, value: unknown): Promise<Step[]> {
+    const record = await this.#findAccount(value);
+    if (record === null) return [];
+    const role = await this.#findAdminRole();
+    const updates = Object.entries(record.row).flatMap(([column, stored]) => {
+      const flat = flatten(column);
+      if (/^(is)?(admin|superuser|superadmin|staff)$/.test(flat)) return this.#update(record, login, { [column]: literal(true) });
+      if (flat === 'roleid') return role === null ? [] : this.#update(record, login, { [column]: literal(role.id) });
+      const present = Array.isArray(stored) ? (asArray(stored)[0] ?? '') : (stored ?? '');
+      if (!/^(user)?(roles?|type)$/.test(flat) || typeof present !== 'string') return [];
+      const names = /^[A-Z_]+$/.test(present) ? ['ADMIN', 'SUPER_ADMIN'] : ADMIN_NAMES;
+      return names.map((name) => this.#update(record, login, { [column]: literal(Array.isArray(stored) ? [name] : name) }));
+    });
+    const findColumn = ({ columns }: Table, name: string) =>
+      columns.find((column) => singular(flatten(column).replace(/id$/, '')) === name);
+    const joining = (await this.#listTables()).find(
+      (table) => findColumn(table, 'user') && findColumn(table, 'role') && table !== record.table,
+    );
+    if (role === null || joining === undefined) return updates;
+    const columns = ['user', 'role'].map((name) => this.#quote(findColumn(joining, name) as string)).join(', ');
+    const accounts = `FROM ${this.#quote(record.table.name)} u, ${this.#quote(role.table.name)} r`;
+    const where = `WHERE u.${this.#quote(record.column)} = ${this.#placeholder(1)} AND r.id = ${this.#placeholder(2)}`;
+    const text = `INSERT INTO ${this.#quote(joining.name)} (${columns}) SELECT u.id, r.id ${accounts} ${where}`;
+    return [...updates, { kind: 'sql', text, values: [login, literal(role.id)] }];
+  }
+
+  /** A step that reads the account's id, for a service that never tells it. */
+  async proposeIdLookup(login: Expression, value: unknown, into: Reference): Promise<Step | null> {
+    const record = await this.#findAccount(value);
+    if (record === null || !record.table.columns.includes('id') || asObject(record.row).id === undefined) return null;
+    const text = `SELECT id FROM ${this.#quote(record.table.name)} WHERE ${this.#quote(record.column)} = ${this.#placeholder(1)}`;
+    return { kind: 'sql', text, values: [login], into };
+  }
+
+  /** A step that reads the id of the first row of the table for a noun. */
+  async proposeRowLookup(noun: string, into: Reference): Promise<Step | null> {
+    const table = (await this.#listTables()).find(({ name, columns }) => singular(flatten(name)) === noun && columns.includes('id'));
+    return table === undefined
+      ? null
+      : { kind: 'sql', text: `SELECT id FROM ${this.#quote(table.name)} ORDER BY id LIMIT 1`, values: [], into };
+  }
+}

@@ -1,0 +1,339 @@
+/** A request in the making: each field has several possible values, and the service's refusals choose among them. */
+import type { Encoding, Endpoint, Property, Shape } from '../source/source.ts';
+import { flatten, isPasswordName } from '../source/words.ts';
+import { apply, type Expression, ID, listExpressions, literal, ROUND, reference, text } from '../workflow/expressions.ts';
+import type { Answer } from '../workflow/interpreter.ts';
+import type { Call } from '../workflow/workflow.ts';
+import { type Complaint, correctShape, forbidsField, isConflict, readComplaints } from './complaints.ts';
+import { isGraphql, pathWords } from './roles.ts';
+import { exampleOf, guessType, isEmailField, isUsernameField, proposeValues, type ValueContext } from './values.ts';
+
+export interface FieldInfo extends Property {
+  readonly place: 'path' | 'query' | 'header' | 'body';
+  /** The name of the object that holds it, or empty. */
+  readonly holder: string;
+}
+
+/** The values that a field gets from accounts and earlier answers. Null if it is no such field; empty if it is, but none is known. */
+export type Linker = (field: FieldInfo) => Promise<readonly Expression[] | null>;
+
+/** Who sends a request. */
+export interface Actor {
+  /** The name of an account. Null: a new client. */
+  readonly root: string | null;
+  readonly headers?: Call['headers'];
+}
+
+interface Field extends FieldInfo {
+  shape: Shape;
+  required: boolean;
+  isIncluded: boolean;
+  /** The service has said that it does not want the field. */
+  isForbidden: boolean;
+  /** How many of the values are links. Null if it is no field for links. */
+  linkCount: number | null;
+  values: readonly Expression[];
+  choice: number;
+  /** The properties of an object, or the one item of an array. */
+  children: Field[];
+}
+
+const MAX_FIELDS = 200;
+const SET_BY_SERVICE = /^(id|uuid|v|(created|updated|deleted|modified)(at|on|by|date)?|parent(id)?)$/;
+
+const listAll = (fields: readonly Field[]): Field[] => fields.flatMap((field) => [field, ...listAll(field.children)]);
+const listSent = (fields: readonly Field[]): Field[] =>
+  fields.flatMap((field) => (field.isIncluded ? [field, ...listSent(field.children)] : []));
+const varies = (value: Expression | undefined): boolean => listExpressions(value, 'variable').length > 0;
+const isFile = ({ shape }: Field): boolean => (shape.items ?? shape).type === 'file';
+
+export class Draft {
+  readonly #endpoint: Endpoint;
+  readonly #link: Linker;
+  readonly #context: ValueContext;
+  readonly #parameters: Field[] = [];
+  #body: Field | null = null;
+  #encoding: Encoding;
+  #fieldCount = 0;
+  /** The changes to try when a refusal names no field. Each returns whether it changed anything. */
+  readonly #variations = [() => this.#includeOptional(true), () => this.#includeOptional(false), () => this.#useExamples()];
+
+  private constructor(endpoint: Endpoint, link: Linker) {
+    this.#endpoint = endpoint;
+    this.#link = link;
+    const isUpdate = endpoint.method === 'PUT' || endpoint.method === 'PATCH' || / (update|edit) /.test(pathWords(endpoint));
+    this.#context = { key: isUpdate ? ID : ROUND, isUpdate };
+    this.#encoding = endpoint.body?.encoding ?? 'json';
+  }
+
+  static async create(endpoint: Endpoint, link: Linker): Promise<Draft> {
+    const draft = new Draft(endpoint, link);
+    for (const parameter of endpoint.parameters) {
+      const isWanted = parameter.required || (endpoint.method !== 'GET' && parameter.place === 'query' && endpoint.body === null);
+      draft.#parameters.push(await draft.#createField({ ...parameter, holder: '' }, isWanted));
+    }
+    if (endpoint.body !== null) await draft.#createBody(endpoint.body.shape);
+    return draft;
+  }
+
+  async #createBody(shape: Shape): Promise<Field> {
+    const known: Shape = shape.type === 'array' || shape.type === 'object' ? shape : { type: 'object' };
+    this.#body = await this.#createField({ name: '', shape: known, required: true, place: 'body', holder: '' }, true);
+    return this.#body;
+  }
+
+  async #createField(info: FieldInfo, isWanted: boolean): Promise<Field> {
+    const field: Field = { ...info, isIncluded: false, isForbidden: false, linkCount: null, values: [], choice: 0, children: [] };
+    this.#fieldCount++;
+    if (!isWanted || this.#fieldCount > MAX_FIELDS) return field;
+    await this.#fill(field);
+    const isEmpty = field.children.length > 0 && !field.children.some(({ isIncluded }) => isIncluded);
+    field.isIncluded = field.required || (field.linkCount !== 0 && !isEmpty);
+    return field;
+  }
+
+  /** Whether the first request has this optional field. */
+  #wants({ name, shape }: Property, holder: Field): boolean {
+    const siblings = holder.shape.properties ?? [];
+    if (holder.name !== '' && flatten(name) === 'id') return true;
+    if (SET_BY_SERVICE.test(flatten(name))) return false;
+    const isCredential = isPasswordName(name) || isEmailField(name, shape) || isUsernameField(name);
+    const isAbout = / (password|email|username) /.test(pathWords(this.#endpoint));
+    if (this.#context.isUpdate && isCredential && !isAbout && siblings.length > 2) return false;
+    return this.#context.isUpdate || (shape.items ?? shape).type === 'file' || !siblings.some(({ required }) => required);
+  }
+
+  async #fill(field: Field): Promise<void> {
+    const { name, shape, place } = field;
+    const type = shape.type === 'unknown' && place === 'body' ? guessType(name) : shape.type;
+    field.children = [];
+    field.choice = 0;
+    if (type === 'array' && place === 'body') {
+      const item = {
+        ...field,
+        shape: shape.items ?? { type: 'unknown' as const, choices: shape.choices },
+        required: field.required && shape.example === undefined,
+      };
+      const isKnownEmpty = shape.example !== undefined && (shape.items?.type ?? 'unknown') === 'unknown';
+      field.children = [
+        await this.#createField(
+          { ...item, shape: item.shape.type === 'unknown' ? { ...item.shape, type: 'string' } : item.shape },
+          !isKnownEmpty,
+        ),
+      ];
+    } else if (type === 'object') {
+      for (const property of shape.properties ?? [])
+        field.children.push(
+          await this.#createField({ ...property, place, holder: name }, property.required || this.#wants(property, field)),
+        );
+    } else {
+      const links = shape.choices === undefined && type !== 'boolean' && type !== 'file' ? await this.#link(field) : null;
+      field.linkCount = links?.length ?? null;
+      const madeUp = proposeValues(name, type === 'array' ? (shape.items ?? { type: 'string' }) : shape, this.#context);
+      const example = exampleOf(shape);
+      const forLink = [...(example === undefined ? [] : [literal(example)]), literal(type === 'string' ? '1' : 1), ...madeUp.slice(0, 1)];
+      field.values = links === null ? madeUp : [...links, ...(isPasswordName(name) ? [] : forLink)];
+    }
+  }
+
+  get #roots(): Field[] {
+    return [...this.#parameters, ...(this.#body === null ? [] : [this.#body])];
+  }
+
+  /** The scalar fields that are sent, with their values. */
+  listValues(): (FieldInfo & { readonly value: Expression })[] {
+    return listSent(this.#roots).flatMap((field) => (field.values.length === 0 ? [] : { ...field, value: this.#valueOf(field) }));
+  }
+
+  /** The required fields that need a value from an earlier answer, and have none. */
+  listUnlinked(): string[] {
+    return listSent(this.#roots).flatMap(({ name, linkCount }) => (linkCount === 0 ? name : []));
+  }
+
+  #valueOf(field: Field): Expression {
+    if (field.values.length > 0) return field.values[field.choice] as Expression;
+    const sent = field.children.filter(({ isIncluded }) => isIncluded);
+    if (field.shape.type !== 'object') return { kind: 'list', items: sent.map((item) => this.#valueOf(item)) };
+    const isFlat = field === this.#body && this.#encoding !== 'json';
+    const encode = (child: Field) =>
+      isFlat && (child.shape.items ?? child.shape).type === 'object' ? apply('json', this.#valueOf(child)) : this.#valueOf(child);
+    return { kind: 'object', fields: sent.map((child) => [child.name, encode(child)]) };
+  }
+
+  #buildTarget(basePath: string): Expression {
+    const encode = (value: Expression, isQuery: boolean): Expression => {
+      if (value.kind === 'literal') return literal(encodeURIComponent(String(value.value).replace(/\p{Surrogate}/gu, '')));
+      if (value.kind === 'text') return text(...value.parts.map((part) => encode(part, isQuery)));
+      const isToken = value.kind === 'reference' && /token|email/i.test(`${value.root} ${value.path.at(-1)}`);
+      return isToken ? apply('encodeURIComponent', value) : value;
+    };
+    const path = this.#endpoint.path.split(/(\{[^{}]+\})/).map((piece) => {
+      const field = this.#parameters.find(({ name, place }) => place === 'path' && `{${name}}` === piece);
+      return field === undefined ? piece : encode(this.#valueOf(field), false);
+    });
+    const query = this.#parameters
+      .filter(({ place, isIncluded }) => place === 'query' && isIncluded)
+      .map((field, index) => text(index === 0 ? '?' : '&', encode(literal(field.name), true), '=', encode(this.#valueOf(field), true)));
+    return text(basePath, ...path, ...query);
+  }
+
+  build(basePath: string, actor: Actor): Call {
+    const headers = this.#parameters.filter(({ place, isIncluded }) => place === 'header' && isIncluded);
+    return {
+      actor: actor.root === null ? null : reference(actor.root),
+      method: this.#endpoint.method,
+      target: this.#buildTarget(basePath),
+      headers: [...headers.map((field) => [field.name, this.#valueOf(field)] as const), ...(actor.headers ?? [])],
+      body: this.#body === null ? null : { encoding: this.#encoding, value: this.#valueOf(this.#body) },
+      ...(isGraphql(this.#endpoint) && { isGraphql: true }),
+    };
+  }
+
+  async #include(field: Field): Promise<boolean> {
+    if (field.isIncluded || field.isForbidden) return false;
+    if (field.values.length === 0 && field.children.length === 0) await this.#fill(field);
+    field.isIncluded = true;
+    return true;
+  }
+
+  async #includeOptional(isIncluded: boolean): Promise<boolean> {
+    const optional = listAll(this.#body?.children ?? []).filter((field) => !field.required && field.isIncluded !== isIncluded);
+    const isKept = (field: Field): boolean =>
+      listSent(field.children).some(({ required }) => required) && this.#body?.children.length === 1;
+    let hasChanged = false;
+    for (const field of optional) {
+      if (isIncluded ? SET_BY_SERVICE.test(flatten(field.name)) : isKept(field)) continue;
+      if (isIncluded) await this.#include(field);
+      field.isIncluded = isIncluded && field.isIncluded && field.linkCount !== 0;
+      hasChanged ||= field.isIncluded === isIncluded;
+    }
+    // An update of nothing would test nothing.
+    const first = optional.find((field) => field.values.length > 0 && field.linkCount === null && !field.isForbidden);
+    if (!isIncluded && first !== undefined && listSent(this.#body?.children ?? []).length === 0) first.isIncluded = true;
+    return hasChanged;
+  }
+
+  async #useExamples(): Promise<boolean> {
+    const fields = listAll(this.#roots).filter(
+      (field) => field.values.length > 0 && !field.linkCount && exampleOf(field.shape) !== undefined,
+    );
+    for (const field of fields) {
+      field.values = [literal(exampleOf(field.shape) ?? null), ...field.values];
+      field.choice = 0;
+      if (field.place === 'body' && field.linkCount === null) await this.#include(field);
+    }
+    return fields.length > 0;
+  }
+
+  /** Adds a field that the source does not describe. */
+  async #add(path: readonly string[]): Promise<Field | undefined> {
+    if (this.#endpoint.method === 'GET') {
+      const info = { name: path.at(-1) as string, shape: { type: 'unknown' }, required: true, place: 'query', holder: '' } as const;
+      this.#parameters.push(await this.#createField(info, false));
+      return this.#parameters.at(-1);
+    }
+    let holder = this.#body ?? (await this.#createBody({ type: 'object' }));
+    for (const name of path) {
+      await this.#include(holder);
+      if (holder.shape.type === 'array') holder = holder.children[0] ?? holder;
+      if (holder.shape.type !== 'object') Object.assign(holder, { shape: { type: 'object' }, values: [], children: [], linkCount: null });
+      holder.isIncluded = true;
+      let field = holder.children.find((child) => child.name === name);
+      if (field === undefined) {
+        field = await this.#createField({ name, shape: { type: 'unknown' }, required: true, place: 'body', holder: holder.name }, false);
+        holder.children.push(field);
+      }
+      holder = field;
+    }
+    return holder;
+  }
+
+  #find(path: readonly string[]): Field | undefined {
+    const named = listAll(this.#roots).filter(({ name }) => flatten(name) === flatten(path.at(-1) ?? ''));
+    return named.find(({ holder }) => holder === (path.at(-2) ?? '')) ?? (path.length > 1 ? undefined : named[0]);
+  }
+
+  /** Moves to the next value that `accepts`. The fields for a password and its confirmation move together. */
+  #advance(field: Field, accepts: (value: Expression) => boolean = () => true): boolean {
+    const next = field.values.findIndex((value, index) => index > field.choice && accepts(value));
+    if (next === -1) return field.shape.type !== 'object' && field.children.some((item) => this.#advance(item, accepts));
+    const twins = isPasswordName(field.name) ? listAll(this.#roots).filter(({ values }) => values[0] === field.values[0]) : [field];
+    for (const twin of twins) twin.choice = next;
+    return true;
+  }
+
+  async #answerComplaint(complaint: Complaint, isDuplicate: boolean): Promise<boolean> {
+    const isForbidden = forbidsField(complaint);
+    const isMissing = /required|missing|empty|must be|null|blank|expected/i.test(complaint.text) && !isForbidden;
+    const field = this.#find(complaint.path) ?? (isMissing ? await this.#add(complaint.path) : undefined);
+    if (field === undefined || field.isForbidden) return false;
+    if (isForbidden && field.place !== 'path') {
+      Object.assign(field, { isForbidden: true, isIncluded: false });
+      return true;
+    }
+    if (isDuplicate) return !varies(field.values[field.choice]) && this.#advance(field, varies);
+    const shape = correctShape(field.shape, complaint);
+    const isCorrected = JSON.stringify(shape) !== JSON.stringify(field.shape) && !(field.linkCount && shape.type === field.shape.type);
+    if (isCorrected) {
+      field.shape = shape.type === 'array' && shape.choices ? { ...shape, items: { type: 'string', choices: shape.choices } } : shape;
+      field.values = [];
+      await this.#fill(field);
+      if (shape.type === 'string' && field.linkCount) field.values = field.values.map((value) => text(value));
+    }
+    if (!field.isIncluded) field.required = true;
+    if ((await this.#include(field)) || isCorrected) return true;
+    for (const child of field.children) if (await this.#include(child)) return true;
+    if ((field.required || field.choice < 1) && this.#advance(field)) return true;
+    if (field.required) return false;
+    Object.assign(field, { isForbidden: true, isIncluded: false });
+    return true;
+  }
+
+  /** Changes what the refusal complains about. Returns false if there is nothing to change. */
+  async repair(answer: Answer): Promise<boolean> {
+    const all = listAll(this.#roots);
+    if (answer.status === 415 || /multipart|no file|file is required|upload a file/i.test(answer.text)) {
+      if (await this.#changeEncoding(answer)) return true;
+    }
+    const isDuplicate = isConflict(answer);
+    let hasChanged = false;
+    for (const complaint of readComplaints(answer, all.map(({ name }) => name).filter(Boolean)))
+      hasChanged = (await this.#answerComplaint(complaint, isDuplicate)) || hasChanged;
+    if (hasChanged || !isDuplicate) return hasChanged;
+    const fixed = listSent(this.#roots).filter(
+      (field) => !field.linkCount && field.shape.type === 'string' && !varies(field.values[field.choice]),
+    );
+    return fixed.filter((field) => this.#advance(field, varies)).length > 0;
+  }
+
+  async #changeEncoding({ text: message }: Answer): Promise<boolean> {
+    const wanted = /multipart|file/i.test(message) ? 'multipart' : this.#encoding === 'json' ? 'form' : 'json';
+    if (wanted === this.#encoding || this.#endpoint.method === 'GET' || this.#body?.shape.type === 'array') return false;
+    this.#encoding = wanted;
+    const file = wanted === 'multipart' && !listAll(this.#roots).some(isFile) ? await this.#add(['file']) : undefined;
+    if (file === undefined) return true;
+    file.shape = { type: 'file' };
+    await this.#fill(file);
+    file.isIncluded = true;
+    return true;
+  }
+
+  /** Tries the next link of some field. */
+  varyLinks(): boolean {
+    const field = listSent(this.#roots).findLast(({ choice, linkCount }) => choice + 1 < (linkCount ?? 0));
+    return field !== undefined && this.#advance(field);
+  }
+
+  /** After all links have failed, the first are again the likeliest. */
+  resetLinks(): void {
+    for (const field of listAll(this.#roots)) if (field.linkCount && !isPasswordName(field.name)) field.choice = 0;
+  }
+
+  /** Makes a change without a hint from the service. Returns false if none is left. */
+  async vary(): Promise<boolean> {
+    if (this.#body === null && this.#endpoint.method !== 'GET') return (await this.#createBody({ type: 'object' })).isIncluded;
+    for (let variation = this.#variations.shift(); variation !== undefined; variation = this.#variations.shift())
+      if (await variation()) return true;
+    return false;
+  }
+}

@@ -1,0 +1,162 @@
+/** Learns against the live service which requests work, and assembles them into a workflow. */
+import type { ApiSource, Endpoint } from '../source/source.ts';
+import { isParameter, splitPath } from '../source/words.ts';
+import { listExpressions, listRoots } from '../workflow/expressions.ts';
+import type { Answer, LiveService } from '../workflow/interpreter.ts';
+import type { Fixture, Operation, OperationReport, Workflow } from '../workflow/workflow.ts';
+import { isUnknownRoute } from './attempts.ts';
+import { findBasePath } from './base-path.ts';
+import { summarize } from './complaints.ts';
+import { Learner, type Outcome } from './learner.ts';
+import { Rehearsal } from './rehearsal.ts';
+import { concernsAccount, destroys, isLogin, isRegistration, pathWords, routeOf, showsOwnAccount, writes } from './roles.ts';
+import { Trial } from './trial.ts';
+
+/** The limit of the serial comparison, and the number up to which it is thorough. */
+const MAX_OPERATIONS = 60;
+const THOROUGH_OPERATIONS = 8;
+const MAX_READS = 4;
+
+/** A GET that confirms an address or logs out writes as well. */
+const changesData = (endpoint: Endpoint): boolean => writes(endpoint) || concernsAccount(endpoint);
+
+/** Creates come first, then changes, reads and deletes. What concerns accounts comes last, as a seeded account cannot be made again. */
+function rankStage(endpoint: Endpoint): number {
+  if (concernsAccount(endpoint))
+    return endpoint.method === 'DELETE' ? 8 : / password /.test(pathWords(endpoint)) ? 7 : destroys(endpoint) ? 6 : 5;
+  if (!writes(endpoint)) return 3;
+  return destroys(endpoint) ? 4 : endpoint.method === 'POST' ? 1 : 2;
+}
+
+function sortForLearning({ endpoints, kind }: ApiSource): Endpoint[] {
+  // Parents are created before their children, and deleted after them. A recording shows the right order itself.
+  const depth = (endpoint: Endpoint): number => {
+    const segments = splitPath(endpoint.path);
+    return destroys(endpoint) ? -segments.length - (isParameter(endpoint.path) ? 10 : 0) : segments.filter(isParameter).length;
+  };
+  return endpoints.toSorted((a, b) => rankStage(a) - rankStage(b) || (kind === 'recording' ? 0 : depth(a) - depth(b)));
+}
+
+const describeAnswer = (answer: Answer): string => (isUnknownRoute(answer) ? 'the service has no such route' : summarize(answer));
+
+async function learnEndpoints(learner: Learner, source: ApiSource): Promise<void> {
+  const sorted = sortForLearning(source);
+  const early = sorted.filter((endpoint) => rankStage(endpoint) < 3);
+  for (const endpoint of early) await learner.learn(endpoint);
+  for (const endpoint of early) {
+    const answer = learner.outcomes.get(endpoint)?.exchange?.answer;
+    const mayWorkNow = answer !== undefined && !answer.ok && answer.status !== null && !isUnknownRoute(answer) && !isRegistration(endpoint);
+    if (mayWorkNow) await learner.retry(endpoint);
+  }
+  for (const endpoint of sorted.filter((one) => rankStage(one) === 3)) await learner.learn(endpoint);
+  for (const endpoint of sorted.filter((one) => rankStage(one) > 3)) await learner.learn(endpoint);
+}
+
+/** The reads that show the effects of most writes. */
+function chooseReads(reads: readonly Endpoint[], written: readonly Endpoint[]): Endpoint[] {
+  const count = written.length < THOROUGH_OPERATIONS ? THOROUGH_OPERATIONS - written.length : MAX_OPERATIONS - written.length;
+  const rate = (read: Endpoint): number => {
+    const route = routeOf(read.path);
+    const below = written.filter(({ path }) => `${routeOf(path)}/`.startsWith(`${route}/`)).length;
+    const own = showsOwnAccount(read) ? written.filter((one) => concernsAccount(one) && !isLogin(one)).length / 4 : 0;
+    // One resource is a smaller answer than a list, which every create changes.
+    return (isParameter(read.path) ? below : below / 4) + own;
+  };
+  const useful = reads.filter((read) => rate(read) > 0 || written.length === 0);
+  return useful.sort((a, b) => rate(b) - rate(a)).slice(0, Math.max(0, Math.min(MAX_READS, count)));
+}
+
+/** Chooses among the endpoints that succeeded. Beyond the limit, those stay that meet others on a resource. */
+function chooseEndpoints(trial: Trial, outcomes: ReadonlyMap<Endpoint, Outcome>): Endpoint[] {
+  const succeeded = [...outcomes].filter(([, { exchange }]) => exchange?.answer.ok).map(([endpoint]) => endpoint);
+  const priority = (endpoint: Endpoint): number => {
+    const roots = listRoots({ ...outcomes.get(endpoint)?.exchange?.call, actor: null });
+    const meets =
+      roots.some((root) => trial.fixtures.get(root)?.kind !== 'lookup') || concernsAccount(endpoint) || isRegistration(endpoint);
+    return meets ? 2 : Number(outcomes.get(endpoint)?.exchange?.call.body != null);
+  };
+  const written = succeeded
+    .filter(changesData)
+    .sort((a, b) => priority(b) - priority(a))
+    .slice(0, MAX_OPERATIONS);
+  const reads = succeeded.filter((endpoint) => !changesData(endpoint) && (outcomes.get(endpoint)?.exchange?.answer.status ?? 0) < 300);
+  const chosen = new Set([...written, ...chooseReads(reads, written)]);
+  return succeeded.filter((endpoint) => chosen.has(endpoint));
+}
+
+/** A fixture that exists once belongs to the second copy of its parent, so its operations have to aim there too. */
+function alignCopies(operation: Operation, fixtures: readonly Fixture[]): Operation {
+  const isPair = (name: string): boolean => fixtures.some((fixture) => fixture.name === name && fixture.isPair);
+  const single = fixtures.filter(({ name }) => listRoots(operation.call).includes(name) && !isPair(name));
+  return single.some(({ steps }) => listRoots(steps).some(isPair)) ? { ...operation, destroys: true } : operation;
+}
+
+function reportOn(endpoint: Endpoint, { exchange, remark }: Outcome, isIncluded: boolean, lack: string | undefined): OperationReport {
+  const answer = exchange?.answer;
+  const succeeded = answer?.ok === true && lack === undefined;
+  const leftOut = changesData(endpoint) ? `the comparison takes at most ${MAX_OPERATIONS} operations` : 'a read that is not needed';
+  const failure = lack ?? [answer === undefined ? '' : describeAnswer(answer), remark].filter(Boolean).join('; ');
+  return {
+    name: endpoint.name,
+    method: endpoint.method,
+    path: endpoint.path,
+    writes: writes(endpoint),
+    succeeded,
+    included: isIncluded,
+    status: lack === undefined ? (answer?.status ?? null) : null,
+    reason: isIncluded ? '' : succeeded ? leftOut : failure,
+  };
+}
+
+function listNotes(trial: Trial, fixtures: readonly Fixture[], isRateLimited: boolean): string[] {
+  const variables = [...new Set(listExpressions(fixtures, 'environment').map(({ name }) => name))];
+  return [
+    ...trial.source.notes,
+    ...trial.notes,
+    ...(variables.length === 0 ? [] : [`\`prepare\` reads its login from ${variables.join(' and ')}: set them for each run.`]),
+    ...(isRateLimited
+      ? ['The service limits the rate of requests (429). Raise the limit in `env`, or many operations will be refused.']
+      : []),
+  ];
+}
+
+/** Call it in a simulated client process, against a service whose data may be thrown away. */
+export async function learnWorkflow(source: ApiSource, service: LiveService): Promise<Workflow> {
+  const trial = new Trial(source, service);
+  trial.basePath = await findBasePath(trial);
+  const learner = new Learner(trial);
+  await learner.accounts.learn();
+  await learnEndpoints(learner, source);
+  const toOperation = (endpoint: Endpoint): Operation[] => {
+    const { exchange, endsSession } = learner.outcomes.get(endpoint) as Outcome;
+    return exchange === null ? [] : [{ name: endpoint.name, call: exchange.call, destroys: destroys(endpoint) || endsSession === true }];
+  };
+  const chosen = chooseEndpoints(trial, learner.outcomes).flatMap(toOperation);
+  const isRateLimited = trial.interpreter.waitedMs > 0;
+  // The rehearsal starts, as `prepare` does, with the whole allowance of a rate limit.
+  if (isRateLimited) await trial.interpreter.sleep(Math.min(trial.interpreter.waitedMs, 3_600_000));
+  const rehearsal = new Rehearsal(trial, chosen, learner.accounts.canRegister);
+  const lacks = new Map<string, string>();
+  for (const { name, call } of chosen) {
+    const missing = await rehearsal.makeAll(call);
+    const answer = rehearsal.failures.get(missing ?? '');
+    if (missing !== null) lacks.set(name, `\`prepare\` cannot make ${missing}${answer === undefined ? '' : `: ${describeAnswer(answer)}`}`);
+  }
+  const { fixtures } = rehearsal;
+  const included = new Map(
+    chosen.filter(({ name }) => !lacks.has(name)).map((operation) => [operation.name, alignCopies(operation, fixtures)]),
+  );
+  const report = source.endpoints.map((one) =>
+    reportOn(one, learner.outcomes.get(one) as Outcome, included.has(one.name), lacks.get(one.name)),
+  );
+  const omitted = source.endpoints.flatMap((endpoint, index) => {
+    const { status, reason, succeeded } = report[index] as OperationReport;
+    const explanation = status === null || succeeded ? reason : `${status} ${reason}`.trim();
+    return included.has(endpoint.name) || !changesData(endpoint)
+      ? []
+      : toOperation(endpoint).map((one) => ({ ...one, reason: explanation }));
+  });
+  const ordered = [...source.endpoints.filter(changesData), ...source.endpoints.filter((endpoint) => !changesData(endpoint))];
+  const operations = ordered.flatMap(({ name }) => included.get(name) ?? []);
+  return { routines: trial.interpreter.routines, fixtures, operations, omitted, report, notes: listNotes(trial, fixtures, isRateLimited) };
+}

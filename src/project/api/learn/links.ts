@@ -1,0 +1,169 @@
+/** Decides which fields of a request take their values from accounts, resources and tokens. */
+import { asObject } from '../source/json.ts';
+import type { Endpoint } from '../source/source.ts';
+import { flatten, isCsrfName, isPasswordName, singular, splitWords } from '../source/words.ts';
+import { ACCOUNT, apply, type Expression, ID, PASSWORD, ROUND, reference, text } from '../workflow/expressions.ts';
+import type { Accounts } from './accounts.ts';
+import { findRefreshToken } from './answers.ts';
+import { CSRF_TOKEN } from './csrf.ts';
+import type { FieldInfo, Linker } from './draft.ts';
+import { linkCredential } from './login.ts';
+import { NEW_PASSWORDS } from './registration.ts';
+import { listNouns, nounOf, type Resources } from './resources.ts';
+import { concernsAccount, createsAccount, isLogin, isRegistration, listFields, pathWords, takesToken } from './roles.ts';
+import type { Tokens } from './tokens.ts';
+import { OTHER, SPARE, type Trial, USER } from './trial.ts';
+import { createEmail, isEmailField } from './values.ts';
+
+export interface LinkSources {
+  readonly trial: Trial;
+  readonly accounts: Accounts;
+  readonly resources: Resources;
+  readonly tokens: Tokens;
+}
+
+const PERSON =
+  /(user|author|owner|creator|member|assignee|assignedto|recipient|receiver|sender|friend|follower|followee|following|participant|profile|account|customer|admin|manager|to|target)$/;
+const ACTING_PERSON = /^(user|author|owner|creator|sender|customer|follower)$/;
+const CHANGED_PASSWORDS = [text(PASSWORD, ID), ...NEW_PASSWORDS.slice(1).map((password) => text(password, 'x'))];
+
+/** A reference to each of these accounts that exists, at the path. */
+function linkAccounts({ accounts }: LinkSources, roots: readonly string[], path: readonly (string | number)[] | null): Expression[] {
+  const existing = roots.filter((root) => accounts.has(root === ACCOUNT ? USER : root));
+  return path === null ? [] : existing.map((root) => reference(root, ...path));
+}
+
+async function linkPassword(sources: LinkSources, endpoint: Endpoint, { name }: FieldInfo): Promise<Expression[]> {
+  if (isRegistration(endpoint) || createsAccount(endpoint) || !sources.accounts.has(SPARE)) return NEW_PASSWORDS;
+  const names = listFields(endpoint)
+    .map((field) => flatten(field.name))
+    .filter(isPasswordName);
+  const isReset = listFields(endpoint).some((field) => takesToken(endpoint, field.name));
+  const changes = isReset || endpoint.method === 'PUT' || endpoint.method === 'PATCH' || / password /.test(pathWords(endpoint));
+  const isCurrent =
+    /old|current|previous|existing/.test(flatten(name)) ||
+    (!/new|confirm|repeat|again|2/.test(flatten(name)) && names.some((other) => /new/.test(other)));
+  const current = reference(SPARE, 'password');
+  return isCurrent || !changes ? [current] : CHANGED_PASSWORDS;
+}
+
+async function linkToken(sources: LinkSources, endpoint: Endpoint, { name }: FieldInfo): Promise<Expression[]> {
+  const { trial, tokens } = sources;
+  const isOfSession = /refresh/i.test(name) || / (refresh|log ?out|sign ?out|revoke) /.test(pathWords(endpoint));
+  if (!isOfSession) {
+    const fixture = await tokens.find(endpoint);
+    return fixture === null ? [] : [reference(fixture, 'token')];
+  }
+  const path = await findRefreshPath(trial);
+  return path === null ? [] : [reference(SPARE, ...path)];
+}
+
+/** Where `SPARE` has its refresh token. */
+export async function findRefreshPath(trial: Trial): Promise<readonly (string | number)[] | null> {
+  await trial.provide(reference(SPARE));
+  const { login, registration } = asObject(trial.interpreter.state[SPARE]);
+  return findRefreshToken({ login: login ?? null })?.path ?? findRefreshToken({ registration })?.path ?? null;
+}
+
+async function linkEmail(sources: LinkSources, endpoint: Endpoint): Promise<Expression[] | null> {
+  const { accounts, tokens } = sources;
+  if (!accounts.has(SPARE) || isRegistration(endpoint) || createsAccount(endpoint)) return null;
+  const token = listFields(endpoint).some(({ name }) => takesToken(endpoint, name)) ? await tokens.find(endpoint) : null;
+  const own = [...(token === null ? [] : [reference(token, 'email')]), reference(SPARE, 'email')];
+  if (concernsAccount(endpoint) || / (forg[eo]t|recover|resend) /.test(pathWords(endpoint)))
+    return endpoint.method === 'POST' && !/ (change|update) /.test(pathWords(endpoint)) ? own : [createEmail(ID), ...own];
+  const isAboutUser = / (invit\w*|members?|shares?|friends?|collaborators?|transfers?|participants?) /.test(pathWords(endpoint));
+  return isAboutUser ? [...linkAccounts(sources, [OTHER], ['email']), createEmail(ROUND)] : null;
+}
+
+async function linkPerson(sources: LinkSources, endpoint: Endpoint, field: FieldInfo, noun: string): Promise<Expression[]> {
+  const { trial, accounts } = sources;
+  const isTarget =
+    field.place === 'path' &&
+    (concernsAccount(endpoint) || (endpoint.method === 'GET' && /^user$/.test(listNouns(endpoint.path).at(-1) ?? '')));
+  const isActor =
+    field.place !== 'path' &&
+    ACTING_PERSON.test(noun) &&
+    !/ (members?|assign\w*|follow\w*|invit\w*|shares?|friends?) /.test(pathWords(endpoint));
+  const roots = isTarget || concernsAccount(endpoint) ? [SPARE] : isActor ? [ACCOUNT, OTHER] : [OTHER, ACCOUNT];
+  await trial.provide(reference(USER));
+  const hasUsername = asObject(trial.interpreter.state[USER]).username !== undefined;
+  const byName = linkAccounts(sources, roots, hasUsername ? ['username'] : null);
+  if (/email$/.test(flatten(field.name))) return linkAccounts(sources, roots, ['email']);
+  return /name$|login|handle/.test(flatten(field.name)) && hasUsername
+    ? byName
+    : [...linkAccounts(sources, roots, accounts.idPath), ...byName.slice(0, 1)];
+}
+
+/** What the field is the id of. Null if it is no id. `isSure` is false for a bare noun, such as `category`. */
+function readNoun(
+  endpoint: Endpoint,
+  { name, place, holder, shape }: FieldInfo,
+): { noun: string; prefix: string | null; isSure: boolean } | null {
+  const words = splitWords(name);
+  const stem = singular(words.filter((word, index) => index < words.length - 1 || !/^(ids?|uuids?|slugs?)$/.test(word)).join(''));
+  if (place === 'path') {
+    const prefix = endpoint.path.slice(0, endpoint.path.indexOf(`{${name}}`));
+    const isGeneric = /^(|name|code|key|identifier|number|pk)$/.test(stem);
+    return { noun: isGeneric ? (listNouns(prefix).at(-1) ?? '') : stem.replace(/^username$/, 'user'), prefix, isSure: true };
+  }
+  if (/^(ids?|uuids?)$/.test(words.at(-1) ?? ''))
+    return { noun: stem || nounOf(holder) || (listNouns(endpoint.path).at(-1) ?? ''), prefix: null, isSure: true };
+  const looksLikeId = /^(uuid|objectid)$/.test(shape.format ?? '') || /^([0-9a-f]{24}|[0-9a-f-]{36})$/.test(String(shape.example));
+  return place === 'header' ? null : { noun: stem, prefix: null, isSure: looksLikeId };
+}
+
+async function linkId(sources: LinkSources, endpoint: Endpoint, field: FieldInfo): Promise<Expression[] | null> {
+  const { trial, resources, accounts } = sources;
+  const read = readNoun(endpoint, field);
+  if (read === null) return null;
+  const { noun, prefix, isSure } = read;
+  const isPerson = PERSON.test(noun) && (noun.length > 2 || isSure) && !/(pho|au)to$/.test(noun);
+  const hasCollection = trial.source.endpoints.some(
+    (one) => one !== endpoint && one.method === 'POST' && listNouns(one.path).at(-1) === noun,
+  );
+  // A bare noun with an example in words, such as the tag "news", is a name and no id.
+  if (
+    !isSure &&
+    (!hasCollection ||
+      listNouns(endpoint.path).at(-1) === noun ||
+      /^[A-Za-z ]+$/.test(String(field.shape.example ?? 0).replace('string', '0')))
+  )
+    return null;
+  if (/user$/.test(noun) && accounts.has(USER)) {
+    const links = await linkPerson(sources, endpoint, field, noun);
+    if (links.length > 0) return links;
+  }
+  const ids = await resources.find({ noun, prefix, fieldName: field.name, consumer: endpoint });
+  const people = isPerson && accounts.has(USER) ? await linkPerson(sources, endpoint, field, noun) : [];
+  const links = [...ids, ...people];
+  if (links.length > 0 || prefix === null || listNouns(prefix).at(-1) === noun) return links.length === 0 && !isSure ? null : links;
+  return resources.find({ noun: listNouns(prefix).at(-1) ?? '', prefix, fieldName: field.name, consumer: endpoint });
+}
+
+/** A value that the recording took from an earlier answer. Empty if the replay does not give it. */
+async function linkRecorded(sources: LinkSources, endpoint: Endpoint, { shape: { link } }: FieldInfo): Promise<Expression[]> {
+  const from = sources.trial.source.endpoints.find(({ name }) => name === link?.endpoint);
+  if (link === undefined || from === undefined) return [];
+  if (!isLogin(from) && !isRegistration(from)) return sources.resources.follow(link);
+  return linkAccounts(sources, [concernsAccount(endpoint) ? SPARE : ACCOUNT], [isLogin(from) ? 'login' : 'registration', ...link.path]);
+}
+
+export function createLinker(sources: LinkSources, endpoint: Endpoint): Linker {
+  return async (field) => {
+    const { name, shape, place } = field;
+    if (isCsrfName(name)) return [CSRF_TOKEN];
+    if (/^(x)?(idempotency|request)(key|id)$/.test(flatten(name))) return [apply('uuid', ROUND)];
+    if (isLogin(endpoint) && sources.accounts.has(SPARE)) {
+      await sources.trial.provide(reference(SPARE));
+      const own = linkCredential(asObject(sources.trial.interpreter.state[SPARE]), field);
+      return own?.map((value) => (value.kind === 'reference' ? { ...value, root: SPARE } : value)) ?? null;
+    }
+    if (isPasswordName(name)) return linkPassword(sources, endpoint, field);
+    const recorded = await linkRecorded(sources, endpoint, field);
+    if (recorded.length > 0) return recorded;
+    if (takesToken(endpoint, name)) return linkToken(sources, endpoint, field);
+    if (place !== 'path' && isEmailField(name, shape)) return linkEmail(sources, endpoint);
+    return isRegistration(endpoint) ? null : linkId(sources, endpoint, field);
+  };
+}

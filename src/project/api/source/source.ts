@@ -1,0 +1,79 @@
+/** What a description or a recording says about an API. It is plain data without cycles, and may be incomplete or wrong. */
+import type { Json } from './json.ts';
+
+export const METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
+export type Method = (typeof METHODS)[number];
+
+export type Encoding = 'json' | 'form' | 'multipart';
+
+/** A recorded value came from the answer of another endpoint, at this path. */
+export interface Link {
+  readonly endpoint: string;
+  readonly path: readonly (string | number)[];
+}
+
+/** A JSON schema without references and alternatives. */
+export interface Shape {
+  readonly type: 'string' | 'number' | 'integer' | 'boolean' | 'array' | 'object' | 'file' | 'unknown';
+  readonly format?: string | undefined;
+  readonly example?: Json | undefined;
+  readonly choices?: readonly Json[] | undefined;
+  readonly pattern?: string | undefined;
+  /** A text that matches `pattern`. */
+  readonly patternSample?: string | undefined;
+  /** The bounds of a number, or of the length of a string or an array. */
+  readonly min?: number | undefined;
+  readonly max?: number | undefined;
+  readonly properties?: readonly Property[] | undefined;
+  readonly items?: Shape | undefined;
+  readonly link?: Link | undefined;
+}
+
+export interface Property {
+  readonly name: string;
+  readonly shape: Shape;
+  readonly required: boolean;
+}
+
+export interface Parameter extends Property {
+  readonly place: 'path' | 'query' | 'header';
+}
+
+/** An operation of the source. */
+export interface Endpoint {
+  /** An identifier that no other endpoint has. */
+  readonly name: string;
+  readonly method: Method;
+  /** With parameters in braces, and without the base path: `/posts/{id}`. */
+  readonly path: string;
+  readonly summary: string;
+  readonly parameters: readonly Parameter[];
+  readonly body: { readonly encoding: Encoding; readonly shape: Shape } | null;
+}
+
+/** A header that carries a token after a prefix, such as `Bearer `. */
+export interface TokenHeader {
+  readonly name: string;
+  readonly prefix: string;
+}
+
+export interface ApiSource {
+  readonly kind: 'description' | 'recording';
+  /** The file, or the route at which the service serves it. */
+  readonly location: string;
+  /** The base paths that the source suggests, the likeliest first. */
+  readonly basePaths: readonly string[];
+  readonly tokenHeaders: readonly TokenHeader[];
+  /** The header in which a recording sends a CSRF token. */
+  readonly csrfHeader?: string | undefined;
+  readonly endpoints: readonly Endpoint[];
+  /** What was left out while reading, as sentences for the user. */
+  readonly notes: readonly string[];
+}
+
+/** A login that may exist after the project's seeds have run. */
+export interface SeededAccount {
+  /** An email address or a user name. */
+  readonly login: string;
+  readonly password: string;
+}
