@@ -1,3 +1,4 @@
+export { readRecording } from './api/har/recording.ts';
 export { learnWorkflow } from './api/learn/learn-workflow.ts';
 export { findDescriptionFile, readDescription } from './api/openapi/description-file.ts';
 export { type DescriptionHints, findDescriptionHints, findServedDescription } from './api/openapi/served-description.ts';

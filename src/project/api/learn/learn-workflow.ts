@@ -156,7 +156,7 @@ export async function learnWorkflow(source: ApiSource, service: LiveService): Pr
       ? []
       : toOperation(endpoint).map((one) => ({ ...one, reason: explanation }));
   });
-  const ordered = [...source.endpoints.filter(changesData), ...source.endpoints.filter((endpoint) => !changesData(endpoint))];
-  const operations = ordered.flatMap(({ name }) => included.get(name) ?? []);
+  // In the order of learning, each operation finds what it needs.
+  const operations = [...included.values()];
   return { routines: trial.interpreter.routines, fixtures, operations, omitted, report, notes: listNotes(trial, fixtures, isRateLimited) };
 }
