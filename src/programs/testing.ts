@@ -9,9 +9,9 @@ import { type DatabaseName, databases } from './databases/databases.ts';
 import { realEngine } from './databases/lockstep/engine.ts';
 import { NO_FILES, restoreFolder } from './databases/lockstep/folders.ts';
 import type { ProgramDefinition } from './definition/definition.ts';
+import { TRIED } from './run/node-version/self-test.ts';
 import { inTurn, simulatedProgram } from './run/simulation.ts';
 import { drawProgramPlan } from './run/subject.ts';
-import { TRIED } from './runtime/process/node-internals.ts';
 import { type SimulateProgramOptions, simulateProgram } from './search/simulate-program.ts';
 
 /** The folder of the current test file. Files that share a process must not share paths, because modules are cached by path. */

@@ -8,6 +8,7 @@ interface Package {
   readonly dependencies?: { readonly [name: string]: string };
   readonly devDependencies?: { readonly [name: string]: string };
   readonly peerDependencies?: { readonly [name: string]: string };
+  readonly bundleDependencies?: boolean;
   readonly optionalDependencies?: { readonly [name: string]: string };
 }
 interface Locked {
@@ -15,6 +16,8 @@ interface Locked {
   readonly license?: string;
   readonly resolved?: string;
   readonly link?: boolean;
+  readonly inBundle?: boolean;
+  readonly engines?: { readonly node?: string };
 }
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -25,7 +28,7 @@ const locked = (path: string): { readonly [path: string]: Locked } =>
 const lock = locked('package-lock.json');
 const page = read('docs/decisions/dependencies.md');
 
-const permissive = new Set(['MIT', 'ISC', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', '0BSD', 'BlueOak-1.0.0', 'CC0-1.0', 'Unlicense']);
+const permissive = new Set(['MIT', 'MIT-0', 'ISC', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', '0BSD', 'BlueOak-1.0.0', 'CC0-1.0', 'Unlicense']);
 const named = { ...manifest.dependencies, ...manifest.devDependencies };
 const installed = [lock, locked('test/frameworks/package-lock.json')]
   .flatMap(Object.entries<Locked>)
@@ -59,21 +62,20 @@ describe('dependencies', () => {
     }
   });
 
-  it('at run time there are twelve, and what they bring along', () => {
-    expect(Object.keys(manifest.dependencies ?? {})).toEqual([
-      '@nats-io/jetstream',
-      '@nats-io/transport-node',
-      '@noble/hashes',
-      'amaro',
-      'bson',
-      'esbuild-wasm',
-      'get-tsconfig',
-      'highs',
-      'pg',
-      'protobufjs',
-      'ws',
-      'yaml',
-    ]);
+  it('at run time are twenty, as the page says', () => {
+    expect(Object.keys(manifest.dependencies ?? {})).toHaveLength(20);
+  });
+
+  it("cannot conflict with a project's packages, nor move their locked versions", () => {
+    expect([manifest.bundleDependencies, new Set(Object.values(manifest.peerDependencies ?? {}))]).toEqual([true, new Set(['*'])]);
+  });
+
+  it('at run time accept Node.js 22.19, because Yarn 1 enforces their engines', () => {
+    const tooNew = Object.entries(lock).filter(([, { inBundle, engines }]) => {
+      const [, major = 0, minor = 0] = /(\d+)(?:\.(\d+))?/.exec(engines?.node ?? '') ?? [];
+      return inBundle === true && Number(major) * 1000 + Number(minor) > 22_019;
+    });
+    expect(tooNew).toEqual([]);
   });
 
   it('have permissive licences, down to the last, save those that the page names', () => {

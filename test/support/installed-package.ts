@@ -1,6 +1,6 @@
 /** For tests: the package as npm publishes it, installed into an empty project without a network. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
@@ -31,18 +31,12 @@ export function command(program: string, args: readonly string[], cwd: string, m
   return { code: status, out: stdout, err: stderr };
 }
 
-/** Optional ones too: npm installs them where it can. */
-const dependenciesOf = (folder: string): string[] => {
-  const manifest: { readonly dependencies?: object; readonly optionalDependencies?: object } = JSON.parse(
-    readFileSync(join(folder, 'package.json'), 'utf8'),
-  );
-  return Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
-};
-
-/** The packages that come with it: its dependencies, theirs, and so on. */
-export const dependencies: string[] = dependenciesOf(root);
-for (const name of dependencies)
-  for (const inner of dependenciesOf(join(root, 'node_modules', name))) if (!dependencies.includes(inner)) dependencies.push(inner);
+/** Builds and packs the package into `folder`, with its dependencies bundled from node_modules. Returns the path of the tarball. */
+export function packInto(folder: string): string {
+  const { code, err } = command('npm', ['pack', '--loglevel=error', '--pack-destination', folder], root);
+  expect([code, err]).toEqual([0, '']);
+  return join(folder, readdirSync(folder).find((name) => name.endsWith('.tgz')) ?? 'no tarball');
+}
 
 /** Installed before the first test of the file, and removed after the last. */
 export function installedPackage(): { readonly folder: string; readonly home: string; readonly installed: string } {
@@ -50,19 +44,11 @@ export function installedPackage(): { readonly folder: string; readonly home: st
   const home = join(folder, 'home');
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
   beforeAll(() => {
-    const pack = (...what: string[]): void => {
-      const { code, err } = command('npm', ['pack', ...what, '--loglevel=error', '--pack-destination', folder], root);
-      expect([code, err]).toEqual([0, '']);
-    };
-    pack('.');
-    // Dependencies are packed from node_modules, so that the installation needs no network.
-    pack('--ignore-scripts', ...dependencies.map((name) => `./node_modules/${name}`));
+    const tarball = packInto(folder);
     mkdirSync(home);
     // As `npm init` of npm 11 writes it.
     writeFileSync(join(home, 'package.json'), '{ "private": true, "type": "commonjs" }');
-    const tarballs = readdirSync(folder).filter((name) => name.endsWith('.tgz'));
-    const paths = tarballs.map((name) => join(folder, name));
-    const ended = command('npm', ['install', '--offline', '--no-audit', '--no-fund', '--loglevel=error', ...paths], home);
+    const ended = command('npm', ['install', '--offline', '--no-audit', '--no-fund', '--loglevel=error', tarball], home);
     expect([ended.code, ended.err]).toEqual([0, '']);
   });
   return { folder, home, installed: join(home, 'node_modules', 'lightcone') };

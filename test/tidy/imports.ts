@@ -124,7 +124,8 @@ export function neverImported(files: readonly SourceFile[]): string[] {
     const [, name = ''] = /^declare module '([^']+)'/m.exec(file.text) ?? [];
     if (file.path.endsWith('.d.ts') && packages.has(name)) imported.add(file.path);
   }
-  const entry = (file: SourceFile): boolean => file.kind === 'api' || file.kind === 'test' || file.path === 'src/cli/shell/worker.ts';
+  const scripts = ['src/cli/shell/worker.ts', 'src/programs/search/self-test/main.ts'];
+  const entry = (file: SourceFile): boolean => file.kind === 'api' || file.kind === 'test' || scripts.includes(file.path);
   return files.filter((file) => file.module !== null && !entry(file) && !imported.has(file.path)).map((file) => file.path);
 }
 

@@ -81,7 +81,9 @@ describe('src/api', () => {
       const name = path.slice('src/api/'.length, -'.ts'.length);
       return [name === 'index' ? '.' : `./${name}`, { types: `./dist/api/${name}.d.ts`, default: `./dist/api/${name}.js` }];
     });
-    expect(exports).toEqual({ ...Object.fromEntries(wanted), './package.json': './package.json' });
+    // Jest needs CommonJS, so its entry point is not compiled from src.
+    const jest = { types: './bin/jest.d.cts', default: './bin/jest.cjs' };
+    expect(exports).toEqual({ ...Object.fromEntries(wanted), './jest': jest, './package.json': './package.json' });
   });
 
   it('only re-exports names, and lists each of them', () => {

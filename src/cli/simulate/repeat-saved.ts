@@ -26,6 +26,16 @@ import { showAcceptLine, showHeading, showOutcome, showRun } from './findings-te
 import { runReplay } from './simulate-replay.ts';
 import { showEngines } from './simulate-report.ts';
 
+/** Releases that did not save the version ran only on this one. */
+const FIRST_NODE = '24';
+
+/** Versions of Node.js differ in the bytes that they send and in the order of their callbacks. Undefined for the same major version. */
+function describeOtherNode({ node = FIRST_NODE }: ReplayFile): string | undefined {
+  const majorOf = (version: string): string | undefined => /\d+/.exec(version)?.[0];
+  if (majorOf(node) === majorOf(process.version)) return undefined;
+  return `It was saved on Node.js ${node}, and this is ${process.version}: repeat it on Node.js ${majorOf(node)}.`;
+}
+
 /** A run of the serial comparison has a verdict only together with its serial runs. */
 async function repeatComparison(file: string, simulated: SearchedProgram, saved: ReplayFile, args: Arguments, io: Io): Promise<number> {
   const { subject } = simulated;
@@ -38,12 +48,14 @@ async function repeatComparison(file: string, simulated: SearchedProgram, saved:
   for await (const one of explainFindings(simulated, findings, { limitMs: 0, nowMs: () => io.nowMs() })) explained.push(one);
   for (const { name, summary } of findings) annotate(io, `lightcone simulate ${file}`, `${name}: ${summary}`);
   const verdict = findings.length === 0 ? 'pass' : 'violation';
+  const otherNode = all.length === 0 ? describeOtherNode(saved) : undefined;
   if (args.has('json')) {
     const fields = {
       verdict,
       engines: subject.engines,
       violation: findings[0]?.failure.result.violation ?? null,
       saved: saved.violation,
+      other_node: otherNode,
       name: findings[0]?.name,
       explanation: explained[0]?.run?.explanation,
       findings: explained.map((one) => findingJson({ ...one, rerun })),
@@ -62,6 +74,7 @@ async function repeatComparison(file: string, simulated: SearchedProgram, saved:
   io.out(verdict === 'pass' ? 'PASS    no violation in this run' : `VIOLATION  ${counted(findings.length, 'finding')}`);
   showOutcome(io, { findings, accepted, unconfirmed: [], acceptedNotSeen: [], left: [] }, '        ');
   showEngines(io, subject.engines, '        ');
+  if (otherNode !== undefined) io.out(otherNode);
   io.out(`Again: ${rerun}`);
   return exitCodes[verdict];
 }
@@ -92,6 +105,7 @@ export async function repeatSaved(
     explain: () => redactValue(explainRun(subject, replay), redactorOf(simulated.program)),
     accepted,
     endsAtAccepted,
+    otherNode: describeOtherNode(saved),
   };
   return inTurn(() => runReplay(asProtocol, path, replay, args, io));
 }

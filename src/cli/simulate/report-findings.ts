@@ -118,8 +118,8 @@ export async function reportFindings(search: FinishedSearch): Promise<number> {
       engines: subject.engines,
     });
   }
-  saveFailure(io, args, file, first.small);
   const redact = redactorOf(simulated.program);
+  saveFailure(io, args, file, { ...first.small, replay: { ...first.small.replay, node: process.version } });
   const [html, junit] = [args.text('html'), args.text('junit')];
   if (junit !== undefined) writeOutput(junit, findingsJunit(file, searched, reported, search.seconds, redact));
   if (html !== undefined) writeOutput(html, findingsHtml(subject, searched, reported, redact));

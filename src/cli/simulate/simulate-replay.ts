@@ -16,6 +16,8 @@ interface SavedProgram {
   readonly accepted?: SearchOutcome['accepted'];
   /** The violation that ends the run is among `accepted`. */
   readonly endsAtAccepted?: boolean;
+  /** Says that the run was saved on another major version of Node.js. */
+  readonly otherNode?: string | undefined;
 }
 
 export function runReplay(
@@ -42,30 +44,27 @@ export function runReplay(
   if (endsAtAccepted) result = { ...result, ...conclude('pass', result.evidence), violation: null };
   const explained = result.violation === null ? undefined : protocol.explain?.();
   const same = result.hash === saved.hash;
+  const otherNode = same ? undefined : protocol.otherNode;
   const { verdict, reason, notTested } = conclusionOf(result, saved);
   const again = rerunCommand(['simulate', protocol.called], { scenario: path, mutant: args.text('mutant') });
   if (args.has('json')) {
     const { violation, hash } = result;
-    io.out(
-      JSON.stringify(
-        {
-          verdict,
-          reason,
-          not_tested: notTested,
-          engines: subject.engines,
-          violation,
-          hash,
-          as_saved: same,
-          saved: saved.violation,
-          steps: result.steps,
-          explanation: explained?.explanation,
-          accepted: accepted.length === 0 ? undefined : accepted,
-          rerun: again,
-        },
-        null,
-        2,
-      ),
-    );
+    const fields = {
+      verdict,
+      reason,
+      not_tested: notTested,
+      engines: subject.engines,
+      violation,
+      hash,
+      as_saved: same,
+      other_node: otherNode,
+      saved: saved.violation,
+      steps: result.steps,
+      explanation: explained?.explanation,
+      accepted: accepted.length === 0 ? undefined : accepted,
+      rerun: again,
+    };
+    io.out(JSON.stringify(fields, null, 2));
   } else {
     const what = `${protocol.name}${mutant === undefined ? '' : `, mutant ${mutant}`}`;
     io.out(`A saved run of ${what}: ${counted(saved.plan.nodes, 'node')}, ${counted(saved.plan.faults.length, 'fault')}.`);
@@ -82,14 +81,15 @@ export function runReplay(
     }
     for (const { name, reason: why } of accepted) io.out(wrapped(`accepted: ${name} (${why})`, '', io.width));
     io.out(same ? 'The run is the one that was saved, to the byte.' : `The run differs from the saved one, which ${was(saved)}.`);
-    showOtherEngines(io, subject, saved);
+    showOtherVersions(io, subject, saved, otherNode);
     io.out(`Again: ${again}`);
   }
   if (result.violation !== null) annotate(io, `lightcone simulate ${protocol.called}`, result.violation.message);
   return exitCodes[verdict];
 }
 
-function showOtherEngines(io: Io, subject: Subject, saved: ReplayFile): void {
+function showOtherVersions(io: Io, subject: Subject, saved: ReplayFile, otherNode: string | undefined): void {
+  if (otherNode !== undefined) io.out(otherNode);
   for (const [name, engine] of Object.entries(subject.engines ?? {})) {
     const savedEngine = saved.plan.settings[name] ?? engine;
     if (savedEngine !== engine) io.out(`It was saved with ${savedEngine}, and this is ${engine}.`);

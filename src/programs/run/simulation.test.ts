@@ -4,7 +4,6 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { LightconeError } from '../../core/index.ts';
 import { simulate } from '../../simulation/index.ts';
 import { defineProgram, drawProgramPlan, inTurn, simulatedProgram } from '../index.ts';
-import { refuseOtherNode } from '../runtime/process/node-internals.ts';
 import { clients, createFolder, folder, run, store } from '../testing.ts';
 
 afterAll(createFolder());
@@ -155,12 +154,7 @@ describe('a definition is checked', () => {
     expect(refusal(() => simulatedProgram(definition, 'p.ts', folder))).toContain(sentence);
   });
 
-  it('and runs only where Node.js was ported', () => {
-    expect(refusal(() => refuseOtherNode('v20.20.2'))).toBe(
-      'LC_RUNTIME: programs are simulated on Node.js 24, not on v20.20.2: `npm install --save-dev node@24` adds it to a project, for `npx` and `npm run`',
-    );
-    expect(refusal(() => refuseOtherNode('v26.1.0'))).toContain('LC_RUNTIME');
-    expect(refusal(() => refuseOtherNode('v24.0.0'))).toBe('nothing');
+  it('defineProgram returns its argument', () => {
     expect(defineProgram(program)).toBe(program);
   });
 });

@@ -25,7 +25,6 @@ import { simulateGlobals, takeOffGlobals } from '../runtime/process/globals.ts';
 import { current, onSwitch, takeRefusal } from '../runtime/process/life.ts';
 import { simulateLocale } from '../runtime/process/locale.ts';
 import { simulateMachine } from '../runtime/process/machine.ts';
-import { refuseOtherNode } from '../runtime/process/node-internals.ts';
 import { undoingPatches } from '../runtime/process/patches.ts';
 import { simulateProcess } from '../runtime/process/process.ts';
 import { simulateRandomness } from '../runtime/process/randomness.ts';
@@ -34,6 +33,7 @@ import { simulateStackTraces } from '../runtime/process/stack-traces.ts';
 import { simulateThreadPool } from '../runtime/process/thread-pool.ts';
 import { inOwnTimeZone, placeTimeZone } from '../runtime/process/time-zone.ts';
 import { collectIfGrown } from './garbage.ts';
+import { checkNodeVersion } from './node-version/node-version.ts';
 import { noteRequests } from './operation.ts';
 import { runPendingSetups } from './setup-run.ts';
 import { programSubject } from './subject.ts';
@@ -45,7 +45,7 @@ function refuseWithoutModuleHooks(): void {
   try {
     nodeModule.registerHooks({}).deregister();
   } catch (error) {
-    const advice = 'run this test with node:test or Vitest, or use `npx lightcone simulate`';
+    const advice = 'use `checkProgramFile` from `lightcone/jest`, or run this test with node:test or Vitest';
     throw new LightconeError(
       'LC_RUNTIME',
       `simulating a program needs module hooks, which this test runner (Jest?) forbids: ${advice}`,
@@ -55,8 +55,16 @@ function refuseWithoutModuleHooks(): void {
   }
 }
 
+/** Its loader reads modules from zip files, and patches `node:fs` and `require` for the whole process. */
+function refusePlugAndPlay(): void {
+  if (process.versions.pnp === undefined) return;
+  const advice = 'set `nodeLinker: node-modules` in .yarnrc.yml, and run `yarn install`';
+  throw new LightconeError('LC_RUNTIME', `programs cannot be simulated under Yarn's Plug'n'Play: ${advice}`);
+}
+
 function install(): void {
   if (installed) return;
+  refusePlugAndPlay();
   refuseWithoutModuleHooks();
   installed = true;
   simulateTcp();
@@ -95,7 +103,7 @@ export interface SimulatedProgram {
 
 /** `check` refuses what is wrong with the definition, before anything is installed. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */
 export function prepared<T>(check: () => T): T {
-  refuseOtherNode();
+  if (!installed) checkNodeVersion();
   const checked = check();
   install();
   forgetTexts();

@@ -15,7 +15,7 @@ describe('checkProgram', () => {
     expect(message).toMatch(/^Faults that are enough:\n {2}\d+\.\d ms {2}n1: killed/m);
     expect(message).toMatch(/● PUT \/\d \d+/);
     const [, seed] =
-      /Seed (\d+), Node\.js v24\.\S+; again: LIGHTCONE_SEED=\d+ npx vitest run src\/programs\/search\/check-program\.ci\.ts$/.exec(
+      /Seed (\d+), Node\.js v\d+\.\S+; again: LIGHTCONE_SEED=\d+ npx vitest run src\/programs\/search\/check-program\.ci\.ts$/.exec(
         message,
       ) ?? ['none'];
     expect(message).toMatch(/^The fault: n1: killed/m);

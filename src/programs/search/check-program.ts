@@ -49,7 +49,7 @@ const CHECK_FIELDS: OptionFields<(OperationsDefinition & SearchOfTest) | CheckPr
 /**
  * Simulates a Node.js service under the faults of many seeds, and resolves if it kept its promise. Throws an Error with a small
  * failing run if it did not, another Error if nothing was tested, and LC_NOT_SIMULATED if the program uses an API that is not
- * simulated. Without `seeds` it has a minute to cover the program, and throws if that is too little. Needs Node.js 24.
+ * simulated. Without `seeds` it has a minute to cover the program, and throws if that is too little.
  *
  * @example
  * ```ts

@@ -106,7 +106,7 @@ type Ended<T> = { readonly value: T } | { readonly error: unknown };
 
 /**
  * Runs a Node.js service in the simulator while your scenario sends requests and causes faults. Resolves with the scenario's result
- * for the last seed. An error of the scenario is rethrown, with the seed and the command that repeats it. Needs Node.js 24.
+ * for the last seed. An error of the scenario is rethrown, with the seed and the command that repeats it.
  *
  * @example
  * ```ts

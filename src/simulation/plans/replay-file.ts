@@ -20,6 +20,8 @@ export interface ReplayFile {
   /** The result of the original run, for comparison. */
   readonly violation: Violation | null;
   readonly hash: string;
+  /** For a program: the version of Node.js that it ran on, such as `v24.1.0`. */
+  readonly node?: string;
 }
 
 /** Creates the replay file for `result`, the result of `plan`. */

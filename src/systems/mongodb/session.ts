@@ -1,7 +1,9 @@
 /** A direct connection to one MongoDB server through the package `mongodb`, with time limits and without retries. */
+import { createRequire } from 'node:module';
 import type { MongoClient, MongoClientOptions } from 'mongodb';
 import type { CanaryServer } from '../canary.ts';
 import { Broken, Refused } from '../completion.ts';
+import { findOptionalPackage } from '../optional-package.ts';
 import { tlsFailure, tlsOptions } from '../tls.ts';
 
 export type MongoDocument = { readonly [field: string]: unknown };
@@ -41,10 +43,26 @@ function optionsOf({ host, user, password, database = 'admin', tls }: CanaryServ
   };
 }
 
-/** Throws Broken if the package is not installed. */
+const DRIVER = {
+  name: 'mongodb',
+  alias: 'lightcone-mongodb',
+  accepts: (major: number, minor: number) => major > 6 || (major === 6 && minor >= 10),
+};
+
+let driver: typeof import('mongodb') | undefined;
+
+/** Throws Broken if the package is not installed, or too old. */
 async function loadDriver(): Promise<typeof import('mongodb')> {
+  driver ??= await importDriver();
+  return driver;
+}
+
+async function importDriver(): Promise<typeof import('mongodb')> {
+  const found = findOptionalPackage(DRIVER);
+  if (found?.isUsable === false) throw new Broken('OLD_MONGODB', false);
   try {
-    return await import('mongodb');
+    // In a bundle the driver has no folder.
+    return found === null ? await import('mongodb') : createRequire(`${found.folder}/`)(found.folder);
   } catch {
     throw new Broken('NO_MONGODB', false);
   }

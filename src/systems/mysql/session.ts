@@ -144,5 +144,5 @@ async function loadDriver(): Promise<typeof import('mysql2/promise')> {
   }
 }
 
-/** Loads the driver ahead of time. Its types stay out of our declarations, because it is optional. Throws Broken. */
+/** Loads the driver ahead of time. Its types stay out of our declarations, because users need not have them. Throws Broken. */
 export const loadMysql = async (): Promise<void> => void (await loadDriver());

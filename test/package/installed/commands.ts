@@ -3,17 +3,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, 
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { root } from '../../../tools/modules.ts';
-import { command, dependencies, systemNode } from '../../support/installed-package.ts';
+import { command, systemNode } from '../../support/installed-package.ts';
 import { byLevel } from '../../support/level.ts';
 import { folder, home, installed } from './installation.ts';
 
 describe('the published package', () => {
-  it('installs offline into an empty folder, with nothing but its dependencies', () => {
-    const folders = readdirSync(join(home, 'node_modules')).filter((name) => !name.startsWith('.'));
-    const packages = folders.flatMap((name) =>
-      name.startsWith('@') ? readdirSync(join(home, 'node_modules', name)).map((inner) => `${name}/${inner}`) : [name],
-    );
-    expect(packages.sort()).toEqual(['lightcone', ...dependencies].sort());
+  it('installs offline into an empty folder, and puts no other package beside itself', () => {
+    expect(readdirSync(join(home, 'node_modules')).filter((name) => !name.startsWith('.'))).toEqual(['lightcone']);
   });
 
   it('holds what runs and what must come with it, no sources and no tests', () => {
@@ -38,7 +34,7 @@ describe('the published package', () => {
         'native/preload.c',
       ]),
     );
-    const program = files.filter((path) => !/^(docs|examples)\/|^bench\/README\.md$/.test(path));
+    const program = files.filter((path) => !/^(docs|examples|node_modules)\/|^bench\/README\.md$/.test(path));
     expect(program.filter((path) => /^(src|test|bench|tools)\/|\.test\.|testing|\.map$|tsbuildinfo|(?<!\.d)\.ts$/.test(path))).toEqual([]);
     const links = [...readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g)].map(
       ([, path]) => path as string,
@@ -79,7 +75,7 @@ describe('the published package', () => {
   it('opens every module, with types', () => {
     const modules = Object.keys(JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')).exports)
       .map((entry) => entry.slice(2))
-      .filter((name) => !['', 'yjs', 'package.json'].includes(name));
+      .filter((name) => !['', 'yjs', 'jest', 'package.json'].includes(name));
     const program = `for (const name of ${JSON.stringify(modules)}) if (Object.keys(await import('lightcone/' + name)).length > 0) console.log(name)`;
     expect(command('node', ['--input-type=module', '-e', program], home)).toEqual({ code: 0, out: `${modules.join('\n')}\n`, err: '' });
     expect(modules.filter((name) => !existsSync(join(installed, 'dist', 'api', `${name}.d.ts`)))).toEqual([]);

@@ -15,6 +15,8 @@ function silenceAfter(server: Server, code: string): Silence {
   const { node, user, database } = server;
   const own = (silence: string): Silence => ({ node, silence, cause: 'watcher' });
   if (code === 'NO_MONGODB') return own('cannot be asked without the package mongodb: run `npm install mongodb`');
+  if (code === 'OLD_MONGODB')
+    return own('cannot be asked with a package mongodb before 6.10: `npm install lightcone-mongodb@npm:mongodb` adds one beside yours');
   if (code === 'MONGODB_18') return own('refuses this user and password, or the user is in another database (authSource)');
   if (code === 'MONGODB_13' && user === undefined && database !== '$external') return own('wants a user and password');
   if (code === 'MONGODB_13') return { ...own('denies this user a privilege'), grant: mongodbGrant(server, 'clusterMonitor', 'admin') };

@@ -12,7 +12,7 @@ import { MysqlViews } from './views.ts';
 
 /** Errors that are the watcher's own, in words that follow the server's name. */
 const refusals: { readonly [code: string]: string } = {
-  NO_MYSQL2: 'cannot be asked without the package mysql2: run `npm install mysql2`',
+  NO_MYSQL2: 'cannot be asked, because the package mysql2 does not load: install Lightcone again',
   LOGIN_UNSUPPORTED: 'wants a way to log in that `watch` does not have',
   NOT_MYSQL: 'is not a server of this kind',
   MYSQL_1042: 'cannot look up the name of this host',

@@ -5,7 +5,7 @@
 import type { AsyncLocalStorage } from 'node:async_hooks';
 import diagnostics, { type Channel } from 'node:diagnostics_channel';
 import { current, type Life, perLife } from '../process/life.ts';
-import { whileSimulated } from '../process/replace.ts';
+import { simulateValue, whileSimulated } from '../process/replace.ts';
 
 type Subscriber = (message: unknown, name: string | symbol) => void;
 type Transform = (message: unknown) => unknown;
@@ -62,6 +62,12 @@ function runStores(life: Life, [message, work, self, ...args]: readonly unknown[
   return run();
 }
 
+/** The scopes of Node.js 26, which a tracing channel uses, read the stores from a field of the channel. */
+function exposeStores(channel: object): void {
+  if (!('withStoreScope' in channel) || Object.getOwnPropertyDescriptor(channel, '_stores')?.get !== undefined) return;
+  simulateValue(channel, '_stores', (life) => channelsOf(life).get(channel)?.stores);
+}
+
 function simulateMethods(prototype: object): void {
   whileSimulated(prototype, 'subscribe', (life, [subscriber], channel, original) => {
     // Node.js throws the error.
@@ -76,6 +82,7 @@ function simulateMethods(prototype: object): void {
     return at >= 0;
   });
   whileSimulated(prototype, 'bindStore', (life, [store, transform], channel) => {
+    exposeStores(channel as object);
     subscriptionsOf(life, channel).stores.set(store as AsyncLocalStorage<unknown>, transform as Transform | undefined);
   });
   whileSimulated(prototype, 'unbindStore', (life, [store], channel) =>
@@ -106,5 +113,10 @@ function activeChannelPrototype(): object {
 }
 
 export function simulateDiagnosticsChannels(): void {
-  for (const prototype of [activeChannelPrototype(), diagnostics.Channel.prototype]) simulateMethods(prototype);
+  const [active, inactive] = [activeChannelPrototype(), diagnostics.Channel.prototype];
+  for (const prototype of [active, inactive]) simulateMethods(prototype);
+  // A channel without real subscribers would open an empty scope.
+  const withStoreScope: unknown = Reflect.get(active, 'withStoreScope');
+  if (typeof withStoreScope === 'function')
+    whileSimulated(inactive, 'withStoreScope', (_, args, channel) => Reflect.apply(withStoreScope, channel, args));
 }

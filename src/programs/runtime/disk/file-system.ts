@@ -9,6 +9,7 @@ import { binding } from '../process/node-internals.ts';
 import { refuseWhileSimulated, whileSimulated } from '../process/replace.ts';
 import { type Disk, TEMPORARY_FOLDER } from './disk.ts';
 import { Files } from './files.ts';
+import { simulateWholeFileJobs } from './whole-file-jobs.ts';
 
 /** Calls `done` when an fsync that begins now is over. */
 type Sync = (done: () => void) => void;
@@ -157,6 +158,9 @@ function simulateFolders(): void {
 export function simulateFiles(): void {
   simulateCalls();
   simulateFolders();
-  for (const owner of [fs, fs.promises])
-    refuseWhileSimulated(owner, ['cp', 'cpSync', 'openAsBlob'], 'files (cp, openAsBlob)', 'copy or read file by file');
+  simulateWholeFileJobs();
+  for (const owner of [fs, fs.promises]) {
+    refuseWhileSimulated(owner, ['cp', 'cpSync', 'openAsBlob', 'openAsBlobSync'], 'files (cp, openAsBlob)', 'copy or read file by file');
+    refuseWhileSimulated(owner, ['mkstemp', 'mkstempSync'], 'files (mkstemp)', 'use mkdtemp');
+  }
 }

@@ -99,6 +99,17 @@ export async function probe(folder) {
   await say('readdir', () => promises.readdir(folder));
   await say('readdir with types', () => fs.readdirSync(folder, { withFileTypes: true }).map((entry) => [entry.name, entry.isDirectory()]));
   await say('readdir recursive', async () => (await promises.readdir(folder, { recursive: true })).sort());
+  await say('readdir recursive with types', () =>
+    fs.readdirSync(folder, { recursive: true, withFileTypes: true }).map((entry) => [entry.parentPath, entry.name, entry.isFile()].join()).sort());
+  await say('writeFile with a callback', () => promisify(fs.writeFile)(at('whole'), '6f6e65', 'hex'));
+  await say('appendFile with a callback', () => promisify(fs.appendFile)(at('whole'), ' two'));
+  await say('writeFile of no data', () => promisify(fs.writeFile)(at('whole'), 7));
+  await say('writeFile that must create', () => promisify(fs.writeFile)(at('whole'), '', { flag: 'wx' }));
+  await say('appendFile with a promise', () => promises.appendFile(at('whole'), ' three'));
+  await say('readFile with a callback', () => promisify(fs.readFile)(at('whole')));
+  await say('readFile with a promise', () => promises.readFile(at('whole'), 'utf8'));
+  await say('readFile of nothing with a callback', () => promisify(fs.readFile)(at('none'), 'utf8'));
+  await say('unlink of the whole file', () => fs.unlinkSync(at('whole')));
   await say('readdir of nothing', () => promises.readdir(at('none')));
   await say('readdir of a file', () => fs.readdirSync(at('a')));
   await say('opendir', async () => {

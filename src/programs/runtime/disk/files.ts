@@ -5,7 +5,7 @@
  */
 import * as fs from 'node:fs';
 import { constants as system } from 'node:os';
-import { isAbsolute, resolve } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import * as util from 'node:util';
 import { notifyWatchers } from '../container/file-watchers.ts';
 import { workingDirectoryOf } from '../container/working-directory.ts';
@@ -324,6 +324,23 @@ export class Files {
     const found = this.#disk.list(this.#path(path), (folder) => binding<Natives>('fs').readdir(folder, 'utf8', true));
     const names = found.map(([name]) => encoded(name, encoding));
     return types ? [names, found.map(([, type]) => type)] : names;
+  }
+
+  /** Breadth first. With `types`, the entries are grouped by folder, and `counts` has the size of each group. */
+  readdirRecursive(path: Path, encoding: Encoding, types: boolean): unknown {
+    const folders = [''];
+    const counts: number[] = [];
+    const entries: { readonly name: string | Buffer; readonly type: number }[] = [];
+    for (const folder of folders) {
+      const [names, kinds] = this.readdir(join(text(path), folder), 'utf8', true) as [string[], number[]];
+      counts.push(names.length);
+      for (const [index, name] of names.entries()) {
+        entries.push({ name: encoded(types ? name : join(folder, name), encoding), type: kinds[index] ?? 0 });
+        if (folderBy(this.#found(join(text(path), folder, name)))) folders.push(join(folder, name));
+      }
+    }
+    const names = entries.map(({ name }) => name);
+    return types ? [names, entries.map(({ type }) => type), counts, folders.map((folder) => encoded(folder, encoding))] : names;
   }
 
   // Names.

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { afterAll, expect, it } from 'vitest';
 import { simulateProgram } from '../../search/simulate-program.ts';
-import { createFolder, folder } from '../../testing.ts';
+import { answersOf, createFolder, folder } from '../../testing.ts';
 
 afterAll(createFolder());
 
@@ -30,4 +30,11 @@ it('a cleared timer stays cleared when it is refreshed, and so does the timeout 
   writeFileSync(entry, '');
   expect(await firedTimers()).toEqual(['elapsed', 'elapsed']);
   expect(await simulateProgram({ entry, nodes: 1 }, firedTimers)).toEqual(['elapsed', 'elapsed']);
+});
+
+it('Temporal, where Node.js has it, tells the simulated time', async () => {
+  const body = `if (globalThis.Temporal === undefined) return [0, true];
+    const { Now } = Temporal;
+    return [Now.instant().epochMilliseconds - Date.now(), Now.plainDateTimeISO().toString().startsWith(new Date().toISOString().slice(0, 19))];`;
+  expect(await answersOf('', body)).toEqual([[0, true]]);
 });

@@ -8,6 +8,7 @@ import { inFlow } from '../network/flows.ts';
 import { current, EPOCH_MS, type Life, perLife, type Scheduled } from './life.ts';
 import { hiddenSymbol } from './node-internals.ts';
 import { simulateValue, whileSimulated } from './replace.ts';
+import { simulateTemporal } from './temporal.ts';
 
 type Callback = (...args: readonly unknown[]) => unknown;
 
@@ -303,6 +304,7 @@ export function simulateClock(): void {
   simulateTimers();
   simulateIdleSockets();
   simulateDate();
+  simulateTemporal();
   simulateFormats();
   simulatePerformance();
   whileSimulated(process, 'uptime', (life) => life.nowUs / 1_000_000);

@@ -1,6 +1,7 @@
 /** The language of a simulated process: what its environment names in LC_ALL, LC_MESSAGES or LANG, or else American English. */
 import { type Life, perLife } from './life.ts';
 import { simulateValue, whileSimulated } from './replace.ts';
+import { temporalPrototypes } from './temporal.ts';
 
 const localeOf = perLife(({ env }: Life): string => {
   const [, language, country] = /^([a-z]{2,3})(?:_([A-Z]{2}))?(?=$|[.@])/.exec(env.LC_ALL || env.LC_MESSAGES || env.LANG || '') ?? [];
@@ -13,6 +14,7 @@ const methods: readonly (readonly [owner: object, place: number, names: readonly
   [Number.prototype, 0, ['toLocaleString']],
   [BigInt.prototype, 0, ['toLocaleString']],
   [Date.prototype, 0, ['toLocaleString', 'toLocaleDateString', 'toLocaleTimeString']],
+  ...temporalPrototypes().map((prototype) => [prototype, 0, ['toLocaleString']] as const),
   [String.prototype, 0, ['toLocaleLowerCase', 'toLocaleUpperCase']],
   [String.prototype, 1, ['localeCompare']],
   [Intl, 0, Object.getOwnPropertyNames(Intl).filter((name) => /^[A-Z]/.test(name) && name !== 'Locale')],

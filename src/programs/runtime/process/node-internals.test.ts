@@ -39,7 +39,7 @@ const KNOWN_GLOBALS = words(`
   setImmediate clearInterval clearTimeout setInterval setTimeout queueMicrotask structuredClone atob btoa BroadcastChannel MessageChannel
   MessagePort Blob File Performance PerformanceEntry PerformanceMark PerformanceMeasure PerformanceObserver PerformanceObserverEntryList
   PerformanceResourceTiming performance fetch FormData Headers Request Response MessageEvent CloseEvent WebSocket crypto Crypto CryptoKey
-  SubtleCrypto Navigator navigator Storage localStorage sessionStorage
+  SubtleCrypto Navigator navigator Storage localStorage sessionStorage QuotaExceededError ErrorEvent Temporal
 `);
 
 const KNOWN_MODULES = words(`
@@ -47,6 +47,7 @@ const KNOWN_MODULES = words(`
   events fs fs/promises http http2 https inspector inspector/promises module net os path path/posix path/win32 perf_hooks process punycode
   querystring readline readline/promises repl stream stream/consumers stream/promises stream/web string_decoder sys timers timers/promises
   tls trace_events tty url util util/types v8 vm wasi worker_threads zlib node:sea node:sqlite node:test node:test/reporters
+  node:ffi
 `);
 
 describe('this Node.js has nothing that may pass by the simulated world', () => {
@@ -65,9 +66,10 @@ describe('this Node.js has nothing that may pass by the simulated world', () => 
   it('no other native functions for files', () => {
     const natives = binding<{ readonly [name: string]: unknown }>('fs');
     const functions = Object.keys(natives).filter((name) => typeof natives[name] === 'function');
-    const refused = words('symlink cpSyncCheckPaths cpSyncOverrideFile cpSyncCopyDir StatWatcher');
+    const refused = words('symlink cpSyncCheckPaths cpSyncOverrideFile cpSyncCopyDir CpDirJob StatWatcher mkstemp');
     const harmless = words('FSReqCallback FileHandle getFormatOfExtensionlessFile legacyMainResolve');
-    expectOnly([...Object.getOwnPropertyNames(Files.prototype), ...refused, ...harmless], functions);
+    const jobs = words('ReadFileJob WriteFileJob');
+    expectOnly([...Object.getOwnPropertyNames(Files.prototype), ...jobs, ...refused, ...harmless], functions);
   });
 
   it('nothing else that a TCP connection can do', () => {

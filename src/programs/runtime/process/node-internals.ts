@@ -4,21 +4,6 @@
  */
 import { LightconeError } from '../../../core/index.ts';
 
-/** Major versions that were tried out. */
-const PORTED: readonly number[] = [24];
-/** Names one more version, which is being tried out (`npm run conformance`). */
-export const TRIED = 'LIGHTCONE_TRIED_NODE';
-
-/** Throws LC_RUNTIME on a Node.js whose internals nobody has looked at. */
-export function refuseOtherNode(version: string = process.version): void {
-  const major = Number(/^v(\d+)\./.exec(version)?.[1]);
-  if (PORTED.includes(major) || version === process.env[TRIED]) return;
-  const wayOut = `\`npm install --save-dev node@${PORTED.at(-1)}\` adds it to a project, for \`npx\` and \`npm run\``;
-  throw new LightconeError('LC_RUNTIME', `programs are simulated on Node.js ${PORTED.join(' or ')}, not on ${version}: ${wayOut}`, {
-    version,
-  });
-}
-
 interface Internals {
   binding(name: string): unknown;
   _tickCallback(): void;

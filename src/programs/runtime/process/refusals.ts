@@ -30,7 +30,18 @@ function refuseEngineAccess(): void {
   const promiseHooks = { ...v8.promiseHooks };
   refuseWhileSimulated(promiseHooks, Object.keys(promiseHooks), 'a promise hook of node:v8', 'use AsyncLocalStorage');
   Reflect.set(v8, 'promiseHooks', promiseHooks);
-  refuseWhileSimulated(v8, ['writeHeapSnapshot', 'setHeapSnapshotNearHeapLimit'], 'a heap snapshot', SWITCH_OFF);
+  refuseWhileSimulated(
+    v8,
+    ['writeHeapSnapshot', 'setHeapSnapshotNearHeapLimit', 'setHeapProfileNearHeapLimit'],
+    'a heap snapshot',
+    SWITCH_OFF,
+  );
+  refuseWhileSimulated(
+    process,
+    ['addUncaughtExceptionCaptureCallback'],
+    'a further capture callback',
+    "use process.on('uncaughtException')",
+  );
   // Packages call these as they load, and work without them.
   whileSimulated(nodeModule, 'enableCompileCache', () => ({ status: nodeModule.constants.compileCacheStatus.DISABLED }));
   whileSimulated(nodeModule, 'flushCompileCache', () => undefined);

@@ -2,10 +2,11 @@
  * PostgreSQL itself, as PGlite: one instance for all runs of this process, which begins each run as it was at first. It works
  * at once, as part of the process that calls it, so that its clock and its randomness are those of the simulation.
  */
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { PGlite } from '@electric-sql/pglite';
 import { LightconeError } from '../../../../core/index.ts';
+import { findOptionalPackage, type InstalledPackage } from '../../../../systems/index.ts';
 import { query, startup } from '../messages.ts';
 import { firstState, type Machine } from './first-state.ts';
 
@@ -25,15 +26,29 @@ export interface Engine {
 /** The last messages of a greeting, in bytes: a random key, which clients can do without, and that it is ready. */
 const [KEY, READY] = [13, 6];
 const PACKAGE = '@electric-sql/pglite';
+const ALIAS = 'lightcone-pglite';
+/** Snapshots copy the memory of the WebAssembly module, whose layout is that of this minor version. */
+const SUPPORTED = '0.6';
+
+const findPglite = (): InstalledPackage | null =>
+  findOptionalPackage({ name: PACKAGE, alias: ALIAS, accepts: (major, minor) => `${major}.${minor}` === SUPPORTED });
 
 export function pgliteVersion(): string {
-  try {
-    // The package does not export its package.json.
-    const file = join(createRequire(import.meta.url).resolve(PACKAGE), '..', '..', 'package.json');
-    return (JSON.parse(readFileSync(file, 'utf8')) as { readonly version: string }).version;
-  } catch {
-    return '(not installed)';
-  }
+  const found = findPglite();
+  if (found === null) return '(not installed)';
+  return found.isUsable ? found.version : `(${found.version} is installed, not ${SUPPORTED})`;
+}
+
+/** Throws LC_ENVIRONMENT. */
+async function loadPglite(): Promise<typeof PGlite> {
+  const found = findPglite();
+  if (found?.isUsable === true) return (await import(pathToFileURL(join(found.folder, 'dist', 'index.js')).href)).PGlite;
+  const needs = `the database postgres needs the real server (see \`npx lightcone doctor\`) or the package ${PACKAGE}`;
+  const message =
+    found === null
+      ? `${needs}: run \`npm install --save-dev ${PACKAGE}@${SUPPORTED}\``
+      : `${needs} ${SUPPORTED}, not ${found.version}: \`npm install --save-dev ${ALIAS}@npm:${PACKAGE}@${SUPPORTED}\` adds it beside yours`;
+  throw new LightconeError('LC_ENVIRONMENT', message);
 }
 
 /** PostgreSQL wants to be woken later for its statistics, which nobody reads. */
@@ -48,16 +63,7 @@ function withoutTimers<T>(work: () => T): T {
 }
 
 async function make(): Promise<Engine> {
-  const { PGlite } = await import('@electric-sql/pglite').catch((error: unknown) => {
-    throw new LightconeError(
-      'LC_ENVIRONMENT',
-      `the database postgres needs the real server (see \`npx lightcone doctor\`) or the package ${PACKAGE}: run \`npm install --save-dev ${PACKAGE}\``,
-      {
-        cause: String(error),
-      },
-    );
-  });
-  const postgres = await PGlite.create();
+  const postgres = await (await loadPglite()).create();
   let status = 'I';
   const execute = (messages: Uint8Array): Buffer => {
     const pieces: Buffer[] = [];

@@ -148,6 +148,8 @@ function simulateNodeSqlite(): void {
     if (own.open !== false) adoptSync(life, database, place);
     return database;
   });
+  // Its name since Node.js 26.
+  if ('Database' in sqlite) Reflect.set(sqlite, 'Database', sqlite.DatabaseSync);
   simulateMethods(prototype);
   whileSimulated(prototype, 'open', (life, _args, self, original) => {
     original();

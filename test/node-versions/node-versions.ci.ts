@@ -1,0 +1,34 @@
+/** Programs are simulated on each supported major version of Node.js. All other tests use 24; `npm run conformance` tries one in full. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { root } from '../../tools/modules.ts';
+import { hasOtherNodes, installNode } from './binaries.ts';
+
+function expectSelfTestToPass(node: string): void {
+  const cwd = mkdtempSync(join(tmpdir(), 'lightcone-self-test-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const script = join(root, 'src/programs/search/self-test/main.ts');
+  const { status, stdout, stderr } = spawnSync(node, [script], { cwd, encoding: 'utf8' });
+  expect([status, stdout], stderr).toEqual([0, expect.stringMatching(/\npartitions\n$/)]);
+}
+
+it('the self-test passes on this Node.js', () => expectSelfTestToPass(process.execPath));
+
+describe.skipIf(!hasOtherNodes).each([22, 26] as const)('on Node.js %i (needs Linux on x86-64)', (major) => {
+  it('the self-test passes', () => expectSelfTestToPass(installNode(major)));
+
+  it('the command repeats the violation of a run that Node.js 24 saved, and names both versions if the run differs', () => {
+    const node = installNode(major);
+    const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
+    const line =
+      'bin/lightcone.js simulate ./examples/write-ahead-log/hasty.ts --scenario test/released/program-runs-1/write-ahead-log.json';
+    const { status, stdout, stderr } = spawnSync(node, [...line.split(' '), '--json'], { cwd: root, encoding: 'utf8' });
+    expect([status, stderr]).toEqual([1, '']);
+    const report = JSON.parse(stdout);
+    const note = `It was saved on Node.js 24, and this is ${version}: repeat it on Node.js 24.`;
+    expect([report.violation.invariant, report.other_node]).toEqual(['linearizability', report.as_saved ? undefined : note]);
+  });
+});
