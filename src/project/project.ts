@@ -1,62 +1,42 @@
-/** What `init program` learns from the `package.json` files of a project: its services, databases and migrations. */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+/** What `init program` learns from the files of a project: its services, databases, settings and migrations. */
 import { posix } from 'node:path';
+import { type DatabaseKind, databaseKinds, isClientOf, isSql, kindNamedIn } from './database-kinds.ts';
+import { filesIn, textOfFile } from './files.ts';
+import { findMigrations, type Migrations } from './migrations.ts';
 import { findServices, type Services } from './services.ts';
-import { type FinalCommand, findFile, followScript, startOf } from './start-script.ts';
-import { findWorkspace, type Package, readPackage, type Workspace, withLocalDependencies } from './workspaces.ts';
+import { type EnvFile, findEnvFiles } from './settings/env-files.ts';
+import { followScript } from './start-script.ts';
+import { findWorkspace, type Package, readPackage, uses, withLocalDependencies } from './workspaces.ts';
 
-/** A tool that runs the project's migrations, and the file with its settings. */
-export interface Migrator {
-  readonly tool: 'typeorm' | 'knex';
-  readonly config: string;
-}
-
-export interface Project extends Services {
+export interface Project extends Services, Migrations {
   /** The first words of the command in which the start script ends. Null: there is no such script. */
   readonly startCommand: string | null;
-  readonly databases: readonly string[];
-  /** The schema or the migrations. */
-  readonly setup: string | null;
-  /** Null if there is a `setup`. */
-  readonly migrator: Migrator | null;
+  /** The folder of the service, and those of the project and the workspace around it. */
+  readonly folders: readonly string[];
+  /** The databases for which it has a client. */
+  readonly databases: readonly DatabaseKind[];
+  readonly usesSqlite: boolean;
+  readonly hasOpenApiPackage: boolean;
+  /** Alternatives, the best first. */
+  readonly envFiles: readonly EnvFile[];
   /** The dependencies that need something which is not simulated. */
   readonly unsupported: readonly string[];
-  readonly runsVitest: boolean;
+  /** Prisma would connect through its native engine. */
+  readonly lacksPrismaAdapter: boolean;
+  readonly testRunner: 'jest' | 'vitest' | 'node';
 }
 
-const CLIENTS = {
-  postgres: ['pg', 'postgres', 'pg-promise', 'slonik', 'pg-boss', 'graphile-worker', '@prisma/adapter-pg', '@mikro-orm/postgresql'],
-  redis: ['redis', 'ioredis', '@redis/client', 'bullmq', 'bull', 'bee-queue', 'redlock'],
-  mysql: ['mysql', 'mysql2', 'mariadb', '@prisma/adapter-mariadb', '@mikro-orm/mysql', '@mikro-orm/mariadb'],
-  mongodb: ['mongodb', 'mongoose', 'agenda', 'connect-mongo', '@mikro-orm/mongodb'],
-};
 const UNSUPPORTED = ['kafkajs', 'amqplib', 'nats', '@nats-io/transport-node', '@grpc/grpc-js', 'sqlite3', 'piscina'];
 
-export const usesSql = (databases: readonly string[]): boolean => databases.includes('postgres') || databases.includes('mysql');
+const dependenciesOf = ({ dependencies, devDependencies }: Package): readonly string[] =>
+  Object.keys({ ...dependencies, ...devDependencies });
 
-const SCHEMAS = ['schema.sql', 'db/schema.sql', 'migrations', 'db/migrations', 'prisma/migrations', 'drizzle', 'supabase/migrations'];
-const MIGRATION_SCRIPT = /(^|:)(migrate(:(up|latest|run))?|migrations?:(up|run))$/;
-
-function migratorOf({ words, home: { folder } }: Pick<FinalCommand, 'words' | 'home'>): Migrator | null {
-  const tool = (['typeorm', 'knex'] as const).find((name) => words.some((word) => word.includes(name)));
-  const named = words.map((word) => word.replace(/^--\w+=/, '')).filter((word) => /[./]/.test(word));
-  const config = findFile(folder, tool === 'knex' ? [...named, 'knexfile.js', 'knexfile.ts', 'knexfile.cjs', 'knexfile.mjs'] : named);
-  return tool === undefined || config === null ? null : { tool, config: posix.join(folder, config) };
-}
-
-const hasSql = (path: string): boolean =>
-  existsSync(path) && (statSync(path).isFile() || readdirSync(path, { recursive: true }).some((name) => String(name).endsWith('.sql')));
-
-const uses = ({ dependencies, devDependencies }: Package, name: string): boolean =>
-  Object.hasOwn({ ...dependencies, ...devDependencies }, name);
-
-function migrationsOf(workspace: Workspace, home: Package): Pick<Project, 'setup' | 'migrator'> {
-  const scripts = Object.keys(home.scripts ?? {}).filter((name) => MIGRATION_SCRIPT.test(name));
-  const commands = scripts.flatMap((name) => followScript(workspace, home, name) ?? []);
-  const setup = SCHEMAS.map((path) => posix.join(home.folder, path)).find(hasSql) ?? commands.map(startOf).find(Boolean)?.entry;
-  if (setup !== undefined) return { setup, migrator: null };
-  const tools = commands.length === 0 && uses(home, 'knex') ? [{ words: ['knex'], home }] : commands;
-  return { setup: null, migrator: tools.map(migratorOf).find(Boolean) ?? null };
+/** The `provider` of the data source in a package's Prisma schema. */
+function prismaProviderOf({ folder }: Package): string {
+  const schemas = ['.', 'prisma', 'prisma/schema', 'src/prisma'].flatMap((within) =>
+    filesIn(posix.join(folder, within)).flatMap((name) => (name.endsWith('.prisma') ? posix.join(folder, within, name) : [])),
+  );
+  return /datasource\s+\w+\s*\{[^}]*provider\s*=\s*"(\w+)"/.exec(schemas.map(textOfFile).join('\n'))?.[1] ?? '';
 }
 
 /** `given`: the file that starts the service, if the user has named it. */
@@ -65,15 +45,24 @@ export function readProject(given?: string): Project {
   const services = findServices(workspace, given);
   const homes = [services.service?.folder, services.worker?.folder].flatMap((folder) => (folder === undefined ? [] : readPackage(folder)));
   const packages = [...homes, own].flatMap((home) => withLocalDependencies(workspace, home));
-  const isUsed = (name: string): boolean => packages.some((one) => uses(one, name));
-  const databases = Object.entries(CLIENTS).flatMap(([name, clients]) => (clients.some(isUsed) ? [name] : []));
-  const migrations = usesSql(databases) ? [...packages, readPackage(workspace.root)].map((one) => migrationsOf(workspace, one)) : [];
+  const dependencies = packages.flatMap(dependenciesOf);
+  const providers = packages.map(prismaProviderOf).filter(Boolean);
+  const databases = databaseKinds.filter(
+    (kind) => dependencies.some((name) => isClientOf(kind, name)) || providers.some((provider) => kindNamedIn(provider) === kind),
+  );
+  const inProduction = packages.flatMap((home) => Object.keys(home.dependencies ?? {}));
+  const folders = [...new Set([services.service?.folder ?? '.', '.', workspace.root])];
   return {
     ...services,
-    ...(migrations.find(({ setup, migrator }) => (setup ?? migrator) !== null) ?? { setup: null, migrator: null }),
+    ...findMigrations(workspace, [...packages, readPackage(workspace.root)], databases.some(isSql)),
     startCommand: followScript(workspace, own, 'start')?.words.slice(0, 2).join(' ') ?? null,
+    folders,
     databases,
-    unsupported: UNSUPPORTED.filter((name) => packages.some(({ dependencies }) => Object.hasOwn(dependencies ?? {}, name))),
-    runsVitest: uses(own, 'vitest'),
+    usesSqlite: providers.includes('sqlite') || inProduction.some((name) => /sqlite|libsql/.test(name)),
+    hasOpenApiPackage: dependencies.some((name) => /swagger|openapi|redoc|^@scalar\//.test(name)),
+    envFiles: findEnvFiles(folders),
+    unsupported: UNSUPPORTED.filter((name) => inProduction.includes(name)),
+    lacksPrismaAdapter: dependencies.includes('@prisma/client') && !dependencies.some((name) => name.startsWith('@prisma/adapter-')),
+    testRunner: (['vitest', 'jest'] as const).find((name) => uses(own, name)) ?? 'node',
   };
 }

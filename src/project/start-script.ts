@@ -42,7 +42,16 @@ const needsShell = (word: string): boolean => /[$`<>]/.test(word);
 export function findFile(folder: string, paths: readonly string[]): string | null {
   const candidates = paths.flatMap((path) => {
     const source = path.replace(/^(\.\/)?(dist|build)\/(src\/)?(.*?)(\.[cm]?js)?$/, 'src/$4.ts');
-    return [source, path, `${path}.js`, posix.join(path, 'index.js')];
+    const inPlace = path.replace(/^(\.\/)?((dist|build)\/)?(.*?)(\.js)?$/, '$4.ts');
+    return [
+      source,
+      path,
+      `${path}.js`,
+      posix.join(path, 'index.js'),
+      inPlace,
+      source.replace(/\.ts$/, '.js'),
+      source.replace(/\.ts$/, '/index.ts'),
+    ];
   });
   return candidates.find((path) => isCode(path) && !path.includes('node_modules/') && existsSync(posix.join(folder, path))) ?? null;
 }

@@ -102,3 +102,6 @@ export function packageOf(file: string): Package {
     if (existsSync(join(folder, 'package.json')) && !/node_modules|\.next/.test(fromHere(folder))) return readPackage(folder);
   return readPackage('.');
 }
+
+export const uses = ({ dependencies, devDependencies }: Package, name: string): boolean =>
+  Object.hasOwn({ ...dependencies, ...devDependencies }, name);

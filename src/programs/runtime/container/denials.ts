@@ -21,6 +21,8 @@ const TELEMETRY_HOST =
   /(^|[ .])(sentry\.io|datadoghq\.(com|eu)|newrelic\.com|nr-data\.net|honeycomb\.io|bugsnag\.com|rollbar\.com|posthog\.com)$|[ .](telemetry|otel|otlp|statsd|datadog-agent|jaeger|zipkin)([.-]|$)/;
 const TELEMETRY_PACKAGE = /^(@sentry\/|@opentelemetry\/|@datadog\/|@newrelic\/|(dd-trace|newrelic|elastic-apm-node)$)/;
 
+export const isTelemetryHost = (name: string): boolean => TELEMETRY_HOST.test(` ${name}`);
+
 /** Of the current run, by `what`. */
 const denied = new Map<string, Denial>();
 let haveOperationsBegun = false;

@@ -1,43 +1,16 @@
 /** It changes the working directory, and so it needs its own process. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { Random } from '../../core/index.ts';
-import { initVerb } from './init.ts';
-import { operationsDefinition } from './operations-template.ts';
+import { expect, it } from 'vitest';
+import { Random } from '../core/index.ts';
 import { type Project, readProject } from './project.ts';
 import { splitScript } from './shell-words.ts';
-import type { Start } from './start-script.ts';
-
-/** Makes a project the working directory. A file is empty, or a name with its text or its JSON. */
-function enterProject(manifest: object, files: readonly (string | readonly [string, unknown])[]): void {
-  const [before, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'lightcone-init-'))];
-  process.chdir(folder);
-  onTestFinished(() => {
-    process.chdir(before);
-    rmSync(folder, { recursive: true });
-  });
-  writeFileSync('package.json', JSON.stringify(manifest));
-  for (const [file, content] of files.map((one) => (typeof one === 'string' ? ([one, ''] as const) : one))) {
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, typeof content === 'string' ? content : JSON.stringify(content));
-  }
-}
+import { enterProject } from './testing.ts';
 
 function projectWith(...args: Parameters<typeof enterProject>): Project {
   enterProject(...args);
   return readProject();
 }
 
-/** What `init program` prints, and the definition that it writes. */
-async function init(...given: readonly string[]): Promise<readonly [string, string]> {
-  const lines: string[] = [];
-  await initVerb.run({ positionals: ['program', ...given] } as never, { out: (line: string) => lines.push(line) } as never);
-  return [lines.join('\n'), readFileSync('lightcone/program.mjs', 'utf8')];
-}
-
-it('init finds the services, databases, migrations and variables of a project, and writes them into the definition', () => {
+it('init finds the services, databases, migrations and variables of a project', () => {
   const scripts = {
     start: 'node scripts/banner.js && NODE_ENV=production npm run serve',
     serve: 'node -r ./tracing.js dist/api',
@@ -45,11 +18,13 @@ it('init finds the services, databases, migrations and variables of a project, a
   };
   const files = ['scripts/banner.js', 'tracing.js', 'dist/api.js', 'src/api.ts', 'src/jobs.ts', 'prisma/migrations/1/migration.sql'];
   const project = projectWith({ scripts, dependencies: { pg: '8', bullmq: '6', kafkajs: '2' } }, files);
-  expect(project).toMatchObject({ service: { entry: 'src/api.ts' }, unsupported: ['kafkajs'] });
-  const text = operationsDefinition(project.service as Start, project, (path) => `../${path}`);
-  expect(text).toContain("worker: { entry: new URL('../src/jobs.ts', import.meta.url), nodes: 2 }");
-  expect(text).toContain("databases: ['postgres', 'redis'],\n  setup: new URL('../prisma/migrations', import.meta.url),");
-  expect(text).toContain("env: { NODE_ENV: 'production' },");
+  expect(project).toMatchObject({
+    service: { entry: 'src/api.ts', env: { NODE_ENV: 'production' } },
+    worker: { entry: 'src/jobs.ts' },
+    databases: ['postgres', 'redis'],
+    schemas: [{ path: 'prisma/migrations' }],
+    unsupported: ['kafkajs'],
+  });
 });
 
 it('init takes the usual file of a project whose start script names none', () => {
@@ -57,25 +32,6 @@ it('init takes the usual file of a project whose start script names none', () =>
     service: { entry: 'src/main.ts', note: expect.stringContaining('`nest start`') },
     databases: [],
   });
-});
-
-it.each([
-  ['node --env-file=.env scripts/migrate.js', { setup: 'scripts/migrate.js', migrator: null }],
-  ['typeorm migration:run -d dist/db.js', { setup: null, migrator: { tool: 'typeorm', config: 'src/db.ts' } }],
-  [
-    'ts-node ./node_modules/typeorm/cli.js migration:run --dataSource=src/db.ts',
-    { setup: null, migrator: { tool: 'typeorm', config: 'src/db.ts' } },
-  ],
-  ['knex migrate:latest', { setup: null, migrator: { tool: 'knex', config: 'knexfile.js' } }],
-  ['sequelize db:migrate --config src/db.ts', { setup: null, migrator: null }],
-])('init takes the file of a migration script as the setup only if the script runs that file: %s', (migrate, expected) => {
-  const files = ['scripts/migrate.js', 'src/db.ts', 'knexfile.js', 'node_modules/typeorm/cli.js'];
-  expect(projectWith({ scripts: { migrate }, dependencies: { pg: '8' } }, files)).toMatchObject(expected);
-});
-
-it('init finds the migrations of Knex without a script', () => {
-  const { migrator } = projectWith({ dependencies: { pg: '8', knex: '3' } }, ['knexfile.js', 'migrations/1_create.js']);
-  expect(migrator).toEqual({ tool: 'knex', config: 'knexfile.js' });
 });
 
 it('init takes no configuration file for a service or a worker', () => {
@@ -96,17 +52,6 @@ it.each([
   const manifest = { main: 'server.js', scripts: { start, serve: 'node server.js' } };
   const { service } = projectWith(manifest, ['server.js', 'instrument.js', 'src/tracing.ts']);
   expect(service).toEqual({ entry: 'server.js', folder: '.', env: {}, execArgv, args, dropped });
-});
-
-it.each([[{ pg: '8' }], [{}]])('init writes the start command as source text, with the dependencies %j', async (dependencies) => {
-  const start = `prisma migrate deploy && NAME="it's" node --import ./instrument.js server.js "a'b"`;
-  enterProject({ scripts: { start }, dependencies }, ['server.js', 'instrument.js']);
-  const [printed, definition] = await init();
-  expect(printed).toContain('Left out of the start command: `prisma migrate deploy`.');
-  expect(definition).toMatch(
-    /cwd: new URL\('\.\.\/', import\.meta\.url\),\s+execArgv: \['--import', '\.\/instrument\.js'\],\s+args: \['a\\'b'\],/,
-  );
-  expect(definition).toContain("{ NAME: 'it\\'s'");
 });
 
 const MEMBERS = [
@@ -135,7 +80,7 @@ it.each([
     worker: { entry: 'apps/mail-worker/main.js' },
     others: ['apps/admin'],
     databases: ['postgres', 'redis'],
-    setup: 'packages/db/migrations',
+    schemas: [{ path: 'packages/db/migrations' }],
   });
 });
 
@@ -143,25 +88,13 @@ it('init works in a member of a workspace, and for a file of one', () => {
   enterProject({ workspaces: PATTERNS }, MEMBERS);
   expect(readProject('apps/api/main.js').service).toMatchObject({ folder: 'apps/api', execArgv: ['--require', './trace.js'] });
   process.chdir('apps/api');
-  expect(readProject()).toMatchObject({ service: { entry: 'main.js' }, databases: ['postgres'], setup: '../../packages/db/migrations' });
+  expect(readProject()).toMatchObject({
+    service: { entry: 'main.js' },
+    databases: ['postgres'],
+    schemas: [{ path: '../../packages/db/migrations' }],
+  });
   process.chdir('../admin');
   expect(readProject().service?.entry).toBe('.next/standalone/apps/admin/server.js');
-});
-
-it('init names the standalone server of Next.js, and says how to build it', async () => {
-  enterProject({ scripts: { start: 'next start' }, dependencies: { next: '16', pg: '8' } }, []);
-  const [printed, definition] = await init();
-  expect(definition).toContain("entry: new URL('../.next/standalone/server.js', import.meta.url)");
-  expect(printed).toContain("Set `output: 'standalone'` in its configuration, and run `next build`.");
-});
-
-it.each([
-  [{ scripts: { start: 'strapi start' } }, 'the start script runs `strapi start`, which names no file that exists: name the file'],
-  [{ dependencies: { pg: '8' } }, 'package.json has no start script: name the file'],
-])('init asks for the entry of %j, and writes no example', async (manifest, text) => {
-  enterProject(manifest, []);
-  await expect(init()).rejects.toThrow(text);
-  expect(existsSync('lightcone')).toBe(false);
 });
 
 it('a script is split into the words that were quoted (seeds 1 to 200)', () => {
@@ -182,11 +115,42 @@ it('a script is split into the words that were quoted (seeds 1 to 200)', () => {
   }
 });
 
-it('init keeps an edited file, and says how to start again', async () => {
-  enterProject({}, [['lightcone/cart.ts', '// My work.']]);
-  await expect(initVerb.run({ positionals: ['exercise', 'cart'] } as never, {} as never)).rejects.toMatchObject({
-    code: 'LC_FILE_EXISTS',
-    message: expect.stringContaining('move it away and run this command again'),
-  });
-  expect(readFileSync('lightcone/cart.ts', 'utf8')).toBe('// My work.');
+const commandsOf = (steps: Project['schemas']): readonly string[] => steps.map((step) => ('path' in step ? step.path : step.command));
+
+it('init takes the scripts that migrate and seed, and none that undo, generate or aim at another database', () => {
+  const others = ['migration:generate', 'migration:revert', 'db:migrate:undo', 'migrate:prod', 'seed:create', 'preseed', 'test:seed'];
+  const scripts = {
+    ...Object.fromEntries(others.map((name) => [name, 'tool'])),
+    'migrate:local': 'prisma migrate dev',
+    'migrate:inside': 'docker compose exec api npm run migrate',
+    'migration:run': 'env-cmd -- typeorm migration:run',
+    seed: 'node seed.js',
+  };
+  const { schemas, seeds } = projectWith({ scripts, dependencies: { pg: '8' } }, []);
+  expect([commandsOf(schemas), commandsOf(seeds)]).toEqual([['npm run migration:run'], ['npm run seed']]);
+});
+
+it.each([
+  [{ knex: '3' }, ['knexfile.js'], ['knex migrate:latest']],
+  [{ 'sequelize-cli': '6' }, [], ['sequelize-cli db:migrate']],
+  [{ '@adonisjs/lucid': '21' }, [], ['node ace migration:run --force']],
+  [{ prisma: '7' }, ['prisma/migrations/1/migration.sql'], ['prisma migrate deploy', 'prisma db push', 'prisma/migrations']],
+  [
+    {},
+    [['drizzle.config.ts', "export default { out: './db/steps' }"], 'db/steps/0.sql'],
+    ['drizzle-kit migrate', 'drizzle-kit push --force', 'db/steps'],
+  ],
+] as const)('init knows the migration command of a project without a script: %j', (tools, files, expected) => {
+  expect(commandsOf(projectWith({ dependencies: { pg: '8', ...tools } }, files).schemas)).toEqual(expected);
+});
+
+it('init takes the database of Prisma from its schema, and notices a missing driver adapter', () => {
+  const schema = 'generator client {\n provider = "prisma-client-js"\n}\ndatasource db {\n provider = "mysql"\n}';
+  const project = projectWith({ dependencies: { '@prisma/client': '6' } }, [['prisma/schema.prisma', schema]]);
+  expect(project).toMatchObject({ databases: ['mysql'], lacksPrismaAdapter: true });
+});
+
+it('init recognises clients by their names, but not their types or mocks', () => {
+  const dependencies = { '@fastify/mysql': '5', '@keyv/redis': '4', '@types/pg': '8', 'mongodb-memory-server': '10', openpgp: '6' };
+  expect(projectWith({ dependencies }, []).databases).toEqual(['redis', 'mysql']);
 });

@@ -1,0 +1,63 @@
+/** The text of the definitions that `init program` writes for a service with its own operations. */
+import { DEFINITION, type Draft, type Fields, fieldsOf, type RenderedWorkflow } from '../../project/index.ts';
+import { fieldSource, quote } from './source-text.ts';
+
+export const OPERATIONS = 'lightcone/operations.mjs';
+
+const COMMENTS: { readonly [field: string]: string } = {
+  servers: "The project's own addresses and names. Any user and password are accepted.",
+  setup: 'These steps run once, and reach only the temporary databases.',
+  env: 'These variables come before those of any env file. Keys and passwords are made up.',
+};
+
+/** For a service without a description or a recording. `route` answers a GET request. */
+export const exampleOperations = (route: string | null): RenderedWorkflow => ({
+  imports: [],
+  helpers: '',
+  fields: `  // Register and log in here: async prepare({ url, state }) { ... },
+  // Replace this with what your clients do. The operations of one round run at the same time, so \`round\` makes them meet.
+  operations: {
+    read: ({ url }) => fetch(\`\${url}${route ?? '/'}\`),
+    // order: ({ url, round }) => fetch(\`\${url}/orders/\${round}\`, { method: 'POST' }),
+  },
+`,
+});
+
+function hostsSource(origins: readonly string[], first: readonly string[] = []): string {
+  if (origins.length === 0) return '';
+  const lines = [...first, ...origins.map((origin) => `${quote(origin)}: () => Response.json({})`)];
+  return `  // The service calls these hosts. Let each answer as the real one does.\n  hosts: {\n${lines.map((line) => `    ${line},\n`).join('')}  },\n`;
+}
+
+const importLine = ({ imports }: RenderedWorkflow): string =>
+  `import { ${[...imports, 'defineProgram'].join(', ')} } from 'lightcone/programs';\n`;
+
+function moduleSource(path: string, workflow: RenderedWorkflow, fields: string, imports = ''): string {
+  return `/** Lightcone runs these services on simulated networks, under faults: npx lightcone simulate ./${path} */
+${importLine(workflow)}${imports}
+${workflow.helpers === '' ? '' : `${workflow.helpers}\n`}export default defineProgram({
+${fields}
+${workflow.fields}});
+`;
+}
+
+function fieldsSource(fields: Fields): string {
+  const lines = Object.entries(fields).flatMap(([name, value]) => [
+    ...(COMMENTS[name] === undefined ? [] : [`// ${COMMENTS[name]}`]),
+    `${fieldSource(name, value, '  ')},`,
+  ]);
+  return lines.map((line) => `  ${line}\n`).join('');
+}
+
+export const definitionSource = (draft: Draft, workflow: RenderedWorkflow): string =>
+  moduleSource(DEFINITION, workflow, fieldsSource(fieldsOf(draft)) + hostsSource(draft.hosts));
+
+/** A definition that takes all but the operations from the user's own. */
+export function operationsSource(origins: readonly string[], workflow: RenderedWorkflow): string {
+  const imports = "import program from './program.mjs';\n\nconst { prepare, operations, check, ...deployment } = program;\n";
+  return moduleSource(OPERATIONS, workflow, `  ...deployment,\n${hostsSource(origins, ['...program.hosts'])}`, imports);
+}
+
+/** A module with the generated code alone, which can be loaded before any file is written. */
+export const workflowModuleUrl = (workflow: RenderedWorkflow): string =>
+  `data:text/javascript,${encodeURIComponent(`${importLine(workflow)}${workflow.helpers}export default {\n${workflow.fields}};`)}`;

@@ -1,0 +1,97 @@
+/** What `init program` tells the user about the project and about its trial run. */
+import { DEFINITION, type Draft, describeStep, type Exploration, type Project, type Rehearsal, stepsOf } from '../../project/index.ts';
+import { PROGRAM } from '../shell/help.ts';
+
+const PRISMA_ADVICE =
+  'Prisma connects through its native engine, which is not simulated. Give PrismaClient a driver adapter, such as @prisma/adapter-pg.';
+
+/** How the services start, and what was left out. */
+export function describeDraft(draft: Draft, project: Project): readonly string[] {
+  const { service, worker, envFile, compose, databases } = draft;
+  const command = [...service.execArgv, service.entry, ...service.args].join(' ');
+  const dropped = [...new Set([...service.dropped, ...(worker?.dropped ?? [])])];
+  const sources = [envFile?.path ?? [], compose?.path ?? []].flat();
+  const steps = stepsOf(draft).map(describeStep);
+  return [
+    `It starts ${command === service.entry ? command : `\`node ${command}\``}.`,
+    project.service?.note ?? [],
+    dropped.length === 0 ? [] : `Left out of the start command: ${dropped.join(', ')}.`,
+    project.others.length === 0 ? [] : `Not started: ${project.others.join(', ')}. Add to \`services\` what takes part.`,
+    sources.length === 0 ? [] : `Settings: ${sources.join(' and ')}.`,
+    draft.unreadable.map((path) => `Not read: ${path}, which is not valid YAML.`),
+    databases.length === 0 ? [] : `Databases: ${databases.join(', ')}.`,
+    steps.length === 0 ? [] : `Setup: ${steps.join(', then ')}.`,
+    draft.notes,
+    project.lacksPrismaAdapter ? PRISMA_ADVICE : [],
+    project.unsupported.length === 0
+      ? []
+      : `Not simulated: ${project.unsupported.join(', ')}. Switch what uses that off, with a variable in \`env\`.`,
+  ].flat();
+}
+
+export const describeFailedStart = ({ failure, setupLines }: Exploration): readonly string[] => [
+  'The trial run failed.',
+  ...setupLines,
+  `${failure?.code}: ${failure?.message}`,
+  '',
+  `Correct ${DEFINITION}, and then let this command write the operations: ${PROGRAM} init program --operations`,
+];
+
+interface Row {
+  readonly request: string;
+  readonly name: string;
+  readonly writes: boolean;
+  readonly isOk: boolean;
+  readonly remark: string;
+}
+
+/** Text of a description or of an answer must not steer the terminal. */
+const printable = (text: string): string => text.replace(/\p{Cc}+/gu, ' ');
+
+function rowsOf({ workflow, refused }: Exploration, rehearsal: Rehearsal | null): readonly Row[] {
+  const learned = (workflow?.report ?? []).map(({ method, path, name, writes, succeeded, included, status, reason }) => {
+    const error = included ? (rehearsal?.failure === null ? rehearsal.errors.get(name) : 'the generated code failed') : undefined;
+    const failure = [status ?? [], reason === '' ? [] : reason].flat().join(': ');
+    const remark = error !== undefined ? `${error}, although it succeeded alone` : succeeded ? reason : failure;
+    return { request: `${method} ${path}`, name, writes, isOk: succeeded && error === undefined, remark };
+  });
+  const notSimulated = refused.map(({ endpoint: { method, path, name }, reason }) => ({
+    request: `${method} ${path}`,
+    name,
+    writes: method !== 'GET',
+    isOk: false,
+    remark: reason,
+  }));
+  return [...learned, ...notSimulated];
+}
+
+function describeOperations(exploration: Exploration, rehearsal: Rehearsal | null): readonly string[] {
+  const { source, workflow, interruption } = exploration;
+  if (interruption !== null) return ['No operations were written, because the run ended while they were tried:', interruption];
+  if (source === null || workflow === null)
+    return [
+      'No OpenAPI description was found, so `operations` is an example to replace.',
+      `Or save a recording from the browser's network tab, and run: ${PROGRAM} init program --har FILE`,
+    ];
+  const rows = rowsOf(exploration, rehearsal);
+  const [writes, reads] = [rows.filter((row) => row.writes), rows.filter((row) => !row.writes)];
+  const count = (some: readonly Row[]): string => `${some.filter(({ isOk }) => isOk).length} of ${some.length}`;
+  return [
+    `Operations from ${source.location}: ${count(writes)} that write succeed, and ${count(reads)} that read.`,
+    ...writes.map(({ isOk, request, remark }) => `  ${isOk ? 'ok    ' : 'failed'}  ${request}${remark === '' ? '' : `  (${remark})`}`),
+    ...source.notes,
+    ...workflow.notes,
+  ]
+    .map(printable)
+    .concat(rehearsal?.failure ?? []);
+}
+
+export function describeTrial(exploration: Exploration, rehearsal: Rehearsal | null, hosts: readonly string[]): readonly string[] {
+  return [
+    'The service starts in the simulator.',
+    ...exploration.setupLines,
+    ...(exploration.hasTables ? [] : ['The database has no tables. Name your migrations in `setup`.']),
+    ...describeOperations(exploration, rehearsal),
+    ...(hosts.length === 0 ? [] : [`Stubs in \`hosts\`, which answer {} until you edit them: ${hosts.join(', ')}.`]),
+  ];
+}

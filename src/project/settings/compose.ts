@@ -1,0 +1,115 @@
+/** What a Docker Compose file says about the service and its databases. */
+import { existsSync } from 'node:fs';
+import { posix } from 'node:path';
+import { parse } from 'yaml';
+import { expandVariables, type Variables } from '../../programs/index.ts';
+import { type DatabaseKind, kindNamedIn } from '../database-kinds.ts';
+import { filesIn, textOfFile } from '../files.ts';
+
+export interface ComposeDatabase {
+  readonly kind: DatabaseKind;
+  /** The name of its service, which is its host name. */
+  readonly host: string;
+  /** The ports of `localhost` at which it is published. */
+  readonly publishedPorts: readonly number[];
+  readonly name: string | undefined;
+  /** What is mounted into `docker-entrypoint-initdb.d`, from the working directory. */
+  readonly initScripts: readonly string[];
+}
+
+export interface Compose {
+  readonly path: string;
+  /** The `environment` of the service that is built from the project. */
+  readonly variables: Variables;
+  readonly databases: readonly ComposeDatabase[];
+}
+
+type Fields = { readonly [field: string]: unknown };
+
+const COMPOSE_FILE = /^(docker-)?compose([.-][\w.-]+)?\.ya?ml$/;
+/** Images that have the name of a database without being one. */
+const TOOL_IMAGE = /express|admin|exporter|insight|commander|postgrest|backup|gui\b|-ui\b/;
+
+const fieldsOf = (value: unknown): Fields => (typeof value === 'object' && value !== null ? (value as Fields) : {});
+const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+
+function variablesOf({ environment }: Fields, expand: (value: unknown) => string): Variables {
+  const entries = Array.isArray(environment)
+    ? environment.map((line) => String(line).split(/=(.*)/s, 2))
+    : Object.entries(fieldsOf(environment));
+  return Object.fromEntries(entries.flatMap(([name, value]) => (value === undefined || value === null ? [] : [[name, expand(value)]])));
+}
+
+function databaseOf(host: string, service: Fields, folder: string, expand: (value: unknown) => string): readonly ComposeDatabase[] {
+  const image = expand(service.image ?? '').replace(/:[^/]*$/, '');
+  const kind = TOOL_IMAGE.test(image) ? undefined : kindNamedIn(image);
+  if (kind === undefined) return [];
+  const { POSTGRES_DB, MYSQL_DATABASE, MARIADB_DATABASE, MONGO_INITDB_DATABASE } = variablesOf(service, expand);
+  const published = listOf(service.ports).map((port) => expand(fieldsOf(port).published ?? expand(port).split(':').at(-2) ?? ''));
+  const mounts = listOf(service.volumes).map((volume) =>
+    typeof volume === 'string' ? volume.split(':') : [fieldsOf(volume).source, fieldsOf(volume).target],
+  );
+  const initScripts = mounts
+    .filter(([, target]) => String(target).startsWith('/docker-entrypoint-initdb.d'))
+    .map(([source]) => posix.join(folder, expand(source)));
+  return [
+    {
+      kind,
+      host,
+      publishedPorts: published.map(Number).filter((port) => port > 0),
+      name: POSTGRES_DB || MYSQL_DATABASE || MARIADB_DATABASE || MONGO_INITDB_DATABASE || undefined,
+      initScripts: initScripts.filter((path) => existsSync(path)),
+    },
+  ];
+}
+
+/** The service that is built from `serviceFolder`, or else the only one that is built. */
+function applicationIn(services: readonly Fields[], folder: string, serviceFolder: string): Fields {
+  const built = services.filter(({ build }) => build !== undefined);
+  const contextOf = ({ build }: Fields): string => posix.join(folder, String(fieldsOf(build).context ?? build), '.');
+  const isHome = (service: Fields): boolean => posix.relative(contextOf(service), serviceFolder) === '';
+  return built.find(isHome) ?? (built.length === 1 ? built[0] : undefined) ?? {};
+}
+
+function readCompose(path: string, serviceFolder: string, variables: Variables): Compose | null {
+  let document: unknown;
+  try {
+    document = parse(textOfFile(path), { merge: true, logLevel: 'error' });
+  } catch {
+    return null;
+  }
+  const expand = (value: unknown): string =>
+    expandVariables(String(value).replace(/(?<!\$)\$(\w+)/g, '$${$1}'), (name) => variables[name]).replaceAll('$$', '$');
+  const folder = posix.dirname(path);
+  const services = Object.entries(fieldsOf(fieldsOf(document).services)).map(([name, fields]) => [name, fieldsOf(fields)] as const);
+  const application = applicationIn(
+    services.map(([, fields]) => fields),
+    folder,
+    serviceFolder,
+  );
+  return {
+    path,
+    variables: variablesOf(application, expand),
+    databases: services.flatMap(([name, fields]) => databaseOf(name, fields, folder, expand)),
+  };
+}
+
+export interface FoundCompose {
+  readonly compose: Compose | null;
+  /** The files that are not valid YAML. */
+  readonly unreadable: readonly string[];
+}
+
+/** The main compose file that has a database, or else the main one. `folders` begins with that of the service. */
+export function findCompose(folders: readonly string[], variables: Variables): FoundCompose {
+  const rank = (path: string): number => (/prod|test|\bci\b/.test(posix.basename(path)) ? 2 : Number(!/compose\.ya?ml$/.test(path)));
+  const paths = [...new Set(folders.flatMap((folder) => [folder, posix.join(folder, 'docker')]))]
+    .flatMap((folder) => filesIn(folder).flatMap((name) => (COMPOSE_FILE.test(name) ? posix.join(folder, name) : [])))
+    .toSorted((a, b) => rank(a) - rank(b));
+  const read = paths.map((path) => readCompose(path, folders[0] ?? '.', variables));
+  const files = read.filter((file) => file !== null);
+  return {
+    compose: files.find(({ databases }) => databases.length > 0) ?? files[0] ?? null,
+    unreadable: paths.filter((_, i) => read[i] === null),
+  };
+}

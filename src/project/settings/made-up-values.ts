@@ -1,0 +1,85 @@
+/** Values for the variables that an example file leaves blank, chosen by their names. */
+import { generateKeyPairSync } from 'node:crypto';
+import { type DatabaseKind, kindNamedIn, usualPortOf } from '../database-kinds.ts';
+
+/** 32 characters, which most checks of a key's length accept. */
+export const MADE_UP_SECRET = 'made-up-for-the-simulation-00000';
+const DATABASE_NAME = 'app';
+
+const PLACEHOLDER = /^$|<.*>|^\[.*\]$|\{\{.*\}\}|(^|[/:@])(your|enter|insert|put)[-_ ]|^(x{3,}|\*{3,}|\.{3}|_{2}.*_{2}|todo|tbd)$/i;
+const ABOUT_MAIL = /MAIL|SMTP/;
+const ABOUT_DATABASE = /(^|_)(DB|DATABASE|SQL|TYPEORM|SEQUELIZE)(_|$)|^DATABASE/;
+const DURATION = /EXPIR|TTL|LIFETIME|MAX_?AGE|DURATION|TIMEOUT|WINDOW|INTERVAL/;
+const OWN_SECRET = /(JWT|SESSION|COOKIE|TOKEN|AUTH|APP|ENCRYPTION|SIGNING|CSRF)\w*(SECRET|_KEY)|^SECRET(_KEY)?$|^(JWT|PEPPER)$/;
+const NEEDS_ACCOUNT = /CLIENT|OAUTH|API_KEY|WEBHOOK/;
+
+/** The database that a variable is about. `main` stands in for a name such as `DB_HOST`. */
+const databaseOf = (name: string, main: DatabaseKind | undefined): DatabaseKind | undefined =>
+  kindNamedIn(name) ?? (ABOUT_DATABASE.test(name) ? main : undefined);
+
+export function isPlaceholder(name: string, value: string): boolean {
+  return PLACEHOLDER.test(value) || (/(^|_)PORT$/.test(name) && !/^\d+$/.test(value));
+}
+
+/** Whether a service can hardly start or log anybody in without the variable. Others may switch on a feature, so they stay blank. */
+export function isEssential(name: string, main: DatabaseKind | undefined): boolean {
+  if (/TEST|SHADOW|SSL|TLS|CERT|(^|_)CA$/.test(name) || NEEDS_ACCOUNT.test(name)) return false;
+  if (databaseOf(name, main) !== undefined || ABOUT_MAIL.test(name))
+    return /(HOST|PORT|USER|USERNAME|NAME|DATABASE|DB|URL|URI|DIALECT|TYPE|FROM|PASSWORD|PASS)$/.test(name);
+  return OWN_SECRET.test(name) || (/JWT|TOKEN|SESSION/.test(name) && DURATION.test(name)) || /SALT/.test(name) || name === 'NODE_ENV';
+}
+
+function valueForDatabase(name: string, kind: DatabaseKind): string | undefined {
+  const port = usualPortOf(kind);
+  if (/(URL|URI|STRING|DSN)(_|$)/.test(name)) {
+    const login = kind === 'postgres' ? 'postgres@' : kind === 'mysql' ? 'root@' : '';
+    return `${kind}://${login}localhost:${port}${kind === 'redis' ? '' : `/${DATABASE_NAME}`}`;
+  }
+  if (/HOST(NAME)?$/.test(name)) return 'localhost';
+  if (/PORT$/.test(name)) return String(port);
+  if (/(TYPE|DIALECT|CONNECTION|CLIENT|DRIVER)$/.test(name)) return kind;
+  if (/USER(_?NAME)?$/.test(name)) return kind === 'redis' ? 'default' : 'app';
+  if (/(NAME|DATABASE|DB)$/.test(name)) return kind === 'redis' ? '0' : DATABASE_NAME;
+  return undefined;
+}
+
+let keyPair: { readonly publicKey: string; readonly privateKey: string } | undefined;
+
+function madeUpKey(name: string): string {
+  keyPair ??= generateKeyPairSync('rsa', {
+    modulusLength: 2048,
+    publicKeyEncoding: { type: 'spki', format: 'pem' },
+    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
+  });
+  const key = name.includes('PUBLIC') ? keyPair.publicKey : keyPair.privateKey;
+  return /B(ASE)?64/.test(name) ? Buffer.from(key).toString('base64') : key;
+}
+
+/** The first pattern that matches the name decides. */
+const BY_NAME: readonly (readonly [RegExp, string])[] = [
+  [/^NODE_ENV$/, 'development'],
+  [/LOG_?LEVEL/, 'info'],
+  [/(^|_)(ENABLED?|DISABLED?|DEBUG|SECURE|SSL|TLS|USE|IS)(_|$)/, 'false'],
+  [/(MAIL|SMTP)\w*PORT$/, '587'],
+  [/PORT$/, '8080'],
+  [/HOST(NAME)?$|DOMAIN$/, 'localhost'],
+  [/(SALT|ROUNDS?|WORK_FACTOR)(_|$)/, '10'],
+  [/_(MS|MILLIS|MILLISECONDS)$/, '86400000'],
+  [/_(SECONDS|SECS?)$|TTL$|MAX_?AGE$/, '86400'],
+  [/_(MINUTES|MINS?)$/, '1440'],
+  [/_(HOURS|DAYS)$/, '24'],
+  [DURATION, '1d'],
+  [/(^|_)(MAX|LIMIT|SIZE|COUNT)(_|$)/, '1000'],
+  [/(URL|URI|ENDPOINT|ORIGINS?)$/, 'http://localhost:8080'],
+  [/EMAIL$|(MAIL|SMTP)\w*(FROM|USER|USERNAME|SENDER|ADDRESS)$/, 'admin@example.com'],
+  [/REGION$/, 'us-east-1'],
+  [/ALGORITHM$/, 'HS256'],
+  [/PASS(WORD)?$/, 'Made-up-Password-1'],
+  [/SECRET|KEY|TOKEN/, MADE_UP_SECRET],
+];
+
+export function madeUpValue(name: string, main: DatabaseKind | undefined): string {
+  const kind = databaseOf(name, main);
+  if (/(JWT|TOKEN|RSA|AUTH)\w*(PRIVATE|PUBLIC)_KEY/.test(name)) return madeUpKey(name);
+  return (kind && valueForDatabase(name, kind)) ?? BY_NAME.find(([pattern]) => pattern.test(name))?.[1] ?? 'example';
+}

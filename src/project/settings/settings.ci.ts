@@ -1,0 +1,69 @@
+/** It changes the working directory, and so it needs its own process. */
+import { expect, it } from 'vitest';
+import { readProject } from '../project.ts';
+import { enterProject } from '../testing.ts';
+import { MADE_UP_SECRET } from './made-up-values.ts';
+import { readSettings, type Settings } from './settings.ts';
+import { findSourceVariables } from './source-variables.ts';
+
+function settingsOf(clients: readonly string[], files: { readonly [path: string]: string }): Settings {
+  enterProject({ dependencies: Object.fromEntries(clients.map((name) => [name, '*'])) }, Object.entries(files));
+  const { folders, databases, envFiles } = readProject();
+  return readSettings({ folders, databases, envFile: envFiles[0] ?? null, source: findSourceVariables('.') });
+}
+
+const reference = (text: string): string => `$${'{'}${text}}`;
+
+it('blank variables that a service needs get made-up values, and those that switch on a feature stay blank', () => {
+  const example = 'JWT_SECRET=\nDB_PORT=your_port\nDB_NAME=shop\nSENTRY_DSN=\nGOOGLE_CLIENT_SECRET=\nRATE_LIMIT_MAX=4\nPORT=';
+  expect(settingsOf(['pg'], { '.env.example': example }).env).toEqual({
+    JWT_SECRET: MADE_UP_SECRET,
+    DB_PORT: '5432',
+    RATE_LIMIT_MAX: '10000',
+  });
+});
+
+it('without any file, the variables come from the source', () => {
+  const source = 'const { JWT_SECRET } = process.env; connect(process.env.MONGO_URI, process.env.DB_USER || "app");';
+  expect(settingsOf(['mongoose'], { 'src/app.js': source }).env).toEqual({
+    JWT_SECRET: MADE_UP_SECRET,
+    MONGO_URI: 'mongodb://localhost:27017/app',
+  });
+});
+
+it('the settings choose among the databases for which a project has clients', () => {
+  const settings = settingsOf(['pg', 'mysql2', 'mongoose', 'ioredis'], { 'env-example': 'DB_DIALECT=mysql\nDB_PORT=3307\nDB_NAME=shop' });
+  expect(settings).toMatchObject({
+    databases: ['redis', 'mysql'],
+    servers: { mysql: { addresses: ['localhost:3307'], databases: ['shop'] } },
+  });
+});
+
+it('a compose file gives variables, published ports and the scripts of the first start', () => {
+  const compose = `services:
+    api:
+      build: .
+      environment: ['DB_HOST=db', 'DB_URI=postgres://app:s3cr3t-Pa55@db:5432/shop', 'MODE=${reference('MODE:-fast')}', 'API_TOKEN=tok_4f9a8b7c6d5e']
+    db:
+      image: postgres:17-alpine
+      ports: ['127.0.0.1:5433:5432']
+      volumes: ['./init.sql:/docker-entrypoint-initdb.d/1.sql']
+    viewer: { image: mongo-express }`;
+  const { env, servers, compose: found } = settingsOf(['pg'], { 'docker-compose.yml': compose, 'init.sql': '' });
+  expect(env).toEqual({ DB_HOST: 'db', DB_URI: 'postgres://app:password@db:5432/shop', MODE: 'fast', API_TOKEN: MADE_UP_SECRET });
+  expect(servers).toEqual({ postgres: { addresses: ['localhost:5433'] } });
+  expect(found?.databases).toMatchObject([{ kind: 'postgres', initScripts: ['init.sql'] }]);
+});
+
+it("only addresses and names are taken from a developer's own env file", () => {
+  const { env, servers, envFile } = settingsOf(['mysql2'], {
+    '.env': 'DB_URL="mysql://app:p@ss/w:rd@db.internal:3310/shop?ssl=true"\nSIGNING=hunter2hunter2',
+    '.env.example': 'DB_URL=',
+    'compose.yaml': `services: { api: { build: ., environment: { OTHER_NAME: '${reference('SIGNING')}' } } }`,
+  });
+  expect([envFile?.path, env, servers]).toEqual(['.env', {}, { mysql: { addresses: ['db.internal:3310'], databases: ['shop'] } }]);
+});
+
+it('a compose file that is not YAML is named', () => {
+  expect(settingsOf(['pg'], { 'compose.yaml': 'services: [' }).unreadable).toEqual(['compose.yaml']);
+});

@@ -1,0 +1,20 @@
+/** For tests that read a project. They change the working directory, and so need their own process. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { onTestFinished } from 'vitest';
+
+/** Makes a project the working directory. A file is empty, or a name with its text or its JSON. */
+export function enterProject(manifest: object, files: readonly (string | readonly [string, unknown])[]): void {
+  const [before, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'lightcone-init-'))];
+  process.chdir(folder);
+  onTestFinished(() => {
+    process.chdir(before);
+    rmSync(folder, { recursive: true });
+  });
+  writeFileSync('package.json', JSON.stringify(manifest));
+  for (const [file, content] of files.map((one) => (typeof one === 'string' ? ([one, ''] as const) : one))) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, typeof content === 'string' ? content : JSON.stringify(content));
+  }
+}

@@ -1,0 +1,19 @@
+/** Reads what the files of a project say about its API, before the trial run. */
+
+import { findDescriptionFile, readDescription } from '../api/openapi/description-file.ts';
+import { findDescriptionHints } from '../api/openapi/served-description.ts';
+import { findSeededAccounts } from '../api/source/seeded-accounts.ts';
+import type { ApiKnowledge } from './exploration.ts';
+
+/** The files that the user has named. */
+export interface ApiFiles {
+  readonly openapi: string | undefined;
+  readonly har: string | undefined;
+}
+
+/** Throws LC_FILE for a broken or oversized file. */
+export async function readApiKnowledge(folders: readonly string[], { openapi }: ApiFiles): Promise<ApiKnowledge> {
+  const description = openapi ?? findDescriptionFile(folders);
+  const source = description === null ? null : await readDescription(description);
+  return { source, hints: await findDescriptionHints(folders), accounts: findSeededAccounts(folders, source) };
+}

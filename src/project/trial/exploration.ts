@@ -1,0 +1,118 @@
+/** Starts the services of a definition once, and learns their operations from a description or a recording. */
+import { type ErrorCode, LightconeError } from '../../core/index.ts';
+import { type TrialContext, tryProgram } from '../../programs/index.ts';
+import { learnWorkflow } from '../api/learn/learn-workflow.ts';
+import { type DescriptionHints, findServedDescription } from '../api/openapi/served-description.ts';
+import type { ApiSource, Endpoint, SeededAccount } from '../api/source/source.ts';
+import type { Workflow } from '../api/workflow/workflow.ts';
+import { definitionUrl, type Fields } from './draft.ts';
+
+/** What the files of a project say about its API. */
+export interface ApiKnowledge {
+  /** Null: the running service may serve a description. */
+  readonly source: ApiSource | null;
+  readonly hints: DescriptionHints;
+  readonly accounts: readonly SeededAccount[];
+}
+
+export interface Failure {
+  readonly code: ErrorCode;
+  /** The whole error, with the end of the log and the next step. */
+  readonly message: string;
+  /** The index of the step of `setup` that failed. Undefined: the setup was not the cause. */
+  readonly step: number | undefined;
+  /** The port on which the service listens, if that is not the expected one. */
+  readonly port: number | undefined;
+}
+
+/** A request that made the service use something which is not simulated. */
+export interface RefusedEndpoint {
+  readonly endpoint: Endpoint;
+  readonly reason: string;
+}
+
+export interface Exploration {
+  /** Null: the services have started. */
+  readonly failure: Failure | null;
+  readonly setupLines: readonly string[];
+  /** The outside hosts that the services called. */
+  readonly origins: readonly string[];
+  /** False: the program has a SQL database, and that is empty after the start. */
+  readonly hasTables: boolean;
+  readonly source: ApiSource | null;
+  readonly workflow: Workflow | null;
+  readonly refused: readonly RefusedEndpoint[];
+  /** Why a service that has started was not explored to the end. */
+  readonly interruption: string | null;
+  /** Without a source: a route that answers a GET request. */
+  readonly workingRoute: string | null;
+}
+
+const MOST_REFUSED = 8;
+const USUAL_ROUTES = ['/', '/health', '/api', '/api/health', '/healthz', '/status', '/ping', '/api/v1', '/v1'];
+const SYSTEM_SCHEMAS = "'pg_catalog', 'information_schema', 'mysql', 'performance_schema', 'sys'";
+/** Migration tools create their own tables even if they find no migration. */
+const TOOL_TABLE = /migration|sequelizemeta|schemaversion|adonis_schema|^lightcone/i;
+
+export function failureOf(error: unknown): Failure {
+  if (!(error instanceof LightconeError)) throw error;
+  const [step, port] = [error.data.step, error.data.port].map((value) => (typeof value === 'number' ? value : undefined));
+  return { code: error.code, message: error.message, step, port };
+}
+
+async function hasTablesIn({ sql }: TrialContext): Promise<boolean> {
+  const rows = await sql(`SELECT table_name AS name FROM information_schema.tables WHERE table_schema NOT IN (${SYSTEM_SCHEMAS})`);
+  return rows.some((row) => !TOOL_TABLE.test(String((row as { readonly name: unknown }).name)));
+}
+
+async function findWorkingRoute({ url, attempt }: TrialContext): Promise<string | null> {
+  for (const route of USUAL_ROUTES)
+    if ((await attempt(route, () => fetch(url + route, { redirect: 'manual' }), url)) === null) return route;
+  return null;
+}
+
+/** The endpoint of a request such as `POST http://api-1:8080/v1/posts/3`. Of several, the one with the longest fixed text. */
+function endpointOf(request: string, endpoints: readonly Endpoint[]): Endpoint | undefined {
+  const [method, url = ''] = request.split(' ');
+  const segments = (URL.parse(url)?.pathname ?? '').split('/').filter(Boolean);
+  const matches = ({ path }: Endpoint): boolean =>
+    path
+      .split('/')
+      .filter(Boolean)
+      .every((part, i, all) => part.includes('{') || part === segments[segments.length - all.length + i]);
+  const fixedLength = ({ path }: Endpoint): number => path.replace(/\{[^}]*\}/g, '').length;
+  return endpoints.filter((one) => one.method === method && matches(one)).toSorted((a, b) => fixedLength(b) - fixedLength(a))[0];
+}
+
+/** A request that is refused ends the run, so the exploration begins again without its endpoint. */
+export async function explore(fields: Fields, { source: given, hints, accounts }: ApiKnowledge): Promise<Exploration> {
+  const databases = (fields.databases ?? []) as readonly string[];
+  const hasSql = databases.includes('postgres') || databases.includes('mysql');
+  const refused: RefusedEndpoint[] = [];
+  const origins = new Set<string>();
+  const found = { hasStarted: false, hasTables: true, source: given, workingRoute: null as string | null };
+  const work = async (context: TrialContext): Promise<Workflow | null> => {
+    found.hasStarted = true;
+    found.hasTables = !hasSql || (await hasTablesIn(context));
+    found.source ??= await findServedDescription(context, hints);
+    found.workingRoute ??= await findWorkingRoute(context);
+    if (found.source === null) return null;
+    const endpoints = found.source.endpoints.filter((endpoint) => refused.every((one) => one.endpoint !== endpoint));
+    const { url, mail, sql, mongodb } = context;
+    const queries = { ...(hasSql && { sql }), ...(databases.includes('mongodb') && { mongodb }) };
+    return learnWorkflow({ ...found.source, endpoints }, { url, mail, accounts, ...queries });
+  };
+  for (;;) {
+    const trial = await tryProgram(fields, definitionUrl(), work);
+    for (const origin of trial.origins) origins.add(origin);
+    const { hasStarted, ...facts } = found;
+    const known = { ...facts, setupLines: trial.setupLines, origins: [...origins].toSorted(), refused };
+    if ('value' in trial) return { ...known, failure: null, workflow: trial.value, interruption: null };
+    const failure = failureOf(trial.error);
+    if (!hasStarted) return { ...known, failure, workflow: null, interruption: null };
+    const endpoint = failure.code === 'LC_NOT_SIMULATED' ? endpointOf(trial.lastRequest ?? '', found.source?.endpoints ?? []) : undefined;
+    if (endpoint === undefined || refused.length >= MOST_REFUSED || refused.some((one) => one.endpoint === endpoint))
+      return { ...known, failure: null, workflow: null, interruption: `${failure.code}: ${failure.message}` };
+    refused.push({ endpoint, reason: failure.message });
+  }
+}

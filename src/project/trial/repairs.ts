@@ -1,0 +1,185 @@
+/** What to try after a start or a setup has failed: the changes that a developer would make after reading the error. */
+import { existsSync } from 'node:fs';
+import { posix } from 'node:path';
+import { type DatabaseKind, databaseKinds, kindAtPort } from '../database-kinds.ts';
+import type { Project } from '../project.ts';
+import { isPlaceholder, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
+import { isSetByLightcone, mainDatabaseOf } from '../settings/settings.ts';
+import type { SourceVariables } from '../settings/source-variables.ts';
+import { type Draft, describeStep, firstDraft, stepsOf } from './draft.ts';
+import type { Exploration, Failure } from './exploration.ts';
+
+export interface Repair {
+  readonly draft: Draft;
+  /**
+   * When the change is kept. `another-error`: it answers the error, so another error is progress. `next-phase`: it is a guess, which
+   * has to get past the phase that failed. `success`: it gives something up, which only a working service justifies.
+   */
+  readonly keptAfter: 'another-error' | 'next-phase' | 'success';
+}
+
+interface Case {
+  readonly draft: Draft;
+  readonly failure: Failure;
+  readonly project: Project;
+  readonly source: SourceVariables;
+}
+
+const ACCOUNT_OF_THIRD_PARTY = /(KEY|SECRET|_ID|SID|TOKEN|CALLBACK\w*|BUCKET\w*|REGION|DOMAIN)$/;
+const EXISTS_ALREADY = /already exists|duplicate (column|key name)/i;
+
+const withNote = (draft: Draft, note: string): Draft => ({ ...draft, notes: [...draft.notes, note] });
+const firstLine = ({ message }: Failure): string => (message.split('\n', 1)[0] as string).slice(0, 300);
+const currentValue = ({ env, fileVariables }: Draft, name: string): string => env[name] ?? fileVariables[name] ?? '';
+
+function withValues(draft: Draft, values: readonly (readonly [name: string, value: string])[]): Draft {
+  return { ...draft, env: { ...draft.env, ...Object.fromEntries(values.filter(([name]) => !isSetByLightcone(name))) } };
+}
+
+/** Validators say what they expect next to the variable's name: a list of values, a type or a length. */
+function valueDemanded(complaint: string, proposed: string): string {
+  const assigned = /^\w+=([\w.-]{1,12})[`'" ]/.exec(complaint)?.[1];
+  if (assigned !== undefined && /^(1|true|yes|on)$/.test(assigned)) return assigned;
+  const choices = /(?:one of(?: the following values)?|expected(?= ['"]\w+['"] ?\|))[\s:[]*([^\]\n]+)/i
+    .exec(complaint)?.[1]
+    ?.match(/[\w-]+/g);
+  if (choices) return choices.includes(proposed) ? proposed : (choices[0] as string);
+  if (/\b(a|an|expected) ['"]?(number|integer)|\bNaN\b|\bis(Int|Number)\b/i.test(complaint) && !/^\d+$/.test(proposed)) return '3600';
+  if (/\b(a|expected) ['"]?bool|\bisBoolean\b/i.test(complaint)) return 'false';
+  const length = Number(/(?:at least|>=|minimum of|exactly|equal to) ?(\d{2,3})\b/i.exec(complaint)?.[1] ?? 0);
+  return proposed === MADE_UP_SECRET ? proposed.padEnd(length, '0') : proposed;
+}
+
+/** Sets the variables that the error names. */
+function setNamedVariables({ draft, failure, source }: Case): readonly Repair[] {
+  const main = mainDatabaseOf(draft.databases);
+  const isKnown = (name: string): boolean => source.possible.has(name) || Object.hasOwn(draft.fileVariables, name);
+  const mentions = [...failure.message.matchAll(/\b[A-Z][A-Z0-9_]{2,}\b/g)].filter(([name]) => isKnown(name));
+  const values = mentions.map(({ 0: name, index }, i) => {
+    const complaint = failure.message.slice(index, Math.min(index + 200, mentions[i + 1]?.index ?? Number.POSITIVE_INFINITY));
+    return [name, valueDemanded(complaint, madeUpValue(name, main))] as const;
+  });
+  const blank = values.filter(([name]) => isPlaceholder(name, currentValue(draft, name)));
+  return [blank, values].map((some) => ({ draft: withValues(draft, some), keptAfter: 'another-error' }));
+}
+
+/** Clients of third parties refuse to be created without a key, and do not know the variable's name. */
+function fillBlankVariables({ draft, source }: Case): readonly Repair[] {
+  const main = mainDatabaseOf(draft.databases);
+  const names = [...new Set([...Object.keys(draft.fileVariables), ...source.withoutDefault])];
+  const values = names
+    .filter((name) => isPlaceholder(name, currentValue(draft, name)))
+    .map((name) => [name, madeUpValue(name, main)] as const);
+  return [
+    {
+      draft: withValues(
+        draft,
+        values.filter(([name]) => ACCOUNT_OF_THIRD_PARTY.test(name)),
+      ),
+      keptAfter: 'another-error',
+    },
+    { draft: withValues(draft, values), keptAfter: 'next-phase' },
+  ];
+}
+
+function useItsPort({ draft, failure: { port } }: Case): readonly Repair[] {
+  return port === undefined ? [] : [{ draft: { ...draft, port }, keptAfter: 'another-error' }];
+}
+
+function addDatabase({ draft, failure }: Case): readonly Repair[] {
+  const ports = [...failure.message.matchAll(/(?:localhost|127\.0\.0\.1|::1\]?):(\d+)/g)].map(([, port]) => Number(port));
+  const wanted = ports.map(kindAtPort);
+  const databases = databaseKinds.filter((kind) => draft.databases.includes(kind) || wanted.includes(kind));
+  return [{ draft: { ...draft, databases }, keptAfter: 'another-error' }];
+}
+
+function createNamedDatabase({ draft, failure }: Case): readonly Repair[] {
+  const [, kind, list] = /servers: \{ (postgres|mysql): \{ databases: \[([^\]]+)\]/.exec(failure.message) ?? [];
+  if (list === undefined) return [];
+  const server = draft.servers[kind as DatabaseKind];
+  const names = [...list.matchAll(/'([^']+)'/g)].map(([, name]) => name as string);
+  const databases = [...new Set([...names, ...(server?.databases ?? [])])];
+  return [{ draft: { ...draft, servers: { ...draft.servers, [kind as string]: { ...server, databases } } }, keptAfter: 'another-error' }];
+}
+
+function changeSetup({ draft, failure, project }: Case): readonly Repair[] {
+  const failed = failure.step === undefined ? undefined : stepsOf(draft)[failure.step];
+  if (failed === undefined) {
+    const withoutSetup = withNote({ ...draft, schema: null, seed: null }, 'The service creates its tables itself, so there is no `setup`.');
+    return draft.schema !== null && EXISTS_ALREADY.test(failure.message) ? [{ draft: withoutSetup, keptAfter: 'success' }] : [];
+  }
+  const note = `Left out of \`setup\`: ${describeStep(failed)}, because ${firstLine(failure)}`;
+  const withoutInitScripts = { ...draft, initScripts: draft.initScripts.filter((step) => step !== failed) };
+  if (draft.initScripts.includes(failed)) return [{ draft: withNote(withoutInitScripts, note), keptAfter: 'another-error' }];
+  if (failed === draft.seed)
+    return project.seeds.filter((seed) => seed !== failed).map((seed) => ({ draft: { ...draft, seed }, keptAfter: 'next-phase' }));
+  const others = project.schemas.filter((schema) => schema !== failed).map((schema) => ({ ...draft, schema }));
+  const drafts = [...(EXISTS_ALREADY.test(failure.message) ? [{ ...draft, initScripts: [] }] : []), ...others];
+  return drafts.map((other) => ({ draft: other, keptAfter: 'next-phase' }));
+}
+
+/** The service can do without its seeds, and may create its tables itself. */
+function leaveOutStep({ draft, failure }: Case): readonly Repair[] {
+  const failed = failure.step === undefined ? undefined : stepsOf(draft)[failure.step];
+  if (failed === undefined) return [];
+  const noted = withNote(draft, `Left out of \`setup\`: ${describeStep(failed)}, because ${firstLine(failure)}`);
+  if (failed === draft.seed) return [{ draft: { ...noted, seed: null }, keptAfter: 'another-error' }];
+  return [{ draft: { ...noted, schema: null, seed: null }, keptAfter: 'success' }];
+}
+
+function leaveOutWorker({ draft, failure }: Case): readonly Repair[] {
+  if (draft.worker === null || !/^worker\b/.test(failure.message)) return [];
+  return [{ draft: withNote({ ...draft, worker: null }, `Left out: the ${firstLine(failure)}`), keptAfter: 'success' }];
+}
+
+function useBuiltEntry({ draft, failure }: Case): readonly Repair[] {
+  const { folder, entry } = draft.service;
+  const within = posix.relative(folder, entry).replace(/\.ts$/, '.js');
+  const paths = ['dist', 'build'].flatMap((output) =>
+    [within.replace(/^src\//, ''), within].map((path) => posix.join(folder, output, path)),
+  );
+  const built = failure.step === undefined ? paths.find((path) => existsSync(path)) : undefined;
+  if (built === undefined) return [];
+  const note = `${entry} did not start, so the built file runs. Build it after each change.`;
+  return [{ draft: withNote({ ...draft, service: { ...draft.service, entry: built } }, note), keptAfter: 'success' }];
+}
+
+function useDevelopmentMode({ draft }: Case): readonly Repair[] {
+  if (currentValue(draft, 'NODE_ENV') === 'development') return [];
+  return [{ draft: withValues(draft, [['NODE_ENV', 'development']]), keptAfter: 'next-phase' }];
+}
+
+function useAnotherEnvFile({ draft, project, source }: Case): readonly Repair[] {
+  const others = project.envFiles.filter((file) => file.path !== draft.envFile?.path);
+  return others.map((file) => ({ draft: firstDraft(project, draft.service, source, file), keptAfter: 'success' }));
+}
+
+/** Those that answer the error come before the guesses. */
+const REPAIRS = [
+  useItsPort,
+  createNamedDatabase,
+  addDatabase,
+  setNamedVariables,
+  changeSetup,
+  fillBlankVariables,
+  useDevelopmentMode,
+  useBuiltEntry,
+  leaveOutWorker,
+  leaveOutStep,
+  useAnotherEnvFile,
+];
+
+/** Some of the drafts may equal the one that failed. */
+export function* repairsOf(failed: Case): Generator<Repair> {
+  for (const repair of REPAIRS) yield* repair(failed);
+}
+
+/** For a service that starts, but has no tables or serves no description. */
+export function improvementsOf(draft: Draft, { hasTables, source }: Exploration, project: Project): readonly Draft[] {
+  const schemas = hasTables ? [] : project.schemas.filter((schema) => schema !== draft.schema);
+  const mayHideDescription = source === null && project.hasOpenApiPackage && currentValue(draft, 'NODE_ENV') !== 'development';
+  return [
+    ...schemas.map((schema) => ({ ...draft, schema })),
+    ...(mayHideDescription ? [withValues(draft, [['NODE_ENV', 'development']])] : []),
+  ];
+}
