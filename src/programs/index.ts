@@ -43,4 +43,4 @@ export { type RunOptions, type RunSeeds, type SeedsResult, seedsInThisThread } f
 export { parseShard, seedsOfShard } from './search/shards.ts';
 export { shrinkLimitMs, smallFailure } from './search/shrinking.ts';
 export { type SimulateProgramOptions, type Simulation, simulateProgram } from './search/simulate-program.ts';
-export { type TrialContext, tryProgram } from './search/trial/try-program.ts';
+export { tryOperations, tryProgram } from './search/trial/try-program.ts';

@@ -1,5 +1,6 @@
 /** Reads what the files of a project say about its API, before the trial run. */
 
+import { readRecording } from '../api/har/recording.ts';
 import { findDescriptionFile, readDescription } from '../api/openapi/description-file.ts';
 import { findDescriptionHints } from '../api/openapi/served-description.ts';
 import { findSeededAccounts } from '../api/source/seeded-accounts.ts';
@@ -12,8 +13,8 @@ export interface ApiFiles {
 }
 
 /** Throws LC_FILE for a broken or oversized file. */
-export async function readApiKnowledge(folders: readonly string[], { openapi }: ApiFiles): Promise<ApiKnowledge> {
-  const description = openapi ?? findDescriptionFile(folders);
-  const source = description === null ? null : await readDescription(description);
+export async function readApiKnowledge(folders: readonly string[], { openapi, har }: ApiFiles): Promise<ApiKnowledge> {
+  const path = har ?? openapi ?? findDescriptionFile(folders);
+  const source = path === null ? null : await (har === undefined ? readDescription(path) : readRecording(path));
   return { source, hints: await findDescriptionHints(folders), accounts: findSeededAccounts(folders, source) };
 }

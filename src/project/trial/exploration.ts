@@ -1,6 +1,6 @@
 /** Starts the services of a definition once, and learns their operations from a description or a recording. */
 import { type ErrorCode, LightconeError } from '../../core/index.ts';
-import { type TrialContext, tryProgram } from '../../programs/index.ts';
+import { type PrepareContext, tryProgram } from '../../programs/index.ts';
 import { learnWorkflow } from '../api/learn/learn-workflow.ts';
 import { type DescriptionHints, findServedDescription } from '../api/openapi/served-description.ts';
 import type { ApiSource, Endpoint, SeededAccount } from '../api/source/source.ts';
@@ -49,6 +49,7 @@ export interface Exploration {
 }
 
 const MOST_REFUSED = 8;
+const TIMEOUT_MS = 10_000;
 const USUAL_ROUTES = ['/', '/health', '/api', '/api/health', '/healthz', '/status', '/ping', '/api/v1', '/v1'];
 const SYSTEM_SCHEMAS = "'pg_catalog', 'information_schema', 'mysql', 'performance_schema', 'sys'";
 /** Migration tools create their own tables even if they find no migration. */
@@ -60,14 +61,17 @@ export function failureOf(error: unknown): Failure {
   return { code: error.code, message: error.message, step, port };
 }
 
-async function hasTablesIn({ sql }: TrialContext): Promise<boolean> {
+async function hasTablesIn({ sql }: PrepareContext<unknown>): Promise<boolean> {
   const rows = await sql(`SELECT table_name AS name FROM information_schema.tables WHERE table_schema NOT IN (${SYSTEM_SCHEMAS})`);
   return rows.some((row) => !TOOL_TABLE.test(String((row as { readonly name: unknown }).name)));
 }
 
-async function findWorkingRoute({ url, attempt }: TrialContext): Promise<string | null> {
-  for (const route of USUAL_ROUTES)
-    if ((await attempt(route, () => fetch(url + route, { redirect: 'manual' }), url)) === null) return route;
+async function findWorkingRoute(url: string): Promise<string | null> {
+  for (const route of USUAL_ROUTES) {
+    const response = await fetch(url + route, { redirect: 'manual', signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => null);
+    await response?.body?.cancel();
+    if (response?.ok === true) return route;
+  }
   return null;
 }
 
@@ -91,11 +95,11 @@ export async function explore(fields: Fields, { source: given, hints, accounts }
   const refused: RefusedEndpoint[] = [];
   const origins = new Set<string>();
   const found = { hasStarted: false, hasTables: true, source: given, workingRoute: null as string | null };
-  const work = async (context: TrialContext): Promise<Workflow | null> => {
+  const work = async (context: PrepareContext<unknown>): Promise<Workflow | null> => {
     found.hasStarted = true;
     found.hasTables = !hasSql || (await hasTablesIn(context));
     found.source ??= await findServedDescription(context, hints);
-    found.workingRoute ??= await findWorkingRoute(context);
+    found.workingRoute ??= await findWorkingRoute(context.url);
     if (found.source === null) return null;
     const endpoints = found.source.endpoints.filter((endpoint) => refused.every((one) => one.endpoint !== endpoint));
     const { url, mail, sql, mongodb } = context;
@@ -103,14 +107,17 @@ export async function explore(fields: Fields, { source: given, hints, accounts }
     return learnWorkflow({ ...found.source, endpoints }, { url, mail, accounts, ...queries });
   };
   for (;;) {
-    const trial = await tryProgram(fields, definitionUrl(), work);
+    let lastRequest = '';
+    const trial = await tryProgram(fields, definitionUrl(), work, (line) => {
+      lastRequest = line;
+    });
     for (const origin of trial.origins) origins.add(origin);
     const { hasStarted, ...facts } = found;
     const known = { ...facts, setupLines: trial.setupLines, origins: [...origins].toSorted(), refused };
     if ('value' in trial) return { ...known, failure: null, workflow: trial.value, interruption: null };
     const failure = failureOf(trial.error);
     if (!hasStarted) return { ...known, failure, workflow: null, interruption: null };
-    const endpoint = failure.code === 'LC_NOT_SIMULATED' ? endpointOf(trial.lastRequest ?? '', found.source?.endpoints ?? []) : undefined;
+    const endpoint = failure.code === 'LC_NOT_SIMULATED' ? endpointOf(lastRequest, found.source?.endpoints ?? []) : undefined;
     if (endpoint === undefined || refused.length >= MOST_REFUSED || refused.some((one) => one.endpoint === endpoint))
       return { ...known, failure: null, workflow: null, interruption: `${failure.code}: ${failure.message}` };
     refused.push({ endpoint, reason: failure.message });

@@ -1,95 +1,122 @@
-/** The trial run of `init program`: starts a program without faults, and lets a function use it as `prepare` would. */
-import { Random } from '../../../core/index.ts';
-import type { Subject } from '../../../simulation/index.ts';
-import { checkedOperations, type OperationContext, type PrepareContext } from '../../definition/operations.ts';
+/** The trial run of `init program`: starts a program without faults, and then lets a function use it, or runs each operation once. */
+import type { Plan, Subject } from '../../../simulation/index.ts';
+import { type CheckedOperations, checkedOperations, type PrepareContext } from '../../definition/operations.ts';
 import { setupLinesOf } from '../../run/backends.ts';
+import type { Experiment } from '../../run/experiments/experiment.ts';
 import { withRequests } from '../../run/operation.ts';
-import { attemptOperation } from '../../run/operations/attempt.ts';
-import { operationsSubjects } from '../../run/operations/subject.ts';
+import { operationsSubjects, type Subjects } from '../../run/operations/subject.ts';
 import { inTurn, prepared } from '../../run/simulation.ts';
 import { isTelemetryHost } from '../../runtime/container/denials.ts';
+import { runExperiments, type Work } from '../comparison/runner.ts';
 import { createPlanner } from '../plans/planner.ts';
 
-export interface TrialContext extends PrepareContext<unknown> {
-  /** Runs an operation against `url`, and resolves with null or with why it was not acknowledged. */
-  attempt(name: string, operation: (context: OperationContext<unknown>) => unknown, url: string): Promise<string | null>;
-}
+type Definition = { readonly [field: string]: unknown };
 
+/** An error of the definition or of the run is part of the result. */
 export type Trial<T> = ({ readonly value: T } | { readonly error: unknown }) & {
   /** What the steps of `setup` ran and skipped. */
   readonly setupLines: readonly string[];
   /** The outside hosts without a stub that the services called. Each request got an empty JSON object. */
   readonly origins: readonly string[];
-  /** The method and URL of the last request of `work`. Null: it sent none. */
-  readonly lastRequest: string | null;
 };
+
+interface Started {
+  readonly program: CheckedOperations;
+  readonly subjects: Subjects;
+  /** A plan without faults. */
+  readonly plan: Plan;
+}
 
 /** These stand for all hosts that have no stub. */
 const ANY_HOST = [
   { scheme: 'http', node: 'any-http-host.invalid', port: 80 },
   { scheme: 'https', node: 'any-https-host.invalid', port: 443 },
 ];
-const TIMEOUT_MS = 10_000;
+/** Background work may call a host too. */
+const SETTLE_MS = 2000;
 
-function createAttempt(context: PrepareContext<unknown>): TrialContext['attempt'] {
-  let count = 0;
-  return async (name, operation, url) => {
-    const id = ++count;
-    const requests = { seen: [], started: [], signal: AbortSignal.timeout(TIMEOUT_MS) };
-    const work = (): unknown => operation({ ...context, url, round: 1, id, random: new Random(1, 'operation', id) });
-    return (await attemptOperation(name, requests, work)).error;
-  };
-}
-
-/** `definition` has no `prepare` or `operations`. Its relative paths begin at `base`. An error of the definition or of the run is part of the result. */
-export async function tryProgram<T>(
-  definition: { readonly [field: string]: unknown },
-  base: URL,
-  work: (context: TrialContext) => Promise<T>,
-): Promise<Trial<T>> {
-  const origins = new Set<string>();
-  let lastRequest: string | null = null;
-  let value: T | undefined;
-  const stubs = ANY_HOST.map(({ scheme, node }) => {
-    const stub = ({ headers }: Request): Response => {
+function createStubs(origins: Set<string>): Definition {
+  const createStub =
+    (scheme: string) =>
+    ({ headers }: Request): Response => {
       const url = URL.parse(`${scheme}://${headers.get('host')}`);
       if (url !== null && !isTelemetryHost(url.hostname)) origins.add(url.origin);
       return Response.json({});
     };
-    return [`${scheme}://${node}`, stub] as const;
-  });
-  const onRequest = (line: string): void => {
-    lastRequest = line;
-  };
-  const fields = {
-    ...definition,
-    hosts: { ...(definition.hosts as object | undefined), ...Object.fromEntries(stubs) },
-    // A request that crashes the service is for the search to report.
-    allowUncaught: true,
-    async prepare(context: PrepareContext<unknown>) {
-      value = await withRequests({ seen: [], signal: null, onRequest }, () => work({ ...context, attempt: createAttempt(context) }));
+  return Object.fromEntries(ANY_HOST.map(({ scheme, node }) => [`${scheme}://${node}`, createStub(scheme)]));
+}
+
+function withRoutesToStubs({ subject, services, experiments, currentRun }: Subjects): Subjects {
+  const withRoutes = (original: Subject): Subject => ({
+    ...original,
+    reactToFaults(parts, reach) {
+      const reactions = original.reactToFaults?.(parts, reach) ?? null;
+      currentRun().routes.push(...ANY_HOST.map(({ node, port }) => ({ node, port, usualPorts: [port] })));
+      return reactions;
     },
-    operations: { none: () => undefined },
+  });
+  return {
+    subject: withRoutes(subject),
+    services: withRoutes(services),
+    experiments: (source) => withRoutes(experiments(source)),
+    currentRun,
   };
-  let setupLines = (): readonly string[] => [];
-  const observed = () => ({ setupLines: setupLines(), origins: [...origins].toSorted(), lastRequest });
+}
+
+async function runTrial<T>(definition: Definition, base: URL, finish: (started: Started) => T | Promise<T>): Promise<Trial<T>> {
+  const origins = new Set<string>();
+  // A request that crashes the service is for the search to report.
+  const fields = { ...definition, hosts: { ...Object(definition.hosts), ...createStubs(origins) }, allowUncaught: true };
+  let checked: CheckedOperations | undefined;
+  const observed = () => ({ setupLines: checked === undefined ? [] : setupLinesOf(checked), origins: [...origins].toSorted() });
   try {
     const program = prepared(() => checkedOperations(fields, 'the definition', base));
-    setupLines = () => setupLinesOf(program);
-    const subjects = operationsSubjects(program);
-    const withRoutes = (subject: Subject): Subject => ({
-      ...subject,
-      reactToFaults(parts, reach) {
-        const reactions = subject.reactToFaults?.(parts, reach) ?? null;
-        subjects.currentRun().routes.push(...ANY_HOST.map(({ node, port }) => ({ node, port, usualPorts: [port] })));
-        return reactions;
-      },
-    });
-    const planner = createPlanner(program, { ...subjects, subject: withRoutes(subjects.subject), services: withRoutes(subjects.services) });
+    checked = program;
+    const subjects = withRoutesToStubs(operationsSubjects(program));
     // The planner starts the services, and runs `prepare` to measure it.
-    await inTurn(() => planner.plan(1, program.nodes, []));
-    return { value: value as T, ...observed() };
+    const plan = await inTurn(() => createPlanner(program, subjects).plan(1, program.nodes, []));
+    return { value: await finish({ program, subjects, plan }), ...observed() };
   } catch (error) {
     return { error, ...observed() };
   }
+}
+
+/**
+ * Runs `work` in the place of `prepare`. Relative paths of the definition begin at `base`. `onRequest` gets the method and URL of each
+ * request that `work` sends.
+ */
+export function tryProgram<T>(
+  definition: Definition,
+  base: URL,
+  work: (context: PrepareContext<unknown>) => Promise<T>,
+  onRequest: (line: string) => void,
+): Promise<Trial<T>> {
+  let value: T;
+  const prepare = async (context: PrepareContext<unknown>): Promise<void> => {
+    value = await withRequests({ seen: [], signal: null, onRequest }, () => work(context));
+  };
+  return runTrial({ ...definition, prepare, operations: { none: () => undefined } }, base, () => value);
+}
+
+/**
+ * Runs each operation on the data that `prepare` has left. `prepare` uses the first instance and the operations use the last, which
+ * shows whether the instances share their data. The value says why an operation was not acknowledged, by its name.
+ */
+export function tryOperations(definition: Definition, base: URL): Promise<Trial<ReadonlyMap<string, string>>> {
+  return runTrial(definition, base, async ({ program, subjects, plan }) => {
+    const errors = new Map<string, string>();
+    const instance = subjects.currentRun().frontUrls.length - 1;
+    function* runEach(): Work<void> {
+      for (const operation of Object.keys(program.operations)) {
+        const calls = [{ operation, id: 1, variant: 0, instance, settleMs: SETTLE_MS }];
+        const schedule = { kind: 'serial', turns: [{ id: 1 }] } as const;
+        const experiment: Experiment = { prefix: [], calls, schedule, settleMs: SETTLE_MS, probes: [], hasShortIds: true };
+        const { outcome, run } = yield { experiment, processes: 'any' };
+        const error = outcome === null ? (run?.violation?.message ?? 'no answer') : (outcome.answers[0]?.error ?? null);
+        if (error !== null) errors.set(operation, error);
+      }
+    }
+    await runExperiments(runEach(), { base: plan, subjectOf: subjects.experiments, goesOn: () => true });
+    return errors;
+  });
 }
