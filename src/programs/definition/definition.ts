@@ -24,7 +24,7 @@ import { checkedFaults } from './faults.ts';
 import { checkedMailHosts, type MailHost } from './mail.ts';
 import type { OperationsDefinition, UntypedState, WithDefaultState } from './operations.ts';
 import { checkedClusters } from './replicas.ts';
-import { checkServers } from './servers.ts';
+import { checkServers, serversForEngines } from './servers.ts';
 import { checkedSetup, emptySetup, type Setup, type SetupStep } from './setup.ts';
 import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
@@ -59,7 +59,7 @@ export interface ServiceDefinition extends StartFields {
    * and `DATABASE_REPLICA_URL` and `REDIS_REPLICA_URL` lead to a replica.
    */
   readonly replicas?: ReplicasDefinition;
-  /** The settings of the real database servers, and the databases that they hold. */
+  /** The settings of the database servers, the databases and users that they hold, and further addresses that lead to them. */
   readonly servers?: ServersDefinition;
   /**
    * What answers as the databases: the `real` servers or their `stand-in`s, for all or for each by name. The default is
@@ -223,11 +223,20 @@ function checkedDatabases(given: Given, databases: readonly DatabaseName[], take
       source,
       `${clash} is a host name of ${databases.some((name) => name === clash) ? 'a database' : 'the `replicas`'}: give the service another name`,
     );
+  const servers =
+    given.servers === undefined ? undefined : serversForEngines(given.servers as ServersDefinition, given.engine as EngineChoice);
   // The databases and users that `servers` names are created by the setup.
-  const namesDatabases = Object.values((given.servers ?? {}) as ServersDefinition).some(({ databases, users }) => databases ?? users);
+  const namesDatabases = Object.values(servers ?? {}).some(({ databases, users }) => databases ?? users);
   const withoutSteps = namesDatabases ? emptySetup<DatabaseAddresses>() : undefined;
   const setup = given.setup === undefined ? withoutSteps : checkedSetup<DatabaseAddresses>(given.setup, databases, source, base);
-  return { hostNames, checked: { ...(clusters !== undefined && { clusters }), ...(setup !== undefined && { checkedSetup: setup }) } };
+  return {
+    hostNames,
+    checked: {
+      ...(servers !== undefined && { servers }),
+      ...(clusters !== undefined && { clusters }),
+      ...(setup !== undefined && { checkedSetup: setup }),
+    },
+  };
 }
 
 /** Throws LC_USAGE or LC_FILE with what is wrong; `source` names what holds the definition, and relative paths begin at `base`. */

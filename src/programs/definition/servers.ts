@@ -1,7 +1,7 @@
 /** Checks the `servers` of a program. */
 import type { OptionFields } from '../../core/index.ts';
-import { type DatabaseName, databases } from '../databases/databases.ts';
-import type { ServerOptions } from '../databases/server-options.ts';
+import { chooseEngine, type DatabaseName, databases, type EngineChoice } from '../databases/databases.ts';
+import type { ServerOptions, ServersDefinition } from '../databases/server-options.ts';
 import { canonicalAddress, parseAddress } from '../runtime/network/routes.ts';
 import { checkDefinitionFields, namedIn, refuseDefinition } from './deployment.ts';
 
@@ -65,6 +65,12 @@ function checkAddresses(addresses: unknown, database: DatabaseName, owners: Map<
     if (owner !== database) refuseDefinition(source, `\`${path}\` has ${address}, which \`servers.${owner}.addresses\` has too`);
     owners.set(key, database);
   }
+}
+
+/** The stand-in of PostgreSQL has one database, to which any one name leads. So a single name is dropped for it. Throws as `chooseEngine`. */
+export function serversForEngines(servers: ServersDefinition, engine: EngineChoice | undefined): ServersDefinition {
+  const { databases: names, ...others } = servers.postgres ?? {};
+  return names?.length === 1 && !chooseEngine('postgres', engine).isReal ? { ...servers, postgres: others } : servers;
 }
 
 /** Throws LC_USAGE. */

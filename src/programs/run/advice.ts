@@ -1,4 +1,5 @@
 /** The ways out of common mistakes in a program's set-up. */
+import { serverSetting } from '../databases/logins/logins.ts';
 
 const NOT_SIMULATED = 'is not simulated: switch it off by a variable in `env`';
 const NOT_LISTED = 'is missing: add it to `databases` as';
@@ -17,11 +18,25 @@ const SERVERS: ReadonlyMap<number, string> = new Map([
   [27_017, `MongoDB ${NOT_LISTED} 'mongodb'`],
 ]);
 
-export const adviceForPort = (port: number): string | undefined => SERVERS.get(port);
+/** The ports that compose files and connection poolers often give a database in place of its usual one. */
+const OTHER_PORTS = [
+  { name: 'postgres', title: 'PostgreSQL', pattern: /^(543[3-9]|6432|6543|[1-5]5432|5432\d)$/ },
+  { name: 'mysql', title: 'MySQL', pattern: /^(330[7-9]|[1-5]3306|3306\d)$/ },
+  { name: 'redis', title: 'Redis', pattern: /^(638\d|16379|6379\d)$/ },
+  { name: 'mongodb', title: 'MongoDB', pattern: /^270(18|19|20)$/ },
+];
+
+export function adviceForPort(port: number, host = 'localhost'): string | undefined {
+  const other = OTHER_PORTS.find(({ pattern }) => pattern.test(String(port)));
+  if (other === undefined) return SERVERS.get(port);
+  return `If that is ${other.title}, add servers: { ${other.name}: { addresses: ['${host}:${port}'] } } to the definition`;
+}
 
 /** The way out if the text of an error shows a common mistake in a program's set-up. */
 export function adviceFor(text: string): string | undefined {
   const refusedPort = Number(/ECONNREFUSED (?:127\.0\.0\.1|::1):(\d+)/.exec(text)?.[1]);
+  const unknownDatabase = /Unknown database '([^']+)'/.exec(text)?.[1];
+  if (unknownDatabase !== undefined) return `Add ${serverSetting('mysql', 'databases', [unknownDatabase])} to the definition`;
   return adviceForPort(refusedPort);
 }
 

@@ -71,8 +71,7 @@ const labelsOf = (engines: readonly (readonly [DatabaseName, Engine])[]): { read
 /** Stand-ins have neither replicas nor settings. Throws LC_USAGE or LC_ENVIRONMENT. */
 function engineOf(name: DatabaseName, program: CheckedService): Engine {
   const engine = chooseEngine(name, program.engine);
-  const { addresses: _, ...options } = program.servers?.[name] ?? {};
-  const needsServer = Object.values(options).some((value) => value !== undefined);
+  const needsServer = (program.servers?.[name]?.settings ?? program.servers?.[name]?.databases) !== undefined;
   const field = program.clusters?.some(({ database }) => database === name) ? 'replicas' : needsServer ? 'servers' : undefined;
   const tooOld = databases[name].replication?.tooOld;
   if (field === 'replicas' && engine.isReal && tooOld?.labels.test(engine.label) === true)

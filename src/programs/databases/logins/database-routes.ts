@@ -4,6 +4,7 @@ import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import type { ProgramDatabases } from '../addresses.ts';
 import { type DatabaseName, databases } from '../databases.ts';
+import { bson } from '../mongodb/messages.ts';
 import { DEFAULT_DATABASE as MONGODB_DATABASE } from '../mongodb/server.ts';
 import { DEFAULT_DATABASE as MYSQL_DATABASE } from '../mysql/server.ts';
 import { SENTINEL_PORT } from '../redis/in-words.ts';
@@ -50,6 +51,8 @@ function createRoute(name: DatabaseName, program: ProgramDatabases, isSetup: boo
   const { databases: listed = [], addresses } = program.servers?.[name] ?? {};
   const logins = new Logins({ server: name, usualDatabase, listed, isSetup });
   const { port } = databases[name];
+  // On first use within a service, the library would land in that process's module cache, and the run would not repeat.
+  if (name === 'mongodb') bson();
   return {
     node: name,
     port,

@@ -47,7 +47,8 @@ export class Logins {
 
   /** The server lacks this database. Returns true if the name now leads to the default database. Ends the run if that is unsafe. */
   addAlias(life: Life, name: string): boolean {
-    if (name === this.#defaultDatabase) return false;
+    // It has been dropped, or a replica has yet to hear of it.
+    if (name === this.#defaultDatabase || this.#used.has(name) || this.#options.listed.includes(name)) return false;
     if (this.isAlias(name)) return true;
     if (!this.#isService(life)) return false;
     if (this.#alias !== null) this.demandDatabases(life, [this.#alias, name], 'only one such name can lead to the default database');
@@ -77,6 +78,14 @@ export class Logins {
     const { server, listed } = this.#options;
     const what = `${life.name} uses the database ${names.map(quote).join(' and ')}, which ${server} does not have, and ${reason}`;
     this.#stop(`${what}: add ${serverSetting(server, 'databases', [...listed, ...names])} to the definition`);
+  }
+
+  /** A process writes to a database whose tables the comparison watches only if it is the default one. Ends the run if it is not. */
+  demandDefault(life: Life, name: string): void {
+    if (name === this.#defaultDatabase || life.main === null) return;
+    const { server, listed } = this.#options;
+    const setting = serverSetting(server, 'databases', [...new Set([name, ...listed])]);
+    this.#stop(`${life.name} keeps tables in the server's own database ${quote(name)}: add ${setting} to the definition`);
   }
 
   /** Ends the run with the setting that creates this user. */

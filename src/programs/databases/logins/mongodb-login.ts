@@ -24,10 +24,11 @@ const HASHES: { readonly [mechanism: string]: { readonly name: string; readonly 
   'SCRAM-SHA-1': { name: 'sha1', bytes: 20 },
   'SCRAM-SHA-256': { name: 'sha256', bytes: 32 },
 };
-/** Drivers send their own commands there. */
-const INTERNAL_DATABASES = ['admin', 'config', 'local', '$external'];
+const INTERNAL_DATABASES = ['config', 'local'];
+const DATA_COMMANDS = ['find', 'insert', 'update', 'delete', 'findAndModify', 'aggregate', 'count', 'distinct', 'create', 'createIndexes'];
 
 const isWholeMessage = (data: Buffer): boolean => data.length > COMMAND_AT && data.readInt32LE() === data.length;
+const commandOf = (message: Buffer): string => message.toString('latin1', COMMAND_AT, message.indexOf(0, COMMAND_AT));
 const textOf = (payload: unknown): string => Buffer.from((payload as { value(): Uint8Array }).value()).toString('utf8');
 const binaryOf = (text: string): unknown => new (bson().Binary)(Buffer.from(text));
 
@@ -89,13 +90,12 @@ export class MongodbLogin implements ClientAdapter {
     if (at < 0) return;
     const start = at + DATABASE_FIELD.length + 4;
     const name = message.toString('utf8', start, message.indexOf(0, start));
-    const isPing = message.toString('latin1', COMMAND_AT, COMMAND_AT + 5) === 'ping\0';
-    if (!isPing && !INTERNAL_DATABASES.includes(name)) this.#logins.noteUse(this.#link.life, name);
+    if (DATA_COMMANDS.includes(commandOf(message)) && !INTERNAL_DATABASES.includes(name)) this.#logins.noteUse(this.#link.life, name);
   }
 
   /** Returns null for a command that the server has to answer. */
   #answerLogin(message: Buffer): Document | null {
-    const command = message.toString('latin1', COMMAND_AT, message.indexOf(0, COMMAND_AT));
+    const command = commandOf(message);
     const readBody = (): Document => new Messages().add(message)[0]?.body ?? {};
     if (command === 'authenticate') return {};
     if (command === 'saslStart') return this.#start(readBody());

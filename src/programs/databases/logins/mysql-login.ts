@@ -1,6 +1,7 @@
 /** Offers TLS to a client of MySQL, and repeats a login that failed for its user, its password or its database as `root`. */
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
 import { commands, errorIn, Fields, marks, Packets, sqlIn } from '../mysql/packets.ts';
+import { SYSTEM_DATABASE } from '../mysql/schema.ts';
 import type { Logins } from './logins.ts';
 
 const ADMINISTRATOR = 'root';
@@ -13,6 +14,9 @@ const ACCESS_DENIED = [1044, 1045, 1698];
 const UNKNOWN_DATABASE = 1049;
 /** ER_PASSWORD_NO_MATCH, for a GRANT to a user that does not exist. */
 const NO_SUCH_USER = 1133;
+
+/** Writes to a table of the connection's database. */
+const UNQUALIFIED_WRITE = /^\s*((insert|replace)(\s+ignore)?\s+into|update|delete\s+from)\s+`?[\w$]+`?[\s(]/i;
 
 /** The packet with which a client logs in. */
 interface HandshakeResponse {
@@ -81,6 +85,7 @@ export class MysqlLogin implements ClientAdapter {
   #fromServer = new Packets();
   #isDone = false;
   #isRepeated = false;
+  #hasChangedDatabase = false;
   #response: HandshakeResponse | null = null;
   /** The latest attempt. Null: the server has yet to greet. */
   #sent: HandshakeResponse | null = null;
@@ -97,7 +102,7 @@ export class MysqlLogin implements ClientAdapter {
 
   fromClient(data: Buffer): void {
     if (this.#isDone) {
-      if (this.#mentionOfAlias !== null) this.#refuseAliasInStatement(data, this.#mentionOfAlias);
+      if (this.#mentionOfAlias !== null || this.#sent?.database === SYSTEM_DATABASE) this.#checkStatement(data);
       this.#link.toServer(data);
       return;
     }
@@ -173,10 +178,15 @@ export class MysqlLogin implements ClientAdapter {
     return true;
   }
 
-  #refuseAliasInStatement(data: Buffer, mention: RegExp): void {
+  #checkStatement(data: Buffer): void {
     const payload = data.subarray(4);
     const isStatement = data[3] === 0 && (payload[0] === commands.query || payload[0] === commands.prepare);
-    if (isStatement && mention.test(sqlIn(payload)))
-      this.#logins.demandDatabases(this.#link.life, [this.#response?.database ?? ''], 'a statement names it');
+    if (!isStatement) return;
+    const [sql, { life }] = [sqlIn(payload), this.#link];
+    if (this.#mentionOfAlias?.test(sql) === true)
+      this.#logins.demandDatabases(life, [this.#response?.database ?? ''], 'a statement names it');
+    if (/^\s*use\s/i.test(sql)) this.#hasChangedDatabase = true;
+    if (this.#sent?.database === SYSTEM_DATABASE && !this.#hasChangedDatabase && UNQUALIFIED_WRITE.test(sql))
+      this.#logins.demandDefault(life, SYSTEM_DATABASE);
   }
 }

@@ -40,6 +40,12 @@ type Ids = Map<string, unknown>;
 const keyOf = (id: unknown): string => Buffer.from(bson().serialize({ id })).toString('latin1');
 const isSame = (a: Buffer | null, b: Buffer | null): boolean => (a === null || b === null ? a === b : a.equals(b));
 
+/** A service whose URL ends in `/admin` keeps its own collections there. */
+function isInternal(database: string, collection: unknown): boolean {
+  const isOfService = database === 'admin' && typeof collection === 'string' && !collection.startsWith('system.');
+  return INTERNAL_DATABASES.includes(database) && !isOfService;
+}
+
 class MongodbStore implements Store {
   readonly #connection: RawConnection;
   readonly #defaultDatabase: string;
@@ -96,7 +102,7 @@ class MongodbStore implements Store {
     const [namespace, object] = [String(ns), o as Document];
     if (op === 'c' && 'applyOps' in object) return documentsIn(object.applyOps).flatMap((entry) => this.#noteEntry(entry, written));
     const [database, collection] = splitNamespace(namespace);
-    if (op === 'n' || INTERNAL_DATABASES.includes(database)) return [];
+    if (op === 'n' || isInternal(database, op === 'c' ? (object.create ?? object.drop) : collection)) return [];
     if (op === 'c') return this.#noteCommand(database, object, written);
     // The definitions of views, and the buckets of time series.
     if (collection.startsWith('system.')) this.#isRestorable = false;

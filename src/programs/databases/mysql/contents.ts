@@ -15,7 +15,7 @@ import {
 } from '../store.ts';
 import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, READ_POSITION, watchTransactions } from './change-log.ts';
 import { connectOwnSession, isServerError, type OwnSession, type Rows, runWhenFree, tryWhenFree } from './own-session.ts';
-import { AUTO_INCREMENTS, type Counter, readSchema, type Schema, VIEW_NAMES } from './schema.ts';
+import { autoIncrementsQuery, type Counter, readSchema, type Schema, tableFilterOf, viewNamesQuery } from './schema.ts';
 import { DEFAULT_DATABASE } from './server.ts';
 import { columnsNamed, idOf, project, rowOf, type Table } from './tables.ts';
 import { WrittenRows } from './written-rows.ts';
@@ -88,7 +88,8 @@ class MysqlStore implements Store {
 
   async restore(): Promise<boolean> {
     if ((await retryWhileBusy(this.#findOpenTransaction)) === 'busy') return false;
-    const [position = [], ddl = [], counters = []] = await this.#session([READ_POSITION, COUNT_DDL, AUTO_INCREMENTS]);
+    const autoIncrements = autoIncrementsQuery(tableFilterOf(this.#defaultDatabase));
+    const [position = [], ddl = [], counters = []] = await this.#session([READ_POSITION, COUNT_DDL, autoIncrements]);
     await this.#changesUpTo(position, ddl);
     if (!this.#isRestorable) return false;
     const nextValues = new Map(counters.map(([database = '', table = '', value]) => [idOf(database, table), value]));
@@ -109,7 +110,7 @@ class MysqlStore implements Store {
   }
 
   async viewNames(): Promise<readonly string[]> {
-    const [views = []] = await this.#session([VIEW_NAMES]);
+    const [views = []] = await this.#session([viewNamesQuery(tableFilterOf(this.#defaultDatabase))]);
     return views.map(([name = '']) => name);
   }
 
@@ -222,7 +223,7 @@ class MysqlStore implements Store {
 
   /** From here on, a new or rewritten table is read wholly, and all its rows count as inserted. Adds what has to be read to `keys`. */
   async #followDdl(keys: Keys, renames: readonly string[]): Promise<Change[]> {
-    const [old, schema] = [this.#schema, await readSchema(this.#session)];
+    const [old, schema] = [this.#schema, await readSchema(this.#session, tableFilterOf(this.#defaultDatabase))];
     this.#schema = schema;
     // Two tables with the same definition may have swapped their names.
     const isIntact = ({ id, name }: Table): boolean =>
@@ -247,7 +248,7 @@ class MysqlStore implements Store {
 export async function openMysqlStore(url: string, defaultDatabase = DEFAULT_DATABASE): Promise<Store> {
   const session = await connectOwnSession(url, 'READ COMMITTED');
   const snapshot = await connectOwnSession(url, 'REPEATABLE READ');
-  const schema = await readSchema(session);
+  const schema = await readSchema(session, tableFilterOf(defaultDatabase));
   await guardTriggers(session, schema.triggers);
   // A sequence tells only where its cached values end, so it starts from there.
   const restarts = schema.counters.filter(({ isSequence }) => isSequence).map((counter) => setCounter(counter, counter.nextValue));

@@ -5,6 +5,7 @@ import { openMysqlStore } from './contents.ts';
 import { MYSQL_PORT, mysqlInWords } from './in-words.ts';
 import { connectMysql, MYSQL_LIBRARY } from './queries.ts';
 import { MysqlRequests } from './requests.ts';
+import { SYSTEM_DATABASE } from './schema.ts';
 import { DEFAULT_DATABASE, mysqlServer } from './server.ts';
 import { runSqlFiles } from './setup-sql.ts';
 
@@ -30,7 +31,9 @@ export const mysql: Database = {
   sql: {
     library: MYSQL_LIBRARY,
     createDatabase: (name) =>
-      name === DEFAULT_DATABASE ? null : { path: '`servers.mysql.databases`', sql: `CREATE DATABASE \`${name}\``, copies: [] },
+      [DEFAULT_DATABASE, SYSTEM_DATABASE].includes(name)
+        ? null
+        : { path: '`servers.mysql.databases`', sql: `CREATE DATABASE \`${name}\``, copies: [] },
     createUser(name) {
       const statements = ['%', 'localhost'].map((host) => {
         const account = `'${name}'@'${host}'`;

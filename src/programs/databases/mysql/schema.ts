@@ -27,10 +27,26 @@ export interface Schema {
   readonly definitions: ReadonlyMap<string, string>;
 }
 
-const ofUser = (column: string): string => `${column} NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')`;
+/** The database of the server's own tables. Some projects keep theirs in it too. */
+export const SYSTEM_DATABASE = 'mysql';
+const SYSTEM_TABLES = [
+  '(columns|global|procs|proxies|tables)_priv|(column|index|table|innodb_index|innodb_table)_stats|(general|slow)_log|help_.*|time_zone.*',
+  'db|event|func|gtid_slave_pos|plugin|proc|roles_mapping|servers|transaction_registry|user',
+].join('|');
+
+/** Makes the condition that selects the project's tables, from the names of two columns. */
+export type TableFilter = (database: string, table?: string) => string;
+
+export const tableFilterOf =
+  (defaultDatabase: string): TableFilter =>
+  (database, table = 'table_name') => {
+    const isOutside = `${database} NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')`;
+    if (defaultDatabase !== SYSTEM_DATABASE) return isOutside;
+    return `(${isOutside} OR (${database} = 'mysql' AND ${table} NOT REGEXP '^(${SYSTEM_TABLES})$'))`;
+  };
 
 /** The first two columns of each are the database and the table. */
-const QUERIES = [
+const schemaQueries = (ofUser: TableFilter): readonly string[] => [
   `SELECT table_schema, table_name, table_type, engine, auto_increment FROM information_schema.tables
     WHERE ${ofUser('table_schema')} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') ORDER BY 1, BINARY table_name`,
   `SELECT table_schema, table_name, column_name, data_type, is_generated, column_key, extra, column_type, character_set_name,
@@ -44,13 +60,16 @@ const QUERIES = [
   `SELECT constraint_schema, table_name, constraint_name FROM information_schema.referential_constraints
     WHERE ${ofUser('constraint_schema')} AND (delete_rule IN ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL')) ORDER BY 3`,
   `SELECT event_object_schema, event_object_table, trigger_name FROM information_schema.triggers
-    WHERE ${ofUser('event_object_schema')} ORDER BY action_order, trigger_name`,
+    WHERE ${ofUser('event_object_schema', 'event_object_table')} ORDER BY action_order, trigger_name`,
 ];
 
-export const AUTO_INCREMENTS = `SELECT table_schema, table_name, auto_increment FROM information_schema.tables
+export const autoIncrementsQuery = (
+  ofUser: TableFilter,
+): string => `SELECT table_schema, table_name, auto_increment FROM information_schema.tables
   WHERE ${ofUser('table_schema')} AND auto_increment IS NOT NULL`;
 
-export const VIEW_NAMES = `SELECT table_name FROM information_schema.tables WHERE ${ofUser('table_schema')} AND table_type = 'VIEW'`;
+export const viewNamesQuery = (ofUser: TableFilter): string =>
+  `SELECT table_name FROM information_schema.tables WHERE ${ofUser('table_schema')} AND table_type = 'VIEW'`;
 
 const INTEGER_BITS: { readonly [type: string]: number } = { tinyint: 8, smallint: 16, mediumint: 24, int: 32, bigint: 64 };
 
@@ -81,8 +100,8 @@ function cascadesByParent(references: ReadonlyMap<string, Rows>, cascading: Read
   return cascades;
 }
 
-export async function readSchema(session: OwnSession): Promise<Schema> {
-  const [listed = [], ...details] = await session(QUERIES);
+export async function readSchema(session: OwnSession, filter: TableFilter): Promise<Schema> {
+  const [listed = [], ...details] = await session(schemaQueries(filter));
   const groups = details.slice(0, -1).map(groupByTable);
   const [columnRows, indexes, checks, references = new Map(), cascading = new Map()] = groups;
   const cascades = cascadesByParent(references, cascading);

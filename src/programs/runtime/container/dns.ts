@@ -30,7 +30,7 @@ export function addressOfName(life: Life, name: string, instead?: string): strin
   const id = hostOf(life).lookUp(name);
   if (id !== undefined) return addressOf(id);
   const { router } = hostOf(life);
-  const advice = instead ?? life.diagnostics?.adviceForPort(router.connectingPort ?? 0);
+  const advice = instead ?? life.diagnostics?.adviceForPort(router.connectingPort ?? 0, name);
   deny(life, {
     what: `the host ${name}`,
     instead: advice ?? `only its nodes have names (${[...names.keys()].join(', ')}); stub a third party in \`hosts\``,

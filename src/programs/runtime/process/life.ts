@@ -137,7 +137,7 @@ export interface Diagnostics {
   /** Nobody listens at `destination`, which is a local port or the path of a Unix socket. */
   noteFailedConnection(life: Life, destination: number | string): void;
   /** What to do about a server that usually has this port, and cannot be reached. */
-  adviceForPort(port: number): string | undefined;
+  adviceForPort(port: number, host?: string): string | undefined;
 }
 
 export class Life {
