@@ -27,7 +27,7 @@ export { editsBetween, nearest } from './nearest.ts';
 export type { RunningNode } from './node-host.ts';
 export { type HostClock, type HostDriver, type HostJournal, type HostKeys, NodeHost } from './node-host.ts';
 export type { Protocol } from './protocol.ts';
-export { beat, beginRun, EXPLORING, endRun, PULSE_WORDS, readPulse, runningSeed, sharePulse } from './pulse.ts';
+export { beat, beginRun, EXPLORING, endRun, PULSE_WORDS, readPulse, runningSeed, sharePulse, withoutPulse } from './pulse.ts';
 export { hashText, mix32, Random } from './random.ts';
 export { type AddedField, refuseRedeclaredFields, refuseReplacedParts, type Unchecked } from './released.ts';
 export type { Schema, TypeOf } from './schema.ts';

@@ -35,6 +35,18 @@ export function endRun(): void {
   words[RUNNING] = NOTHING;
 }
 
+/** Runs `work`, which has a time limit of its own, without being taken for an endless loop. */
+export function withoutPulse<T>(work: () => T): T {
+  const running = words[RUNNING] as number;
+  words[RUNNING] = NOTHING;
+  try {
+    return work();
+  } finally {
+    beat();
+    words[RUNNING] = running;
+  }
+}
+
 /** Null if the thread of these words simulates nothing at the moment. */
 export function readPulse(shared: Int32Array): { readonly seed: number; readonly beats: number } | null {
   const running = shared[RUNNING];

@@ -1,5 +1,5 @@
 /** Files of the user that loop for ever, end the process, or never answer a read. Only a real process shows what happens. */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -92,6 +92,22 @@ describe('a program', { timeout: 60_000 }, () => {
   it('whose reads all fail is unknown', async () => {
     const file = program("response.statusCode = request.method === 'PUT' ? 200 : 500; response.end();");
     await expectEnd(started(`simulate ${file} --seeds 2`, '0'), 3, /no\s+read\s+succeeded\s+\(most\s+often:\s+HTTP_500/);
+  });
+
+  it('is not taken for stuck while its compiler works', async () => {
+    const project = join(folder, 'slow-compiler');
+    mkdirSync(join(project, 'node_modules/typescript'), { recursive: true });
+    const files = {
+      'tsconfig.json': '{ "compilerOptions": { "module": "commonjs" } }',
+      'node_modules/typescript/package.json': '{ "version": "5.9.0", "bin": { "tsc": "tsc.js" } }',
+      'node_modules/typescript/tsc.js': 'setTimeout(() => {}, 5000);',
+      'main.ts': "require('node:http').createServer((_: unknown, response) => response.end()).listen(process.env.PORT);",
+    };
+    for (const [path, text] of Object.entries(files)) writeFileSync(join(project, path), text);
+    const file = saved(
+      "export default { entry: './slow-compiler/main.ts', nodes: 1, operations: { ping: ({ url }) => fetch(url) }, check() {} };",
+    );
+    await expectEnd(started(`simulate ${file} --seeds 1 --faults none --parallel 1`, '3'), 0, 'PASS');
   });
 
   it('whose `env` is async is refused', async () => {

@@ -10,7 +10,7 @@ import { dirname, join, parse, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { transformSync } from 'amaro';
 import { createPathsMatcher, getTsconfig, type TsConfigResult } from 'get-tsconfig';
-import { LightconeError } from '../../../core/index.ts';
+import { LightconeError, withoutPulse } from '../../../core/index.ts';
 
 export interface Compiled {
   readonly format: 'module' | 'commonjs';
@@ -94,7 +94,7 @@ function runCompiler(config: TsConfigResult, script: string, version: string): v
 function outputOfCompiler(path: string, config: TsConfigResult): string | undefined {
   const compiler = outputs.has(path) || compiledProjects.has(config.path) ? null : compilerOf(config);
   compiledProjects.add(config.path);
-  if (compiler !== null) runCompiler(config, compiler.script, compiler.version);
+  if (compiler !== null) withoutPulse(() => runCompiler(config, compiler.script, compiler.version));
   return outputs.get(path)?.output;
 }
 
