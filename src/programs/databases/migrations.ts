@@ -1,55 +1,67 @@
-/** Reads SQL files as migration tools and `pg_dump` write them. */
-import { isUtf8 } from 'node:buffer';
-import { readdirSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+/** Reads SQL files, and folders of them, as migration tools and dump programs write them. */
+import { statSync } from 'node:fs';
+import { basename, dirname, relative } from 'node:path';
+import { plural } from '../../report/index.ts';
+import { describeMariadbChanges } from './mysql/mariadb-syntax.ts';
+import { decodeSqlFile } from './sql-files/encoding.ts';
+import { listMigrations, type SkippedFiles } from './sql-files/folder.ts';
+import { followPsqlCommands, takeCopyRows } from './sql-files/psql.ts';
+import { withoutDownSections } from './sql-files/sections.ts';
+import { type Dialect, type SqlFile, withoutBreakpoints } from './sql-files/sql-file.ts';
 
-export interface SqlFile {
-  readonly path: string;
-  /** Each statement is on the line that it has in the file. */
-  readonly sql: string;
-  /** The rows of each `COPY ... FROM stdin`, in order. */
-  readonly copies: readonly string[];
-  /** `sql` with one character for each byte. Present if the file is not UTF-8, as a MySQL dump of binary columns. */
-  readonly bytes?: string;
+export type { Dialect, SqlFile };
+
+export interface Migrations {
+  /** In the order in which they are sent. A file with commands of psql may have several parts. */
+  readonly files: readonly SqlFile[];
+  /** What is applied and what is left out, for the output. */
+  readonly notes: readonly string[];
 }
 
-/** How golang-migrate, Diesel, Postgrator and Flyway name the files that undo a migration. */
-const DOWN_FILE = /(^|\.)(down|undo(\..*)?)\.sql$|^U\d[\d._]*__/;
-/** How db-migrate does. A migration may itself be called `scale-down`, so this counts only beside its `up` file. */
-const DOWN_OF_PAIR = /([-_])down\.sql$/;
-/** How dbmate, goose, sql-migrate and node-pg-migrate begin that part of a file. */
-const DOWN_SECTION = /^-- *(migrate:down|\+(goose|migrate) down|down migration)/im;
-/** Flyway runs its repeatable migrations after all others. */
-const REPEATABLE_FILE = /^R__/;
-/** What pg_dump writes for psql, and a setting that servers before 17 do not know. */
-const DUMP_PREAMBLE = /^(\\(un)?restrict \w+|SET transaction_timeout = 0;)$/gm;
-const COPY_WITH_ROWS = /^(COPY [^\n]* FROM stdin;\r?\n)([\s\S]*?)^\\\.$/gim;
+const MOST_NAMED = 3;
 
-export function readSqlFile(path: string): SqlFile {
-  const content = readFileSync(path);
-  const file = parseSqlFile(path, content.toString('utf8').replace(/^\uFEFF/, ''));
-  return isUtf8(content) ? file : { ...file, bytes: parseSqlFile(path, content.toString('latin1').replace(/^\xEF\xBB\xBF/, '')).sql };
+interface ReadFile {
+  readonly parts: readonly SqlFile[];
+  readonly hasDownSection: boolean;
 }
 
-function parseSqlFile(path: string, text: string): SqlFile {
-  const copies: string[] = [];
-  const statements = text.replace(COPY_WITH_ROWS, (_, statement: string, rows: string) => {
-    copies.push(rows);
-    return statement + rows.replace(/[^\n]+/g, '');
-  });
-  const [up = ''] = statements.split(DOWN_SECTION, 1);
-  return { path, sql: up.replace(DUMP_PREAMBLE, ''), copies };
+/** `includers`: the files whose `\i` has led here. */
+function readSqlFile(path: string, dialect: Dialect, includers: readonly string[] = []): ReadFile {
+  const { text, bytes } = decodeSqlFile(path, dialect);
+  const { statements, copies } = dialect === 'postgres' ? takeCopyRows(text) : { statements: text, copies: [] };
+  const clean = (sql: string): string => withoutDownSections(sql, path, dialect);
+  const up = clean(statements);
+  const file: SqlFile = {
+    path,
+    sql: withoutBreakpoints(up, dialect),
+    copies,
+    ...(bytes !== undefined && { bytes: withoutBreakpoints(clean(bytes), dialect) }),
+  };
+  const include = (other: string): readonly SqlFile[] => readSqlFile(other, dialect, [...includers, path]).parts;
+  return { parts: dialect === 'postgres' ? followPsqlCommands(file, includers, include) : [file], hasDownSection: up !== statements };
 }
 
-/** The paths of the migrations below a folder, in the order in which they run. */
-export function migrationsIn(folder: string): readonly string[] {
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.sql'));
-  const undoes = (name: string): boolean =>
-    DOWN_FILE.test(basename(name)) || (DOWN_OF_PAIR.test(name) && names.includes(name.replace(DOWN_OF_PAIR, '$1up.sql')));
-  const rank = (name: string): number => Number(REPEATABLE_FILE.test(basename(name)));
-  const { compare } = new Intl.Collator('en', { numeric: true });
-  return names
-    .filter((name) => !undoes(name))
-    .sort((a, b) => rank(a) - rank(b) || compare(a, b))
-    .map((name) => join(folder, name));
+function listNames(names: readonly string[]): string {
+  return [...names.slice(0, MOST_NAMED), ...(names.length > MOST_NAMED ? ['...'] : [])].join(', ');
+}
+
+const describeSkipped = ({ names, kind, reason = '' }: SkippedFiles): string =>
+  `skipped ${plural(names.length, kind)}${reason} (${listNames(names)})`;
+
+/** `path` is a file or a folder. Throws LC_FILE for what it cannot read with certainty. */
+export function readMigrations(path: string, dialect: Dialect): Migrations {
+  const isFolder = statSync(path).isDirectory();
+  const { paths, order, skipped } = isFolder ? listMigrations(path) : { paths: [path], order: null, skipped: [] };
+  const read = paths.map((one) => readSqlFile(one, dialect));
+  const files = read.flatMap(({ parts }) => parts);
+  const downSections = read.filter(({ hasDownSection }) => hasDownSection).length;
+  const names = paths.map((one) => relative(path, basename(one) === 'migration.sql' ? dirname(one) : one));
+  const range = isFolder ? ` (${names.length > 2 ? `${names[0]} to ${names.at(-1)}` : names.join(', ')})` : '';
+  const notes = [
+    `applied ${plural(paths.length, 'file')}${range}${order === null ? '' : ` in the order of ${order}`}`,
+    ...(downSections === 0 ? [] : [`skipped the down section of ${plural(downSections, 'file')}`]),
+    ...skipped.filter(({ names }) => names.length > 0).map(describeSkipped),
+    ...(dialect === 'mysql' ? describeMariadbChanges(files.map(({ sql }) => sql)) : []),
+  ];
+  return { files, notes };
 }

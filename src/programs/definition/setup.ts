@@ -3,8 +3,9 @@ import { realpathSync, statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError, type OptionFields } from '../../core/index.ts';
-import { type DatabaseName, sqlDatabases } from '../databases/databases.ts';
-import { migrationsIn, readSqlFile, type SqlFile } from '../databases/migrations.ts';
+import { type DatabaseName, sqlDatabases, sqlTargetOf } from '../databases/databases.ts';
+import { type Dialect, readMigrations, type SqlFile } from '../databases/migrations.ts';
+import { SQL_FILE } from '../databases/sql-files/folder.ts';
 import { checkDefinitionFields } from './deployment.ts';
 
 /** One of the project's own commands as a step of `setup`. It is simulated like a service, so it reaches no real database. */
@@ -95,14 +96,19 @@ function checkedPathStep(given: string | URL, databases: readonly DatabaseName[]
     const advice = /\s/.test(label) ? `. A command is written { command: ${JSON.stringify(label)} }` : '';
     throw invalid(place, `${String(given)} cannot be read: there is no such file${advice}`, 'LC_FILE');
   }
-  if (!found.isDirectory() && !/\.sql$/i.test(path)) return { kind: 'module', label, url: pathToFileURL(path) };
+  if (!found.isDirectory() && !SQL_FILE.test(path)) return { kind: 'module', label, url: pathToFileURL(path) };
   if (!databases.some((name) => sqlDatabases.includes(name))) {
     const forSqlite = databases.length === 0 ? '. For SQLite, name the script or the { command } that applies it' : '';
     throw invalid(place, `${String(given)} is SQL, but \`databases\` does not have ${sqlDatabases.join(' or ')}${forSqlite}`);
   }
-  const paths = found.isDirectory() ? migrationsIn(path) : [path];
-  if (paths.length === 0) throw invalid(place, `${String(given)} has no .sql files: name a module that runs your migrations`, 'LC_FILE');
-  return { kind: 'sql', label, files: paths.map(readSqlFile), notes: [] };
+  const { files, notes } = readMigrations(path, sqlTargetOf(databases).name as Dialect);
+  if (files.length === 0)
+    throw invalid(
+      place,
+      `${String(given)} has no .sql files to apply: name the { command } or the script that runs your migrations`,
+      'LC_FILE',
+    );
+  return { kind: 'sql', label, files, notes };
 }
 
 function checkedStep<Addresses>(given: unknown, databases: readonly DatabaseName[], place: Place): CheckedStep<Addresses> {

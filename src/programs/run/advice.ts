@@ -32,8 +32,12 @@ export function adviceForPort(port: number, host = 'localhost'): string | undefi
   return `If that is ${other.title}, add servers: { ${other.name}: { addresses: ['${host}:${port}'] } } to the definition`;
 }
 
+const MYSQL_ONLY = /corresponds to your MariaDB server version|Unknown collation: 'utf8mb4_\w*0900|Unknown system variable/;
+const MARIADB_ADVICE = 'MariaDB stands in for MySQL here: if MySQL takes that statement, write it in a way that both know';
+
 /** The way out if the text of an error shows a common mistake in a program's set-up. */
 export function adviceFor(text: string): string | undefined {
+  if (MYSQL_ONLY.test(text)) return MARIADB_ADVICE;
   const refusedPort = Number(/ECONNREFUSED (?:127\.0\.0\.1|::1):(\d+)/.exec(text)?.[1]);
   const unknownDatabase = /Unknown database '([^']+)'/.exec(text)?.[1];
   if (unknownDatabase !== undefined) return `Add ${serverSetting('mysql', 'databases', [unknownDatabase])} to the definition`;

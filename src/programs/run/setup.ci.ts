@@ -117,7 +117,7 @@ describe('the setup of a program', () => {
   it.each([
     ['schema.sql', 'select 1;\ncreate tabel t ();', /failed: .*schema\.sql:2: syntax error at or near "tabel"$/m],
     ['data.sql', 'create table t (n int);\nCOPY t (n) FROM stdin;\n1\n\\.\nnonsense', /data\.sql:5: syntax error/],
-    ['psql.sql', '\\connect shop', /psql\.sql:1: syntax error at or near "\\"; commands of psql are not available/],
+    ['psql.sql', 'select 1 \\gexec', /psql\.sql:1: syntax error at or near "\\"; commands and variables of psql are not available/],
     ['commit.sql', 'create table t ();\nCOMMIT;\ngrant all on t to app', /role "app" does not exist; create it in an earlier file$/m],
     ['open.sql', 'BEGIN;\ncreate table t (n int);', /open\.sql: it ends within a transaction.*COMMIT/],
     ['config.mjs', 'export default { client: "pg" };', /failed: it connected to no database; it has to run the migrations/],

@@ -1,5 +1,6 @@
 /** Offers TLS to a client of MySQL, and repeats a login that failed for its user, its password or its database as `root`. */
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
+import { knowsMysqlCollations, translateCommand } from '../mysql/mariadb-syntax.ts';
 import { commands, errorIn, Fields, marks, Packets, sqlIn } from '../mysql/packets.ts';
 import { SYSTEM_DATABASE } from '../mysql/schema.ts';
 import type { Logins } from './logins.ts';
@@ -86,6 +87,7 @@ export class MysqlLogin implements ClientAdapter {
   #isDone = false;
   #isRepeated = false;
   #hasChangedDatabase = false;
+  #knowsMysqlCollations = false;
   #response: HandshakeResponse | null = null;
   /** The latest attempt. Null: the server has yet to greet. */
   #sent: HandshakeResponse | null = null;
@@ -103,7 +105,7 @@ export class MysqlLogin implements ClientAdapter {
   fromClient(data: Buffer): void {
     if (this.#isDone) {
       if (this.#mentionOfAlias !== null || this.#sent?.database === SYSTEM_DATABASE) this.#checkStatement(data);
-      this.#link.toServer(data);
+      this.#link.toServer(translateCommand(data, this.#knowsMysqlCollations));
       return;
     }
     for (const { sequence, payload } of this.#fromClient.add(data)) {
@@ -125,9 +127,14 @@ export class MysqlLogin implements ClientAdapter {
       this.#serverSequence = sequence + 1;
       if (this.#sent !== null) this.#readAnswer(payload, this.#response as HandshakeResponse, this.#sent);
       else if (payload[0] !== PROTOCOL_VERSION) this.#toClient(payload);
-      else if (this.#response === null) this.#toClient(offerTls(payload));
+      else if (this.#response === null) this.#greet(payload);
       else this.#logIn(this.#response);
     }
+  }
+
+  #greet(greeting: Buffer): void {
+    this.#knowsMysqlCollations = knowsMysqlCollations(greeting);
+    this.#toClient(offerTls(greeting));
   }
 
   #toServer(payload: Buffer): void {

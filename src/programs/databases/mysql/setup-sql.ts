@@ -1,12 +1,13 @@
 /** Sends the SQL files of a setup to MySQL. No public declaration may reach this file, because it needs the types of `mysql2`. */
 import type { ResultSetHeader, RowDataPacket } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
-import type { SqlFile } from '../migrations.ts';
+import { maskSql, type SqlFile } from '../sql-files/sql-file.ts';
 import { decodeWithBinaryStrings, PLAIN_COMMENT, QUOTED } from './dialect.ts';
 
 type Mysql2 = typeof import('mysql2/promise');
 
 const IN_TRANSACTION = 1;
+const NOT_UTF8 = '; the file is not UTF-8, so save it as that, or name its encoding with SET NAMES';
 const DELIMITER = /^[ \t]*delimiter[ \t]+(\S+)[ \t]*\r?$/im;
 const PLAIN_COMMENTS = new RegExp(`^(?:\\s|${PLAIN_COMMENT.source})*`);
 
@@ -15,9 +16,17 @@ export interface Statement {
   readonly line: number;
 }
 
+/** Whether the text up to a semicolon opens the BEGIN ... END of a trigger, a routine or an event, without closing it. */
+function beginsBody(sql: string): boolean {
+  if (!/\bbegin\b/i.test(sql)) return false;
+  const masked = maskSql(sql, 'mysql');
+  return /^\s*create\b[^(]*\b(trigger|procedure|function|event)\b[\s\S]*\bbegin\b/i.test(masked) && !/\bbegin\s+end\s*$/i.test(masked);
+}
+
 /** Splits as the command `mysql` does, which lets `DELIMITER` replace the semicolon around triggers and procedures. */
 export function statementsOf(text: string): readonly Statement[] {
   const statements: Statement[] = [];
+  const hasDelimiter = DELIMITER.test(text);
   let [start, line] = [0, 1];
   const take = (end: number, next: number): void => {
     const before = PLAIN_COMMENTS.exec(text.slice(start, end))?.[0] ?? '';
@@ -35,6 +44,8 @@ export function statementsOf(text: string): readonly Statement[] {
       parts.lastIndex = found.index + 1;
       continue;
     }
+    // Without DELIMITER, only the server can tell where a body ends. So it gets the rest of the file, as from a migration tool.
+    if (delimiter === ';' && !hasDelimiter && beginsBody(text.slice(start, found.index))) break;
     if (chosen !== undefined || delimiter !== undefined) take(found.index, parts.lastIndex);
     if (chosen !== undefined) parts = Object.assign(partsFor(chosen), { lastIndex: start });
   }
@@ -62,7 +73,7 @@ export async function runSqlFiles(files: readonly SqlFile[], url: string, mysql2
     try {
       for (const { sql, line } of statementsOf(text))
         await connection.query(sql).catch((error: Error) => {
-          throw new Error(`${path}:${line}: ${error.message}`, { cause: error });
+          throw new Error(`${path}:${line}: ${error.message}${bytes === undefined ? '' : NOT_UTF8}`, { cause: error });
         });
       const [{ serverStatus }] = await connection.query<ResultSetHeader>('DO 0');
       if (serverStatus & IN_TRANSACTION) throw new Error(`${path}: it ends within a transaction, which would be rolled back: add a COMMIT`);

@@ -1,6 +1,7 @@
 /** Sends the SQL files of a setup to PostgreSQL. No public declaration may reach this file, because it needs the types of `pg`. */
 import type { Client } from 'pg';
-import type { SqlFile } from '../migrations.ts';
+import { countCopies } from '../sql-files/psql.ts';
+import { lineBreaksOf, maskSql, type SqlFile } from '../sql-files/sql-file.ts';
 
 type Pg = typeof import('pg');
 
@@ -10,11 +11,32 @@ interface CopyConnection {
   endCopyFrom(): void;
 }
 
+/** A statement cannot run in a transaction, or uses a value that the same transaction has added to an enum. */
+const NEEDS_OWN_TRANSACTION = ['25001', '2D000', '55P04'];
+const DUPLICATE_DATABASE = '42P04';
+
+const codeOf = (error: unknown): string => String((error as { readonly code?: string }).code);
 const missingRole = (error: unknown): string | undefined => /^role "(.+)" does not exist$/.exec((error as Error).message)?.[1];
-/** Comments, strings, quoted names and the bodies of functions. */
-const NO_STATEMENT = /--.*|\/\*[\s\S]*?\*\/|\bE'(?:\\[\s\S]|[^'\\])*'|'[^']*'|"[^"]*"|(?<!\w)(\$(?:[a-z_]\w*)?\$)[\s\S]*?\1/gi;
 /** A file that does not is a single transaction, so a failure leaves nothing of it behind. */
-const commits = (sql: string): boolean => /(^|;)\s*commit\b/i.test(sql.replace(NO_STATEMENT, ' '));
+const commits = (sql: string): boolean => /(^|;)\s*commit\b/i.test(maskSql(sql, 'postgres'));
+
+/** Splits as psql does. Each statement is on the line that it has in the file. */
+export function statementsOf(file: SqlFile): readonly SqlFile[] {
+  const masked = `${maskSql(file.sql, 'postgres')};`;
+  const [statements, copies] = [[] as SqlFile[], [...file.copies]];
+  let [start, parentheses, blocks, lineBreaks] = [0, 0, 0, ''];
+  for (const { 0: token, index } of masked.matchAll(/[();]|\b(begin\s+atomic|case|end)\b/gi)) {
+    if (token === '(' || token === ')') parentheses += token === '(' ? 1 : -1;
+    else if (token !== ';') blocks = Math.max(0, blocks + (/^end$/i.test(token) ? -1 : 1));
+    else if ((parentheses <= 0 && blocks === 0) || index === masked.length - 1) {
+      const sql = file.sql.slice(start, index + 1);
+      if (masked.slice(start, index).trim() !== '')
+        statements.push({ path: file.path, sql: lineBreaks + sql, copies: copies.splice(0, countCopies(sql)) });
+      [start, lineBreaks] = [index + 1, lineBreaks + lineBreaksOf(sql)];
+    }
+  }
+  return statements;
+}
 
 function send(pg: Pg, client: Client, { sql, copies }: SqlFile): Promise<void> {
   const rows = [...copies];
@@ -29,36 +51,64 @@ function send(pg: Pg, client: Client, { sql, copies }: SqlFile): Promise<void> {
 
 /** Roles belong to a server and not to a database, so dumps and migrations name them without creating them. */
 async function sendCreatingRoles(pg: Pg, client: Client, file: SqlFile): Promise<void> {
+  const isInTransaction = client.getTransactionStatus() === 'T';
   for (;;) {
     try {
       return await send(pg, client, file);
     } catch (error) {
       const role = missingRole(error);
-      if (role === undefined || commits(file.sql)) throw error;
+      if (role === undefined || isInTransaction || commits(file.sql)) throw error;
       await client.query(`ROLLBACK; CREATE ROLE ${client.escapeIdentifier(role)} LOGIN`);
     }
   }
 }
 
-function describeFailure({ path, sql }: SqlFile, error: unknown): string {
+function failureOf({ path, sql }: SqlFile, error: unknown): Error {
   const { message, position } = error as Error & { readonly position?: string };
   const line = position === undefined ? '' : `:${[...sql].slice(0, Number(position)).join('').split('\n').length}`;
-  const psqlAdvice = message.endsWith('at or near "\\"') ? '; commands of psql are not available here, so remove that line' : '';
-  return `${path}${line}: ${message}${missingRole(error) === undefined ? psqlAdvice : '; create it in an earlier file'}`;
+  const psqlAdvice = /at or near "[\\:]"$/.test(message) ? '; commands and variables of psql are not available here' : '';
+  return new Error(`${path}${line}: ${message}${missingRole(error) === undefined ? psqlAdvice : '; create it in an earlier file'}`, {
+    cause: error,
+  });
 }
 
-/** Runs each file as one query of a new session, and names the file and line of an error. */
-export async function runSqlFiles(files: readonly SqlFile[], url: string, pg: Pg): Promise<void> {
-  for (const file of files) {
-    const client = new pg.Client({ connectionString: url, ssl: false });
-    await client.connect();
-    try {
-      await sendCreatingRoles(pg, client, file);
-      if (client.getTransactionStatus() === 'T') throw new Error('it ends within a transaction, which would be rolled back: add a COMMIT');
-    } catch (error) {
-      throw new Error(describeFailure(file, error), { cause: error });
-    } finally {
-      await client.end();
-    }
+/** As one query. If that cannot be one transaction, statement by statement, as psql and the tools' `no transaction` modes do. */
+async function sendFile(pg: Pg, client: Client, file: SqlFile): Promise<void> {
+  const wasInTransaction = client.getTransactionStatus() === 'T';
+  try {
+    return await sendCreatingRoles(pg, client, file);
+  } catch (error) {
+    const isRepeatable = !wasInTransaction && !commits(file.sql);
+    if (!isRepeatable || ![...NEEDS_OWN_TRANSACTION, DUPLICATE_DATABASE].includes(codeOf(error))) throw failureOf(file, error);
   }
+  await client.query('ROLLBACK');
+  for (const statement of statementsOf(file))
+    await sendCreatingRoles(pg, client, statement).catch((error: unknown) => {
+      // `servers` may have named it.
+      if (codeOf(error) !== DUPLICATE_DATABASE) throw failureOf(statement, error);
+    });
+}
+
+async function runSession(pg: Pg, url: string, parts: readonly SqlFile[]): Promise<void> {
+  const { path, database } = parts[0] as SqlFile;
+  const connectionString = database === undefined ? url : Object.assign(new URL(url), { pathname: `/${database}` }).href;
+  const client = new pg.Client({ connectionString, ssl: false });
+  await client.connect();
+  try {
+    for (const part of parts) await sendFile(pg, client, part);
+    if (client.getTransactionStatus() === 'T')
+      throw new Error(`${path}: it ends within a transaction, which would be rolled back: add a COMMIT`);
+  } finally {
+    await client.end();
+  }
+}
+
+/** Runs each file in a new session, and names the file and line of an error. */
+export async function runSqlFiles(files: readonly SqlFile[], url: string, pg: Pg): Promise<void> {
+  const sessions: SqlFile[][] = [];
+  for (const file of files) {
+    if (file.continuesSession === true) sessions.at(-1)?.push(file);
+    else sessions.push([file]);
+  }
+  for (const parts of sessions) await runSession(pg, url, parts);
 }

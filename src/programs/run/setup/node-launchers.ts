@@ -8,6 +8,7 @@ import { resolveInProject } from '../../runtime/modules/typescript-project.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { runStartCommand } from '../start-command.ts';
 import { foldersUpFrom } from './package-managers.ts';
+import { adaptTypeScriptTools } from './typescript-tools.ts';
 import { CommandError, type Launcher, type Shell, type Work } from './work.ts';
 
 const NAME_SQL_FILES = "name its SQL file or folder as the step, such as './migrations', or a script that does the same with a driver";
@@ -96,6 +97,7 @@ function* runNode(words: readonly string[], shell: Shell): Work {
   const instance = { name: 'the setup', service: null, entry: pathToFileURL(path), command, port: null, env: undefined };
   const start = (life: Life): Promise<unknown> => {
     for (const [from, to] of shell.aliases) fileSystemOf(life).files.alias(from, to);
+    adaptTypeScriptTools();
     return runStartCommand(life, instance);
   };
   return yield { env: shell.env, endsBy: 'exit', start };

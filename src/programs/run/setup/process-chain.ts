@@ -3,6 +3,7 @@ import { type Effects, type Input, InvariantViolation, type Node, type NodeId } 
 import type { Printed } from '../../../simulation/index.ts';
 import type { Segment } from '../../runtime/network/segment.ts';
 import { type Life, outside } from '../../runtime/process/life.ts';
+import { undoPatchesOfEarlierRun } from '../../runtime/process/patches.ts';
 import { raiseAsUncaught } from '../../runtime/process/process.ts';
 import { NodeOfProgram, type Program } from '../node-of-program.ts';
 import { logOf } from '../process-log.ts';
@@ -44,6 +45,7 @@ export class ProcessChain implements Node<Segment, null, Printed> {
       const next = this.#advance(this.#outcome);
       if (next === null) return;
       for (const { to, message } of this.#node?.killed() ?? []) out.send(to, message, 0);
+      if (this.#node !== null) undoPatchesOfEarlierRun();
       this.#options.traffic.forgetRequests();
       this.#outcome = undefined;
       this.#node = next.endsBy === 'exit' ? this.#createCommand(next) : this.#createTask(next);

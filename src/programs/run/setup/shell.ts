@@ -7,6 +7,7 @@ import { basename, resolve } from 'node:path';
 import { envLaunchers } from './env-launchers.ts';
 import { findProgram, nodeLaunchers, runProgramFile } from './node-launchers.ts';
 import { packageManagers } from './package-managers.ts';
+import { runPrisma } from './prisma.ts';
 import { expandArgument, expandWord, type ListItem, parseScript } from './shell-syntax.ts';
 import { CommandError, type Failure, type Launcher, type Shell, type Work } from './work.ts';
 
@@ -15,7 +16,7 @@ const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
 
 /** The services run from the files that the project has now, so a step does too. */
 const BUILD =
-  /^(tsc|tsc-alias|tsup|swc|babel|esbuild|webpack|rimraf|del-cli|copyfiles|(nest|next|vite) build|(node )?ace build|prisma generate|rm -\w+ (\.\/)?(dist|build)\/?)( |$)/;
+  /^(tsc|tsc-alias|tsup|swc|babel|esbuild|webpack|rimraf|del-cli|copyfiles|(nest|next|vite) build|(node )?ace build|rm -\w+ (\.\/)?(dist|build)\/?)( |$)/;
 /** The databases are up before the first step. */
 const WAIT = /^(sleep|wait-on|wait-port|wait-for(-it)?(\.sh)?|pg_isready)$/;
 
@@ -33,7 +34,7 @@ function* runShell(args: readonly string[], shell: Shell, name: string): Work {
 }
 
 const launchers: ReadonlyMap<string, Launcher> = new Map(
-  Object.entries({ ...packageManagers, ...envLaunchers, ...nodeLaunchers, sh: runShell, bash: runShell }),
+  Object.entries({ ...packageManagers, ...envLaunchers, ...nodeLaunchers, prisma: runPrisma, sh: runShell, bash: runShell }),
 );
 
 export function* runWords(words: readonly string[], shell: Shell): Work {

@@ -1,7 +1,6 @@
 /** Breaks the steps of a setup down into processes, and says what each step has done. */
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { plural } from '../../../report/index.ts';
 import { databaseAddressesOf } from '../../databases/addresses.ts';
 import { sqlTargetOf } from '../../databases/databases.ts';
 import type { CheckedService, DatabaseAddresses } from '../../definition/definition.ts';
@@ -35,6 +34,7 @@ export class Steps {
   readonly #traffic: Traffic;
   readonly #instance: Instance;
   readonly #env: Shell['env'];
+  readonly #done = new Set<string>();
 
   constructor(program: CheckedService, setup: Setup<DatabaseAddresses>, traffic: Traffic) {
     this.#program = program;
@@ -55,7 +55,7 @@ export class Steps {
     }
     for (const [index, step] of steps.entries()) {
       this.current = index;
-      const notes = new Set(step.kind === 'sql' ? [`applied ${plural(step.files.length, 'file')}`, ...step.notes] : []);
+      const notes = new Set(step.kind === 'sql' ? step.notes : []);
       const { connections } = this.#traffic;
       const failure = step.kind === 'command' ? yield* this.#runCommand(step, notes) : yield this.#createTask(step, creations);
       if (failure !== null) return failure;
@@ -106,6 +106,7 @@ export class Steps {
       fixed: new Set(Object.keys(env)),
       aliases: new Map(command.envFile === undefined ? [] : [[resolve(folder, '.env'), command.envFile]]),
       depth: 0,
+      done: this.#done,
       note: (text) => void notes.add(text),
       runScript,
       runWords,
