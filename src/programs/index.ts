@@ -22,6 +22,7 @@ export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } fro
 export { programSystem } from './real/real-nodes.ts';
 export { setupLinesOf } from './run/backends.ts';
 export { type Client, type ClientOptions, createClient } from './run/client/client.ts';
+export { adoptSetup, type SharedSetup, shareSetup } from './run/setup/shared-setup.ts';
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';
 export { drawProgramPlan } from './run/subject.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';

@@ -2,13 +2,14 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { getHeapStatistics } from 'node:v8';
-import { type RunOptions, searchedProgram, seedsInThisThread } from '../../programs/index.ts';
+import { adoptSetup, type RunOptions, type SharedSetup, searchedProgram, seedsInThisThread } from '../../programs/index.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { serveSeeds } from './seed-threads.ts';
 
 export interface ProgramThreadData {
   readonly file: string;
   readonly options: RunOptions;
+  readonly setup: SharedSetup | undefined;
 }
 
 /** A service can keep its processes in memory, for example through an addon. A new thread starts without them. */
@@ -21,7 +22,9 @@ function hasGrown(): boolean {
   return used_heap_size + external_memory - firstBytes > MOST_GROWTH_BYTES;
 }
 
-await serveSeeds(async ({ file, options }: ProgramThreadData) => {
-  const run = seedsInThisThread(searchedProgram(await defaultExportOf(file), file, pathToFileURL(resolve(file))), options);
+await serveSeeds(async ({ file, options, setup }: ProgramThreadData) => {
+  const simulated = searchedProgram(await defaultExportOf(file), file, pathToFileURL(resolve(file)));
+  if (setup !== undefined) adoptSetup(simulated.program, setup);
+  const run = seedsInThisThread(simulated, options);
   return (seed) => run({ firstSeed: seed, seeds: 1 });
 }, hasGrown);

@@ -3,7 +3,14 @@
  * a service may leave memory behind that only the end of its thread frees.
  */
 import { availableParallelism } from 'node:os';
-import { hasStayedInUtc, type RunOptions, type RunSeeds, type SearchedProgram, seedsInThisThread } from '../../programs/index.ts';
+import {
+  hasStayedInUtc,
+  type RunOptions,
+  type RunSeeds,
+  type SearchedProgram,
+  seedsInThisThread,
+  shareSetup,
+} from '../../programs/index.ts';
 import { noResults } from '../../simulation/index.ts';
 import type { ProgramThreadData } from './program-thread.ts';
 import { type SeedThreads, searchInThreads, threadScript } from './seed-threads.ts';
@@ -18,7 +25,7 @@ export function seedsInThreads(file: string, simulated: SearchedProgram, options
     const { TZ } = process.env;
     const pool: SeedThreads = {
       script: threadScript('program-thread'),
-      data: { file, options } satisfies ProgramThreadData,
+      data: { file, options, setup: shareSetup(simulated.program) } satisfies ProgramThreadData,
       runHere: (seed) => here({ firstSeed: seed, seeds: 1 }),
       // Known only after the first seeds.
       get threads() {

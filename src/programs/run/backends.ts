@@ -46,11 +46,14 @@ const setups = new WeakMap<Setup<DatabaseAddresses>, PendingSetup>();
 const pendingSetups: PendingSetup[] = [];
 
 /** Those that have to run before the next simulation. */
-export const takePendingSetups = (): readonly PendingSetup[] => pendingSetups.splice(0);
+export const takePendingSetups = (): readonly PendingSetup[] => pendingSetups.splice(0).filter(({ result }) => result === null);
+
+export const pendingSetupOf = ({ checkedSetup }: Pick<CheckedService, 'checkedSetup'>): PendingSetup | undefined =>
+  checkedSetup && setups.get(checkedSetup);
 
 /** What each step of a program's `setup` ran and skipped, also if a later step failed. Empty before the program's first turn. */
-export function setupLinesOf({ checkedSetup }: Pick<CheckedService, 'checkedSetup'>): readonly string[] {
-  const result = checkedSetup && setups.get(checkedSetup)?.result;
+export function setupLinesOf(program: Pick<CheckedService, 'checkedSetup'>): readonly string[] {
+  const result = pendingSetupOf(program)?.result;
   return (result instanceof Error ? (result.data.setup as readonly string[] | undefined) : result?.lines) ?? [];
 }
 

@@ -65,12 +65,21 @@ export interface FailureReport {
   readonly data?: ErrorData;
 }
 
+const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
+  [/@prisma\/client did not initialize|Cannot find module '[^']*(\.prisma|generated\/prisma)\//, 'run `npx prisma generate`'],
+  [/Cannot find (module|package) '/, "install the project's packages, and build the project if it runs from built files"],
+  [/Could not locate the bindings file|NODE_MODULE_VERSION/, 'build its native addons for this Node.js with `npm rebuild`'],
+  [/relation ".*" does not exist|Table '.*' doesn't exist|no such table/, 'put the migrations that create that table first in `setup`'],
+];
+
+const nextStepFor = (text: string): string | undefined => adviceFor(text) ?? COMMON_MISTAKES.find(([pattern]) => pattern.test(text))?.[1];
+
 const indented = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`);
 
 /** An error with the code LC_FILE. Its data has the `log`. */
 export function failureError({ subject, reason, log, fallback, nextStep, data }: FailureReport): LightconeError {
   const [first = 'it gave no reason', ...rest] = reason;
-  const next = nextStep ?? adviceFor(reason.join('\n')) ?? adviceFor(log.join('\n')) ?? fallback;
+  const next = nextStep ?? nextStepFor(reason.join('\n')) ?? nextStepFor(log.join('\n')) ?? fallback;
   const lines = [
     `${subject}: ${first}`,
     ...indented(rest),

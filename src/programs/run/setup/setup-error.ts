@@ -22,14 +22,15 @@ export function setupError<Addresses>(
   if (reason instanceof LightconeError && !isRefusal)
     return new LightconeError(reason.code, reason.message, { ...reason.data, ...data, log }, reason);
   const isNamed = step !== undefined && (steps.length > 1 || step.kind === 'command') && lines.length < steps.length;
+  // A refusal ends with its own way out.
+  const [refused, wayOut] = isRefusal ? reason.message.split(/(?<=, which is not simulated): /) : [];
   const startsProcess = isRefusal && String(reason.data.what).startsWith('a child process');
-  const described = describeError(reason, false);
   return failureError({
     subject: `the \`setup\` of ${name} failed${isNamed ? ` in step ${current + 1} (${step.label})` : ''}`,
-    reason: startsProcess ? described.map((line) => line.replace(/(which is not simulated): .*/, '$1')) : described,
+    reason: describeError(refused ?? reason, false),
     log,
-    nextStep: reason instanceof CommandError ? reason.nextStep : startsProcess ? FOR_CHILD_PROCESS : failure.nextStep,
+    nextStep: reason instanceof CommandError ? reason.nextStep : startsProcess ? FOR_CHILD_PROCESS : (wayOut ?? failure.nextStep),
     fallback: step?.kind === 'sql' ? FOR_SQL : FOR_CODE,
-    data,
+    data: { ...(isRefusal && reason.data), ...data },
   });
 }

@@ -4,13 +4,14 @@ import { dirname, join } from 'node:path';
 import { DATA_FOLDER, type Disk } from './disk.ts';
 
 /** Contents by the path that a node sees. Null is a folder. */
-export type KeptFiles = ReadonlyMap<string, Buffer | null>;
+export type KeptFiles = ReadonlyMap<string, Uint8Array | null>;
 
 const SQLITE_HEADER = 'SQLite format 3\0';
 /** What SQLite needs of a database that was not closed. It rebuilds the `-shm` file. */
 const SQLITE_LOG = /-(wal|journal)$/;
 
-const isSqlite = (content: Buffer | null | undefined): boolean => content?.toString('latin1', 0, SQLITE_HEADER.length) === SQLITE_HEADER;
+const isSqlite = (content: Uint8Array | null | undefined): boolean =>
+  String.fromCharCode(...(content?.subarray(0, SQLITE_HEADER.length) ?? [])) === SQLITE_HEADER;
 
 export const sqliteFilesIn = (files: KeptFiles): readonly string[] => [...files.keys()].filter((path) => isSqlite(files.get(path)));
 

@@ -187,6 +187,10 @@ function simulateOutput(): void {
     for (const name of ['isTTY', 'columns', 'rows']) simulateValue(stream, name, () => undefined);
   }
   whileSimulated(tty, 'isatty', () => false);
+  // Command-line libraries open /dev/tty to measure the terminal, and expect this where there is none.
+  whileSimulated(tty, 'WriteStream', () => {
+    throw Object.assign(new Error('TTY initialization failed: uv_tty_init returned EINVAL'), { code: 'ERR_TTY_INIT_FAILED' });
+  });
 }
 
 export function simulateProcess(): void {
