@@ -24,7 +24,8 @@ interface RegisterOptions {
 const INSTRUMENTATION =
   /(^|\/node_modules\/)(import-in-the-middle|@opentelemetry|@sentry|@apm-js-collab|dd-trace|newrelic|elastic-apm-node|@instana)\//;
 /** The simulator compiles TypeScript itself. */
-const TYPESCRIPT_LOADER = /(^|\/node_modules\/)(tsx|ts-node|ts-node-maintained|@poppinss\/ts-exec|@swc-node\/register|@swc\/register|esbuild-register|tsconfig-paths)(\/|$)/;
+const TYPESCRIPT_LOADER =
+  /(^|\/node_modules\/)(tsx|ts-node|ts-node-maintained|@poppinss\/ts-exec|@swc-node\/register|@swc\/register|esbuild-register|tsconfig-paths)(\/|$)/;
 
 export const isTypeScriptLoader = (specifier: string): boolean => TYPESCRIPT_LOADER.test(specifier);
 

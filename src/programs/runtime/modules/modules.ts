@@ -2,7 +2,7 @@
  * How a simulated process finds and reads its modules. What a service keeps in a top-level `const` is its memory and dies with it, so
  * each process has its own instances (`module-caches.ts`). Files are read and stripped of types once, for all processes.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import nodeModule from 'node:module';
 import * as nodeProcess from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -59,6 +59,15 @@ function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded
   return loaded;
 }
 
+/** The file of the project that is meant by an import for which Node.js has thrown `error`, or null. */
+function findSource(specifier: string, importer: string, error: unknown): string | null {
+  const found = isProjectFile(importer) ? resolveInProject(specifier, importer) : null;
+  // The `imports` of package.json, and frameworks that load a project's files by URL, name the `.js` file of a TypeScript source.
+  const url = String((error as { readonly url?: unknown }).url);
+  const source = /^file:.*\.[cm]?js(\?|$)/.test(url) ? fileURLToPath(url).replace(/js$/, 'ts') : null;
+  return found ?? (source !== null && isProjectFile(source) && existsSync(source) ? source : null);
+}
+
 /** Node.js goes first, so that what it can resolve means what it always did. */
 function resolveAsProject<Found>(
   specifier: string,
@@ -69,7 +78,7 @@ function resolveAsProject<Found>(
     return next();
   } catch (error) {
     const importer = current() !== null && parentUrl?.startsWith('file:') ? fileURLToPath(parentUrl) : null;
-    const path = importer !== null && isProjectFile(importer) ? outside(() => resolveInProject(specifier, importer)) : null;
+    const path = importer === null ? null : outside(() => findSource(specifier, importer, error));
     if (path === null) throw error;
     return { url: pathToFileURL(path).href, shortCircuit: true };
   }
