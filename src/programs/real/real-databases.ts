@@ -11,8 +11,8 @@ import { HOST } from '../databases/listening.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
 import { withEnvFile } from '../definition/env-file.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
-import { describeError, failureError } from '../run/failure-report.ts';
-import { lastLines } from '../run/process-log.ts';
+import { describeError, failureError } from '../run/failures/failure-report.ts';
+import { lastLines } from '../run/failures/process-log.ts';
 
 const SETUP_MS = 600_000;
 

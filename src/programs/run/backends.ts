@@ -11,7 +11,7 @@ import { type ClusterLayout, databaseNodesOf } from '../databases/replicas/layou
 import { settingArguments } from '../databases/server-options.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
 import type { Setup } from '../definition/setup.ts';
-import type { Disk } from '../runtime/disk/disk.ts';
+import { diskOf } from '../runtime/disk/disks.ts';
 import { type KeptFiles, placeKeptFiles } from '../runtime/disk/kept-files.ts';
 import { type Life, stopRun } from '../runtime/process/life.ts';
 
@@ -21,8 +21,8 @@ export interface Backends {
   readonly settings: Settings;
   /** What the process of a database does first. `again`: it ran before in this run. */
   start(name: DatabaseName, life: Life, again: boolean, isExperiment: boolean): void;
-  /** Before the first process of an instance: gives its disk the files of the setup. */
-  prepareDisk(disk: Disk): void;
+  /** Before a run: gives the disks of that many instances the files of the setup. */
+  prepareDisks(instances: number): void;
   serversOf(cluster: ClusterLayout): RealServers;
 }
 
@@ -116,10 +116,10 @@ export function backendsOf(program: CheckedService): Backends {
       if (result instanceof Error) stopRun(result);
       else engines.get(name)?.start(life, again, result?.snapshots.get(name), settingArguments(name, program.servers, isExperiment));
     },
-    prepareDisk(disk) {
+    prepareDisks(instances) {
       const result = setup?.result;
       if (result instanceof Error) stopRun(result);
-      else if (result) placeKeptFiles(disk, result.files);
+      else if (result?.files.size) for (let id = 1; id <= instances; id++) placeKeptFiles(diskOf(id), result.files);
     },
     serversOf: ({ database }) => ({
       settings: settingArguments(database, program.servers),

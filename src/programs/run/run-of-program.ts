@@ -14,11 +14,11 @@ import { type Life, stopRun } from '../runtime/process/life.ts';
 import { raiseAsUncaught } from '../runtime/process/process.ts';
 import { Complaints } from './complaints.ts';
 import { doubtfulExit, type Ending, failedExit } from './endings.ts';
+import { errorOfEntry, type StartedProcess } from './failures/start-failure.ts';
 import { MailStore } from './mail/mail-store.ts';
 import type { Program } from './node-of-program.ts';
 import type { Production } from './production.ts';
 import { instancesOf, runStartCommand } from './start-command.ts';
-import { errorOfEntry, type StartedProcess } from './start-failure.ts';
 import type { Tap } from './tap.ts';
 
 const POLL_US = 5000;

@@ -170,8 +170,7 @@ export function deployed(program: CheckedService): DeployedSubject {
         run.routes.push(...createMailRoutes(program.mailHosts ?? [], { store: run.mail, state: run.state }));
       run.tap = tapOf(parts.observer);
       const controls = new CausedFaults(parts);
-      run.resize(parts.world.plan.nodes);
-      if (program.checkedSetup?.isSingle === false) for (const id of run.instanceIds) backends.prepareDisk(diskOf(id));
+      backends.prepareDisks(run.resize(parts.world.plan.nodes).length);
       const idOf = (name: string): NodeId => run.servers.indexOf(name) + 1;
       for (const layout of program.clusters ?? [])
         run.replicas.add({ layout, servers: backends.serversOf(layout), controls, listener: run.tap, idOf, reach });

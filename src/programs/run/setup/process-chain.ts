@@ -5,8 +5,8 @@ import type { Segment } from '../../runtime/network/segment.ts';
 import { type Life, outside } from '../../runtime/process/life.ts';
 import { undoPatchesOfEarlierRun } from '../../runtime/process/patches.ts';
 import { raiseAsUncaught } from '../../runtime/process/process.ts';
+import { logOf } from '../failures/process-log.ts';
 import { NodeOfProgram, type Program } from '../node-of-program.ts';
-import { logOf } from '../process-log.ts';
 import type { Traffic } from './traffic.ts';
 import type { Failure, SetupProcess, Work } from './work.ts';
 

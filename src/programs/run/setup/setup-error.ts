@@ -1,7 +1,7 @@
 /** The error of a setup that failed. Its data has the index of the `step`, and the `log` of the process. */
 import { LightconeError } from '../../../core/index.ts';
 import type { Setup } from '../../definition/setup.ts';
-import { describeError, failureError } from '../failure-report.ts';
+import { describeError, failureError } from '../failures/failure-report.ts';
 import type { Steps } from './steps.ts';
 import { CommandError, type Failure } from './work.ts';
 

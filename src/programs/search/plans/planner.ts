@@ -4,11 +4,11 @@ import { type Plan, type RunControls, type Subject, simulate } from '../../../si
 import type { CheckedOperations } from '../../definition/operations.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
 import { type Place, Survey } from '../../faults/survey.ts';
+import { errorOfStart } from '../../run/failures/start-failure.ts';
 import { NodeOfProgram } from '../../run/node-of-program.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
 import { prepareFailed } from '../../run/preparation/run-prepare.ts';
 import type { RunOfProgram } from '../../run/run-of-program.ts';
-import { errorOfStart } from '../../run/start-failure.ts';
 import { drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
 import { type Life, refusal, stopRun, takeRefusal } from '../../runtime/process/life.ts';
 import { drawOperationsPlan, linksUpTo, type PlanRequest, SLOWEST_LINK_US, surveyPlan } from './operations-plan.ts';

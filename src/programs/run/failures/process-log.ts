@@ -1,6 +1,6 @@
 /** The end of what a process has printed, for the report of a start or a setup that failed. */
 import { stripVTControlCharacters } from 'node:util';
-import type { Life } from '../runtime/process/life.ts';
+import type { Life } from '../../runtime/process/life.ts';
 
 const MOST_LINES = 30;
 const LONGEST_LINE = 500;

@@ -1,7 +1,7 @@
 /** The error for a service or a setup that failed: the whole reason with its causes, the end of the log, and the next step. */
 import { inspect, types } from 'node:util';
-import { type ErrorData, LightconeError } from '../../core/index.ts';
-import { adviceFor } from './advice.ts';
+import { type ErrorData, LightconeError } from '../../../core/index.ts';
+import { adviceFor } from '../advice.ts';
 import { plainLines, shortenLine } from './process-log.ts';
 
 const MOST_ERROR_LINES = 60;
