@@ -9,7 +9,7 @@ import { type Actor, Draft } from './draft.ts';
 import { createLinker, findRefreshPath, type LinkSources } from './links.ts';
 import { withUsualFields } from './login.ts';
 import { Resources } from './resources.ts';
-import { concernsAccount, destroys, isLogin, isRegistration, listFields, pathWords, resetsService, takesToken, writes } from './roles.ts';
+import { concernsAccount, destroys, isLogin, isRegistration, listFields, pathWords, resetsService, takesToken, usesOtherProvider, writes } from './roles.ts';
 import { Tokens } from './tokens.ts';
 import { ADMIN, type Exchange, GUEST, OTHER, SPARE, type Trial, USER } from './trial.ts';
 
@@ -66,6 +66,7 @@ export class Learner {
 
   #findReasonToSkip(endpoint: Endpoint): string | null {
     if (resetsService(endpoint)) return 'not tried, as it would seed, wipe or stop the service';
+    if (usesOtherProvider(endpoint)) return 'not tried, as it needs a login at another provider';
     const endsAccount =
       concernsAccount(endpoint) && endpoint.method === 'DELETE' && !/ (log ?out|sessions?|tokens?) /.test(pathWords(endpoint));
     return endsAccount && this.accounts.isSpareShared ? 'not tried, as it would delete the only account' : null;

@@ -36,6 +36,9 @@ export const takesToken = (endpoint: Endpoint, name: string): boolean =>
 
 const OTHER_PROVIDER = / (google|facebook|apple|github|twitter|microsoft|oauth2?|sso|saml|social|webauthn|passkey) /;
 
+export const usesOtherProvider = (endpoint: Endpoint): boolean =>
+  OTHER_PROVIDER.test(pathWords(endpoint)) && / (auth|oauth2?|log ?in|sign ?in|callback|users?) /.test(pathWords(endpoint)) && !hasPassword(endpoint);
+
 export function isLogin(endpoint: Endpoint): boolean {
   if (endpoint.method !== 'POST' || hasPathParameter(endpoint) || isRegistration(endpoint)) return false;
   const words = purposeOf(endpoint);

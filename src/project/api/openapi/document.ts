@@ -92,12 +92,17 @@ function readTokenHeaders(document: Fields, schemas: SchemaReader): TokenHeader[
   });
 }
 
+/** Some descriptions declare the header of the login on each route, and have no security scheme. */
+const carriesLogin = ({ name, place }: Parameter): boolean => place === 'header' && /^(x-)?((access|auth|user|session|api)[-_]?)?(token|jwt|auth)$/i.test(name);
+
 export function describeApi(given: Fields, location: string, libraries: Libraries): ApiSource {
   const isVersion2 = given.openapi === undefined;
   const document = isVersion2 ? libraries.upgradeFromVersion2({ ...given, swagger: '2.0' }) : given;
   const schemas = new SchemaReader(document, libraries);
-  const endpoints = nameEndpoints(readEndpoints(document, schemas));
-  const tokenHeaders = readTokenHeaders(document, schemas);
+  const described = nameEndpoints(readEndpoints(document, schemas));
+  const endpoints = described.map((endpoint) => ({ ...endpoint, parameters: endpoint.parameters.filter((one) => !carriesLogin(one)) }));
+  const inParameters = new Set(described.flatMap(({ parameters }) => parameters.filter(carriesLogin).map(({ name }) => name.toLowerCase())));
+  const tokenHeaders = [...readTokenHeaders(document, schemas), ...[...inParameters].map((name) => ({ name, prefix: '' }))];
   const basePaths = [...readBasePaths(document), ...(typeof given.basePath === 'string' ? [given.basePath.replace(/\/+$/, '')] : [])];
   const unresolved = [...schemas.unresolved];
   const examples = unresolved.slice(0, 3).map((reference) => JSON.stringify(reference));
