@@ -1,7 +1,8 @@
 /** The accounts of a workflow: how they come to exist, and which of them is an administrator. */
 import { asObject, type Fields, type Path } from '../source/json.ts';
 import type { Endpoint, SeededAccount } from '../source/source.ts';
-import { ACCOUNT, type Expression, literal, object, reference, rewrite } from '../workflow/expressions.ts';
+import { camelCase, splitWords } from '../source/words.ts';
+import { ACCOUNT, type Expression, literal, object, reference, renameRoot, rewrite } from '../workflow/expressions.ts';
 import type { Step } from '../workflow/workflow.ts';
 import { summarize } from './complaints.ts';
 import { learnCsrfSteps } from './csrf.ts';
@@ -10,11 +11,9 @@ import type { Actor } from './draft.ts';
 import { createRead, findAccountId, learnSession, SELF, type Session, tryLogin } from './login.ts';
 import { learnConfirmation, type Registration, tryRegistration } from './registration.ts';
 import { createsAccount, isLogin, isRegistration, pathWords, showsOwnAccount } from './roles.ts';
-import { ADMIN, type Exchange, GUEST, OTHER, SPARE, type Trial, USER } from './trial.ts';
+import { type Exchange, GUEST, OTHER, SPARE, type Trial, USER } from './trial.ts';
 
 const MAX_SEEDED = 12;
-/** A route may deny everybody. Each search for an administrator costs several logins. */
-const MAX_ADMIN_SEARCHES = 4;
 const LOGIN_VARIABLE = 'LIGHTCONE_LOGIN';
 const PASSWORD_VARIABLE = 'LIGHTCONE_PASSWORD';
 
@@ -34,9 +33,9 @@ export class Accounts {
   readonly #database: Database;
   #csrfSteps: readonly Step[] = [];
   #registration: Registration | null = null;
-  /** The ways to an administrator that have not been tried yet. */
-  #adminCandidates: (readonly Step[])[] | undefined;
-  #failedSearches = 0;
+  #privileged: readonly string[] | undefined;
+  /** The seeded logins that have become `USER` and `OTHER`, as JSON. */
+  readonly #assigned: string[] = [];
 
   constructor(trial: Trial, database: Database) {
     this.#trial = trial;
@@ -49,6 +48,11 @@ export class Accounts {
 
   get canRegister(): boolean {
     return this.#registration !== null;
+  }
+
+  /** The registration needs ids from the database. */
+  get hasLookups(): boolean {
+    return (this.#registration?.lookups.length ?? 0) > 0;
   }
 
   get #opening(): Step[] {
@@ -88,7 +92,9 @@ export class Accounts {
       // A new session usually has a new CSRF token.
       const renewal = this.session.steps.some((step) => step.kind === 'header' && /srf/.test(step.name)) ? [] : this.#csrfSteps;
       await trial.interpreter.run(renewal, exchange.scope);
-      const login: Step = { kind: 'call', call: exchange.call, captures: this.session.captures };
+      // Logging in has no number of its own.
+      const call = rewrite(exchange.call, (part) => (part.kind === 'variable' ? literal(1) : undefined));
+      const login: Step = { kind: 'call', call, captures: this.session.captures };
       trial.interpreter.routines = { ...trial.interpreter.routines, logIn: [...this.#opening, login, ...this.session.steps, ...renewal] };
       return true;
     }
@@ -99,7 +105,7 @@ export class Accounts {
   async #learnSignUp(endpoint: Endpoint): Promise<Fields | null> {
     const trial = this.#trial;
     const account = await this.#open({});
-    const registration = await tryRegistration(trial, endpoint, account);
+    const registration = await tryRegistration(trial, this.#database, endpoint, account);
     const { answer } = registration.exchange;
     if (answer.ok || isRegistration(endpoint)) this.exchanges.set(endpoint, registration.exchange);
     if (!answer.ok) return null;
@@ -121,7 +127,13 @@ export class Accounts {
       captures = session.captures;
       later.unshift(...session.steps);
     }
-    const register: Step[] = [registration.identity, ...this.#opening, { kind: 'call', call: registration.call, captures }, ...later];
+    const register: Step[] = [
+      registration.identity,
+      ...this.#opening,
+      ...registration.lookups,
+      { kind: 'call', call: registration.call, captures },
+      ...later,
+    ];
     trial.interpreter.routines = { ...trial.interpreter.routines, register };
     this.#registration = registration;
     return account;
@@ -147,6 +159,7 @@ export class Accounts {
     const [user, other] = [...plain, ...working.filter(isAdmin)];
     const spare = plain.slice(0, 3).at(-1) ?? user;
     this.isSpareShared = spare === user;
+    this.#assigned.push(...[user, other].map((identity) => JSON.stringify(identity)));
     for (const [name, identity] of [[USER, user] as const, [OTHER, other] as const, [SPARE, spare] as const])
       if (identity !== undefined) this.#define(name, this.#signIn(name, identity));
     return first;
@@ -185,8 +198,7 @@ export class Accounts {
     const { endpoints } = trial.source;
     this.#csrfSteps = await learnCsrfSteps(trial);
     if (this.#csrfSteps.length > 0) {
-      const asGuest = rewrite(this.#opening, (part) => (part.kind === 'reference' ? reference(GUEST, ...part.path) : undefined));
-      this.#define(GUEST, [{ kind: 'set', into: reference(GUEST), value: literal({}) }, ...asGuest]);
+      this.#define(GUEST, [{ kind: 'set', into: reference(GUEST), value: object({}) }, ...renameRoot(this.#opening, ACCOUNT, GUEST)]);
     }
     let account: Fields | null = null;
     const mayLogIn = endpoints.some(isLogin);
@@ -203,40 +215,45 @@ export class Accounts {
       );
   }
 
-  async #listAdminCandidates(): Promise<(readonly Step[])[]> {
+  /** Defines an account for each seeded login, and for each way to promote a new account. They are made only when they are tried. */
+  async #definePrivileged(): Promise<string[]> {
     const trial = this.#trial;
     const canLogIn = trial.interpreter.routines.logIn.length > 0;
-    const identities = canLogIn
-      ? this.#listIdentities().filter((identity) => asObject(trial.valueOf(identity)).password !== undefined)
-      : [];
-    const seeded = identities.map((identity) => this.#signIn(ADMIN, identity));
+    const isUsed = (identity: Expression): boolean => this.#assigned.includes(JSON.stringify(identity));
+    const identities = this.#listIdentities().filter(
+      (one) => canLogIn && !isUsed(one) && asObject(trial.valueOf(one)).password !== undefined,
+    );
+    const seeded = identities.map((identity) => {
+      const words = splitWords(String(asObject(trial.valueOf(identity)).email).replace(/@.*/, ''));
+      const name = trial.claimName(identity.kind === 'object' && identity.fields[0]?.[1].kind === 'literal' ? camelCase(words) : 'admin');
+      this.#define(name, this.#signIn(name, identity));
+      return name;
+    });
     if (this.#registration === null) return seeded;
     await trial.provide(reference(USER));
-    const user = asObject(trial.valueOf(reference(USER)));
+    const user = asObject(trial.interpreter.state[USER]);
     const key = user.email === undefined ? 'username' : 'email';
-    const promotions = await this.#database.proposePromotions(reference(ADMIN, key), user[key]);
-    return [...seeded, ...promotions.map((promotion) => this.#signUp(ADMIN, [promotion]))];
+    const promotions = await this.#database.proposePromotions(reference(ACCOUNT, key), user[key]);
+    const promoted = promotions.map((promotion) => {
+      const name = trial.claimName(seeded.length === 0 ? 'admin' : 'promotedUser');
+      this.#define(name, this.#signUp(name, [renameRoot(promotion, ACCOUNT, name)]));
+      return name;
+    });
+    return [...seeded, ...promoted];
   }
 
-  /** The service has admitted `ADMIN` where it denied another account. */
-  get hasAdmin(): boolean {
-    return this.#trial.admitted.has(ADMIN);
-  }
-
-  /** Makes each candidate `ADMIN` in turn, until the service admits one. */
-  async *tryAdmins(): AsyncGenerator<Actor> {
+  /** The accounts that may have more rights. Those that have shown none so far are offered only after a denial. */
+  async *listPrivileged(): AsyncGenerator<Actor> {
     const trial = this.#trial;
-    if (this.hasAdmin) return yield { root: ADMIN };
-    if (!trial.wasDenied || this.#failedSearches === MAX_ADMIN_SEARCHES) return;
-    this.#adminCandidates ??= await this.#listAdminCandidates();
-    for (const steps of this.#adminCandidates) {
-      delete trial.interpreter.state[ADMIN];
-      this.#define(ADMIN, steps);
-      if ((await trial.provide(reference(ADMIN))) === null) yield { root: ADMIN };
-      else this.#adminCandidates = this.#adminCandidates.filter((other) => other !== steps);
-      if (this.hasAdmin) return;
+    const wasDenied = trial.wasDenied;
+    const proven = this.#privileged?.filter((name) => trial.admitted.has(name)) ?? [];
+    for (const root of proven) yield { root };
+    if (!wasDenied || !trial.wasDenied) return;
+    this.#privileged ??= await this.#definePrivileged();
+    for (const root of this.#privileged.filter((name) => !proven.includes(name))) {
+      if ((await trial.provide(reference(root))) === null) yield { root };
+      else this.#privileged = this.#privileged.filter((name) => name !== root);
+      if (trial.admitted.has(root)) return;
     }
-    this.#failedSearches++;
-    trial.fixtures.delete(ADMIN);
   }
 }

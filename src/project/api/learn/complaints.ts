@@ -23,6 +23,9 @@ const MISSING = [
   /([\w.]+)[`'"]? (?:field )?(?:is required|is missing|are required|should not be|must be|must not be|cannot be (?:null|empty|blank)|can't be blank)/g,
 ];
 
+const MISSING_LIST =
+  /((?:\w{1,40}(?:,? and |, )){1,12}\w+) (?:are |is )?(?:required|needed|missing)|(?:provide|fields:) ((?:\w{1,40}(?:,? and |, )){1,12}\w+)/;
+
 export const isConflict = ({ status, text }: Answer): boolean =>
   status === 409 || /already|duplicate|unique|taken|in use|E11000|P2002|(?<!not |n't |not)exists/i.test(text.slice(0, MAX_TEXT));
 
@@ -45,7 +48,8 @@ function readSentences(message: string, known: readonly string[]): Complaint[] {
     const words = ` ${splitWords(text.replace(/(one of|values:|expected).*/i, '')).join(' ')} `;
     const mentioned = known.filter((name) => !NO_FIELD.test(name) && words.includes(` ${splitWords(name).join(' ')} `));
     const specific = mentioned.filter((name) => !mentioned.some((other) => other !== name && flatten(other).includes(flatten(name))));
-    const named = MISSING.flatMap((pattern) => [...text.matchAll(pattern)].map(([, name]) => splitFieldPath(name)));
+    const listed = (MISSING_LIST.exec(text)?.slice(1).find(Boolean) ?? '').split(/,? and |, /).filter(Boolean);
+    const named = [...listed, ...MISSING.flatMap((pattern) => [...text.matchAll(pattern)].map(([, name]) => name))].map(splitFieldPath);
     const isNew = (path: readonly string[]): boolean => {
       const name = path.at(-1) ?? 'field';
       return known.includes(name) || (!NO_FIELD.test(name) && !specific.some((other) => flatten(other).includes(flatten(name))));
@@ -102,6 +106,15 @@ export function readComplaints({ body, text }: Answer, known: readonly string[])
   for (const { path, text: part } of complaints.filter((complaint) => complaint.path.length > 0))
     merged.set(path.join('.'), { path, text: `${merged.get(path.join('.'))?.text ?? ''}${part}\n` });
   return [...merged.values()];
+}
+
+export function findMissingHeader({ text }: Answer): string | undefined {
+  const patterns = [
+    /(\w+(?:-\w+)+)\W{0,3} header (?:is )?(?:required|missing)/i,
+    /(?:missing(?: required)? header|headers must have required property)\W+([\w-]+)/i,
+  ];
+  const name = patterns.map((pattern) => pattern.exec(text.slice(0, MAX_TEXT))?.[1]).find(Boolean);
+  return /^(authorization|content-type)$/i.test(name ?? '') ? undefined : name;
 }
 
 export const forbidsField = ({ text }: Complaint): boolean =>

@@ -4,7 +4,7 @@ import { flatten, isPasswordName } from '../source/words.ts';
 import { apply, type Expression, ID, listExpressions, literal, ROUND, reference, text } from '../workflow/expressions.ts';
 import type { Answer } from '../workflow/interpreter.ts';
 import type { Call } from '../workflow/workflow.ts';
-import { type Complaint, correctShape, forbidsField, isConflict, readComplaints } from './complaints.ts';
+import { type Complaint, correctShape, findMissingHeader, forbidsField, isConflict, readComplaints } from './complaints.ts';
 import { isGraphql, pathWords } from './roles.ts';
 import { exampleOf, guessType, isEmailField, isUsernameField, proposeValues, type ValueContext } from './values.ts';
 
@@ -295,6 +295,7 @@ export class Draft {
     if (answer.status === 415 || /multipart|no file|file is required|upload a file/i.test(answer.text)) {
       if (await this.#changeEncoding(answer)) return true;
     }
+    if (await this.#addHeader(answer)) return true;
     const isDuplicate = isConflict(answer);
     let hasChanged = false;
     for (const complaint of readComplaints(answer, all.map(({ name }) => name).filter(Boolean)))
@@ -304,6 +305,15 @@ export class Draft {
       (field) => !field.linkCount && field.shape.type === 'string' && !varies(field.values[field.choice]),
     );
     return fixed.filter((field) => this.#advance(field, varies)).length > 0;
+  }
+
+  async #addHeader(answer: Answer): Promise<boolean> {
+    const name = findMissingHeader(answer);
+    if (name === undefined) return false;
+    const known = this.#parameters.find((field) => field.place === 'header' && field.name.toLowerCase() === name.toLowerCase());
+    if (known !== undefined) return this.#include(known);
+    this.#parameters.push(await this.#createField({ name, shape: { type: 'string' }, required: true, place: 'header', holder: '' }, true));
+    return true;
   }
 
   async #changeEncoding({ text: message }: Answer): Promise<boolean> {
@@ -320,7 +330,7 @@ export class Draft {
 
   /** Tries the next link of some field. */
   varyLinks(): boolean {
-    const field = listSent(this.#roots).findLast(({ choice, linkCount }) => choice + 1 < (linkCount ?? 0));
+    const field = listSent(this.#roots).findLast(({ name, choice, linkCount }) => choice + 1 < (linkCount ?? 0) && !isPasswordName(name));
     return field !== undefined && this.#advance(field);
   }
 

@@ -48,8 +48,8 @@ async function learnEndpoints(learner: Learner, source: ApiSource): Promise<void
     const mayWorkNow = answer !== undefined && !answer.ok && answer.status !== null && !isUnknownRoute(answer) && !isRegistration(endpoint);
     if (mayWorkNow) await learner.retry(endpoint);
   }
-  for (const endpoint of sorted.filter((one) => rankStage(one) === 3)) await learner.learn(endpoint);
-  for (const endpoint of sorted.filter((one) => rankStage(one) > 3)) await learner.learn(endpoint);
+  for (const endpoint of sorted) await learner.learn(endpoint);
+  for (const endpoint of early) await learner.repeatCreate(endpoint);
 }
 
 /** The reads that show the effects of most writes. */

@@ -1,6 +1,6 @@
 /** Learns one endpoint after the other: who may send it, and with which values. */
 import type { Endpoint } from '../source/source.ts';
-import { listRoots, reference, renameRoot, rewrite, text } from '../workflow/expressions.ts';
+import { ACCOUNT, type Expression, listRoots, literal, reference, renameRoot, rewrite, text } from '../workflow/expressions.ts';
 import type { Call } from '../workflow/workflow.ts';
 import { Accounts } from './accounts.ts';
 import { attempt } from './attempts.ts';
@@ -9,9 +9,20 @@ import { type Actor, Draft } from './draft.ts';
 import { createLinker, findRefreshPath, type LinkSources } from './links.ts';
 import { withUsualFields } from './login.ts';
 import { Resources } from './resources.ts';
-import { concernsAccount, destroys, isLogin, isRegistration, listFields, pathWords, resetsService, takesToken, usesOtherProvider, writes } from './roles.ts';
+import {
+  concernsAccount,
+  destroys,
+  isLogin,
+  isRegistration,
+  listFields,
+  pathWords,
+  resetsService,
+  takesToken,
+  usesOtherProvider,
+  writes,
+} from './roles.ts';
 import { Tokens } from './tokens.ts';
-import { ADMIN, type Exchange, GUEST, OTHER, SPARE, type Trial, USER } from './trial.ts';
+import { type Exchange, GUEST, OTHER, SPARE, type Trial, USER } from './trial.ts';
 
 export interface Outcome {
   /** Null if the endpoint was not tried. */
@@ -53,14 +64,14 @@ export class Learner {
       const path = / (refresh|log ?out) /.test(pathWords(endpoint)) ? await findRefreshPath(trial) : null;
       const { name = 'authorization', prefix = 'Bearer ' } = accounts.session?.header ?? {};
       if (path !== null) yield { root: SPARE, headers: [[name, text(prefix, reference(SPARE, ...path))]] };
-      return yield* accounts.tryAdmins();
+      return yield* accounts.listPrivileged();
     }
     const owners = listRoots(draft.build('', anonymous)).flatMap((root) => trial.fixtures.get(root)?.owner ?? []);
     // Users create what belongs to an administrator's resources, such as the review of a product.
     const first = endpoint.method === 'POST' ? USER : (owners.at(-1) ?? USER);
     yield { root: first };
     if (first !== USER) yield { root: USER };
-    if (first !== ADMIN) yield* accounts.tryAdmins();
+    yield* accounts.listPrivileged();
     if (accounts.has(OTHER)) yield { root: OTHER };
   }
 
@@ -121,23 +132,20 @@ export class Learner {
     if (concernsAccount(endpoint) && !isLogin(endpoint) && trial.listNeeded(call).includes(SPARE)) trial.discard(SPARE);
   }
 
+  /** A request of the routines, as a visitor without an account sends it. */
+  #asOperation(exchange: Exchange): Exchange {
+    const isOwn = (part: Expression): boolean => part.kind === 'reference' && part.root === ACCOUNT && part.path[0] !== 'csrfToken';
+    const call = rewrite({ ...exchange.call, actor: null }, (part) => (isOwn(part) ? literal('') : undefined));
+    return { ...exchange, call: { ...call, actor: this.accounts.has(GUEST) ? reference(GUEST) : null } };
+  }
+
   async #try(endpoint: Endpoint): Promise<Outcome> {
     const trial = this.#trial;
     const reason = this.#findReasonToSkip(endpoint);
     if (reason !== null) return { exchange: null, remark: reason };
     const known = this.accounts.exchanges.get(endpoint);
-    if (known !== undefined && (isRegistration(endpoint) || !known.answer.ok)) {
-      const actor = this.accounts.has(GUEST) ? reference(GUEST) : null;
-      const call = { ...known.call, actor };
-      // The accounts of a failed login do not exist in the generated code.
-      return {
-        exchange: {
-          ...known,
-          call: known.answer.ok ? call : rewrite(call, (part) => (part.kind === 'reference' && part !== actor ? text('') : undefined)),
-        },
-        remark: '',
-      };
-    }
+    if (known !== undefined && (isRegistration(endpoint) || !known.answer.ok) && !(known.answer.ok && this.accounts.hasLookups))
+      return { exchange: this.#asOperation(known), remark: '' };
     const described = isLogin(endpoint) ? withUsualFields(endpoint, ['email', 'password']) : endpoint;
     const draft = await Draft.create(described, createLinker(this.#sources, described));
     this.#drafts.set(endpoint, draft);
@@ -172,7 +180,9 @@ export class Learner {
   async repeatCreate(endpoint: Endpoint): Promise<void> {
     const draft = this.#drafts.get(endpoint);
     const root = (await this.learn(endpoint))?.call.actor?.root ?? null;
-    if (draft === undefined || endpoint.method !== 'POST' || !this.#sources.resources.isKept(endpoint)) return;
+    const kept = this.#sources.resources.fixtureOf(endpoint);
+    if (draft === undefined || endpoint.method !== 'POST' || kept === null) return;
+    await this.#trial.provide(reference(kept));
     const others = this.accounts.has(OTHER) && root === USER ? [{ root: OTHER }] : [];
     const exchange = await attempt(this.#trial, draft, { actors: [{ root }, ...others], maxRequests: 6 });
     if (exchange.answer.ok) this.outcomes.set(endpoint, { exchange, remark: '' });

@@ -2,18 +2,18 @@
 import { asObject } from '../source/json.ts';
 import type { Endpoint } from '../source/source.ts';
 import { flatten, isCsrfName, isPasswordName, singular, splitWords } from '../source/words.ts';
-import { ACCOUNT, apply, type Expression, ID, PASSWORD, ROUND, reference, text } from '../workflow/expressions.ts';
+import { ACCOUNT, apply, type Expression, ID, listRoots, PASSWORD, ROUND, reference, text } from '../workflow/expressions.ts';
 import type { Accounts } from './accounts.ts';
 import { findRefreshToken } from './answers.ts';
 import { CSRF_TOKEN } from './csrf.ts';
 import type { FieldInfo, Linker } from './draft.ts';
-import { linkCredential } from './login.ts';
+import { isIdempotencyKey, linkCredential } from './login.ts';
 import { NEW_PASSWORDS } from './registration.ts';
 import { listNouns, nounOf, type Resources } from './resources.ts';
 import { concernsAccount, createsAccount, isLogin, isRegistration, listFields, pathWords, takesToken } from './roles.ts';
 import type { Tokens } from './tokens.ts';
 import { OTHER, SPARE, type Trial, USER } from './trial.ts';
-import { createEmail, isEmailField } from './values.ts';
+import { createEmail, isEmailField, isProse } from './values.ts';
 
 export interface LinkSources {
   readonly trial: Trial;
@@ -110,7 +110,7 @@ function readNoun(
   if (/^(ids?|uuids?)$/.test(words.at(-1) ?? ''))
     return { noun: stem || nounOf(holder) || (listNouns(endpoint.path).at(-1) ?? ''), prefix: null, isSure: true };
   const looksLikeId = /^(uuid|objectid)$/.test(shape.format ?? '') || /^([0-9a-f]{24}|[0-9a-f-]{36})$/.test(String(shape.example));
-  return place === 'header' ? null : { noun: stem, prefix: null, isSure: looksLikeId };
+  return place === 'header' || (isProse(name) && !looksLikeId) ? null : { noun: stem, prefix: null, isSure: looksLikeId };
 }
 
 async function linkId(sources: LinkSources, endpoint: Endpoint, field: FieldInfo): Promise<Expression[] | null> {
@@ -153,7 +153,8 @@ export function createLinker(sources: LinkSources, endpoint: Endpoint): Linker {
   return async (field) => {
     const { name, shape, place } = field;
     if (isCsrfName(name)) return [CSRF_TOKEN];
-    if (/^(x)?(idempotency|request)(key|id)$/.test(flatten(name))) return [apply('uuid', ROUND)];
+    // A retry of the operation has the same `id`, as that of a real client has the same key.
+    if (isIdempotencyKey(name)) return [apply('uuid', ID)];
     if (isLogin(endpoint) && sources.accounts.has(SPARE)) {
       await sources.trial.provide(reference(SPARE));
       const own = linkCredential(asObject(sources.trial.interpreter.state[SPARE]), field);
@@ -164,6 +165,8 @@ export function createLinker(sources: LinkSources, endpoint: Endpoint): Linker {
     if (recorded.length > 0) return recorded;
     if (takesToken(endpoint, name)) return linkToken(sources, endpoint, field);
     if (place !== 'path' && isEmailField(name, shape)) return linkEmail(sources, endpoint);
-    return isRegistration(endpoint) ? null : linkId(sources, endpoint, field);
+    const links = await linkId(sources, endpoint, field);
+    // A new account cannot belong to another one.
+    return isRegistration(endpoint) && (links?.length === 0 || listRoots(links).includes(OTHER)) ? null : links;
   };
 }

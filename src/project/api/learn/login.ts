@@ -50,14 +50,22 @@ export function withUsualFields(endpoint: Endpoint, names: readonly string[]): E
   return { ...endpoint, body: { encoding: endpoint.body?.encoding ?? 'json', shape: { type: 'object', properties } } };
 }
 
+export const isIdempotencyKey = (name: string): boolean => /^(x)?(idempotency|request)(key|id)$/.test(flatten(name));
+
+/** For the fields of the protocol, in a request that registers or logs in. */
+export function linkTechnical(name: string): Expression[] | null {
+  if (isCsrfName(name)) return [CSRF_TOKEN];
+  return isIdempotencyKey(name) ? [{ kind: 'randomKey' }] : null;
+}
+
 /** The values of `account` that a field of a login may take. */
 export function linkCredential(account: Fields, { name, shape }: Property): Expression[] | null {
   const own = (...keys: string[]) => keys.filter((key) => account[key] !== undefined).map((key) => reference(ACCOUNT, key));
-  if (isCsrfName(name)) return [CSRF_TOKEN];
   if (isPasswordName(name)) return own('password');
   if (isPhoneField(name)) return own('phone');
   if (isEmailField(name, shape)) return own('email', 'username');
-  return isUsernameField(name) || /^(user|name|account|identity|uid)$/.test(flatten(name)) ? own('username', 'email') : null;
+  const isLoginName = isUsernameField(name) || /^(user|name|account|identity|uid|\w+id)$/.test(flatten(name));
+  return linkTechnical(name) ?? (isLoginName && !/device|client|tenant|org/i.test(name) ? own('username', 'email') : null);
 }
 
 export async function tryLogin(trial: Trial, endpoint: Endpoint, account: Fields, maxRequests: number): Promise<Exchange> {

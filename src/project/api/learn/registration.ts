@@ -1,15 +1,15 @@
 /** Learns the steps that register an account and confirm it. */
 import { asObject, type Fields } from '../source/json.ts';
 import type { Endpoint } from '../source/source.ts';
-import { flatten, isCsrfName, isPasswordName } from '../source/words.ts';
-import { ACCOUNT, type Expression, literal, object, PASSWORD, reference, rewrite, text } from '../workflow/expressions.ts';
+import { camelCase, flatten, isPasswordName, splitWords } from '../source/words.ts';
+import { ACCOUNT, type Expression, listExpressions, literal, object, PASSWORD, reference, rewrite, text } from '../workflow/expressions.ts';
 import { MAIL_WAIT_MS, type Step } from '../workflow/workflow.ts';
 import { escapePattern, findMailTokens } from './answers.ts';
 import { attempt } from './attempts.ts';
-import { CSRF_TOKEN } from './csrf.ts';
+import type { Database } from './database.ts';
 import { Draft, type FieldInfo, type Linker } from './draft.ts';
-import { linkCredential, SELF, withUsualFields } from './login.ts';
-import { confirmsAccount, takesToken } from './roles.ts';
+import { linkCredential, linkTechnical, SELF, withUsualFields } from './login.ts';
+import { confirmsAccount, isLogin, listFields, takesToken } from './roles.ts';
 import type { Exchange, Trial } from './trial.ts';
 import { isEmailField, isPhoneField, isUsernameField } from './values.ts';
 
@@ -19,8 +19,8 @@ export interface Registration {
   readonly identity: Step;
   /** The request, in which those values come from the account. */
   readonly call: Exchange['call'];
-  /** The field that chooses a role, with its choices. */
-  readonly role: FieldInfo | undefined;
+  /** The steps that read the ids which the request needs, such as that of a seeded region. */
+  readonly lookups: readonly Step[];
 }
 
 /** Some validators forbid symbols, or limit the length. */
@@ -33,32 +33,58 @@ function classify({ name, shape }: FieldInfo): string | null {
   return isPhoneField(name) ? 'phone' : null;
 }
 
-/** `account` has a client, and gets the identity that was registered. */
-export async function tryRegistration(trial: Trial, endpoint: Endpoint, account: Fields): Promise<Registration> {
-  const link: Linker = async ({ name }) => {
-    if (isCsrfName(name)) return [CSRF_TOKEN];
+function createLinker(trial: Trial, database: Database, endpoint: Endpoint, account: Fields, lookups: Step[]): Linker {
+  return async ({ name, required }) => {
     if (isPasswordName(name)) return NEW_PASSWORDS;
-    return takesToken(endpoint, name) || /[a-z_]I[dD]$|_id$|referr|invit/.test(name) ? [] : null;
+    if (takesToken(endpoint, name) || /referr|invit/i.test(name)) return [];
+    const words = splitWords(name);
+    if (words.length < 2 || words.at(-1) !== 'id') return linkTechnical(name);
+    const key = camelCase(words.slice(0, -1));
+    const lookup = await database.proposeRowLookup(flatten(key), reference(ACCOUNT, key));
+    // Without such a table, it is an id that the user chooses.
+    if (lookup === null || (await trial.interpreter.run([lookup], trial.createScope(account))) !== null) return required ? null : [];
+    lookups.push(lookup);
+    return [reference(ACCOUNT, key, 'id')];
   };
-  const draft = await Draft.create(withUsualFields(endpoint, ['email', 'password', 'name', 'username']), link);
-  const exchange = await attempt(trial, draft, { actors: [{ root: ACCOUNT }], account });
-  const values = draft.listValues();
+}
+
+/** `account` has a client, and gets the identity that was registered. */
+export async function tryRegistration(trial: Trial, database: Database, endpoint: Endpoint, account: Fields): Promise<Registration> {
+  const lookups: Step[] = [];
+  const described = withUsualFields(endpoint, ['email', 'password', 'name', 'username']);
+  const draft = await Draft.create(described, createLinker(trial, database, endpoint, account, lookups));
+  const options = { actors: [{ root: ACCOUNT }], account };
+  let exchange = await attempt(trial, draft, options);
+  // A fixed value may have to be unique, which only a second account shows.
+  if (
+    exchange.answer.ok &&
+    draft.listValues().some(({ value, shape }) => value.kind === 'literal' && shape.choices === undefined && shape.type !== 'boolean')
+  ) {
+    const second = await attempt(trial, draft, options);
+    if (second.answer.ok) exchange = second;
+  }
+  const loginNames = trial.source.endpoints.filter(isLogin).flatMap((login) => listFields(login).map(({ name }) => flatten(name)));
+  const values = draft.listValues().filter(({ place }) => place === 'body');
   const fields: Record<string, Expression> = {};
   const replacements = new Map<Expression, Expression>();
-  for (const field of values) {
-    const key =
-      classify(field) ??
-      (flatten(field.name) === 'name' && !values.some((one) => /email|username/.test(classify(one) ?? '')) ? 'username' : null);
-    if (key === null) continue;
-    fields[key] ??= field.value;
+  // Of `user_name` and `user_login`, the user name is the one that the login has.
+  const isInLogin = ({ name }: FieldInfo): boolean =>
+    loginNames.some((other) => other === flatten(name) || other.startsWith(`${flatten(name)}or`));
+  for (const field of [...values.filter(isInLogin), ...values]) {
+    const key = classify(field) ?? (isInLogin(field) && listExpressions(field.value, 'variable').length > 0 ? 'username' : null);
+    if (key === null || JSON.stringify(fields[key] ?? field.value) !== JSON.stringify(field.value)) continue;
+    fields[key] = field.value;
     replacements.set(field.value, reference(ACCOUNT, key));
   }
   Object.assign(account, trial.interpreter.evaluate(object(fields), exchange.scope));
+  const call = rewrite(exchange.call, (part) => replacements.get(part));
+  const isUsed = (lookup: Step): boolean =>
+    lookup.kind === 'sql' && listExpressions(call, 'reference').some(({ path }) => path[0] === lookup.into?.path[0]);
   return {
     exchange,
     identity: { kind: 'set', into: SELF, value: object(fields) },
-    call: rewrite(exchange.call, (part) => replacements.get(part)),
-    role: values.find(({ name }) => /^roles?$/.test(name)),
+    call,
+    lookups: [...new Map(lookups.filter(isUsed).map((one) => [JSON.stringify(one), one])).values()],
   };
 }
 

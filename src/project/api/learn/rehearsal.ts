@@ -3,7 +3,7 @@ import { listRoots } from '../workflow/expressions.ts';
 import type { Answer } from '../workflow/interpreter.ts';
 import type { Call, Fixture, Operation, Step } from '../workflow/workflow.ts';
 import { isConflict } from './complaints.ts';
-import { ADMIN, type LearnedFixture, SPARE, type Trial } from './trial.ts';
+import { type LearnedFixture, SPARE, type Trial } from './trial.ts';
 
 const MAX_ENABLERS = 8;
 
@@ -69,10 +69,10 @@ export class Rehearsal {
   }
 
   /** Learning has left its traces: what can exist only once is there already, and a seeded account may have another password. */
-  #isSpoiledByLearning({ name, kind, owner }: LearnedFixture, failure: Answer): boolean {
+  #isSpoiledByLearning({ name, kind, steps }: LearnedFixture, failure: Answer): boolean {
     if (this.#learnedState[name] === undefined) return false;
-    if (kind === 'account') return !this.#canRegister || name === ADMIN;
-    return kind === 'lookup' || isConflict(failure) || (!this.#canRegister && owner === null);
+    if (kind === 'account') return steps.every((step) => step.kind !== 'register');
+    return kind === 'lookup' || isConflict(failure) || (!this.#canRegister && failure.status === 401);
   }
 
   async #make(fixture: LearnedFixture): Promise<void> {

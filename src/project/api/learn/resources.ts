@@ -63,8 +63,14 @@ export class Resources {
     this.#learn = learn;
   }
 
-  isKept(endpoint: Endpoint): boolean {
-    return typeof this.#byEndpoint.get(endpoint.name) === 'string';
+  fixtureOf(endpoint: Endpoint): string | null {
+    return this.#byEndpoint.get(endpoint.name) ?? null;
+  }
+
+  /** A noun has lost the boundaries between its words, which a path still shows. */
+  #claimName(noun: string): string {
+    const segment = this.#trial.source.endpoints.flatMap(({ path }) => namedSegments(path)).find((one) => singular(flatten(one)) === noun);
+    return this.#trial.claimName(singular(camelCase(splitWords(segment ?? (noun || 'resource')))));
   }
 
   #rank(method: 'POST' | 'GET', need: Need): Endpoint[] {
@@ -87,7 +93,7 @@ export class Resources {
     selection: Omit<Extract<Capture, { from: 'body' }>, 'into' | 'from'>,
     value: unknown,
   ): string {
-    const name = this.#trial.claimName(camelCase([noun || 'resource']));
+    const name = this.#claimName(noun);
     const captures: Capture[] = [{ into: reference(name), from: 'body', ...selection }];
     const steps = exchanges.map(
       ({ call }, index): Step => ({ kind: 'call', call, captures: index === exchanges.length - 1 ? captures : [] }),
@@ -130,7 +136,7 @@ export class Resources {
     const pattern = '([^/?]+)/?(?:\\?|$)';
     const id = new RegExp(pattern).exec(created.answer.headers.get('location') ?? '')?.[1];
     if (id === undefined) return null;
-    const name = this.#trial.claimName(camelCase([noun || 'resource']));
+    const name = this.#claimName(noun);
     const steps: Step[] = [
       { kind: 'set', into: reference(name), value: { kind: 'object', fields: [] } },
       { kind: 'call', call: created.call, captures: [{ into: reference(name, 'id'), from: 'header', name: 'location', pattern }] },
@@ -159,7 +165,7 @@ export class Resources {
     if (this.#byEndpoint.has(key)) return this.#byEndpoint.get(key) ?? null;
     this.#byEndpoint.set(key, null);
     if ((await this.#database.proposeRowLookup(noun, reference(noun))) === null) return null;
-    const name = this.#trial.claimName(camelCase([noun]));
+    const name = this.#claimName(noun);
     const step = (await this.#database.proposeRowLookup(noun, reference(name))) as Step;
     this.#trial.define({ name, kind: 'lookup', steps: [step], owner: null });
     if ((await this.#trial.provide(reference(name))) === null) this.#byEndpoint.set(key, name);

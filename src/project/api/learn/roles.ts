@@ -37,7 +37,9 @@ export const takesToken = (endpoint: Endpoint, name: string): boolean =>
 const OTHER_PROVIDER = / (google|facebook|apple|github|twitter|microsoft|oauth2?|sso|saml|social|webauthn|passkey) /;
 
 export const usesOtherProvider = (endpoint: Endpoint): boolean =>
-  OTHER_PROVIDER.test(pathWords(endpoint)) && / (auth|oauth2?|log ?in|sign ?in|callback|users?) /.test(pathWords(endpoint)) && !hasPassword(endpoint);
+  OTHER_PROVIDER.test(pathWords(endpoint)) &&
+  / (auth|oauth2?|log ?in|sign ?in|callback|users?) /.test(pathWords(endpoint)) &&
+  !hasPassword(endpoint);
 
 export function isLogin(endpoint: Endpoint): boolean {
   if (endpoint.method !== 'POST' || hasPathParameter(endpoint) || isRegistration(endpoint)) return false;
@@ -85,7 +87,7 @@ export function concernsAccount(endpoint: Endpoint): boolean {
   if (isLogin(endpoint) || / (log ?out|sign ?out|refresh|password|2fa|mfa|totp|two factor) /.test(words) || confirmsAccount(endpoint))
     return true;
   if (!writes(endpoint) || createsAccount(endpoint)) return false;
-  if (/ (auth|verification) /.test(words) || hasPassword(endpoint)) return true;
+  if (/ auth | (re)?send (\w+ )?(verif|confirm|activat)/.test(words) || hasPassword(endpoint)) return true;
   if (/ (users?|me|accounts?) (.* )?(deactivate|disable|ban|block|suspend|lock|roles?|email|status|delete) /.test(words)) return true;
   return endpoint.method !== 'POST' && /^(me|self|users?|(my)?profile)$/.test(lastSegment(endpoint));
 }

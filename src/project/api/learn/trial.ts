@@ -27,7 +27,6 @@ export const USER = 'user';
 export const OTHER = 'otherUser';
 /** The account of operations that change or end an account or its session. */
 export const SPARE = 'spareUser';
-export const ADMIN = 'admin';
 /** A client with a CSRF token and no login. */
 export const GUEST = 'guest';
 
@@ -47,7 +46,7 @@ export class Trial {
   wasDenied = false;
   basePath = '';
   readonly #madeAtMs = new Map<string, number>();
-  readonly #names = new Set([USER, OTHER, SPARE, ADMIN, GUEST, ACCOUNT]);
+  readonly #names = new Set([USER, OTHER, SPARE, GUEST, ACCOUNT]);
   #number = 1000;
 
   constructor(source: ApiSource, service: LiveService) {

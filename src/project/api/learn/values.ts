@@ -28,6 +28,7 @@ const BY_NAME: readonly (readonly [RegExp, Json])[] = [
   [/(zip|postal|post)(code)?$/, '10115'],
   [/pincode$/, '560001'],
   [/^ip(address|v4)?$/, '192.0.2.1'],
+  [/(content|mime)type$/, 'image/png'],
   [/gender$/, 'male'],
   [/^role$/, 'user'],
   [/^status$/, 'active'],
@@ -40,8 +41,10 @@ export const isEmailField = (name: string, shape: Shape): boolean =>
   shape.type !== 'boolean' &&
   (shape.format === 'email' || /e?mail(address)?$/.test(flatten(name)) || /^\S+@\S+\.\w+$/.test(String(shape.example)));
 export const isUsernameField = (name: string): boolean =>
-  /^(username|login|handle|nickname|identifier|(email|username)or\w+)$/.test(flatten(name));
+  /^(username|(user)?login(name)?|handle|nickname|identifier|(email|username)or\w+)$/.test(flatten(name));
 export const isPhoneField = (name: string): boolean => /(phone|mobile)(number|no)?$/.test(flatten(name));
+
+export const isProse = (name: string): boolean => PROSE.test(flatten(name));
 
 export const createEmail = (key: Expression): Expression => text('user', key, '@example.com');
 
@@ -121,7 +124,7 @@ function proposeStrings(name: string, shape: Shape, context: ValueContext): Expr
   const lettered = fitLength(stem.replace(/[^A-Za-z]/g, ''), apply('letters', key), shape);
   const plain =
     example === undefined ? literal(stem.padEnd(Math.min(shape.min ?? 0, MAX_PADDING), 'x').slice(0, shape.max)) : literal(example);
-  const varies = UNIQUE.test(flatten(name)) || (isUpdate && PROSE.test(flatten(name)));
+  const varies = UNIQUE.test(flatten(name)) || (isUpdate && isProse(name));
   const free = varies ? [numbered, lettered, plain] : [plain, numbered];
   const sample = shape.patternSample === undefined ? [] : [literal(shape.patternSample)];
   return [...proposeFormatted(name, shape, context), ...free, ...sample, literal('1')];

@@ -93,7 +93,8 @@ function readTokenHeaders(document: Fields, schemas: SchemaReader): TokenHeader[
 }
 
 /** Some descriptions declare the header of the login on each route, and have no security scheme. */
-const carriesLogin = ({ name, place }: Parameter): boolean => place === 'header' && /^(x-)?((access|auth|user|session|api)[-_]?)?(token|jwt|auth)$/i.test(name);
+const carriesLogin = ({ name, place }: Parameter): boolean =>
+  place === 'header' && /^(x-)?((access|auth|user|session|api)[-_]?)?(token|jwt|auth)$/i.test(name);
 
 export function describeApi(given: Fields, location: string, libraries: Libraries): ApiSource {
   const isVersion2 = given.openapi === undefined;
@@ -101,7 +102,9 @@ export function describeApi(given: Fields, location: string, libraries: Librarie
   const schemas = new SchemaReader(document, libraries);
   const described = nameEndpoints(readEndpoints(document, schemas));
   const endpoints = described.map((endpoint) => ({ ...endpoint, parameters: endpoint.parameters.filter((one) => !carriesLogin(one)) }));
-  const inParameters = new Set(described.flatMap(({ parameters }) => parameters.filter(carriesLogin).map(({ name }) => name.toLowerCase())));
+  const inParameters = new Set(
+    described.flatMap(({ parameters }) => parameters.filter(carriesLogin).map(({ name }) => name.toLowerCase())),
+  );
   const tokenHeaders = [...readTokenHeaders(document, schemas), ...[...inParameters].map((name) => ({ name, prefix: '' }))];
   const basePaths = [...readBasePaths(document), ...(typeof given.basePath === 'string' ? [given.basePath.replace(/\/+$/, '')] : [])];
   const unresolved = [...schemas.unresolved];

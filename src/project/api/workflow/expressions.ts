@@ -21,6 +21,7 @@ export type Expression =
   /** In `prepare`, both `round` and `id` are the number of the fixture. */
   | { readonly kind: 'variable'; readonly name: 'round' | 'id' }
   | { readonly kind: 'password' }
+  | { readonly kind: 'randomKey' }
   /** A cookie of the account that acts. */
   | { readonly kind: 'cookie'; readonly name: string }
   | { readonly kind: 'environment'; readonly name: string }

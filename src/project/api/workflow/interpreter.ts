@@ -115,6 +115,8 @@ export class Interpreter {
         return scope.number;
       case 'password':
         return MADE_UP_PASSWORD;
+      case 'randomKey':
+        return crypto.randomUUID();
       case 'cookie':
         return (asObject(scope.account).client as Client | undefined)?.cookie(expression.name);
       case 'environment':

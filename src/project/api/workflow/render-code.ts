@@ -88,6 +88,8 @@ export function render(expression: Expression, place: Place): string {
       return use(place, place.variables[expression.name]);
     case 'password':
       return use(place, 'password');
+    case 'randomKey':
+      return 'crypto.randomUUID()';
     case 'cookie':
       return `${renderReference(reference(ACCOUNT), place)}.client.cookie(${quote(expression.name)})`;
     case 'environment':
