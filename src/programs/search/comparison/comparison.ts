@@ -89,6 +89,7 @@ export class Comparison {
     const never = [...failures].map(
       ([operation, error]) => `${operation}, which never succeeded alone or after other operations (${error})`,
     );
+    const { refusedElsewhere } = this.#knowledge.outcomes.preparedRuns;
     const isComplete = left.length === 0 && this.#request.only === undefined;
     return {
       findings: [...this.#findings.values()],
@@ -98,6 +99,9 @@ export class Comparison {
       notTested: [
         ...never.map((operation) => `the races of ${operation}`),
         ...(idlePlaces.length > 0 ? [`races in ${idlePlaces.join(', ')}, which the services also write without any operation`] : []),
+        ...(refusedElsewhere.length > 0
+          ? [`races of ${refusedElsewhere.join(', ')} between instances, because only the first accepts the login of \`prepare\``]
+          : []),
         ...(this.#withoutLogin.size > 0
           ? [`some cases of ${[...this.#withoutLogin].join(', ')}, in which a login of \`prepare\` expired or was lost with a process`]
           : []),

@@ -36,7 +36,7 @@ export class Outcomes {
   readonly crashes: (Crash & { readonly experiment: Experiment })[] = [];
   count = 0;
   #hasFilledCaches = false;
-  readonly #preparedRuns = new PreparedRuns();
+  readonly preparedRuns = new PreparedRuns();
   readonly #withoutLogin = new WeakSet<Outcome>();
   readonly #known = new Map<string, { readonly outcome: Outcome; readonly isFresh: boolean }>();
 
@@ -68,8 +68,8 @@ export class Outcomes {
     const reply = yield { experiment, processes: needsRest ? 'rested' : processes };
     const { isFresh, run } = reply;
     if (reply.outcome === null) throw new BrokenRun(experiment, run as RunResult);
-    const outcome = this.#preparedRuns.align(reply.outcome);
-    if (this.#preparedRuns.hasLostLogin(experiment, outcome, isFresh)) {
+    const outcome = this.preparedRuns.align(reply.outcome);
+    if (this.preparedRuns.hasLostLogin(experiment, outcome, isFresh)) {
       if (!isFresh) return yield* this.run(experiment, 'fresh');
       this.#withoutLogin.add(outcome);
     }

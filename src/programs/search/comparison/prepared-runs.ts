@@ -2,24 +2,26 @@
  * What the comparison has to mind in a program with `prepare`. It runs once for each set of processes, and makes the same ids and
  * tokens each time, because those runs have the same seed. Only a twin that starts its own processes has another one.
  */
-import type { Answer, Experiment, Outcome } from '../../run/experiments/experiment.ts';
+import type { Answer, Call, Experiment, Outcome } from '../../run/experiments/experiment.ts';
 import { refusesLogin } from '../../run/preparation/logins.ts';
 
 /** Shorter texts may be part of others by chance. */
 const SHORTEST_VALUE = 8;
 
-function refusalsIn({ prefix, calls, probes }: Experiment, outcome: Outcome): readonly string[] {
-  const keyOf = (call: Experiment['calls'][number] | undefined, { status }: Answer): string | [] =>
-    refusesLogin(status) ? `${call?.operation} ${call?.instance} ${status}` : [];
+interface Refusal extends Pick<Call, 'operation' | 'instance'> {
+  readonly status: Answer['status'];
+}
+
+const keyOf = ({ operation, instance, status }: Refusal): string => `${operation} ${instance} ${status}`;
+
+function refusalsIn({ prefix, calls, probes }: Experiment, { prefixAnswers, answers, probeAnswers }: Outcome): readonly Refusal[] {
+  const refusalOf = (call: Call | undefined, { status }: Answer): readonly Refusal[] =>
+    call !== undefined && refusesLogin(status) ? [{ operation: call.operation, instance: call.instance, status }] : [];
+  const callOf = ({ id }: Answer): Call | undefined => calls.find((call) => call.id === id);
   return [
-    ...outcome.prefixAnswers.flatMap((answer, i) => keyOf(prefix[i], answer)),
-    ...outcome.answers.flatMap((answer) =>
-      keyOf(
-        calls.find(({ id }) => id === answer.id),
-        answer,
-      ),
-    ),
-    ...outcome.probeAnswers.flatMap((answer, i) => keyOf(probes[i], answer)),
+    ...prefixAnswers.flatMap((answer, i) => refusalOf(prefix[i], answer)),
+    ...answers.flatMap((answer) => refusalOf(callOf(answer), answer)),
+    ...probeAnswers.flatMap((answer, i) => refusalOf(probes[i], answer)),
   ];
 }
 
@@ -27,15 +29,21 @@ export class PreparedRuns {
   /** What `prepare` made in the first run. */
   #texts: readonly string[] | null = null;
   /** The refusals that operations also get with a new login, as for a wrong password. */
-  readonly #usualRefusals = new Set<string>();
+  readonly #usualRefusals = new Map<string, Refusal>();
+
+  /** The operations that only the instance of `prepare` accepts, as when it keeps its sessions in memory. */
+  get refusedElsewhere(): readonly string[] {
+    const refusals = [...this.#usualRefusals.values()].filter((refusal) => !this.#usualRefusals.has(keyOf({ ...refusal, instance: 0 })));
+    return [...new Set(refusals.map(({ operation }) => operation))];
+  }
 
   /** Whether a login may have expired or been lost before the end of the experiment. `isFresh`: `prepare` ran just before it. */
   hasLostLogin(experiment: Experiment, outcome: Outcome, isFresh: boolean): boolean {
     if (outcome.prepared === undefined) return false;
     const { hasExpired, mayBeGone } = outcome.prepared;
     const refusals = refusalsIn(experiment, outcome);
-    if (isFresh && !mayBeGone) for (const refusal of refusals) this.#usualRefusals.add(refusal);
-    return hasExpired || refusals.some((refusal) => !this.#usualRefusals.has(refusal));
+    if (isFresh && !mayBeGone) for (const refusal of refusals) this.#usualRefusals.set(keyOf(refusal), refusal);
+    return hasExpired || refusals.some((refusal) => !this.#usualRefusals.has(keyOf(refusal)));
   }
 
   /** Gives the outcome of a twin the values of the first run. They would otherwise count as noise, and one user would equal another. */
