@@ -22,7 +22,7 @@ import {
 } from './deployment.ts';
 import { checkedFaults } from './faults.ts';
 import { checkedMailHosts, type MailHost } from './mail.ts';
-import type { OperationsDefinition, UntypedState, WithDefaultState } from './operations.ts';
+import type { OperationsDefinition } from './operations.ts';
 import { checkedClusters } from './replicas.ts';
 import { checkServers, serversForEngines } from './servers.ts';
 import { checkedSetup, emptySetup, type Setup, type SetupStep } from './setup.ts';
@@ -123,8 +123,6 @@ export interface ProgramDefinition extends ServiceDefinition {
  * });
  * ```
  */
-export function defineProgram(definition: OperationsDefinition<UntypedState> & WithDefaultState): OperationsDefinition<UntypedState>;
-/** Describes a service with your own `operations`, whose state is what `state` returns. */
 export function defineProgram<State = undefined>(definition: OperationsDefinition<State>): OperationsDefinition<State>;
 /** Describes a key-value service, whose keys must be linearizable. */
 export function defineProgram(definition: ProgramDefinition): ProgramDefinition;

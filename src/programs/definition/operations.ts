@@ -1,6 +1,6 @@
 /** A program with the user's own operations and invariant. */
 
-import type { OptionFields, Random } from '../../core/index.ts';
+import type { AddedField, OptionFields, Random } from '../../core/index.ts';
 import type { Queries } from '../databases/queries.ts';
 import type { Failover } from '../databases/replicas/cluster.ts';
 import { defaultFaults, type ProgramFault } from '../faults/kinds.ts';
@@ -10,19 +10,21 @@ import { namedIn, refuseDefinition } from './deployment.ts';
 import { checkedFaults } from './faults.ts';
 import type { Mailbox } from './mail.ts';
 
-interface Surroundings<State> extends Queries {
+/** `mail` is the mail that the services have sent by SMTP. */
+interface Surroundings<State> extends Queries, AddedField<'mail', Mailbox> {
   /** The address of one instance of the first service. */
   readonly url: string;
   /** The addresses of all instances of each service. */
   readonly urls: { readonly [service: string]: readonly string[] };
   /** What the definition's `state` made for this run. */
   readonly state: State;
-  /** The mail that the services have sent by SMTP. */
-  readonly mail: Mailbox;
 }
 
 /** What `prepare` gets. */
-export interface PrepareContext<State = undefined> extends Surroundings<State> {}
+export interface PrepareContext<State = undefined> extends Surroundings<State> {
+  /** The mail that the services have sent by SMTP. */
+  readonly mail: Mailbox;
+}
 
 /** What an operation gets. */
 export interface OperationContext<State = undefined> extends Surroundings<State> {
@@ -90,15 +92,6 @@ export interface OperationsDefinition<State = undefined> extends DeploymentDefin
   readonly settleMs?: number;
   /** How long a client waits for an operation. The default is 10 seconds. */
   readonly timeoutMs?: number;
-}
-
-/** The state of a definition with `prepare` and without `state`. It begins as `{}`, and may get any fields. */
-export type UntypedState = { [name: string]: unknown };
-
-/** Selects the definitions that have that state. */
-export interface WithDefaultState {
-  readonly state?: undefined;
-  prepare(context: PrepareContext<UntypedState>): unknown;
 }
 
 export interface CheckedOperations

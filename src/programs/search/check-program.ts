@@ -9,7 +9,7 @@ import { callersOf } from '../../runner/index.ts';
 import type { JudgedCampaign } from '../../simulation/index.ts';
 import { PROGRAM_FIELDS, type ProgramDefinition } from '../definition/definition.ts';
 import { checkDefinitionFields } from '../definition/deployment.ts';
-import { OPERATIONS_FIELDS, type OperationsDefinition, type UntypedState, type WithDefaultState } from '../definition/operations.ts';
+import { OPERATIONS_FIELDS, type OperationsDefinition } from '../definition/operations.ts';
 import { redactorOf } from '../definition/secrets/env-secrets.ts';
 import { redactError } from '../definition/secrets/redactor.ts';
 import { deniedCalls } from '../runtime/container/denials.ts';
@@ -60,8 +60,6 @@ const CHECK_FIELDS: OptionFields<(OperationsDefinition & SearchOfTest) | CheckPr
  * await checkProgram({ ...program, seeds: 100 });
  * ```
  */
-export function checkProgram(options: OperationsDefinition<UntypedState> & WithDefaultState & SearchOfTest): Promise<JudgedCampaign>;
-/** The same for a program with its own `operations`, whose state is what `state` returns. */
 export function checkProgram<State = undefined>(options: OperationsDefinition<State> & SearchOfTest): Promise<JudgedCampaign>;
 /** The same for a key-value service. */
 export function checkProgram(options: CheckProgramOptions): Promise<JudgedCampaign>;

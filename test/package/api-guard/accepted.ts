@@ -101,6 +101,10 @@ export const accepted: readonly Accepted[] = [
     reason: 'Only users write a definition, and theirs still have the `check` that they were written with.',
     differences: ['OperationsDefinition.check: now optional'],
   },
+  {
+    reason: 'Only users write `hosts`, and theirs still have the functions that they were written with.',
+    differences: ['DeploymentDefinition.hosts[key]: may now be true'],
+  },
 ];
 
 export function matches(pattern: string, difference: string): boolean {

@@ -90,8 +90,10 @@ export class Caller {
     const [, isConstructor, name = '', separator, member = ''] = /^(new )?(\w+)([.#])?(\w+)?$/.exec(callee) ?? [];
     const owner = exported[name] as Callable & Members;
     const callOn = (receiver: object): unknown => (receiver as Members)[member]?.(...Array.from({ length: index }, () => () => 1), options);
-    if (name === 'CheckContext')
-      return void (await checkProgram({ ...this.#service, operations: { get: ({ url }) => fetch(url) }, check: callOn }));
+    const program: OperationsDefinition = { ...this.#service, operations: { get: ({ url }) => fetch(url) } };
+    if (name === 'CheckContext') return void (await checkProgram({ ...program, check: callOn }));
+    if (name === 'PrepareContext') return void (await checkProgram({ ...program, prepare: callOn }));
+    if (name === 'Mailbox') return void (await checkProgram({ ...program, prepare: ({ mail }) => callOn(mail) }));
     if (name === 'ScenarioContext') return void (await simulateProgram(this.#service, async (_, context) => callOn(context)));
     // A definition or a target is checked when it is used.
     if (/^(ConsensusTestFramework|DistributedKnowledgeValidator)$/.test(name) && isConstructor && index === 0)

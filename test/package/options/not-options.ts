@@ -36,6 +36,7 @@ export const notOptions: readonly Exemption[] = [
         'Login',
         'CanaryServer',
         'ReplicationGraph',
+        'ExperimentSource#next Outcome',
         '{ epochs }',
         '{ of, among, weights }',
         '{ system, seed, runs, options }',
