@@ -1,5 +1,6 @@
 /** `prepare` in seeds and in the comparison, with logins that expire or are lost. */
 import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
   type CheckContext,
@@ -78,6 +79,20 @@ describe('in a seed, prepare', () => {
     expect(lines).toEqual([expect.stringMatching(/^6\d .* reset, after GET \/ was/), expect.stringMatching(/^6\d api-1 is killed/)]);
   });
 
+  it('reads the mail that nodemailer sends with either kind of TLS', async () => {
+    const entry = writeService(`
+      const nodemailer = (await import('node:module')).createRequire(import.meta.url)(${JSON.stringify(createRequire(import.meta.url).resolve('nodemailer'))});
+      const send = (options, text) => nodemailer.createTransport(options).sendMail({ from: 'shop@x.example', to: 'ann@x.example', text });
+      ${serving("await send({ service: 'gmail' }, 'http://x/1'); await send({ host: 'localhost', port: 587, requireTLS: true }, 'http://x/2');")}`);
+    async function prepare({ url, state, mail }: PrepareContext<{ links: readonly string[] }>): Promise<void> {
+      void fetch(url);
+      state.links = [await mail.next('ann@x.example'), await mail.next('ann@x.example')].flatMap(({ links }) => links);
+    }
+    const call = ({ state }: OperationContext<{ links: readonly string[] }>) => state.links;
+    const { answers } = await runScript({ services: { api: { entry } }, prepare, operations: { call } }, { callsMs: [6000] });
+    expect(answers).toEqual([['http://x/1', 'http://x/2']]);
+  });
+
   it('sends no request at which faults are aimed', async () => {
     const program = searchedProgram(shop(ASK), 'test', folder);
     await inTurn(() => program.plan?.(1, 1, ['reset']));
@@ -126,7 +141,8 @@ describe('in the comparison, prepare', () => {
     logins = 0;
     const rotate = `db.prepare('UPDATE sessions SET id = ?').run(session.id + 'x'); response.setHeader('set-cookie', 's=' + session.id + 'x');`;
     const { coverage, notTested } = await compare(shop(rotate, { lifeMs: 3_600_000 }));
-    expect([notTested, logins]).toEqual([[], 2]);
+    // One run measures it, and one shows that the refusal of an overtaken cookie is not due to a lost login.
+    expect([notTested, logins]).toEqual([[], 3]);
     expect(coverage.experiments).toBeGreaterThan(8);
   });
 
