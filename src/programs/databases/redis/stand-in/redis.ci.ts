@@ -315,6 +315,7 @@ describe.skipIf(binary === null)(`beside a real Redis${binary === null ? ' (not 
         'a: CLIENT SETNAME me > a',
         'a: CLIENT GETNAME > a',
         'a: HELLO 4 > a',
+        'a: AUTH default any > a',
         'a: HELLO 2 SETNAME you > a',
         'a: CLIENT GETNAME > a',
       ],
