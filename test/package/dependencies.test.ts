@@ -8,7 +8,7 @@ interface Package {
   readonly dependencies?: { readonly [name: string]: string };
   readonly devDependencies?: { readonly [name: string]: string };
   readonly peerDependencies?: { readonly [name: string]: string };
-  readonly bundleDependencies?: boolean;
+  readonly bundleDependencies?: readonly string[];
   readonly optionalDependencies?: { readonly [name: string]: string };
 }
 interface Locked {
@@ -28,7 +28,18 @@ const locked = (path: string): { readonly [path: string]: Locked } =>
 const lock = locked('package-lock.json');
 const page = read('docs/decisions/dependencies.md');
 
-const permissive = new Set(['MIT', 'MIT-0', 'ISC', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', '0BSD', 'BlueOak-1.0.0', 'CC0-1.0', 'Unlicense']);
+const permissive = new Set([
+  'MIT',
+  'MIT-0',
+  'ISC',
+  'Apache-2.0',
+  'BSD-2-Clause',
+  'BSD-3-Clause',
+  '0BSD',
+  'BlueOak-1.0.0',
+  'CC0-1.0',
+  'Unlicense',
+]);
 const named = { ...manifest.dependencies, ...manifest.devDependencies };
 const installed = [lock, locked('test/frameworks/package-lock.json')]
   .flatMap(Object.entries<Locked>)
@@ -67,7 +78,9 @@ describe('dependencies', () => {
   });
 
   it("cannot conflict with a project's packages, nor move their locked versions", () => {
-    expect([manifest.bundleDependencies, new Set(Object.values(manifest.peerDependencies ?? {}))]).toEqual([true, new Set(['*'])]);
+    // As a list, because Yarn 1 crashes on `true`.
+    expect(manifest.bundleDependencies).toEqual(Object.keys(manifest.dependencies ?? {}));
+    expect(new Set(Object.values(manifest.peerDependencies ?? {}))).toEqual(new Set(['*']));
   });
 
   it('at run time accept Node.js 22.19, because Yarn 1 enforces their engines', () => {
