@@ -17,7 +17,7 @@ export { mongodbGrant } from './mongodb/canary.ts';
 export { loadMongodb, type MongoDocument, MongoSession } from './mongodb/session.ts';
 export { mysqlAccount } from './mysql/canary.ts';
 export { loadMysql, type MysqlRow, MysqlSession } from './mysql/session.ts';
-export { findOptionalPackage, type InstalledPackage } from './optional-package.ts';
+export { findOptionalPackage, findProjectPackage, type InstalledPackage } from './optional-package.ts';
 export { Deadline } from './patience.ts';
 export { askPostgres, openPostgres, type PostgresFailure, type PostgresQuery, postgresFailure, withPostgres } from './postgres/ask.ts';
 export { identifier, readCommitted, StatementError } from './postgres/protocol.ts';

@@ -6,10 +6,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
-export interface OptionalPackage {
+interface WantedPackage {
   readonly name: string;
-  readonly alias: string;
   accepts(major: number, minor: number): boolean;
+}
+
+export interface OptionalPackage extends WantedPackage {
+  readonly alias: string;
 }
 
 export interface InstalledPackage {
@@ -18,7 +21,7 @@ export interface InstalledPackage {
   readonly isUsable: boolean;
 }
 
-function locate({ name, accepts }: OptionalPackage, specifier: string, from: string): InstalledPackage | null {
+function locate({ name, accepts }: WantedPackage, specifier: string, from: string): InstalledPackage | null {
   let entry: string;
   try {
     entry = createRequire(from).resolve(specifier);
@@ -44,4 +47,9 @@ export function findOptionalPackage(wanted: OptionalPackage, project: string = p
   const places = [import.meta.url, join(project, 'package.json')];
   const copies = [wanted.name, wanted.alias].flatMap((specifier) => places.flatMap((from) => locate(wanted, specifier, from) ?? []));
   return copies.find(({ isUsable }) => isUsable) ?? copies[0] ?? null;
+}
+
+/** Returns the copy that the project in the working directory would load, or null. */
+export function findProjectPackage(wanted: WantedPackage): InstalledPackage | null {
+  return locate(wanted, wanted.name, join(process.cwd(), 'package.json'));
 }

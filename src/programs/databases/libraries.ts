@@ -1,19 +1,18 @@
-/** The clients with which `setup` and `sql` reach a database. */
+/** The clients with which `setup` and `sql` reach a database. They come with Lightcone. */
 import { createRequire } from 'node:module';
-import { LightconeError } from '../../core/index.ts';
+import { join } from 'node:path';
+import { findProjectPackage } from '../../systems/index.ts';
 import { outside } from '../runtime/process/life.ts';
 
-/** Throws LC_ENVIRONMENT. */
+const MYSQL2 = { name: 'mysql2', accepts: (major: number, minor: number) => major === 3 && minor >= 11 };
+
+/**
+ * A project's own mysql2 is preferred if it is new enough. Its version is part of each handshake, and so of the runs that earlier
+ * releases saved, which had no other.
+ */
 export function libraryPath(specifier: string): string {
-  try {
-    return outside(() => createRequire(import.meta.url).resolve(specifier));
-  } catch (error) {
-    const [name] = specifier.split('/');
-    throw new LightconeError(
-      'LC_ENVIRONMENT',
-      `\`sql\` and a \`setup\` of SQL need ${name}: run \`npm install --save-dev ${name}\``,
-      {},
-      error,
-    );
-  }
+  return outside(() => {
+    const own = specifier.startsWith(`${MYSQL2.name}/`) ? findProjectPackage(MYSQL2) : null;
+    return createRequire(own?.isUsable === true ? join(own.folder, 'package.json') : import.meta.url).resolve(specifier);
+  });
 }
