@@ -2,6 +2,7 @@
 import { type SpawnSyncReturns, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { isContinuous } from './continuous.ts';
 import { root } from './modules.ts';
@@ -37,8 +38,15 @@ export interface Step {
   readonly output: string;
 }
 
-/** Runs development dependencies one after the other, and keeps the output of those that fail. */
-export async function check(name: string, commands: readonly (readonly [keyof typeof programs, ...string[]])[]): Promise<Step> {
+/**
+ * Runs development dependencies one after the other, and keeps the output of those that fail. With the priority `idle` they use
+ * the time in which the tests wait for servers.
+ */
+export async function check(
+  name: string,
+  commands: readonly (readonly [keyof typeof programs, ...string[]])[],
+  priority: 'normal' | 'idle' = 'normal',
+): Promise<Step> {
   const startMs = performance.now();
   let [output, failed] = ['', 0];
   for (const [program, ...args] of commands) {
@@ -48,6 +56,7 @@ export async function check(name: string, commands: readonly (readonly [keyof ty
       // TypeScript is a Go program, which is quicker if it collects garbage less often.
       env: { GOGC: '300', ...process.env },
     });
+    if (priority === 'idle' && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
     let printed = '';
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => (printed += text));
     const [status] = await once(child, 'close');

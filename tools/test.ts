@@ -36,11 +36,15 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
   const steps: Step[] = [await check('build', [['tsc', '-b']])];
   const checks = async (): Promise<Step[]> => [
     // The tests keep the cores busy, and several checkers would repeat each other's work.
-    await check('types', [
-      ['tsc', '-p', 'tsconfig.tests.json', '--checkers', '1'],
-      ['tsc', '-p', 'web/tsconfig.tests.json', '--checkers', '1'],
-    ]),
-    await check('biome', [['biome', 'check', '.']]),
+    await check(
+      'types',
+      [
+        ['tsc', '-p', 'tsconfig.tests.json', '--checkers', '1'],
+        ['tsc', '-p', 'web/tsconfig.tests.json', '--checkers', '1'],
+      ],
+      'idle',
+    ),
+    await check('biome', [['biome', 'check', '.']], 'idle'),
   ];
   const [checked, tested] = await Promise.all([isWhole && level !== 'test' ? checks() : [], runSuite(level, args)]);
   steps.push(...checked, tested);

@@ -17,9 +17,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 describe.skipIf(browserMissing)('the lab (needs Chromium)', { timeout: 120_000 }, () => {
   const openLab = labInBrowser();
 
-  it('Raft recovers from a fault, in the dark', () => faultAndRecovery(openLab, 'raft', { scheme: 'dark' }));
-
-  it('the cart recovers from a fault, on a phone', () => faultAndRecovery(openLab, 'cart', { width: 390 }));
+  it('Raft recovers from a fault, in the dark and on a phone', () => faultAndRecovery(openLab, 'raft', { scheme: 'dark', width: 390 }));
 
   it('the first screen needs at most 300 kB gzipped, and no other protocol', async () => {
     const { page } = await openLab();

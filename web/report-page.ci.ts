@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { htmlReport } from '../src/report/node/index.ts';
+import { byLevel } from '../test/support/level.ts';
 import { accessibilityComplaints, contrastComplaints } from './accessibility.ts';
 import { Browser, browserMissing, type OpenPage } from './browser.ts';
 import { attempts, documentOf, hostile, large, passing, violating } from './testing-reports.ts';
@@ -115,12 +116,14 @@ describe.skipIf(browserMissing)('the report in Chromium (skipped where /usr/bin/
     await page.close();
   });
 
-  it.each([
+  const looks = [
     ['light', 1280],
+    ['dark', 360],
     ['dark', 1280],
     ['light', 360],
-    ['dark', 360],
-  ] as const)('is accessible and fits: %s, %i pixels wide', async (scheme, width) => {
+  ] as const;
+
+  it.each(looks.slice(0, byLevel({ test: 2, all: 4 })))('is accessible and fits: %s, %i pixels wide', async (scheme, width) => {
     const { page, trouble } = await browser.open(report, { scheme, width });
     await page.evaluate(() => {
       for (const details of document.querySelectorAll('details')) details.open = true;

@@ -25,7 +25,7 @@ export function createFolder(): () => void {
 }
 
 /** For a process that knows nothing of the test runner. */
-export const ownEnvironment = { [TRIED]: process.env[TRIED] };
+export const ownEnvironment = { [TRIED]: process.env[TRIED], NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE };
 
 /** Clients that write and read the body of a path. */
 export const clients: Pick<ProgramDefinition, 'model' | 'write' | 'read'> = {

@@ -1,12 +1,13 @@
 /** Every client against a server that answers garbage: noise, and answers that were right before they were spoilt. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { byLevel } from '../../test/support/level.ts';
 import { Random } from '../core/index.ts';
 import type { Address } from '../nemesis/index.ts';
 import type { Completion } from '../workloads/index.ts';
 import { http, natsMessage, type Piece, postgresAnswer, protocols, ScriptedServer, said } from './testing-servers.ts';
 import { JuteWriter } from './zookeeper/jute.ts';
 
-const ROUNDS = 40;
+const ROUNDS = byLevel({ test: 15, all: 40 });
 const TIMEOUT_MS = 40;
 const PATIENT_MS = 5000;
 

@@ -12,7 +12,7 @@ export interface ShownResult {
   readonly ci?: string | false;
   /** Such options for `test:all`, which otherwise runs the command as it is written. */
   readonly all?: string;
-  /** CI leaves out the shrinking of a service's failure, which takes most of the time and comes after the line that is compared. */
+  /** CI leaves out the shrinking of a service's failure, which takes most of the time and does not change the line that is compared. */
   readonly skipsShrinkingInCi?: boolean;
   /** The working directory within the clone. It is created if need be. */
   readonly cwd?: string;
@@ -59,6 +59,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'simulate ./examples/replicas/overselling/program.ts': {
     code: 1,
     prints: /^The stale read: a read of request B went to the replica postgres-2/m,
+    skipsShrinkingInCi: true,
   },
   'simulate ./examples/replicas/lost-payment/program.ts': {
     code: 1,
@@ -66,7 +67,11 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
     ci: false,
   },
   'simulate ./examples/replicas/lost-payment/fixed.ts': { ...noViolation, ci: false },
-  'simulate ./examples/mysql/lost-update/program.ts': { code: 1, prints: /^The race: A and B each read accounts \(id = 1\)/m },
+  'simulate ./examples/mysql/lost-update/program.ts': {
+    code: 1,
+    prints: /^The race: A and B each read accounts \(id = 1\)/m,
+    skipsShrinkingInCi: true,
+  },
   'simulate ./examples/notes-service/program.ts': { ...finds('linearizability'), ci: false },
   'simulate ./examples/locked-notes/program.ts': { ...finds('linearizability'), ci: false },
   'lab --out site': { code: 0, prints: line('Wrote the lab to site'), writes: 'site/index.html', ci: false },

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { simulateProgram } from '../../src/programs/index.ts';
 import { root } from '../../tools/modules.ts';
+import { byLevel } from '../support/level.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 
@@ -17,7 +18,7 @@ it('replicas on files and WebSockets lose nothing that was acknowledged, under p
           .map(({ url }) => url.replace('http', 'ws'))
           .join(' '),
       }),
-      seeds: 3,
+      seeds: byLevel({ test: 1, all: 3 }),
     },
     async (sim) => {
       const acknowledged = new Set<string>();

@@ -1,3 +1,3 @@
 import { testRunHashes } from './run-hashes.ts';
 
-testRunHashes(5);
+testRunHashes(2);

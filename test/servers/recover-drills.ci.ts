@@ -4,8 +4,11 @@ import { recoveryDrills } from '../../tools/drills/recover/recovery-drills.ts';
 import { disturbances, runScene } from '../../tools/drills/recover/run-scene.ts';
 import { byLevel } from '../support/level.ts';
 
-/** The drills under Patroni and Sentinel race against them, and so depend on the machine's speed. */
-const IN_CI = ['recover-postgres undisturbed', 'recover-redis full-disk', 'recover-etcd-altered undisturbed'];
+/**
+ * The drills under Patroni and Sentinel race against them, and so depend on the machine's speed.
+ * CI recovers PostgreSQL in recover-postgres.ci.ts and its neighbours.
+ */
+const IN_CI = ['recover-redis full-disk', 'recover-etcd-altered undisturbed'];
 
 for (const drill of recoveryDrills)
   for (const disturbance of disturbances.filter((one) => byLevel({ test: IN_CI.includes(`${drill.name} ${one}`), all: true })))

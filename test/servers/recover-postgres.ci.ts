@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { missingPrograms, PASSWORD, PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
+import { byLevel } from '../support/level.ts';
 import { obey } from '../support/postgres-operator.ts';
 import { splitPostgres } from '../support/split-postgres.ts';
 
@@ -35,12 +36,15 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
       expect(result.code, result.out).toBe(2);
       return result.err;
     };
-    const [stranger, standby] = [await PostgresServer.primary(stage), await winner.standby()];
+    const standby = await winner.standby();
     expect(await refusal(`recover ${addresses} --apply`)).toContain('--apply needs --keep NODE');
-    expect(await refusal(`recover ${addresses} --apply --keep x:1`)).toContain(`the choices are ${loser.node} and ${winner.node}`);
     expect(await refusal(`recover ${winner.address()} ${standby.address()}`)).toContain('there is no split brain');
-    expect(await refusal(`recover ${winner.address()} ${stranger.address()}`)).toContain('unrelated clusters');
-    expect(await refusal(`recover ${winner.address()} ${await loser.pooler()}`)).toContain('is a connection pooler');
+    if (byLevel({ test: false, all: true })) {
+      const stranger = await PostgresServer.primary(stage);
+      expect(await refusal(`recover ${addresses} --apply --keep x:1`)).toContain(`the choices are ${loser.node} and ${winner.node}`);
+      expect(await refusal(`recover ${winner.address()} ${stranger.address()}`)).toContain('unrelated clusters');
+      expect(await refusal(`recover ${winner.address()} ${await loser.pooler()}`)).toContain('is a connection pooler');
+    }
     const expected = /--expect \w+/.exec(out)?.[0];
     await standby.promote();
     expect(await refusal(`recover ${addresses} ${standby.address('postgres')} --apply --keep ${winner.node} ${expected}`)).toContain(

@@ -5,6 +5,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { begin, lightcone, ownFolder, processesOf } from '../support/command-line.ts';
+import { byLevel } from '../support/level.ts';
 import { makeCertificates } from '../support/own-certificates.ts';
 import { portRange } from '../support/port-range.ts';
 
@@ -95,9 +96,11 @@ it('a member joins and is removed, and a backup starts a new store above the old
   expect([header.revision > 1e12, kvs.length, kvs[0].key]).toEqual([true, 1, btoa('kept')]);
   await restored.stop();
   expect((await lightcone(folder, 'up --dir restored --restore damaged'.split(' '))).err).toContain('holds a store already');
-  expect((await lightcone(folder, `up --dir restored --join ${first.endpoints}`.split(' '))).err).toContain('belongs to another store');
-  expect((await lightcone(folder, 'up --dir restored --nodes 5'.split(' '))).err).toContain('holds 3 members, not 5');
-  expect((await lightcone(folder, 'up --dir restored/n1'.split(' '))).err).toContain('holds a member, but');
+  if (byLevel({ test: false, all: true })) {
+    expect((await lightcone(folder, `up --dir restored --join ${first.endpoints}`.split(' '))).err).toContain('belongs to another store');
+    expect((await lightcone(folder, 'up --dir restored --nodes 5'.split(' '))).err).toContain('holds 3 members, not 5');
+    expect((await lightcone(folder, 'up --dir restored/n1'.split(' '))).err).toContain('holds a member, but');
+  }
 });
 
 it('with TLS it serves only clients whose certificate its authority signed; without, only loopback', SLOW, async () => {

@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import type { Store } from '../../src/api/store.ts';
 import { startStore } from '../../src/store/server/index.ts';
+import { byLevel } from '../support/level.ts';
 import { commandContract, configContract, moveContract } from './contract-config.ts';
 import { failureContract, keysContract, readContract, watchContract } from './contract-keys.ts';
 import { claimContract, electionContract, lockContract, lockLossContract } from './contract-locks.ts';
@@ -12,7 +13,7 @@ const servers: readonly (readonly [name: string, start: () => Promise<Server>])[
   ['etcd', startEtcd],
 ];
 
-describe.skipIf(lacksEtcd).each(servers)('the client on %s (needs etcd and etcdctl)', (_name, start) => {
+describe.skipIf(lacksEtcd).each(servers)('the client on %s (needs etcd and etcdctl)', (name, start) => {
   const scope = new Scope();
   const setting = {
     scope,
@@ -32,7 +33,9 @@ describe.skipIf(lacksEtcd).each(servers)('the client on %s (needs etcd and etcdc
   });
   afterEach(() => scope.end());
   afterAll(() => setting.server.close());
-  for (const part of [keysContract, failureContract, readContract, watchContract]) part(setting);
-  for (const part of [lockContract, lockLossContract, claimContract, electionContract]) part(setting);
+  for (const part of [keysContract, watchContract, lockContract]) part(setting);
+  // In CI, only our own server gets the rest.
+  if (name === 'etcd' && byLevel({ test: true, all: false })) return;
+  for (const part of [failureContract, readContract, lockLossContract, claimContract, electionContract]) part(setting);
   for (const part of [configContract, commandContract, moveContract]) part(setting);
 });

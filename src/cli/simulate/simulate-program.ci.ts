@@ -1,8 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { commandIn } from '../testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-program-'));
@@ -32,6 +33,14 @@ describe('lightcone simulate FILE', () => {
     expect([code, out]).toEqual([1, expect.stringMatching(/^The run is the one that was saved, to the byte\.$/m)]);
   });
 
+  it('saves the version of Node.js, and names another major version if the run differs', async () => {
+    const run = JSON.parse(readFileSync(saved, 'utf8'));
+    expect(run.node).toBe(process.version);
+    writeFileSync(saved, JSON.stringify({ ...run, node: 'v23.1.0', hash: '0' }));
+    const { out } = await lightcone(`simulate ${example} --scenario ${saved}`);
+    expect(out).toContain(`It was saved on Node.js v23.1.0, and this is ${process.version}: repeat it on Node.js 23.`);
+  });
+
   it('a service that nobody reaches has passed nothing', async () => {
     writeFileSync(join(folder, 'silent.mjs'), '');
     const definition = "export default { entry: './silent.mjs', model: 'kv', write: (url) => fetch(url), read: (url) => fetch(url) };";
@@ -41,12 +50,14 @@ describe('lightcone simulate FILE', () => {
     expect([code, out.replace(/\s+/g, ' ')]).toEqual([3, expect.stringContaining(why)]);
   });
 
-  it.each([
+  const mistakes = [
     [`${example} --mutant list`, `--mutant is for protocols, not for ${example}: leave it out`],
     [`${example} --faults clock-jump`, '--faults clock-jump cannot be done to a program; there are: partition, loss'],
     [`${example} --scenario package.json`, 'package.json'],
     ['./package.json', './package.json is not a module'],
-  ])('simulate %s: one sentence, exit 2', async (line, sentence) => {
+  ] as const;
+
+  it.each(mistakes.slice(0, byLevel({ test: 2, all: mistakes.length })))('simulate %s: one sentence, exit 2', async (line, sentence) => {
     const { code, out, err } = await lightcone(`simulate ${line}`);
     expect([code, out, err.split('\n').length]).toEqual([2, '', 2]);
     expect(err).toContain(sentence);

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { byLevel } from '../../../test/support/level.ts';
 import { doctor, systemNamed } from '../../systems/index.ts';
 import { commandIn, ended as endOf } from '../testing.ts';
 
@@ -32,14 +33,18 @@ test('a cluster without `partition` gets the tests that need none, and reports t
   expect((await lightcone(`validate ${file} --operations 50 --sla 60000 --json`)).out).toContain('"redis://***@a"');
 });
 
-test.each(['SIGINT', 'SIGTERM'] as const)('%s during a partition heals the cluster', async (signal) => {
-  const { child, ended } = started(`validate ${writeCluster(signal, "partition: () => note('partition'), heal: () => note('heal')")}`);
-  await expect.poll(() => read(`${signal}.calls`)).toBe('partition ');
-  child.kill(signal);
-  const { code, err } = await ended;
-  expect([code, read(`${signal}.calls`)]).toEqual([130, 'partition heal ']);
-  expect(err).toContain('interrupted: 1 of 7 tests done');
-});
+// The tests below send SIGINT in CI, too.
+test.each(byLevel<NodeJS.Signals[]>({ test: ['SIGTERM'], all: ['SIGINT', 'SIGTERM'] }))(
+  '%s during a partition heals the cluster',
+  async (signal) => {
+    const { child, ended } = started(`validate ${writeCluster(signal, "partition: () => note('partition'), heal: () => note('heal')")}`);
+    await expect.poll(() => read(`${signal}.calls`)).toBe('partition ');
+    child.kill(signal);
+    const { code, err } = await ended;
+    expect([code, read(`${signal}.calls`)]).toEqual([130, 'partition heal ']);
+    expect(err).toContain('interrupted: 1 of 7 tests done');
+  },
+);
 
 test('Ctrl-C ends a program that uses a class only after the heal', async () => {
   const file = writeCluster('library', "partition: () => note('partition'), heal: () => note('heal')");

@@ -5,6 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import fenced from '../../../examples/locked-notes/fenced.ts';
 import locked from '../../../examples/locked-notes/program.ts';
 import once from '../../../examples/orders/once.ts';
+import { byLevel } from '../../../test/support/level.ts';
 import { judgeRun, runOnSystem } from '../../runner/index.ts';
 import type { Scenario } from '../../scenario/index.ts';
 import { findBinary } from '../../systems/index.ts';
@@ -35,7 +36,7 @@ describe('the same programs with real databases', () => {
       const system = programSystem(program, 'program.ts', new URL(`../../../examples/${folder}/`, import.meta.url));
       const timed = system.scenarios.calm?.({ nodes: 3, durationMs: 240_000, seed: 1 }) as Scenario;
       // The run ends after these operations, however long they take.
-      const calm = { ...timed, workload: { ...timed.workload, operations: 150, timeoutMs: 30_000 } };
+      const calm = { ...timed, workload: { ...timed.workload, operations: byLevel({ test: 60, all: 150 }), timeoutMs: 30_000 } };
       const result = await runOnSystem(system, calm, { root, signal: new AbortController().signal, settleMs: 0 });
       const { verdict, checks } = judgeRun(result, calm, system, { rerun: '' });
       expect(verdict, JSON.stringify(checks.map(({ result }) => result.reason))).toBe('pass');
@@ -55,6 +56,6 @@ describe('notes behind a lock that expires', () => {
   });
 
   it('stay when only the newest holder may write', async () => {
-    expect((await search(fenced, 10)).verdict).toBe('pass');
+    expect((await search(fenced, byLevel({ test: 3, all: 10 }))).verdict).toBe('pass');
   });
 });

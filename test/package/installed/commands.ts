@@ -8,7 +8,9 @@ import { byLevel } from '../../support/level.ts';
 import { folder, home, installed } from './installation.ts';
 
 describe('the published package', () => {
-  it('installs offline into an empty folder, and puts no other package beside itself', () => {
+  it('contains its dependencies, and puts no other package beside itself', () => {
+    const { dependencies } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
+    expect(Object.keys(dependencies).filter((name) => !existsSync(join(installed, 'node_modules', name)))).toEqual([]);
     expect(readdirSync(join(home, 'node_modules')).filter((name) => !name.startsWith('.'))).toEqual(['lightcone']);
   });
 
@@ -43,8 +45,11 @@ describe('the published package', () => {
   });
 
   it('could be published', () => {
-    const tarballs = readdirSync(folder).filter((name) => /^lightcone-.*\.tgz$/.test(name));
-    const { code, out } = command('npm', ['publish', ...tarballs.map((name) => join(folder, name)), '--dry-run'], home);
+    const { name, version, ...more } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
+    expect([name, version, more.private]).toEqual(['lightcone', expect.stringMatching(/^\d+\.\d+\.\d+$/), undefined]);
+    if (byLevel({ test: true, all: false })) return;
+    const tarballs = readdirSync(folder).filter((file) => file.endsWith('.tgz'));
+    const { code, out } = command('npm', ['publish', ...tarballs.map((file) => join(folder, file)), '--dry-run'], home);
     expect([code, out]).toEqual([0, expect.stringMatching(/^\+ lightcone@/)]);
   });
 
@@ -79,6 +84,12 @@ describe('the published package', () => {
     const program = `for (const name of ${JSON.stringify(modules)}) if (Object.keys(await import('lightcone/' + name)).length > 0) console.log(name)`;
     expect(command('node', ['--input-type=module', '-e', program], home)).toEqual({ code: 0, out: `${modules.join('\n')}\n`, err: '' });
     expect(modules.filter((name) => !existsSync(join(installed, 'dist', 'api', `${name}.d.ts`)))).toEqual([]);
+  });
+
+  it('has a CommonJS entry point for Jest, which fails with the report of the command', () => {
+    const program = "require('lightcone/jest').checkProgramFile('absent.mjs').catch((error) => console.log(error.exitCode, error.message))";
+    const { out } = command('node', ['--no-experimental-require-module', '-e', program], home);
+    expect(out).toMatch(/^2 Lightcone could not simulate absent\.mjs \(exit code 2\)\.\n\nLC_FILE: /);
   });
 
   it('runs `npx lightcone --version`', () => {
@@ -122,10 +133,12 @@ describe('what `npx lightcone init program` writes', () => {
     const [, next = '', file = ''] =
       /^Next: npx lightcone (.*) \(finds the bug in the example\)\nAs a test: node --test (.*)$/m.exec(out) ?? [];
     expect([code, next, file]).toEqual([0, 'simulate ./lightcone/program.mjs', 'lightcone/program.test.mjs']);
-    expect(command('node', [lightcone, ...next.split(' ')], own, shrinking)).toMatchObject({
-      code: 1,
-      out: expect.stringContaining('PUT /settings/'),
-    });
+    // In CI, the tests of the documented commands run it.
+    if (byLevel({ test: false, all: true }))
+      expect(command('node', [lightcone, ...next.split(' ')], own, shrinking)).toMatchObject({
+        code: 1,
+        out: expect.stringContaining('PUT /settings/'),
+      });
     expect(command('node', ['--test', file], own, shrinking)).toMatchObject({
       code: 1,
       out: expect.stringContaining('; again: LIGHTCONE_SEED=1 node --test'),

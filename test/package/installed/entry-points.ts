@@ -7,6 +7,7 @@ import { root } from '../../../tools/modules.ts';
 import { Browser, browserMissing } from '../../../web/browser.ts';
 import { bundleForBrowser } from '../../support/browser-bundle.ts';
 import { command, systemNode } from '../../support/installed-package.ts';
+import { byLevel } from '../../support/level.ts';
 import { home, installed } from './installation.ts';
 
 const read = (path: string): string => readFileSync(join(installed, path), 'utf8');
@@ -147,26 +148,32 @@ describe('in a browser', () => {
     expect(gzippedBytes).toBeLessThanOrEqual(150_000);
   });
 
-  it.skipIf(browserMissing).each([
+  const outputs = [
     [0, /^violation\n.*was acknowledged/s],
     [1, /candidate \(term 1\)/],
-  ])("the guide's program %i prints in Chromium what it prints in Node.js (skipped without Chromium)", async (index, expected) => {
-    const { code } = await bundleForBrowser(programs()[index] ?? '', home);
-    writeFileSync(join(home, 'page.mjs'), code);
-    const { out } = command('node', ['page.mjs'], home);
-    expect(out).toMatch(expected);
-    const print =
-      'console.log = (text) => document.querySelector("pre").append(text + "\\n"); document.documentElement.dataset.painted = "";';
-    writeFileSync(
-      join(home, 'page.html'),
-      `<meta charset="utf-8"><pre></pre><script>${print}</script><script type="module">${code}</script>`,
-    );
-    const browser = await Browser.launch();
-    try {
-      const { page, trouble } = await browser.open(join(home, 'page.html'));
-      expect([await page.locator('pre').textContent(), trouble]).toEqual([out, []]);
-    } finally {
-      await browser.close();
-    }
-  });
+  ] as const;
+
+  // CI bundles the first program for the test of its size.
+  it.skipIf(browserMissing).each(outputs.slice(byLevel({ test: 1, all: 0 })))(
+    "the guide's program %i prints in Chromium what it prints in Node.js (skipped without Chromium)",
+    async (index, expected) => {
+      const { code } = await bundleForBrowser(programs()[index] ?? '', home);
+      writeFileSync(join(home, 'page.mjs'), code);
+      const { out } = command('node', ['page.mjs'], home);
+      expect(out).toMatch(expected);
+      const print =
+        'console.log = (text) => document.querySelector("pre").append(text + "\\n"); document.documentElement.dataset.painted = "";';
+      writeFileSync(
+        join(home, 'page.html'),
+        `<meta charset="utf-8"><pre></pre><script>${print}</script><script type="module">${code}</script>`,
+      );
+      const browser = await Browser.launch();
+      try {
+        const { page, trouble } = await browser.open(join(home, 'page.html'));
+        expect([await page.locator('pre').textContent(), trouble]).toEqual([out, []]);
+      } finally {
+        await browser.close();
+      }
+    },
+  );
 });

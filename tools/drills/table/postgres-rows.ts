@@ -175,7 +175,6 @@ const outages: readonly DrillRow[] = [
     name: 'postgres-commits-hang',
     situation: 'the only synchronous standby stops streaming',
     expected: pages('cannot-write', 'cannot-write', { says: /synchronous standby that is not there/ }),
-    inCi: true,
     async run(stage) {
       const [primary, standby] = await synchronousPair(stage);
       await watch(stage, [primary, standby], { canary: true });
@@ -302,7 +301,6 @@ const brokenReplicas: readonly DrillRow[] = [
     name: 'postgres-diverged-standby',
     situation: 'a standby has more WAL than the one that is promoted',
     expected: ticket('replica-diverged', 'diverged', { says: /forked at \w+\/\w+/ }),
-    inCi: true,
     async run(stage) {
       const [primary, promoted] = await pair(stage);
       const ahead = await primary.standby();

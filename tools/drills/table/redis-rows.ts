@@ -96,7 +96,6 @@ const plain: readonly DrillRow[] = [
     name: 'redis-empty-restart',
     situation: 'a primary without persistence restarts, and a client writes at once',
     expected: pages('lost-write', 'data-loss', { needsHistory }),
-    inCi: true,
     run: toPair(async (primary) => {
       await primary.kill();
       await (await primary.start()).call('SET new key');

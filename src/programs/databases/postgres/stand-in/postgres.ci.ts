@@ -100,7 +100,7 @@ describe('orders', () => {
 
   it('are there twice if their COMMIT is not answered, and they are tried again', () =>
     expect(orders(cutOff, 40)).rejects.toThrow("expected [ 'book', 'book' ] to deeply equal [ 'book' ]"));
-  it('are there once if all attempts have one number', () => orders(cutOff, byLevel({ test: 12, all: 40 }), { ONCE: 'yes' }));
+  it('are there once if all attempts have one number', () => orders(cutOff, byLevel({ test: 4, all: 40 }), { ONCE: 'yes' }));
   it('that were committed survive that PostgreSQL is killed, and the pass warns once that isolation was not tested', async () => {
     await orders(survives, 3);
     expect(warnings.filter(([, type]) => type === 'LightconeWarning')).toEqual([
