@@ -1,9 +1,11 @@
 /** It changes the working directory, and so it needs its own process. */
-import { expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { Random } from '../core/index.ts';
 import { type Project, readProject } from './project.ts';
 import { splitScript } from './shell-words.ts';
-import { enterProject } from './testing.ts';
+import { enterProject, leaveProject } from './testing.ts';
+
+afterEach(leaveProject);
 
 function projectWith(...args: Parameters<typeof enterProject>): Project {
   enterProject(...args);

@@ -2,16 +2,21 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { onTestFinished } from 'vitest';
+
+const home = process.cwd();
+let project: string | null = null;
+
+/** Call it after each test. */
+export function leaveProject(): void {
+  process.chdir(home);
+  if (project !== null) rmSync(project, { recursive: true });
+  project = null;
+}
 
 /** Makes a project the working directory. A file is empty, or a name with its text or its JSON. */
 export function enterProject(manifest: object, files: readonly (string | readonly [string, unknown])[]): void {
-  const [before, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'lightcone-init-'))];
-  process.chdir(folder);
-  onTestFinished(() => {
-    process.chdir(before);
-    rmSync(folder, { recursive: true });
-  });
+  project = mkdtempSync(join(tmpdir(), 'lightcone-init-'));
+  process.chdir(project);
   writeFileSync('package.json', JSON.stringify(manifest));
   for (const [file, content] of files.map((one) => (typeof one === 'string' ? ([one, ''] as const) : one))) {
     mkdirSync(dirname(file), { recursive: true });

@@ -1,9 +1,12 @@
 /** It changes the working directory, and so it needs its own process. */
-import { existsSync, readFileSync } from 'node:fs';
-import { expect, it } from 'vitest';
-import { enterProject } from '../../project/testing.ts';
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { afterEach, expect, it } from 'vitest';
+import { enterProject, leaveProject } from '../../project/testing.ts';
 import { Arguments } from '../shell/arguments.ts';
 import { initVerb } from './init.ts';
+
+afterEach(leaveProject);
 
 /** What `init program` prints, and the definition that it writes. */
 async function init(options: { readonly [name: string]: string } = {}): Promise<readonly [string, string]> {
@@ -50,4 +53,53 @@ it('init keeps an edited file, and says how to start again', async () => {
     message: expect.stringContaining('move it away and run this command again'),
   });
   expect(readFileSync('lightcone/cart.ts', 'utf8')).toBe('// My work.');
+});
+
+const SHOP = `import http from 'node:http';
+import { json } from 'node:stream/consumers';
+import pg from 'pg';
+if (!process.env.PAYMENT_KEY) throw new Error('the key of the payment provider is mandatory');
+const { DB_HOST: host, DB_PORT: port, DB_USER: user, DB_PASSWORD: password, DB_NAME: database } = process.env;
+const pool = new pg.Pool({ host, port, user, password, database });
+http.createServer(async (request, response) => {
+  if (request.url !== '/orders' || request.method !== 'POST') return response.writeHead(404).end();
+  const { title } = await json(request);
+  await fetch('https://payments.example/charges', { method: 'POST' });
+  const { rows } = await pool.query('INSERT INTO orders (title) VALUES ($1) RETURNING *', [title]);
+  response.end(JSON.stringify(rows[0]));
+}).listen(4000);`;
+const ORDER = { content: { 'application/json': { schema: { type: 'object', properties: { title: { type: 'string' } } } } } };
+const DESCRIPTION = { openapi: '3.1.0', paths: { '/orders': { post: { requestBody: ORDER } }, '/refunds': { post: {} } } };
+const SECRET = 'wq7Lk2-real-Secret-9';
+
+it('init repairs the start of a service, writes its operations and a stub, and copies no secret', { timeout: 120_000 }, async () => {
+  enterProject({ scripts: { start: 'node server.mjs', 'db:seed': 'node absent.js' }, dependencies: { pg: '8' } }, [
+    ['server.mjs', SHOP],
+    ['.env', `DB_HOST=localhost\nDB_PORT=5544\nDB_USER=shop\nDB_PASSWORD=${SECRET}\nDB_NAME=shop\nPAYMENT_KEY=`],
+    ['schema.sql', 'CREATE TABLE orders (id serial, title text)'],
+    ['openapi.json', DESCRIPTION],
+  ]);
+  symlinkSync(fileURLToPath(new URL('../../../node_modules', import.meta.url)), 'node_modules');
+  const [printed, definition] = await init();
+  expect(printed).toMatch(/1 of 2 that write succeed.*\n +ok +POST \/orders\n +failed +POST \/refunds +\(404/);
+  expect(printed).toContain('Left out of `setup`: `npm run db:seed`');
+  for (const field of ['port: 4000', "addresses: ['localhost:5544']", "PAYMENT_KEY: 'made-up", "'https://payments.example': ()"])
+    expect(definition).toContain(field);
+  expect(printed + definition).not.toContain(SECRET);
+});
+
+it('after a failed start init prints the error and the log, and later adds operations to the corrected definition', async () => {
+  const server = `console.log('reading the licence');
+    if (process.env.licence !== 'paid') throw new Error('first line\\nsecond line');
+    require('node:http').createServer((request, response) => response.end('{}')).listen(process.env.PORT);`;
+  enterProject({ scripts: { start: 'node server.js' } }, [
+    ['server.js', server],
+    ['openapi.json', DESCRIPTION],
+  ]);
+  const [printed, definition] = await init();
+  expect(printed).toMatch(/The trial run failed.*second line.*reading the licence.*init program --operations/s);
+  const corrected = definition.replace('  services:', "  env: { licence: 'paid' },\n  services:");
+  writeFileSync('lightcone/program.mjs', corrected);
+  expect(await init({ operations: '' })).toEqual([expect.stringContaining('2 of 2 that write succeed'), corrected]);
+  expect(readFileSync('lightcone/operations.mjs', 'utf8')).toContain('/refunds');
 });

@@ -1,10 +1,12 @@
 /** It changes the working directory, and so it needs its own process. */
-import { expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { readProject } from '../project.ts';
-import { enterProject } from '../testing.ts';
+import { enterProject, leaveProject } from '../testing.ts';
 import { MADE_UP_SECRET } from './made-up-values.ts';
 import { readSettings, type Settings } from './settings.ts';
 import { findSourceVariables } from './source-variables.ts';
+
+afterEach(leaveProject);
 
 function settingsOf(clients: readonly string[], files: { readonly [path: string]: string }): Settings {
   enterProject({ dependencies: Object.fromEntries(clients.map((name) => [name, '*'])) }, Object.entries(files));

@@ -10,6 +10,7 @@ import type { SourceVariables } from './source-variables.ts';
 export interface Server {
   readonly addresses?: readonly string[];
   readonly databases?: readonly string[];
+  readonly users?: readonly string[];
 }
 
 export interface Settings {

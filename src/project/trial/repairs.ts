@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import { type DatabaseKind, databaseKinds, kindAtPort } from '../database-kinds.ts';
 import type { Project } from '../project.ts';
 import { isPlaceholder, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
-import { isSetByLightcone, mainDatabaseOf } from '../settings/settings.ts';
+import { isSetByLightcone, mainDatabaseOf, type Server } from '../settings/settings.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
 import { type Draft, describeStep, firstDraft, stepsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
@@ -93,13 +93,14 @@ function addDatabase({ draft, failure }: Case): readonly Repair[] {
   return [{ draft: { ...draft, databases }, keptAfter: 'another-error' }];
 }
 
-function createNamedDatabase({ draft, failure }: Case): readonly Repair[] {
-  const [, kind, list] = /servers: \{ (postgres|mysql): \{ databases: \[([^\]]+)\]/.exec(failure.message) ?? [];
-  if (list === undefined) return [];
-  const server = draft.servers[kind as DatabaseKind];
+/** The simulator's own errors spell out the setting of `servers` that is missing. */
+function addServerSetting({ draft, failure }: Case): readonly Repair[] {
+  const advice = /servers: \{ (postgres|mysql|mongodb|redis): \{ (databases|users|addresses): \[([^\]]+)\]/.exec(failure.message);
+  if (advice === null) return [];
+  const [kind, field, list] = advice.slice(1) as [DatabaseKind, keyof Server, string];
   const names = [...list.matchAll(/'([^']+)'/g)].map(([, name]) => name as string);
-  const databases = [...new Set([...names, ...(server?.databases ?? [])])];
-  return [{ draft: { ...draft, servers: { ...draft.servers, [kind as string]: { ...server, databases } } }, keptAfter: 'another-error' }];
+  const server = { ...draft.servers[kind], [field]: [...new Set([...names, ...(draft.servers[kind]?.[field] ?? [])])] };
+  return [{ draft: { ...draft, servers: { ...draft.servers, [kind]: server } }, keptAfter: 'another-error' }];
 }
 
 function changeSetup({ draft, failure, project }: Case): readonly Repair[] {
@@ -157,7 +158,7 @@ function useAnotherEnvFile({ draft, project, source }: Case): readonly Repair[] 
 /** Those that answer the error come before the guesses. */
 const REPAIRS = [
   useItsPort,
-  createNamedDatabase,
+  addServerSetting,
   addDatabase,
   setNamedVariables,
   changeSetup,

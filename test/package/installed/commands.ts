@@ -161,7 +161,7 @@ describe('what `npx lightcone init program` writes', () => {
     const definition = join(own, 'lightcone', 'program.mjs');
     writeFileSync(definition, readFileSync(definition, 'utf8').replace('nodes: 3', 'nodes: 1'));
     symlinkSync(join(root, 'node_modules', 'vitest'), join(home, 'node_modules', 'vitest'));
-    const tested = command('node', ['node_modules/vitest/vitest.mjs', 'run'], own, seeds);
+    const tested = command('node', ['node_modules/vitest/vitest.mjs', 'run', '--config', 'lightcone/program.vitest.mjs'], own, seeds);
     rmSync(join(home, 'node_modules', 'vitest'));
     expect([tested.code, tested.out]).toEqual([0, expect.stringMatching(/Tests .*1 passed/)]);
   });
