@@ -65,12 +65,13 @@ function readEntry(entry: unknown): RecordedCall | null {
   const content = asObject(response.content);
   const responseType = asString(content.mimeType);
   const text = responseType.includes('json') ? asString(content.text) : '';
-  const body = readBody(asObject(request.postData));
+  const headers = new Map(readHeaders(request.headers));
+  const body = readBody({ mimeType: headers.get('content-type'), ...asObject(request.postData) });
   const cookies = [...readPairs(request.cookies), ...readPairs(response.cookies)];
   return {
     method,
     url: new URL(address),
-    headers: new Map(readHeaders(request.headers)),
+    headers,
     body: body === 'unreadable' ? null : body,
     isReplayable: body !== 'unreadable',
     status: typeof response.status === 'number' ? response.status : 0,

@@ -51,7 +51,8 @@ function listSecrets({ url, headers, responseHeaders, body, answer }: RecordedCa
   const isOfAccount = /auth|log-?in|verif|confirm|reset|2fa|mfa|otp/i.test(url.pathname);
   const inBodies = listScalars([body?.value, answer]).filter(({ key, value, path }) => {
     if (isPasswordName(key) || (isOfAccount && path[0] === 0 && /(code|key)$/i.test(key))) return true;
-    return isSecretName(key) && !/type|expir/i.test(key) && String(value).length >= MIN_PART_LENGTH;
+    const isInSecret = path.some((step) => /token|secret|credential|password|api_?key/i.test(String(step)));
+    return (isSecretName(key) || isInSecret) && !/type|expir/i.test(key) && String(value).length >= MIN_PART_LENGTH;
   });
   return [...inHeaders, ...inQuery.map(([, value]) => value), ...inBodies.map(({ value }) => String(value)), url.password];
 }

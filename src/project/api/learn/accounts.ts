@@ -3,7 +3,7 @@ import { asObject, type Fields, type Path } from '../source/json.ts';
 import type { Endpoint, SeededAccount } from '../source/source.ts';
 import { camelCase, splitWords } from '../source/words.ts';
 import { ACCOUNT, type Expression, literal, object, reference, renameRoot, rewrite } from '../workflow/expressions.ts';
-import type { Step } from '../workflow/workflow.ts';
+import type { Call, Step } from '../workflow/workflow.ts';
 import { summarize } from './complaints.ts';
 import { learnCsrfSteps } from './csrf.ts';
 import type { Database } from './database.ts';
@@ -31,6 +31,7 @@ export class Accounts {
   isSpareShared = false;
   readonly #trial: Trial;
   readonly #database: Database;
+  #isSpareCreated = false;
   #csrfSteps: readonly Step[] = [];
   #registration: Registration | null = null;
   #privileged: readonly string[] | undefined;
@@ -44,6 +45,11 @@ export class Accounts {
 
   has(name: string): boolean {
     return this.#trial.fixtures.has(name);
+  }
+
+  /** `SPARE` is a new account each time, and no seeded one. */
+  get canMakeSpare(): boolean {
+    return this.canRegister || this.#isSpareCreated;
   }
 
   get canRegister(): boolean {
@@ -213,6 +219,15 @@ export class Accounts {
       trial.notes.push(
         `No account could register or log in${why}. Set ${LOGIN_VARIABLE} and ${PASSWORD_VARIABLE} to a login that your seeds make, and run init again.`,
       );
+  }
+
+  /** Makes `SPARE`, and `OTHER` if it is missing, with a request that creates an account of this identity. */
+  async adoptCreation(call: Call, identity: { readonly [key: string]: Expression }): Promise<void> {
+    const create = (name: string): Step[] => [{ kind: 'call', call, captures: [] }, ...this.#signIn(name, object(identity))];
+    if ((await this.#trial.interpreter.run(create(SPARE), this.#trial.createScope())) !== null) return;
+    for (const name of this.has(OTHER) ? [SPARE] : [SPARE, OTHER]) this.#define(name, create(name));
+    this.isSpareShared = false;
+    this.#isSpareCreated = true;
   }
 
   /** Defines an account for each seeded login, and for each way to promote a new account. They are made only when they are tried. */

@@ -1,6 +1,7 @@
 /** Sends variants of a request until one succeeds. */
 import { ACCOUNT, listRoots } from '../workflow/expressions.ts';
 import type { Answer } from '../workflow/interpreter.ts';
+import { listBasePaths } from './base-path.ts';
 import { isConflict } from './complaints.ts';
 import type { Actor, Draft } from './draft.ts';
 import type { Exchange, Trial } from './trial.ts';
@@ -14,6 +15,8 @@ export interface AttemptOptions {
 }
 
 const MAX_REQUESTS = 30;
+/** A request without an answer has often crashed the service, and a restart is slow. */
+const MAX_UNANSWERED = 2;
 
 const isDenied = ({ status }: Answer): boolean => status === 401 || status === 403;
 
@@ -22,11 +25,17 @@ export const isUnknownRoute = ({ status, text }: Answer): boolean =>
   status === 405 || (status === 404 && /Cannot (GET|POST|PUT|PATCH|DELETE)|route\b.*not.found/i.test(text));
 
 /** Makes the fixtures of the request again if another operation has changed them, as when an order has been cancelled. */
-function discardTouched(trial: Trial, exchange: Exchange): boolean {
+async function discardTouched(trial: Trial, exchange: Exchange): Promise<boolean> {
   const touched = listRoots(exchange.call).filter((root) => trial.touched.has(root));
   for (const root of touched) trial.discard(root);
+  // A delete has to work while the resource has its children.
+  if (exchange.call.method === 'DELETE') for (const root of touched) await trial.provideDependents(root);
   return touched.length > 0;
 }
+
+/** The service may refuse this account and accept another. */
+const mayDependOnActor = (answer: Answer): boolean =>
+  isDenied(answer) || answer.status === 404 || isConflict(answer) || /\bown|yoursel|allowed|permi|auth|admin/i.test(answer.text);
 
 /** Returns the success, or else the failure that says most: one that got past the login, and of those the one before blind changes. */
 export async function attempt(trial: Trial, draft: Draft, options: AttemptOptions): Promise<Exchange> {
@@ -35,26 +44,33 @@ export async function attempt(trial: Trial, draft: Draft, options: AttemptOption
     yield* options.actors;
   })();
   const nextActor = async (): Promise<Actor | null> => (await actors.next()).value ?? null;
+  // The routes of one description may have different prefixes.
+  const basePaths = [...new Set([trial.basePath, ...listBasePaths(trial.source)])];
   let actor = (await nextActor()) ?? { root: null };
   let telling: Exchange | undefined;
   let isGuessing = false;
-  /** The last actor that was not denied. */
+  let unanswered = 0;
+  /** The first actor that was not denied. */
   let admitted: Actor | null = null;
-  for (let count = 0; count < maxRequests; count++) {
-    const exchange = await trial.send(draft.build(trial.basePath, actor), account);
+  for (let count = 0; count < maxRequests && basePaths.length > 0; count++) {
+    const exchange = await trial.send(draft.build(basePaths[0] as string, actor), account);
     const { answer } = exchange;
     if (answer.ok) return exchange;
-    if (telling === undefined || (!isDenied(answer) && (!isGuessing || isDenied(telling.answer)))) telling = exchange;
-    if (answer.status === null || answer.status === 429 || isUnknownRoute(answer)) break;
+    if (isUnknownRoute(answer)) {
+      telling ??= exchange;
+      basePaths.shift();
+      continue;
+    }
+    if (telling === undefined || isUnknownRoute(telling.answer) || (!isDenied(answer) && (!isGuessing || isDenied(telling.answer))))
+      telling = exchange;
+    if (answer.status === 429 || (answer.status === null && ++unanswered === MAX_UNANSWERED)) break;
     if (!isDenied(answer)) admitted ??= actor;
-    if (!isDenied(answer) && answer.status !== 404 && (await draft.repair(answer))) continue;
-    if (discardTouched(trial, exchange)) continue;
+    if (!isDenied(answer) && answer.status !== 404 && answer.status !== null && (await draft.repair(answer))) continue;
+    if (await discardTouched(trial, exchange)) continue;
     isGuessing ||= !isDenied(answer);
     if ((!isDenied(answer) || actor.root === ACCOUNT) && draft.varyLinks()) continue;
-    const mayBeActor =
-      isDenied(answer) || answer.status === 404 || isConflict(answer) || /own|yoursel|allowed|permi|auth|admin/i.test(answer.text);
     draft.resetLinks();
-    if (!mayBeActor && (await draft.vary())) continue;
+    if (!mayDependOnActor(answer) && (await draft.vary())) continue;
     const next = await nextActor();
     actor = next ?? admitted ?? actor;
     if (next === null && (admitted === null || !(await draft.vary()))) break;

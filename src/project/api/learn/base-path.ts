@@ -1,11 +1,11 @@
 /** Finds the prefix under which the service really has the source's routes. */
-import { text } from '../workflow/expressions.ts';
+import type { ApiSource, Endpoint } from '../source/source.ts';
+import { literal, text } from '../workflow/expressions.ts';
 import type { Answer } from '../workflow/interpreter.ts';
-import { concernsAccount, hasPathParameter, resetsService } from './roles.ts';
+import { concernsAccount, hasPathParameter, isLogin, resetsService, usesOtherProvider } from './roles.ts';
 import type { Trial } from './trial.ts';
 
 const USUAL = ['', '/api', '/api/v1', '/v1'];
-const PROBES = 4;
 
 /** A service may demand a login before it looks at the route, and may answer every GET with its front end. */
 function score({ status, headers }: Answer): number {
@@ -14,24 +14,34 @@ function score({ status, headers }: Answer): number {
   return status === 401 || status === 403 || status >= 500 ? 1 : 2;
 }
 
-export async function findBasePath(trial: Trial): Promise<string> {
-  const { endpoints, basePaths, kind } = trial.source;
-  if (kind === 'recording') return '';
-  const usable = endpoints.filter((endpoint) => !resetsService(endpoint) && endpoint.path !== '/' && !/health|status/.test(endpoint.path));
-  const plain = usable.filter((endpoint) => !hasPathParameter(endpoint));
-  const reads = plain.filter((endpoint) => endpoint.method === 'GET' && !concernsAccount(endpoint));
-  const posts = plain.filter(({ method }) => method === 'POST');
-  const probes = [...new Set([...reads.slice(0, 2), ...posts.slice(0, 2), ...usable])].slice(0, PROBES);
-  let best = { basePath: basePaths[0] ?? '', total: 0 };
-  for (const basePath of new Set([...basePaths, ...USUAL])) {
+export const listBasePaths = ({ kind, basePaths }: ApiSource): string[] =>
+  kind === 'recording' ? [''] : [...new Set([...basePaths, ...USUAL])];
+
+/** The candidates under which the probes fare best. */
+async function keepBest(trial: Trial, candidates: readonly string[], probes: readonly Endpoint[]): Promise<readonly string[]> {
+  const totals: number[] = [];
+  for (const basePath of candidates) {
     const scores: number[] = [];
     for (const { method, path } of probes) {
-      const target = text(basePath + path.replace(/\{[^{}]*\}/g, '0'));
-      scores.push(score((await trial.send({ actor: null, method, target, headers: [], body: null })).answer));
+      const body = method === 'GET' ? null : ({ encoding: 'json', value: literal({}) } as const);
+      scores.push(score((await trial.send({ actor: null, method, target: text(basePath + path), headers: [], body })).answer));
     }
-    const total = scores.reduce((sum, one) => sum + one, 0);
-    if (total > best.total) best = { basePath, total };
-    if (!scores.includes(0) && scores.includes(2)) break;
+    if (!scores.includes(0) && scores.includes(2)) return [basePath];
+    totals.push(scores.reduce((sum, one) => sum + one, 0));
   }
-  return best.basePath;
+  return candidates.filter((_, index) => totals[index] === Math.max(...totals));
+}
+
+export async function findBasePath(trial: Trial): Promise<string> {
+  const isPlain = (endpoint: Endpoint): boolean => !hasPathParameter(endpoint) && !resetsService(endpoint) && !usesOtherProvider(endpoint);
+  const plain = trial.source.endpoints.filter(
+    (endpoint) => isPlain(endpoint) && endpoint.path !== '/' && !/health|status/.test(endpoint.path),
+  );
+  const reads = plain.filter((endpoint) => endpoint.method === 'GET' && !concernsAccount(endpoint));
+  // An empty body crashes some services, so it is sent only if the reads leave a doubt.
+  const posts = [...plain.filter(isLogin), ...plain.filter(({ method }) => method === 'POST')];
+  let candidates: readonly string[] = listBasePaths(trial.source);
+  for (const probes of [reads.slice(0, 3), posts.slice(0, 1)])
+    if (candidates.length > 1) candidates = await keepBest(trial, candidates, probes);
+  return candidates[0] ?? '';
 }

@@ -41,9 +41,14 @@ async function demandsToken(trial: Trial): Promise<boolean> {
     endpoints.some((endpoint) => isCsrfName(endpoint.path) || listFields(endpoint).some(({ name }) => isCsrfName(name)))
   )
     return true;
-  const post = endpoints.find((endpoint) => endpoint.method === 'POST' && !hasPathParameter(endpoint) && !resetsService(endpoint));
-  if (post === undefined) return false;
-  const { answer } = await trial.send({ actor: null, method: 'POST', target: text(trial.basePath + post.path), headers: [], body: null });
+  // The check of the token comes before the routes, and a real route may crash on an empty body.
+  const { answer } = await trial.send({
+    actor: null,
+    method: 'POST',
+    target: text(`${trial.basePath}/no-such-route`),
+    headers: [],
+    body: null,
+  });
   return answer.status === 419 || (!answer.ok && /csrf|xsrf/i.test(answer.text));
 }
 

@@ -1,11 +1,11 @@
 /** A request in the making: each field has several possible values, and the service's refusals choose among them. */
 import type { Encoding, Endpoint, Property, Shape } from '../source/source.ts';
-import { flatten, isPasswordName } from '../source/words.ts';
+import { flatten, isPasswordName, splitWords } from '../source/words.ts';
 import { apply, type Expression, ID, listExpressions, literal, ROUND, reference, text } from '../workflow/expressions.ts';
 import type { Answer } from '../workflow/interpreter.ts';
 import type { Call } from '../workflow/workflow.ts';
 import { type Complaint, correctShape, findMissingHeader, forbidsField, isConflict, readComplaints } from './complaints.ts';
-import { isGraphql, pathWords } from './roles.ts';
+import { concernsAccount, isGraphql, pathWords } from './roles.ts';
 import { exampleOf, guessType, isEmailField, isUsernameField, proposeValues, type ValueContext } from './values.ts';
 
 export interface FieldInfo extends Property {
@@ -41,6 +41,8 @@ interface Field extends FieldInfo {
 const MAX_FIELDS = 200;
 const SET_BY_SERVICE = /^(id|uuid|v|(created|updated|deleted|modified)(at|on|by|date)?|parent(id)?)$/;
 
+const FILE_NAME = /\b(file|image|avatar|photo|picture|attachment|document|logo|cover)s?\b/;
+
 const listAll = (fields: readonly Field[]): Field[] => fields.flatMap((field) => [field, ...listAll(field.children)]);
 const listSent = (fields: readonly Field[]): Field[] =>
   fields.flatMap((field) => (field.isIncluded ? [field, ...listSent(field.children)] : []));
@@ -73,6 +75,9 @@ export class Draft {
       draft.#parameters.push(await draft.#createField({ ...parameter, holder: '' }, isWanted));
     }
     if (endpoint.body !== null) await draft.#createBody(endpoint.body.shape);
+    // Chromium does not record a form that has a file.
+    if (draft.#encoding === 'multipart' && draft.#body?.children.length === 0)
+      await draft.#addFile(FILE_NAME.exec(pathWords(endpoint))?.[1] ?? 'file');
     return draft;
   }
 
@@ -87,8 +92,9 @@ export class Draft {
     this.#fieldCount++;
     if (!isWanted || this.#fieldCount > MAX_FIELDS) return field;
     await this.#fill(field);
-    const isEmpty = field.children.length > 0 && !field.children.some(({ isIncluded }) => isIncluded);
-    field.isIncluded = field.required || (field.linkCount !== 0 && !isEmpty);
+    const isEmpty = field.values.length === 0 && !field.children.some(({ isIncluded }) => isIncluded);
+    const lacksLink = [field, ...listSent(field.children)].some(({ linkCount }) => linkCount === 0);
+    field.isIncluded = field.required || (!lacksLink && !isEmpty);
     return field;
   }
 
@@ -99,11 +105,17 @@ export class Draft {
     if (SET_BY_SERVICE.test(flatten(name))) return false;
     const isCredential = isPasswordName(name) || isEmailField(name, shape) || isUsernameField(name);
     const isAbout = / (password|email|username) /.test(pathWords(this.#endpoint));
-    if (this.#context.isUpdate && isCredential && !isAbout && siblings.length > 2) return false;
+    // An update of these would lock the account out.
+    const isRisky =
+      (isCredential && !isAbout) || (concernsAccount(this.#endpoint) && /^(roles?|status|(is)?(active|admin))$/.test(flatten(name)));
+    if (this.#context.isUpdate && isRisky && siblings.length > 2) return false;
     return this.#context.isUpdate || (shape.items ?? shape).type === 'file' || !siblings.some(({ required }) => required);
   }
 
   async #fill(field: Field): Promise<void> {
+    // NestJS describes a union such as `number | string` as an object.
+    if (field.shape.type === 'object' && !field.shape.properties?.length && /^id$|Id$|_id$/.test(field.name))
+      field.shape = { type: 'unknown' };
     const { name, shape, place } = field;
     const type = shape.type === 'unknown' && place === 'body' ? guessType(name) : shape.type;
     field.children = [];
@@ -240,7 +252,8 @@ export class Draft {
       holder.isIncluded = true;
       let field = holder.children.find((child) => child.name === name);
       if (field === undefined) {
-        field = await this.#createField({ name, shape: { type: 'unknown' }, required: true, place: 'body', holder: holder.name }, false);
+        const type = this.#encoding === 'multipart' && FILE_NAME.test(splitWords(name).at(-1) ?? '') ? 'file' : 'unknown';
+        field = await this.#createField({ name, shape: { type }, required: true, place: 'body', holder: holder.name }, false);
         holder.children.push(field);
       }
       holder = field;
@@ -320,12 +333,16 @@ export class Draft {
     const wanted = /multipart|file/i.test(message) ? 'multipart' : this.#encoding === 'json' ? 'form' : 'json';
     if (wanted === this.#encoding || this.#endpoint.method === 'GET' || this.#body?.shape.type === 'array') return false;
     this.#encoding = wanted;
-    const file = wanted === 'multipart' && !listAll(this.#roots).some(isFile) ? await this.#add(['file']) : undefined;
-    if (file === undefined) return true;
-    file.shape = { type: 'file' };
-    await this.#fill(file);
-    file.isIncluded = true;
+    if (wanted === 'multipart' && !listAll(this.#roots).some(isFile)) await this.#addFile(FILE_NAME.exec(message)?.[1] ?? 'file');
     return true;
+  }
+
+  async #addFile(name: string): Promise<void> {
+    const field = await this.#add([name]);
+    if (field === undefined) return;
+    field.shape = { type: 'file' };
+    await this.#fill(field);
+    field.isIncluded = true;
   }
 
   /** Tries the next link of some field. */

@@ -125,7 +125,7 @@ export async function learnWorkflow(source: ApiSource, service: LiveService): Pr
   const trial = new Trial(source, service);
   trial.basePath = await findBasePath(trial);
   const learner = new Learner(trial);
-  await learner.accounts.learn();
+  await learner.learnAccounts();
   await learnEndpoints(learner, source);
   const toOperation = (endpoint: Endpoint): Operation[] => {
     const { exchange, endsSession } = learner.outcomes.get(endpoint) as Outcome;
@@ -135,7 +135,7 @@ export async function learnWorkflow(source: ApiSource, service: LiveService): Pr
   const isRateLimited = trial.interpreter.waitedMs > 0;
   // The rehearsal starts, as `prepare` does, with the whole allowance of a rate limit.
   if (isRateLimited) await trial.interpreter.sleep(Math.min(trial.interpreter.waitedMs, 3_600_000));
-  const rehearsal = new Rehearsal(trial, chosen, learner.accounts.canRegister);
+  const rehearsal = new Rehearsal(trial, chosen, learner.accounts.canMakeSpare);
   const lacks = new Map<string, string>();
   for (const { name, call } of chosen) {
     const missing = await rehearsal.makeAll(call);

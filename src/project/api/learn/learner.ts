@@ -8,10 +8,13 @@ import { Database } from './database.ts';
 import { type Actor, Draft } from './draft.ts';
 import { createLinker, findRefreshPath, type LinkSources } from './links.ts';
 import { withUsualFields } from './login.ts';
+import { readIdentity } from './registration.ts';
 import { Resources } from './resources.ts';
 import {
   concernsAccount,
+  createsAccount,
   destroys,
+  hasPathParameter,
   isLogin,
   isRegistration,
   listFields,
@@ -64,7 +67,11 @@ export class Learner {
       const path = / (refresh|log ?out) /.test(pathWords(endpoint)) ? await findRefreshPath(trial) : null;
       const { name = 'authorization', prefix = 'Bearer ' } = accounts.session?.header ?? {};
       if (path !== null) yield { root: SPARE, headers: [[name, text(prefix, reference(SPARE, ...path))]] };
-      return yield* accounts.listPrivileged();
+      yield* accounts.listPrivileged();
+      // Without a registration, these are seeded accounts, of which one may be the administrator.
+      if (hasPathParameter(endpoint) && !accounts.canRegister)
+        yield* [USER, OTHER].filter((root) => accounts.has(root)).map((root) => ({ root }));
+      return;
     }
     const owners = listRoots(draft.build('', anonymous)).flatMap((root) => trial.fixtures.get(root)?.owner ?? []);
     // Users create what belongs to an administrator's resources, such as the review of a product.
@@ -93,8 +100,7 @@ export class Learner {
     const trial = this.#trial;
     const target = this.#listTargets(draft.build('', { root: null })).at(-1);
     const fixture = trial.fixtures.get(target ?? '');
-    const children = target === undefined ? [] : trial.listDependents(target);
-    for (const child of children) await trial.provide(reference(child));
+    if (target !== undefined) await trial.provideDependents(target);
     const exchange = await attempt(trial, draft, { actors: this.#listActors(endpoint, draft) });
     if (exchange.answer.ok || fixture?.kind !== 'resource' || trial.wasDenied) return exchange;
     const name = trial.claimName(`${fixture.name}ToDelete`);
@@ -167,6 +173,18 @@ export class Learner {
     }
     const exchange = this.outcomes.get(endpoint)?.exchange;
     return exchange?.answer.ok ? exchange : null;
+  }
+
+  /** If nobody can register, an administrator may be able to create the accounts that operations change and delete. */
+  async learnAccounts(): Promise<void> {
+    const { accounts } = this;
+    await accounts.learn();
+    for (const endpoint of this.#trial.source.endpoints.filter(createsAccount)) {
+      if (accounts.canMakeSpare || !accounts.has(USER)) return;
+      const exchange = await this.learn(endpoint);
+      const values = this.#drafts.get(endpoint)?.listValues() ?? [];
+      if (exchange !== null) await accounts.adoptCreation(exchange.call, readIdentity(this.#trial, values));
+    }
   }
 
   /** Learns a failed endpoint anew: what it needs may exist by now. */

@@ -13,7 +13,7 @@ import { listNouns, nounOf, type Resources } from './resources.ts';
 import { concernsAccount, createsAccount, isLogin, isRegistration, listFields, pathWords, takesToken } from './roles.ts';
 import type { Tokens } from './tokens.ts';
 import { OTHER, SPARE, type Trial, USER } from './trial.ts';
-import { createEmail, isEmailField, isProse } from './values.ts';
+import { createEmail, exampleOf, isEmailField, isProse } from './values.ts';
 
 export interface LinkSources {
   readonly trial: Trial;
@@ -109,6 +109,11 @@ function readNoun(
   }
   if (/^(ids?|uuids?)$/.test(words.at(-1) ?? ''))
     return { noun: stem || nounOf(holder) || (listNouns(endpoint.path).at(-1) ?? ''), prefix: null, isSure: true };
+  // `couponCode` names a coupon, unless a coupon is being written.
+  if (words.length > 1 && /^(code|sku|key)$/.test(words.at(-1) ?? '') && place !== 'header') {
+    const noun = singular(words.slice(0, -1).join(''));
+    return listNouns(endpoint.path).at(-1) === noun ? null : { noun, prefix: null, isSure: false };
+  }
   const looksLikeId = /^(uuid|objectid)$/.test(shape.format ?? '') || /^([0-9a-f]{24}|[0-9a-f-]{36})$/.test(String(shape.example));
   return place === 'header' || (isProse(name) && !looksLikeId) ? null : { noun: stem, prefix: null, isSure: looksLikeId };
 }
@@ -123,13 +128,8 @@ async function linkId(sources: LinkSources, endpoint: Endpoint, field: FieldInfo
     (one) => one !== endpoint && one.method === 'POST' && listNouns(one.path).at(-1) === noun,
   );
   // A bare noun with an example in words, such as the tag "news", is a name and no id.
-  if (
-    !isSure &&
-    (!hasCollection ||
-      listNouns(endpoint.path).at(-1) === noun ||
-      /^[A-Za-z ]+$/.test(String(field.shape.example ?? 0).replace('string', '0')))
-  )
-    return null;
+  const isInWords = singular(flatten(field.name)) === noun && /^[A-Za-z ]+$/.test(String(exampleOf(field.shape) ?? 0));
+  if (!isSure && (!hasCollection || listNouns(endpoint.path).at(-1) === noun || isInWords)) return null;
   if (/user$/.test(noun) && accounts.has(USER)) {
     const links = await linkPerson(sources, endpoint, field, noun);
     if (links.length > 0) return links;

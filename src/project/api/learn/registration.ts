@@ -48,6 +48,21 @@ function createLinker(trial: Trial, database: Database, endpoint: Endpoint, acco
   };
 }
 
+/** The values of a new account with which it logs in, by their keys in the account. */
+export function readIdentity(trial: Trial, values: ReturnType<Draft['listValues']>): { readonly [key: string]: Expression } {
+  const loginNames = trial.source.endpoints.filter(isLogin).flatMap((login) => listFields(login).map(({ name }) => flatten(name)));
+  // Of `user_name` and `user_login`, the user name is the one that the login has.
+  const isInLogin = ({ name }: FieldInfo): boolean =>
+    loginNames.some((other) => other === flatten(name) || other.startsWith(`${flatten(name)}or`));
+  const inBody = values.filter(({ place }) => place === 'body');
+  const fields: Record<string, Expression> = {};
+  for (const field of [...inBody.filter(isInLogin), ...inBody]) {
+    const key = classify(field) ?? (isInLogin(field) && listExpressions(field.value, 'variable').length > 0 ? 'username' : null);
+    if (key !== null) fields[key] ??= field.value;
+  }
+  return fields;
+}
+
 /** `account` has a client, and gets the identity that was registered. */
 export async function tryRegistration(trial: Trial, database: Database, endpoint: Endpoint, account: Fields): Promise<Registration> {
   const lookups: Step[] = [];
@@ -63,19 +78,9 @@ export async function tryRegistration(trial: Trial, database: Database, endpoint
     const second = await attempt(trial, draft, options);
     if (second.answer.ok) exchange = second;
   }
-  const loginNames = trial.source.endpoints.filter(isLogin).flatMap((login) => listFields(login).map(({ name }) => flatten(name)));
-  const values = draft.listValues().filter(({ place }) => place === 'body');
-  const fields: Record<string, Expression> = {};
+  const fields = readIdentity(trial, draft.listValues());
   const replacements = new Map<Expression, Expression>();
-  // Of `user_name` and `user_login`, the user name is the one that the login has.
-  const isInLogin = ({ name }: FieldInfo): boolean =>
-    loginNames.some((other) => other === flatten(name) || other.startsWith(`${flatten(name)}or`));
-  for (const field of [...values.filter(isInLogin), ...values]) {
-    const key = classify(field) ?? (isInLogin(field) && listExpressions(field.value, 'variable').length > 0 ? 'username' : null);
-    if (key === null || JSON.stringify(fields[key] ?? field.value) !== JSON.stringify(field.value)) continue;
-    fields[key] = field.value;
-    replacements.set(field.value, reference(ACCOUNT, key));
-  }
+  for (const [key, value] of Object.entries(fields)) replacements.set(value, reference(ACCOUNT, key));
   Object.assign(account, trial.interpreter.evaluate(object(fields), exchange.scope));
   const call = rewrite(exchange.call, (part) => replacements.get(part));
   const isUsed = (lookup: Step): boolean =>

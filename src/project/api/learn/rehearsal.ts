@@ -14,14 +14,14 @@ export class Rehearsal {
   readonly #trial: Trial;
   readonly #operations: readonly Operation[];
   readonly #learnedState: { readonly [name: string]: unknown };
-  readonly #canRegister: boolean;
+  readonly #canMakeSpare: boolean;
   readonly #visited = new Set<string>();
 
   /** `operations` are in the order in which they were learned. */
-  constructor(trial: Trial, operations: readonly Operation[], canRegister: boolean) {
+  constructor(trial: Trial, operations: readonly Operation[], canMakeSpare: boolean) {
     this.#trial = trial;
     this.#operations = operations;
-    this.#canRegister = canRegister;
+    this.#canMakeSpare = canMakeSpare;
     this.#learnedState = trial.interpreter.state;
     trial.interpreter.state = {};
   }
@@ -29,7 +29,7 @@ export class Rehearsal {
   /** Whether one operation destroys the fixture or what it belongs to, while another needs it. */
   #wantsPair({ name, kind, steps }: LearnedFixture): boolean {
     const trial = this.#trial;
-    if (kind !== 'resource' && (name !== SPARE || !this.#canRegister)) return false;
+    if (kind !== 'resource' && (name !== SPARE || !this.#canMakeSpare)) return false;
     if (!this.#operations.some(({ call, destroys }) => !destroys && trial.listNeeded(call).includes(name))) return false;
     const lastTarget = (call: Call) => listRoots(call.target).at(-1) ?? listRoots(call.body).at(-1);
     const isDestroyed = ({ call, destroys }: Operation) =>
@@ -71,8 +71,8 @@ export class Rehearsal {
   /** Learning has left its traces: what can exist only once is there already, and a seeded account may have another password. */
   #isSpoiledByLearning({ name, kind, steps }: LearnedFixture, failure: Answer): boolean {
     if (this.#learnedState[name] === undefined) return false;
-    if (kind === 'account') return steps.every((step) => step.kind !== 'register');
-    return kind === 'lookup' || isConflict(failure) || (!this.#canRegister && failure.status === 401);
+    if (kind === 'account') return steps.every((step) => step.kind !== 'register' && step.kind !== 'call');
+    return kind === 'lookup' || isConflict(failure) || (!this.#canMakeSpare && failure.status === 401);
   }
 
   async #make(fixture: LearnedFixture): Promise<void> {

@@ -123,6 +123,10 @@ export class Trial {
     return null;
   }
 
+  async provideDependents(name: string): Promise<void> {
+    for (const dependent of this.listDependents(name)) await this.provide(reference(dependent));
+  }
+
   /** `account` is what `ACCOUNT` stands for, while the steps that register and log in are learned. */
   async send(call: Call, account?: unknown): Promise<Exchange> {
     const failure = await this.provide(call);

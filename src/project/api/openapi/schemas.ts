@@ -7,7 +7,7 @@ import type { Libraries } from './libraries.ts';
 const TYPES = ['string', 'number', 'integer', 'boolean', 'array', 'object', 'file'] as const;
 const MAX_DEPTH = 6;
 const MAX_REFERENCE_CHAIN = 20;
-/** How many schemas one shape may expand. Schemas that refer to each other would otherwise grow exponentially. */
+/** How many schemas one shape may expand. Schemas that refer to each other grow exponentially, and are then read less deeply. */
 const MAX_SCHEMAS = 1000;
 
 const asNumber = (value: unknown): number | undefined => (typeof value === 'number' && Number.isFinite(value) ? value : undefined);
@@ -46,6 +46,7 @@ export class SchemaReader {
   readonly #document: Fields;
   readonly #libraries: Libraries;
   #budget = 0;
+  #maxDepth = MAX_DEPTH;
 
   constructor(document: Fields, libraries: Libraries) {
     this.#document = document;
@@ -65,8 +66,11 @@ export class SchemaReader {
   }
 
   read(schema: unknown): Shape {
-    this.#budget = MAX_SCHEMAS;
-    return this.#read(schema, []);
+    for (this.#maxDepth = MAX_DEPTH; ; this.#maxDepth >>= 1) {
+      this.#budget = MAX_SCHEMAS;
+      const shape = this.#read(schema, []);
+      if (this.#budget > 0 || this.#maxDepth === 0) return shape;
+    }
   }
 
   /** Merges `allOf`, and the first alternative that is not null. */
@@ -87,14 +91,14 @@ export class SchemaReader {
   #readProperties(schema: Fields, ancestors: readonly unknown[]): Property[] {
     return Object.entries(asObject(schema.properties)).flatMap(([name, value]) => {
       const { readOnly, required } = this.resolve(value);
-      if (readOnly === true) return [];
+      if (readOnly === true || this.#budget <= 0) return [];
       return { name, shape: this.#read(value, ancestors), required: required === true || asArray(schema.required).includes(name) };
     });
   }
 
   #read(value: unknown, ancestors: readonly unknown[]): Shape {
     const identity = asObject(value).$ref ?? value;
-    if (ancestors.includes(identity) || ancestors.length > MAX_DEPTH || this.#budget <= 0) return { type: 'object' };
+    if (ancestors.includes(identity) || this.#budget <= 0) return { type: 'object' };
     const schema = this.#merge(value, 0);
     const type = readType(schema);
     const choices = (schema.const === undefined ? asArray(schema.enum) : [schema.const]).filter(isScalar);
@@ -107,8 +111,9 @@ export class SchemaReader {
       patternSample: pattern === undefined ? undefined : this.#libraries.sampleOfPattern(pattern),
       min: readBound(schema.minimum, schema.exclusiveMinimum, 1) ?? asNumber(schema.minLength) ?? asNumber(schema.minItems),
       max: readBound(schema.maximum, schema.exclusiveMaximum, -1) ?? asNumber(schema.maxLength) ?? asNumber(schema.maxItems),
-      properties: type === 'object' ? this.#readProperties(schema, [...ancestors, identity]) : undefined,
-      items: type === 'array' ? this.#read(schema.items, [...ancestors, identity]) : undefined,
+      properties:
+        type === 'object' && ancestors.length <= this.#maxDepth ? this.#readProperties(schema, [...ancestors, identity]) : undefined,
+      items: type === 'array' && ancestors.length <= this.#maxDepth ? this.#read(schema.items, [...ancestors, identity]) : undefined,
     };
     return withExample(shape, schema.example ?? asArray(schema.examples)[0] ?? schema.default);
   }

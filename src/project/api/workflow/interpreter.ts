@@ -53,6 +53,7 @@ export class StepFailure extends Error {
 }
 
 const TIMEOUT_MS = 10_000;
+const RESTART_WAIT_MS = 2000;
 /** The waits after successive answers with status 429, if they have no Retry-After. */
 const RATE_LIMIT_WAITS_MS = [61_000, 900_000, 3_600_000];
 
@@ -65,6 +66,10 @@ function firstGroup(pattern: string, text: string): string {
   if (found === undefined) throw new StepFailure(noAnswer(`nothing matches /${pattern}/`));
   return decodeURIComponent(found);
 }
+
+/** Some services refuse with status 200. */
+const refusesInBody = ({ isGraphql }: Call, body: Fields): boolean =>
+  body.success === false || (isGraphql === true && body.errors !== undefined);
 
 function encodeBody({ encoding }: NonNullable<Call['body']>, value: unknown): unknown {
   if (encoding === 'json') return value;
@@ -81,6 +86,7 @@ export class Interpreter {
   readonly pairs = new Set<string>();
   /** How long rate limits have made it wait in all. */
   waitedMs = 0;
+  #restartWaits = 60;
 
   constructor(service: LiveService) {
     this.service = service;
@@ -148,8 +154,10 @@ export class Interpreter {
       });
       const text = await response.text();
       const body = parseJson(text);
-      const isRefused = call.isGraphql === true && asObject(body).errors !== undefined;
-      return { ok: response.status < 400 && !isRefused, status: response.status, headers: response.headers, text, body };
+      const ok = response.status < 400 && !refusesInBody(call, asObject(body));
+      // The names in a stack trace would be taken for the words of a complaint.
+      const withoutStack = ok || body === undefined ? text : JSON.stringify(body, (key, value) => (key === 'stack' ? undefined : value));
+      return { ok, status: response.status, headers: response.headers, text: withoutStack, body };
     } catch (error) {
       const { name, message, cause } = error as Error;
       return noAnswer(
@@ -158,9 +166,15 @@ export class Interpreter {
     }
   }
 
-  /** Waits out rate limits. */
+  /** Waits out rate limits, and the restart of a service that an earlier request has crashed. */
   async send(call: Call, scope: Scope, redirect: 'follow' | 'manual' = 'follow'): Promise<Answer> {
     let answer = await this.#sendOnce(call, scope, redirect);
+    for (let waits = 0; waits < this.#restartWaits && answer.status === null && answer.text.includes('ECONNREFUSED'); waits++) {
+      await this.sleep(RESTART_WAIT_MS);
+      answer = await this.#sendOnce(call, scope, redirect);
+    }
+    // A service that stays down is not waited for again.
+    if (answer.text.includes('ECONNREFUSED') && answer.status === null) this.#restartWaits = 0;
     for (const defaultMs of RATE_LIMIT_WAITS_MS) {
       if (answer.status !== 429) break;
       const askedMs = Number(answer.headers.get('retry-after')) * 1000;

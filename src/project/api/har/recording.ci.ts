@@ -1,0 +1,108 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { learnWorkflow } from '../learn/learn-workflow.ts';
+import { prepareDefinition, writeFiles } from '../testing/generated-code.ts';
+import { BASE_PATH, SEEDED_ADMIN, startShop } from '../testing/shop.ts';
+import { renderWorkflow } from '../workflow/render-workflow.ts';
+import { readRecording } from './recording.ts';
+
+function entry(line: string, body?: unknown, answer?: unknown, headers: { readonly [name: string]: string } = {}) {
+  const [method, address = ''] = line.split(' ');
+  const url = address.startsWith('/') ? `https://api.shop.test${BASE_PATH}${address}` : address;
+  const postData = { mimeType: 'application/json', text: JSON.stringify(body) };
+  return {
+    request: { method, url, headers: Object.entries(headers).map(([name, value]) => ({ name, value })), postData },
+    response: { status: 200, content: { mimeType: 'application/json', text: JSON.stringify(answer) } },
+  };
+}
+
+const writeHar = (entries: readonly unknown[]): string => join(writeFiles({ 'a.har': { log: { entries } } }), 'a.har');
+
+const AS_USER = { Authorization: 'Token recorded-token' };
+const SESSION = [
+  entry('POST /auth/login', { email: 'me@home.test', password: 'recorded-password' }, { result: { accessToken: 'recorded-token' } }),
+  entry('OPTIONS /categories'),
+  entry('GET https://api.shop.test/app.js'),
+  entry('POST https://tracker.test/collect', { event: 'view' }),
+  entry('POST /categories', { name: 'Light' }, { data: { id: 5 } }, AS_USER),
+  entry('POST /products', { name: 'Lamp', kind: 'book', price: 5, categoryId: 5 }, { data: { id: 5, categoryId: 5 } }, AS_USER),
+  entry('PATCH /products/5', { name: 'Torch' }, { id: 5 }, AS_USER),
+  entry('PATCH /products/5', { name: 'Candle' }, { id: 5 }, AS_USER),
+];
+
+describe('readRecording', () => {
+  it('keeps each API call of the service once, and links equal ids to the right answers', () => {
+    const { endpoints, notes } = readRecording(writeHar(SESSION));
+    expect(endpoints.map(({ name }) => name)).toEqual(['login', 'createCategory', 'createProduct', 'updateProduct']);
+    expect(endpoints[2]?.body?.shape.properties?.at(-1)?.shape.link).toEqual({ endpoint: 'createCategory', path: ['data', 'id'] });
+    expect(endpoints[3]?.parameters[0]?.shape.link).toEqual({ endpoint: 'createProduct', path: ['data', 'id'] });
+    expect(notes).toEqual([expect.stringContaining('tracker.test')]);
+  });
+
+  it('drops a secret wherever it is repeated', () => {
+    const path = writeHar([]);
+    const origins: readonly ((secret: string) => object)[] = [
+      (secret) => entry('POST /auth/login', { user: { passwd: secret } }),
+      (secret) => entry('POST /auth/login', {}, { tokens: { access: { value: secret } } }),
+      (secret) => entry('GET /me', undefined, {}, { Cookie: `theme=dark; connect.sid=${encodeURIComponent(secret)}` }),
+      (secret) => entry('GET /me', undefined, {}, { Authorization: `Basic ${btoa(`me:${secret}`)}` }),
+      (secret) => entry(`GET https://maps.test/tiles?key=${encodeURIComponent(secret)}`),
+    ];
+    const property = fc.property(fc.stringMatching(/^Z[A-Za-z0-9+/!]{7,16}$/), fc.constantFrom(...origins), (secret, origin) => {
+      const encoded = encodeURIComponent(secret);
+      const body = { note: `see ${secret}`, list: [secret], [secret]: 1, link: `https://a.test/?q=${encoded}` };
+      const repeats = entry(`POST /notes/${encoded}/x?q=${encoded}`, body, { [secret]: { id: 12345678 } }, { 'x-trace': secret });
+      writeFileSync(path, JSON.stringify({ log: { entries: [repeats, origin(secret), entry('PUT /notes/12345678', {})] } }));
+      const source = JSON.stringify(readRecording(path)).toLowerCase();
+      for (const form of [secret, encoded]) expect(source).not.toContain(form.toLowerCase());
+    });
+    fc.assert(property, { seed: 1, numRuns: 100 });
+  });
+
+  it('reads any entries, or refuses them with LC_FILE', () => {
+    const path = writeHar([]);
+    const any = fc.jsonValue({ maxDepth: 2 });
+    const content = fc.record({
+      mimeType: fc.constantFrom('application/json', 'multipart/form-data', 'x-www-form-urlencoded'),
+      text: fc.json({ maxDepth: 2 }),
+      params: any,
+    });
+    const request = fc.record({
+      method: fc.constantFrom('POST', 'GET', 7),
+      url: fc.string().map((rest) => `http://a.test/${rest}`),
+      headers: any,
+      postData: content,
+    });
+    const entries = fc.array(fc.oneof(any, fc.record({ request, response: fc.record({ status: fc.constant(200), content }) })), {
+      maxLength: 4,
+    });
+    const property = fc.property(entries, (given) => {
+      writeFileSync(path, JSON.stringify({ log: { entries: given } }));
+      try {
+        readRecording(path);
+      } catch (error) {
+        expect(error).toMatchObject({ code: 'LC_FILE' });
+      }
+    });
+    fc.assert(property, { seed: 1, numRuns: 150 });
+  });
+
+  it('does not quote a broken file', () => {
+    const path = join(writeFiles({ 'a.har': '{"password": hunter2' }), 'a.har');
+    expect(() => readRecording(path)).toThrow(/^\S+a\.har is not JSON, or is cut off: export the HAR file again$/);
+  });
+});
+
+it('a recording without a registration logs in with variables of the environment, and says so', async () => {
+  const source = readRecording(writeHar(SESSION));
+  const learn = async () => learnWorkflow(source, { ...(await startShop()), accounts: [] });
+  expect((await learn()).notes).toContainEqual(expect.stringContaining('Set LIGHTCONE_LOGIN and LIGHTCONE_PASSWORD'));
+  vi.stubEnv('LIGHTCONE_LOGIN', SEEDED_ADMIN.login).stubEnv('LIGHTCONE_PASSWORD', SEEDED_ADMIN.password);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const workflow = await learn();
+  expect(JSON.stringify([workflow, renderWorkflow(workflow)])).not.toMatch(/recorded-|home\.test|seeded-secret/);
+  expect(workflow.notes).toContainEqual(expect.stringContaining('reads its login from LIGHTCONE_LOGIN and LIGHTCONE_PASSWORD'));
+  expect(await (await prepareDefinition(workflow, await startShop()))('updateProduct')).toBe(200);
+});
