@@ -56,9 +56,11 @@ export function readMigrations(path: string, dialect: Dialect): Migrations {
   const files = read.flatMap(({ parts }) => parts);
   const downSections = read.filter(({ hasDownSection }) => hasDownSection).length;
   const names = paths.map((one) => relative(path, basename(one) === 'migration.sql' ? dirname(one) : one));
+  const empty = paths.filter((_, i) => read[i]?.parts.every(({ sql }) => sql.trim() === '')).map((one) => basename(one));
   const range = isFolder ? ` (${names.length > 2 ? `${names[0]} to ${names.at(-1)}` : names.join(', ')})` : '';
   const notes = [
     `applied ${plural(paths.length, 'file')}${range}${order === null ? '' : ` in the order of ${order}`}`,
+    ...(empty.length === 0 ? [] : [`found nothing in ${listNames(empty)}`]),
     ...(downSections === 0 ? [] : [`skipped the down section of ${plural(downSections, 'file')}`]),
     ...skipped.filter(({ names }) => names.length > 0).map(describeSkipped),
     ...(dialect === 'mysql' ? describeMariadbChanges(files.map(({ sql }) => sql)) : []),

@@ -78,6 +78,7 @@ function simulateSteps({ program, setup }: PendingSetup, steps: Steps, traffic: 
     },
     work: steps.run(),
     traffic,
+    inspectsAddons: !setup.isSingle,
     finished(failure) {
       outcome = failure;
       controls?.stop();
@@ -101,7 +102,9 @@ function simulateSteps({ program, setup }: PendingSetup, steps: Steps, traffic: 
   const { violation } = simulate(subject, alone, { control });
   const refused = takeRefusal();
   if (outcome !== undefined && refused === null) return outcome;
-  return { reason: refused ?? violation?.message ?? `it did not end within ${durationMs / 1000} s of simulated time`, log: chain.log };
+  if (refused !== null || violation) return { reason: refused ?? violation?.message, log: chain.log };
+  const nextStep = 'let it close its connections or call process.exit when it is done';
+  return { reason: `it did not end within ${durationMs / 1000} s of simulated time`, log: chain.log, nextStep };
 }
 
 function takeSnapshots(pending: PendingSetup, ports: ReadonlySet<number>): ReadonlyMap<DatabaseName, Snapshot> {

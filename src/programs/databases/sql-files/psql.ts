@@ -4,8 +4,8 @@ import { dirname, resolve } from 'node:path';
 import { findParts, lineAt, lineBreaksOf, maskSql, type SqlFile, unreadable } from './sql-file.ts';
 
 /** What pg_dump writes for psql, and a setting that servers before 17 do not know. */
-const DUMP_PREAMBLE = /^(\\(un)?restrict \w+|SET transaction_timeout = 0;)$/gm;
-const COPY_WITH_ROWS = /^([ \t]*COPY\s[^;]{0,20000}?\sFROM\s+stdin\b[^;\n]*;[ \t]*\r?\n)([\s\S]*?)^\\\.$/gim;
+const DUMP_PREAMBLE = /^(\\(un)?restrict \w+|SET transaction_timeout = 0;)[ \t]*$/gm;
+const COPY_WITH_ROWS = /^([ \t]*COPY\s[^;]{0,20000}?\sFROM\s+stdin\b[^;\n]*;[ \t]*\r?\n)([\s\S]*?)^\\\.[ \t]*$/gim;
 const COPY_FROM_STDIN = /\bCOPY\s[^;]*?\sFROM\s+stdin\b/gi;
 /** They change only what psql prints, or when it stops. */
 const WITHOUT_EFFECT =

@@ -110,6 +110,7 @@ describe('the files of a folder', () => {
   it('are all accounted for in the notes', () => {
     expect(read({ '1.sql': `${UP}\n-- migrate:down\n${DOWN}`, '2.up.sql': '', '2.down.sql': '', '3.js': '' }).notes).toEqual([
       'applied 2 files (1.sql, 2.up.sql)',
+      'found nothing in 2.up.sql',
       'skipped the down section of 1 file',
       'skipped 1 down file (2.down.sql)',
       'skipped 1 file without the ending .sql (3.js)',
@@ -128,7 +129,7 @@ describe('the files of a folder', () => {
 
 describe('a file for psql', () => {
   it('is split at \\connect and \\ir, and each part keeps its rows and lines', () => {
-    const main = '\\set ON_ERROR_STOP on\nSELECT 1;\n\\c shop\n\\ir .parts/a.sql\nCOPY t FROM STDIN WITH (FORMAT csv);\n\\N,1\n\\.\n';
+    const main = '\\set ON_ERROR_STOP on\nSELECT 1;\n\\c shop\n\\ir .parts/a.sql\nCOPY t FROM STDIN WITH (FORMAT csv);\n\\N,1\n\\. \n';
     const { parts } = read({ '1.sql': main, '.parts/a.sql': 'SELECT 2;' });
     expect(parts.map(({ sql, database, continuesSession, copies }) => [sql.trimEnd(), database ?? continuesSession, ...copies])).toEqual([
       ['\nSELECT 1;', undefined],

@@ -90,6 +90,20 @@ describe('a command in the setup', () => {
     await expect(callsAfter({ command: 'node spawns.js' })).rejects.toThrow(/a child process.*\nNext step: make that program a step/s);
   });
 
+  it.each([
+    ['libquery_engine-debian.so.node', '', 'give Prisma a driver adapter'],
+    ['client.node', '\0connect\0', 'use a driver that is written in JavaScript'],
+  ])('cannot load an addon with sockets of its own: %s', async (name, content, wayOut) => {
+    file(name, content);
+    file(`${name}.js`, `require('./${name}');`);
+    await expect(callsAfter({ command: `node ${name}.js` })).rejects.toThrow(`Next step: ${wayOut}`);
+  });
+
+  it('that never exits is ended, and the next one runs', async () => {
+    file('stays.js', 'setInterval(() => {}, 5000);');
+    expect(await callsAfter({ command: 'node stays.js && tool next' })).toBe('next;');
+  });
+
   it('that fails is reported with its step and its log, and the later steps do not run', async () => {
     const { message, data } = await errorOf(
       callsAfter([{ command: 'tool' }, { command: 'node fails.js && tool' }, () => expect.unreachable()]),

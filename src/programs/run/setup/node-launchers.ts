@@ -100,7 +100,8 @@ function* runNode(words: readonly string[], shell: Shell): Work {
     adaptTypeScriptTools();
     return runStartCommand(life, instance);
   };
-  return yield { env: shell.env, endsBy: 'exit', start };
+  const onSilence = (): void => shell.note(`${basename(path)} did not exit, and was ended after a minute of silence`);
+  return yield { env: shell.env, endsBy: 'exit', start, onSilence };
 }
 
 /** The options of ts-node, tsx and the like that have their value as the next word. */

@@ -1,6 +1,7 @@
 /** The node of a setup: it runs processes one after another, on one disk. */
 import { type Effects, type Input, InvariantViolation, type Node, type NodeId } from '../../../core/index.ts';
 import type { Printed } from '../../../simulation/index.ts';
+import { inspectAddonsOf } from '../../runtime/container/native-clients.ts';
 import type { Segment } from '../../runtime/network/segment.ts';
 import { type Life, outside } from '../../runtime/process/life.ts';
 import { undoPatchesOfEarlierRun } from '../../runtime/process/patches.ts';
@@ -18,6 +19,8 @@ export interface ChainOptions {
   readonly node: Omit<Program, 'env' | 'start' | 'listener' | 'ended'> & { readonly id: NodeId };
   readonly work: Work;
   readonly traffic: Traffic;
+  /** Any addon that can open a connection is refused. */
+  readonly inspectsAddons: boolean;
   /** Called once, when the work has returned or thrown. */
   finished(failure: Failure | null): void;
 }
@@ -67,6 +70,11 @@ export class ProcessChain implements Node<Segment, null, Printed> {
     return null;
   }
 
+  #adopt(life: Life): void {
+    this.#life = life;
+    if (this.#options.inspectsAddons) inspectAddonsOf(life);
+  }
+
   /** Only the first end of a process counts. */
   #end(failure: { readonly reason: unknown } | null): void {
     if (this.#outcome === undefined) this.#outcome = failure && { reason: failure.reason, log: this.log };
@@ -79,15 +87,15 @@ export class ProcessChain implements Node<Segment, null, Printed> {
       env,
       listener: { failed, printed: () => undefined },
       start: (life) => {
-        this.#life = life;
+        this.#adopt(life);
         start(life).then(() => this.#end(null), failed);
       },
     });
   }
 
-  #createCommand({ env, start }: SetupProcess): NodeOfProgram {
+  #createCommand({ env, start, onSilence }: SetupProcess): NodeOfProgram {
     const begin = (life: Life): void => {
-      this.#life = life;
+      this.#adopt(life);
       let isLoaded = false;
       const exit = (): void => {
         const code = Number(process.exitCode ?? 0);
@@ -98,7 +106,7 @@ export class ProcessChain implements Node<Segment, null, Printed> {
       start(life).then(
         () => {
           isLoaded = true;
-          void this.#options.traffic.quiet(life, QUIET_US, true).then(exit);
+          void this.#options.traffic.quiet(life, QUIET_US, true).then(onSilence).then(exit);
         },
         (error: unknown) => {
           isLoaded = true;

@@ -27,7 +27,7 @@ function migrate({ dependencies, files, scripts = {}, database = 'postgres' }: P
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), text);
   }
-  const rows = database === 'mongodb' ? "(await mongodb()).collection('t').find().toArray()" : "sql('select * from t')";
+  const rows = database === 'mongodb' ? "mongodb({ find: 't' })" : "sql('select * from t')";
   return commands.flatMap((command) => {
     const program = `export default { entry: './server.js', nodes: 1, databases: ['${database}'], setup: { command: ${JSON.stringify(command)} },
       operations: { ping: ({ url }) => fetch(url) }, check: async ({ sql, mongodb }) => (await ${rows}).length === 1 };`;

@@ -9,6 +9,8 @@ export interface SetupProcess {
   /** `promise`: it ends when `start` settles. `exit`: it ends as a process of Node.js does, with an exit code. */
   readonly endsBy: 'promise' | 'exit';
   start(life: Life): Promise<unknown>;
+  /** It has not exited, but is ended because it no longer sends anything. */
+  onSilence?(): void;
 }
 
 export interface Failure {

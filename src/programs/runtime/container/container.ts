@@ -6,6 +6,7 @@ import { simulateDiagnosticsChannels } from './diagnostics-channels.ts';
 import { simulateDns } from './dns.ts';
 import { simulateFileWatchers } from './file-watchers.ts';
 import { simulateMessageChannels } from './message-channels.ts';
+import { refuseNativeClients } from './native-clients.ts';
 import { separatePatches } from './own-patches.ts';
 import { simulateProcessWideAddons } from './process-wide-addons.ts';
 import { simulateUdp } from './udp.ts';
@@ -44,5 +45,6 @@ export function simulateContainer(): void {
   simulateDiagnosticsChannels();
   simulateWebAssembly();
   simulateProcessWideAddons();
+  refuseNativeClients();
   separatePatches();
 }

@@ -1,0 +1,31 @@
+/** Native addons with sockets of their own would reach real servers, past the simulated network. They are refused before they load. */
+import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { type Life, refuse } from '../process/life.ts';
+import { whileSimulated } from '../process/replace.ts';
+
+const USE_JAVASCRIPT = 'use a driver that is written in JavaScript';
+
+/** By the path of the addon, with the way out. */
+const KNOWN_CLIENTS: readonly (readonly [RegExp, string])[] = [
+  [/query[_-]engine[^/]*\.node$/, 'give Prisma a driver adapter such as @prisma/adapter-pg, and `engineType = "client"` before Prisma 7'],
+  [/\/node_modules\/libpq\//, 'use pg without pg-native'],
+  [/\/node_modules\/(odbc|msnodesqlv8|ibm_db|node-rdkafka|@confluentinc\/kafka-javascript|@valkey\/valkey-glide[^/]*)\//, USE_JAVASCRIPT],
+];
+/** The names of the C functions by which an addon opens a connection, as its table of symbols has them. */
+const CONNECTS = /\0_?(connect|PQconnect\w+|mysql_real_connect|SQLDriverConnectW?)\0/;
+
+const inspected = new WeakSet<Life>();
+
+/** The process may load no addon that can connect, whether or not it is known. */
+export const inspectAddonsOf = (life: Life): void => void inspected.add(life);
+
+export function refuseNativeClients(): void {
+  whileSimulated(process, 'dlopen', (life, args, _self, original) => {
+    const path = String(args[1]);
+    const known = KNOWN_CLIENTS.find(([pattern]) => pattern.test(path))?.[1];
+    const instead = known ?? (inspected.has(life) && CONNECTS.test(readFileSync(path, 'latin1')) ? USE_JAVASCRIPT : undefined);
+    if (instead !== undefined) throw refuse(life.name, `a native addon that opens real connections (${basename(path)})`, instead);
+    return original(...args);
+  });
+}
