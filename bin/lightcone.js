@@ -11,7 +11,20 @@ const script = fileURLToPath(import.meta.url);
 const root = dirname(dirname(script));
 const args = process.argv.slice(2);
 
+/** Under Yarn's Plug'n'Play, loading the simulator takes minutes, and it would then refuse to run. */
+function isSimulatingUnderPlugAndPlay() {
+  const [verb, ...words] = args;
+  const simulatesFile = verb === 'simulate' && words.some((word) => /\.[cm]?[jt]s$/.test(word));
+  return process.versions.pnp !== undefined && (simulatesFile || (verb === 'init' && words[0] === 'program'));
+}
+
 withRuntime(root, script, args, () => {
+  if (isSimulatingUnderPlugAndPlay()) {
+    const advice = 'set `nodeLinker: node-modules` in .yarnrc.yml, and run `yarn install`';
+    process.stderr.write(`LC_RUNTIME: your own code cannot be simulated under Yarn's Plug'n'Play: ${advice}\n`);
+    process.exitCode = 5;
+    return undefined;
+  }
   const source = join(root, 'src', 'cli', 'shell', 'process-io.ts');
   const main = existsSync(source) ? source : join(root, 'dist', 'cli', 'shell', 'process-io.js');
   return import(pathToFileURL(main).href).then((cli) => cli.main(args));
