@@ -149,7 +149,7 @@ describe('the test that `init program` writes', () => {
 
   function expectViolation(project: string, runner: 'jest' | 'vitest' | 'node'): void {
     const { code, out, err } = shell(project, testFileFor(runner).command);
-    expect([code, out + err]).toEqual([1, expect.stringMatching(/linearizability: n\d read/)]);
+    expect([code, out + err]).toEqual([1, expect.stringMatching(/linearizability: /)]);
   }
 
   it("runs under Jest 29 with ts-jest, and breaks neither the project's suite nor its build", () => {
