@@ -32,6 +32,7 @@ describe('correctShape', () => {
   it.each([
     ['role must be one of the following values: owner, guest', { choices: ['owner', 'guest'] }],
     ['must NOT have fewer than 12 characters', { min: 12 }],
+    ['{"rule":"fixedLength","meta":{"size":11}}', { min: 11, max: 11 }],
     ['Expected number, received string', { type: 'number' }],
     ['start must be a valid ISO 8601 date string', { type: 'string', format: 'date-time' }],
   ])('follows "%s"', (text, shape) => {

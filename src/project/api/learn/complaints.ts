@@ -95,7 +95,7 @@ export function readComplaints({ body, text }: Answer, known: readonly string[])
   let complaints = listMembers(roots).flatMap(({ value }) => (isObject(value) ? readIssue(value) : []));
   if (complaints.length === 0)
     complaints = listScalars(body ?? text).flatMap(({ path, key, value }) => {
-      if (typeof value !== 'string' || /^(stack|path|url|timestamp|trace)$/.test(key) || path.includes('stack')) return [];
+      if (typeof value !== 'string' || /^(path|url|timestamp)$/.test(key)) return [];
       const isUnderErrors = path.slice(0, -1).some((step) => /error|detail|message|validation/i.test(String(step)));
       const isField = isUnderErrors && (known.includes(key) ? key !== 'message' : !GENERIC_KEY.test(flatten(key)));
       if (!isField) return readSentences(value, known);
@@ -139,26 +139,28 @@ function readChoices(text: string): string[] | undefined {
 /** The shape that the complaint asks for. */
 export function correctShape(shape: Shape, { text }: Complaint): Shape {
   const expected =
-    /(?:must be|should be|expected|of type|cast to)["':\s]+(?:of type )?(?:an? )?(?:valid |positive |non-empty )?(string|number|numeric|integer|int|float|boolean|array|object)\b(?! string)/i
+    /(?:must be|should be|expected|of type|cast to|"rule)["':\s]+(?:of type )?(?:an? )?(?:valid |positive |non-empty )?(string|number|numeric|integer|int|float|boolean|array|object)\b(?! string)/i
       .exec(text)?.[1]
       ?.toLowerCase();
   const type = (/^(numeric|int|float|integer)$/.test(expected ?? '') ? 'number' : expected) as Shape['type'] | undefined;
   const formats = {
-    email: /(valid|an) e-?mail|format "email"/i,
+    email: /(valid|an) e-?mail|(format |rule":)"email"/i,
+    phone: /valid (mobile|phone)|"mobile"/i,
     uuid: /uuid|guid/i,
     uri: /\bur[il]\b/i,
-    'date-time': /iso ?8601|date-?time|(valid|a) date/i,
+    'date-time': /iso ?8601|date-?time|(valid|a) date|rule":"date/i,
     objectid: /mongo(db)? ?id|objectid/i,
   };
   const format = Object.entries(formats).find(([, pattern]) => pattern.test(text))?.[0];
   const min =
-    /(?:at least|longer than or equal to|greater than or equal to|not be less than|(?:fewer|shorter) than(?! or)|minimum(?: of| length)?|between|>=)["':\s]*(\d+)/i.exec(
+    /(?:at least|longer than or equal to|greater than or equal to|not be less than|(?:fewer|shorter) than(?! or)|minimum(?: of| length)?|"min|between|>=)["':\s]*(\d+)/i.exec(
       text,
     )?.[1];
   const max =
-    /(?:at most|(?:shorter|less) than or equal to|not (?:be greater|have more|be longer) than|exceed|maximum(?: of| length)?|between \d+ and|<=)["':\s]*(\d+)/i.exec(
+    /(?:at most|(?:shorter|less) than or equal to|not (?:be greater|have more|be longer) than|exceed|maximum(?: of| length)?|"max|between \d+ and|<=)["':\s]*(\d+)/i.exec(
       text,
     )?.[1];
+  const exact = /(?:exactly |length must be |"size":)(\d+)/.exec(text)?.[1];
   const isEach = /each value/.test(text) && shape.type === 'array';
   const changesType = type !== undefined && !isEach && type !== shape.type && !(type === 'number' && shape.type === 'integer');
   const choices = readChoices(text);
@@ -168,6 +170,7 @@ export function correctShape(shape: Shape, { text }: Complaint): Shape {
     ...(choices !== undefined && { choices }),
     ...(min !== undefined && { min: Number(min) }),
     ...(max !== undefined && { max: Number(max) }),
+    ...(exact !== undefined && { min: Number(exact), max: Number(exact) }),
   };
 }
 
@@ -175,9 +178,7 @@ export function correctShape(shape: Shape, { text }: Complaint): Shape {
 export function summarize({ body, text }: Answer): string {
   const messages = listScalars(body).filter(
     ({ key, path, value }) =>
-      typeof value === 'string' &&
-      !path.includes('stack') &&
-      !/^(path|url|timestamp|method|status|type|location|name|value|code|requestId)$/.test(key),
+      typeof value === 'string' && !/^(path|url|timestamp|method|status|type|location|name|value|code|rule|requestId)$/.test(key),
   );
   const labelled = messages.map(({ key, value }) => (GENERIC_KEY.test(flatten(key)) ? asString(value) : `${key}: ${value}`));
   const line = plainText(body === undefined ? text : [...new Set(labelled)].join('; '))

@@ -109,7 +109,11 @@ export class Draft {
     const isRisky =
       (isCredential && !isAbout) || (concernsAccount(this.#endpoint) && /^(roles?|status|(is)?(active|admin))$/.test(flatten(name)));
     if (this.#context.isUpdate && isRisky && siblings.length > 2) return false;
-    return this.#context.isUpdate || (shape.items ?? shape).type === 'file' || !siblings.some(({ required }) => required);
+    // A schema that is made from a model has the model's relations as well.
+    const isNested = (one: Shape): boolean => (one.items ?? one).type === 'object';
+    if (isNested(shape) && !/items$/i.test(name) && siblings.some((sibling) => !isNested(sibling.shape))) return false;
+    const isLinkOrFile = /^ids?$/.test(splitWords(name).at(-1) ?? '') || (shape.items ?? shape).type === 'file';
+    return this.#context.isUpdate || isLinkOrFile || !siblings.some(({ required }) => required);
   }
 
   async #fill(field: Field): Promise<void> {

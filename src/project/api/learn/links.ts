@@ -101,13 +101,15 @@ function readNoun(
   { name, place, holder, shape }: FieldInfo,
 ): { noun: string; prefix: string | null; isSure: boolean } | null {
   const words = splitWords(name);
-  const stem = singular(words.filter((word, index) => index < words.length - 1 || !/^(ids?|uuids?|slugs?)$/.test(word)).join(''));
+  // Both `post_id` and `id_post`.
+  const isIdWord = (word = ''): boolean => /^(ids?|uuids?|slugs?)$/.test(word);
+  const stem = singular(words.filter((word) => !isIdWord(word)).join(''));
   if (place === 'path') {
     const prefix = endpoint.path.slice(0, endpoint.path.indexOf(`{${name}}`));
     const isGeneric = /^(|name|code|key|identifier|number|pk)$/.test(stem);
     return { noun: isGeneric ? (listNouns(prefix).at(-1) ?? '') : stem.replace(/^username$/, 'user'), prefix, isSure: true };
   }
-  if (/^(ids?|uuids?)$/.test(words.at(-1) ?? ''))
+  if (/^(ids?|uuids?)$/.test(words.at(-1) ?? '') || (words[0] === 'id' && words.length === 2 && !/^(number|card|token|type)$/.test(stem)))
     return { noun: stem || nounOf(holder) || (listNouns(endpoint.path).at(-1) ?? ''), prefix: null, isSure: true };
   // `couponCode` names a coupon, unless a coupon is being written.
   if (words.length > 1 && /^(code|sku|key)$/.test(words.at(-1) ?? '') && place !== 'header') {

@@ -21,7 +21,7 @@ export interface Need {
   readonly consumer: Endpoint;
 }
 
-const VERB = /^(create|add|new|store|save|make|update|edit|delete|remove|get|find|by|all|list|id)$/;
+const VERB = /^(create|add|new|store|save|make|update|edit|delete|remove|get|show|find|by|all|list|id)$/;
 
 /** `/createPost` and `/posts` both give `post`. Empty for a mere verb. */
 export const nounOf = (segment: string): string =>

@@ -53,7 +53,7 @@ export function isRegistration(endpoint: Endpoint): boolean {
   if (endpoint.method !== 'POST' || hasPathParameter(endpoint)) return false;
   const words = purposeOf(endpoint);
   return (
-    / (register|registration|sign ?up) /.test(words) &&
+    / (regist(er|ration|ro|rar)|cadastr(o|ar)|sign ?up) /.test(words) &&
     (hasPassword(endpoint) || (listFields(endpoint).length === 0 && !OTHER_PROVIDER.test(words)))
   );
 }
@@ -63,7 +63,7 @@ export const createsAccount = (endpoint: Endpoint): boolean =>
   endpoint.method === 'POST' &&
   !hasPathParameter(endpoint) &&
   hasPassword(endpoint) &&
-  / (user|account|customer|member)s?( create| add| new)? $/.test(purposeOf(endpoint));
+  / (user|usuario|account|customer|member)s?( create| add| new| store)? $/.test(purposeOf(endpoint));
 
 export const confirmsAccount = (endpoint: Endpoint): boolean =>
   / (verif|confirm|activat)/.test(pathWords(endpoint)) &&

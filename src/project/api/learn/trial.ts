@@ -119,6 +119,8 @@ export class Trial {
       // A resource that can exist only once may still be there, and so may the session of a seeded account.
       if (failure !== null && (fixture.kind === 'token' || this.interpreter.state[name] === undefined)) return failure;
       this.#madeAtMs.set(name, Date.now());
+      // A second login within the same second gets the same JWT, which some services refuse to store.
+      if (fixture.kind === 'account') await this.interpreter.sleep(1000);
     }
     return null;
   }

@@ -16,7 +16,7 @@ const MAX_PADDING = 300;
 /** What generators write where the author gave no example. */
 const PLACEHOLDER = /^(string|any|text|object|)$/i;
 
-const UNIQUE = /(name|title|slug|code|sku|key|label|number|reference|handle|alias|identifier|id|tag|subject)$/;
+const UNIQUE = /(name|nome|nombre|title|titulo|slug|code|sku|key|label|number|reference|handle|alias|identifier|id|tag|subject)$/;
 const PROSE = /(description|body|content|text|bio|comment|message|notes?|summary|reason|caption)$/;
 
 const BY_NAME: readonly (readonly [RegExp, Json])[] = [
@@ -39,10 +39,10 @@ const BY_NAME: readonly (readonly [RegExp, Json])[] = [
 
 export const isEmailField = (name: string, shape: Shape): boolean =>
   shape.type !== 'boolean' &&
-  (shape.format === 'email' || /e?mail(address)?$/.test(flatten(name)) || /^\S+@\S+\.\w+$/.test(String(shape.example)));
+  (shape.format === 'email' || /(e?mail(address)?|correo)$/.test(flatten(name)) || /^\S+@\S+\.\w+$/.test(String(shape.example)));
 export const isUsernameField = (name: string): boolean =>
-  /^(username|(user)?login(name)?|handle|nickname|identifier|(email|username)or\w+)$/.test(flatten(name));
-export const isPhoneField = (name: string): boolean => /(phone|mobile)(number|no)?$/.test(flatten(name));
+  /^(username|usuario|(user)?login(name)?|handle|nickname|identifier|(email|username)or\w+)$/.test(flatten(name));
+export const isPhoneField = (name: string): boolean => /(phone|mobile|telefon[eo]?|celular)(number|no)?$/.test(flatten(name));
 
 export const isProse = (name: string): boolean => PROSE.test(flatten(name));
 
@@ -100,7 +100,7 @@ function proposeFormatted(name: string, shape: Shape, { key }: ValueContext): Ex
   const examples = example === undefined ? [] : [literal(example)];
   if (isEmailField(name, shape)) return [createEmail(key), ...examples];
   if (isUsernameField(name)) return [fitLength('member', key, shape), fitLength('member', apply('letters', key), shape), ...examples];
-  if (isPhoneField(name)) {
+  if (isPhoneField(name) || shape.format === 'phone') {
     const stems = [...(/\d{4}$/.test(String(example)) ? [String(example).slice(0, -4)] : []), '+1202555', '987654'];
     return [...stems.map((stem) => text(stem, apply('fourDigits', key))), ...examples];
   }
@@ -127,7 +127,11 @@ function proposeStrings(name: string, shape: Shape, context: ValueContext): Expr
   const varies = UNIQUE.test(flatten(name)) || (isUpdate && isProse(name));
   const free = varies ? [numbered, lettered, plain] : [plain, numbered];
   const sample = shape.patternSample === undefined ? [] : [literal(shape.patternSample)];
-  return [...proposeFormatted(name, shape, context), ...free, ...sample, literal('1')];
+  // A text of a fixed length is usually a number, such as that of a tax or a bank account.
+  const { min = 0, max } = shape;
+  const digits = text('1'.repeat(Math.min(Math.max((min || 10) - KEY_DIGITS, 0), MAX_PADDING)), apply('fourDigits', key));
+  const isFixed = min === max && min >= KEY_DIGITS && String(example).length !== min;
+  return [...(isFixed ? [digits] : []), ...proposeFormatted(name, shape, context), ...free, ...sample, digits, literal('1')];
 }
 
 /** Whether a proposal meets the pattern. A pattern that JavaScript cannot compile accepts everything. */

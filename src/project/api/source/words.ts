@@ -47,7 +47,8 @@ export const isSecretName = (name: string): boolean =>
   splitWords(name).some((word) => /^(otp|totp|pin|sig|sid|hash|auth|cvv|cvc|nonce)$/.test(word));
 
 export const isPasswordName = (name: string): boolean =>
-  (/passw(or)?d|passphrase|passcode/.test(flatten(name)) && !/token|code$|hash|url/.test(flatten(name).replace('passcode', ''))) ||
-  splitWords(name).some((word) => /^(pass|pwd|pw)$/.test(word));
+  (/passw(or)?[dt]|passphrase|passcode|senha|contrase|motdepasse|wachtwoord|matkhau/.test(flatten(name)) &&
+    !/token|code$|hash|url/.test(flatten(name).replace('passcode', ''))) ||
+  splitWords(name).some((word) => /^(pass|pwd|pw|clave|haslo|parola|sifre)$/.test(word));
 
 export const isCsrfName = (name: string): boolean => /csrf|xsrf|^_token$|authenticity_token/i.test(name);

@@ -155,9 +155,11 @@ export class Interpreter {
       const text = await response.text();
       const body = parseJson(text);
       const ok = response.status < 400 && !refusesInBody(call, asObject(body));
+      const { status, headers } = response;
+      if (ok || body === undefined) return { ok, status, headers, text, body };
       // The names in a stack trace would be taken for the words of a complaint.
-      const withoutStack = ok || body === undefined ? text : JSON.stringify(body, (key, value) => (key === 'stack' ? undefined : value));
-      return { ok, status: response.status, headers: response.headers, text: withoutStack, body };
+      const withoutStack = JSON.stringify(body, (key, value) => (/^(stack|stackTrace|trace|frames)$/.test(key) ? undefined : value));
+      return { ok, status, headers, text: withoutStack, body: parseJson(withoutStack) };
     } catch (error) {
       const { name, message, cause } = error as Error;
       return noAnswer(
