@@ -99,21 +99,31 @@ export function tryProgram<T>(
 }
 
 /**
- * Runs each operation on the data that `prepare` has left. `prepare` uses the first instance and the operations use the last, which
- * shows whether the instances share their data. The value says why an operation was not acknowledged, by its name.
+ * Runs each operation on the data that `prepare` has left, and if it fails there, after the operations before it. `prepare` uses the
+ * first instance and the operations use the last, which shows whether the instances share their data. The value says why an
+ * operation was not acknowledged, by its name.
  */
 export function tryOperations(definition: Definition, base: URL): Promise<Trial<ReadonlyMap<string, string>>> {
   return runTrial(definition, base, async ({ program, subjects, plan }) => {
     const errors = new Map<string, string>();
     const instance = subjects.currentRun().frontUrls.length - 1;
+    function* runAfter(earlier: readonly string[], operation: string): Work<string | null> {
+      const createCall = (name: string, id: number) => ({ operation: name, id, variant: 0, instance, settleMs: SETTLE_MS });
+      const prefix = earlier.map((name, index) => createCall(name, index + 2));
+      const schedule = { kind: 'serial', turns: [{ id: 1 }] } as const;
+      const calls = [createCall(operation, 1)];
+      const experiment: Experiment = { prefix, calls, schedule, settleMs: SETTLE_MS, probes: [], hasShortIds: true };
+      const { outcome, run } = yield { experiment, processes: 'any' };
+      return outcome === null ? (run?.violation?.message ?? 'no answer') : (outcome.answers[0]?.error ?? null);
+    }
     function* runEach(): Work<void> {
+      const acknowledged: string[] = [];
       for (const operation of Object.keys(program.operations)) {
-        const calls = [{ operation, id: 1, variant: 0, instance, settleMs: SETTLE_MS }];
-        const schedule = { kind: 'serial', turns: [{ id: 1 }] } as const;
-        const experiment: Experiment = { prefix: [], calls, schedule, settleMs: SETTLE_MS, probes: [], hasShortIds: true };
-        const { outcome, run } = yield { experiment, processes: 'any' };
-        const error = outcome === null ? (run?.violation?.message ?? 'no answer') : (outcome.answers[0]?.error ?? null);
-        if (error !== null) errors.set(operation, error);
+        const error = yield* runAfter([], operation);
+        // An operation may need another one first, as an order needs a full cart. The comparison finds that out as well.
+        const worksLater = error !== null && acknowledged.length > 0 && (yield* runAfter(acknowledged, operation)) === null;
+        if (error === null || worksLater) acknowledged.push(operation);
+        else errors.set(operation, error);
       }
     }
     await runExperiments(runEach(), { base: plan, subjectOf: subjects.experiments, goesOn: () => true });

@@ -153,7 +153,7 @@ export function correctShape(shape: Shape, { text }: Complaint): Shape {
   };
   const format = Object.entries(formats).find(([, pattern]) => pattern.test(text))?.[0];
   const min =
-    /(?:at least|longer than or equal to|greater than or equal to|not be less than|(?:fewer|shorter) than(?! or)|minimum(?: of| length)?|"min|between|>=)["':\s]*(\d+)/i.exec(
+    /(?:at least|(?<!not have |not be |no )more than|longer than or equal to|greater than or equal to|not be less than|(?:fewer|shorter) than(?! or)|minimum(?: of| length)?|"min|between|>=)["':\s]*(\d+)/i.exec(
       text,
     )?.[1];
   const max =
@@ -177,7 +177,7 @@ export function correctShape(shape: Shape, { text }: Complaint): Shape {
 /** What the service said, in one short line and without what looks like a token. */
 export function summarize({ body, text }: Answer): string {
   const messages = listScalars(body).filter(
-    ({ key, path, value }) =>
+    ({ key, value }) =>
       typeof value === 'string' && !/^(path|url|timestamp|method|status|type|location|name|value|code|rule|requestId)$/.test(key),
   );
   const labelled = messages.map(({ key, value }) => (GENERIC_KEY.test(flatten(key)) ? asString(value) : `${key}: ${value}`));

@@ -39,6 +39,7 @@ interface Field extends FieldInfo {
 }
 
 const MAX_FIELDS = 200;
+const MAX_ITEMS = 5;
 const SET_BY_SERVICE = /^(id|uuid|v|(created|updated|deleted|modified)(at|on|by|date)?|parent(id)?)$/;
 
 const FILE_NAME = /\b(file|image|avatar|photo|picture|attachment|document|logo|cover)s?\b/;
@@ -169,11 +170,17 @@ export class Draft {
   #valueOf(field: Field): Expression {
     if (field.values.length > 0) return field.values[field.choice] as Expression;
     const sent = field.children.filter(({ isIncluded }) => isIncluded);
-    if (field.shape.type !== 'object') return { kind: 'list', items: sent.map((item) => this.#valueOf(item)) };
+    if (field.shape.type !== 'object') return { kind: 'list', items: sent.flatMap((item) => this.#listItems(item, field.shape.min ?? 1)) };
     const isFlat = field === this.#body && this.#encoding !== 'json';
     const encode = (child: Field) =>
       isFlat && (child.shape.items ?? child.shape).type === 'object' ? apply('json', this.#valueOf(child)) : this.#valueOf(child);
     return { kind: 'object', fields: sent.map((child) => [child.name, encode(child)]) };
+  }
+
+  /** The items of an array that needs at least `min`. They differ as far as there are values. */
+  #listItems(item: Field, min: number): Expression[] {
+    const count = Math.min(Math.max(min, 1), MAX_ITEMS);
+    return Array.from({ length: count }, (_, index) => item.values[item.choice + index] ?? this.#valueOf(item));
   }
 
   #buildTarget(basePath: string): Expression {

@@ -52,7 +52,8 @@ describe('learnWorkflow', () => {
     const shared = await prepare();
     for (const { name, destroys } of workflow.operations) {
       const run = destroys ? await prepare() : shared;
-      expect([name, Math.floor((await run(name)) / 100)]).toEqual([name, 2]);
+      // In round 1, `createUser` has taken the address.
+      expect([name, Math.floor((await run(name, name === 'register' ? 2 : 1)) / 100)]).toEqual([name, 2]);
     }
   });
 
@@ -68,6 +69,13 @@ describe('learnWorkflow', () => {
     expect(failed).toEqual(['/auth/register', '/auth/confirm', '/reports', '/reset-db']);
     const run = await prepare();
     expect([await run('logout'), await run('followUser'), await run('createCategory')]).toEqual([200, 204, 201]);
+  });
+
+  it('waits out a rate limit, also in the generated prepare, and mentions it', async () => {
+    const { workflow, failed, prepare } = await learnShop({ loginLimit: 2 });
+    expect(failed).toEqual(['/reports', '/reset-db']);
+    expect(workflow.notes).toEqual([expect.stringContaining('429')]);
+    expect(await (await prepare())('createCategory')).toBe(201);
   });
 
   it('leaves a failing route as a comment with its status and reason', async () => {

@@ -16,6 +16,7 @@ import { Trial } from './trial.ts';
 const MAX_OPERATIONS = 60;
 const THOROUGH_OPERATIONS = 8;
 const MAX_READS = 4;
+const LONGEST_WINDOW_MS = 901_000;
 
 /** A GET that confirms an address or logs out writes as well. */
 const changesData = (endpoint: Endpoint): boolean => writes(endpoint) || concernsAccount(endpoint);
@@ -108,7 +109,8 @@ function reportOn(endpoint: Endpoint, { exchange, remark }: Outcome, isIncluded:
   };
 }
 
-function listNotes(trial: Trial, fixtures: readonly Fixture[], isRateLimited: boolean): string[] {
+function listNotes(trial: Trial, fixtures: readonly Fixture[], report: readonly OperationReport[]): string[] {
+  const isRateLimited = trial.interpreter.isRateLimited || report.some(({ status, writes }) => status === 429 && writes);
   const variables = [...new Set(listExpressions(fixtures, 'environment').map(({ name }) => name))];
   return [
     ...trial.source.notes,
@@ -132,9 +134,9 @@ export async function learnWorkflow(source: ApiSource, service: LiveService): Pr
     return exchange === null ? [] : [{ name: endpoint.name, call: exchange.call, destroys: destroys(endpoint) || endsSession === true }];
   };
   const chosen = chooseEndpoints(trial, learner.outcomes).flatMap(toOperation);
-  const isRateLimited = trial.interpreter.waitedMs > 0;
+  const { interpreter } = trial;
   // The rehearsal starts, as `prepare` does, with the whole allowance of a rate limit.
-  if (isRateLimited) await trial.interpreter.sleep(Math.min(trial.interpreter.waitedMs, 3_600_000));
+  if (interpreter.isRateLimited) await interpreter.waitForLimit(Math.min(interpreter.waitedMs, LONGEST_WINDOW_MS));
   const rehearsal = new Rehearsal(trial, chosen, learner.accounts.canMakeSpare);
   const lacks = new Map<string, string>();
   for (const { name, call } of chosen) {
@@ -158,5 +160,5 @@ export async function learnWorkflow(source: ApiSource, service: LiveService): Pr
   });
   // In the order of learning, each operation finds what it needs.
   const operations = [...included.values()];
-  return { routines: trial.interpreter.routines, fixtures, operations, omitted, report, notes: listNotes(trial, fixtures, isRateLimited) };
+  return { routines: trial.interpreter.routines, fixtures, operations, omitted, report, notes: listNotes(trial, fixtures, report) };
 }

@@ -85,7 +85,9 @@ async function linkPerson(sources: LinkSources, endpoint: Endpoint, field: Field
     field.place !== 'path' &&
     ACTING_PERSON.test(noun) &&
     !/ (members?|assign\w*|follow\w*|invit\w*|shares?|friends?) /.test(pathWords(endpoint));
-  const roots = isTarget || concernsAccount(endpoint) ? [SPARE] : isActor ? [ACCOUNT, OTHER] : [OTHER, ACCOUNT];
+  // A group may need more than one other member.
+  const others = field.place === 'body' && /s$/.test(field.name) ? [OTHER, SPARE, ACCOUNT] : [OTHER, ACCOUNT];
+  const roots = isTarget || concernsAccount(endpoint) ? [SPARE] : isActor ? [ACCOUNT, OTHER] : others;
   await trial.provide(reference(USER));
   const hasUsername = asObject(trial.interpreter.state[USER]).username !== undefined;
   const byName = linkAccounts(sources, roots, hasUsername ? ['username'] : null);
@@ -126,12 +128,13 @@ async function linkId(sources: LinkSources, endpoint: Endpoint, field: FieldInfo
   if (read === null) return null;
   const { noun, prefix, isSure } = read;
   const isPerson = PERSON.test(noun) && (noun.length > 2 || isSure) && !/(pho|au)to$/.test(noun);
+  const isGroup = /^(participants|members|recipients|assignees|users)$/.test(field.name);
   const hasCollection = trial.source.endpoints.some(
     (one) => one !== endpoint && one.method === 'POST' && listNouns(one.path).at(-1) === noun,
   );
   // A bare noun with an example in words, such as the tag "news", is a name and no id.
   const isInWords = singular(flatten(field.name)) === noun && /^[A-Za-z ]+$/.test(String(exampleOf(field.shape) ?? 0));
-  if (!isSure && (!hasCollection || listNouns(endpoint.path).at(-1) === noun || isInWords)) return null;
+  if (!isSure && (!(hasCollection || isGroup) || listNouns(endpoint.path).at(-1) === noun || isInWords)) return null;
   if (/user$/.test(noun) && accounts.has(USER)) {
     const links = await linkPerson(sources, endpoint, field, noun);
     if (links.length > 0) return links;

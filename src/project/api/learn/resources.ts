@@ -44,7 +44,9 @@ function rate({ path }: Endpoint, { noun, prefix, consumer }: Need): number {
   if (takesSuchId && !isPrefix) return 0;
   const last = nouns.at(-1) ?? '';
   const isSimilar = last.length > 2 && (noun.endsWith(last) || last.endsWith(noun));
-  const likeness = (last === noun ? 50 : 0) + (isPrefix ? 40 : 0) || (isSimilar ? 20 : nouns.at(-2) === noun ? 10 : 0);
+  const likeness =
+    (last === noun || (isPrefix && nouns.includes(noun)) ? 50 : 0) + (isPrefix ? 40 : 0) ||
+    (isSimilar ? 20 : nouns.at(-2) === noun ? 10 : 0);
   const own = splitPath(consumer.path);
   const shared = segments.findIndex((segment, index) => segment !== own[index]);
   return likeness === 0 ? 0 : likeness + (shared === -1 ? segments.length : shared) - segments.length / 10;

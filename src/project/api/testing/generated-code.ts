@@ -15,10 +15,10 @@ interface Definition {
   readonly operations: { readonly [name: string]: (context: object) => Promise<Response> };
 }
 
-export function loadDefinition(workflow: Workflow): Definition {
+export function loadDefinition(workflow: Workflow, sleep?: LiveService['sleep']): Definition {
   const { helpers, fields } = renderWorkflow(workflow);
   const load = runInThisContext(`(createClient, setTimeout) => {\n${helpers}\nreturn {\n${fields}};\n}`);
-  return load(createClient, (callback: () => void) => callback());
+  return load(createClient, (callback: () => void, ms: number) => sleep?.(ms).then(callback));
 }
 
 /** Runs `prepare`, and returns a function that runs an operation and resolves to its status. */
@@ -26,7 +26,7 @@ export async function prepareDefinition(
   workflow: Workflow,
   service: LiveService,
 ): Promise<(name: string, round?: number) => Promise<number>> {
-  const definition = loadDefinition(workflow);
+  const definition = loadDefinition(workflow, service.sleep);
   const context = { ...service, state: definition.state?.() };
   let id = 0;
   await definition.prepare?.(context);

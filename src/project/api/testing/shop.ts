@@ -11,6 +11,8 @@ export interface ShopOptions {
   /** With `cookie`, each write also needs a CSRF token. */
   readonly login?: 'bearer' | 'cookie';
   readonly canRegister?: boolean;
+  /** The logins that it allows in a minute. */
+  readonly loginLimit?: number;
   /** Served at `/`. */
   readonly page?: string;
 }
@@ -31,6 +33,7 @@ const refuse = (status: number, message: unknown): Reply => [status, { message }
 
 class Shop {
   readonly mail: ReceivedMail[] = [];
+  recentLogins = 0;
   readonly #options: ShopOptions;
   readonly #users: Row[] = [{ id: 1, email: SEEDED_ADMIN.login, password: SEEDED_ADMIN.password, isAdmin: true, isConfirmed: true }];
   readonly #sessions = new Map<string, Row>();
@@ -69,6 +72,7 @@ class Shop {
   }
 
   #logIn({ body }: Input): Reply {
+    if (++this.recentLogins > (this.#options.loginLimit ?? Number.POSITIVE_INFINITY)) return refuse(429, 'slow down');
     const user = this.#users.find(({ email, password }) => email === body.email && password === body.password);
     if (user?.isConfirmed !== true) return refuse(401, 'wrong login, or not confirmed');
     const token = randomUUID();
@@ -167,5 +171,8 @@ export async function startShop(options: ShopOptions = {}): Promise<LiveService>
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return { url, mail: shop.mail, accounts: [SEEDED_ADMIN], sleep: async () => {} };
+  const sleep = async (ms: number): Promise<void> => {
+    if (ms >= 60_000) shop.recentLogins = 0;
+  };
+  return { url, mail: shop.mail, accounts: [SEEDED_ADMIN], sleep };
 }

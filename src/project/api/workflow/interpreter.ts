@@ -55,7 +55,9 @@ export class StepFailure extends Error {
 const TIMEOUT_MS = 10_000;
 const RESTART_WAIT_MS = 2000;
 /** The waits after successive answers with status 429, if they have no Retry-After. */
-const RATE_LIMIT_WAITS_MS = [61_000, 900_000, 3_600_000];
+const RATE_LIMIT_WAITS_MS = [61_000, 840_000];
+/** A trial run may last an hour of simulated time. */
+const MAX_WAITED_MS = 2_700_000;
 
 export const noAnswer = (text: string): Answer => ({ ok: false, status: null, headers: new Headers(), text, body: undefined });
 
@@ -86,6 +88,8 @@ export class Interpreter {
   readonly pairs = new Set<string>();
   /** How long rate limits have made it wait in all. */
   waitedMs = 0;
+  /** A request has got past a 429 by waiting. */
+  isRateLimited = false;
   #restartWaits = 60;
 
   constructor(service: LiveService) {
@@ -94,6 +98,14 @@ export class Interpreter {
 
   sleep(ms: number): Promise<void> {
     return this.service.sleep?.(ms) ?? new Promise((resolve) => setTimeout(resolve, ms));
+  }
+
+  /** Returns false, without waiting, if no time is left for that. */
+  async waitForLimit(ms: number): Promise<boolean> {
+    if (this.waitedMs + ms > MAX_WAITED_MS) return false;
+    this.waitedMs += ms;
+    await this.sleep(ms);
+    return true;
   }
 
   #locate({ root, path }: Reference, scope: Scope): { readonly holder: object; readonly path: Reference['path'] } {
@@ -177,13 +189,12 @@ export class Interpreter {
     }
     // A service that stays down is not waited for again.
     if (answer.text.includes('ECONNREFUSED') && answer.status === null) this.#restartWaits = 0;
-    for (const defaultMs of RATE_LIMIT_WAITS_MS) {
-      if (answer.status !== 429) break;
+    // A read is not worth the long wait, and may answer 429 for other reasons.
+    for (const defaultMs of RATE_LIMIT_WAITS_MS.slice(0, redirect === 'manual' ? 1 : undefined)) {
       const askedMs = Number(answer.headers.get('retry-after')) * 1000;
-      const ms = askedMs > 0 && askedMs <= 3_600_000 ? askedMs + 1000 : defaultMs;
-      this.waitedMs += ms;
-      await this.sleep(ms);
+      if (answer.status !== 429 || !(await this.waitForLimit(askedMs > 0 ? askedMs + 1000 : defaultMs))) break;
       answer = await this.#sendOnce(call, scope, redirect);
+      this.isRateLimited ||= answer.status !== 429;
     }
     return answer;
   }
