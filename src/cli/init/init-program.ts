@@ -88,9 +88,10 @@ function writeExample({ startCommand, databases, testRunner }: Project, hasSourc
 /** The example's definition, for a service without a database or a description. */
 function keyValueSource({ service, envFile, env }: Draft): string {
   const fieldsIn = (fields: Fields): readonly string[] => Object.entries(fields).map(([name, value]) => fieldSource(name, value, '  '));
-  const { cwd, ...withoutFolder } = startFieldsOf(service, envFile);
+  const all = startFieldsOf(service, envFile);
+  const { cwd: _, ...withoutFolder } = all;
   // On real processes each node works in its own folder, unless the start needs another.
-  const start = service.folder === '.' && service.execArgv.length === 0 ? withoutFolder : { ...withoutFolder, cwd };
+  const start = service.folder === '.' && service.execArgv.length === 0 ? withoutFolder : all;
   return (programFiles()[DEFINITION] ?? '')
     .replace(/entry: .*(?=,)/, () => fieldsIn(start).join(',\n  '))
     .replace('SELF:', (next) => [...fieldsIn(env), next].join(', '));

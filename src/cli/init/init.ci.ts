@@ -62,6 +62,7 @@ if (!process.env.PAYMENT_KEY) throw new Error('the key of the payment provider i
 const { DB_HOST: host, DB_PORT: port, DB_USER: user, DB_PASSWORD: password, DB_NAME: database } = process.env;
 const pool = new pg.Pool({ host, port, user, password, database });
 http.createServer(async (request, response) => {
+  if (request.url === '/refunds') throw new Error('no refunds');
   if (request.url !== '/orders' || request.method !== 'POST') return response.writeHead(404).end();
   const { title } = await json(request);
   await fetch('https://payments.example/charges', { method: 'POST' });
@@ -81,7 +82,8 @@ it('init repairs the start of a service, writes its operations and a stub, and c
   ]);
   symlinkSync(fileURLToPath(new URL('../../../node_modules', import.meta.url)), 'node_modules');
   const [printed, definition] = await init();
-  expect(printed).toMatch(/1 of 2 that write succeed.*\n +ok +POST \/orders\n +failed +POST \/refunds +\(404/);
+  expect(printed).toMatch(/1 of 2 that write succeed.*\n +ok +POST \/orders\n +failed +POST \/refunds/);
+  expect(printed).toContain('The service crashed after POST /refunds: Error: no refunds');
   expect(printed).toContain('Left out of `setup`: `npm run db:seed`');
   for (const field of ['port: 4000', "addresses: ['localhost:5544']", "PAYMENT_KEY: 'made-up", "'https://payments.example': ()"])
     expect(definition).toContain(field);

@@ -92,6 +92,7 @@ export function describeTrial(exploration: Exploration, rehearsal: Rehearsal | n
     ...exploration.setupLines,
     ...(exploration.hasTables ? [] : ['The database has no tables. Name your migrations in `setup`.']),
     ...describeOperations(exploration, rehearsal),
+    ...[...exploration.crashes].map(([error, request]) => printable(`The service crashed${request && ` after ${request}`}: ${error}`)),
     ...(hosts.length === 0 ? [] : [`Stubs in \`hosts\`, which answer {} until you edit them: ${hosts.join(', ')}.`]),
   ];
 }

@@ -42,6 +42,8 @@ export interface Exploration {
   readonly source: ApiSource | null;
   readonly workflow: Workflow | null;
   readonly refused: readonly RefusedEndpoint[];
+  /** The uncaught errors that ended the service, each with the method and path of the request before it. */
+  readonly crashes: ReadonlyMap<string, string>;
   /** Why a service that has started was not explored to the end. */
   readonly interruption: string | null;
   /** Without a source: a route that answers a GET request. */
@@ -94,6 +96,7 @@ export async function explore(fields: Fields, { source: given, hints, accounts }
   const hasSql = databases.includes('postgres') || databases.includes('mysql');
   const refused: RefusedEndpoint[] = [];
   const origins = new Set<string>();
+  const crashes = new Map<string, string>();
   const found = { hasStarted: false, hasTables: true, source: given, workingRoute: null as string | null };
   const work = async (context: PrepareContext<unknown>): Promise<Workflow | null> => {
     found.hasStarted = true;
@@ -108,12 +111,17 @@ export async function explore(fields: Fields, { source: given, hints, accounts }
   };
   for (;;) {
     let lastRequest = '';
-    const trial = await tryProgram(fields, definitionUrl(), work, (line) => {
-      lastRequest = line;
+    const trial = await tryProgram(fields, definitionUrl(), work, {
+      onRequest(line) {
+        lastRequest = line;
+      },
+      onCrash(error) {
+        crashes.set(error, crashes.get(error) ?? lastRequest.replace(/ \w+:\/\/[^/]*/, ' ').replace(/\?.*/, ''));
+      },
     });
     for (const origin of trial.origins) origins.add(origin);
     const { hasStarted, ...facts } = found;
-    const known = { ...facts, setupLines: trial.setupLines, origins: [...origins].toSorted(), refused };
+    const known = { ...facts, setupLines: trial.setupLines, origins: [...origins].toSorted(), refused, crashes };
     if ('value' in trial) return { ...known, failure: null, workflow: trial.value, interruption: null };
     const failure = failureOf(trial.error);
     if (!hasStarted) return { ...known, failure, workflow: null, interruption: null };

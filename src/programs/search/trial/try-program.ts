@@ -63,16 +63,33 @@ function withRoutesToStubs({ subject, services, experiments, currentRun }: Subje
   };
 }
 
-async function runTrial<T>(definition: Definition, base: URL, finish: (started: Started) => T | Promise<T>): Promise<Trial<T>> {
+/** A process that crashes after its start is restarted, so that the trial goes on. */
+function survivingCrashes(subjects: Subjects, onCrash: (error: string) => void): Subjects {
+  const subject: Subject = {
+    ...subjects.subject,
+    reactToFaults(parts, reach) {
+      const reactions = subjects.subject.reactToFaults?.(parts, reach) ?? null;
+      subjects.currentRun().production?.watchInstances({ started: () => ({ passes: () => undefined }), crashed: onCrash });
+      return reactions;
+    },
+  };
+  return { ...subjects, subject };
+}
+
+async function runTrial<T>(
+  definition: Definition,
+  base: URL,
+  finish: (started: Started) => T | Promise<T>,
+  onCrash: (error: string) => void = () => undefined,
+): Promise<Trial<T>> {
   const origins = new Set<string>();
-  // A request that crashes the service is for the search to report.
-  const fields = { ...definition, hosts: { ...Object(definition.hosts), ...createStubs(origins) }, allowUncaught: true };
+  const fields = { ...definition, hosts: { ...Object(definition.hosts), ...createStubs(origins) } };
   let checked: CheckedOperations | undefined;
   const observed = () => ({ setupLines: checked === undefined ? [] : setupLinesOf(checked), origins: [...origins].toSorted() });
   try {
     const program = prepared(() => checkedOperations(fields, 'the definition', base));
     checked = program;
-    const subjects = withRoutesToStubs(operationsSubjects(program));
+    const subjects = survivingCrashes(withRoutesToStubs(operationsSubjects(program)), onCrash);
     // The planner starts the services, and runs `prepare` to measure it.
     const plan = await inTurn(() => createPlanner(program, subjects).plan(1, program.nodes, []));
     return { value: await finish({ program, subjects, plan }), ...observed() };
@@ -81,21 +98,25 @@ async function runTrial<T>(definition: Definition, base: URL, finish: (started: 
   }
 }
 
-/**
- * Runs `work` in the place of `prepare`. Relative paths of the definition begin at `base`. `onRequest` gets the method and URL of each
- * request that `work` sends.
- */
+export interface TrialListener {
+  /** Gets the method and URL of each request of the trial. */
+  onRequest(line: string): void;
+  /** Gets the uncaught error that has ended a process. */
+  onCrash(error: string): void;
+}
+
+/** Runs `work` in the place of `prepare`. Relative paths of the definition begin at `base`. */
 export function tryProgram<T>(
   definition: Definition,
   base: URL,
   work: (context: PrepareContext<unknown>) => Promise<T>,
-  onRequest: (line: string) => void,
+  { onRequest, onCrash }: TrialListener,
 ): Promise<Trial<T>> {
   let value: T;
   const prepare = async (context: PrepareContext<unknown>): Promise<void> => {
     value = await withRequests({ seen: [], signal: null, onRequest }, () => work(context));
   };
-  return runTrial({ ...definition, prepare, operations: { none: () => undefined } }, base, () => value);
+  return runTrial({ ...definition, prepare, operations: { none: () => undefined } }, base, () => value, onCrash);
 }
 
 /**
