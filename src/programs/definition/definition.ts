@@ -68,7 +68,7 @@ export interface ServiceDefinition extends StartFields {
   readonly engine?: EngineChoice;
   /**
    * Prepares the databases once; every run starts from the result. A step, or a list of steps: a `.sql` file, a folder of them, a
-   * script that gets the environment of the first node, a function, or `{ command: 'npm run migrate' }`. A text is a path, like `entry`.
+   * script that gets the environment of the first node, a function, or `{ command: 'knex migrate:latest' }`. A text is a path, like `entry`.
    */
   readonly setup?: SetupStep<DatabaseAddresses> | readonly SetupStep<DatabaseAddresses>[];
   /**

@@ -10,7 +10,7 @@ import { checkDefinitionFields } from './deployment.ts';
 
 /** One of the project's own commands as a step of `setup`. It is simulated like a service, so it reaches no real database. */
 export interface SetupCommand {
-  /** As in a script of `package.json`: `'npm run migrate'`, `'sequelize-cli db:migrate && node seed.js'`. */
+  /** As in a script of `package.json`: `'knex migrate:latest'`, `'sequelize-cli db:migrate && node seed.js'`. */
   readonly command: string;
   /** A text is a path, like `entry`. The default is the first service's `cwd`, or else the folder of its `package.json`. */
   readonly cwd?: string | URL;

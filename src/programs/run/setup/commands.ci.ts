@@ -85,6 +85,15 @@ describe('a command in the setup', () => {
     await expect(callsAfter({ command })).rejects.toThrow(message);
   });
 
+  it('loads TypeScript and measures the terminal as the command line of AdonisJS does', async () => {
+    file('ace/package.json', JSON.stringify({ type: 'module', imports: { '#start/*': './start/*.js' } }));
+    file('ace/start/env.ts', "export const name: string = 'env';");
+    const ace = `import fs from 'node:fs'; import tty from 'node:tty'; import { name } from '#start/env';
+      try { tty.WriteStream(fs.openSync('/dev/tty')); } catch { fs.writeFileSync('/lightcone/data/calls', name); }`;
+    file('ace/ace.js', ace);
+    expect(await callsAfter({ command: 'node ace', cwd: new URL('ace', folder) })).toBe('env');
+  });
+
   it('cannot start a real process', async () => {
     file('spawns.js', "require('node:child_process').execFileSync(process.execPath, ['--version']);");
     await expect(callsAfter({ command: 'node spawns.js' })).rejects.toThrow(/a child process.*\nNext step: make that program a step/s);
