@@ -26,7 +26,7 @@ import {
 } from '../../project/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
-import { defaultExportOf, importWithHooks } from '../shell/user-module.ts';
+import { defaultExportOf, registerUserHooks } from '../shell/user-module.ts';
 import type { Io } from '../shell/verb.ts';
 import { definitionSource, exampleOperations, OPERATIONS, operationsSource, workflowModuleUrl } from './definition-template.ts';
 import { fieldSource } from './source-text.ts';
@@ -57,6 +57,7 @@ export async function initProgram(args: Arguments, io: Io): Promise<number> {
   const hasSource = (files.openapi ?? files.har) !== undefined;
   const addsOperations = args.has('operations') || (hasSource && existsSync(DEFINITION));
   if (project.service === null && !addsOperations) return writeExample(project, hasSource, io);
+  await registerUserHooks();
   const redact = createRedactor(project.envFiles.flatMap(({ path, isExample }) => (isExample ? [] : path)));
   const job = { project, api: await readApiKnowledge(project.folders, files), io, redact };
   if (addsOperations || project.service === null) await addOperations(job);
@@ -106,7 +107,7 @@ function exploreWithProgress({ api, io }: Job, fields: Fields, attempt: number):
 async function rehearseCode({ io }: Job, fields: Fields, code: RenderedWorkflow): Promise<Rehearsal> {
   io.breathe(() => 'nothing was written');
   io.progress('trial run: the generated operations');
-  return rehearse(fields, ((await importWithHooks(workflowModuleUrl(code))) as { readonly default: GeneratedCode }).default);
+  return rehearse(fields, ((await import(workflowModuleUrl(code))) as { readonly default: GeneratedCode }).default);
 }
 
 const generatedCodeOf = ({ workflow }: Exploration): RenderedWorkflow | null =>

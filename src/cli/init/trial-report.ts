@@ -50,9 +50,9 @@ const printable = (text: string): string => text.replace(/\p{Cc}+/gu, ' ');
 
 function rowsOf({ workflow, refused }: Exploration, rehearsal: Rehearsal | null): readonly Row[] {
   const learned = (workflow?.report ?? []).map(({ method, path, name, writes, succeeded, included, status, reason }) => {
-    const error = included ? (rehearsal?.failure === null ? rehearsal.errors.get(name) : 'the generated code failed') : undefined;
+    const error = included ? (rehearsal?.failure === null ? rehearsal.errors.get(name) : 'not run') : undefined;
     const failure = [status ?? [], reason === '' ? [] : reason].flat().join(': ');
-    const remark = error !== undefined ? `${error}, although it succeeded alone` : succeeded ? reason : failure;
+    const remark = error !== undefined ? `${error} in the generated code` : succeeded ? reason : failure;
     return { request: `${method} ${path}`, name, writes, isOk: succeeded && error === undefined, remark };
   });
   const notSimulated = refused.map(({ endpoint: { method, path, name }, reason }) => ({

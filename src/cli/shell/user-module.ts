@@ -11,7 +11,8 @@ export const isCode = (name: string): boolean => /\.[cm]?[jt]s$/.test(name);
 
 let hooked = false;
 
-async function hook(): Promise<void> {
+/** Call it before the first simulation. Hooks that are registered later come first, and would load the TypeScript of a service. */
+export async function registerUserHooks(): Promise<void> {
   if (hooked) return;
   hooked = true;
   // Node.js 20 has only the hooks that run in a thread of their own.
@@ -20,19 +21,14 @@ async function hook(): Promise<void> {
   else (nodeModule as typeof import('node:module')).register('./module-hooks.js', import.meta.url);
 }
 
-/** Imports code in which `lightcone` means the running program. */
-export async function importWithHooks(url: string): Promise<unknown> {
-  await hook();
-  return import(url);
-}
-
 /** The default export of the module. Throws LC_FILE if the module cannot be loaded. */
 export async function defaultExportOf(name: string): Promise<unknown> {
   const path = resolve(name);
   if (!existsSync(path)) throw new LightconeError('LC_FILE', `${name} cannot be read: there is no such file`, { path });
   if (!isCode(name)) throw new LightconeError('LC_FILE', `${name} is not a module: give a file of JavaScript or TypeScript`, { path });
+  await registerUserHooks();
   try {
-    return ((await importWithHooks(pathToFileURL(path).href)) as { readonly default?: unknown }).default;
+    return ((await import(pathToFileURL(path).href)) as { readonly default?: unknown }).default;
   } catch (error) {
     const said = error instanceof Error ? error.message.split('\n')[0] : String(error);
     const hint = said?.includes('does not provide an export named') ? ' (if it is a type, import it with `type`)' : '';

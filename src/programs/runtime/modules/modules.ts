@@ -61,7 +61,9 @@ function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded
 
 /** The file of the project that is meant by an import for which Node.js has thrown `error`, or null. */
 function findSource(specifier: string, importer: string, error: unknown): string | null {
-  const found = isProjectFile(importer) ? resolveInProject(specifier, importer) : null;
+  // An ORM loads the project's models by their absolute paths, without the extension.
+  const isOfProject = isProjectFile(importer) || (specifier.startsWith('/') && isProjectFile(specifier));
+  const found = isOfProject ? resolveInProject(specifier, importer) : null;
   // The `imports` of package.json, and frameworks that load a project's files by URL, name the `.js` file of a TypeScript source.
   const url = String((error as { readonly url?: unknown }).url);
   const source = /^file:.*\.[cm]?js(\?|$)/.test(url) ? fileURLToPath(url).replace(/js$/, 'ts') : null;
