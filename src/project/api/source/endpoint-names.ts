@@ -4,7 +4,7 @@ import { camelCase, claimName, isParameter, namedSegments, singular, splitPath, 
 
 const VERBS = { GET: 'get', POST: 'create', PUT: 'update', PATCH: 'update', DELETE: 'delete' };
 const ACTION =
-  /^(create|add|update|edit|delete|remove|get|set|approve|reject|accept|decline|cancel|resolve|refresh|reset|verify|confirm|send|resend|change|toggle|assign|apply|upload|import|publish|archive|restore|complete|close|join|leave|pay|(un)?follow|(un)?like|(un)?block|register|request|read|clear)$/;
+  /^(create|add|update|edit|delete|remove|get|set|approve|reject|accept|decline|cancel|resolve|refresh|forgot|reset|verify|confirm|send|resend|change|toggle|assign|apply|upload|import|publish|archive|restore|complete|close|join|leave|pay|(un)?follow|(un)?like|(un)?block|register|request|read|clear)$/;
 const MAX_LENGTH = 32;
 
 type Unnamed = Pick<Endpoint, 'method' | 'path' | 'name'>;
@@ -17,7 +17,9 @@ function nameFromPath({ method, path }: Unnamed, parentCount: number, hasItems: 
   const isCollection = hasItems || singular(words.at(-1) as string) !== words.at(-1);
   const endsInParameter = isParameter(splitPath(path).at(-1) ?? '');
   const isAction = ACTION.test(first) && !hasItems;
-  const needsObject = rest.length === 0 && !isCollection && (isParameter(path) || (isAction && !/^auth/.test(segments.at(-2) ?? '')));
+  const followsAction = ACTION.test(segments.at(-2) ?? '');
+  const needsObject =
+    rest.length === 0 && !isCollection && (followsAction || isParameter(path) || (isAction && !/^auth/.test(segments.at(-2) ?? '')));
   const parents = segments
     .slice(-1 - parentCount - Number(needsObject && !endsInParameter), -1)
     .flatMap(splitWords)
