@@ -13,7 +13,9 @@ export function commandOfTest(frames: string): string {
   const file = files.at(-1);
   if (file === undefined) return runner;
   const path = relative(process.cwd(), file);
-  return `${runner} ${/^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`}`;
+  // The test that `init program` writes for Vitest is its own configuration.
+  const option = process.env.VITEST !== undefined && path.endsWith('program.vitest.mjs') ? '--config ' : '';
+  return `${runner} ${option}${/^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`}`;
 }
 
 /** Returns the stack above a function. Call it before the first `await`, while the stack still holds the callers. */

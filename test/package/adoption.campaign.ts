@@ -150,6 +150,7 @@ describe('the test that `init program` writes', () => {
   function expectViolation(project: string, runner: 'jest' | 'vitest' | 'node'): void {
     const { code, out, err } = shell(project, testFileFor(runner).command);
     expect([code, out + err]).toEqual([1, expect.stringMatching(/linearizability: /)]);
+    if (runner !== 'jest') expect(out + err).toContain(`again: LIGHTCONE_SEED=1 ${testFileFor(runner).command}`);
   }
 
   it("runs under Jest 29 with ts-jest, and breaks neither the project's suite nor its build", () => {
