@@ -1,12 +1,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
-import { expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { learnWorkflow } from '../learn/learn-workflow.ts';
 import { prepareDefinition, writeFiles } from '../testing/generated-code.ts';
+import { removeLeftovers } from '../testing/leftovers.ts';
 import { BASE_PATH, SEEDED_ADMIN, type ShopOptions, startShop } from '../testing/shop.ts';
 import { renderWorkflow } from '../workflow/render-workflow.ts';
 import { readRecording } from './recording.ts';
+
+afterEach(removeLeftovers);
 
 const CHROMIUM = '/usr/bin/chromium';
 const PAGE = `<script>

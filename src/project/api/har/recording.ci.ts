@@ -1,12 +1,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { learnWorkflow } from '../learn/learn-workflow.ts';
 import { prepareDefinition, writeFiles } from '../testing/generated-code.ts';
+import { removeLeftovers } from '../testing/leftovers.ts';
 import { BASE_PATH, SEEDED_ADMIN, startShop } from '../testing/shop.ts';
 import { renderWorkflow } from '../workflow/render-workflow.ts';
 import { readRecording } from './recording.ts';
+
+afterEach(removeLeftovers);
 
 function entry(line: string, body?: unknown, answer?: unknown, headers: { readonly [name: string]: string } = {}) {
   const [method, address = ''] = line.split(' ');

@@ -1,10 +1,13 @@
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { readDescription } from '../openapi/description-file.ts';
 import { prepareDefinition, writeFiles } from '../testing/generated-code.ts';
+import { removeLeftovers } from '../testing/leftovers.ts';
 import { type ShopOptions, startShop } from '../testing/shop.ts';
 import { renderWorkflow } from '../workflow/render-workflow.ts';
 import { learnWorkflow } from './learn-workflow.ts';
+
+afterEach(removeLeftovers);
 
 const withBody = (example: object) => ({ requestBody: { content: { 'application/json': { example } } } });
 const LOGIN = withBody({ email: 'a@example.com', password: 'string' });

@@ -3,11 +3,14 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { findSeededAccounts } from '../source/seeded-accounts.ts';
 import { writeFiles } from '../testing/generated-code.ts';
+import { removeLeftovers } from '../testing/leftovers.ts';
 import { findDescriptionFile, readDescription } from './description-file.ts';
 import { findDescriptionHints, findServedDescription } from './served-description.ts';
+
+afterEach(removeLeftovers);
 
 const withSchema = (schema: object, more: object = {}) => ({
   openapi: '3.1.0',

@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { runInThisContext } from 'node:vm';
-import { onTestFinished } from 'vitest';
 import { createClient } from '../../../programs/index.ts';
 import type { LiveService } from '../workflow/interpreter.ts';
 import { renderWorkflow } from '../workflow/render-workflow.ts';
 import type { Workflow } from '../workflow/workflow.ts';
+import { removeLater } from './leftovers.ts';
 
 interface Definition {
   state?(): object;
@@ -36,7 +36,7 @@ export async function prepareDefinition(
 /** Writes texts and JSON into a folder that is removed after the test. Returns the folder. */
 export function writeFiles(files: { readonly [name: string]: unknown }): string {
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-api-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  removeLater(() => rmSync(folder, { recursive: true }));
   for (const [name, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), typeof content === 'string' ? content : JSON.stringify(content));

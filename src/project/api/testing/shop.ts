@@ -3,9 +3,9 @@ import { randomUUID } from 'node:crypto';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
-import { onTestFinished } from 'vitest';
 import { asObject, type Fields, parseJson } from '../source/json.ts';
 import type { LiveService, ReceivedMail } from '../workflow/interpreter.ts';
+import { removeLater } from './leftovers.ts';
 
 export interface ShopOptions {
   /** With `cookie`, each write also needs a CSRF token. */
@@ -169,7 +169,7 @@ export async function startShop(options: ShopOptions = {}): Promise<LiveService>
       .end(JSON.stringify(body));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  onTestFinished(() => void server.close().closeAllConnections());
+  removeLater(() => void server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const sleep = async (ms: number): Promise<void> => {
     if (ms >= 60_000) shop.recentLogins = 0;
