@@ -63,7 +63,11 @@ it.each([
   ['rewrites', "export const load = async (url, context, next) => ({ ...(await next(url, context)), source: 'export default 1' });"],
   ['forbids', "export const load = () => { throw new Error('no'); };"],
 ])('an asynchronous hook that %s a module is refused', async (name, hooks) => {
-  await expect(withAsyncHook(`${name}.mjs`, hooks)).rejects.toThrow(/n1 uses an asynchronous module hook .* that changes \S*\/a\.mjs/);
+  // Node.js 22 passes the hook's own file to it first.
+  const changed = process.version.startsWith('v22.') ? `(a|${name})` : 'a';
+  await expect(withAsyncHook(`${name}.mjs`, hooks)).rejects.toThrow(
+    new RegExp(`n1 uses an asynchronous module hook .* that changes \\S*/${changed}\\.mjs`),
+  );
 });
 
 it('the asynchronous hook of known instrumentation is not loaded, and acknowledges its messages', async () => {
