@@ -61,6 +61,20 @@ it.each(['module', 'commonjs'])("decorators in a package of type %s get their me
   expect(readdirSync(new URL(`decorated-${type}`, folder)).sort()).toEqual(['node_modules', 'package.json', 'src', 'tsconfig.json']);
 });
 
+it("a package can require a project's TypeScript file by its absolute path, without the extension", async () => {
+  const main = "import load from 'orm'; const answer = load(import.meta.dirname + '/models/book').name;";
+  const files = {
+    'node_modules/orm/index.js': 'module.exports = (path) => require(path);',
+    'src/models/book.ts': "exports.name = 'book' as string;",
+  };
+  expect(await answerOf('absolute', main, files)).toBe('book');
+});
+
+it('an import that ends with a slash means the folder, and not the file of the same name', async () => {
+  const files = { 'src/paths.ts': "export const answer = 'file';", 'src/paths/index.ts': "export const answer = 'folder';" };
+  expect(await answerOf('slash', "import { answer } from './paths/';", files)).toBe('folder');
+});
+
 it('decorators without a compiler are refused with a way forward', async () => {
   await expect(answerOf('no-compiler', decorated, nestLike('module'))).rejects.toThrow(/main\.ts has decorators.*install `typescript`/);
 });

@@ -47,10 +47,9 @@ export function resolveInProject(specifier: string, importer: string): string | 
   const isPath = /^\.\.?(\/|$)|^\//.test(specifier);
   const config = isPath ? null : configOf(importer);
   const bases = isPath ? [resolve(dirname(importer), specifier)] : config === null ? [] : (createPathsMatcher(config)?.(specifier) ?? []);
+  const namesFolder = /(^|\/)\.{0,2}$/.test(specifier);
   const candidates = bases.flatMap((base) => [
-    base,
-    base.replace(/\.([cm]?)js$/, '.$1ts'),
-    ...EXTENSIONS.map((extension) => base + extension),
+    ...(namesFolder ? [] : [base, base.replace(/\.([cm]?)js$/, '.$1ts'), ...EXTENSIONS.map((extension) => base + extension)]),
     ...EXTENSIONS.map((extension) => join(base, `index${extension}`)),
   ]);
   return candidates.find((path) => existsSync(path) && statSync(path).isFile()) ?? null;
