@@ -37,7 +37,7 @@ import { writeFiles } from './write-files.ts';
 
 const EXAMPLE = 'lightcone/settings.mjs';
 const EXAMPLE_TEST = 'lightcone/program.test.mjs';
-const ONE_INSTANCE = 'One instance runs, because requests fail on a second: the service keeps data, such as sessions, in its memory.';
+const ONE_INSTANCE = 'One instance runs, because requests fail on a second: the service keeps data in its memory or on its disk.';
 
 /** What all steps of the command share. */
 interface Job {

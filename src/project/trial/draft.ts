@@ -8,7 +8,7 @@ import { filesIn } from '../files.ts';
 import type { SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';
 import type { EnvFile } from '../settings/env-files.ts';
-import { readSettings, type Settings } from '../settings/settings.ts';
+import { mainDatabaseOf, readSettings, type Settings } from '../settings/settings.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
 import type { Start } from '../start-script.ts';
 
@@ -47,9 +47,25 @@ function withoutAbsentEnvFiles(start: Start, envFile: EnvFile | null): Start {
   return { ...start, execArgv: kept.flatMap(({ name, value }) => (value === null ? name : [name, value])) };
 }
 
+/** Of several examples for different databases, the one that suits the main compose file comes first. */
+function chooseSettings({ folders, databases, envFiles }: Project, source: SourceVariables, given: EnvFile | undefined): Settings {
+  const settingsOf = (envFile: EnvFile | null): Settings => readSettings({ folders, databases, envFile, source });
+  const suitsCompose = ({ compose, databases: chosen }: Settings): boolean =>
+    compose?.databases.some(({ kind }) => kind === mainDatabaseOf(chosen)) === true;
+  const first = settingsOf(given ?? envFiles[0] ?? null);
+  if (given !== undefined || first.envFile?.isExample !== true || suitsCompose(first)) return first;
+  return (
+    envFiles
+      .filter(({ isExample }) => isExample)
+      .map(settingsOf)
+      .find(suitsCompose) ?? first
+  );
+}
+
 /** Throws LC_FILE if the env file cannot be read. */
-export function firstDraft(project: Project, service: Start, source: SourceVariables, envFile = project.envFiles[0] ?? null): Draft {
-  const settings = readSettings({ folders: project.folders, databases: project.databases, envFile, source });
+export function firstDraft(project: Project, service: Start, source: SourceVariables, given?: EnvFile): Draft {
+  const settings = chooseSettings(project, source, given);
+  const { envFile } = settings;
   const hasDatabase = settings.databases.length > 0 || project.usesSqlite;
   const initScripts = initScriptsOf(settings);
   const isInitScript = (step: SetupStep): boolean =>

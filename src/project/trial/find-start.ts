@@ -3,7 +3,7 @@ import type { Project } from '../project.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
 import { type Draft, fieldsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
-import { improvementsOf, type Repair, repairsOf } from './repairs.ts';
+import { certainRepairOf, improvementsOf, type Repair, repairsOf } from './repairs.ts';
 
 export interface Attempt {
   readonly draft: Draft;
@@ -39,29 +39,33 @@ const isImprovement = (before: Exploration, after: Exploration): boolean =>
 
 /** Returns the attempt that got furthest. */
 export async function findStart(first: Draft, { project, source, tryDraft }: StartSearch): Promise<Attempt> {
-  const tried = new Set([JSON.stringify(fieldsOf(first))]);
-  const tryNew = async (draft: Draft): Promise<Exploration | null> => {
+  const tried = new Set<string>();
+  /** Returns null for a draft that was tried before, or after the last attempt. */
+  const tryNew = async (draft: Draft): Promise<Attempt | null> => {
     const key = JSON.stringify(fieldsOf(draft));
     if (tried.has(key) || tried.size >= MOST_ATTEMPTS) return null;
     tried.add(key);
-    return tryDraft(draft);
+    const exploration = await tryDraft(draft);
+    const { failure } = exploration;
+    const corrected = failure === null ? undefined : certainRepairOf({ draft, failure, project, source });
+    return (corrected && (await tryNew(corrected))) ?? { draft, exploration };
   };
   const advance = async ({ draft, exploration: before }: Attempt): Promise<Attempt | null> => {
     const { failure } = before;
     if (failure === null) {
       for (const other of improvementsOf(draft, before, project)) {
-        const exploration = await tryNew(other);
-        if (exploration !== null && isImprovement(before, exploration)) return { draft: other, exploration };
+        const attempt = await tryNew(other);
+        if (attempt !== null && isImprovement(before, attempt.exploration)) return attempt;
       }
     } else if (!OF_THIS_MACHINE.test(failure.code)) {
       for (const repair of repairsOf({ draft, failure, project, source })) {
-        const exploration = await tryNew(repair.draft);
-        if (exploration !== null && isProgress(failure, exploration, repair)) return { draft: repair.draft, exploration };
+        const attempt = await tryNew(repair.draft);
+        if (attempt !== null && isProgress(failure, attempt.exploration, repair)) return attempt;
       }
     }
     return null;
   };
-  let best: Attempt = { draft: first, exploration: await tryDraft(first) };
+  let best = (await tryNew(first)) as Attempt;
   for (let next = await advance(best); next !== null; next = await advance(best)) best = next;
   return best;
 }

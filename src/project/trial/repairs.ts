@@ -152,13 +152,11 @@ function useDevelopmentMode({ draft }: Case): readonly Repair[] {
 
 function useAnotherEnvFile({ draft, project, source }: Case): readonly Repair[] {
   const others = project.envFiles.filter((file) => file.path !== draft.envFile?.path);
-  return others.map((file) => ({ draft: firstDraft(project, draft.service, source, file), keptAfter: 'success' }));
+  return others.map((file) => ({ draft: firstDraft(project, draft.service, source, file), keptAfter: 'next-phase' }));
 }
 
 /** Those that answer the error come before the guesses. */
 const REPAIRS = [
-  useItsPort,
-  addServerSetting,
   addDatabase,
   setNamedVariables,
   changeSetup,
@@ -174,6 +172,9 @@ const REPAIRS = [
 export function* repairsOf(failed: Case): Generator<Repair> {
   for (const repair of REPAIRS) yield* repair(failed);
 }
+
+/** The change that the simulator's own error spells out, if there is one. */
+export const certainRepairOf = (failed: Case): Draft | undefined => [...useItsPort(failed), ...addServerSetting(failed)][0]?.draft;
 
 /** For a service that starts, but has no tables or serves no description. */
 export function improvementsOf(draft: Draft, { hasTables, source }: Exploration, project: Project): readonly Draft[] {
