@@ -110,8 +110,21 @@ async function rehearseCode({ io }: Job, fields: Fields, code: RenderedWorkflow)
   return rehearse(fields, ((await import(workflowModuleUrl(code))) as { readonly default: GeneratedCode }).default);
 }
 
-const generatedCodeOf = ({ workflow }: Exploration): RenderedWorkflow | null =>
-  workflow === null || workflow.operations.length === 0 ? null : renderWorkflow(workflow);
+interface Generated {
+  readonly exploration: Exploration;
+  /** Null if no operation has succeeded. */
+  readonly code: RenderedWorkflow | null;
+  readonly rehearsal: Rehearsal | null;
+}
+
+/** Writes the operations as code, and runs that code. */
+async function generate(job: Job, fields: Fields, { assembleAgain, ...exploration }: Exploration): Promise<Generated> {
+  if (exploration.workflow === null || exploration.workflow.operations.length === 0) return { exploration, code: null, rehearsal: null };
+  const code = renderWorkflow(exploration.workflow);
+  const rehearsal = await rehearseCode(job, fields, code);
+  const workflow = rehearsal.failure === null ? null : await assembleAgain?.();
+  return workflow ? generate(job, fields, { ...exploration, workflow }) : { exploration, code, rehearsal };
+}
 
 const originsOf = (exploration: Exploration, rehearsal: Rehearsal | null): readonly string[] =>
   // `hosts` takes a host name once, and https comes later in this order.
@@ -122,9 +135,12 @@ const originsOf = (exploration: Exploration, rehearsal: Rehearsal | null): reado
   ];
 
 /** Two instances find more, but only if they share their data. */
-async function chooseInstances(job: Job, draft: Draft, code: RenderedWorkflow): Promise<{ draft: Draft; rehearsal: Rehearsal }> {
-  const rehearsal = await rehearseCode(job, fieldsOf(draft), code);
-  if (draft.nodes === 1 || rehearsal.errors.size === 0) return { draft, rehearsal };
+async function chooseInstances(
+  job: Job,
+  draft: Draft,
+  { code, rehearsal }: Generated,
+): Promise<{ draft: Draft; rehearsal: Rehearsal | null }> {
+  if (code === null || rehearsal === null || draft.nodes === 1 || rehearsal.errors.size === 0) return { draft, rehearsal };
   const single = { ...draft, nodes: 1, notes: [...draft.notes, ONE_INSTANCE] };
   const alone = await rehearseCode(job, fieldsOf(single), code);
   return alone.failure === null && alone.errors.size < rehearsal.errors.size ? { draft: single, rehearsal: alone } : { draft, rehearsal };
@@ -135,9 +151,10 @@ async function writeDefinition(job: Job, service: Start): Promise<void> {
   const source = findSourceVariables(service.folder);
   let attempts = 0;
   const tryDraft = (draft: Draft): Promise<Exploration> => exploreWithProgress(job, fieldsOf(draft), ++attempts);
-  const { draft: started, exploration } = await findStart(firstDraft(project, service, source), { project, source, tryDraft });
-  const code = generatedCodeOf(exploration);
-  const { draft, rehearsal } = code === null ? { draft: started, rehearsal: null } : await chooseInstances(job, started, code);
+  const started = await findStart(firstDraft(project, service, source), { project, source, tryDraft });
+  const generated = await generate(job, fieldsOf(started.draft), started.exploration);
+  const { exploration, code } = generated;
+  const { draft, rehearsal } = await chooseInstances(job, started.draft, generated);
   const hosts = originsOf(exploration, rehearsal);
   const isKeyValue = draft.databases.length === 0 && !project.usesSqlite && exploration.source === null && hosts.length === 0;
   const text = isKeyValue
@@ -162,11 +179,9 @@ async function writeDefinition(job: Job, service: Start): Promise<void> {
 async function addOperations(job: Job): Promise<void> {
   const { io, redact } = job;
   const { prepare: _prepare, operations: _operations, check: _check, ...fields } = Object(await defaultExportOf(DEFINITION)) as Fields;
-  const exploration = await exploreWithProgress(job, fields, 1);
-  const { failure } = exploration;
-  if (failure !== null) throw new LightconeError(failure.code, redact(failure.message));
-  const code = generatedCodeOf(exploration);
-  const rehearsal = code === null ? null : await rehearseCode(job, fields, code);
+  const explored = await exploreWithProgress(job, fields, 1);
+  if (explored.failure !== null) throw new LightconeError(explored.failure.code, redact(explored.failure.message));
+  const { exploration, code, rehearsal } = await generate(job, fields, explored);
   const hosts = originsOf(exploration, rehearsal);
   if (code !== null) writeFiles('.', { [OPERATIONS]: redact(operationsSource(hosts, code)) }, io);
   io.out(redact(describeTrial(exploration, rehearsal, hosts).join('\n')));

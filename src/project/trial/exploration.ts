@@ -1,9 +1,11 @@
 /** Starts the services of a definition once, and learns their operations from a description or a recording. */
 import { type ErrorCode, LightconeError } from '../../core/index.ts';
 import { type PrepareContext, tryProgram } from '../../programs/index.ts';
-import { learnWorkflow } from '../api/learn/learn-workflow.ts';
+import { type Learned, learnWorkflow } from '../api/learn/learn-workflow.ts';
 import { type DescriptionHints, findServedDescription } from '../api/openapi/served-description.ts';
+import { findSeededAccounts } from '../api/source/seeded-accounts.ts';
 import type { ApiSource, Endpoint, SeededAccount } from '../api/source/source.ts';
+import type { LiveService } from '../api/workflow/interpreter.ts';
 import type { Workflow } from '../api/workflow/workflow.ts';
 import { definitionUrl, type Fields } from './draft.ts';
 
@@ -41,6 +43,8 @@ export interface Exploration {
   readonly hasTables: boolean;
   readonly source: ApiSource | null;
   readonly workflow: Workflow | null;
+  /** For a workflow whose `prepare` fails on fresh data. Resolves with null if there is no other. */
+  assembleAgain?(): Promise<Workflow | null>;
   readonly refused: readonly RefusedEndpoint[];
   /** The uncaught errors that ended the service, each with the method and path of the request before it. */
   readonly crashes: ReadonlyMap<string, string>;
@@ -51,6 +55,7 @@ export interface Exploration {
 }
 
 const MOST_REFUSED = 8;
+const NO_LISTENER = { onRequest: () => undefined, onCrash: () => undefined };
 const TIMEOUT_MS = 10_000;
 const USUAL_ROUTES = ['/', '/health', '/api', '/api/health', '/healthz', '/status', '/ping', '/api/v1', '/v1'];
 const SYSTEM_SCHEMAS = "'pg_catalog', 'information_schema', 'mysql', 'performance_schema', 'sys'";
@@ -98,16 +103,26 @@ export async function explore(fields: Fields, { source: given, hints, accounts }
   const origins = new Set<string>();
   const crashes = new Map<string, string>();
   const found = { hasStarted: false, hasTables: true, source: given, workingRoute: null as string | null };
-  const work = async (context: PrepareContext<unknown>): Promise<Workflow | null> => {
+  const serviceOf = ({ url, mail, sql, mongodb }: PrepareContext<unknown>): LiveService => ({
+    url,
+    mail,
+    // A served description has example logins too.
+    accounts: given === null ? [...accounts, ...findSeededAccounts([], found.source)] : accounts,
+    ...(hasSql && { sql }),
+    ...(databases.includes('mongodb') && { mongodb }),
+  });
+  const assembleAgain = async (learned: Learned): Promise<Workflow | null> => {
+    const trial = await tryProgram(fields, definitionUrl(), (context) => learned.assembleAgain(serviceOf(context)), NO_LISTENER);
+    return 'value' in trial ? trial.value : null;
+  };
+  const work = async (context: PrepareContext<unknown>): Promise<Learned | null> => {
     found.hasStarted = true;
     found.hasTables = !hasSql || (await hasTablesIn(context));
     found.source ??= await findServedDescription(context, hints);
     found.workingRoute ??= await findWorkingRoute(context.url);
     if (found.source === null) return null;
     const endpoints = found.source.endpoints.filter((endpoint) => refused.every((one) => one.endpoint !== endpoint));
-    const { url, mail, sql, mongodb } = context;
-    const queries = { ...(hasSql && { sql }), ...(databases.includes('mongodb') && { mongodb }) };
-    return learnWorkflow({ ...found.source, endpoints }, { url, mail, accounts, ...queries });
+    return learnWorkflow({ ...found.source, endpoints }, serviceOf(context));
   };
   for (;;) {
     let lastRequest = '';
@@ -122,7 +137,11 @@ export async function explore(fields: Fields, { source: given, hints, accounts }
     for (const origin of trial.origins) origins.add(origin);
     const { hasStarted, ...facts } = found;
     const known = { ...facts, setupLines: trial.setupLines, origins: [...origins].toSorted(), refused, crashes };
-    if ('value' in trial) return { ...known, failure: null, workflow: trial.value, interruption: null };
+    if ('value' in trial) {
+      const { value: learned } = trial;
+      const again = learned === null ? {} : { assembleAgain: () => assembleAgain(learned) };
+      return { ...known, ...again, failure: null, workflow: learned?.workflow ?? null, interruption: null };
+    }
     const failure = failureOf(trial.error);
     if (!hasStarted) return { ...known, failure, workflow: null, interruption: null };
     const endpoint = failure.code === 'LC_NOT_SIMULATED' ? endpointOf(lastRequest, found.source?.endpoints ?? []) : undefined;

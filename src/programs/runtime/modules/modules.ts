@@ -39,6 +39,9 @@ export function forgetTexts(): void {
   forgetProjects();
 }
 
+/** The syntax of Node.js 20 for what is now `with { type: 'json' }`. Projects that run there are simulated on a later version. */
+const IMPORT_ASSERTION = /^((?:import|export)\b[^'"`;]{1,2000}\bfrom\s*['"][^'"\n]+['"]\s*)assert(?=\s*\{)/gm;
+
 /** A `require` is told no format, which an `import` needs. */
 function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded): Loaded {
   const key = isRequired ? `required ${url}` : url;
@@ -54,7 +57,10 @@ function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded
   else loaded = read();
   if (loaded.format === 'module-typescript')
     loaded = { format: 'module', source: transformSync(String(loaded.source), { mode: 'strip-only' }).code };
-  if (loaded.format === 'module') loaded = { ...loaded, source: String(loaded.source) };
+  if (loaded.format === 'module') {
+    const source = String(loaded.source);
+    loaded = { ...loaded, source: isProjectFile(path) ? source.replace(IMPORT_ASSERTION, '$1with  ') : source };
+  }
   if (shared) texts.set(key, loaded);
   return loaded;
 }

@@ -75,6 +75,14 @@ it('an import that ends with a slash means the folder, and not the file of the s
   expect(await answerOf('slash', "import { answer } from './paths/';", files)).toBe('folder');
 });
 
+it("a project's import assertions of Node.js 20 work", async () => {
+  const files = {
+    'src/old.mjs': "import data from './a.json' assert { type: 'json' };\nexport const answer = data.name;",
+    'src/a.json': { name: 'a' },
+  };
+  expect(await answerOf('assertion', "import { answer } from './old.mjs';", files)).toBe('a');
+});
+
 it('decorators without a compiler are refused with a way forward', async () => {
   await expect(answerOf('no-compiler', decorated, nestLike('module'))).rejects.toThrow(/main\.ts has decorators.*install `typescript`/);
 });

@@ -66,7 +66,7 @@ async function record(options: ShopOptions): Promise<string> {
 it.skipIf(!existsSync(CHROMIUM)).each(['bearer', 'cookie'] as const)(
   'a session with a %s login that Chromium recorded gives working operations without its secrets',
   async (login) => {
-    const workflow = await learnWorkflow(readRecording(await record({ login })), await startShop({ login }));
+    const { workflow } = await learnWorkflow(readRecording(await record({ login })), await startShop({ login }));
     expect(workflow.report.filter(({ succeeded }) => !succeeded)).toEqual([]);
     expect(workflow.report.filter(({ writes }) => writes)).toHaveLength(12);
     expect(JSON.stringify([workflow, renderWorkflow(workflow)])).not.toMatch(/recorded-password|home\.test|[0-9a-f]{8}-[0-9a-f]{4}-/);

@@ -100,7 +100,7 @@ describe('readRecording', () => {
 
 it('a recording without a registration logs in with variables of the environment, and says so', async () => {
   const source = readRecording(writeHar(SESSION));
-  const learn = async () => learnWorkflow(source, { ...(await startShop()), accounts: [] });
+  const learn = async () => (await learnWorkflow(source, { ...(await startShop()), accounts: [] })).workflow;
   expect((await learn()).notes).toContainEqual(expect.stringContaining('Set LIGHTCONE_LOGIN and LIGHTCONE_PASSWORD'));
   vi.stubEnv('LIGHTCONE_LOGIN', SEEDED_ADMIN.login).stubEnv('LIGHTCONE_PASSWORD', SEEDED_ADMIN.password);
   onTestFinished(() => void vi.unstubAllEnvs());

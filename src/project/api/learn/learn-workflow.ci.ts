@@ -43,7 +43,7 @@ const DESCRIPTION = {
 
 async function learnShop(options: ShopOptions = {}) {
   const source = await readDescription(join(writeFiles({ 'api.json': DESCRIPTION }), 'api.json'));
-  const workflow = await learnWorkflow(source, await startShop(options));
+  const { workflow } = await learnWorkflow(source, await startShop(options));
   const failed = workflow.report.filter(({ succeeded }) => !succeeded).map(({ path }) => path);
   return { workflow, failed, prepare: async () => prepareDefinition(workflow, await startShop(options)) };
 }

@@ -113,7 +113,6 @@ function listNotes(trial: Trial, fixtures: readonly Fixture[], report: readonly 
   const isRateLimited = trial.interpreter.isRateLimited || report.some(({ status, writes }) => status === 429 && writes);
   const variables = [...new Set(listExpressions(fixtures, 'environment').map(({ name }) => name))];
   return [
-    ...trial.source.notes,
     ...trial.notes,
     ...(variables.length === 0 ? [] : [`\`prepare\` reads its login from ${variables.join(' and ')}: set them for each run.`]),
     ...(isRateLimited
@@ -122,13 +121,8 @@ function listNotes(trial: Trial, fixtures: readonly Fixture[], report: readonly 
   ];
 }
 
-/** Call it in a simulated client process, against a service whose data may be thrown away. */
-export async function learnWorkflow(source: ApiSource, service: LiveService): Promise<Workflow> {
-  const trial = new Trial(source, service);
-  trial.basePath = await findBasePath(trial);
-  const learner = new Learner(trial);
-  await learner.learnAccounts();
-  await learnEndpoints(learner, source);
+async function assembleWorkflow(trial: Trial, learner: Learner): Promise<Workflow> {
+  const { source } = trial;
   const toOperation = (endpoint: Endpoint): Operation[] => {
     const { exchange, endsSession } = learner.outcomes.get(endpoint) as Outcome;
     return exchange === null ? [] : [{ name: endpoint.name, call: exchange.call, destroys: destroys(endpoint) || endsSession === true }];
@@ -161,4 +155,29 @@ export async function learnWorkflow(source: ApiSource, service: LiveService): Pr
   // In the order of learning, each operation finds what it needs.
   const operations = [...included.values()];
   return { routines: trial.interpreter.routines, fixtures, operations, omitted, report, notes: listNotes(trial, fixtures, report) };
+}
+
+export interface Learned {
+  readonly workflow: Workflow;
+  /**
+   * Makes the fixtures once more, in another run. That finds those which worked only because of the data that learning had left, and
+   * the requests that they need first.
+   */
+  assembleAgain(fresh: LiveService): Promise<Workflow>;
+}
+
+/** Call it in a simulated client process, against a service whose data may be thrown away. */
+export async function learnWorkflow(source: ApiSource, service: LiveService): Promise<Learned> {
+  const trial = new Trial(source, service);
+  trial.basePath = await findBasePath(trial);
+  const learner = new Learner(trial);
+  await learner.learnAccounts();
+  await learnEndpoints(learner, source);
+  return {
+    workflow: await assembleWorkflow(trial, learner),
+    assembleAgain(fresh) {
+      trial.interpreter.moveTo(fresh);
+      return assembleWorkflow(trial, learner);
+    },
+  };
 }

@@ -82,7 +82,7 @@ function encodeBody({ encoding }: NonNullable<Call['body']>, value: unknown): un
 }
 
 export class Interpreter {
-  readonly service: LiveService;
+  service: LiveService;
   routines: Routines = { register: [], logIn: [] };
   state: Record<string, unknown> = {};
   readonly pairs = new Set<string>();
@@ -94,6 +94,14 @@ export class Interpreter {
 
   constructor(service: LiveService) {
     this.service = service;
+  }
+
+  /** Goes on in a run whose service has seen none of the earlier requests. */
+  moveTo(service: LiveService): void {
+    this.service = service;
+    this.state = {};
+    this.pairs.clear();
+    this.waitedMs = 0;
   }
 
   sleep(ms: number): Promise<void> {
