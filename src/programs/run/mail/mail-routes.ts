@@ -67,6 +67,9 @@ class MailServer {
 
 const serverOf = perLife((life) => new MailServer(life));
 
+/** Local relays and mail catchers offer no login. Nodemailer fails if a server does, and the user and password are blank. */
+const PORTS_WITHOUT_LOGIN = [25, 1025];
+
 export interface MailContext {
   readonly store: MailStore;
   /** For the stubs. */
@@ -103,6 +106,7 @@ function createAdapter(link: AdapterLink, { store, state }: MailContext, host?: 
     // A client expects no data within its own write.
     reply: (text) => void life.schedule(0, () => link.toClient(Buffer.from(`${text}\r\n`))),
     submit,
+    offersLogin: !PORTS_WITHOUT_LOGIN.includes(link.port),
     quit: () => link.toServer(Buffer.from(QUIT)),
   });
   return {

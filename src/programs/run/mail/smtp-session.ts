@@ -7,6 +7,8 @@ export interface Envelope {
 }
 
 export interface SmtpListener {
+  /** False: EHLO does not list AUTH, which is accepted all the same. */
+  readonly offersLogin?: boolean;
   /** Sends a reply, which is given without its last line break. */
   reply(text: string): void;
   /** A message is complete. The session reads nothing more until `resume`. */
@@ -83,7 +85,13 @@ export class SmtpSession {
     switch (command.toUpperCase()) {
       case 'EHLO':
         this.#reset();
-        return `250-mail\r\n${this.#isSecure ? '' : '250-STARTTLS\r\n'}250-8BITMIME\r\n250-SMTPUTF8\r\n250 AUTH PLAIN LOGIN XOAUTH2`;
+        return [
+          '250-mail',
+          ...(this.#isSecure ? [] : ['250-STARTTLS']),
+          ...(this.#listener.offersLogin === false ? [] : ['250-AUTH PLAIN LOGIN XOAUTH2']),
+          '250-8BITMIME',
+          '250 SMTPUTF8',
+        ].join('\r\n');
       case 'HELO':
       case 'RSET':
         this.#reset();

@@ -133,8 +133,7 @@ describe('a step of setup runs', { timeout: 900_000 }, () => {
       'db/schema.prisma': 'datasource db {\n provider = "postgresql"\n url = env("DATABASE_URL")\n}\nmodel t {\n n Int @id\n}',
       'db/steps/0_init/migration.sql': 'CREATE TABLE t (n int);',
     };
-    const dependencies = { '@prisma/schema-engine-wasm': '8.1.0-2.59be4fda12412a79eeb9c2ae727b6aa723593323' };
-    expect(migrate({ dependencies, files }, 'prisma migrate deploy && prisma db seed', 'npx prisma db push && node seed.js')).toEqual([
+    expect(migrate({ dependencies: {}, files }, 'prisma migrate deploy && prisma db seed', 'npx prisma db push && node seed.js')).toEqual([
       expect.stringContaining('applied 1 migration as Prisma would'),
       expect.stringContaining('created the tables of the schema'),
     ]);

@@ -11,6 +11,8 @@ export interface AdapterLink {
   readonly life: Life;
   /** The client asked for an address that is not the server's own. */
   readonly isRouted: boolean;
+  /** The port that the client asked for. */
+  readonly port: number;
   toServer(data: Uint8Array): void;
   toClient(data: Uint8Array): void;
   /** Replaces the connection by a new one to the same server. The client does not notice. */

@@ -153,6 +153,7 @@ export class TcpHandle implements End {
     this.#adapter = route.createAdapter?.({
       life: this.#life,
       isRouted: node === undefined,
+      port: peer.port,
       toServer: (data) => this.#send(data),
       toClient: (data) => this.#deliver(data),
       reconnect: () => this.#reconnect(to, route.port),
