@@ -2,7 +2,8 @@
 
 const oneOf = (...lines: readonly string[]): RegExp => new RegExp(`^(${lines.join('|')})$`, 'i');
 
-const SECRET_WORD = /PASS(?!PORT)|PWD|SECRET|TOKEN|KEY(?!CLOAK|SPACE)|CREDENTIAL|PRIVATE|SALT|PEPPER|SIGN(ATURE|ING)|AUTH$|^(PW|PIN|SID)$/i;
+const SECRET_WORD =
+  /PASS(?!PORT)|PWD|SENHA|CONTRASE|CLAVE|SECRET|TOKEN|KEY(?!CLOAK|SPACE)|CREDENTIAL|PRIVATE|SALT|PEPPER|SIGN(ATURE|ING)|AUTH$|^(PW|PIN|SID)$/i;
 /** The last word of a name that describes or locates something. It overrules the words before it, as in `TOKEN_TTL`. */
 const HARMLESS_WORD = oneOf(
   '(PG)?(HOST(NAME)?S?|PORT|USER(NAME)?|DATABASE)|DB(NAME)?|NAME|SCHEMA|TABLE|COLLECTION|QUEUE|TOPIC|CHANNEL|BUCKET|PREFIX|NAMESPACE',
@@ -10,6 +11,9 @@ const HARMLESS_WORD = oneOf(
   'DIR(ECTORY)?|FOLDER|PATH|FILE|DOMAINS?|ORIGINS?|ISSUER|AUDIENCE|EMAIL|FROM|TITLE|HEADER|DEBUG|ENABLED|DISABLED',
   'TTL|TIMEOUT|EXPIRY|EXPIRES|EXPIRATION|IN|MS|SECONDS|MINUTES|HOURS|DAYS|ROUNDS|LENGTH|SIZE|LIMIT|MAX|MIN',
 );
+/** The last two words of a name that says whose password it is, as in `PASSWORD_DB`. */
+const PASSWORD_OF_OWNER =
+  /^(PASS(WORD|WD)?|PWD|SENHA|CONTRASENA|CLAVE|SECRET|TOKEN|KEY) (DB|DATABASE|USER|EMAIL|CLIENT|BUCKET|QUEUE|PROVIDER)$/i;
 /** Settings and well-known default passwords. Hiding them would hide ordinary words of a report. */
 const COMMON_VALUE = oneOf(
   'true|false|yes|no|on|off|null|none|undefined|enabled?|disabled?|required?|default|localhost|local|development|production|staging|test(ing)?',
@@ -53,6 +57,7 @@ const secretFields = (text: string): readonly string[] =>
 
 function isSecretText(name: string, value: string): boolean {
   const words = wordsOf(name);
+  if (PASSWORD_OF_OWNER.test(words.slice(-2).join(' '))) return true;
   if (HARMLESS_WORD.test(words.at(-1) ?? '')) return looksRandom(value) && !/HOST|DOMAIN|ORIGIN|ISSUER/i.test(name);
   return words.some((word) => SECRET_WORD.test(word)) || !HARMLESS_FORM.test(value);
 }
