@@ -66,7 +66,8 @@ function readEntry(entry: unknown): RecordedCall | null {
   const responseType = asString(content.mimeType);
   const text = responseType.includes('json') ? asString(content.text) : '';
   const headers = new Map(readHeaders(request.headers));
-  const body = readBody({ mimeType: headers.get('content-type'), ...asObject(request.postData) });
+  const postData = asObject(request.postData);
+  const body = readBody({ ...postData, mimeType: asString(postData.mimeType) || headers.get('content-type') });
   const cookies = [...readPairs(request.cookies), ...readPairs(response.cookies)];
   return {
     method,
@@ -79,6 +80,12 @@ function readEntry(entry: unknown): RecordedCall | null {
     responseType,
     answer: parseJson(content.encoding === 'base64' ? Buffer.from(text, 'base64').toString() : text),
   };
+}
+
+/** HAR 1.2 leaves the sorting to the reader. */
+function sortByStart(entries: readonly unknown[]): readonly unknown[] {
+  const startOf = (entry: unknown): number => Date.parse(asString(asObject(entry).startedDateTime));
+  return entries.some((entry) => Number.isNaN(startOf(entry))) ? entries : entries.toSorted((a, b) => startOf(a) - startOf(b));
 }
 
 function isApiCall({ method, url, status, responseType }: RecordedCall): boolean {
@@ -110,7 +117,7 @@ export function readCalls(path: string): { readonly calls: RecordedCall[]; reado
   if (har === undefined) throw fileError(path, 'is not JSON, or is cut off: export the HAR file again');
   const { entries } = asObject(asObject(har).log);
   if (!Array.isArray(entries)) throw fileError(path, 'is no HAR file: it has no `log.entries`');
-  const all = entries.flatMap((entry) => readEntry(entry) ?? []);
+  const all = sortByStart(entries).flatMap((entry) => readEntry(entry) ?? []);
   const api = all.filter(isApiCall);
   const page = all.find(({ responseType }) => responseType.includes('html'));
   const origin = chooseOrigin(api, page);

@@ -44,6 +44,22 @@ describe('readRecording', () => {
     expect(notes).toEqual([expect.stringContaining('tracker.test')]);
   });
 
+  it('drops keys that look like ids, and the numbers of cards and accounts', () => {
+    const [inHeader, inBody] = ['0b0e7c1e-5f0a-4c59-9d5b-6f1f6a1c2d3e', '1c1f8d2f-6a1b-4d6a-8e6c-7a2a7b2d3e4f'];
+    const body = { adminKey: inBody, card: { number: '4111111111111111' }, iban: 'NO93 8601 1117 947', projectKey: 'LIGHTS' };
+    const read = JSON.stringify(readRecording(writeHar([entry('POST /payments', body, {}, { 'x-client-key': inHeader })])));
+    expect([inHeader, inBody, body.card.number, body.iban, body.projectKey].filter((value) => read.includes(value))).toEqual(['LIGHTS']);
+  });
+
+  it('orders the entries by their start, and takes the type of a body from its header if the entry has none', () => {
+    const form = entry('POST /auth/login', undefined, {}, { 'Content-Type': 'application/x-www-form-urlencoded' });
+    const path = writeHar([
+      { ...entry('POST /categories', {}), startedDateTime: '2025-01-01T10:00:01Z' },
+      { ...form, request: { ...form.request, postData: { mimeType: '', text: 'name=me' } }, startedDateTime: '2025-01-01T12:00:00+02:00' },
+    ]);
+    expect(readRecording(path).endpoints.map(({ body }) => body?.encoding)).toEqual(['form', 'json']);
+  });
+
   it('drops a secret wherever it is repeated', () => {
     const path = writeHar([]);
     const origins: readonly ((secret: string) => object)[] = [

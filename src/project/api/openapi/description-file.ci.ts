@@ -61,6 +61,12 @@ definitions: { Pet: { required: [tag], properties: { tag: { type: string, patter
     expect(requests).toEqual([]);
   });
 
+  it('keeps what each part of `allOf` says about the same property', async () => {
+    const base = { properties: { id: { readOnly: true }, age: { type: 'integer', minimum: 1 } } };
+    const source = await read({ 'api.json': withSchema({ allOf: [base, { properties: { id: { example: 1 }, age: { maximum: 9 } } }] }) });
+    expect(source.endpoints[0]?.body?.shape.properties).toMatchObject([{ name: 'age', shape: { type: 'integer', min: 1, max: 9 } }]);
+  });
+
   it('stays small if every schema refers to every other', async () => {
     const names = Array.from({ length: 40 }, (_, index) => `s${index}`);
     const properties = Object.fromEntries(names.map((name) => [name, { $ref: `#/all/${name}` }]));

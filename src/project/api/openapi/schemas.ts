@@ -80,7 +80,9 @@ export class SchemaReader {
     const alternatives = asArray(schema.oneOf ?? schema.anyOf).filter((option) => this.resolve(option).type !== 'null');
     const parts = [...asArray(schema.allOf), ...alternatives.slice(0, 1)].map((part) => this.#merge(part, depth + 1));
     const all = [...parts, schema];
-    const properties = all.flatMap((part) => Object.entries(asObject(part.properties)));
+    const properties = new Map<string, unknown>();
+    for (const [name, property] of all.flatMap((part) => Object.entries(asObject(part.properties))))
+      properties.set(name, properties.has(name) ? { ...this.resolve(properties.get(name)), ...this.resolve(property) } : property);
     return {
       ...Object.fromEntries(all.flatMap((part) => Object.entries(part))),
       ...(all.some((part) => isObject(part.properties)) && { properties: Object.fromEntries(properties) }),
