@@ -26,10 +26,10 @@ interface ReadFile {
 }
 
 /** `includers`: the files whose `\i` has led here. */
-function readSqlFile(path: string, dialect: Dialect, includers: readonly string[] = []): ReadFile {
+function readSqlFile(path: string, dialect: Dialect, hasSections: boolean, includers: readonly string[] = []): ReadFile {
   const { text, bytes } = decodeSqlFile(path, dialect);
   const { statements, copies } = dialect === 'postgres' ? takeCopyRows(text) : { statements: text, copies: [] };
-  const clean = (sql: string): string => withoutDownSections(sql, path, dialect);
+  const clean = (sql: string): string => (hasSections ? withoutDownSections(sql, path, dialect) : sql);
   const up = clean(statements);
   const file: SqlFile = {
     path,
@@ -37,9 +37,12 @@ function readSqlFile(path: string, dialect: Dialect, includers: readonly string[
     copies,
     ...(bytes !== undefined && { bytes: withoutBreakpoints(clean(bytes), dialect) }),
   };
-  const include = (other: string): readonly SqlFile[] => readSqlFile(other, dialect, [...includers, path]).parts;
+  const include = (other: string): readonly SqlFile[] => readSqlFile(other, dialect, hasSections, [...includers, path]).parts;
   return { parts: dialect === 'postgres' ? followPsqlCommands(file, includers, include) : [file], hasDownSection: up !== statements };
 }
+
+/** For a tool that knows no down sections, so that a comment like their marker is only a comment. Throws LC_FILE. */
+export const readWholeFile = (path: string, dialect: Dialect): readonly SqlFile[] => readSqlFile(path, dialect, false).parts;
 
 function listNames(names: readonly string[]): string {
   return [...names.slice(0, MOST_NAMED), ...(names.length > MOST_NAMED ? ['...'] : [])].join(', ');
@@ -51,8 +54,10 @@ const describeSkipped = ({ names, kind, reason = '' }: SkippedFiles): string =>
 /** `path` is a file or a folder. Throws LC_FILE for what it cannot read with certainty. */
 export function readMigrations(path: string, dialect: Dialect): Migrations {
   const isFolder = statSync(path).isDirectory();
-  const { paths, order, skipped } = isFolder ? listMigrations(path) : { paths: [path], order: null, skipped: [] };
-  const read = paths.map((one) => readSqlFile(one, dialect));
+  const { paths, order, skipped, hasSections } = isFolder
+    ? listMigrations(path)
+    : { paths: [path], order: null, skipped: [], hasSections: true };
+  const read = paths.map((one) => readSqlFile(one, dialect, hasSections));
   const files = read.flatMap(({ parts }) => parts);
   const downSections = read.filter(({ hasDownSection }) => hasDownSection).length;
   const names = paths.map((one) => relative(path, basename(one) === 'migration.sql' ? dirname(one) : one));

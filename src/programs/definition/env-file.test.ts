@@ -34,3 +34,19 @@ it('references that multiply a value beyond the limit are refused', () => {
   const lines = Array.from({ length: 40 }, (_, i) => `V${i + 1}=${reference(`V${i}`).repeat(2)}`);
   expect(() => read(['V0=x', ...lines].join('\n'))).toThrow('is too large for an env file');
 });
+
+it.each([
+  ['A= \nB=2', { A: '', B: '2' }],
+  ['A="{"key":"value"}"', { A: '{"key":"value"}' }],
+  ['A="a\\"b" # note', { A: 'a\\"b' }],
+  ['A="Shop" <shop@example.com>', { A: '"Shop" <shop@example.com>' }],
+  ['export A: a\rB="one\\n#two\nthree"', { A: 'a', B: 'one\n#two\nthree' }],
+])('%j is read as dotenv reads it', (text, variables) => expect(read(text)).toEqual(variables));
+
+it.each([
+  [reference(`UNSET:-${reference('B')}/x`), 'b/x'],
+  [reference(`B:-${reference('UNSET')}`), 'b'],
+  [reference('B:+set') + reference('UNSET:+set'), 'set'],
+  [`\\${reference('B')}`, reference('B')],
+  ['$2b$10$B', '$2b$10$B'],
+])('%s is expanded to %s', (text, value) => expect(read(`B=b\nA=${text}`).A).toBe(value));

@@ -33,10 +33,14 @@ const TOOL_IMAGE = /express|admin|exporter|insight|commander|postgrest|backup|gu
 const fieldsOf = (value: unknown): Fields => (typeof value === 'object' && value !== null ? (value as Fields) : {});
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
-function variablesOf({ environment }: Fields, expand: (value: unknown) => string): Variables {
-  const entries = Array.isArray(environment)
-    ? environment.map((line) => String(line).split(/=(.*)/s, 2))
-    : Object.entries(fieldsOf(environment));
+/** `environment` is a list or a map. */
+function environmentOf({ environment }: Fields): Fields {
+  if (!Array.isArray(environment)) return fieldsOf(environment);
+  return Object.fromEntries(environment.map((line) => String(line).split(/=(.*)/s, 2)));
+}
+
+function variablesOf(service: Fields, expand: (value: unknown) => string): Variables {
+  const entries = Object.entries(environmentOf(service));
   return Object.fromEntries(entries.flatMap(([name, value]) => (value === undefined || value === null ? [] : [[name, expand(value)]])));
 }
 
@@ -47,11 +51,14 @@ function databaseOf(host: string, service: Fields, folder: string, expand: (valu
   const { POSTGRES_DB, MYSQL_DATABASE, MARIADB_DATABASE, MONGO_INITDB_DATABASE } = variablesOf(service, expand);
   const published = listOf(service.ports).map((port) => expand(fieldsOf(port).published ?? expand(port).split(':').at(-2) ?? ''));
   const mounts = listOf(service.volumes).map((volume) =>
-    typeof volume === 'string' ? volume.split(':') : [fieldsOf(volume).source, fieldsOf(volume).target],
+    typeof volume === 'string' ? expand(volume).split(':') : [fieldsOf(volume).source, fieldsOf(volume).target].map(expand),
   );
-  const initScripts = mounts
-    .filter(([, target]) => String(target).startsWith('/docker-entrypoint-initdb.d'))
-    .map(([source]) => posix.join(folder, expand(source)));
+  // A later mount replaces one with the same target, and the image runs the scripts in the order of their targets.
+  const sources = new Map(mounts.map(([source = '', target = '']) => [target, source]));
+  const initScripts = [...sources.keys()]
+    .filter((target) => target.startsWith('/docker-entrypoint-initdb.d'))
+    .sort()
+    .map((target) => posix.join(folder, sources.get(target) as string));
   return [
     {
       kind,
@@ -71,17 +78,39 @@ function applicationIn(services: readonly Fields[], folder: string, serviceFolde
   return built.find(isHome) ?? (built.length === 1 ? built[0] : undefined) ?? {};
 }
 
-function readCompose(path: string, serviceFolder: string, variables: Variables): Compose | null {
-  let document: unknown;
+/** By name. Null: the file is not valid YAML. */
+function servicesIn(path: string): Fields | null {
   try {
-    document = parse(textOfFile(path), { merge: true, logLevel: 'error' });
+    return fieldsOf(fieldsOf(parse(textOfFile(path), { merge: true, logLevel: 'error' })).services);
   } catch {
     return null;
   }
-  const expand = (value: unknown): string =>
-    expandVariables(String(value).replace(/(?<!\$)\$(\w+)/g, '$${$1}'), (name) => variables[name]).replaceAll('$$', '$');
+}
+
+const mergeService = (base: Fields, override: Fields): Fields => ({
+  ...base,
+  ...override,
+  environment: { ...environmentOf(base), ...environmentOf(override) },
+  ports: [...listOf(base.ports), ...listOf(override.ports)],
+  volumes: [...listOf(base.volumes), ...listOf(override.volumes)],
+});
+
+/** The services of the file that `docker compose` adds to this one by itself. */
+function overridesOf(path: string): Fields {
+  const stem = /^(.*compose)\.ya?ml$/.exec(path)?.[1];
+  const override = stem && [`${stem}.override.yml`, `${stem}.override.yaml`].find((other) => existsSync(other));
+  return (override ? servicesIn(override) : null) ?? {};
+}
+
+function readCompose(path: string, serviceFolder: string, variables: Variables): Compose | null {
+  const own = servicesIn(path);
+  if (own === null) return null;
+  const overrides = overridesOf(path);
+  const expand = (value: unknown): string => expandVariables(String(value), (name) => variables[name], 'compose');
   const folder = posix.dirname(path);
-  const services = Object.entries(fieldsOf(fieldsOf(document).services)).map(([name, fields]) => [name, fieldsOf(fields)] as const);
+  const services = Object.keys({ ...own, ...overrides }).map(
+    (name) => [name, mergeService(fieldsOf(own[name]), fieldsOf(overrides[name]))] as const,
+  );
   const application = applicationIn(
     services.map(([, fields]) => fields),
     folder,

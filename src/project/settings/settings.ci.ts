@@ -69,3 +69,31 @@ it("only addresses and names are taken from a developer's own env file", () => {
 it('a compose file that is not YAML is named', () => {
   expect(settingsOf(['pg'], { 'compose.yaml': 'services: [' }).unreadable).toEqual(['compose.yaml']);
 });
+
+it('the scripts of the first start are ordered by their names in the container, and variables are replaced as Compose does', () => {
+  const compose = `services:
+    api:
+      build: .
+      environment: { APP_TITLE: '$${reference('HOME')}', APP_MODE: '${reference(`MODE:-${reference('OTHER:-fast')}`)}' }
+    db:
+      image: postgres
+      volumes:
+        - ./data.sql:/docker-entrypoint-initdb.d/2.sql
+        - ${reference('SCHEMA:-./schema.sql')}:/docker-entrypoint-initdb.d/1.sql:ro`;
+  const { compose: found } = settingsOf(['pg'], { 'compose.yaml': compose, 'data.sql': '', 'schema.sql': '' });
+  expect(found).toMatchObject({
+    variables: { APP_TITLE: reference('HOME'), APP_MODE: 'fast' },
+    databases: [{ initScripts: ['schema.sql', 'data.sql'] }],
+  });
+});
+
+it('the override file is merged into the compose file', () => {
+  const files = {
+    'compose.yaml': 'services: { api: { build: ., environment: [DB_HOST=db, APP_MODE=slow] }, db: { image: postgres } }',
+    'compose.override.yaml': "services: { api: { environment: { APP_MODE: fast } }, db: { ports: ['5433:5432'] } }",
+  };
+  expect(settingsOf(['pg'], files)).toMatchObject({
+    env: { DB_HOST: 'db', APP_MODE: 'fast' },
+    servers: { postgres: { addresses: ['localhost:5433'] } },
+  });
+});

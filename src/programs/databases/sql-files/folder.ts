@@ -1,6 +1,7 @@
 /** Which files of a folder are migrations, and in which order their tool runs them. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { flywayOrderOf } from './flyway.ts';
 import { unreadable } from './sql-file.ts';
 
 export interface SkippedFiles {
@@ -17,6 +18,8 @@ export interface FolderOfMigrations {
   /** The file that gives the order. Null: the names do. */
   readonly order: string | null;
   readonly skipped: readonly SkippedFiles[];
+  /** False: the folder's tool runs each file to its end, whatever its comments say. */
+  readonly hasSections: boolean;
 }
 
 export const SQL_FILE = /\.sql(\.gz)?$/i;
@@ -26,7 +29,9 @@ const FLYWAY_UNDO = /^U\d[\d._]*__/;
 /** How db-migrate does. A migration may itself be called `scale-down`, so this counts only beside the file that it undoes. */
 const DOWN_OF_PAIR = /([-_])(down|undo|rollback|revert)(\.sql)$/i;
 const DOWN_FOLDER = /(^|\/)(downs?|undo|rollbacks?|reverts?)\//i;
-const FLYWAY_VERSION = /^V(\d[\d._]*?)__/;
+/** A day, with or without a time, at the start of a name. */
+const DATE = /(?<=^|\/)20\d\d(?:0[1-9]|1[0-2])[0-3]\d\d{0,9}(?!\d)/g;
+const LONGEST_DATE = 17;
 /** Notes and the bookkeeping of tools, which nobody expects to run. */
 const NO_MIGRATION =
   /(^|\/)(README[^/]*|migration_lock\.toml|atlas\.sum|sqitch\.\w+|package\.json|[^/]*snapshot\.json|_journal\.json)$|\.(md|txt|map|d\.ts)$/i;
@@ -41,12 +46,9 @@ function rankOf(name: string): number {
   return /^afterMigrate(__|\.)/.test(basename(name)) ? 2 : Number(basename(name).startsWith('R__'));
 }
 
-/** Flyway orders by version, in whatever folder a file is, and reads `1_2` as `1.2`. */
+/** By their numbers. Dates of different lengths are ordered by time, as Supabase and dbmate do. */
 function sortMigrations(names: readonly string[]): readonly string[] {
-  const versionOf = (name: string): string | undefined => FLYWAY_VERSION.exec(basename(name))?.[1]?.replaceAll('_', '.');
-  const versions = names.filter((name) => rankOf(name) === 0).map(versionOf);
-  const isFlyway = !versions.includes(undefined) && new Set(versions).size === versions.length;
-  const keyOf = (name: string): string => (isFlyway ? (versionOf(name) ?? name) : name);
+  const keyOf = (name: string): string => name.replace(DATE, (date) => date.padEnd(LONGEST_DATE, '0'));
   return names.toSorted((a, b) => rankOf(a) - rankOf(b) || compare(keyOf(a), keyOf(b)));
 }
 
@@ -104,13 +106,18 @@ export function listMigrations(folder: string): FolderOfMigrations {
   if (missing !== undefined) throw unreadable(join(folder, order ?? ''), null, `it lists ${missing}, and there is no such file`);
   const isPrisma =
     names.includes('migration_lock.toml') && up.every((name) => basename(name) === 'migration.sql' && dirname(dirname(name)) === '.');
-  const chosen = listed ?? (isPrisma ? prismaMigrationsIn(folder) : sortMigrations(up));
+  const chosen = listed ?? (isPrisma ? prismaMigrationsIn(folder) : (flywayOrderOf(up) ?? sortMigrations(up)));
   return {
     paths: chosen.map((name) => join(folder, name)),
     order,
+    hasSections: listed === undefined && !isPrisma,
     skipped: [
       { names: down.filter((name) => !chosen.includes(name)), kind: 'down file' },
-      { names: up.filter((name) => !chosen.includes(name)), kind: 'file', reason: ' not listed there' },
+      {
+        names: up.filter((name) => !chosen.includes(name)),
+        kind: 'file',
+        reason: order === null ? ' that Flyway does not run on an empty database' : ' not listed there',
+      },
       { names: names.filter((name) => !SQL_FILE.test(name) && !NO_MIGRATION.test(name)), kind: 'file', reason: ' without the ending .sql' },
     ],
   };

@@ -53,6 +53,11 @@ describe('the sections of a migration', () => {
     expect(sent(text, 'mysql')).toBe(UP);
   });
 
+  it.each([
+    { 'migration_lock.toml': '', '1_a/migration.sql': `${UP}\n-- Down migration\n${DOWN}` },
+    { 'meta/_journal.json': '{ "entries": [{ "tag": "a" }] }', 'a.sql': `${UP}\n-- Revert\n${DOWN}` },
+  ] as Files[])('a tool that has no sections runs the whole file: %j', (files) => expect(read(files).parts[0]?.sql).toContain(DOWN));
+
   it('a marker within a string or a function is text', () => {
     const text = "SELECT '\n-- migrate:down\n', $$\n-- migrate:down\n$$; SELECT 2;";
     expect(read({ '1.sql': text }).parts[0]?.sql).toBe(text);
@@ -105,6 +110,10 @@ describe('the files of a folder', () => {
     ],
     [['migration_lock.toml', '10_a/migration.sql', '2_a/migration.sql'], '10_a/migration.sql 2_a/migration.sql'],
     [['init.sql/1.sql'], 'init.sql/1.sql'],
+    [['20240102_b.sql', '20240101120000_a.sql', '20240103120000_c.sql'], '20240101120000_a.sql 20240102_b.sql 20240103120000_c.sql'],
+    [['B1__a.sql', 'B2__a.sql', 'V1__a.sql', 'V2__a.sql', 'V10__a.sql', 'R__a.sql'], 'B2__a.sql V10__a.sql R__a.sql'],
+    [['b/V1__a.sql', 'a/V2__a.sql', 'afterClean.sql', 'afterMigrateError__a.sql'], 'b/V1__a.sql a/V2__a.sql'],
+    [['V1__a.sql', 'V2__a.sql', 'afterEachMigrate.sql'], 'V1__a.sql afterEachMigrate.sql V2__a.sql afterEachMigrate.sql'],
   ])('run in the order of their tool: %j', (names, order) => expect(namesOf(...names).names.join(' ')).toBe(order));
 
   it('are all accounted for in the notes', () => {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { parseEnv } from 'node:util';
 import { outside } from '../../runtime/process/life.ts';
 import type { CheckedService } from '../definition.ts';
-import { readEnvFile, type Variables } from '../env-file.ts';
+import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../start-fields.ts';
 import { type Redactor, redactorOfSecrets } from './redactor.ts';
 import { secretsOfVariable } from './secret-values.ts';
@@ -43,7 +43,9 @@ function variablesIn(path: string): readonly (readonly [string, string])[] {
     }
   };
   if (!isFile(path)) return [];
-  const written = attempt(() => parseEnv(readFileSync(path, 'utf8'))).filter(([, value]) => !/\$\{\w+\}/.test(value));
+  // A service may read the file with either parser.
+  const parsed = [...attempt(() => readDotenv(path)), ...attempt(() => parseEnv(readFileSync(path, 'utf8').replace(/=[ \t]+$/gm, '=')))];
+  const written = parsed.filter(([, value]) => !/\$\{\w+\}/.test(value));
   return [...written, ...attempt(() => readEnvFile(path))];
 }
 

@@ -33,6 +33,7 @@ const scripts = {
   migrate: 'cross-env A=1 tool',
   all: 'rimraf dist && npm run --silent migrate -- "a b" && yarn tool yarn',
   loop: 'pnpm loop',
+  nested: 'pnpm tool nested',
 };
 file('package.json', JSON.stringify({ scripts }));
 file('node_modules/tool/cli.js', TOOL);
@@ -61,6 +62,8 @@ describe('a command in the setup', () => {
     ['npx -y tool@2 x; pnpm exec shim y > /dev/null 2>&1', 'x;y;'],
     [`A=2 tool $HOSTNAME '$A' "$\{C:-c d}"`, 'n1,$A,c d2;'],
     ['node fails.js || tool other', 'other;'],
+    ['npm run nested --if-present', 'nested;'],
+    ['set -e; false && tool a; set +e; false; tool b', 'b;'],
     ['tsx --tsconfig x.json seed.ts && ts-node -T -r tsconfig-paths/register seed', 'tsts'],
     ['(cd sub && ./run.sh) && tool', `${fileURLToPath(folder)}subsh;;`],
   ])('runs as in a script of package.json: %s', async (command, calls) => {
@@ -78,6 +81,9 @@ describe('a command in the setup', () => {
     ['absent', /absent is not in node_modules\/\.bin/],
     ['tool | tool', /it has a pipe/],
     ['tool $(date)', /it has a command substitution/],
+    ['set -u -o errexit; false; tool', /it ran `false`/],
+    ['set -e; (false; tool)', /it ran `false`/],
+    [`tool $\{A:-$\{B}}`, /it has the expansion/],
     ['npm run absent', /has no script "absent"; it has: premigrate/],
     ['npm run loop', /call each other without end/],
     ['node dist/seed.js', /Next step: build the project first/],
@@ -141,6 +147,20 @@ describe('a setup for SQLite', () => {
     const body = "db.exec('insert into t values (2)'); return db.prepare('select group_concat(n) as n from t').get().n;";
     expect(await answersOf(open, body, { setup, nodes: 2 })).toEqual(['1,2', '1,2']);
     expect(readFileSync(path)).toEqual(before);
+  });
+
+  it("migrates each database of Prisma with whole files, and gives the seed its arguments and Prisma's variables", async () => {
+    file('two/package.json', JSON.stringify({ prisma: { seed: 'node seed.js' } }));
+    file('two/.env', '\uFEFFHASH=$2b$10$abc');
+    file('two/prisma/schema.prisma', 'datasource db {\n provider = "sqlite"\n url = env("DB")\n}');
+    file('two/prisma/migrations/1_init/migration.sql', 'create table t (n); create table old (n);\n-- Down migration\ndrop table old;');
+    const seed = `const db = new (require('node:sqlite').DatabaseSync)('/lightcone/data/b.db');
+      const { names } = db.prepare("select group_concat(name) as names from sqlite_schema where name in ('t', 'old')").get();
+      require('node:fs').writeFileSync('/lightcone/data/calls', [names, process.env.HASH, process.argv[2]].join());`;
+    file('two/seed.js', seed);
+    const deploy = (name: string): string => `DB=file:/lightcone/data/${name}.db prisma migrate deploy`;
+    const command = `${deploy('a')} && ${deploy('b')} && prisma db seed -- 'a b'`;
+    expect(await callsAfter({ command, cwd: new URL('two', folder) })).toBe('t,$2b$10$abc,a b');
   });
 });
 

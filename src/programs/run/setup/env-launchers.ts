@@ -1,11 +1,9 @@
 /** The programs that set variables and start another program: env, cross-env, env-cmd, dotenv-cli and dotenvx. */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { parseEnv } from 'node:util';
+import { type ReferenceSyntax, readDotenv, readEnvFile } from '../../definition/env-file.ts';
 import { expandVariables } from './shell-syntax.ts';
 import { CommandError, type Environment, type Launcher, type Shell, type Work } from './work.ts';
-
-export const parseEnvFile = (path: string): Environment => parseEnv(readFileSync(path, 'utf8')) as Environment;
 
 const locate = (file: string, { cwd, aliases }: Shell): string => aliases.get(resolve(cwd, file)) ?? resolve(cwd, file);
 
@@ -45,13 +43,12 @@ function withVariables(shell: Shell, variables: Environment, overrides: boolean)
 }
 
 /** As dotenv with dotenv-expand loads a file. A missing one is no error. */
-export function loadDotenv(shell: Shell, file: string, overrides = false): Shell {
+export function loadDotenv(shell: Shell, file: string, syntax: ReferenceSyntax, overrides = false): Shell {
   const path = locate(file, shell);
   if (!existsSync(path)) return shell;
-  const written = parseEnvFile(path);
-  const known = { ...withVariables(shell, written, overrides).env };
-  const expand = (value: string): string => expandVariables(expandVariables(value, known), known);
-  return withVariables(shell, Object.fromEntries(Object.entries(written).map(([name, value]) => [name, expand(value)])), overrides);
+  const written = readDotenv(path);
+  const kept = Object.entries(shell.env).filter(([name]) => !overrides || shell.fixed.has(name) || !Object.hasOwn(written, name));
+  return withVariables(shell, readEnvFile(path, Object.fromEntries(kept), syntax), overrides);
 }
 
 function* runDotenv(args: readonly string[], first: Shell, name: string): Work {
@@ -63,7 +60,7 @@ function* runDotenv(args: readonly string[], first: Shell, name: string): Work {
   const overrides = valuesOf('-o', '--override', '--overload').length > 0;
   let shell = first;
   for (const file of named.length === 0 ? ['.env'] : named)
-    for (const ending of endings) shell = loadDotenv(shell, file + ending, overrides);
+    for (const ending of endings) shell = loadDotenv(shell, file + ending, 'dotenv-expand', overrides);
   const assignments = isDotenvx ? valuesOf('-e', '--env') : valuesOf('-v');
   return yield* runWithAssignments([...assignments, ...command], shell, 'env');
 }
@@ -71,7 +68,7 @@ function* runDotenv(args: readonly string[], first: Shell, name: string): Work {
 function readForEnvCmd(path: string, environments: readonly string[]): Environment {
   if (/\.[cm]?[jt]s$/.test(path))
     throw new CommandError(`env-cmd would run ${basename(path)} for its variables`, "leave env-cmd out, and set them in the step's `env`");
-  if (!path.endsWith('.json') && environments.length === 0) return parseEnvFile(path);
+  if (!path.endsWith('.json') && environments.length === 0) return readDotenv(path);
   const all = JSON.parse(readFileSync(path, 'utf8')) as { readonly [name: string]: object };
   const chosen = environments.length === 0 ? [all] : environments.map((name) => all[name] ?? {});
   return Object.fromEntries(chosen.flatMap((one) => Object.entries(one).map(([name, value]) => [name, String(value)])));

@@ -98,7 +98,10 @@ function* runPackageManager(args: readonly string[], first: Shell, manager: stri
   const { words, shell } = isRun && manager !== 'npm' ? takeOptions(afterAction, outer.shell, false) : outer;
   const [name = '', ...rest] = isRun && manager === 'npm' ? afterAction : words;
   const isScript = scriptsAt(shell.cwd).has(name);
-  if (!isScript && shell.env.npm_config_if_present === 'true') return null;
+  if (!isScript && args.includes('--if-present')) {
+    shell.note(`found no script "${name}"`);
+    return null;
+  }
   if (!isScript && manager !== 'npm' && !name.includes(':')) return yield* shell.runWords([name, ...rest], shell);
   return yield* runPackageScript(name, manager !== 'npm' && rest[0] === '--' ? rest.slice(1) : rest, shell);
 }

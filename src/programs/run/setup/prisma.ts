@@ -6,11 +6,12 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { plural } from '../../../report/index.ts';
-import { readMigrations, type SqlFile } from '../../databases/migrations.ts';
+import { readWholeFile, type SqlFile } from '../../databases/migrations.ts';
 import { prismaMigrationsIn } from '../../databases/sql-files/folder.ts';
 import { loadDotenv } from './env-launchers.ts';
 import { findSchemaEngine, renderSchema, SCHEMA_ENGINE } from './prisma-engine.ts';
 import { type PrismaProject, readPrismaProject } from './prisma-project.ts';
+import { quoteWord } from './shell-syntax.ts';
 import { runSqlWork, sqlWorkOf } from './sql-work.ts';
 import { CommandError, type Shell, type Work } from './work.ts';
 
@@ -79,26 +80,36 @@ function* apply(project: PrismaProject, shell: Shell, read: () => Promise<readon
 const migrationsOf = ({ migrationsFolder: folder }: PrismaProject): readonly string[] =>
   existsSync(folder) ? prismaMigrationsIn(folder) : [];
 
+/** The same migrations may be applied to several databases or schemas. */
+function targetOf({ migrationsFolder, url = '' }: PrismaProject): string {
+  const parsed = url.startsWith('file:') ? null : URL.parse(url);
+  const database = parsed === null ? url : `${parsed.pathname} ${parsed.searchParams.get('schema') ?? 'public'}`;
+  return `${migrationsFolder} ${database}`;
+}
+
 function* deploy(project: PrismaProject, shell: Shell): Work {
   const { migrationsFolder: folder, dialect } = project;
   const names = migrationsOf(project);
   if (names.length === 0)
     throw new CommandError(`${folder} has no migrations of Prisma`, 'use `prisma db push`, or create them with `prisma migrate dev`');
-  if (shell.done.has(folder)) return null;
-  shell.done.add(folder);
-  const files = [...names.flatMap((name) => readMigrations(join(folder, name), dialect).files), historyOf(project, folder, names)];
+  if (shell.done.has(targetOf(project))) {
+    shell.note("skipped Prisma's migrations, since an earlier command has created the tables");
+    return null;
+  }
+  shell.done.add(targetOf(project));
+  const files = [...names.flatMap((name) => readWholeFile(join(folder, name), dialect)), historyOf(project, folder, names)];
   shell.note(`applied ${plural(names.length, 'migration')} as Prisma would, without its engine`);
   return yield* apply(project, shell, async () => files);
 }
 
 function* push(project: PrismaProject, shell: Shell): Work {
-  if (shell.done.has(project.migrationsFolder)) {
-    shell.note('skipped `prisma db push`, since the tables exist');
+  if (shell.done.has(targetOf(project))) {
+    shell.note('skipped `prisma db push`, since the tables exist, so changes of the schema that no migration has are missing');
     return null;
   }
   const engine = project.dialect === 'mysql' ? null : findSchemaEngine(shell.cwd);
   if (engine !== null) {
-    shell.done.add(project.migrationsFolder);
+    shell.done.add(targetOf(project));
     shell.note(`created the tables of the schema with ${SCHEMA_ENGINE}`);
     return yield* apply(project, shell, async () => [await renderSchema(engine, project)]);
   }
@@ -120,7 +131,10 @@ function* seed({ seedCommand }: PrismaProject, args: readonly string[], shell: S
       'neither prisma.config nor package.json has a `seed` command as plain text',
       "name the seed's own command as the step",
     );
-  return yield* shell.runScript([seedCommand, ...(args.includes('--') ? args.slice(args.indexOf('--') + 1) : [])].join(' '), shell);
+  return yield* shell.runScript(
+    [seedCommand, ...(args.includes('--') ? args.slice(args.indexOf('--') + 1).map(quoteWord) : [])].join(' '),
+    shell,
+  );
 }
 
 export function* runPrisma(args: readonly string[], first: Shell): Work {
@@ -131,7 +145,7 @@ export function* runPrisma(args: readonly string[], first: Shell): Work {
     first.note(`skipped \`prisma ${action.replace(/ -.*/, '')}\`, since it changes no database`);
     return null;
   }
-  const shell = loadDotenv(loadDotenv(first, '.env'), 'prisma/.env');
+  const shell = loadDotenv(loadDotenv(first, '.env', 'braces'), 'prisma/.env', 'braces');
   const project = readPrismaProject(shell, { schema: option('--schema'), config: option('--config') });
   if (action === 'db seed') return yield* seed(project, args, shell);
   if (project.provider === 'mongodb' && action === 'db push')
@@ -146,7 +160,7 @@ export function* runPrisma(args: readonly string[], first: Shell): Work {
   }
   const file = option('--file');
   if (action === 'db execute' && file !== undefined && existsSync(resolve(shell.cwd, file))) {
-    const { files } = readMigrations(resolve(shell.cwd, file), project.dialect);
+    const files = readWholeFile(resolve(shell.cwd, file), project.dialect);
     return yield* apply(project, shell, async () => files);
   }
   throw new CommandError(

@@ -69,7 +69,7 @@ export function parseScript(text: string): readonly ListItem[] {
 
 type Variables = { readonly [name: string]: string | undefined };
 
-const VARIABLE = /\$(?:(\w+)|\{(\w+)(?:(:?)-([^}]*))?\})/;
+const VARIABLE = /\$(?:(\w+)|\{(\w+)(?:(:?)-([^{}]*))?\})/;
 
 /** Replaces `$NAME`, `${NAME}` and `${NAME:-default}`. */
 export function expandVariables(text: string, variables: Variables): string {

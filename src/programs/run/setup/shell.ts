@@ -69,13 +69,20 @@ function changeDirectory(target: string | undefined, shell: Shell): Shell {
   throw new CommandError(`\`cd\` finds no folder ${cwd}`, 'correct the path, or set `cwd`');
 }
 
-function* runList(items: readonly ListItem[], first: Shell): Work {
+/** Whether `set -e` is in force after `set` with these arguments. */
+function errexitAfter(args: readonly string[], before: boolean): boolean {
+  const options = args.map((arg, i) => (args[i + 1] === 'errexit' ? `${arg}e` : arg));
+  return options.findLast((option) => /^[-+]\w*e/.test(option))?.startsWith('-') ?? before;
+}
+
+function* runList(items: readonly ListItem[], first: Shell, inheritsErrexit = false): Work {
   let shell = first;
   let failure: Failure | null = null;
-  let exitsOnFailure = false;
-  for (const { after, command } of items) {
-    if (after === ';' && failure !== null && exitsOnFailure) return failure;
+  let exitsOnFailure = inheritsErrexit;
+  for (const [i, { after, command }] of items.entries()) {
     if ((after === '&&' && failure !== null) || (after === '||' && failure === null)) continue;
+    // `set -e` does not apply to a command on the left of && or ||.
+    const isTested = (items[i + 1]?.after ?? ';') !== ';';
     const before: Failure | null = failure;
     failure = null;
     const written = 'words' in command ? command.words : [];
@@ -85,11 +92,12 @@ function* runList(items: readonly ListItem[], first: Shell): Work {
     if (words[0] === 'exit' && words[1] !== '0') return before ?? (words[1] === undefined ? null : failed(`it ran \`exit ${words[1]}\``));
     if (before !== null) shell.note('went on after a command that failed');
     if (words[0] === 'exit') return null;
-    if ('group' in command) failure = yield* runList(command.group, shell);
+    if ('group' in command) failure = yield* runList(command.group, shell, exitsOnFailure && !isTested);
     else if (firstWord < 0 || words[0] === 'export') shell = assign(written, shell);
     else if (words[0] === 'cd') shell = changeDirectory(words[1], shell);
-    else if (words[0] === 'set') exitsOnFailure ||= /^-\w*e/.test(words[1] ?? '');
+    else if (words[0] === 'set') exitsOnFailure = errexitAfter(words.slice(1), exitsOnFailure);
     else failure = yield* runWords(words, assign(written.slice(0, firstWord), shell));
+    if (failure !== null && exitsOnFailure && !isTested) return failure;
   }
   return failure;
 }

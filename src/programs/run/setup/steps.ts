@@ -1,6 +1,7 @@
 /** Breaks the steps of a setup down into processes, and says what each step has done. */
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { parseEnv } from 'node:util';
 import { databaseAddressesOf } from '../../databases/addresses.ts';
 import { sqlTargetOf } from '../../databases/databases.ts';
 import type { CheckedService, DatabaseAddresses } from '../../definition/definition.ts';
@@ -12,7 +13,6 @@ import { load } from '../../runtime/modules/load.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { instancesOf, prepareEnvironment } from '../start-command.ts';
 import { environmentOf } from '../subject.ts';
-import { parseEnvFile } from './env-launchers.ts';
 import { packageAt } from './package-managers.ts';
 import { runScript, runWords } from './shell.ts';
 import { creationWorkOf, runSqlWork, type SqlWork, sqlWorkOf } from './sql-work.ts';
@@ -96,7 +96,7 @@ export class Steps {
     const folder = startFolderOf(entry, command) ?? packageAt(dirname(realpathSync(entry))).folder;
     const envFiles = nodeOptionsOf(command).flatMap(({ name, value }) => {
       const path = resolve(folder, value ?? '');
-      return name === '--env-file' || (name === '--env-file-if-exists' && existsSync(path)) ? [parseEnvFile(path)] : [];
+      return name === '--env-file' || (name === '--env-file-if-exists' && existsSync(path)) ? [parseEnv(readFileSync(path, 'utf8'))] : [];
     });
     const env = { ...withEnvFile(command.envFile, Object.assign({}, ...envFiles, this.#env)), ...step.env };
     return yield* runScript(step.command, {

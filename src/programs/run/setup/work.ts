@@ -35,7 +35,7 @@ export interface Shell {
   readonly aliases: ReadonlyMap<string, string>;
   /** The number of scripts that have called each other to get here. */
   readonly depth: number;
-  /** The folders of migrations that Lightcone has applied for a tool, in any step. */
+  /** The folders of migrations that Lightcone has applied for a tool in any step, each with its database. */
   readonly done: Set<string>;
   /** Adds to what the output says about the step. */
   note(text: string): void;
