@@ -34,7 +34,7 @@ describe('the mail server', () => {
         ...sending(`for (const [i, options] of ${JSON.stringify(transports)}.entries()) await send(options, i + '@x.example');`),
         hosts: { 'smtp://localhost:1026': true, 'smtp://refusing:26': () => new Response(null, { status: 503 }) },
         check({ mail }) {
-          received = mail;
+          received = mail ?? [];
         },
       },
       {},
@@ -55,6 +55,7 @@ describe('the mail server', () => {
       {
         ...sending(`await send(${LOCAL}).catch(() => send(${LOCAL}));`),
         async check({ mail }: CheckContext) {
+          assert.ok(mail);
           assert.notEqual(await mail.next('Ann@x.example'), await mail.next('ann@x.example'));
           await mail.next('ann@x.example', { timeoutMs: 1000 });
         },
@@ -99,7 +100,7 @@ describe('the comparison', () => {
     async function greet({ url, mail }: OperationContext): Promise<void> {
       await fetch(url, { method: 'POST' });
       // Each experiment begins with only the mail of `prepare`.
-      assert.ok(mail.length <= 5);
+      assert.ok(mail && mail.length <= 5);
     }
     const program = searchedProgram({ ...sending(handler, SQLITE), prepare, operations: { greet }, ...more }, 'test', folder);
     const { findings, notTested } = await compareWithSerialRuns(program, { nodes: 1, faults: [], keepGoing: true });

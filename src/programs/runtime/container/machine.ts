@@ -9,8 +9,8 @@ import workerThreads from 'node:worker_threads';
 import { HOME_FOLDER } from '../disk/disk.ts';
 import { FREE, GIB, MEMORY, PROCESSORS, RESIDENT } from '../disk/machine-files.ts';
 import { hostOf } from '../network/tcp-handle.ts';
-import type { Life } from './life.ts';
-import { refuseWhileSimulated, simulateValue, whileSimulated } from './replace.ts';
+import type { Life } from '../process/life.ts';
+import { refuseWhileSimulated, simulateValue, whileSimulated } from '../process/replace.ts';
 
 const USER = 1000;
 const memoryUsage = { rss: RESIDENT, heapTotal: GIB / 32, heapUsed: GIB / 64, external: 0, arrayBuffers: 0 };
