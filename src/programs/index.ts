@@ -25,6 +25,7 @@ export { type Client, type ClientOptions, createClient } from './run/client/clie
 export { adoptSetup, type SharedSetup, shareSetup } from './run/setup/shared-setup.ts';
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';
 export { drawProgramPlan } from './run/subject.ts';
+export { DATA_FOLDER } from './runtime/disk/disk.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';
 export type { HostRequest, HostStub } from './runtime/network/stubbed-host.ts';
 export { hasStayedInUtc } from './runtime/process/time-zone.ts';
@@ -44,4 +45,4 @@ export { type RunOptions, type RunSeeds, type SeedsResult, seedsInThisThread } f
 export { parseShard, seedsOfShard } from './search/shards.ts';
 export { shrinkLimitMs, smallFailure } from './search/shrinking.ts';
 export { type SimulateProgramOptions, type Simulation, simulateProgram } from './search/simulate-program.ts';
-export { tryOperations, tryProgram } from './search/trial/try-program.ts';
+export { stubAnswerOf, tryOperations, tryProgram } from './search/trial/try-program.ts';

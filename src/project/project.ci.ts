@@ -146,6 +146,13 @@ it.each([
   expect(commandsOf(projectWith({ dependencies: { pg: '8', ...tools } }, files).schemas)).toEqual(expected);
 });
 
+it('init finds migrations in the folder into which the start script changes', () => {
+  const manifest = { scripts: { start: 'cd server && node main.js' }, dependencies: { pg: '8', knex: '3' } };
+  expect(projectWith(manifest, ['server/main.js', 'server/knexfile.js']).schemas).toEqual([
+    { command: 'knex migrate:latest', folder: 'server' },
+  ]);
+});
+
 it('init takes the database of Prisma from its schema, and notices a missing driver adapter', () => {
   const schema = 'generator client {\n provider = "prisma-client-js"\n}\ndatasource db {\n provider = "mysql"\n}';
   const project = projectWith({ dependencies: { '@prisma/client': '6' } }, [['prisma/schema.prisma', schema]]);

@@ -1,7 +1,7 @@
 /** What `init program` learns from the files of a project: its services, databases, settings and migrations. */
 import { posix } from 'node:path';
 import { type DatabaseKind, databaseKinds, isClientOf, isSql, kindNamedIn } from './database-kinds.ts';
-import { filesIn, textOfFile } from './files.ts';
+import { filesIn, sourceFilesIn, textOfFile } from './files.ts';
 import { findMigrations, type Migrations } from './migrations.ts';
 import { findServices, type Services } from './services.ts';
 import { type EnvFile, findEnvFiles } from './settings/env-files.ts';
@@ -26,10 +26,12 @@ export interface Project extends Services, Migrations {
   readonly testRunner: 'jest' | 'vitest' | 'node';
 }
 
-const UNSUPPORTED = ['kafkajs', 'amqplib', 'nats', '@nats-io/transport-node', '@grpc/grpc-js', 'sqlite3', 'piscina'];
+const UNSUPPORTED = ['kafkajs', 'amqplib', 'nats', '@nats-io/transport-node', '@grpc/grpc-js', 'sqlite3', '@libsql/client', 'piscina'];
 
 const dependenciesOf = ({ dependencies, devDependencies }: Package): readonly string[] =>
   Object.keys({ ...dependencies, ...devDependencies });
+
+const importsSqlite = (folder: string): boolean => sourceFilesIn(folder).some((path) => textOfFile(path).includes('node:sqlite'));
 
 /** The `provider` of the data source in a package's Prisma schema. */
 function prismaProviderOf({ folder }: Package): string {
@@ -51,14 +53,19 @@ export function readProject(given?: string): Project {
     (kind) => dependencies.some((name) => isClientOf(kind, name)) || providers.some((provider) => kindNamedIn(provider) === kind),
   );
   const inProduction = packages.flatMap((home) => Object.keys(home.dependencies ?? {}));
+  // A start script may change into a folder that has no package.json of its own.
+  const withDependencies = (home: Package): Package => (dependenciesOf(home).length > 0 ? home : { ...own, scripts: {}, ...home });
   const folders = [...new Set([services.service?.folder ?? '.', '.', workspace.root])];
   return {
     ...services,
-    ...findMigrations(workspace, [...packages, readPackage(workspace.root)], databases.some(isSql)),
+    ...findMigrations(workspace, [...packages.map(withDependencies), readPackage(workspace.root)], databases.some(isSql)),
     startCommand: followScript(workspace, own, 'start')?.words.slice(0, 2).join(' ') ?? null,
     folders,
     databases,
-    usesSqlite: providers.includes('sqlite') || inProduction.some((name) => /sqlite|libsql/.test(name)),
+    usesSqlite:
+      providers.includes('sqlite') ||
+      inProduction.some((name) => /sqlite|libsql/.test(name)) ||
+      (databases.length === 0 && importsSqlite(folders[0] as string)),
     hasOpenApiPackage: dependencies.some((name) => /swagger|openapi|redoc|^@scalar\//.test(name)),
     envFiles: findEnvFiles(folders),
     unsupported: UNSUPPORTED.filter((name) => inProduction.includes(name)),

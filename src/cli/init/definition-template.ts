@@ -1,6 +1,8 @@
 /** The text of the definitions that `init program` writes for a service with its own operations. */
+
+import { stubAnswerOf } from '../../programs/index.ts';
 import { DEFINITION, type Draft, type Fields, fieldsOf, type RenderedWorkflow } from '../../project/index.ts';
-import { fieldSource, quote } from './source-text.ts';
+import { fieldSource, quote, sourceOf } from './source-text.ts';
 
 export const OPERATIONS = 'lightcone/operations.mjs';
 
@@ -25,7 +27,7 @@ export const exampleOperations = (route: string | null): RenderedWorkflow => ({
 
 function hostsSource(origins: readonly string[], first: readonly string[] = []): string {
   if (origins.length === 0) return '';
-  const lines = [...first, ...origins.map((origin) => `${quote(origin)}: () => Response.json({})`)];
+  const lines = [...first, ...origins.map((origin) => `${quote(origin)}: () => Response.json(${sourceOf(stubAnswerOf(origin), '    ')})`)];
   return `  // The service calls these hosts. Let each answer as the real one does.\n  hosts: {\n${lines.map((line) => `    ${line},\n`).join('')}  },\n`;
 }
 

@@ -29,10 +29,11 @@ export function describeDraft(draft: Draft, project: Project): readonly string[]
   ].flat();
 }
 
-export const describeFailedStart = ({ failure, setupLines }: Exploration): readonly string[] => [
+export const describeFailedStart = ({ failure, setupLines, origins }: Exploration): readonly string[] => [
   'The trial run failed.',
   ...setupLines,
   `${failure?.code}: ${failure?.message}`,
+  ...(origins.length === 0 ? [] : [`It called ${origins.join(', ')}: the stubs in \`hosts\` may have to answer more than {}.`]),
   '',
   `Correct ${DEFINITION}, and then let this command write the operations: ${PROGRAM} init program --operations`,
 ];

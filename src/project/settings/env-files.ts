@@ -11,7 +11,7 @@ export interface EnvFile {
 /** In the order of preference. */
 const OWN_FILES = ['.env', '.env.development', '.env.local', '.env.development.local', '.env.dev'];
 const EXAMPLE =
-  /^\.?env([._-][\w.-]*)?[._-](example|sample|template|dist|defaults|tpl)([._-][\w.-]*)?$|^\.?(example|sample|template)[._-]env$/i;
+  /^\.?env([._-][\w.-]*)?[._-](ex[ae]mpl[eo]|ejemplo|sample|template|dist|defaults|tpl)([._-][\w.-]*)?$|^\.?(example|sample|template)[._-]env$/i;
 const FOR_ANOTHER_PLACE = /prod|staging|test|docker|compose|\bci\b/i;
 
 function rank(name: string): number {

@@ -11,6 +11,7 @@ const ABOUT_MAIL = /MAIL|SMTP/;
 const ABOUT_DATABASE = /(^|_)(DB|DATABASE|SQL|TYPEORM|SEQUELIZE)(_|$)|^DATABASE/;
 const DURATION = /EXPIR|TTL|LIFETIME|MAX_?AGE|DURATION|TIMEOUT|WINDOW|INTERVAL/;
 const OWN_SECRET = /(JWT|SESSION|COOKIE|TOKEN|AUTH|APP|ENCRYPTION|SIGNING|CSRF)\w*(SECRET|_KEY)|^SECRET(_KEY)?$|^(JWT|PEPPER)$/;
+const KEY_OF_PAIR = /(^|(JWT|TOKEN|RSA|AUTH)\w*)(PRIVATE|PUBLIC)_KEY(_B(ASE)?64)?$/;
 const NEEDS_ACCOUNT = /CLIENT|OAUTH|API_KEY|WEBHOOK/;
 
 /** The database that a variable is about. `main` stands in for a name such as `DB_HOST`. */
@@ -26,7 +27,13 @@ export function isEssential(name: string, main: DatabaseKind | undefined): boole
   if (/TEST|SHADOW|SSL|TLS|CERT|(^|_)CA$/.test(name) || NEEDS_ACCOUNT.test(name)) return false;
   if (databaseOf(name, main) !== undefined || ABOUT_MAIL.test(name))
     return /(HOST|PORT|USER|USERNAME|NAME|DATABASE|DB|URL|URI|DIALECT|TYPE|FROM|PASSWORD|PASS)$/.test(name);
-  return OWN_SECRET.test(name) || (/JWT|TOKEN|SESSION/.test(name) && DURATION.test(name)) || /SALT/.test(name) || name === 'NODE_ENV';
+  return (
+    OWN_SECRET.test(name) ||
+    KEY_OF_PAIR.test(name) ||
+    (/JWT|TOKEN|SESSION/.test(name) && DURATION.test(name)) ||
+    /SALT/.test(name) ||
+    name === 'NODE_ENV'
+  );
 }
 
 function valueForDatabase(name: string, kind: DatabaseKind): string | undefined {
@@ -80,6 +87,6 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
 
 export function madeUpValue(name: string, main: DatabaseKind | undefined): string {
   const kind = databaseOf(name, main);
-  if (/(JWT|TOKEN|RSA|AUTH)\w*(PRIVATE|PUBLIC)_KEY/.test(name)) return madeUpKey(name);
+  if (KEY_OF_PAIR.test(name)) return madeUpKey(name);
   return (kind && valueForDatabase(name, kind)) ?? BY_NAME.find(([pattern]) => pattern.test(name))?.[1] ?? 'example';
 }

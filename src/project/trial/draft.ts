@@ -3,7 +3,6 @@ import { existsSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseNodeOptions, type Variables } from '../../programs/index.ts';
-import { isSql } from '../database-kinds.ts';
 import { filesIn } from '../files.ts';
 import type { SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';
@@ -28,12 +27,10 @@ export interface Draft extends Settings {
   readonly notes: readonly string[];
 }
 
-function initScriptsOf({ compose, databases }: Settings): readonly SetupStep[] {
-  const mounted = compose?.databases
-    .filter(({ kind }) => isSql(kind) && databases.includes(kind))
-    .flatMap(({ initScripts }) => initScripts);
-  const files = mounted?.flatMap((path) => (statSync(path).isDirectory() ? filesIn(path).map((name) => posix.join(path, name)) : path));
-  return (files ?? []).filter((path) => /\.sql$/i.test(path)).map((path) => ({ path }));
+/** The files that the containers of the chosen databases would run at their first start. */
+function initFilesOf({ compose, databases }: Settings): readonly string[] {
+  const mounted = compose?.databases.filter(({ kind }) => databases.includes(kind)).flatMap(({ initScripts }) => initScripts) ?? [];
+  return mounted.flatMap((path) => (statSync(path).isDirectory() ? filesIn(path).map((name) => posix.join(path, name)) : path));
 }
 
 /** `envFile` stands in for the env files that a fresh clone lacks. */
@@ -67,7 +64,9 @@ export function firstDraft(project: Project, service: Start, source: SourceVaria
   const settings = chooseSettings(project, source, given);
   const { envFile } = settings;
   const hasDatabase = settings.databases.length > 0 || project.usesSqlite;
-  const initScripts = initScriptsOf(settings);
+  const initFiles = initFilesOf(settings);
+  const initScripts = initFiles.filter((path) => /\.sql$/i.test(path)).map((path) => ({ path }));
+  const skipped = initFiles.filter((path) => /\.(sh|js|gz|xz|zst)$/i.test(path));
   const isInitScript = (step: SetupStep): boolean =>
     'path' in step && initScripts.some((script) => 'path' in script && script.path.startsWith(step.path));
   return {
@@ -81,7 +80,7 @@ export function firstDraft(project: Project, service: Start, source: SourceVaria
     schema: hasDatabase ? (project.schemas.find((step) => !isInitScript(step)) ?? null) : null,
     seed: hasDatabase ? (project.seeds[0] ?? null) : null,
     hosts: [],
-    notes: [],
+    notes: skipped.map((path) => `Left out of \`setup\`: ${path} of the compose file, which is no SQL file.`),
   };
 }
 

@@ -1,6 +1,7 @@
 /** What to try after a start or a setup has failed: the changes that a developer would make after reading the error. */
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
+import { DATA_FOLDER } from '../../programs/index.ts';
 import { type DatabaseKind, databaseKinds, kindAtPort } from '../database-kinds.ts';
 import type { Project } from '../project.ts';
 import { isPlaceholder, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
@@ -103,6 +104,16 @@ function addServerSetting({ draft, failure }: Case): readonly Repair[] {
   return [{ draft: { ...draft, servers: { ...draft.servers, [kind]: server } }, keptAfter: 'another-error' }];
 }
 
+/** The developer's own SQLite file must not be the start of a run, and its folder may not exist. */
+function moveDataFiles({ draft, failure }: Case): readonly Repair[] {
+  const values = Object.entries(draft.fileVariables).flatMap(([name, value]) => {
+    const [, scheme = '', file] = /^(file:|sqlite:)?(?:.*\/)?([\w.-]+\.(?:db|sqlite3?))$/.exec(value) ?? [];
+    const isCause = file !== undefined && (failure.message.includes(file) || /SQLITE_CANTOPEN|open database/.test(failure.message));
+    return isCause ? [[name, `${scheme}${DATA_FOLDER}/${file}`] as const] : [];
+  });
+  return [{ draft: { ...draft, env: { ...draft.env, ...Object.fromEntries(values) } }, keptAfter: 'another-error' }];
+}
+
 function changeSetup({ draft, failure, project }: Case): readonly Repair[] {
   const failed = failure.step === undefined ? undefined : stepsOf(draft)[failure.step];
   if (failed === undefined) {
@@ -158,6 +169,7 @@ function useAnotherEnvFile({ draft, project, source }: Case): readonly Repair[] 
 /** Those that answer the error come before the guesses. */
 const REPAIRS = [
   addDatabase,
+  moveDataFiles,
   setNamedVariables,
   changeSetup,
   fillBlankVariables,

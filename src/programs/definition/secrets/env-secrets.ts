@@ -13,7 +13,7 @@ import { secretsOfVariable } from './secret-values.ts';
 
 /** `.env`, `.env.local`, `.envrc`, `app.env`. */
 const ENV_FILE = /^\.env(rc|[._-].*)?$|\.env$/;
-const EXAMPLE = /(^|[._-])(example|sample|template|tpl|dist|defaults|schema)([._-]|$)/i;
+const EXAMPLE = /(^|[._-])(ex[ae]mpl[eo]|ejemplo|sample|template|tpl|dist|defaults|schema)([._-]|$)/i;
 const SUBFOLDERS = ['.', 'env', 'config'];
 
 /** A named pipe would block, and a folder `.env` is Python's. */

@@ -22,6 +22,9 @@ interface Form {
 const lowerCase = (text: string): string => text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 const escapeJson = (text: string): string => JSON.stringify(text).slice(1, -1);
 
+const escapeHtml = (text: string, quote: string, apostrophe: string): string =>
+  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', quote).replaceAll("'", apostrophe);
+
 function plainFormsOf(secret: string): readonly string[] {
   // A lone surrogate cannot be encoded for a URL.
   const text = Buffer.from(secret).toString();
@@ -30,6 +33,8 @@ function plainFormsOf(secret: string): readonly string[] {
     ...[text, escapeJson(text), escapeJson(escapeJson(text)), text.replaceAll("'", "''"), text.replace(/['"\\]/g, '\\$&')],
     ...[encodeURIComponent(text), encodeURI(text), new URLSearchParams({ a: text }).toString().slice(2)],
     ...[inUrl.password, inUrl.search.slice(1), Buffer.from(text).toString('hex')],
+    // As an error page shows it.
+    ...['"', '&quot;'].flatMap((quote) => ["'", '&#39;', '&#x27;'].map((apostrophe) => escapeHtml(text, quote, apostrophe))),
     // As a diagram shows bytes, and as they read in Latin-1.
     ...[text.replace(/[^\x20-\x7e]+/g, ' '), Buffer.from(text).toString('latin1')],
     // As in the name of a finding.

@@ -46,7 +46,9 @@ function secretsOfUrl(url: string): readonly string[] {
   const [, login = '', rest = ''] = /^(?:([^:/?@]*(?::.*)?)@)?(.*)$/s.exec(url.replace(URL_START, '')) ?? [];
   const [user = '', ...password] = login.split(':');
   const [, ...path] = (rest.split(/[?#]/, 1)[0] as string).split('/');
-  const parts = [password.join(':'), ...[user, ...path].filter(looksRandom), ...secretFields(rest)];
+  // Over HTTP, a user without a password is a token, as in the DSN of Sentry.
+  const token = password.length === 0 && /^http/i.test(url) ? [user] : [];
+  const parts = [password.join(':'), ...token, ...[user, ...path].filter(looksRandom), ...secretFields(rest)];
   return parts.flatMap((part) => [part, decoded(part)]);
 }
 

@@ -152,7 +152,7 @@ export class Disk {
       throw refuse(
         'a program',
         `${path} from before the run, and changes it`,
-        `remove it, or keep data in the folder DATA_DIR (${DATA_FOLDER})`,
+        `move that file away, or keep data in the folder DATA_DIR (${DATA_FOLDER})`,
       );
   }
 

@@ -42,6 +42,14 @@ export function forgetTexts(): void {
 /** The syntax of Node.js 20 for what is now `with { type: 'json' }`. Projects that run there are simulated on a later version. */
 const IMPORT_ASSERTION = /^((?:import|export)\b[^'"`;]{1,2000}\bfrom\s*['"][^'"\n]+['"]\s*)assert(?=\s*\{)/gm;
 
+/** tsx and bundlers import JSON without `with { type: 'json' }`, and export its fields by name. */
+function jsonAsModule(text: string): string {
+  const json = text.replace(/^\uFEFF/, '');
+  const names = Object.keys(Object(JSON.parse(json))).filter((name) => /^[a-z_$][\w$]*$/i.test(name) && name !== 'default');
+  const fields = names.map((name, i) => `const field${i} = data.${name}; export { field${i} as ${name} };`);
+  return [`const data = JSON.parse(${JSON.stringify(json)});`, 'export default data;', ...fields].join('\n');
+}
+
 /** A `require` is told no format, which an `import` needs. */
 function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded): Loaded {
   const key = isRequired ? `required ${url}` : url;
@@ -110,6 +118,8 @@ export function simulateModules(): void {
       const source = isRequired ? undefined : ownBuiltIns.get(url);
       if (source !== undefined) return { format: 'module', source, shortCircuit: true };
       if (!url.startsWith('file:')) return next(url, context);
+      if (!isRequired && url.endsWith('.json') && context.importAttributes.type === undefined)
+        return { format: 'module', source: jsonAsModule(readFileSync(fileURLToPath(url), 'utf8')), shortCircuit: true };
       return { ...textOf(life, url, isRequired, () => next(url, context)), shortCircuit: true } as ReturnType<typeof next>;
     },
   });

@@ -83,6 +83,11 @@ it("a project's import assertions of Node.js 20 work", async () => {
   expect(await answerOf('assertion', "import { answer } from './old.mjs';", files)).toBe('a');
 });
 
+it('JSON is imported without an attribute, as tsx allows', async () => {
+  const main = "import all, { name } from '../package.json'; const answer = all.type + name;";
+  expect(await answerOf('json', main, { 'package.json': { type: 'module', name: 'shop', private: true } })).toBe('moduleshop');
+});
+
 it('decorators without a compiler are refused with a way forward', async () => {
   await expect(answerOf('no-compiler', decorated, nestLike('module'))).rejects.toThrow(/main\.ts has decorators.*install `typescript`/);
 });

@@ -16,7 +16,7 @@ type Definition = { readonly [field: string]: unknown };
 export type Trial<T> = ({ readonly value: T } | { readonly error: unknown }) & {
   /** What the steps of `setup` ran and skipped. */
   readonly setupLines: readonly string[];
-  /** The outside hosts without a stub that the services called. Each request got an empty JSON object. */
+  /** The outside hosts without a stub that the services called. Each request got `stubAnswerOf` its origin. */
   readonly origins: readonly string[];
 };
 
@@ -35,13 +35,19 @@ const ANY_HOST = [
 /** Background work may call a host too. */
 const SETTLE_MS = 2000;
 
+/** Nodemailer's `createTestAccount` asks for a mail account, and many services do that as they start in development. */
+const TEST_ACCOUNT = { status: 'success', user: 'test@ethereal.email', pass: 'made-up', smtp: { host: 'smtp.ethereal.email', port: 587 } };
+
+/** What a host without a stub answers, as JSON. */
+export const stubAnswerOf = (origin: string): object => (origin === 'https://api.nodemailer.com' ? TEST_ACCOUNT : {});
+
 function createStubs(origins: Set<string>): Definition {
   const createStub =
     (scheme: string) =>
     ({ headers }: Request): Response => {
       const url = URL.parse(`${scheme}://${headers.get('host')}`);
       if (url !== null && !isTelemetryHost(url.hostname)) origins.add(url.origin);
-      return Response.json({});
+      return Response.json(stubAnswerOf(url?.origin ?? ''));
     };
   return Object.fromEntries(ANY_HOST.map(({ scheme, node }) => [`${scheme}://${node}`, createStub(scheme)]));
 }

@@ -51,6 +51,20 @@ describe('readRecording', () => {
     expect([inHeader, inBody, body.card.number, body.iban, body.projectKey].filter((value) => read.includes(value))).toEqual(['LIGHTS']);
   });
 
+  it('copies only plain values, since a secret may stand under any name', () => {
+    const body = {
+      psk: 'k7-Hunter22',
+      variable: { name: 'api_key', value: 'onlyletters' },
+      shares: { 'bob@corp.test': 'read' },
+      kind: 'in stock',
+    };
+    const read = JSON.stringify(readRecording(writeHar([entry('POST /settings;jsessionid=A1', body)])));
+    expect(['k7-Hunter22', 'onlyletters', 'bob@', 'A1', 'in stock', '/settings'].filter((text) => read.includes(text))).toEqual([
+      'in stock',
+      '/settings',
+    ]);
+  });
+
   it('orders the entries by their start, and takes the type of a body from its header if the entry has none', () => {
     const form = entry('POST /auth/login', undefined, {}, { 'Content-Type': 'application/x-www-form-urlencoded' });
     const path = writeHar([

@@ -17,6 +17,16 @@ const AMBIENT_HEADER =
 const HEADER_NAME = /^[\w-]+$/;
 const GRAPHQL = /^\s*(?:(?:mutation|query)\b\s*(\w*)[^{]*)?\{\s*(\w+)/;
 
+/** Words, perhaps with a small number, as in the name of a choice; a date or a time; a number; a media type or a locale. */
+const PLAIN_TEXT = /^[\p{L} _./+-]{0,40}(\b\d{1,3})?$|^-?\d{1,7}(\.\d+)?$|^\d{4}-\d\d-\d\d[\dT :.Z+-]*$|^\d\d:\d\d(:\d\d)?$/u;
+const MAX_PLAIN_NUMBER = 10_000_000;
+
+/** A secret may stand under any name, so only values of these forms are copied. Others are made up. */
+function isPlain(value: string | number | boolean): boolean {
+  if (typeof value === 'string') return PLAIN_TEXT.test(value) || GRAPHQL.test(value.slice(0, 2000));
+  return typeof value === 'boolean' || Math.abs(value) < MAX_PLAIN_NUMBER;
+}
+
 const looksLikeId = (segment: string): boolean => /^\d+$|^(?=.*\d)[\w-]{16,}$/.test(segment);
 const isIdName = (name: string): boolean => /^(ids?|uuids?|slugs?)$/.test(splitWords(name).at(-1) ?? '');
 
@@ -63,7 +73,7 @@ class Reader {
     if (/[^\s@]@[^\s@]+\.\w/.test(text)) return /\s/.test(text) ? { type } : { type, format: 'email' };
     const isSecret = type !== 'boolean' && (isSecretName(name) || this.#secrets.isIn(text));
     const mayLink = (isIdName(name) || isSecret || text.length >= UNIQUE_LENGTH) && !isCsrfName(name);
-    return { type, link: mayLink ? this.#findLink(text, name) : undefined, example: isSecret ? undefined : value };
+    return { type, link: mayLink ? this.#findLink(text, name) : undefined, example: isSecret || !isPlain(value) ? undefined : value };
   }
 
   #readShape(name: string, value: unknown, depth: number): Shape {
@@ -71,9 +81,11 @@ class Reader {
     if (Array.isArray(value))
       return { type: 'array', items: this.#readShape(name, value[0], depth + 1), example: value.length === 0 ? [] : undefined };
     if (!isObject(value)) return this.#readScalar(name, value as string | number | boolean);
-    const fields = Object.entries(value).filter(([key, field]) => field !== null && !this.#secrets.isInName(key));
+    const fields = Object.entries(value).filter(([key, field]) => field !== null && !key.includes('@') && !this.#secrets.isInName(key));
+    // In a pair such as { name: 'api_key', value }, the first field names the second.
+    const pairName = [value.key, value.name].find((one) => typeof one === 'string' && isSecretName(one)) as string | undefined;
     // All that is inside a secret is secret, and a bare `id` is that of the object around it.
-    const nameOf = (key: string): string => (isSecretName(name) ? name : key === 'id' ? `${name}Id` : key);
+    const nameOf = (key: string): string => (isSecretName(name) ? name : key === 'id' ? `${name}Id` : (key === 'value' && pairName) || key);
     const properties = fields.map(([key, field]) => ({ name: key, shape: this.#readShape(nameOf(key), field, depth + 1), required: true }));
     return { type: 'object', properties };
   }
@@ -88,7 +100,7 @@ class Reader {
   #readPath({ url }: RecordedCall): { readonly path: string; readonly parameters: Parameter[] } {
     const parameters: Parameter[] = [];
     let noun: string[] = [];
-    const segments = splitPath(url.pathname).map((segment, index) => {
+    const segments = splitPath(url.pathname.replace(/;[^/]*/g, '')).map((segment, index) => {
       const followsTokenRoute = /verif|confirm|reset|token|activat/.test(noun.join('')) && /\d|[^-]{16}/.test(segment);
       const link = this.#findLink(segment, camelCase([...noun, 'id']));
       const isSecret = followsTokenRoute || (this.#secrets.isInName(segment) && !/^\d{1,5}$/.test(segment));

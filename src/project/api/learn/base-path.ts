@@ -22,9 +22,12 @@ async function keepBest(trial: Trial, candidates: readonly string[], probes: rea
   const totals: number[] = [];
   for (const basePath of candidates) {
     const scores: number[] = [];
-    for (const { method, path } of probes) {
+    for (const endpoint of probes) {
+      const { method, path } = endpoint;
       const body = method === 'GET' ? null : ({ encoding: 'json', value: literal({}) } as const);
-      scores.push(score((await trial.send({ actor: null, method, target: text(basePath + path), headers: [], body })).answer));
+      const exchange = await trial.send({ actor: null, method, target: text(basePath + path), headers: [], body });
+      if (exchange.answer.ok && method !== 'GET') trial.successfulProbes.set(endpoint, exchange);
+      scores.push(score(exchange.answer));
     }
     if (!scores.includes(0) && scores.includes(2)) return [basePath];
     totals.push(scores.reduce((sum, one) => sum + one, 0));

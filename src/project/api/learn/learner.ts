@@ -157,6 +157,8 @@ export class Learner {
     this.#drafts.set(endpoint, draft);
     const options = { actors: this.#listActors(endpoint, draft), ...(!writes(endpoint) && { maxRequests: MAX_READ_REQUESTS }) };
     const exchange = endpoint.method === 'DELETE' ? await this.#attemptDelete(endpoint, draft) : await attempt(trial, draft, options);
+    const probe = trial.successfulProbes.get(endpoint);
+    if (!exchange.answer.ok && probe !== undefined) return { exchange: probe, remark: '' };
     const unlinked = draft.listUnlinked();
     if (!exchange.answer.ok) return { exchange, remark: unlinked.length === 0 ? '' : `no answer gave a value for ${unlinked.join(', ')}` };
     if (!writes(endpoint) && !concernsAccount(endpoint)) return { exchange, remark: '' };

@@ -1,5 +1,5 @@
 /** The state of learning: the fixtures found so far, and which of them have to be made again before their next use. */
-import type { ApiSource } from '../source/source.ts';
+import type { ApiSource, Endpoint } from '../source/source.ts';
 import { claimName } from '../source/words.ts';
 import { ACCOUNT, type Expression, listRoots, reference } from '../workflow/expressions.ts';
 import { type Answer, Interpreter, type LiveService, type Scope } from '../workflow/interpreter.ts';
@@ -42,6 +42,8 @@ export class Trial {
   readonly touched = new Set<string>();
   /** The accounts that a request has been accepted from, if only to be validated. */
   readonly admitted = new Set<string>();
+  /** The writes that the search for the base path has carried out. They may work only once. */
+  readonly successfulProbes = new Map<Endpoint, Exchange>();
   /** The last request got 401 or 403. */
   wasDenied = false;
   basePath = '';

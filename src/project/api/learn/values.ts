@@ -19,6 +19,11 @@ const PLACEHOLDER = /^(string|any|text|object|)$/i;
 const UNIQUE = /(name|nome|nombre|title|titulo|slug|code|sku|key|label|number|reference|handle|alias|identifier|id|tag|subject)$/;
 const PROSE = /(description|body|content|text|bio|comment|message|notes?|summary|reason|caption)$/;
 
+/** The comparison repeats an operation to find a limit, and lets requests meet there. So the supply has to run out soon. */
+const SMALL_SUPPLY = 5;
+const SUPPLY =
+  /stock|capacity|seats|slots|spots|inventory|available|remaining|^max(uses|attendees|participants|players|members|redemptions)$|usagelimit/;
+
 const BY_NAME: readonly (readonly [RegExp, Json])[] = [
   [/currency(code)?$/, 'USD'],
   [/country(code)?$/, 'US'],
@@ -78,7 +83,10 @@ function proposeNumbers(name: string, shape: Shape, { key, isUpdate }: ValueCont
   const flat = flatten(name);
   const usual = /year$/.test(flat) ? 2024 : /^age$/.test(flat) ? 30 : /stock|capacity|balance|price|limit|seats|max/.test(flat) ? 100 : 1;
   const example = Number(exampleOf(shape));
-  const fixed = [...(example > 0 || example < 0 ? [example] : []), usual, 10, 0, 1000].map((value) => literal(clamp(value)));
+  const isLimit = SUPPLY.test(flat) || (/quantity|qty/.test(flat) && example > SMALL_SUPPLY);
+  const fixed = [...(isLimit ? [SMALL_SUPPLY] : []), ...(example > 0 || example < 0 ? [example] : []), usual, 10, 0, 1000].map((value) =>
+    literal(clamp(value)),
+  );
   const varies = isUpdate && min <= 1 && max === Number.POSITIVE_INFINITY && /price|amount|cost|salary/.test(flat);
   return varies ? [key, ...fixed] : [...fixed.slice(0, 2), key, ...fixed.slice(2)];
 }
